@@ -52,6 +52,8 @@ const (
 	ActionStartMove        Action = "start a move"
 	ActionCancelMove       Action = "cancel a move"
 	ActionListMoves        Action = "list moves"
+	ActionPeek             Action = "peek" // read messages without receiving them
+	ActionEdit             Action = "edit" // remove, release and move chosen messages
 	// ActionList is about no queue but about an account in a region.
 	ActionList Action = "list queues"
 )

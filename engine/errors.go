@@ -63,6 +63,10 @@ const (
 	MoveEnded
 	// RecordChanged: the record has another version than the caller has seen.
 	RecordChanged
+	// MessageInFlight: a receiver holds the message.
+	MessageInFlight
+	// MessageNotInFlight: no receiver holds the message.
+	MessageNotInFlight
 	// Overloaded: too much work is waiting; nothing was done, try again.
 	Overloaded
 	// Unavailable: the store could not do it just now, for example because the

@@ -76,6 +76,8 @@ type Settings struct {
 	// ContentDedup makes the deduplication id of a message that has none: the
 	// SHA-256 of its body, in hexadecimal. For FIFO queues only.
 	ContentDedup bool
+	// OnHold makes every receive find nothing. All else goes on, also retention.
+	OnHold bool
 	// Redrive says where messages go that were received too often; nil for
 	// nowhere.
 	Redrive *Redrive

@@ -56,6 +56,7 @@ var needs = func() map[engine.Action]policy.Needs {
 	for action, operation := range operations {
 		all[action], _ = policy.NeedsOf(operation)
 	}
+	all[engine.ActionPeek], all[engine.ActionEdit] = policy.Needs{Queue: policy.Peek}, policy.Needs{Queue: policy.Edit}
 	return all
 }()
 
