@@ -1,0 +1,1039 @@
+openapi: 3.0.3
+info:
+  title: Queues admin API
+  version: '1'
+  description: |
+    The console, the command line and scripts look into a Queues server through this API, on its admin port.
+
+    - Looking changes nothing: no GET receives or hides a message.
+    - Times are RFC 3339 in UTC with milliseconds. Sentences have them in RFC 3339 too; show those in local time. Durations are seconds.
+    - A field that does not apply is absent, never null. Unknown fields and parameters in a request are refused.
+    - A list has `next` while there is more: pass it as `after`.
+    - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `message_id`.
+    - Without access keys, a caller on the server's machine may do everything. With them that caller may only look, and a token
+      or session may do what its policies allow.
+security: [{}, {token: []}, {session: []}]
+x-errors: &errors
+  '400': {$ref: '#/components/responses/Invalid'}
+  '401': {$ref: '#/components/responses/Unauthorized'}
+  '403': {$ref: '#/components/responses/Forbidden'}
+  '429': {$ref: '#/components/responses/Throttled'}
+  '500': {$ref: '#/components/responses/Internal'}
+  '503': {$ref: '#/components/responses/Unavailable'}
+
+paths:
+  /api/openapi.yaml:
+    get:
+      operationId: getOpenAPI
+      summary: This file
+      responses:
+        '200': {description: The file., content: {application/yaml: {}}}
+        <<: *errors
+  /api/session:
+    post:
+      operationId: createSession
+      summary: Turn the bearer token into a cookie for the console
+      responses:
+        '204': {description: Done.}
+        <<: *errors
+    delete:
+      operationId: deleteSession
+      summary: Sign out
+      responses:
+        '204': {description: Done.}
+        <<: *errors
+  /api/server:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getServer
+      summary: The server and the caller
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Server'}}}}
+        <<: *errors
+  /api/changes:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getChanges
+      summary: Wait until a page changes
+      description: >-
+        Answers when the view differs from what it was at `since`, once a second at most, or after `wait` with no part of the view.
+        Without `since` it answers at once with the whole view. Takes the parameters and permissions of the call that it follows.
+      parameters:
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/show'
+        - $ref: '#/components/parameters/order'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+        - {name: since, in: query, schema: {type: string}, description: "The `rev` of the last answer."}
+        - {name: view, in: query, schema: {type: string, enum: [queues, queue, dead_letters, wiring, summary]}, description: "The default is `queue` if one is named, else `queues`."}
+        - {name: queue, in: query, schema: {type: string}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Changes'}}}}
+        <<: *errors
+  /api/queues:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listQueues
+      summary: List queues, worst first
+      description: >-
+        Needs sqs:ListQueues, and shows the queues on which the caller has sqs:GetQueueAttributes.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/show'
+        - $ref: '#/components/parameters/order'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueList'}}}}
+        <<: *errors
+    post:
+      operationId: createQueue
+      summary: Create a queue
+      description: >-
+        Needs sqs:CreateQueue.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewQueue'}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/queues/{name}:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getQueue
+      summary: One queue
+      description: >-
+        Needs sqs:GetQueueAttributes.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+    patch:
+      operationId: updateQueue
+      summary: Change settings, tags and hold, all or nothing
+      description: >-
+        Needs sqs:GetQueueAttributes, and sqs:SetQueueAttributes for settings and hold, sqs:TagQueue and sqs:UntagQueue for tags.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/QueueUpdate'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueUpdated'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteQueue
+      summary: Delete a queue with its messages
+      description: >-
+        Needs sqs:DeleteQueue.
+      parameters:
+        - {name: confirm, in: query, required: true, schema: {type: string}, description: "The queue's name."}
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/purge:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: purgeQueue
+      summary: Delete all messages of a queue
+      description: >-
+        Needs sqs:PurgeQueue and sqs:GetQueueAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Confirmation'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/dead-letters:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listDeadLetters
+      summary: List dead-letter queues, fullest first
+      description: >-
+        Needs what listQueues needs.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/DeadLetterList'}}}}
+        <<: *errors
+  /api/wiring:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getWiring
+      summary: Who sends, who receives, and where failures go
+      description: >-
+        Queues at fault come first, then the busiest. Needs what listQueues needs.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Wiring'}}}}
+        <<: *errors
+  /api/queues/{name}/messages:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listMessages
+      summary: List or search messages
+      description: >-
+        Takes one short step, which may find nothing: go on while there is `next`. Values and searches need queue:Peek.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/state'
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/where'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+        - {name: order, in: query, schema: {type: string, enum: [oldest, newest]}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/MessageList'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+    post:
+      operationId: sendMessages
+      summary: Send up to 10 messages
+      description: >-
+        Follows the rules of SendMessageBatch. Needs sqs:SendMessage.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Send'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/SendResults'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/queues/{name}/messages.jsonl:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: exportMessages
+      summary: Save messages, one a line
+      description: >-
+        Needs queue:Peek.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/state'
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/where'
+        - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
+        - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
+      responses:
+        '200': {description: The file., content: {application/jsonl: {}, text/csv: {}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/tail:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: tailMessages
+      summary: Wait for sends
+      description: >-
+        Reports each send through this node, even if a consumer deletes it at once. Without `after` it returns a cursor at once. Needs
+        queue:Peek.
+      parameters:
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/wait'
+        - {name: full, in: query, schema: {type: boolean}, description: Adds whole bodies and attributes.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Tail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/messages/{id}:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getMessage
+      summary: One message, and why it is not delivered
+      description: >-
+        Values need queue:Peek.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+    delete:
+      operationId: deleteMessage
+      summary: Delete one message
+      description: >-
+        Needs queue:Edit.
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/messages/{id}/body:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getMessageBody
+      summary: The body as sent, as an attachment
+      description: >-
+        Needs queue:Peek.
+      responses:
+        '200': {description: The file., content: {application/octet-stream: {}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/messages/{id}/release:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: releaseMessage
+      summary: Make a message receivable now
+      description: >-
+        Needs queue:Edit.
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/messages/{id}/resend:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: resendMessage
+      summary: Edit and resend one message
+      description: >-
+        Stores the new message and removes the old one in one commit. Needs queue:Edit, and sqs:SendMessage on the target.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/EditedMessage'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Resent'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/queues/{name}/shared:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getShared
+      summary: What messages have in common
+      description: >-
+        Needs queue:Peek.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/state'
+        - $ref: '#/components/parameters/from'
+        - $ref: '#/components/parameters/where'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Shared'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/resend:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: resendMessages
+      summary: Resend chosen messages
+      description: >-
+        Needs queue:Edit, and sqs:SendMessage on each target.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Resend'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/queues/{name}/delete:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: deleteMessages
+      summary: Delete chosen messages
+      description: >-
+        Needs queue:Edit.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Delete'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/tasks:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listTasks
+      summary: List tasks, newest first
+      parameters:
+        - {name: queue, in: query, schema: {type: string}, description: Only tasks from or to this queue.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TaskList'}}}}
+        <<: *errors
+  /api/tasks/{task}:
+    parameters: [{$ref: '#/components/parameters/task'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getTask
+      summary: One task
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Task'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/tasks/{task}/cancel:
+    parameters: [{$ref: '#/components/parameters/task'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: cancelTask
+      summary: Stop a task
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Task'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/calls:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listCalls
+      summary: Recent SQS calls, newest first
+      description: >-
+        From this node's memory. With `after` it waits for newer calls. Needs queue:Operate.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+        - $ref: '#/components/parameters/wait'
+        - {name: errors, in: query, schema: {type: boolean}, description: Only calls that failed.}
+        - {name: slow, in: query, schema: {type: boolean}, description: Only calls that took over 10 ms.}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/CallList'}}}}
+        <<: *errors
+
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer}
+    session: {type: apiKey, in: cookie, name: queues_session_PORT, description: The name ends with the admin port's number.}
+
+  parameters:
+    name: {name: name, in: path, required: true, schema: {type: string}}
+    id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/Sequence'}}
+    task: {name: task, in: path, required: true, schema: {type: string}}
+    in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
+    find: {name: find, in: query, schema: {type: string}, description: "Text to look for, in any case."}
+    show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main` and `idle` leave out dead-letter queues that need nobody. The default is `all`."}
+    order: {name: order, in: query, schema: {type: string, enum: [worst, name, waiting, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
+    after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last answer."}
+    limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+    wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for news.}
+    state: {name: state, in: query, schema: {$ref: '#/components/schemas/State'}}
+    from: {name: from, in: query, schema: {type: array, items: {type: string}}, description: Queues that dead letters came from.}
+    where: {name: where, in: query, schema: {type: array, items: {type: string}}, description: "PATH=VALUE or attribute:NAME=VALUE. One value of each path must match."}
+
+  responses:
+    Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Unauthorized: {description: A valid token is needed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Forbidden: {description: The caller may not do this., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    NotFound: {description: "There is no such queue, message or task.", content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Conflict: {description: The present state does not allow this. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    TooLarge: {description: The request is too large., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Throttled: {description: A limit is reached. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Internal: {description: The server failed. Its log has the cause., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Unavailable: {description: The server cannot do this now. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+
+  schemas:
+    Sequence: {type: string, pattern: '^[0-9]{1,20}$'}
+    State: {type: string, enum: [waiting, in_flight, delayed]}
+    Kind: {type: string, enum: [standard, fifo]}
+    Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the running one last. Empty if all are zero."}
+    Error:
+      type: object
+      additionalProperties: false
+      required: [code, text]
+      properties:
+        code: {type: string, description: "For programs, such as invalid, unauthorized, forbidden, read_only, queue_not_found, not_confirmed or unavailable."}
+        text: {type: string, description: For people.}
+    Can:
+      description: "What the caller may do with the queue, or, in an answer about many, with any queue or one of those shown."
+      type: object
+      additionalProperties: false
+      required: [bodies, edit, send, create, configure, purge, delete, operate]
+      properties:
+        bodies: {type: boolean, description: "queue:Peek"}
+        edit: {type: boolean, description: "queue:Edit"}
+        send: {type: boolean}
+        create: {type: boolean}
+        configure: {type: boolean}
+        purge: {type: boolean}
+        delete: {type: boolean}
+        operate: {type: boolean, description: "queue:Operate"}
+        hint: {type: string, description: How to get what is missing.}
+    Server:
+      type: object
+      additionalProperties: false
+      required: [version, now, endpoint, region, account, namespaces, keys, can]
+      properties:
+        version: {type: string}
+        now: {type: string, format: date-time}
+        endpoint: {type: string, description: The URL of the SQS API.}
+        region: {type: string}
+        account: {type: string}
+        namespaces: {type: array, items: {$ref: '#/components/schemas/Namespace'}, description: "The present one, and up to 1,000 with queues that the caller may list."}
+        keys: {type: boolean, description: The server has access keys.}
+        who: {type: string, description: The ARN of the owner of the token or session.}
+        can: {$ref: '#/components/schemas/Can'}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: The store takes nothing new.}
+    Namespace:
+      type: object
+      additionalProperties: false
+      required: [region, account, queues]
+      properties:
+        region: {type: string}
+        account: {type: string}
+        queues: {type: integer}
+    Notice:
+      type: object
+      additionalProperties: false
+      required: [code, text]
+      properties:
+        code: {type: string, enum: [store, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
+        text: {type: string}
+        since: {type: string, format: date-time}
+        link: {type: string, description: "The console's page of the cause: /q/NAME or /q/NAME/m/ID, without `in`."}
+    Pace:
+      type: object
+      additionalProperties: false
+      required: [state, text]
+      properties:
+        state: {type: string, enum: [keeps_up, behind, emptying, on_hold, idle]}
+        text: {type: string}
+        growth: {type: integer, description: Messages a minute.}
+        empty_in: {type: integer}
+    Summary:
+      description: "How many queues of the namespace each value of `show` selects."
+      type: object
+      additionalProperties: false
+      required: [all, main, need_you, fifo, on_hold, idle, dead_letters]
+      properties:
+        all: {type: integer}
+        main: {type: integer}
+        need_you: {type: integer}
+        fifo: {type: integer}
+        on_hold: {type: integer}
+        idle: {type: integer}
+        dead_letters: {type: integer, description: Messages in dead-letter queues.}
+    Queue:
+      description: "`sent`, `received`, `deleted`, `returned` and `died` count the last minute."
+      type: object
+      additionalProperties: false
+      required: [name, kind, on_hold, is_dead_letter_queue, waiting, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace]
+      properties: &queue
+        name: {type: string}
+        kind: {$ref: '#/components/schemas/Kind'}
+        on_hold: {type: boolean}
+        is_dead_letter_queue: {type: boolean}
+        waiting: {type: integer}
+        delayed: {type: integer}
+        in_flight: {type: integer}
+        oldest: {type: string, format: date-time}
+        sent: {type: integer}
+        received: {type: integer}
+        deleted: {type: integer}
+        returned: {type: integer}
+        died: {type: integer}
+        died_hour: {type: integer}
+        history: {$ref: '#/components/schemas/History'}
+        pace: {$ref: '#/components/schemas/Pace'}
+        dead_letters: {$ref: '#/components/schemas/Target'}
+        notice: {$ref: '#/components/schemas/Notice'}
+    History:
+      description: "Lists have `waiting` only."
+      type: object
+      additionalProperties: false
+      required: [waiting]
+      properties:
+        waiting: {$ref: '#/components/schemas/Series'}
+        sent: {$ref: '#/components/schemas/Series'}
+        in_flight: {$ref: '#/components/schemas/Series'}
+        deleted: {$ref: '#/components/schemas/Series'}
+        dead: {allOf: [{$ref: '#/components/schemas/Series'}], description: Messages in its dead-letter queue.}
+        arrived: {allOf: [{$ref: '#/components/schemas/Series'}], description: Dead letters that came here.}
+    Target:
+      description: Where the dead letters of a queue go.
+      type: object
+      additionalProperties: false
+      required: [queue, max_receives, count]
+      properties:
+        queue: {type: string}
+        max_receives: {type: integer}
+        count: {type: integer}
+        missing: {type: boolean, description: There is no such queue.}
+    QueueDetail:
+      type: object
+      additionalProperties: false
+      required: [name, kind, on_hold, is_dead_letter_queue, waiting, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace, settings, tags, url, arn, created, bytes, sources, arrived_hour, callers, rev, can]
+      properties:
+        <<: *queue
+        settings: {$ref: '#/components/schemas/Settings'}
+        tags: {type: object, additionalProperties: {type: string}}
+        url: {type: string}
+        arn: {type: string}
+        created: {type: string, format: date-time}
+        bytes: {type: integer}
+        last_send: {type: string, format: date-time}
+        last_receive: {type: string, format: date-time}
+        first_expires: {type: string, format: date-time}
+        sources: {type: array, items: {type: string}, description: Up to 100 queues whose dead letters come here.}
+        arrived_hour: {type: integer, description: Dead letters that came here in the last hour.}
+        callers: {type: array, items: {$ref: '#/components/schemas/Caller'}}
+        rev: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    Settings:
+      description: Ranges are those of SQS. A request names what changes.
+      type: object
+      additionalProperties: false
+      properties:
+        visibility_timeout: {type: integer}
+        retention: {type: integer}
+        delay: {type: integer}
+        receive_wait: {type: integer}
+        max_message_bytes: {type: integer}
+        content_dedup: {type: boolean, description: For FIFO queues.}
+        dead_letter_queue: {type: string, description: "A name, or empty for none."}
+        max_receives: {type: integer}
+    Caller:
+      description: "From this node's memory. The counts are messages in the last minute."
+      type: object
+      additionalProperties: false
+      required: [name, address, client, sends, receives, deletes, last]
+      properties:
+        name: {type: string}
+        address: {type: string}
+        client: {type: string}
+        sends: {type: integer}
+        receives: {type: integer}
+        deletes: {type: integer}
+        last: {type: string, format: date-time}
+    QueueList:
+      type: object
+      additionalProperties: false
+      required: [queues, total, summary, rev, now, can]
+      properties:
+        queues: {type: array, items: {$ref: '#/components/schemas/Queue'}}
+        total: {type: integer, description: How many match.}
+        next: {type: string}
+        summary: {$ref: '#/components/schemas/Summary'}
+        trouble: {$ref: '#/components/schemas/Notice'}
+        rev: {type: string}
+        now: {type: string, format: date-time}
+        can: {$ref: '#/components/schemas/Can'}
+    Changes:
+      type: object
+      additionalProperties: false
+      required: [rev, now, can, summary]
+      properties:
+        rev: {type: string}
+        now: {type: string, format: date-time}
+        can: {$ref: '#/components/schemas/Can'}
+        summary: {$ref: '#/components/schemas/Summary'}
+        trouble: {$ref: '#/components/schemas/Notice'}
+        names: {type: array, items: {type: string}, description: "All queues of the page in their order. Comes with `total`, `next` and `queues`."}
+        total: {type: integer}
+        next: {type: string}
+        queues: {type: array, items: {$ref: '#/components/schemas/Queue'}, description: The rows that changed or may be new to the page.}
+        queue: {$ref: '#/components/schemas/QueueDetail'}
+        gone: {type: boolean, description: The queue does not exist any more.}
+        dead_letters: {$ref: '#/components/schemas/DeadLetterList'}
+        wiring: {$ref: '#/components/schemas/Wiring'}
+    NewQueue:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, description: A name that ends in .fifo makes a FIFO queue.}
+        settings: {$ref: '#/components/schemas/Settings'}
+        tags: {type: object, additionalProperties: {type: string}}
+    QueueUpdate:
+      type: object
+      additionalProperties: false
+      properties:
+        settings: {$ref: '#/components/schemas/Settings'}
+        tags: {type: object, additionalProperties: {type: string, nullable: true}, description: Null removes a tag.}
+        on_hold: {type: boolean}
+        dry_run: {type: boolean}
+    QueueUpdated:
+      type: object
+      additionalProperties: false
+      required: [queue, effects]
+      properties:
+        queue: {allOf: [{$ref: '#/components/schemas/QueueDetail'}], description: Unchanged after a dry run.}
+        effects: {type: array, items: {$ref: '#/components/schemas/Effect'}}
+    Effect:
+      description: One thing that changes.
+      type: object
+      additionalProperties: false
+      required: [field, text]
+      properties:
+        field: {type: string}
+        text: {type: string}
+        warning: {type: boolean, description: Messages can be lost.}
+    Confirmation:
+      type: object
+      additionalProperties: false
+      required: [confirm]
+      properties:
+        confirm: {type: string, description: "The queue's name."}
+    DeadLetterList:
+      type: object
+      additionalProperties: false
+      required: [queues, total, count, hour, rev, can]
+      properties:
+        queues: {type: array, items: {$ref: '#/components/schemas/DeadLetterQueue'}}
+        total: {type: integer, description: How many queues match.}
+        count: {type: integer}
+        hour: {type: integer}
+        next: {type: string}
+        rev: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    DeadLetterQueue:
+      type: object
+      additionalProperties: false
+      required: [name, count, hour, sources]
+      properties:
+        name: {type: string}
+        count: {type: integer}
+        hour: {type: integer, description: How many arrived in the last hour.}
+        sources: {type: array, items: {type: string}, description: Up to 100.}
+        first_expires: {type: string, format: date-time}
+        notice: {$ref: '#/components/schemas/Notice'}
+    Wiring:
+      type: object
+      additionalProperties: false
+      required: [queues, faults, total, rev, can]
+      properties:
+        queues: {type: array, items: {$ref: '#/components/schemas/Wire'}, description: "A dead-letter queue is only a target, unless it has one itself."}
+        faults: {type: array, items: {$ref: '#/components/schemas/Fault'}, description: Up to 100.}
+        total: {type: integer}
+        next: {type: string}
+        rev: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    Wire:
+      type: object
+      additionalProperties: false
+      required: [name, on_hold, waiting, sent, received, died, died_hour, senders, receivers]
+      properties:
+        name: {type: string}
+        on_hold: {type: boolean}
+        waiting: {type: integer}
+        sent: {type: integer}
+        received: {type: integer}
+        died: {type: integer}
+        died_hour: {type: integer}
+        last_receive: {type: string, format: date-time}
+        senders: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
+        receivers: {type: array, items: {type: string}, description: "Busiest first, from this node's memory."}
+        target: {$ref: '#/components/schemas/Target'}
+        notice: {$ref: '#/components/schemas/Notice'}
+    Fault:
+      type: object
+      additionalProperties: false
+      required: [code, queue, text]
+      properties:
+        code: {type: string, enum: [target_missing, redrive_loop, short_retention]}
+        queue: {type: string}
+        text: {type: string, description: "Begins with the queue's name."}
+        fix: {$ref: '#/components/schemas/Fix'}
+    Fix:
+      description: "Mends a fault. Pass `create` to createQueue, or `update` to updateQueue."
+      type: object
+      additionalProperties: false
+      required: [label, queue]
+      properties:
+        label: {type: string}
+        queue: {type: string}
+        create: {$ref: '#/components/schemas/NewQueue'}
+        update: {$ref: '#/components/schemas/QueueUpdate'}
+    MessageRow:
+      type: object
+      additionalProperties: false
+      required: [id, message_id, state, sent, receives, size]
+      properties:
+        id: {$ref: '#/components/schemas/Sequence'}
+        message_id: {type: string}
+        state: {$ref: '#/components/schemas/State'}
+        sent: {type: string, format: date-time}
+        arrived: {type: string, format: date-time, description: When a dead letter came here.}
+        until: {type: string, format: date-time}
+        receives: {type: integer}
+        size: {type: integer}
+        group: {type: string}
+        source: {type: string}
+        start: {type: string, description: The first KB of the body.}
+        fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without `bodies`."}
+        body: {type: string, description: Only in a full tail.}
+        attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
+    MessageList:
+      type: object
+      additionalProperties: false
+      required: [messages, scanned, of, can]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
+        scanned: {type: integer, description: How many this step looked at.}
+        of: {type: integer}
+        next: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    Tail:
+      type: object
+      additionalProperties: false
+      required: [messages, missed, next, can]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
+        missed: {type: integer, description: Sends that came too fast to keep.}
+        next: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    Attribute:
+      type: object
+      additionalProperties: false
+      required: [name, type]
+      properties:
+        name: {type: string}
+        type: {type: string}
+        value: {type: string, description: "Base64 for Binary types. Absent for a caller without `bodies`."}
+    Message:
+      type: object
+      additionalProperties: false
+      required: [id, sequence, message_id, state, size, receives, attributes, sent, expires, why, events, can]
+      properties:
+        id: {$ref: '#/components/schemas/Sequence'}
+        sequence: {$ref: '#/components/schemas/Sequence'}
+        message_id: {type: string}
+        state: {$ref: '#/components/schemas/State'}
+        size: {type: integer}
+        receives: {type: integer}
+        max_receives: {type: integer}
+        body: {type: string}
+        fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
+        attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
+        sender: {type: string}
+        group: {type: string}
+        dedup: {type: string}
+        trace: {type: string}
+        md5: {type: string}
+        source: {type: string}
+        sent: {type: string, format: date-time}
+        first_received: {type: string, format: date-time}
+        last_received: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        expires: {type: string, format: date-time}
+        why: {$ref: '#/components/schemas/Why'}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        can: {$ref: '#/components/schemas/Can'}
+    Why:
+      type: object
+      additionalProperties: false
+      required: [code, text]
+      properties:
+        code: {type: string, enum: [on_hold, delayed, in_flight, behind_group, next_receive_moves_it, in_flight_limit, nobody_asks, late, noisy_group, ahead]}
+        text: {type: string}
+        until: {type: string, format: date-time}
+        message: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: The message that it waits for.}
+    Event:
+      description: "What happened or will happen, in order."
+      type: object
+      additionalProperties: false
+      required: [what]
+      properties:
+        at: {type: string, format: date-time}
+        what: {type: string, enum: [sent, received, not_kept, came_back, died, due, comes_back, expires]}
+        who: {type: string}
+        held: {type: number, description: Seconds.}
+        count: {type: integer, description: "The number of the receive, or how many are not kept."}
+        ended: {type: string, enum: [timed_out, released]}
+    NewMessage:
+      type: object
+      additionalProperties: false
+      required: [body]
+      properties:
+        body: {type: string}
+        attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
+        delay: {type: integer}
+        group: {type: string}
+        dedup: {type: string}
+    Send:
+      type: object
+      additionalProperties: false
+      required: [messages]
+      properties:
+        messages: {type: array, minItems: 1, maxItems: 10, items: {$ref: '#/components/schemas/NewMessage'}}
+    SendResults:
+      type: object
+      additionalProperties: false
+      required: [results]
+      properties:
+        results: {type: array, items: {$ref: '#/components/schemas/SendResult'}, description: In the order of the request.}
+    SendResult:
+      type: object
+      additionalProperties: false
+      properties:
+        id: {$ref: '#/components/schemas/Sequence'}
+        message_id: {type: string}
+        error: {$ref: '#/components/schemas/Error'}
+    EditedMessage:
+      type: object
+      additionalProperties: false
+      required: [message]
+      properties:
+        to: {type: string, description: The default is the queue that it came from.}
+        message: {$ref: '#/components/schemas/NewMessage'}
+    Resent:
+      type: object
+      additionalProperties: false
+      required: [queue, id, message_id]
+      properties:
+        queue: {type: string}
+        id: {$ref: '#/components/schemas/Sequence'}
+        message_id: {type: string}
+    Shared:
+      type: object
+      additionalProperties: false
+      required: [fields, sampled, of, can]
+      properties:
+        fields: {type: array, items: {$ref: '#/components/schemas/SharedField'}}
+        sampled: {type: integer}
+        of: {type: integer}
+        can: {$ref: '#/components/schemas/Can'}
+    SharedField:
+      type: object
+      additionalProperties: false
+      required: [kind, path, values]
+      properties:
+        kind: {type: string, enum: [body, attribute, source]}
+        path: {type: string}
+        values: {type: array, items: {$ref: '#/components/schemas/SharedValue'}}
+    SharedValue:
+      type: object
+      additionalProperties: false
+      required: [value, count]
+      properties:
+        value: {type: string}
+        count: {type: integer}
+    Delete:
+      description: "Chooses messages by `ids`, by a filter, or `all`."
+      type: object
+      additionalProperties: false
+      properties: &delete
+        ids: {type: array, items: {$ref: '#/components/schemas/Sequence'}}
+        find: {type: string}
+        state: {$ref: '#/components/schemas/State'}
+        from: {type: array, items: {type: string}}
+        where: {type: array, items: {type: string}}
+        all: {type: boolean}
+        dry_run: {type: boolean}
+        after: {type: string, description: "The `next` of an unfinished dry run."}
+        until: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: "From the dry run: later arrivals stay."}
+        expect: {type: integer, description: "The dry run's `count`."}
+        confirm: {type: string, description: "The queue's name, to delete several."}
+    Resend:
+      type: object
+      additionalProperties: false
+      properties:
+        <<: *delete
+        to: {type: string, description: The default is where each came from.}
+        set: {$ref: '#/components/schemas/FieldChange'}
+        rate: {type: integer, description: Messages a second.}
+        first: {type: boolean, description: Resends one and follows it.}
+    FieldChange:
+      type: object
+      additionalProperties: false
+      required: [path, value]
+      properties:
+        path: {type: string}
+        value: {type: string}
+    Plan:
+      description: "What would happen, or what was done or begun."
+      type: object
+      additionalProperties: false
+      required: [matched, count, changed, scanned, of, targets, left_out]
+      properties:
+        matched: {type: integer}
+        count: {type: integer}
+        changed: {type: integer}
+        scanned: {type: integer}
+        of: {type: integer}
+        targets: {type: array, items: {$ref: '#/components/schemas/PlanTarget'}}
+        example: {$ref: '#/components/schemas/Example'}
+        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
+        until: {$ref: '#/components/schemas/Sequence'}
+        next: {type: string}
+        task: {$ref: '#/components/schemas/Task'}
+    PlanTarget:
+      type: object
+      additionalProperties: false
+      required: [queue, count]
+      properties:
+        queue: {type: string}
+        count: {type: integer}
+        notice: {$ref: '#/components/schemas/Notice'}
+    Example:
+      type: object
+      additionalProperties: false
+      required: [before, after]
+      properties:
+        before: {type: string}
+        after: {type: string}
+    LeftOut:
+      type: object
+      additionalProperties: false
+      required: [reason, text, count]
+      properties:
+        reason: {type: string}
+        text: {type: string}
+        count: {type: integer}
+    Task:
+      type: object
+      additionalProperties: false
+      required: [id, kind, from, moved, of, state, started]
+      properties:
+        id: {type: string}
+        kind: {type: string, enum: [resend, delete, move]}
+        from: {type: string}
+        to: {type: string}
+        moved: {type: integer}
+        of: {type: integer}
+        rate: {type: integer}
+        left: {type: integer, description: Seconds.}
+        state: {type: string, enum: [running, done, cancelled, failed]}
+        started: {type: string, format: date-time}
+        text: {type: string, description: Why it failed.}
+        outcome: {type: string, enum: [waiting, in_flight, came_back, deleted, died_again, unknown], description: Of the message that was tried first.}
+    TaskList:
+      type: object
+      additionalProperties: false
+      required: [tasks, can]
+      properties:
+        tasks: {type: array, items: {$ref: '#/components/schemas/Task'}}
+        can: {$ref: '#/components/schemas/Can'}
+    Call:
+      type: object
+      additionalProperties: false
+      required: [id, at, action, status, ms, messages, caller, address]
+      properties:
+        id: {type: string, description: A folded row keeps its id.}
+        at: {type: string, format: date-time}
+        action: {type: string}
+        queue: {type: string}
+        region: {type: string}
+        account: {type: string}
+        status: {type: integer}
+        code: {type: string}
+        text: {type: string}
+        hint: {type: string, description: What to do about the error.}
+        ms: {type: number}
+        waited: {type: number, description: Seconds that a receive waited.}
+        messages: {type: integer}
+        caller: {type: string}
+        address: {type: string}
+        client: {type: string}
+        request_id: {type: string}
+        folded: {type: integer, description: How many empty receives the row stands for.}
+        since: {type: string, format: date-time, description: The first of them.}
+    CallList:
+      description: "The figures are of the last minute; `p50` and `p99` are milliseconds."
+      type: object
+      additionalProperties: false
+      required: [calls, rate, errors, slow, p50, p99, history, next, can]
+      properties:
+        calls: {type: array, items: {$ref: '#/components/schemas/Call'}}
+        rate: {type: integer}
+        errors: {type: integer}
+        slow: {type: integer}
+        p50: {type: number}
+        p99: {type: number}
+        history: {$ref: '#/components/schemas/CallHistory'}
+        next: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
+    CallHistory:
+      description: "Counts by the second, the latest last."
+      type: object
+      additionalProperties: false
+      required: [calls, errors]
+      properties:
+        calls: {type: array, items: {type: integer}}
+        errors: {type: array, items: {type: integer}}
