@@ -48,10 +48,8 @@ func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, 
 // ListQueues returns one page of a namespace's queues, ordered by name, or
 // AccessDenied.
 func (e *Engine) ListQueues(ctx context.Context, who Principal, p ListQueuesParams) (ListQueuesResult, error) {
-	if auth := e.options.Authorizer; auth != nil {
-		if err := auth.Authorize(ctx, Access{Who: who, Action: ActionList, Name: QueueName{Namespace: p.Namespace}}); err != nil {
-			return ListQueuesResult{}, err
-		}
+	if err := e.MayList(ctx, who, p.Namespace); err != nil {
+		return ListQueuesResult{}, err
 	}
 	return e.store.ListQueues(ctx, p)
 }

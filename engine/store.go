@@ -66,6 +66,13 @@ type Store interface {
 	// Counts gives the sizes of a queue, exact when the queue is quiet. It
 	// first does a bounded amount of due promotion and expiry.
 	Counts(ctx context.Context, queue QueueID) (Counts, error)
+	// Stats returns the figures of queues as of the last commit. It changes nothing,
+	// waits for no commit and holds none up. What time alone changes shows once a call
+	// or Sweep has applied it.
+	Stats(ctx context.Context, p StatsParams) (StatsResult, error)
+	// Changed returns a channel that is closed once Stats may have something new after
+	// the revision; for a commit of another node, within a second. It does not block.
+	Changed(since Revision) <-chan struct{}
 
 	// Send stores messages, in their order, under the ids they come with. The
 	// result has one entry for each. A FIFO queue does not store duplicates (see

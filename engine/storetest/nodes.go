@@ -76,6 +76,13 @@ func (n *nodes) Counts(ctx context.Context, p engine.QueueID) (engine.Counts, er
 	return n.next().Counts(ctx, p)
 }
 
+// Stats and Changed ask the same node each time: a revision is one node's.
+func (n *nodes) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
+	return n.all[0].Stats(ctx, p)
+}
+
+func (n *nodes) Changed(since engine.Revision) <-chan struct{} { return n.all[0].Changed(since) }
+
 func (n *nodes) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
 	return n.next().Send(ctx, p)
 }

@@ -1,0 +1,157 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// Totals count what has happened in a queue since it was created. They only grow: a
+// purge leaves them as they are.
+type Totals struct {
+	// Sent counts the messages stored by sends and by moves that make a new message.
+	// A duplicate is not stored and does not count.
+	Sent int64
+	// Received counts deliveries. A receive repeated by its attempt id counts once.
+	Received int64
+	// Undone counts those of them that never reached their receiver; see
+	// [Store].Release.
+	Undone int64
+	// Deleted counts the messages that were acknowledged or removed one by one.
+	Deleted int64
+	// Returned counts the deliveries that ended with the message visible again: by its
+	// timeout, or by a timeout of zero.
+	Returned int64
+	// DeadLettered counts the messages that left for the dead-letter queue, and
+	// DeadArrived the dead letters that came to this one.
+	DeadLettered, DeadArrived int64
+	// Expired counts the messages removed at the end of their retention.
+	Expired int64
+	// SentBytes is the size of what Sent counts, measured as [QueueStats].Bytes is.
+	SentBytes int64
+}
+
+// Delivered returns how many deliveries reached their receiver.
+func (t Totals) Delivered() int64 { return max(0, t.Received-t.Undone) }
+
+// QueueStats are the figures of one queue.
+type QueueStats struct {
+	Queue  *Queue
+	Counts Counts
+	// Bytes is the size of the stored messages: their bodies and what is stored with
+	// them, such as attributes and ids.
+	Bytes  int64
+	Totals Totals
+	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
+	LastSend, LastReceive time.Time
+	// Minutes are the minutes of the last hour in which the queue changed, oldest first,
+	// the current one included. With [StatsParams].Since those that the caller has seen
+	// as they are may be left out; see [MergeMinutes].
+	Minutes []Minute
+}
+
+// Revision marks a moment in the changes of one node's store. It is opaque, and
+// empty for none.
+type Revision string
+
+// StatsParams choose queues. The zero value chooses all.
+type StatsParams struct {
+	// Queue chooses one queue; zero for any.
+	Queue QueueID
+	// Namespace chooses the queues of a namespace; zero for any.
+	Namespace Namespace
+	// Since is the revision of an earlier result for the same choice. It asks only for
+	// what has changed after it. It does not apply to one Queue.
+	Since Revision
+	// Minutes asks for [QueueStats].Minutes.
+	Minutes bool
+}
+
+// StatsResult has the figures of the chosen queues.
+type StatsResult struct {
+	// Queues are in no order.
+	Queues []QueueStats
+	// Partial is true when Queues has only those that were created or changed after
+	// Since, and Deleted those that are gone. Either may have more than that. When it is
+	// false the result replaces all that the caller has: a store may ignore Since.
+	Partial bool
+	Deleted []QueueID
+	// Revision is the Since of the next call.
+	Revision Revision
+	// Now is the store's time.
+	Now time.Time
+}
+
+// Stats returns the figures of the queue.
+func (g Grant) Stats(ctx context.Context, minutes bool) (QueueStats, error) {
+	if err := g.permits(ActionInspect); err != nil {
+		return QueueStats{}, err
+	}
+	res, err := g.engine.store.Stats(ctx, StatsParams{Queue: g.ID, Minutes: minutes})
+	if err != nil {
+		return QueueStats{}, err
+	}
+	return res.Queues[0], nil
+}
+
+// Stats returns the figures of those queues of p.Namespace that the principal may
+// inspect. It returns AccessDenied unless the principal may list the namespace. In a
+// partial result a queue that the principal may not inspect counts as deleted.
+func (e *Engine) Stats(ctx context.Context, who Principal, p StatsParams) (StatsResult, error) {
+	if p.Namespace == (Namespace{}) {
+		return StatsResult{}, &Error{Code: Internal, Text: "a principal's stats need a namespace"}
+	}
+	if err := e.MayList(ctx, who, p.Namespace); err != nil {
+		return StatsResult{}, err
+	}
+	res, err := e.store.Stats(ctx, p)
+	res.Queues = slices.DeleteFunc(res.Queues, func(s QueueStats) bool {
+		hidden := !e.MayInspect(ctx, who, s.Queue)
+		if hidden && res.Partial {
+			res.Deleted = append(res.Deleted, s.Queue.ID)
+		}
+		return hidden
+	})
+	return res, err
+}
+
+// OperatorStats returns the figures of any queues and asks for no permission. The
+// caller shows them only to those who may operate the server, or filters them with
+// [Engine.MayList] and [Engine.MayInspect].
+func (e *Engine) OperatorStats(ctx context.Context, p StatsParams) (StatsResult, error) {
+	return e.store.Stats(ctx, p)
+}
+
+// MayList returns nil if the principal may list the queues of the namespace, else
+// AccessDenied.
+func (e *Engine) MayList(ctx context.Context, who Principal, space Namespace) error {
+	if auth := e.options.Authorizer; auth != nil {
+		return auth.Authorize(ctx, Access{Who: who, Action: ActionList, Name: QueueName{Namespace: space}})
+	}
+	return nil
+}
+
+// MayInspect reports whether the principal may see the settings and figures of the
+// queue.
+func (e *Engine) MayInspect(ctx context.Context, who Principal, q *Queue) bool {
+	auth := e.options.Authorizer
+	return auth == nil || auth.Authorize(ctx, Access{Who: who, Action: ActionInspect, Name: q.Name, Queue: q}) == nil
+}
+
+// AwaitChange returns when the figures or settings of some queue may have changed
+// after the revision, or a queue was created or deleted; at once if that has happened
+// already. It returns the context's error when that ends first, and Closed when the
+// engine drains. It costs nothing while nobody waits.
+func (e *Engine) AwaitChange(ctx context.Context, since Revision) error {
+	select {
+	case <-e.store.Changed(since):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-e.wakeups.drained:
+		return &Error{Code: Closed, Text: "the server is shutting down"}
+	}
+}
+
+// InFlightLimit returns the most messages that one queue may have in flight.
+func (e *Engine) InFlightLimit() int64 { return e.options.InFlightLimit }
