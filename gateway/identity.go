@@ -25,18 +25,28 @@ type Identity struct {
 	Principal any
 }
 
-// readToken finds out who has sent a token, if there is one.
+// Token returns the request's bearer token.
+func (x *Exchange) Token() (token string, sent bool) {
+	return strings.CutPrefix(x.Request.Header.Get("Authorization"), "Bearer ")
+}
+
+// readToken finds out who has sent a token or a session, if there is one.
 func (s *Server) readToken(x *Exchange) *Refusal {
-	token, sent := strings.CutPrefix(x.Request.Header.Get("Authorization"), "Bearer ")
+	token, sent := x.Token()
 	if !sent {
-		return nil
+		return s.readSession(x)
 	}
 	id, err := s.o.Tokens(token)
 	if err != nil {
 		return &Refusal{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: "The token is not accepted: " + err.Error() + "."}
 	}
-	x.Caller = Caller{Account: id.Account, Region: s.o.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}
+	x.identify(id)
 	return nil
+}
+
+// identify makes the owner of a token or a session the caller.
+func (x *Exchange) identify(id *Identity) {
+	x.Caller = Caller{Account: id.Account, Region: x.s.o.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}
 }
 
 // readSignature refuses a signature that cannot be right whatever the body may be. The

@@ -34,6 +34,9 @@ type Options struct {
 	// Tokens finds who has sent a token, as "Authorization: Bearer TOKEN". Nil for a port
 	// that takes none.
 	Tokens func(token string) (*Identity, error)
+	// Sessions finds the owner of a session cookie, for requests without a token. Nil for a
+	// port that takes none.
+	Sessions func(session string) (*Identity, error)
 	// Account (12 digits) and Region are the namespace of requests that name
 	// none.
 	Account, Region string

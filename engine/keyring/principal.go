@@ -110,6 +110,14 @@ func (k *Keyring) Key(id string, now time.Time) (*Key, error) {
 
 // Token finds whoever sends a token. The error is that of [Keyring.Key].
 func (k *Keyring) Token(text string, now time.Time) (*Principal, error) {
+	token, err := k.token(text, now)
+	if err != nil {
+		return nil, err
+	}
+	return token.Owner, nil
+}
+
+func (k *Keyring) token(text string, now time.Time) (*Token, error) {
 	if len(text) != tokenLength {
 		return nil, ErrUnknown
 	}
@@ -125,5 +133,5 @@ func (k *Keyring) Token(text string, now time.Time) (*Principal, error) {
 	if err := token.Refused(now); err != nil {
 		return nil, err
 	}
-	return token.Owner, nil
+	return token, nil
 }

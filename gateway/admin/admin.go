@@ -36,12 +36,13 @@ type Options struct {
 	// server besides localhost and addresses. Any other name could be one that
 	// a web page has pointed here, to read what a browser on this machine can.
 	// Health needs none: it says nothing that is worth it. Nor does a request with a
-	// token, which no web page has.
+	// token or a session, which such a page does not have.
 	Hosts []string
 	// Tokens finds who has sent a token, and MayOperate returns nil for somebody who may
 	// operate the server. Both are nil where there are no tokens.
 	Tokens     func(token string) (*gateway.Identity, error)
 	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
+	Sessions   Sessions
 	// Endpoint gives the endpoint of the SQS API to a caller who knows this
 	// server by that Host. It is required too.
 	Endpoint func(host string) string
@@ -82,7 +83,7 @@ var limits = gateway.Limits{
 func New(o Options) *gateway.Server {
 	var admin, elsewhere gateway.Door = newDoor(o), sqs.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
 	return gateway.New(gateway.Options{
-		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens,
+		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies,
 		Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
 			x.Entry.Unlogged = true // probes come all the time
@@ -132,6 +133,10 @@ func newDoor(o Options) *door {
 
 // Serve answers a request.
 func (d *door) Serve(x *gateway.Exchange) {
+	if x.Request.URL.Path == sessionPath {
+		d.session(x).ServeHTTP(x.Stream(), x.Request)
+		return
+	}
 	r, refused := d.authorize(x)
 	if refused != nil {
 		refused.ServeHTTP(x.Stream(), r)

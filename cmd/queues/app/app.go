@@ -133,7 +133,7 @@ func (a *App) open() error {
 	if c.Admin != off {
 		a.admin = admin.New(admin.Options{
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
-			Stuck: a.gateway.Stuck, Tokens: a.tokens(), MayOperate: a.mayOperate, Policy: a.policyOf,
+			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,
 			Certificate: a.shown(), RequireTLS: c.RequireTLS, TrustedProxies: proxies,
 		})
 	}

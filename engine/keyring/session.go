@@ -1,0 +1,60 @@
+package keyring
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ErrEnded is returned for a session whose time is over.
+var ErrEnded = errors.New("the session has ended")
+
+// Sessions trades tokens for values that stand in for them for a while. It keeps
+// no state: every server with the same keys and the same Secret accepts them.
+//
+// A value is "TOKEN-ID.END.MAC". The MAC depends on Secret and on the token's hash, so
+// neither a backup nor the keys file alone is enough to forge one.
+type Sessions struct {
+	Keys *Keyring
+	// Secret is the store's.
+	Secret [32]byte
+}
+
+// Begin returns a session that lasts from now on. The error is that of [Keyring.Token].
+func (s *Sessions) Begin(token string, now time.Time, lasts time.Duration) (string, error) {
+	t, err := s.Keys.token(token, now)
+	if err != nil {
+		return "", err
+	}
+	return s.seal(t, now.Add(lasts).Unix()), nil
+}
+
+// Find returns the owner of a session. The error is [ErrEnded] or that of
+// [Keyring.Token]: a session is accepted only while its token is.
+func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
+	id, rest, _ := strings.Cut(session, ".")
+	seconds, _, _ := strings.Cut(rest, ".")
+	end, err := strconv.ParseInt(seconds, 10, 64)
+	t := s.Keys.ring.Load().tokens[id]
+	if err != nil || t == nil || !hmac.Equal([]byte(session), []byte(s.seal(t, end))) {
+		return nil, ErrUnknown
+	}
+	if now.Unix() >= end {
+		return nil, ErrEnded
+	}
+	if err := t.Refused(now); err != nil {
+		return nil, err
+	}
+	return t.Owner, nil
+}
+
+func (s *Sessions) seal(t *Token, end int64) string {
+	claim := t.ID + "." + strconv.FormatInt(end, 10) + "."
+	mac := hmac.New(sha256.New, append(t.hash[:], s.Secret[:]...))
+	mac.Write([]byte(claim))
+	return claim + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
+}

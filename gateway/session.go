@@ -1,0 +1,57 @@
+package gateway
+
+import (
+	"net/http"
+	"strings"
+)
+
+// foreignSession refuses a session that is not used by the server's own page.
+var foreignSession = &Refusal{Reason: ForeignPage, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
+	`Programs send "Authorization: Bearer TOKEN".`}
+
+// SessionCookie returns the cookie that carries a session, without path and age.
+// Browsers share cookies among the ports of a host, so its name has the port.
+func (x *Exchange) SessionCookie(value string) *http.Cookie {
+	name := "queues_session"
+	if _, port, ok := splitHost(x.peer.host); ok && port != "" {
+		name += "_" + port
+	}
+	return &http.Cookie{Name: name, Value: value, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: x.peer.scheme == "https"}
+}
+
+// readSession identifies the caller by a session cookie. A cookie that is not valid
+// counts as none: its owner cannot see or remove it, and must be able to sign in again.
+func (s *Server) readSession(x *Exchange) *Refusal {
+	if s.o.Sessions == nil {
+		return nil
+	}
+	// Another port of the host can add cookies of the same name.
+	for _, c := range x.Request.CookiesNamed(x.SessionCookie("").Name) {
+		id, err := s.o.Sessions(c.Value)
+		if err != nil {
+			continue
+		}
+		if !x.isFromOwnPage() {
+			return foreignSession
+		}
+		x.identify(id)
+		break
+	}
+	return nil
+}
+
+// isFromOwnPage reports whether a browser says that the user, or a page with this
+// server's origin, made the request. SameSite is not enough: other ports and sibling
+// domains are the same site. Browsers send Sec-Fetch-Site only over TLS and to
+// localhost. Elsewhere a page can hide where it is, so silence proves nothing.
+func (x *Exchange) isFromOwnPage() bool {
+	h := x.Request.Header
+	if site := h.Get("Sec-Fetch-Site"); site != "" {
+		return site == "same-origin" || site == "none"
+	}
+	origin := h.Get("Origin")
+	if origin == "" {
+		origin = originOf(h.Get("Referer"))
+	}
+	return strings.EqualFold(origin, x.peer.scheme+"://"+x.peer.host)
+}
