@@ -104,7 +104,7 @@ linters:
         gateway:
           files: ["${base-path}/gateway/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
+          allow: [$gostd, queues/engine$, queues/gateway/calls$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
           deny:
             - { pkg: database/sql, desc: only a store speaks SQL }
         doors:
@@ -113,6 +113,10 @@ linters:
             - { pkg: queues/engine/sqlite, desc: doors do not know the store }
             - { pkg: database/sql, desc: only a store speaks SQL }
             - { pkg: queues/cmd, desc: cmd wires the doors and not the reverse }
+        calls:
+          files: ["${base-path}/gateway/calls/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/notice$]
         sigv4:
           files: ["${base-path}/gateway/sigv4/*.go", "!$test"]
           list-mode: strict

@@ -87,6 +87,8 @@ type Grant struct {
 	*Queue
 	engine *Engine
 	action Action
+	// observer is nil for a request that nobody observes.
+	observer Observer
 }
 
 // Open finds the queue that has the name and asks whether the principal may do
@@ -98,6 +100,14 @@ func (e *Engine) Open(ctx context.Context, who Principal, action Action, name Qu
 // OpenWith is [Engine.Open] for requests about tags, which the rules may ask for.
 // Queue is the engine's to set.
 func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
+	g, err := e.grant(ctx, a)
+	if g.observer = a.Who.observer(); g.observer != nil {
+		g.observer.Opened(a.Action, a.Name, g.Queue)
+	}
+	return g, err
+}
+
+func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	q, err := e.store.FindQueue(ctx, a.Name)
 	if err != nil && ErrorCode(err) != QueueNotFound {
 		return Grant{}, err

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"strings"
 )
 
 // CreateQueue makes a queue or finds the one that has the name. It returns
@@ -20,6 +21,8 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 			return CreateQueueResult{}, err
 		}
 	}
+	// The name outlives the request, and must not keep its memory.
+	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown, p.MaxQueues = e.options.NameCooldown, e.options.MaxQueues
 	return e.store.CreateQueue(ctx, p)
 }

@@ -19,7 +19,11 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
-	return g.engine.receive(ctx, p)
+	res, err := g.engine.receive(ctx, p)
+	if err == nil && g.observer != nil {
+		g.observer.Received(res.Messages)
+	}
+	return res, err
 }
 
 func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
@@ -126,7 +130,11 @@ func (g Grant) Release(ctx context.Context, deliveries []Delivery) error {
 	if err := g.permits(ActionReceive); err != nil {
 		return err
 	}
-	return g.engine.release(ctx, g.ID, deliveries)
+	err := g.engine.release(ctx, g.ID, deliveries)
+	if err == nil && g.observer != nil {
+		g.observer.Undone(deliveries)
+	}
+	return err
 }
 
 func (e *Engine) release(ctx context.Context, queue QueueID, deliveries []Delivery) error {

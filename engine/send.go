@@ -24,5 +24,9 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 		}
 		messages[i].ID = MessageID(id)
 	}
-	return g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages})
+	sent, err := g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages})
+	if err == nil && g.observer != nil {
+		g.observer.Sent(messages)
+	}
+	return sent, err
 }

@@ -27,6 +27,9 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	outcomes, err := g.engine.store.Acknowledge(ctx, AcknowledgeParams{
 		Queue: g.ID, Refs: refs, Stale: p.Stale, RefuseExpired: p.RefuseExpired,
 	})
+	if err == nil && g.observer != nil {
+		g.observer.Acknowledged(refs, outcomes)
+	}
 	return spread(results, at, outcomes, err)
 }
 
@@ -65,6 +68,9 @@ func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, err
 	outcomes, err := g.engine.store.ChangeVisibility(ctx, ChangeVisibilityParams{
 		Queue: g.ID, Changes: changes, Stale: p.Stale, RefuseExpired: p.RefuseExpired, MaxTotal: p.MaxTotal,
 	})
+	if err == nil && g.observer != nil {
+		g.observer.Changed(changes, outcomes)
+	}
 	return spread(results, at, outcomes, err)
 }
 

@@ -22,6 +22,8 @@ type Caller struct {
 	Principal string
 	// Signed is true when the head of the request says who sends it.
 	Signed bool
+	// key is the access key id of a caller who is believed.
+	key string
 	// proof is nil for somebody who proves nothing, which costs no memory then.
 	proof *proof
 }
@@ -59,7 +61,7 @@ func (c *Caller) Name() string {
 // callerOf makes the caller of a credential: what that leaves out gets the
 // server's defaults.
 func (x *Exchange) callerOf(c credential) Caller {
-	caller := Caller{Account: x.s.o.Account, Region: x.s.o.Region, Signed: c.signed}
+	caller := Caller{Account: x.s.o.Account, Region: x.s.o.Region, Signed: c.signed, key: c.key}
 	if engine.IsAccount(c.key) {
 		caller.Account = c.key
 	}

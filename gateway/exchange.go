@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"queues/gateway/calls"
 )
 
 // undoTimeout bounds how long giving back a claim may take. The client is gone
@@ -59,6 +61,8 @@ type Exchange struct {
 	set     int
 	// status is that of the answer.
 	status int
+	// trace follows the request for Options.Calls; see traced.
+	trace calls.Trace
 
 	// listed is true for a page whose origin is listed.
 	listed bool
@@ -222,6 +226,7 @@ func (x *Exchange) finish() {
 	x.ended = true
 	x.s.memory.release(x.held)
 	x.room.Unlock()
+	x.record()
 	x.log()
 	if x.gone {
 		// Otherwise net/http would make up a success without a body, and a

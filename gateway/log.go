@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"queues/gateway/calls"
 )
 
 const (
@@ -33,6 +35,10 @@ type Entry struct {
 	Queue fmt.Stringer
 	// Code is the error's; empty for none.
 	Code string
+	// Text is what the caller is told of the error, and Partial the first failed entry
+	// of a batch that succeeds. They are for [Options.Calls], not for the log.
+	Text    string
+	Partial *calls.Failure
 	// Cause is why, if the code does not say it, or a warning about a success; nil for no
 	// more.
 	Cause error

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/gateway/calls"
 	"queues/gateway/sigv4"
 )
 
@@ -28,6 +29,8 @@ type Options struct {
 	// Audit takes the lines of changes to queues, which Log's level must not hide.
 	// Nil for Log.
 	Audit *slog.Logger
+	// Calls remembers the requests. Nil to remember nothing.
+	Calls *calls.Log
 	// Signatures verifies who calls; the Holder of each of its keys is an
 	// [*Identity]. Nil to believe what requests say.
 	Signatures *sigv4.Verifier

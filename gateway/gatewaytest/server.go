@@ -18,6 +18,7 @@ import (
 
 	"queues/compat"
 	"queues/gateway"
+	"queues/gateway/calls"
 	"queues/gateway/sigv4"
 	"queues/gateway/sqs"
 	"queues/protocol"
@@ -55,6 +56,7 @@ type Options struct {
 	AllowOrigins   []string
 	Limits         gateway.Limits
 	Signatures     *sigv4.Verifier
+	Calls          *calls.Log
 	// Certificate lets the server speak TLS; see [ShownCertificate].
 	Certificate gateway.Certificate
 	RequireTLS  bool
@@ -74,7 +76,7 @@ func New(o Options) *gateway.Server {
 		Door: sqs.New(sqs.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
 		Log:  cmp.Or(o.Log, slog.New(slog.DiscardHandler)), Audit: o.Audit, Account: "000000000000", Region: region,
 		PublicURL: o.PublicURL, TrustedProxies: o.TrustedProxies, AllowOrigins: o.AllowOrigins, Limits: o.Limits, Drain: o.Drain, Busy: o.Busy,
-		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS,
+		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, Calls: o.Calls,
 	})
 }
 

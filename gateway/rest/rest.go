@@ -35,7 +35,7 @@ func fail(x *gateway.Exchange, status int, message string) {
 	}
 	code := strings.ReplaceAll(strings.ToLower(http.StatusText(status)), " ", "_")
 	body, _ := json.Marshal(map[string]failure{"error": {code, message, x.ID}}) // texts always can be
-	x.Entry.Protocol, x.Entry.Code = "rest", code
+	x.Entry.Protocol, x.Entry.Code, x.Entry.Text = "rest", code, message
 	x.SetHeader("Queues-Request-Id", x.ID)
 	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: body})
 }

@@ -2,6 +2,7 @@ package sqs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -114,7 +115,7 @@ func (d *Door) answer(c *call) protocol.Response {
 	if err != nil {
 		return c.fail(err)
 	}
-	c.Undo = result.Undo
+	c.Undo, c.Entry.Partial = result.Undo, failedEntries(result.Output)
 	c.Entry.Changes = c.Entry.Changes || result.Created
 	if result.Warning != "" {
 		c.Entry.Cause = errors.New(result.Warning)
@@ -171,6 +172,7 @@ func (c *call) decode() (err *protocol.Error) {
 // fail gives the answer for an error and keeps the error for the log.
 func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
+	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case protocol.RequestThrottled, protocol.Throttling, protocol.KmsThrottled:
 		c.RetryAfter(gateway.Busy) // their status does not say that this may pass

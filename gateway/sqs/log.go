@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/gateway/calls"
 	"queues/protocol"
 )
 
@@ -23,4 +24,31 @@ type queueName call
 func (c *queueName) String() string {
 	name := strings.TrimRight(cmp.Or(compat.QueueOf(c.decoded), c.req.Path), "/")
 	return name[strings.LastIndexByte(name, '/')+1:]
+}
+
+// failedEntries describes the entries that failed in the output of a batch; nil for
+// none. Clients often overlook them, since the status is 200.
+func failedEntries(output any) *calls.Failure {
+	var failed []protocol.BatchResultErrorEntry
+	switch out := output.(type) {
+	case *protocol.SendMessageBatchOutput:
+		failed = out.Failed
+	case *protocol.DeleteMessageBatchOutput:
+		failed = out.Failed
+	case *protocol.ChangeMessageVisibilityBatchOutput:
+		failed = out.Failed
+	}
+	if len(failed) == 0 {
+		return nil
+	}
+	f := &calls.Failure{Entries: len(failed)}
+	for _, kind := range protocol.Kinds() {
+		if kind.QueryCode == *failed[0].Code {
+			f.Code = kind.Shape
+		}
+	}
+	if text := failed[0].Message; text != nil {
+		f.Text = *text
+	}
+	return f
 }

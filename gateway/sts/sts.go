@@ -118,7 +118,7 @@ func (Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 }
 
 func fail(x *gateway.Exchange, status int, code, message string) {
-	x.Entry.Code = code
+	x.Entry.Code, x.Entry.Text = code, message
 	at := "Sender"
 	if status >= http.StatusInternalServerError {
 		at = "Receiver"

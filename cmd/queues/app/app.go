@@ -19,6 +19,7 @@ import (
 	"queues/engine/sqlite"
 	"queues/gateway"
 	"queues/gateway/admin"
+	"queues/gateway/calls"
 	"queues/gateway/certificate"
 	"queues/gateway/rest"
 	"queues/gateway/sqs"
@@ -43,6 +44,8 @@ type App struct {
 	engine     *engine.Engine
 	keys       *keyring.Keyring
 	authorizer *access.Authorizer
+	// calls is nil without an admin port, where nobody could read it.
+	calls *calls.Log
 	// certificate is nil when the ports speak plain HTTP.
 	certificate   *certificate.Pair
 	gateway       *gateway.Server
@@ -121,10 +124,13 @@ func (a *App) open() error {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}
 	a.engine = engine.New(a.store, rules)
+	if c.Admin != off {
+		a.calls = calls.New(c.Clock)
+	}
 	a.gateway = gateway.New(gateway.Options{
 		Door: a.apiDoor(), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
 		Signatures: a.signatures(), PublicURL: c.PublicURL, TrustedProxies: proxies, AllowOrigins: c.AllowOrigin, Drain: a.drain, Busy: a.store.Busy,
-		Certificate: a.shown(), RequireTLS: c.RequireTLS,
+		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls,
 		Limits: gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	})
 	if c.PortsStay {

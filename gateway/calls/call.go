@@ -1,0 +1,77 @@
+package calls
+
+import (
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/notice"
+)
+
+// Call is one request, or the empty receives of one caller from one queue.
+type Call struct {
+	// ID stays the same when further receives fold into the call.
+	ID uint64
+	// At is when the call ended, and First when the first of the folded ones did.
+	At, First time.Time
+	// Folded counts empty receives. It is zero for every other call.
+	Folded int
+	Who    Who
+	// Action is the door's name for the request; empty if it named none.
+	Action string
+	// Queue is the queue that the request named, whether it exists or not.
+	Queue  engine.QueueName
+	Status int
+	// Took is how long the server worked, and Waited how long a receive waited for
+	// messages beside that.
+	Took, Waited time.Duration
+	// Messages counts those that were sent, received, deleted or changed.
+	Messages int
+	// Failure is nil for a success. It is shared and must not be changed.
+	Failure *Failure
+
+	rev uint64
+	did engine.Action
+	// span is the delay of a send, or the new timeout of a change of visibility.
+	span time.Duration
+	// held and late are set for a message that was settled after its deadline: the
+	// time since its receive, and since that deadline.
+	held, late time.Duration
+}
+
+// Failure is the error of a call, or that of the first failed entry of a batch.
+type Failure struct {
+	// Code is one of the door's fixed codes, never a caller's text.
+	Code string
+	// Text is what the caller was told. The log removes what it repeats of the request.
+	Text string
+	// Entries counts the failed entries of a batch; zero if the whole call failed.
+	Entries int
+	// Cause is the engine's code; Internal for none.
+	Cause engine.Code
+	// Advice is set when the front refused the request.
+	Advice string
+}
+
+// Answer says in a few words what a call did, where its action does not.
+func (c *Call) Answer() string {
+	switch {
+	case c.Failure != nil && c.Failure.Entries > 0:
+		return strconv.Itoa(c.Failure.Entries) + " of the entries failed. " + c.Failure.Text
+	case c.Failure != nil:
+		return c.Failure.Text
+	case c.Folded > 0:
+		return "empty"
+	case c.Messages > 1:
+		return strconv.Itoa(c.Messages) + " messages"
+	case c.Messages == 0:
+		return ""
+	case c.did == engine.ActionReceive:
+		return "1 message"
+	case c.did == engine.ActionChangeVisibility:
+		return "to " + notice.Age(c.span)
+	case c.span > 0:
+		return "delayed for " + notice.Age(c.span)
+	}
+	return ""
+}

@@ -1,0 +1,59 @@
+package gateway
+
+import (
+	"strings"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+// Observer lets the engine tell [Options.Calls] what the request does.
+func (i *requestInfo) Observer() engine.Observer {
+	if i.s.o.Calls == nil {
+		return nil
+	}
+	return (*Exchange)(i).traced()
+}
+
+// traced returns the request's trace. It begins late, when the caller is known.
+func (x *Exchange) traced() *calls.Trace {
+	if x.trace.Begun() {
+		return &x.trace
+	}
+	c := &x.Caller
+	who := calls.Who{
+		Name: c.key, ID: c.Principal, Address: x.s.remote(x.Request), Namespace: engine.Namespace{Account: c.Account, Region: c.Region},
+	}
+	if id := c.Identity(); id != nil {
+		who.Name = id.ARN[max(strings.LastIndexByte(id.ARN, '/'), strings.LastIndexByte(id.ARN, ':'))+1:]
+	} else if len(c.key) > maxUnknownKey {
+		who.Name = c.Principal
+	}
+	if agent := x.Request.Header["User-Agent"]; len(agent) > 0 {
+		who.Client = calls.ClientOf(agent[0])
+	}
+	x.trace = x.s.o.Calls.Begin(who)
+	return &x.trace
+}
+
+// record puts the finished request into [Options.Calls].
+func (x *Exchange) record() {
+	e := &x.Entry
+	if x.s.o.Calls == nil || e.Unlogged {
+		return
+	}
+	status, failure := x.status, e.Partial
+	switch {
+	case x.gone: // a receiver that stops waiting is no error of the server
+		status = statusGone
+	case e.Code != "":
+		failure = &calls.Failure{Code: e.Code, Text: e.Text}
+		if e.Cause != nil {
+			failure.Cause = engine.ErrorCode(e.Cause)
+		}
+		if x.refusal != nil {
+			failure.Advice = advice[x.refusal.Reason]
+		}
+	}
+	x.traced().End(e.Action, status, x.worked, failure)
+}
