@@ -1,0 +1,129 @@
+package world
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"queues/integration/request"
+)
+
+// ErrRefused is returned for an answer that is not a success.
+var ErrRefused = errors.New("refused")
+
+// agents are the clients that callers claim to be.
+var agents = []string{"aws-sdk-go-v2/1.48.0", "Boto3/1.40.2", "aws-sdk-js/3.1175.0", "aws-sdk-java/2.31.6"}
+
+// Caller is a named program that uses a server without access keys.
+type Caller struct {
+	Endpoint, Name string
+	// Region is us-east-1 if empty.
+	Region string
+}
+
+// Message is a received message.
+type Message struct {
+	MessageID, Body, ReceiptHandle string
+	Attributes                     struct {
+		Receives int `json:"ApproximateReceiveCount,string"`
+	}
+}
+
+// Answer has the parts of answers that are of use here.
+type Answer struct {
+	Messages   []Message
+	Attributes map[string]string
+	Failed     []struct{ Message string }
+}
+
+// Call makes one call. The queue is empty for actions that have none.
+func (c Caller) Call(ctx context.Context, action, queue string, in request.Args) (out Answer, err error) {
+	if queue != "" {
+		in["QueueUrl"] = c.Endpoint + "/000000000000/" + queue
+	}
+	body, header, err := request.Encode(action, in, false)
+	if err != nil {
+		return out, err
+	}
+	n := int(crc32.ChecksumIEEE([]byte(c.Name)) >> 8)
+	header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+c.Name+"/20260101/"+cmp.Or(c.Region, "us-east-1")+"/sqs/aws4_request")
+	header.Set("User-Agent", agents[n%len(agents)])
+	header.Set("X-Forwarded-For", fmt.Sprintf("10.0.%d.%d", 1+n%5, 10+n%89))
+	if err = do(ctx, http.MethodPost, c.Endpoint, header, body, &out); err == nil && len(out.Failed) > 0 {
+		err = fmt.Errorf("%w: %v", ErrRefused, out.Failed)
+	}
+	if err != nil {
+		return out, fmt.Errorf("%s %s: %w", action, queue, err)
+	}
+	return out, nil
+}
+
+// Batch makes as many batch calls as the entries need.
+func (c Caller) Batch(ctx context.Context, action, queue string, entries []request.Args) error {
+	for part := range slices.Chunk(entries, 10) {
+		for i, e := range part {
+			e["Id"] = strconv.Itoa(i)
+		}
+		if _, err := c.Call(ctx, action, queue, request.Args{"Entries": part}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Receive receives up to n messages, and hides them for so many seconds.
+func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Message, error) {
+	out, err := c.Call(ctx, "ReceiveMessage", queue, request.Args{
+		"MaxNumberOfMessages": n, "VisibilityTimeout": seconds, "MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},
+	})
+	return out.Messages, err
+}
+
+// Delete deletes received messages.
+func (c Caller) Delete(ctx context.Context, queue string, messages []Message) error {
+	var entries []request.Args
+	for _, m := range messages {
+		entries = append(entries, request.Args{"ReceiptHandle": m.ReceiptHandle})
+	}
+	return c.Batch(ctx, "DeleteMessageBatch", queue, entries)
+}
+
+// Redrive returns a RedrivePolicy.
+func Redrive(target string, receives int) string {
+	return fmt.Sprintf(`{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:%s","maxReceiveCount":%d}`, target, receives)
+}
+
+// Admin calls the admin API, and decodes the answer into out unless that is nil.
+func Admin(ctx context.Context, method, url, body string, out any) error {
+	return do(ctx, method, url, http.Header{"Content-Type": {"application/json"}}, []byte(body), out)
+}
+
+func do(ctx context.Context, method, url string, header http.Header, body []byte, out any) error {
+	req, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header = header
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(resp.Body)
+	switch err = errors.Join(err, resp.Body.Close()); {
+	case err != nil:
+		return err
+	case resp.StatusCode >= 300:
+		return fmt.Errorf("%w: %s: %s", ErrRefused, resp.Status, text)
+	case out == nil || len(text) == 0:
+		return nil
+	}
+	return json.Unmarshal(text, out)
+}

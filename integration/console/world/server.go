@@ -1,0 +1,63 @@
+package world
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/engine/storetest"
+)
+
+// Server is a server in this process whose clock can be moved.
+type Server struct {
+	// Endpoint and Console are the URLs of the SQS API and of the admin port.
+	Endpoint, Console string
+	Clock             *storetest.ManualClock
+
+	stop    context.CancelFunc
+	stopped <-chan struct{}
+	running sync.WaitGroup
+	err     error
+}
+
+// Serve starts a server with temporary data. Its clock stands at a time.
+func Serve(c app.Config, at time.Time) (*Server, error) {
+	s := &Server{Clock: storetest.NewManualClock(at)}
+	// Callers claim their addresses as if they came through a proxy.
+	c.Dev, c.Clock, c.TrustedProxies = true, s.Clock, []string{"127.0.0.1"}
+	a, err := app.New(c)
+	if err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	s.Endpoint, s.Console, s.stop, s.stopped = "http://"+a.Addr(), "http://"+a.AdminAddr(), stop, ctx.Done()
+	s.running.Go(func() { s.err = a.Run(ctx) })
+	return s, nil
+}
+
+// RunClock lets the clock go on at the speed of the machine's. It can still be moved.
+func (s *Server) RunClock() {
+	s.running.Go(func() {
+		for last := time.Now(); ; {
+			select {
+			case <-s.stopped:
+				return
+			case <-time.After(25 * time.Millisecond):
+				passed := time.Since(last).Truncate(time.Millisecond)
+				s.Clock.Advance(passed)
+				last = last.Add(passed)
+			}
+		}
+	})
+}
+
+// As returns a caller of this server.
+func (s *Server) As(name string) Caller { return Caller{Endpoint: s.Endpoint, Name: name} }
+
+// Close stops the server and removes its data.
+func (s *Server) Close() error {
+	s.stop()
+	s.running.Wait()
+	return s.err
+}
