@@ -67,3 +67,6 @@ func (a arn) queue() (engine.QueueName, bool) {
 	ok := a.Service == "sqs" && a.Partition == Partition(a.Region) && engine.IsAccount(a.Account) && possibleName(a.Resource)
 	return name, ok
 }
+
+// QueueARN returns the ARN of a queue, for other doors.
+func QueueARN(name engine.QueueName) string { return queueARN(name) }

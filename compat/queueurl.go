@@ -38,3 +38,6 @@ func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 	}
 	return engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: name}, true
 }
+
+// QueueURL returns the URL that names the queue to this caller, for other doors.
+func (c Caller) QueueURL(name engine.QueueName) string { return queueURL(c, name) }

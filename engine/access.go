@@ -127,6 +127,15 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	return Grant{Queue: q, engine: e, action: a.Action}, nil
 }
 
+// May reports whether [Engine.Open] would allow the action on the queue.
+func (e *Engine) May(ctx context.Context, who Principal, action Action, q *Queue) bool {
+	a := Access{Who: who, Action: action, Name: q.Name}
+	if action != ActionCreate {
+		a.Queue = q
+	}
+	return e.options.Authorizer == nil || e.options.Authorizer.Authorize(ctx, a) == nil
+}
+
 // permits reports a use of the grant for another action.
 func (g Grant) permits(action Action) error {
 	if g.action != action {

@@ -134,8 +134,7 @@ func (e *Engine) MayList(ctx context.Context, who Principal, space Namespace) er
 // MayInspect reports whether the principal may see the settings and figures of the
 // queue.
 func (e *Engine) MayInspect(ctx context.Context, who Principal, q *Queue) bool {
-	auth := e.options.Authorizer
-	return auth == nil || auth.Authorize(ctx, Access{Who: who, Action: ActionInspect, Name: q.Name, Queue: q}) == nil
+	return e.May(ctx, who, ActionInspect, q)
 }
 
 // AwaitChange returns when the figures or settings of some queue may have changed

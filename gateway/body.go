@@ -84,8 +84,10 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	return body, nil
 }
 
-// isStranger reports whether the caller does not sign where others do.
-func (x *Exchange) isStranger() bool { return x.s.o.Signatures != nil && x.Caller.proof == nil }
+// isStranger reports whether the caller has no signature or token where others do.
+func (x *Exchange) isStranger() bool {
+	return (x.s.o.Signatures != nil || x.s.o.Tokens != nil) && x.Caller.proof == nil
+}
 
 // readAll reads a body of known length, or of at most limit bytes when the
 // length is negative. The room of the buffer is held until the request ends.

@@ -180,6 +180,9 @@ func (x *Exchange) Unwatch() {
 // as if it had no request.
 func (x *Exchange) GiveWay() { x.conn.giveWay() }
 
+// Stay ends GiveWay.
+func (x *Exchange) Stay() { x.conn.stay() }
+
 // takeBack undoes what the request claimed, once.
 func (x *Exchange) takeBack() {
 	undo := x.Undo

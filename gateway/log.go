@@ -152,6 +152,9 @@ func (x *Exchange) attrs(e event) []slog.Attr {
 		if warning := x.Entry.Cause; warning != nil {
 			attrs = append(attrs, slog.String("warning", clip(warning.Error(), maxLoggedCause)))
 		}
+		if x.Entry.Hint != nil {
+			attrs = append(attrs, slog.String("detail", clip(x.Entry.Hint(), maxLoggedCause)))
+		}
 		return attrs
 	}
 	attrs = append(attrs, slog.String("code", e.code))

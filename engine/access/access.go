@@ -14,6 +14,8 @@ import (
 type Identity struct {
 	Who      policy.Principal
 	Policies []*policy.Policy
+	// EveryAccount is set for an operator on the admin port; see [policy.Request].
+	EveryAccount bool
 }
 
 // Options configure an [Authorizer]. All are required.
@@ -62,6 +64,9 @@ var needs = func() map[engine.Action]policy.Needs {
 
 // Authorize decides about one request. Its error has a [DeniedError].
 func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
+	if reader, ok := a.Who.Identity.(Reader); ok {
+		return reader.authorize(a.Action)
+	}
 	need, known := needs[a.Action]
 	if !known {
 		return &engine.Error{Code: engine.Internal, Text: "no permission is known to " + string(a.Action)}
@@ -89,7 +94,7 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 		r.Actions |= need.Tags
 	}
 	if who, ok := a.Who.Identity.(*Identity); ok {
-		r.Principal, r.Identity = who.Who, who.Policies
+		r.Principal, r.Identity, r.EveryAccount = who.Who, who.Policies, who.EveryAccount
 	}
 	if a.Who.Request != nil {
 		r.Time, r.Values = a.Who.Request.Time(), a.Who.Request

@@ -11,6 +11,8 @@ type Request struct {
 	Identity []*Policy
 	// Queue is the policy of the queue, nil for none.
 	Queue *Policy
+	// EveryAccount lets the principal do in any account what its policies allow in its own.
+	EveryAccount bool
 
 	// Time is when the request came.
 	Time time.Time
@@ -145,7 +147,7 @@ func (r *Request) decide(a Actions) Decision {
 
 // owner reports whether the caller belongs to the queue's account.
 func (r *Request) owner() bool {
-	return r.Principal.Account != "" && r.Principal.Account == r.Resource.Account
+	return r.EveryAccount || r.Principal.Account != "" && r.Principal.Account == r.Resource.Account
 }
 
 // ask returns the first statement of a policy that denies the action, or else

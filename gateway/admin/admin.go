@@ -1,5 +1,5 @@
-// Package admin is the door for the server's operators: health, counts and backups
-// now, metrics and more later. It has a port of its own, so that the API port can be
+// Package admin is the door for the server's operators: health, backups, metrics, the
+// admin API and the console. It has a port of its own, so that the API port can be
 // opened to others without it.
 //
 // Liveness says that the process serves, and nothing more: a full disk is not
@@ -7,6 +7,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -21,6 +22,7 @@ import (
 
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/admin/api"
 	"queues/gateway/sqs"
 )
 
@@ -54,6 +56,17 @@ type Options struct {
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
 	// Backup makes a copy of the data; nil for a server that makes none.
 	Backup func(context.Context) (Copy, error)
+	// API serves /api/, and Metrics /metrics, to operators. Either may be nil.
+	API     *api.API
+	Metrics http.Handler
+	// Console serves the paths for which IsConsole is true. They hold no data and are
+	// open to everybody, so that people can sign in. Nil for no console.
+	Console   http.Handler
+	IsConsole func(path string) bool
+	// Connections bounds the open connections. Zero means [MaxConnections].
+	Connections int
+	// Audit takes a line for each change through the API. Nil for Log.
+	Audit *slog.Logger
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
 	RequireTLS     bool
@@ -67,14 +80,13 @@ const (
 	readyPath = "/health/ready"
 )
 
-// MaxConnections is how many connections the admin port has at most: they take
-// no descriptors from the API.
+// MaxConnections is how many connections the admin port has at most, unless it is
+// given more: they take no descriptors from the API.
 const MaxConnections = 32
 
-// limits are those of the admin port. Nothing on it needs a body but the forms that
-// are looked into, to see whose they are.
+// limits are those of the admin port. A message of 1 MiB can grow to 6 MiB in JSON.
 var limits = gateway.Limits{
-	MaxBody: 1 << 20, MaxMemory: 4 << 20, MaxHeader: 16 << 10, MaxConnections: MaxConnections, HearNewcomers: true,
+	MaxBody: 7 << 20, MaxMemory: 32 << 20, MaxHeader: 16 << 10, MaxConnections: MaxConnections, HearNewcomers: true,
 	HeaderTimeout: 5 * time.Second, BodyTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 60 * time.Second,
 }
 
@@ -82,9 +94,15 @@ var limits = gateway.Limits{
 // door, and tells SQS clients where theirs is.
 func New(o Options) *gateway.Server {
 	var admin, elsewhere gateway.Door = newDoor(o), sqs.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
+	limits := limits
+	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
+	var drain func()
+	if o.API != nil {
+		drain = o.API.Drain
+	}
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
-		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies,
+		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: drain,
 		Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
 			x.Entry.Unlogged = true // probes come all the time
 			if !isBackup(x) {
@@ -92,7 +110,7 @@ func New(o Options) *gateway.Server {
 			}
 			// This comes before the check of Host: the name is as right as the port is
 			// wrong.
-			if sqs.Owns(x) {
+			if !api.Owns(x.Request.URL.Path) && sqs.Owns(x) {
 				return elsewhere
 			}
 			return admin
@@ -107,14 +125,19 @@ type door struct {
 	health  healthCheck
 	// unready is true when the last health check failed.
 	unready atomic.Bool
+	// seats bounds the requests of the API whose connections do not give way.
+	seats chan struct{}
 }
 
 func newDoor(o Options) *door {
-	d := &door{o: o, health: healthCheck{check: o.Health}}
+	d := &door{o: o, health: healthCheck{check: o.Health}, seats: make(chan struct{}, MaxConnections/2)}
 	r := mux.NewRouter()
 	r.Path(livePath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.live)
 	r.Path(readyPath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.ready)
 	r.Path("/counts").Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.counts)
+	if o.Metrics != nil {
+		r.Path("/metrics").Methods(http.MethodGet, http.MethodHead).Handler(o.Metrics)
+	}
 	if o.Policy != nil {
 		r.Path(PolicyPath).Methods(http.MethodGet).HandlerFunc(d.policy)
 	}
@@ -126,15 +149,22 @@ func newDoor(o Options) *door {
 	// A page of another site must not make a browser do what changes something
 	// or costs much.
 	ownPages := http.NewCrossOriginProtection()
-	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", "the request comes from a web page of another site"}))
+	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", textForeign}))
 	d.handler = ownPages.Handler(r)
 	return d
 }
 
 // Serve answers a request.
 func (d *door) Serve(x *gateway.Exchange) {
-	if x.Request.URL.Path == sessionPath {
+	switch path := x.Request.URL.Path; {
+	case path == sessionPath:
 		d.session(x).ServeHTTP(x.Stream(), x.Request)
+		return
+	case d.o.API != nil && api.Owns(path):
+		d.serveAPI(x)
+		return
+	case d.o.Console != nil && d.o.IsConsole(path):
+		d.o.Console.ServeHTTP(x.Stream(), x.Request)
 		return
 	}
 	r, refused := d.authorize(x)
@@ -149,7 +179,11 @@ func (d *door) Serve(x *gateway.Exchange) {
 // to the end, and to those with a wrong token too. Without TLS there is nothing to see
 // on the way to this very machine, and probes know no certificates.
 func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
+	case api.Owns(x.Request.URL.Path) && (r.Reason != gateway.Exposed || hasToken):
+		api.Refused(r).Write(x)
+		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
 		r.Reason == gateway.Exposed && (isHealth(x.Request) || isLocal(x.Request)):
 		d.Serve(x)
@@ -199,9 +233,13 @@ func (d *door) knows(hostport string) bool {
 	return false
 }
 
-// reply answers with one status.
-func reply(code int, body status) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+// reply answers with one status or, under /api/, with the API's form of an error.
+func reply(code int, s status) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var body any = s
+		if api.Owns(r.URL.Path) {
+			body = api.NewError(code, s.Reason)
+		}
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(code)

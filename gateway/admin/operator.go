@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"queues/gateway"
+	"queues/gateway/admin/api"
 )
 
 // operatorKey finds in the context of a request the name of the operator who sent it.
@@ -25,17 +26,33 @@ func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
 	switch id := x.Caller.Identity(); {
 	case isHealth(r):
+		return r, nil
 	case id != nil:
 		if err := d.o.MayOperate(r.Context(), id, x.Info()); err != nil {
 			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not operate the server: a policy of theirs has to allow queue:Operate by that name"})
 		}
 		return r.WithContext(context.WithValue(r.Context(), operatorKey{}, id.ARN)), nil
-	case !d.knows(r.Host):
-		return r, reply(http.StatusForbidden, status{"error", "the Host of the request is not a name of this server: use its address, or name it with --admin-host"})
-	case d.o.Tokens != nil && !isLocal(r):
-		return r, unauthorized("callers on other machines need a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\"")
 	}
-	return r, nil
+	switch code, reason := d.admit(x); code {
+	case 0:
+		return r, nil
+	case http.StatusUnauthorized:
+		return r, unauthorized(reason)
+	default:
+		return r, reply(code, status{"error", reason})
+	}
+}
+
+// admit returns why a caller without a token is refused; zero if it is not.
+func (d *door) admit(x *gateway.Exchange) (code int, reason string) {
+	switch r := x.Request; {
+	case x.Caller.Identity() != nil:
+	case !d.knows(r.Host) && (d.o.Tokens == nil || isLocal(r) || !api.Owns(r.URL.Path)): // else the console asks to sign in
+		return http.StatusForbidden, "the Host of the request is not a name of this server: use its address, or name it with --admin-host"
+	case d.o.Tokens != nil && !isLocal(r):
+		return http.StatusUnauthorized, "callers on other machines need a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\""
+	}
+	return 0, ""
 }
 
 // unauthorized asks for a token.

@@ -46,7 +46,7 @@ func (a *App) warnOfOpen() {
 			warn("whoever reaches the server may do everything: there are no access keys; name their file with --keys")
 		}
 		if a.keys == nil && l == a.adminListener {
-			warn("whoever reaches the admin port may read its counts: there are no access keys; name their file with --keys")
+			warn("whoever reaches the admin port may read and change every queue: there are no access keys; name their file with --keys")
 		}
 		if a.certificate == nil && !a.config.RequireTLS && !here {
 			warn("what is sent can be read and repeated on its way: the connections are not encrypted; use --tls-cert and --tls-key")

@@ -50,7 +50,7 @@ func TestReachableWithKeys(t *testing.T) {
 	c.Insecure = true
 	open := run(t, c)
 	open.waitOutput(t, "whoever reaches the server may do everything")
-	open.waitOutput(t, "whoever reaches the admin port may read its counts")
+	open.waitOutput(t, "whoever reaches the admin port may read and change every queue")
 	open.waitOutput(t, "access  everybody may do everything")
 
 	// Others can reach loopback through a proxy.

@@ -56,7 +56,7 @@ func (a *App) announce() {
 	endpoint := a.endpoint("localhost")
 	if c.LogFormat == "json" {
 		a.log.Info("serving",
-			slog.String("endpoint", endpoint), slog.String("listen", a.Addr()), slog.String("admin", a.AdminAddr()),
+			slog.String("endpoint", endpoint), slog.String("listen", a.Addr()), slog.String("admin", a.AdminAddr()), slog.String("console", a.consoleURL()),
 			slog.String("data", a.dataFolder()), slog.Bool("temporary", a.temporary != ""), slog.String("sync", c.Sync),
 			slog.Bool("access_keys", a.keys != nil), slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
 			slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
@@ -76,6 +76,7 @@ func (a *App) announce() {
 		if a.adminMoved {
 			moved = "  (a free port, because " + c.Admin + " is taken)"
 		}
+		fmt.Fprintf(&b, "  console %s\n", a.consoleURL())
 		fmt.Fprintf(&b, "  health  %s%s\n", a.health("localhost"), moved)
 	}
 	access, credentials := "everybody may do everything, since there are no access keys (--keys)", "any credentials and region will do"

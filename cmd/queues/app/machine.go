@@ -93,7 +93,16 @@ func (m machine) connectionsByFiles() int {
 	if m.files == 0 {
 		return math.MaxInt
 	}
-	return max(1, m.files-storeFiles-admin.MaxConnections-gateway.SpareConnections)
+	return max(1, m.files-storeFiles-m.adminConnections()-gateway.SpareConnections)
+}
+
+// adminConnections bounds the connections of the admin port. Each open console holds a
+// few, so there are more where files are not scarce.
+func (m machine) adminConnections() int {
+	if m.files > 0 && m.files <= 4096 {
+		return admin.MaxConnections
+	}
+	return 256
 }
 
 // connections is the default of --max-connections.

@@ -10,7 +10,7 @@ info:
     - A field that does not apply is absent, never null. Unknown fields and parameters in a request are refused.
     - A list has `next` while there is more: pass it as `after`.
     - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `message_id`.
-    - Without access keys, a caller on the server's machine may do everything. With them that caller may only look, and a token
+    - Without access keys, every caller may do everything. With them a caller on the server's machine may only look, and a token
       or session may do what its policies allow.
 security: [{}, {token: []}, {session: []}]
 x-errors: &errors

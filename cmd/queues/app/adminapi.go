@@ -1,0 +1,26 @@
+package app
+
+import (
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+// adminAPI makes what the admin port serves under /api/.
+func (a *App) adminAPI() *api.API {
+	return api.New(api.Options{
+		Engine:     a.engine,
+		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
+		Version:    Version(),
+		Endpoint:   a.endpoint,
+		MayOperate: a.mayOperate,
+	})
+}
+
+// consoleURL is where a browser on this machine finds the console; empty without an
+// admin port.
+func (a *App) consoleURL() string {
+	if a.adminListener == nil {
+		return ""
+	}
+	return a.scheme() + reachable(a.AdminAddr(), "localhost") + "/"
+}

@@ -1,0 +1,94 @@
+// Package api serves the admin API: JSON under /api/ on the admin port. The console,
+// the command line and scripts all use it.
+//
+// openapi.yaml is the contract. Paths, methods and the names of parameters are read
+// from it, and the tests check every request and answer against it. A handler turns a
+// request into calls of the engine, which decides who may do what.
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway"
+)
+
+// Options configure an [API].
+type Options struct {
+	Engine *engine.Engine
+	// Home is the namespace of requests that name none.
+	Home engine.Namespace
+	// Version is the server's version.
+	Version string
+	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
+	Endpoint func(host string) string
+	// MayOperate returns nil for somebody with queue:Operate. It is needed only where
+	// there are tokens.
+	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
+}
+
+// API serves the admin API. Make one with [New].
+type API struct {
+	o      Options
+	engine *engine.Engine
+	// sqs applies SQS's rules, so that SQS clients can use whatever is made here.
+	sqs *compat.Service
+	// serving ends when the server begins to stop.
+	serving context.Context
+	stop    context.CancelFunc
+}
+
+// New returns an API. It does nothing between requests.
+func New(o Options) *API {
+	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine)}
+	a.serving, a.stop = context.WithCancel(context.Background())
+	return a
+}
+
+// Owns reports whether a path belongs to the API.
+func Owns(path string) bool { return path == "/api" || strings.HasPrefix(path, "/api/") }
+
+// Drain answers the requests that wait, and lets no further one wait.
+func (a *API) Drain() { a.stop() }
+
+// Serve answers a request that the admin port has let in. A caller without a token is
+// trusted to be on this machine, if there are tokens.
+func (a *API) Serve(x *gateway.Exchange) {
+	r := &request{api: a, x: x, ctx: x.Request.Context(), status: http.StatusOK}
+	answer, err := r.run()
+	var body []byte
+	if err == nil && answer != nil {
+		body, err = json.Marshal(answer)
+	}
+	switch {
+	case err != nil:
+		r.fail(err)
+	case r.streaming:
+	case answer == nil:
+		x.Write(gateway.Answer{Status: http.StatusNoContent})
+	case !r.changes() && len(body) > smallAnswer && !x.Take(int64(len(body))/2):
+		r.fail(errNoMemory)
+	default:
+		writeJSON(x, r.status, body)
+	}
+}
+
+// smallAnswer is the size in bytes up to which an answer always has room.
+const smallAnswer = 64 << 10
+
+func writeJSON(x *gateway.Exchange, status int, body []byte) {
+	protect(x)
+	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: append(body, '\n')})
+}
+
+// protect keeps browsers from storing an answer, running it, or giving it to another site.
+func protect(x *gateway.Exchange) {
+	x.SetHeader("Cache-Control", "no-store")
+	x.SetHeader("X-Content-Type-Options", "nosniff")
+	x.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+	x.SetHeader("Cross-Origin-Resource-Policy", "same-origin")
+}

@@ -1,0 +1,243 @@
+package api_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/access"
+	"queues/engine/policy"
+	"queues/engine/storetest"
+	"queues/gateway"
+	"queues/gateway/admin"
+	"queues/gateway/admin/api"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/openapitest"
+)
+
+// contract checks every request and answer of these tests.
+var contract = openapitest.MustLoad(api.OpenAPI)
+
+func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
+
+var (
+	home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
+	root = engine.Principal{Account: home.Account, ID: "root", Identity: &access.Identity{Who: policy.Principal{Kind: policy.Root, Account: home.Account}}}
+)
+
+// env is an admin port over an engine, with a clock that the test moves. It has no
+// sockets, so it works in a synctest bubble.
+type env struct {
+	t      testing.TB
+	clock  *storetest.ManualClock
+	store  engine.Store
+	engine *engine.Engine
+	server *gateway.Server
+	log    *gatewaytest.Log
+	// token is sent with each request; see as.
+	token string
+}
+
+// setup says how an env differs from the usual one.
+type setup struct {
+	keys   bool
+	engine engine.Options
+	// store replaces or wraps the store in memory.
+	store func(model engine.Store, clock engine.Clock, wakeups *engine.Wakeups) engine.Store
+	api   func(*api.Options)
+}
+
+func newEnv(t testing.TB) *env { return setup{}.start(t) }
+
+func (s setup) start(t testing.TB) *env {
+	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}}
+	log, wakeups := slog.New(slog.NewTextHandler(e.log, nil)), engine.NewWakeups(e.clock)
+	if e.store = storetest.NewModel(e.clock, wakeups.Report); s.store != nil {
+		e.store = s.store(e.store, e.clock, wakeups)
+	}
+	port := admin.Options{Log: log, Health: e.store.Health, Endpoint: func(string) string { return "http://localhost:9324" }}
+	if s.keys {
+		authorizer := access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
+		port.Sessions = admin.Sessions{Find: ownerOf, Begin: func(token string, _ time.Duration) (string, error) { return token, nil }}
+		port.MayOperate = func(ctx context.Context, id *gateway.Identity, r engine.RequestInfo) error {
+			return authorizer.MayOperate(ctx, id.Principal.(*access.Identity), r)
+		}
+	}
+	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
+	e.engine = engine.New(e.store, s.engine)
+	t.Cleanup(e.engine.Drain)
+	o := api.Options{Engine: e.engine, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
+	if s.api != nil {
+		s.api(&o)
+	}
+	port.API = api.New(o)
+	e.server = admin.New(port)
+	t.Cleanup(func() { e.server.Close() })
+	return e
+}
+
+// as returns the env of a user who has these permissions, such as "queue:Peek", or
+// "sqs:*@orders" for one queue. It needs a setup with keys.
+func (e *env) as(permissions ...string) *env {
+	user := *e
+	user.token = "may+" + strings.Join(permissions, "+")
+	return &user
+}
+
+func ownerOf(token string) (*gateway.Identity, error) {
+	permissions, ok := strings.CutPrefix(token, "may+")
+	if !ok {
+		return nil, errors.New("it is unknown")
+	}
+	who, _ := policy.ParsePrincipal("arn:aws:iam::" + home.Account + ":user/jordan")
+	id := &access.Identity{Who: who}
+	for permission := range strings.FieldsFuncSeq(permissions, func(r rune) bool { return r == '+' }) {
+		action, queue, one := strings.Cut(permission, "@")
+		resource := "*"
+		if one {
+			resource = "arn:aws:sqs:*:*:" + queue
+		}
+		p, err := policy.CompileIdentity(fmt.Sprintf(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":%q,"Resource":%q}]}`, action, resource))
+		if err != nil {
+			return nil, err
+		}
+		id.Policies = append(id.Policies, p)
+	}
+	return &gateway.Identity{Account: home.Account, ID: "AIDAJORDAN", ARN: who.ARN, Principal: id}, nil
+}
+
+// request makes a request from this machine. The body is nil, JSON text, or a value to
+// encode; header has names and values in turn.
+func (e *env) request(method, path string, body any, header ...string) *http.Request {
+	text, ok := body.(string)
+	if !ok && body != nil {
+		encoded, err := json.Marshal(body)
+		e.must(err)
+		text = string(encoded)
+	}
+	ctx := context.WithValue(e.t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9325})
+	r := httptest.NewRequestWithContext(ctx, method, path, strings.NewReader(text))
+	r.Host, r.RemoteAddr = "localhost:9325", "127.0.0.1:50000"
+	if text != "" {
+		r.Header.Set("Content-Type", "application/json")
+	}
+	if e.token != "" {
+		r.Header.Set("Authorization", "Bearer "+e.token)
+	}
+	for i := 0; i < len(header); i += 2 {
+		r.Header.Set(header[i], header[i+1])
+	}
+	return r
+}
+
+// serve answers a request and checks both against the contract.
+func (e *env) serve(r *http.Request) answer {
+	e.t.Helper()
+	w, err := contract.Serve(e.server, r)
+	if err != nil {
+		e.t.Error(err)
+	}
+	return answer{w, e.t}
+}
+
+func (e *env) do(method, path string, body any, header ...string) answer {
+	e.t.Helper()
+	return e.serve(e.request(method, path, body, header...))
+}
+
+// get makes a GET that must succeed.
+func (e *env) get(path string) answer {
+	e.t.Helper()
+	return e.do("GET", path, nil).status(200)
+}
+
+func (e *env) must(err error) {
+	e.t.Helper()
+	if err != nil {
+		e.t.Fatal(err)
+	}
+}
+
+type answer struct {
+	*httptest.ResponseRecorder
+	t testing.TB
+}
+
+func (a answer) status(want int) answer {
+	a.t.Helper()
+	if a.Code != want {
+		a.t.Fatalf("got status %d, want %d: %.500s", a.Code, want, a.Body)
+	}
+	return a
+}
+
+// fails checks the status and the code of an error.
+func (a answer) fails(status int, code string) answer {
+	a.t.Helper()
+	return a.status(status).has("code", code)
+}
+
+// has checks paths and their values, given in turn; see at.
+func (a answer) has(pairs ...any) answer {
+	a.t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		if got, want := a.at(pairs[i].(string)), fmt.Sprint(pairs[i+1]); got != want {
+			a.t.Errorf("%s: got %.500s, want %.500s", pairs[i], got, want)
+		}
+	}
+	return a
+}
+
+// at prints the value at a path such as "queues.0.name". In an array "*" is each
+// element and "#" their number. What is absent prints as nil does.
+func (a answer) at(path string) string {
+	a.t.Helper()
+	var v any
+	a.into(&v)
+	return fmt.Sprint(descend(v, strings.Split(path, ".")))
+}
+
+func (a answer) into(v any) {
+	a.t.Helper()
+	d := json.NewDecoder(strings.NewReader(a.Body.String()))
+	d.UseNumber()
+	if err := d.Decode(v); err != nil {
+		a.t.Fatalf("%v: %.500s", err, a.Body)
+	}
+}
+
+func descend(v any, path []string) any {
+	if len(path) == 0 {
+		return v
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		return descend(v[path[0]], path[1:])
+	case []any:
+		switch i, err := strconv.Atoi(path[0]); {
+		case path[0] == "#":
+			return len(v)
+		case path[0] == "*":
+			for i := range v {
+				v[i] = descend(v[i], path[1:])
+			}
+			return v
+		case err == nil && i < len(v):
+			return descend(v[i], path[1:])
+		}
+	}
+	return nil
+}

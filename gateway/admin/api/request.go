@@ -1,0 +1,165 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/gateway"
+)
+
+// request is one call of the API.
+type request struct {
+	api *API
+	x   *gateway.Exchange
+	ctx context.Context
+	// vars are the variables of the path.
+	vars  map[string]string
+	query url.Values
+	// space is the namespace that the call is about.
+	space engine.Namespace
+	who   engine.Principal
+	// operator is true for a caller with queue:Operate or its like, and readOnly for a
+	// caller without a token where there are tokens.
+	operator, readOnly bool
+	// status is that of a successful answer.
+	status    int
+	streaming bool
+}
+
+// run takes the request through the steps that all operations share.
+func (r *request) run() (any, error) {
+	op, err := r.route()
+	if err != nil {
+		return nil, err
+	}
+	r.x.Entry = gateway.Entry{Action: op.ID, Protocol: "admin", Queue: r, Changes: r.changes(), Unlogged: !r.changes()}
+	if r.query, err = url.ParseQuery(r.x.Request.URL.RawQuery); err != nil {
+		return nil, invalid("The query cannot be read: %v.", err)
+	}
+	if err := r.identify(); err != nil {
+		return nil, err
+	}
+	if err := r.check(op); err != nil {
+		return nil, err
+	}
+	return handlers[op.ID](r.api, r)
+}
+
+func (r *request) changes() bool { return r.x.Request.Method != http.MethodGet }
+
+// String names the request's queue in the log.
+func (r *request) String() string { return r.vars["name"] }
+
+// audit adds a detail to the line that every change has in the audit log, and gives a
+// GET such a line. The detail must hold nothing of a message's content.
+func (r *request) audit(format string, args ...any) {
+	r.x.Entry.Changes, r.x.Entry.Unlogged = true, false
+	r.x.Entry.Hint = func() string { return fmt.Sprintf(format, args...) }
+}
+
+// dryRun keeps the request out of the audit log.
+func (r *request) dryRun() { r.x.Entry.Changes, r.x.Entry.Unlogged = false, true }
+
+// named returns the full name of a queue in the request's namespace.
+func (r *request) named(name string) engine.QueueName {
+	return engine.QueueName{Namespace: r.space, Name: name}
+}
+
+// queue returns the name of the queue in the path.
+func (r *request) queue() engine.QueueName { return r.named(r.vars["name"]) }
+
+// open opens the queue in the path for an action.
+func (r *request) open(action engine.Action) (engine.Grant, error) {
+	return r.api.engine.Open(r.ctx, r.who, action, r.queue())
+}
+
+// confirm refuses to destroy unless the caller has typed the queue's name.
+func (r *request) confirm(typed string) error {
+	if typed != r.vars["name"] {
+		return errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the queue's name.")
+	}
+	return nil
+}
+
+// number returns a parameter that is a whole number.
+func (r *request) number(name string, absent, least, most int) (int, error) {
+	if !r.query.Has(name) {
+		return absent, nil
+	}
+	n, err := strconv.Atoi(r.query.Get(name))
+	if err != nil || n < least || n > most {
+		return 0, invalid("The parameter %s must be a whole number from %d to %d.", name, least, most)
+	}
+	return n, nil
+}
+
+// choice returns a parameter that has one of some values. The first is the default.
+func (r *request) choice(name string, values ...string) (string, error) {
+	value := r.query.Get(name)
+	if !r.query.Has(name) {
+		return values[0], nil
+	}
+	if !slices.Contains(values, value) {
+		return "", invalid("The parameter %s must be one of %s.", name, strings.Join(values, ", "))
+	}
+	return value, nil
+}
+
+// flag returns a parameter that is true or false.
+func (r *request) flag(name string) (bool, error) {
+	value, err := r.choice(name, "false", "true")
+	return value == "true", err
+}
+
+// limit returns the size of a page.
+func (r *request) limit() (int, error) { return r.number("limit", 100, 1, 1000) }
+
+// wait returns how long the caller wants to wait for news.
+func (r *request) wait() (time.Duration, error) {
+	n, err := r.number("wait", 0, 0, 25)
+	return time.Duration(n) * time.Second, err
+}
+
+// park returns a context to wait with. It ends at a time of the engine's clock, when
+// the caller leaves, or when the server stops.
+func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(r.ctx)
+	timer := r.api.engine.Clock().NewTimer(until)
+	go func() {
+		defer cancel()
+		select {
+		case <-timer.C():
+		case <-r.api.serving.Done():
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { timer.Stop(); cancel() }
+}
+
+// stream begins an answer that is a file to save. The handler then returns no value.
+// If it returns an error, the connection is cut, so that nobody takes a part for the whole.
+func (r *request) stream(contentType, filename string) http.ResponseWriter {
+	r.streaming = true
+	protect(r.x)
+	r.x.SetHeader("Content-Type", contentType)
+	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
+	w := r.x.Stream()
+	w.WriteHeader(http.StatusOK)
+	return w
+}
+
+// stamp formats a time for an answer. The zero time is empty.
+func stamp(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02T15:04:05.000Z")
+}

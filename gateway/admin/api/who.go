@@ -1,0 +1,108 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/access"
+	"queues/gateway"
+)
+
+// nameless is the sender, and the name in the log, of a caller without a token.
+const nameless = "admin"
+
+const textReadOnly = `Without a token you can only look. Make one with "queues keys new NAME --token" and sign in with it.`
+
+// identify works out who calls and about which namespace.
+func (r *request) identify() error {
+	id := r.x.Caller.Identity()
+	if r.space = r.api.o.Home; id != nil {
+		r.space.Account = id.Account
+	}
+	if in := r.query.Get("in"); in != "" {
+		region, account, both := strings.Cut(in, ",")
+		if !gateway.IsRegion(region) || both && !engine.IsAccount(account) {
+			return invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
+		}
+		if r.space.Region = region; both {
+			r.space.Account = account
+		}
+	}
+	r.who = engine.Principal{Account: r.space.Account, ID: nameless, Request: r.x.Info()}
+	if id == nil {
+		r.who.Identity, r.operator, r.readOnly = access.Reader{}, true, r.api.engine.Guarded()
+	} else {
+		r.operator = r.api.o.MayOperate(r.ctx, id, r.x.Info()) == nil
+		own := *id.Principal.(*access.Identity)
+		own.EveryAccount = r.operator
+		r.who.ID, r.who.Identity = id.ID, &own
+	}
+	r.x.Caller.Account, r.x.Caller.Region, r.x.Caller.Principal = r.space.Account, r.space.Region, r.who.ID // for the log
+	switch {
+	case r.readOnly && r.changes():
+		return errorf(http.StatusForbidden, "read_only", textReadOnly)
+	case id != nil && id.Account != r.space.Account:
+		return r.operate()
+	}
+	return nil
+}
+
+// operate refuses a caller who may not operate the server.
+func (r *request) operate() error {
+	if !r.operator {
+		return errorf(http.StatusForbidden, "forbidden", "This needs a policy that allows queue:Operate by that name.")
+	}
+	return nil
+}
+
+// caller returns the caller as SQS's rules know it.
+func (r *request) caller() compat.Caller {
+	return compat.Caller{
+		Account: r.space.Account, Region: r.space.Region, Principal: r.who.ID, Identity: r.who.Identity, Request: r.who.Request,
+		BaseURL: r.api.o.Endpoint(r.x.Host()),
+	}
+}
+
+// Can tells a client what to offer. The engine still decides each call.
+type Can struct {
+	Bodies    bool   `json:"bodies"`
+	Edit      bool   `json:"edit"`
+	Send      bool   `json:"send"`
+	Create    bool   `json:"create"`
+	Configure bool   `json:"configure"`
+	Purge     bool   `json:"purge"`
+	Delete    bool   `json:"delete"`
+	Operate   bool   `json:"operate"`
+	Hint      string `json:"hint,omitempty"`
+}
+
+// can returns what the caller may do with at least one of the queues or, if none is
+// given, with a queue of any name.
+func (r *request) can(queues ...*engine.Queue) Can {
+	if len(queues) == 0 {
+		queues = []*engine.Queue{{Name: r.named("*")}}
+	}
+	var missing []string
+	may := func(action engine.Action, permission string) bool {
+		ok := slices.ContainsFunc(queues, func(q *engine.Queue) bool { return r.api.engine.May(r.ctx, r.who, action, q) })
+		if !ok {
+			missing = append(missing, permission)
+		}
+		return ok
+	}
+	c := Can{
+		Bodies: may(engine.ActionPeek, "queue:Peek"), Edit: may(engine.ActionEdit, "queue:Edit"),
+		Send: may(engine.ActionSend, "sqs:SendMessage"), Create: may(engine.ActionCreate, "sqs:CreateQueue"),
+		Configure: may(engine.ActionConfigure, "sqs:SetQueueAttributes"), Purge: may(engine.ActionPurge, "sqs:PurgeQueue"),
+		Delete: may(engine.ActionDelete, "sqs:DeleteQueue"), Operate: r.operator,
+	}
+	if r.readOnly {
+		c.Hint = textReadOnly
+	} else if len(missing) > 0 {
+		c.Hint = "To do more, you need a policy that allows " + strings.Join(missing, ", ") + "."
+	}
+	return c
+}
