@@ -7,14 +7,13 @@ import (
 	"crypto/tls"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"queues/engine/secretfile"
 )
-
-// soon is how long before its end a certificate is warned of, when it is read.
-const soon = 7 * 24 * time.Hour
 
 // Options say where the certificate is. All are required.
 type Options struct {
@@ -26,14 +25,15 @@ type Options struct {
 
 // Pair is a certificate with its key. It is safe for concurrent use.
 type Pair struct {
-	options Options
-	current atomic.Pointer[tls.Certificate]
-	files   *secretfile.Watcher
+	options  Options
+	current  atomic.Pointer[tls.Certificate]
+	files    *secretfile.Watcher
+	reminder reminder
 }
 
 // Open reads the files and watches them until Close. Its errors say what to do.
 func Open(o Options) (*Pair, error) {
-	p := &Pair{options: o}
+	p := &Pair{options: o, reminder: reminder{log: o.Log}}
 	var err error
 	p.files, err = secretfile.Watch(secretfile.Options{
 		Load: p.load,
@@ -57,7 +57,30 @@ func (p *Pair) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.cu
 func (p *Pair) Reload() error { return p.files.Reload() }
 
 // Close ends the watching.
-func (p *Pair) Close() error { return p.files.Close() }
+func (p *Pair) Close() error {
+	defer p.reminder.set(time.Time{})
+	return p.files.Close()
+}
+
+// NameFor returns a name by which clients accept the certificate: host if it is one,
+// or if the certificate has only wildcards.
+func (p *Pair) NameFor(host string) string {
+	pair := p.current.Load()
+	if pair.Leaf.VerifyHostname(host) != nil {
+		for _, name := range names(pair) {
+			if !strings.HasPrefix(name, "*") {
+				return name
+			}
+		}
+	}
+	return host
+}
+
+// use shows a certificate to clients from here on.
+func (p *Pair) use(pair *tls.Certificate) {
+	p.current.Store(pair)
+	p.reminder.set(pair.Leaf.NotAfter)
+}
 
 // load reads the files and puts them to use if they belong together.
 func (p *Pair) load(files *secretfile.Watcher) error {
@@ -73,12 +96,12 @@ func (p *Pair) load(files *secretfile.Watcher) error {
 	if err != nil {
 		return fmt.Errorf("%s and %s are no certificate with its key: %w", p.options.CertFile, p.options.KeyFile, err)
 	}
-	p.current.Store(&pair)
+	p.use(&pair)
 	level := slog.LevelInfo
 	if time.Until(pair.Leaf.NotAfter) < soon {
 		level = slog.LevelWarn
 	}
-	p.options.Log.LogAttrs(context.Background(), level, "certificate is read", slog.Any("names", append(pair.Leaf.DNSNames, addresses(&pair)...)),
+	p.options.Log.LogAttrs(context.Background(), level, "certificate is read", slog.Any("names", names(&pair)),
 		slog.Time("expires", pair.Leaf.NotAfter))
 	for _, warning := range warnings {
 		p.options.Log.LogAttrs(context.Background(), slog.LevelWarn, "warning about the certificate's key", slog.String("warning", warning))
@@ -86,9 +109,9 @@ func (p *Pair) load(files *secretfile.Watcher) error {
 	return nil
 }
 
-// addresses are those that a certificate is for.
-func addresses(pair *tls.Certificate) []string {
-	var all []string
+// names returns the names and addresses that a certificate is for.
+func names(pair *tls.Certificate) []string {
+	all := slices.Clone(pair.Leaf.DNSNames)
 	for _, ip := range pair.Leaf.IPAddresses {
 		all = append(all, ip.String())
 	}

@@ -13,7 +13,11 @@ func (a *App) endpoint(host string) string {
 	if a.config.PublicURL != "" {
 		return strings.TrimSuffix(a.config.PublicURL, "/")
 	}
-	return a.scheme() + reachable(a.Addr(), host)
+	address := reachable(a.Addr(), host)
+	if name, port, err := net.SplitHostPort(address); err == nil && a.certificate != nil {
+		address = net.JoinHostPort(a.certificate.NameFor(name), port)
+	}
+	return a.scheme() + address
 }
 
 // health is the URL of readiness for such a caller; empty without an admin port. It

@@ -1,0 +1,63 @@
+package certificate
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// From soon before a certificate expires, the log has a line every remindEvery.
+const (
+	soon        = 7 * 24 * time.Hour
+	remindEvery = 24 * time.Hour
+)
+
+// reminder warns of a certificate that nobody renews.
+type reminder struct {
+	log *slog.Logger
+
+	mu    sync.Mutex
+	timer *time.Timer
+	// expires is zero when there is nothing to remind of.
+	expires time.Time
+}
+
+// set replaces the time to remind of. Zero stops the reminder.
+func (r *reminder) set(expires time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.expires = expires
+	r.schedule()
+}
+
+// schedule sets the timer. r.mu must be held.
+func (r *reminder) schedule() {
+	if r.timer != nil {
+		r.timer.Stop()
+	}
+	if r.expires.IsZero() {
+		return
+	}
+	wait := remindEvery
+	if left := time.Until(r.expires); left > soon {
+		wait = left - soon
+	} else if left > 0 {
+		wait = min(wait, left)
+	}
+	r.timer = time.AfterFunc(wait, r.remind)
+}
+
+func (r *reminder) remind() {
+	r.mu.Lock()
+	expires := r.expires
+	r.schedule()
+	r.mu.Unlock()
+	switch left := time.Until(expires); {
+	case expires.IsZero() || left > soon: // stopped or renewed meanwhile
+	case left > 0:
+		r.log.LogAttrs(context.Background(), slog.LevelWarn, "the certificate expires soon: renew it", slog.Time("expires", expires))
+	default:
+		r.log.LogAttrs(context.Background(), slog.LevelError, "the certificate has expired, and clients refuse it: renew it", slog.Time("expires", expires))
+	}
+}

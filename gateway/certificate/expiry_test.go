@@ -1,0 +1,56 @@
+package certificate
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"log/slog"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/gateway/gatewaytest"
+)
+
+// The log warns daily in a certificate's last week, without anybody reading it again.
+func TestExpiryIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		var log gatewaytest.Log
+		p := &Pair{reminder: reminder{log: slog.New(slog.NewTextHandler(&log, nil))}}
+		renew := func() { p.use(&tls.Certificate{Leaf: &x509.Certificate{NotAfter: time.Now().Add(90 * day)}}) }
+		after := func(days time.Duration, warnings, errors int) {
+			t.Helper()
+			time.Sleep(days * day)
+			synctest.Wait()
+			if got := log.Take(); strings.Count(got, "level=WARN") != warnings || strings.Count(got, "level=ERROR") != errors {
+				t.Errorf("want %d warnings and %d errors, got\n%s", warnings, errors, got)
+			}
+		}
+		renew()
+		after(82, 0, 0)
+		after(7, 7, 0)
+		after(2, 0, 2)
+		renew()
+		after(82, 0, 0)
+		p.reminder.set(time.Time{})
+		after(30, 0, 0)
+	})
+}
+
+func TestNameFor(t *testing.T) {
+	t.Parallel()
+	for want, leaf := range map[string]*x509.Certificate{
+		"localhost":          {DNSNames: []string{"queues.example.com", "localhost"}},
+		"queues.example.com": {DNSNames: []string{"*.example.com", "queues.example.com"}},
+		"10.0.0.7":           {DNSNames: []string{"*.example.com"}, IPAddresses: []net.IP{net.IPv4(10, 0, 0, 7)}},
+	} {
+		var p Pair
+		p.current.Store(&tls.Certificate{Leaf: leaf})
+		if got := p.NameFor("localhost"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
