@@ -33,7 +33,12 @@ func change(path string, create bool, edit func(*document) error) (_ *reader, er
 	if err != nil {
 		return nil, err
 	}
-	folder, err := lockFolder(filepath.Dir(t.File()))
+	unlock, err := lock(t.File())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, unlock()) }()
+	folder, err := os.Open(filepath.Dir(t.File()))
 	if err != nil {
 		return nil, err
 	}
@@ -66,24 +71,6 @@ func change(path string, create bool, edit func(*document) error) (_ *reader, er
 	return after, folder.Sync()
 }
 
-// lockFolder waits until nobody else changes the keys in a folder. The lock ends
-// when the folder is closed.
-func lockFolder(path string) (*os.File, error) {
-	folder, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	for {
-		err = syscall.Flock(int(folder.Fd()), syscall.LOCK_EX)
-		if err == nil {
-			return folder, nil
-		}
-		if !errors.Is(err, syscall.EINTR) {
-			return nil, errors.Join(fmt.Errorf("%s cannot be locked: %w", path, err), folder.Close())
-		}
-	}
-}
-
 // replace writes a file in place of another, if there is one, and lets the same
 // users read it.
 func replace(path string, data []byte) (err error) {
@@ -111,7 +98,7 @@ func replace(path string, data []byte) (err error) {
 func keepAccess(file *os.File, path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return giveToFolderOwner(file)
 	}
 	if err != nil {
 		return err
@@ -122,4 +109,21 @@ func keepAccess(file *os.File, path string) error {
 		}
 	}
 	return file.Chmod(info.Mode().Perm())
+}
+
+// giveToFolderOwner gives a new file of root to the owner of its folder, who is
+// mostly the user that the server runs as, and could replace the file anyway.
+func giveToFolderOwner(file *os.File) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	folder, err := os.Stat(filepath.Dir(file.Name()))
+	if err != nil {
+		return err
+	}
+	s, ok := folder.Sys().(*syscall.Stat_t)
+	if !ok || s.Uid == 0 || folder.Mode()&fs.ModeSticky != 0 {
+		return nil
+	}
+	return file.Chown(int(s.Uid), int(s.Gid))
 }

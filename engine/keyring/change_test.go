@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -156,5 +157,48 @@ func TestChangeRefused(t *testing.T) {
 	}
 	if data, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(data), byHand) {
 		t.Errorf("the file has changed: %v\n%s", err, data)
+	}
+}
+
+// Whoever can read the folder or the file can lock them. That must not keep a key enabled.
+func TestReadersCannotHoldUpAChange(t *testing.T) {
+	t.Parallel()
+	path := write(t, byHand)
+	for _, name := range []string{path, filepath.Dir(path)} {
+		file, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// Nor does the lock of a command that was killed.
+	if err := os.WriteFile(filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := keyring.SetDisabled(path, "AKIA1", true); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNewFileBelongsToTheFoldersOwner(t *testing.T) {
+	t.Parallel()
+	dir, want := t.TempDir(), os.Geteuid()
+	if want == 0 {
+		want = 1234
+		if err := os.Chown(dir, want, want); err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := filepath.Join(dir, "keys.yaml")
+	issue(t, path, "root", false)
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := int(info.Sys().(*syscall.Stat_t).Uid); got != want || info.Mode().Perm() != 0o600 {
+		t.Errorf("the file has owner %d and mode %v, want %d and 0600", got, info.Mode(), want)
 	}
 }
