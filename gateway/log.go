@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -106,6 +107,8 @@ type event struct {
 	// code is the error's; empty for none.
 	code       string
 	slow, gone bool
+	// cause tells errors of the same code apart; see gist.
+	cause uint32
 	// many is true for those of callers and queues that are not told apart.
 	many                                      bool
 	queue, region, account, principal, remote string
@@ -119,7 +122,23 @@ func (x *Exchange) event() event {
 	if x.Entry.Queue != nil {
 		e.queue = clip(x.Entry.Queue.String(), maxLoggedName)
 	}
+	if x.Entry.Cause != nil {
+		e.cause = gist(x.Entry.Cause.Error())
+	}
 	return e
+}
+
+// gist is a checksum of a cause without its numbers, times and hashes, which differ
+// each time that the same thing goes wrong.
+func gist(cause string) uint32 {
+	const shortestHash = 40
+	var words []byte
+	for word := range strings.FieldsFuncSeq(clip(cause, maxLoggedCause), func(r rune) bool { return strings.ContainsRune(` ('":`, r) }) {
+		if (word[0] < '0' || word[0] > '9') && len(word) < shortestHash {
+			words = append(words, word...)
+		}
+	}
+	return crc32.ChecksumIEEE(words)
 }
 
 // clone has none of the memory of the request that the event is cut from.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -422,5 +423,20 @@ func TestStuck(t *testing.T) {
 		stuck("and no more", true)
 		time.Sleep(4 * time.Second)
 		stuck("it has ended", false)
+	})
+}
+
+// Refusals of one client have a line each when their causes differ by more than numbers.
+func TestDifferentRefusalsHaveLines(t *testing.T) {
+	refuse := func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+		return compat.Result{}, &protocol.Error{Kind: protocol.InvalidSignature, Cause: errors.New(*call.Input.(*protocol.SendMessageInput).MessageBody)}
+	}
+	withLog(t, slog.LevelInfo, refuse, func(s *logged) {
+		for _, cause := range []string{"key AKIA2: no match", "key AKIA3: no match", "key AKIA3: expired (20260101T000000Z)", "key AKIA3: expired (20260101T000001Z)"} {
+			s.call("SendMessage", `{"QueueUrl":"q","MessageBody":"`+cause+`"}`, "us-east-1")
+		}
+		if got := lines(t, &s.log); len(got) != 3 {
+			t.Errorf("got %v, want 3 lines", got)
+		}
 	})
 }

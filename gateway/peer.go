@@ -27,11 +27,8 @@ func (s *Server) peerOf(r *http.Request) peer {
 		p.scheme = "https"
 	}
 	if p.trusted {
-		switch proto := firstOf(r.Header.Get("X-Forwarded-Proto")); strings.ToLower(proto) {
-		case "http":
-			p.scheme = "http"
-		case "https":
-			p.scheme = "https"
+		if protos := r.Header.Values("X-Forwarded-Proto"); len(protos) > 0 {
+			p.scheme = forwardedScheme(protos)
 		}
 		if host := firstOf(r.Header.Get("X-Forwarded-Host")); host != "" {
 			p.host = host
@@ -45,6 +42,17 @@ func (s *Server) peerOf(r *http.Request) peer {
 		}
 	}
 	return p
+}
+
+// forwardedScheme returns https only if every hop says so. A proxy may append to what
+// the client has written, so no single value can be believed.
+func forwardedScheme(protos []string) string {
+	for proto := range strings.SplitSeq(strings.Join(protos, ","), ",") {
+		if !strings.EqualFold(strings.TrimSpace(proto), "https") {
+			return "http"
+		}
+	}
+	return "https"
 }
 
 // trusts reports whether addr is a trusted proxy's.
