@@ -18,6 +18,8 @@ type DeniedError struct {
 	Foreign bool
 	// Statement is the one that denied; nil if none did.
 	Statement *policy.Statement
+	// Hint is a likely mistake, for the operator; mostly it is empty.
+	Hint string
 }
 
 // Error says it to the operator.
@@ -41,7 +43,23 @@ func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
 	}
 	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{
 		Who: r.Principal, Permission: d.Action, Reason: d.Reason, Resource: r.Resource.ARN(), Foreign: foreign, Statement: d.Statement,
+		Hint: regionHint(r, d),
 	}}
+}
+
+// regionHint points at a statement of the caller that fails by its region: clients
+// are often set to another one than their operator thinks.
+func regionHint(r *policy.Request, d policy.Decision) string {
+	if d.Reason != policy.NoIdentityAllows {
+		return ""
+	}
+	_, all := policy.Explain(r)
+	for _, j := range all {
+		if j.Policy >= 0 && j.Verdict == policy.OtherRegion && !j.Statement.Deny {
+			return j.Statement.String() + " of the caller's policy names this queue in another region, and the client is set to " + r.Resource.Region
+		}
+	}
+	return ""
 }
 
 // invited reports whether the queue's policy would allow a permission that the

@@ -17,6 +17,9 @@ const (
 	OnlyAccount
 	// OtherResource: it is about other queues.
 	OtherResource
+	// OtherRegion: it is about a queue of this name in another region. Only [Explain]
+	// tells this from OtherResource.
+	OtherRegion
 	// ConditionFails: one of its conditions does not hold.
 	ConditionFails
 )
@@ -30,6 +33,7 @@ func (v Verdict) String() string {
 		OtherPrincipal: "is for others",
 		OnlyAccount:    "leaves it to the account who may, by policies of their own",
 		OtherResource:  "is about other queues",
+		OtherRegion:    "is about this queue in another region",
 		ConditionFails: "has a condition that does not hold",
 	}[v]
 }
@@ -86,6 +90,17 @@ func (s *Statement) coversResource(r *Request) bool {
 	return false
 }
 
+// coversElsewhere reports whether the statement names the queue in any region.
+func (s *Statement) coversElsewhere(r *Request) bool {
+	for _, p := range s.resources {
+		p.region = pattern{text: anyText}
+		if p.covers(r) {
+			return !s.exceptResources && r.Resource.Region != ""
+		}
+	}
+	return false
+}
+
 // Judgement is how one statement was judged.
 type Judgement struct {
 	// Policy is the place of the statement's policy in Request.Identity, or -1
@@ -106,6 +121,9 @@ func Explain(r *Request) (Decision, []Judgement) {
 		for i := range p.statements {
 			j := Judgement{Policy: place, Statement: &p.statements[i]}
 			v, c := j.Statement.judge(r, d.Action)
+			if v == OtherResource && j.Statement.coversElsewhere(r) {
+				v = OtherRegion
+			}
 			if j.Verdict = v; c != nil {
 				j.Condition = c.name
 			}

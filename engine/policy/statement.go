@@ -141,6 +141,9 @@ func (c *compiler) compileActions(in *iam.Statement) {
 	}
 	if except {
 		found = everyAction &^ found
+	} else if c.Deny && found&ofSQS == ofSQS {
+		// Whoever denies sqs:* means to close the queue, to the console too.
+		found |= Peek | Edit
 	}
 	if !operate {
 		found &^= Operate
