@@ -22,7 +22,7 @@ var denialReasons = map[policy.Reason]string{
 
 // denied says in AWS's words why somebody may not do something.
 func denied(d *access.DeniedError, a about) *protocol.Error {
-	e := &protocol.Error{Kind: protocol.AccessDenied, Cause: d}
+	e := &protocol.Error{Kind: protocol.AccessDenied, Cause: d, Hint: func() string { return d.Hint }}
 	switch {
 	case d.Who.Kind == policy.Anonymous:
 		e.Message = "Access to the resource " + a.URL + " is denied."

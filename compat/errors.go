@@ -64,6 +64,7 @@ var translations = map[engine.Code]translation{
 	engine.MoveNotFound:      {protocol.ResourceNotFound, text("Task does not exist.")},
 	engine.MoveEnded:         {protocol.InvalidParameterValue, text("Only active tasks can be cancelled.")},
 	engine.Overloaded:        {protocol.RequestThrottled, text("The server has too much work waiting. Wait a short while and then retry the operation.")},
+	engine.Throttled:         {protocol.RequestThrottled, text("The queue is over its limit of requests a second. Wait a short while and then retry the operation.")},
 	engine.Unavailable:       {protocol.ServiceUnavailable, text("The server cannot do this at the moment. Retry later.")},
 	engine.OutcomeUnknown:    {protocol.ServiceUnavailable, text("The server cannot tell whether this was done. Retry later.")},
 	engine.Closed:            {protocol.ServiceUnavailable, text("The server is shutting down.")},
@@ -103,7 +104,7 @@ func translate(err error, a about) *protocol.Error {
 	if !ok {
 		return internal(err)
 	}
-	e := &protocol.Error{Kind: t.Kind, Cause: err}
+	e := &protocol.Error{Kind: t.Kind, Cause: err, RetryAfter: engine.RetryAfter(err)}
 	if t.Text != nil {
 		e.Message = t.Text(a)
 	}

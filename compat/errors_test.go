@@ -48,6 +48,7 @@ func TestTranslate(t *testing.T) {
 		engine.MoveEnded:            {protocol.InvalidParameterValue, "Only active tasks can be cancelled."},
 		engine.RecordChanged:        {protocol.InternalFailure, ""},
 		engine.Overloaded:           {protocol.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
+		engine.Throttled:            {protocol.RequestThrottled, "The queue is over its limit of requests a second. Wait a short while and then retry the operation."},
 		engine.Unavailable:          {protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},
 		engine.OutcomeUnknown:       {protocol.ServiceUnavailable, "The server cannot tell whether this was done. Retry later."},
 		engine.Closed:               {protocol.ServiceUnavailable, "The server is shutting down."},

@@ -14,6 +14,7 @@ type Engine struct {
 	clock   Clock
 	wakeups *Wakeups
 	sealer  *sealer
+	lanes   Limiter[lane]
 	sweeper *sweeper
 	mover   *sweeper
 	parked  chan struct{}
@@ -29,6 +30,8 @@ type Options struct {
 	// InFlightLimit bounds the messages of one queue in flight. Zero means
 	// 120,000.
 	InFlightLimit int64
+	// QueueRates bound the sends and receives of each queue.
+	QueueRates QueueRates
 	// NameCooldown blocks a queue's name after its deletion, and PurgeCooldown is
 	// the least time between two purges of a queue; zero for no such rule.
 	NameCooldown, PurgeCooldown time.Duration

@@ -1,6 +1,9 @@
 package engine
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // Code is the kind of a domain error. Callers branch on it, never on text.
 type Code uint8
@@ -69,6 +72,9 @@ const (
 	MessageNotInFlight
 	// Overloaded: too much work is waiting; nothing was done, try again.
 	Overloaded
+	// Throttled: the queue is over its rate; nothing was done, try again after
+	// [RetryAfter].
+	Throttled
 	// Unavailable: the store could not do it just now, for example because the
 	// disk is full; nothing was done, try again.
 	Unavailable
@@ -93,6 +99,8 @@ type Error struct {
 	Text string
 	// Err is the cause, nil for none.
 	Err error
+	// RetryAfter is how long to wait after Throttled.
+	RetryAfter time.Duration
 }
 
 // Error gives the text and the cause.

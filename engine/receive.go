@@ -9,13 +9,16 @@ import (
 // the wait is over, the context ends, its queue is deleted or the engine
 // drains; a result without messages is no error. While the in-flight limit
 // leaves no room, a waiting receive waits for room and one without a Wait fails
-// with InFlightLimit. Other errors as for [Store]. To remove what was received,
-// open the queue for ActionAcknowledge.
+// with InFlightLimit. A queue over its rate returns Throttled. Other errors as for
+// [Store]. To remove what was received, open the queue for ActionAcknowledge.
 //
 // Messages that were claimed for a context that ended are given back as if
 // they had not been received. Queue and InFlightLimit are the engine's to set.
 func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if err := g.permits(ActionReceive); err != nil {
+		return ReceiveResult{}, err
+	}
+	if err := g.throttle(); err != nil {
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit

@@ -8,10 +8,13 @@ import (
 
 // Send stores messages in their order, each under a new id, and returns their
 // ids and numbers. A message that the queue does not take fails the call, with
-// a code of [Queue.CheckIDs], DelayNotTaken or MessageTooLong; other errors as
-// for [Store].
+// a code of [Queue.CheckIDs], DelayNotTaken or MessageTooLong. A queue over its
+// rate returns Throttled; other errors as for [Store].
 func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) {
 	if err := g.permits(ActionSend); err != nil {
+		return nil, err
+	}
+	if err := g.throttle(); err != nil {
 		return nil, err
 	}
 	for i := range messages {

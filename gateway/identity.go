@@ -23,6 +23,8 @@ type Identity struct {
 	Account, ID, ARN string
 	// Principal is what the engine's authorizer knows it by.
 	Principal any
+	// Rate limits the requests that the access key signs.
+	Rate engine.Rate
 }
 
 // Token returns the request's bearer token.
@@ -88,6 +90,18 @@ func (x *Exchange) verify(body []byte) *Refusal {
 	id := claim.Key.Holder.(*Identity)
 	p.identity = id
 	x.Caller = Caller{Account: id.Account, Region: claim.Region, Principal: id.ID, Signed: true, proof: p}
+	return x.s.throttle(claim.KeyID, id.Rate)
+}
+
+// throttle counts a request of a key. The signature must be verified: the id of a key
+// is no secret, and whoever knows it could use up its rate.
+func (s *Server) throttle(key string, rate engine.Rate) *Refusal {
+	if rate.PerSecond == 0 {
+		return nil
+	}
+	if wait := s.keyRates.Take(key, rate, time.Now()); wait > 0 {
+		return overRate(key, rate.PerSecond, wait)
+	}
 	return nil
 }
 

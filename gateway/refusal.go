@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"time"
 )
 
 // Reason is why the front refuses a request.
@@ -19,7 +20,7 @@ const (
 	Full
 	// NoMemory is a server without room for the request or its answer.
 	NoMemory
-	// Busy is a server in which too much work waits.
+	// Busy is a server in which too much work waits, or a key over its rate.
 	Busy
 	// SlowBody and BrokenBody are bodies that did not arrive in time, or not whole.
 	SlowBody
@@ -55,6 +56,8 @@ type Refusal struct {
 	Text string
 	// Detail is for the log alone; mostly it is empty.
 	Detail string
+	// RetryAfter is how long the client should wait; zero if that is not known.
+	RetryAfter time.Duration
 }
 
 // Refusals without a limit in their text.
@@ -80,4 +83,10 @@ func tooLarge(limit int64) *Refusal {
 // longURL refuses a request line over the limit.
 func longURL(limit int) *Refusal {
 	return &Refusal{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
+}
+
+// overRate refuses a request of a key that has made too many.
+func overRate(key string, limit int, wait time.Duration) *Refusal {
+	return &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
+		"The access key %s is over its limit of %d requests a second. Wait a short while and then retry the operation.", key, limit)}
 }

@@ -19,14 +19,18 @@ var rests = map[Reason][2]time.Duration{
 	Unavailable: {time.Second, 5 * time.Second}, // somebody has to make room on the disk
 }
 
-// RetryAfter lets the answer say when the client may try again. Answers with status
-// 503 or 429 say so by themselves.
-func (x *Exchange) RetryAfter(r Reason) {
-	rest, ok := rests[r]
-	if !ok {
-		rest = rests[Unavailable]
+// RetryAfter lets the answer say when the client may try again: after the given time,
+// or, for zero, after one that suits the reason. Answers with status 503 or 429 say so
+// by themselves.
+func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
+	if after == 0 {
+		rest, ok := rests[r]
+		if !ok {
+			rest = rests[Unavailable]
+		}
+		after = (rest[0] + rand.N(rest[1]-rest[0])).Truncate(time.Millisecond)
 	}
-	after := (rest[0] + rand.N(rest[1]-rest[0])).Truncate(time.Millisecond) // so that both headers say the same
+	after = (after + time.Millisecond - 1).Truncate(time.Millisecond) // never too early
 	x.SetHeader("x-amz-retry-after", strconv.FormatInt(after.Milliseconds(), 10))
 	x.SetHeader("Retry-After", strconv.Itoa(int((after+time.Second-1)/time.Second)))
 }
@@ -36,10 +40,10 @@ func (x *Exchange) mayPass(status int) {
 	switch {
 	case status != http.StatusServiceUnavailable && status != http.StatusTooManyRequests || x.w.Header()["Retry-After"] != nil:
 	case x.refusal != nil:
-		x.RetryAfter(x.refusal.Reason)
+		x.RetryAfter(x.refusal.Reason, x.refusal.RetryAfter)
 	case x.s.draining.Load():
-		x.RetryAfter(Stopping)
+		x.RetryAfter(Stopping, 0)
 	default:
-		x.RetryAfter(Unavailable)
+		x.RetryAfter(Unavailable, 0)
 	}
 }

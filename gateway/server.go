@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/engine"
 	"queues/gateway/calls"
 	"queues/gateway/sigv4"
 )
@@ -89,6 +90,8 @@ type Server struct {
 	running   atomic.Int64
 	// ended gets a value when the last running request ended while draining.
 	ended chan struct{}
+	// keyRates counts the requests of access keys, by their ids.
+	keyRates engine.Limiter[string]
 }
 
 // New gives a server that listens nowhere yet.

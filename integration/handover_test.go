@@ -2,11 +2,12 @@ package integration
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,25 +44,40 @@ func (r *restarted) text() string {
 	return r.log.String()
 }
 
-// startRestarted starts a server with ports that the test has opened, if any.
-func startRestarted(t *testing.T, data string, ports ...*os.File) *restarted {
+var upgradeFrom = flag.String("upgrade-from", "", "an older program for TestRestartsUnnoticed to begin with")
+
+// installed is the path of a program that gets replaced.
+type installed string
+
+// install returns the path of the built program, and another one that leads to first,
+// or to the same if that is empty.
+func install(t *testing.T, first string) (built string, program installed) {
 	t.Helper()
-	path, err := builtBinary()
+	built, err := builtBinary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return startRestartedAt(t, path, data, ports...)
+	program = installed(filepath.Join(t.TempDir(), "queues"))
+	program.replace(t, cmp.Or(first, built))
+	return built, program
 }
 
-// startRestartedAt is startRestarted for a program at another path.
-func startRestartedAt(t *testing.T, path, data string, ports ...*os.File) *restarted {
+func (p installed) replace(t *testing.T, with string) {
+	t.Helper()
+	if err := errors.Join(os.Symlink(with, string(p)+".new"), os.Rename(string(p)+".new", string(p))); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// start starts a server with ports that the test has opened, if any.
+func (p installed) start(t *testing.T, args []string, ports ...*os.File) *restarted {
 	t.Helper()
 	setUp := "true"
 	if len(ports) > 0 {
 		setUp = fmt.Sprintf("export LISTEN_PID=$$ LISTEN_FDS=%d LISTEN_FDNAMES=queues.socket:admin", len(ports))
 	}
 	r := &restarted{serving: make(chan string, 1), ended: make(chan struct{})}
-	args := append([]string{"-c", setUp + ` && exec "$0" "$@"`, path}, serveArgs(data)...)
+	args = append([]string{"-c", setUp + ` && exec "$0" "$@"`, string(p)}, args...)
 	r.cmd = exec.Command("sh", append(args, "--log-format=json")...)
 	r.cmd.ExtraFiles = ports
 	r.cmd.Env = append(os.Environ(), "GORACE=halt_on_error=1")
@@ -138,16 +154,17 @@ func (c *tally) work(ctx context.Context, client *sqs.Client, queue *string) err
 	return nil
 }
 
-// 50 clients of the SDK, with its own three tries, notice nothing of ten restarts.
+// 50 clients of the SDK, with its own three tries, notice nothing of ten restarts and
+// an upgrade.
 func TestRestartsUnnoticed(t *testing.T) {
 	t.Parallel()
 	clients, restarts := 50, 10
 	if testing.Short() {
-		clients, restarts = 20, 2
+		clients, restarts = 20, 1
 	}
-	for name, restart := range map[string]func(t *testing.T) (url string, again func()){
-		"Replaced": func(t *testing.T) (string, func()) {
-			r := startRestarted(t, t.TempDir())
+	for name, restart := range map[string]func(t *testing.T, program installed) (url string, again func()){
+		"Replaced": func(t *testing.T, program installed) (string, func()) {
+			r := program.start(t, serveArgs(t.TempDir()))
 			return r.await(t), func() {
 				if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
 					t.Fatal(err)
@@ -155,7 +172,7 @@ func TestRestartsUnnoticed(t *testing.T) {
 				r.await(t)
 			}
 		},
-		"SocketActivated": func(t *testing.T) (string, func()) {
+		"SocketActivated": func(t *testing.T, program installed) (string, func()) {
 			data := t.TempDir()
 			var ports []*os.File
 			for range 2 {
@@ -171,7 +188,7 @@ func TestRestartsUnnoticed(t *testing.T) {
 				t.Cleanup(func() { port.Close() })
 				ports = append(ports, port)
 			}
-			r := startRestarted(t, data, ports...)
+			r := program.start(t, serveArgs(data), ports...)
 			return r.await(t), func() {
 				if err := r.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 					t.Fatal(err)
@@ -180,14 +197,21 @@ func TestRestartsUnnoticed(t *testing.T) {
 				if r.err != nil {
 					t.Errorf("the stop: %v\n%s", r.err, r.text())
 				}
-				r = startRestarted(t, data, ports...)
+				r = program.start(t, serveArgs(data), ports...)
 				r.await(t)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			url, again := restart(t)
+			built, program := install(t, *upgradeFrom)
+			// Not copied here: a file that this process has open for writing while it
+			// starts other programs cannot be run.
+			next := filepath.Join(t.TempDir(), "next")
+			if out, err := exec.Command("cp", built, next).CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+			url, again := restart(t, program)
 			newClient := func() *sqs.Client {
 				return sqs.New(sqs.Options{BaseEndpoint: &url, Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")})
 			}
@@ -206,13 +230,20 @@ func TestRestartsUnnoticed(t *testing.T) {
 				})
 			}
 			var longest time.Duration
-			for range restarts {
+			letWork := func() {
 				before := seen.calls.Load()
 				waitUntil(t, "the clients to work", func() bool { return seen.calls.Load() >= before+int64(10*clients) || t.Failed() })
+			}
+			for i := range restarts + 1 {
+				letWork()
+				if i == restarts {
+					program.replace(t, next)
+				}
 				begun := time.Now()
 				again()
 				longest = max(longest, time.Since(begun))
 			}
+			letWork()
 			stop()
 			all.Wait()
 			t.Logf("%d calls, %d of them tried again; the longest restart took %v", seen.calls.Load(), seen.retried.Load(), longest)
@@ -234,39 +265,37 @@ func waitUntil(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// A new program that cannot run does not end the old one.
+// A new program that would not start does not end the old one.
 func TestBrokenUpgrade(t *testing.T) {
 	t.Parallel()
-	path, err := builtBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	program := filepath.Join(t.TempDir(), "queues")
-	install := func(link string) {
+	built, program := install(t, "")
+	keys := filepath.Join(t.TempDir(), "keys.yaml")
+	writeKeys := func(text string) {
 		t.Helper()
-		if err := errors.Join(os.Symlink(link, program+".new"), os.Rename(program+".new", program)); err != nil {
+		if err := os.WriteFile(keys, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	install(path)
-	r := startRestartedAt(t, program, t.TempDir())
-	url := r.await(t)
+	writeKeys(keysFile(everybody))
+	r := program.start(t, append(serveArgs(t.TempDir()), "--keys", keys))
+	g := &guarded{server: &server{url: r.await(t)}}
 	restart := func() {
 		t.Helper()
 		if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
 			t.Fatal(err)
 		}
 	}
-	install("/bin/false")
-	restart()
-	waitUntil(t, "the refusal", func() bool { return strings.Contains(r.text(), "goes on as it is") })
-	if err := callPlainly(http.DefaultClient, url, "CreateQueue", `{"QueueName":"jobs"}`); err != nil {
-		t.Error(err)
+	for i, fault := range []func(){
+		func() { program.replace(t, "/bin/false") },
+		func() { program.replace(t, built); writeKeys("principles:") },
+	} {
+		fault()
+		restart()
+		waitUntil(t, "the refusal", func() bool { return strings.Count(r.text(), "goes on as it is") > i })
+		g.do(t, g.sign(t, wireJSON, root, time.Now(), "CreateQueue", args{"QueueName": "jobs"})).wantOK(t)
 	}
-	install(path)
+	writeKeys(keysFile(everybody))
 	restart()
 	r.await(t)
-	if err := callPlainly(http.DefaultClient, url, "GetQueueUrl", `{"QueueName":"jobs"}`); err != nil {
-		t.Error(err)
-	}
+	g.do(t, g.sign(t, wireJSON, root, time.Now(), "GetQueueUrl", args{"QueueName": "jobs"})).wantOK(t)
 }

@@ -1,5 +1,7 @@
 package protocol
 
+import "time"
+
 // Fault says whose mistake an error is.
 type Fault string
 
@@ -48,6 +50,8 @@ type Error struct {
 	// Hint finds out more for the log, where that costs something: it is called
 	// only when a line is written. Nil for no more. It never reaches the caller.
 	Hint func() string
+	// RetryAfter is how long a throttled caller should wait; zero if that is not known.
+	RetryAfter time.Duration
 }
 
 // New makes an error of this kind with its own text for the caller.

@@ -25,6 +25,8 @@ type Principal struct {
 	Expires time.Time
 	Keys    []*Key
 	Tokens  []*Token
+	// Limit holds for each of its keys that has none; nil if the file gives none.
+	Limit *Limit
 }
 
 // Name is that in the file.
@@ -59,6 +61,8 @@ func (c *Credential) Refused(now time.Time) error {
 type Key struct {
 	Credential
 	Secret Secret
+	// Limit is nil if the file gives none.
+	Limit *Limit
 	// Prepared is what [Options.Prepare] returned for the key.
 	Prepared any
 }

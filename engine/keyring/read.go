@@ -194,6 +194,7 @@ func (r *reader) principal(n *yaml.Node) {
 		"account":  r.text(&account, accountForm, accountHint),
 		"id":       r.text(&id, idForm, "an ID of letters and digits"),
 		"expires":  r.date(&p.Expires),
+		"limit":    r.limit(&p.Limit),
 		"policies": func(v *yaml.Node) { r.list(v, func(item *yaml.Node) { policies = append(policies, item) }) },
 		"keys":     func(v *yaml.Node) { r.list(v, func(item *yaml.Node) { r.key(item, p) }) },
 		"tokens":   func(v *yaml.Node) { r.list(v, func(item *yaml.Node) { r.token(item, p) }) },
@@ -276,7 +277,9 @@ func (r *reader) key(n *yaml.Node, p *Principal) {
 	var secret string
 	k := &Key{Credential: Credential{Owner: p}}
 	before := len(r.faults)
-	r.object(n, "a key", r.credential(&k.Credential, idForm, "secret", r.text(&secret, secretForm, "a secret without spaces")))
+	fields := r.credential(&k.Credential, idForm, "secret", r.text(&secret, secretForm, "a secret without spaces"))
+	fields["limit"] = r.limit(&k.Limit)
+	r.object(n, "a key", fields)
 	switch {
 	case len(r.faults) > before:
 		return

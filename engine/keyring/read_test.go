@@ -46,7 +46,7 @@ func TestFaults(t *testing.T) {
 		"OtherEncoding":     {"principals: # \xff", "UTF-8"},
 		"UnknownAlias":      {root + "    keys: *SECRET", ":5: aliases"},
 		"Alias":             {"principals: &SECRET []\nmore: *SECRET", ":2: aliases"},
-		"UnknownField":      {root + "    SECRET: x", ":5: this field is not known: a principal has account, expires, id, keys, name, policies, tokens"},
+		"UnknownField":      {root + "    SECRET: x", ":5: this field is not known: a principal has account, expires, id, keys, limit, name, policies, tokens"},
 		"UnknownTopField":   {root + "SECRET: x", ":5: this field is not known: the file has principals"},
 		"FieldIsList":       {root + "    [SECRET]: x", ":5: this field is not known"},
 		"FieldTwice":        {root + "    name: SECRET", ":5: name is there twice"},
@@ -66,7 +66,7 @@ func TestFaults(t *testing.T) {
 		"PolicyIsWrong":     {worker + "    policies:\n      - Statement: {Effect: Maybe}", ":7: policy of worker: statement 1"},
 		"KeyWithoutSecret":  {root + "    keys:\n      - id: AKIA1", ":6: a key needs id and secret"},
 		"KeyWithoutID":      {root + "    keys:\n      - secret: SECRET", ":6: a key needs id and secret"},
-		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, secret"},
+		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, limit, secret"},
 		"SecretOfTwoWords":  {root + "    keys:\n      - {id: AKIA1, secret: MY SECRET}", ":6: there has to be a secret without spaces"},
 		"KeyTwice":          {root + "    keys:\n      - {id: AKIA1, secret: SECRET}\n      - {id: AKIA1, secret: SECRET}", ":7: the id AKIA1 belongs to another"},
 		"DisabledIsNoFlag":  {root + "    keys:\n      - {id: AKIA1, secret: x, disabled: SECRET}", ":6: there has to be true or false here"},
@@ -114,5 +114,18 @@ func TestPolicies(t *testing.T) {
 	want := path + ":14: policy of worker: statement 1: none of its actions is one of queues"
 	if len(warnings) != 1 || warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", warnings, want)
+	}
+}
+
+func TestWrongLimits(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[string]string{
+		"100": "a limit like", "": "a limit like", "{burst: 5}": "a limit like", "{rate: 1, often: 2}": "a limit has burst, rate",
+		"{rate: 0}": "a number from 1", "{rate: 0.5}": "a number from 1", "{rate: 1, burst: 1000001}": "a number from 1",
+	} {
+		_, _, err := keyring.List(write(t, "principals:\n- name: root\n  account: \"000000000000\"\n  limit: "+limit+"\n"))
+		if err == nil || !strings.Contains(err.Error(), ":4: ") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want line 4 and %q", limit, err, want)
+		}
 	}
 }

@@ -175,7 +175,7 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case protocol.RequestThrottled, protocol.Throttling, protocol.KmsThrottled:
-		c.RetryAfter(gateway.Busy) // their status does not say that this may pass
+		c.RetryAfter(gateway.Busy, err.RetryAfter) // their status does not say that this may pass
 	}
 	return c.codec.EncodeError(err, c.ID)
 }

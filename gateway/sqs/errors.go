@@ -65,7 +65,9 @@ func errorOf(r *gateway.Refusal) *protocol.Error {
 	case gateway.Exposed:
 		return refusal(protocol.InvalidSecurity, r.Text)
 	case gateway.Busy:
-		return refusal(protocol.RequestThrottled, r.Text)
+		e := refusal(protocol.RequestThrottled, r.Text)
+		e.RetryAfter = r.RetryAfter
+		return e
 	default:
 		return refusal(protocol.ServiceUnavailable, r.Text)
 	}

@@ -61,7 +61,7 @@ func (a *App) openKeys() (err error) {
 	if !a.config.guarded() {
 		return nil
 	}
-	o := keyring.Options{File: a.config.Keys, Account: a.config.Account, Log: a.log, Prepare: prepareKey}
+	o := keyring.Options{File: a.config.Keys, Account: a.config.Account, Log: a.log, Prepare: a.prepareKey}
 	if a.config.KeyInEnvironment {
 		o.Getenv = os.Getenv
 	}
@@ -103,8 +103,10 @@ func (a *App) policyOf(ctx context.Context, arn string) (admin.QueuePolicy, erro
 }
 
 // prepareKey makes what verifies the signatures of a key.
-func prepareKey(k *keyring.Key) any {
-	return sigv4.NewKey(k.Secret.Reveal(), identityOf(k.Owner))
+func (a *App) prepareKey(k *keyring.Key) any {
+	id := identityOf(k.Owner)
+	id.Rate = a.config.rateOf(k)
+	return sigv4.NewKey(k.Secret.Reveal(), id)
 }
 
 // identityOf is a principal as the front and the engine's authorizer know it.

@@ -120,6 +120,7 @@ func (a *App) open() error {
 	if a.authorizer != nil {
 		rules.Authorizer = a.authorizer
 	}
+	rules.QueueRates = engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate}
 	if c.Cooldowns != off {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}
@@ -309,18 +310,13 @@ func (a *App) release() error {
 			errs = append(errs, l.Close())
 		}
 	}
-	if a.certificate != nil {
-		errs = append(errs, a.certificate.Close())
-	}
 	if a.engine != nil {
 		a.engine.Close()
 	}
 	if a.store != nil {
 		errs = append(errs, a.store.Close())
 	}
-	if a.keys != nil {
-		errs = append(errs, a.keys.Close())
-	}
+	errs = append(errs, a.closeSecrets())
 	if a.temporary != "" {
 		errs = append(errs, os.RemoveAll(a.temporary))
 	}

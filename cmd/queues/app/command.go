@@ -87,8 +87,11 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitOK
 }
 
-func (c serveCommand) run(ctx context.Context, _, stderr io.Writer) error {
+func (c serveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	c.Output = stderr
+	if c.DryRun {
+		return c.dryRun(stdout)
+	}
 	ports, err := handover.Receive()
 	if err := errors.Join(err, c.take(ports)); err != nil {
 		return err

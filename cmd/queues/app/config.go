@@ -25,6 +25,7 @@ type Config struct {
 	AdminHost      []string `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Names by which callers without a token may speak of the admin port, beside addresses and localhost."`
 	Keys           string   `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
 	Insecure       bool     `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
+	DryRun         bool     `help:"Check the settings, the keys and the certificate, and exit. Neither ports nor data are opened."`
 	Data           string   `env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
 	Sync           string   `env:"QUEUES_SYNC" placeholder:"MODE" help:"What an answer promises: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
 	Cooldowns      string   `env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second rules, by which the name of a deleted queue is blocked and a queue is purged only once: \"on\" or \"off\" (serve: on; dev: off)."`
@@ -38,6 +39,10 @@ type Config struct {
 	RequireTLS     bool     `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Refuse requests that came in the clear to this server, or to a trusted proxy in front of it."`
 	LogLevel       string   `env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
 	LogFormat      string   `env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
+	KeyRate        int      `env:"QUEUES_KEY_RATE" placeholder:"N" help:"Most requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
+	KeyBurst       int      `env:"QUEUES_KEY_BURST" placeholder:"N" help:"Most requests that a key may make at once after a pause (as many as --key-rate)."`
+	StandardRate   int      `env:"QUEUES_STANDARD_RATE" placeholder:"N" help:"Most sends a second, and most receives, of each standard queue; a batch counts once (no limit)."`
+	FIFORate       int      `name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
 	MaxBody        Size     `env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
 	MaxMemory      Size     `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Most bytes of requests and answers in memory at once (${default} here, by the memory that there is)."`
 	MaxConnections int      `env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Most open connections (${default} here, by the memory and the open files that are allowed)."`

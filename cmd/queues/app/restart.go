@@ -3,6 +3,8 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -26,6 +28,29 @@ func (c *Config) take(ports handover.Ports) error {
 	}
 	c.Listener, c.AdminListener, c.PortsStay = ports.API, ports.Admin, ports.Stay
 	return nil
+}
+
+// dryRun does all of a start that can be done beside a running server. The command
+// line is checked by then.
+func (c Config) dryRun(stdout io.Writer) error {
+	c = c.withDefaults()
+	a := &App{config: c, log: newLog(c, c.Output)}
+	if err := errors.Join(a.openKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(stdout, "nothing is wrong with the settings, the keys or the certificate")
+	return err
+}
+
+// closeSecrets stops watching the files of the keys and the certificate.
+func (a *App) closeSecrets() (err error) {
+	if a.certificate != nil {
+		err = a.certificate.Close()
+	}
+	if a.keys != nil {
+		err = errors.Join(err, a.keys.Close())
+	}
+	return err
 }
 
 // runUntilReplaced is Run, and lets a new version of the program take the place of
@@ -70,7 +95,7 @@ func (a *App) awaitSuccessor(ctx context.Context, asked <-chan os.Signal) *hando
 			return nil
 		case <-asked:
 		}
-		next, err := handover.Prepare(ctx, a.ports()...)
+		next, err := handover.Prepare(ctx, "--dry-run", a.ports()...)
 		if err == nil {
 			a.log.LogAttrs(ctx, slog.LevelInfo, "restarting: clients that come wait until the new program serves")
 			a.gateway.KeepPort()

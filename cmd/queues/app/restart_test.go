@@ -2,6 +2,8 @@ package app
 
 import (
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -43,4 +45,19 @@ func TestTakePorts(t *testing.T) {
 			t.Errorf("%s: the configuration is %+v", name, c)
 		}
 	}
+}
+
+// A dry run finds what would stop a start, while a server has the ports and the data.
+func TestDryRun(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	broken := filepath.Join(t.TempDir(), "broken")
+	if err := os.WriteFile(broken, []byte("principles:"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"serve", "--dry-run", "--listen", r.Addr(), "--data", r.config.Data}
+	wantExit(t, 0, "nothing is wrong", args...)
+	wantExit(t, 1, "this field is not known", append(args, "--keys", broken)...)
+	wantExit(t, 1, "no certificate with its key", append(args, "--tls-cert", broken, "--tls-key", broken)...)
+	wantExit(t, 2, "unknown flag --gone", append(args, "--gone")...)
 }

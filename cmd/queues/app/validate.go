@@ -35,6 +35,7 @@ func (c Config) Validate() error {
 		c.validateAddresses(),
 		c.validateURLs(),
 		c.validateTLS(),
+		c.validateRates(),
 		require(gateway.IsRegion(c.Region), "--region: %q is not the name of a region: use lower-case letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
 		require(has(syncModes, c.Sync), "--sync: %q is not a mode: use full, normal or off", c.Sync),

@@ -1,12 +1,14 @@
 package handover
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -15,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tryTimeout is how long a new program may take to tell its version.
+// tryTimeout is how long a new program may take for its dry run.
 const tryTimeout = 10 * time.Second
 
 // Successor is the program that is to take the place of this one, with the ports that
@@ -28,17 +30,18 @@ type Successor struct {
 }
 
 // Prepare finds the program where it was when this one was started, which is another
-// version by now after an upgrade, and sees that it runs. From here on the ports stay
-// open when their listeners are closed, until Start or Close.
-func Prepare(ctx context.Context, ports ...net.Listener) (*Successor, error) {
+// version by now after an upgrade, and runs it with the arguments of this one and the
+// flag dryRun, to see that it would start. From here on the ports stay open
+// when their listeners are closed, until Start or Close.
+func Prepare(ctx context.Context, dryRun string, ports ...net.Listener) (*Successor, error) {
 	program, err := exec.LookPath(os.Args[0])
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
-	if out, err := exec.CommandContext(ctx, program, "version").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%s does not run: %w: %s", program, err, out)
+	if out, err := exec.CommandContext(ctx, program, append(slices.Clone(os.Args[1:]), dryRun)...).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%s would not start: %w: %s", program, err, bytes.TrimSpace(out))
 	}
 	s := &Successor{program: program}
 	for _, l := range ports {

@@ -1,0 +1,83 @@
+package engine
+
+import (
+	"cmp"
+	"maps"
+	"sync"
+	"time"
+)
+
+// MaxRate bounds both numbers of a [Rate].
+const MaxRate = 1_000_000
+
+const (
+	// longestRetry is the longest wait that AWS's SDKs honour.
+	longestRetry = 5 * time.Second
+	// fewBuckets is how many buckets are not worth pruning.
+	fewBuckets = 64
+)
+
+// Rate limits calls. The zero value is no limit.
+type Rate struct {
+	PerSecond int
+	// Burst is how many calls may come at once after a pause; zero means PerSecond.
+	Burst int
+}
+
+// Limiter has a token bucket for each key. It forgets buckets that are full, so
+// its memory follows the keys in use, and it needs no timer. The zero value is
+// ready and safe for concurrent use.
+type Limiter[K comparable] struct {
+	mu      sync.Mutex
+	buckets map[K]bucket
+	// kept is how many buckets the last pruning left.
+	kept int
+}
+
+type bucket struct {
+	rate Rate
+	// full is when the bucket has all its tokens again.
+	full time.Time
+	// retry is when the last caller who was refused should come back.
+	retry time.Time
+}
+
+// Take spends a token and returns zero, or spends nothing and returns how long the
+// caller should wait. A key whose rate has changed starts with a full bucket.
+func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
+	if rate.PerSecond <= 0 {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.buckets == nil {
+		l.buckets = make(map[K]bucket)
+	}
+	if len(l.buckets) >= 2*l.kept+fewBuckets {
+		maps.DeleteFunc(l.buckets, func(_ K, b bucket) bool { return !b.full.After(now) })
+		l.kept = len(l.buckets)
+	}
+	b := l.buckets[key]
+	if b.rate != rate || !b.full.After(now) {
+		b = bucket{rate: rate, full: now}
+	}
+	wait := b.take(now)
+	l.buckets[key] = b
+	return wait
+}
+
+func (b *bucket) take(now time.Time) time.Duration {
+	interval := time.Second / time.Duration(b.rate.PerSecond)
+	next := b.full.Add(-interval * time.Duration(cmp.Or(b.rate.Burst, b.rate.PerSecond)-1))
+	if !next.After(now) {
+		b.full = b.full.Add(interval)
+		return 0
+	}
+	// Each refused caller is sent to a later token. If all came back for the next
+	// one, all but one would waste an attempt, and the SDKs have only three.
+	b.retry = b.retry.Add(interval)
+	if b.retry.Before(next) || b.retry.Sub(now) > longestRetry {
+		b.retry = next
+	}
+	return b.retry.Sub(now)
+}

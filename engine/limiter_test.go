@@ -1,0 +1,55 @@
+package engine
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestLimiter(t *testing.T) {
+	t.Parallel()
+	var l Limiter[string]
+	now := time.Unix(1e9, 0)
+	want := func(what, key string, rate Rate, waits ...int64) {
+		t.Helper()
+		var got []int64
+		for range waits {
+			got = append(got, l.Take(key, rate, now).Milliseconds())
+		}
+		if !slices.Equal(got, waits) {
+			t.Errorf("%s: waits of %v ms, want %v", what, got, waits)
+		}
+	}
+	rate := Rate{PerSecond: 10, Burst: 2}
+	want("a burst", "a", rate, 0, 0, 100, 200, 300)
+	want("another key", "b", rate, 0, 0, 100)
+	for range 3 {
+		now = now.Add(100 * time.Millisecond)
+		want("a caller who waited as told", "a", rate, 0)
+	}
+	now = now.Add(99 * time.Millisecond)
+	want("too early", "a", rate, 1)
+	now = now.Add(time.Hour)
+	want("after a long pause", "a", rate, 0, 0, 100)
+	want("a new rate", "a", Rate{PerSecond: 4}, 0, 0, 0, 0, 250)
+	want("a crowd", "c", Rate{PerSecond: 1}, 0, 1000, 2000, 3000, 4000, 5000, 1000)
+	want("no limit", "c", Rate{}, 0, 0)
+}
+
+// Keys that come and go leave nothing behind, and a busy key is not forgotten.
+func TestLimiterForgets(t *testing.T) {
+	t.Parallel()
+	var l Limiter[int]
+	now, slow := time.Unix(1e9, 0), Rate{PerSecond: 1}
+	l.Take(-1, slow, now)
+	for key := range 900 {
+		now = now.Add(time.Millisecond)
+		l.Take(key, Rate{PerSecond: 1000}, now)
+	}
+	if got := len(l.buckets); got > 2*fewBuckets {
+		t.Errorf("%d buckets, want at most %d", got, 2*fewBuckets)
+	}
+	if got, want := l.Take(-1, slow, now), 100*time.Millisecond; got != want {
+		t.Errorf("the busy key waits %v, want %v", got, want)
+	}
+}

@@ -1,0 +1,57 @@
+package integration
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/engine/storetest"
+)
+
+// A queue over its rate answers as AWS does, and says when to come back.
+func TestQueueRatesOnTheWire(t *testing.T) {
+	t.Parallel()
+	clock := storetest.NewManualClock(time.Now())
+	g := startGuardedWith(t, app.Config{StandardRate: 2, FIFORate: 1, Clock: clock})
+	home := g.as(t, wireJSON, root)
+	standard, fifo := home.create(t, nil), home.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
+	for _, w := range wires {
+		for _, test := range []struct {
+			action string
+			in     args
+			rate   int
+			wait   string
+		}{
+			{"SendMessage", args{"QueueUrl": standard, "MessageBody": "b"}, 2, "500"},
+			{"ReceiveMessage", args{"QueueUrl": standard}, 2, "500"},
+			{"SendMessageBatch", args{"QueueUrl": fifo, "Entries": []args{{"Id": "1", "MessageBody": "b", "MessageGroupId": "g"}}}, 1, "1000"},
+		} {
+			call := func(h holder) *reply { return g.do(t, g.sign(t, w, h, time.Now(), test.action, test.in)) }
+			for range test.rate {
+				call(nobody).wantCode(t, "AccessDenied") // which does not count
+				call(ann).wantOK(t)
+			}
+			got := call(ann).wantCode(t, "RequestThrottled")
+			if wait := got.Header.Get("x-amz-retry-after"); got.Status != 403 || wait != test.wait {
+				t.Errorf("%s: status %d, retry after %s ms; want 403 and %s", test.action, got.Status, wait, test.wait)
+			}
+		}
+		clock.Advance(time.Second)
+	}
+}
+
+// The log says that a policy is for another region than the client's.
+func TestHintAtAnotherRegion(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	abroad := holder{homeAccount, "abroad", `{"Statement":{"Effect":"Allow","Action":"sqs:*","Resource":"arn:aws:sqs:eu-west-1:*:jobs"}}`}
+	g.write(t, []holder{abroad})
+	for queue, want := range map[string]bool{"jobs": true, "other": false} {
+		g.log.Take()
+		g.do(t, g.sign(t, wireJSON, abroad, time.Now(), "GetQueueUrl", args{"QueueName": queue})).wantCode(t, "AccessDenied")
+		if got := g.log.Wait(t, "queue="+queue); strings.Contains(got, "in another region, and the client is set to us-east-1") != want {
+			t.Errorf("%s: want a hint: %t, got %s", queue, want, got)
+		}
+	}
+}
