@@ -47,6 +47,8 @@ func TestTranslate(t *testing.T) {
 		engine.MoveNotFound:         {protocol.ResourceNotFound, "Task does not exist."},
 		engine.MoveEnded:            {protocol.InvalidParameterValue, "Only active tasks can be cancelled."},
 		engine.RecordChanged:        {protocol.InternalFailure, ""},
+		engine.MessageInFlight:      {protocol.InternalFailure, ""},
+		engine.MessageNotInFlight:   {protocol.InternalFailure, ""},
 		engine.Overloaded:           {protocol.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
 		engine.Throttled:            {protocol.RequestThrottled, "The queue is over its limit of requests a second. Wait a short while and then retry the operation."},
 		engine.Unavailable:          {protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},

@@ -3,8 +3,6 @@ package engine
 import (
 	"context"
 	"slices"
-
-	"github.com/google/uuid"
 )
 
 // MaxEdits bounds the messages of one call to Edit.
@@ -29,25 +27,36 @@ const (
 type Edit struct {
 	Sequence uint64
 	Op       EditOp
-	// Target is where EditMove and EditDeadLetter put the message. It may be the
-	// message's own queue.
+	// Target is where EditMove and EditDeadLetter put the message. For EditMove it
+	// may be the message's own queue.
 	Target QueueID
 	// Content replaces the whole message in an EditMove, also its group, sender and
-	// delay; nil keeps it. The engine sets its ID and Dedup.
+	// delay; nil keeps it. The store sets its ID and Dedup.
 	Content *NewMessage
 }
 
 // EditParams change chosen messages of one queue.
 type EditParams struct {
 	Queue QueueID
-	// Edits happen in their order. At most [MaxEdits].
+	// Edits happen in their order. At most [MaxEdits]. All other writes wait for what
+	// moves, so keep that to a few MB.
 	Edits []Edit
 	// InFlight also removes and moves messages that are in flight.
 	InFlight bool
-	// Record, unless nil, returns a record to store in the same commit, as PutRecord
-	// would. Its argument has the Err of each edit; Sent is not known yet. It must be
+	// Record, unless nil, is stored in the same commit, as by PutRecord.
+	Record *Record
+	// RecordValue, unless nil, makes the record's value from the results. It must be
 	// quick, must not call the store, and may run more than once.
-	Record func([]Edited) Record
+	RecordValue func([]Edited) []byte
+}
+
+// RecordAfter returns the record to store with these results. Record must not be nil.
+func (p *EditParams) RecordAfter(results []Edited) Record {
+	r := *p.Record
+	if p.RecordValue != nil {
+		r.Value = p.RecordValue(results)
+	}
+	return r
 }
 
 // Edited is what became of one [Edit].
@@ -76,39 +85,45 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	if len(p.Edits) > MaxEdits {
 		return EditResult{}, &Error{Code: Internal, Text: "an edit names too many messages"}
 	}
-	p.Queue, p.Edits = g.ID, slices.Clone(p.Edits)
-	for i := range p.Edits {
-		if err := p.Edits[i].admit(targets); err != nil {
+	p.Queue = g.ID
+	for _, e := range p.Edits {
+		if err := e.check(e.target(targets)); err != nil {
 			return EditResult{}, err
 		}
 	}
-	return g.engine.store.(peeker).Edit(ctx, p)
+	res, err := g.engine.store.Edit(ctx, p)
+	for i, done := range res.Edits {
+		if e := p.Edits[i]; e.Content != nil && done.Err == nil {
+			g.engine.tails.tell(e.target(targets), []NewMessage{*e.Content}, []Sent{done.Sent})
+		}
+	}
+	return res, err
 }
 
-// admit checks an edit against its target, and gives new content its ids.
-func (e *Edit) admit(targets []Grant) error {
-	if e.Op < EditRemove || e.Op > EditDeadLetter || e.Content != nil && e.Op != EditMove {
-		return &Error{Code: Internal, Text: "an edit has no operation, or content that its operation does not take"}
-	}
-	if e.Op == EditRemove || e.Op == EditRelease {
-		return nil
-	}
+// target returns the edit's target if it was opened to send, else nil.
+func (e Edit) target(targets []Grant) *Queue {
 	i := slices.IndexFunc(targets, func(t Grant) bool { return t.action == ActionSend && t.ID == e.Target })
 	if i < 0 {
-		return &Error{Code: Internal, Text: "the target of an edit was not opened to send"}
-	}
-	if e.Content == nil {
 		return nil
 	}
-	id, err := uuid.NewRandom()
-	if err != nil {
-		return &Error{Code: Internal, Text: "no random bytes for a message id", Err: err}
+	return targets[i].Queue
+}
+
+// check applies the rules of a send to what the edit moves.
+func (e Edit) check(target *Queue) error {
+	switch {
+	case e.Op < EditRemove || e.Op > EditDeadLetter || e.Content != nil && e.Op != EditMove:
+		return &Error{Code: Internal, Text: "an edit has no operation, or content that its operation does not take"}
+	case e.Op == EditRemove || e.Op == EditRelease:
+		return nil
+	case target == nil:
+		return &Error{Code: Internal, Text: "the target of an edit was not opened to send"}
+	case e.Content == nil:
+		return nil
 	}
 	m := *e.Content
-	m.ID, m.Dedup, e.Content = MessageID(id), "", &m
-	if targets[i].Kind == FIFO {
-		// An id that was used before would drop the message as a duplicate.
-		m.Dedup = id.String()
+	if target.Kind == FIFO {
+		m.Dedup = m.ID.String() // stands in for the one that the store makes
 	}
-	return targets[i].admit(&m)
+	return target.admit(&m)
 }

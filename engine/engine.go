@@ -18,6 +18,7 @@ type Engine struct {
 	sweeper *sweeper
 	mover   *sweeper
 	parked  chan struct{}
+	tails   *tails
 }
 
 // Options configure an [Engine]. Clock, Log and Wakeups are required.
@@ -66,6 +67,7 @@ func New(store Store, o Options) *Engine {
 		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups.activity),
 		mover:   newSweeper(store.Move, o.Clock, o.Log, nil),
 		parked:  make(chan struct{}, o.MaxParked),
+		tails:   &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
 	}
 }
 

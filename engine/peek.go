@@ -75,7 +75,7 @@ type Peeked struct {
 	// Receives counts its receives in all queues, ReceivesHere those in this one.
 	Receives, ReceivesHere int
 	// FirstReceived is its first receive in any queue, LastReceived its last in this
-	// one; zero for none.
+	// one; zero for none. LastReceived may be the time of a later one that was undone.
 	FirstReceived, LastReceived time.Time
 	// Source is the queue that it left as a dead letter; zero for none.
 	Source QueueName
@@ -88,13 +88,13 @@ type Peeked struct {
 
 // Standing tells what is between a message and its next receive.
 type Standing struct {
-	// WaitsFor is, on a FIFO queue, the first message of its group if that is another
-	// one and is in flight; else zero.
+	// WaitsFor is, on a FIFO queue, the first hidden message before it in its group;
+	// zero for none.
 	WaitsFor uint64
-	// Noisy is true when its group on a standard queue is noisy (see [Store]).
+	// Noisy is true when its group on a standard queue was noisy at the last commit.
 	Noisy bool
-	// Ahead counts the visible messages with a smaller sequence number, up to
-	// [MaxCounted]. More is true when the store stopped counting before the end.
+	// Ahead counts the visible messages before it that have kept their place, up to
+	// [MaxCounted]. More is true when there are more than that.
 	Ahead int
 	More  bool
 }
@@ -123,7 +123,7 @@ func (g Grant) Peek(ctx context.Context, p PeekParams) (PeekResult, error) {
 		return PeekResult{}, &Error{Code: Internal, Text: "a peek names too many messages"}
 	}
 	p.Queue, p.Limit, p.BodyBytes = g.ID, min(max(p.Limit, 1), MaxPeek), max(p.BodyBytes, 0)
-	res, err := g.engine.store.(peeker).Peek(ctx, p)
+	res, err := g.engine.store.Peek(ctx, p)
 	g.redact(res.Messages)
 	return res, err
 }
@@ -134,7 +134,7 @@ func (g Grant) Standing(ctx context.Context, sequence uint64) (Standing, error) 
 	if err := g.permitsLooking(); err != nil {
 		return Standing{}, err
 	}
-	return g.engine.store.(peeker).Standing(ctx, g.ID, sequence)
+	return g.engine.store.Standing(ctx, g.ID, sequence)
 }
 
 // BlockedGroups returns up to limit blocked groups, the oldest head first. It takes
@@ -143,7 +143,7 @@ func (g Grant) BlockedGroups(ctx context.Context, limit int) ([]BlockedGroup, er
 	if err := g.permitsLooking(); err != nil || g.Kind != FIFO {
 		return nil, err
 	}
-	return g.engine.store.(peeker).BlockedGroups(ctx, g.ID, min(max(limit, 1), maxBlockedGroups))
+	return g.engine.store.BlockedGroups(ctx, g.ID, min(max(limit, 1), maxBlockedGroups))
 }
 
 // maxBlockedGroups bounds the counting that one call asks of the store.
@@ -166,11 +166,4 @@ func (g Grant) permitsLooking() error {
 		return nil
 	}
 	return g.permits(ActionPeek)
-}
-
-type peeker interface {
-	Peek(ctx context.Context, p PeekParams) (PeekResult, error)
-	Standing(ctx context.Context, queue QueueID, sequence uint64) (Standing, error)
-	BlockedGroups(ctx context.Context, queue QueueID, limit int) ([]BlockedGroup, error)
-	Edit(ctx context.Context, p EditParams) (EditResult, error)
 }

@@ -31,5 +31,6 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 	if err == nil && g.observer != nil {
 		g.observer.Sent(messages)
 	}
+	g.engine.tails.tell(g.Queue, messages, sent)
 	return sent, err
 }

@@ -121,6 +121,10 @@ type Store interface {
 	// receives and Sweep go on with the moves, Sweep with all visible messages
 	// that are to move and, on a FIFO queue, are the first of their group.
 	//
+	// On a queue that is OnHold every receive, also a repeated one, returns the zero
+	// result and changes no message. The update that ends the hold reports what is
+	// ready and what falls due.
+	//
 	// An empty result is not an error; it means that nothing could be received,
 	// or, with More, that the receive gave up before it had looked at everything.
 	// A receive does a bounded amount of work, which is too little only where very
@@ -148,6 +152,36 @@ type Store interface {
 	// is hidden again. It never counts as a receive. Result entries as for
 	// Acknowledge, and VisibilityLimit.
 	ChangeVisibility(ctx context.Context, p ChangeVisibilityParams) ([]error, error)
+
+	// Peek returns one page of a queue's messages, ordered by sequence number, in the
+	// state that they have now. It leaves out what is expired or purged. It changes
+	// nothing and does not wait for writes. Its work is bounded, and does not grow with
+	// other queues. The same holds for Standing and BlockedGroups, which may overlook
+	// what lies beyond [MaxCounted] other messages or 100 other groups.
+	Peek(ctx context.Context, p PeekParams) (PeekResult, error)
+	// Standing tells what is between a message and its next receive, or returns
+	// MessageGone.
+	Standing(ctx context.Context, queue QueueID, sequence uint64) (Standing, error)
+	// BlockedGroups returns up to limit blocked groups, the oldest head first. A
+	// standard queue has none.
+	BlockedGroups(ctx context.Context, queue QueueID, limit int) ([]BlockedGroup, error)
+	// Edit removes, releases and moves messages by their sequence numbers, which a
+	// queue never uses twice. An edit that cannot be done is left out, with the first
+	// of these codes that applies:
+	//
+	//   - MessageGone;
+	//   - MessageNotInFlight, for a release;
+	//   - MessageInFlight, unless InFlight is set. On a FIFO queue that is also the
+	//     answer to a move while the first message of the group is in flight, so that
+	//     a group keeps its order;
+	//   - NoTarget;
+	//   - TargetOfOtherKind, for a move without Content.
+	//
+	// A moved message is never dropped as a duplicate. References to a message that has
+	// left get MessageGone. The call returns RecordChanged, and does nothing, if the
+	// record has another version. On a full disk it still removes, releases and updates
+	// a record that exists.
+	Edit(ctx context.Context, p EditParams) (EditResult, error)
 
 	// ListSources gives one page of the queues whose redrive names the target,
 	// in its namespace, ordered by name.

@@ -16,6 +16,7 @@ type storedSettings struct {
 	ReceiveWait       time.Duration     `json:"receive_wait"`
 	VisibilityTimeout time.Duration     `json:"visibility_timeout"`
 	ContentDedup      bool              `json:"content_dedup,omitempty"`
+	OnHold            bool              `json:"on_hold,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
 	Extra             map[string]string `json:"extra"`
@@ -46,7 +47,7 @@ func (n storedName) name() engine.QueueName {
 // EncodeSettings returns the settings and the tags as they are stored.
 func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
-		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention,
+		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
 	}
 	if r := q.Redrive; r != nil {
@@ -76,7 +77,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 		return fmt.Errorf("tags: %w", err)
 	}
 	q.Settings = engine.Settings{
-		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention,
+		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,
 	}
 	if r := stored.Redrive; r != nil {

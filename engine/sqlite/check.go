@@ -97,7 +97,7 @@ var rules = []rule{
 		WHERE m.id IS NULL OR m.queue <> b.queue`},
 	{"a past that cannot be", `SELECT 'message ' || b.id FROM moved AS b JOIN messages AS m ON m.id = b.id LEFT JOIN deliveries AS d ON d.id = b.id
 		LEFT JOIN queue_state AS s ON s.epoch = b.queue AND s.number > 0 LEFT JOIN queues AS q ON q.number = s.number
-		WHERE b.sent > m.arrived OR b.prior < 1 OR b.first > m.arrived OR (m.fresh = 0 AND d.grp IS NULL)
+		WHERE b.sent > m.arrived OR b.prior < min(b.first, 1) OR b.first > m.arrived OR (m.fresh = 0 AND d.grp IS NULL)
 		OR (q.kind = 0 AND b.sent IS NULL) OR (q.kind <> 0 AND b.sent IS NOT NULL)`},
 	{"pasts that are counted wrong", `SELECT 'queue ' || s.number || ' counts ' || s.moved FROM queue_state AS s
 		WHERE s.number > 0 AND s.moved <> (SELECT count(*) FROM moved WHERE queue = s.epoch)`},

@@ -12,8 +12,8 @@ const (
 		RETURNING octet_length(meta) + octet_length(body)`
 	insertMovedSQL = `INSERT INTO moved (id, queue, sent, prior, first, account, region, name)
 		SELECT ?1, ?2, CASE WHEN ?3 THEN coalesce(b.sent, m.arrived) END,
-			coalesce(b.prior, 0) + d.receives, coalesce(b.first, d.first_receive), ?4, ?5, ?6
-		FROM messages AS m JOIN deliveries AS d ON d.id = m.id LEFT JOIN moved AS b ON b.id = m.id
+			coalesce(b.prior, 0) + coalesce(d.receives, 0), coalesce(nullif(b.first, 0), d.first_receive, 0), ?4, ?5, ?6
+		FROM messages AS m LEFT JOIN deliveries AS d ON d.id = m.id LEFT JOIN moved AS b ON b.id = m.id
 		WHERE m.id = ?7 RETURNING sent`
 	deadLettersSQL = `SELECT d.id, d.receives, m.id IS NOT NULL, m.sent, d.grp FROM deliveries AS d INDEXED BY deliveries_tries
 			LEFT JOIN moved AS m ON m.id = d.id

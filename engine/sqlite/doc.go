@@ -54,6 +54,7 @@
 // The calls of the contract. What only a standard queue does for a call is beside it:
 //
 //   - send.go, receive.go, release.go, acknowledge.go, visibility.go, counts.go
+//   - edit.go, peek.go, view.go: chosen messages, and looking without the writer
 //   - queues.go, settings.go, list.go, moves.go, sweep.go, records.go, leases.go
 //
 // What each kind of queue does in its own way, behind the interface kind:

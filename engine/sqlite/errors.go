@@ -50,6 +50,10 @@ func errQueueNotFound() error {
 	return &engine.Error{Code: engine.QueueNotFound, Text: "the queue does not exist"}
 }
 
+func errMessageGone() error {
+	return &engine.Error{Code: engine.MessageGone, Text: "the queue has no such message"}
+}
+
 func internal(format string, args ...any) error {
 	return &engine.Error{Code: engine.Internal, Text: fmt.Sprintf(format, args...)}
 }

@@ -86,7 +86,7 @@ func (q *queue) endOutlived(t *tx) error {
 	return t.run(t.w.endOutlived, nil, q.epoch, t.now-spanMS(q.snapshot.Retention))
 }
 
-// drop removes a visible message with everything that belongs to it.
+// drop removes a message with everything that belongs to it.
 func (q *queue) drop(t *tx, m candidate) error {
 	if m.class != fresh {
 		if err := t.runNow(t.w.removeDeliveryRow, nil, m.id); err != nil {

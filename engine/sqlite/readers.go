@@ -35,6 +35,8 @@ const readerCount = 4
 // would keep the WAL from being reset.
 type readers struct {
 	idle chan *reader
+	// views has a token for each reader that a view has or waits for.
+	views chan struct{}
 	// failed is told of every read that failed.
 	failed func(error)
 }
@@ -42,13 +44,14 @@ type readers struct {
 type reader struct {
 	conn              *sqlitedb.Conn
 	stored            storedStatements
+	view              viewStatements
 	list, sources     *sqlitedb.Stmt
 	moveSource, moves *sqlitedb.Stmt
 	records           *sqlitedb.Stmt
 }
 
 func openReaders(path string, o *Options, failed func(error)) (*readers, error) {
-	rs := &readers{idle: make(chan *reader, readerCount), failed: failed}
+	rs := &readers{idle: make(chan *reader, readerCount), views: make(chan struct{}, maxViews), failed: failed}
 	for range readerCount {
 		r, err := openReader(path, o)
 		if err != nil {
@@ -66,6 +69,7 @@ func openReader(path string, o *Options) (*reader, error) {
 	}
 	r := &reader{conn: c}
 	r.stored.prepare(c)
+	r.view.prepare(c)
 	prepareAll(c, []preparation{
 		{&r.list, "read.list", listQueuesSQL},
 		{&r.sources, "read.sources", listSourcesSQL},

@@ -136,6 +136,10 @@ func (c *claim) take(t *tx, p engine.ReceiveParams, last bool) error {
 	if err != nil {
 		return err
 	}
+	if q.snapshot.OnHold {
+		c.nextDue = never
+		return nil
+	}
 	if !t.w.reserve.held {
 		if err := t.roomToReceive(q); err != nil {
 			return err

@@ -40,29 +40,43 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 		return engine.Record{}, err
 	}
 	defer s.calls.Done()
-	stored := r
-	err := s.do(ctx, &request{name: "the change of a record", run: func(t *tx) error {
-		has := int64(0)
-		if err := t.run(t.w.recordVersion, func(row sqlitedb.Row) error { has = row.Int(0); return nil }, r.Kind, r.Key); err != nil {
+	var stored engine.Record
+	err := s.do(ctx, &request{name: "the change of a record", run: func(t *tx) (err error) {
+		if err := t.checkRecord(r); err != nil {
 			return err
 		}
-		if has != r.Version {
-			return &engine.Error{Code: engine.RecordChanged, Text: "the record " + r.Kind + "/" + r.Key + " was changed by somebody else; read it again"}
-		}
-		if r.Value == nil {
-			stored.Version = 0
-			return t.run(t.w.removeRecord, nil, r.Kind, r.Key)
-		}
-		if err := t.room(); err != nil {
+		if err := t.room(); err != nil && r.Value != nil {
 			return err
 		}
-		// Numbers of queues never come back, so neither do versions.
-		stored.Version = t.w.nextNumber
-		t.w.nextNumber++
-		return t.run(t.w.putRecord, nil, r.Kind, r.Key, stored.Version, r.Value)
+		stored, err = t.storeRecord(r)
+		return err
 	}})
 	if err != nil {
 		return engine.Record{}, err
 	}
 	return stored, nil
+}
+
+// checkRecord returns RecordChanged unless the stored record has the version of r.
+func (t *tx) checkRecord(r engine.Record) error {
+	has := int64(0)
+	if err := t.run(t.w.recordVersion, func(row sqlitedb.Row) error { has = row.Int(0); return nil }, r.Kind, r.Key); err != nil {
+		return err
+	}
+	if has != r.Version {
+		return &engine.Error{Code: engine.RecordChanged, Text: "the record " + r.Kind + "/" + r.Key + " was changed by somebody else; read it again"}
+	}
+	return nil
+}
+
+// storeRecord stores or removes a record, and returns it with its new version.
+func (t *tx) storeRecord(r engine.Record) (engine.Record, error) {
+	if r.Value == nil {
+		r.Version = 0
+		return r, t.run(t.w.removeRecord, nil, r.Kind, r.Key)
+	}
+	// Numbers of queues never come back, so neither do versions.
+	r.Version = t.w.nextNumber
+	t.w.nextNumber++
+	return r, t.run(t.w.putRecord, nil, r.Kind, r.Key, r.Version, r.Value)
 }

@@ -36,10 +36,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			m.ID = engine.MessageID(id)
 		}
 		meta := codec.EncodeMessage(&m.Message)
-		c.messages[i] = packedMessage{id: m.ID, meta: meta, body: m.Body, group: m.Group, dedup: m.Dedup, delay: -1}
-		if m.Delay != nil {
-			c.messages[i].delay = spanMS(*m.Delay)
-		}
+		c.messages[i] = pack(m, meta)
 		c.bytes += len(meta) + len(m.Body)
 	}
 	c.name, c.brief = "a send", true
@@ -80,6 +77,14 @@ type packedMessage struct {
 	group string
 	dedup string
 	delay int64
+}
+
+func pack(m *engine.NewMessage, meta []byte) packedMessage {
+	p := packedMessage{id: m.ID, meta: meta, body: m.Body, group: m.Group, dedup: m.Dedup, delay: -1}
+	if m.Delay != nil {
+		p.delay = spanMS(*m.Delay)
+	}
+	return p
 }
 
 func (q standard) send(t *tx, messages []packedMessage, sent []engine.Sent) error {

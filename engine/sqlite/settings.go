@@ -71,7 +71,25 @@ func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error)
 	}
 	t.publish = append(t.publish, func() { t.w.store.registry.put(&updated) })
 	if q.fifo != nil {
-		return &updated, q.fifo.settingsChanged(t, before)
+		if err := q.fifo.settingsChanged(t, before); err != nil {
+			return nil, err
+		}
+	}
+	if before.OnHold && !updated.OnHold {
+		return &updated, q.endHold(t)
 	}
 	return &updated, nil
+}
+
+// endHold reports what is ready and what falls due: receives that began to wait during
+// the hold know neither.
+func (q *queue) endHold(t *tx) error {
+	if err := q.settle(t); err != nil {
+		return err
+	}
+	t.ready(q, q.visible())
+	if q.nextDue != never {
+		t.due(q, max(q.nextDue, t.now))
+	}
+	return nil
 }

@@ -21,7 +21,7 @@ type statements struct {
 	fifoStatements
 	fairStatements
 
-	holdMessage *sqlitedb.Stmt
+	holdMessage, chosen *sqlitedb.Stmt
 
 	returnedIDs, freshIDs               *sqlitedb.Stmt
 	claimFresh, claimReturned           *sqlitedb.Stmt
@@ -65,6 +65,7 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 		{&w.recordVersion, "record.version", recordVersionSQL},
 		{&w.putRecord, "record.put", putRecordSQL},
 		{&w.removeRecord, "record.remove", removeRecordSQL},
+		{&w.chosen, "edit.choose", chosenSQL},
 		{&w.holdMessage, "send.hold", holdMessageSQL},
 		{&w.returnedIDs, "receive.returned_ids", returnedIDsSQL},
 		{&w.freshIDs, "receive.fresh_ids", freshIDsSQL},

@@ -267,7 +267,7 @@ func pagesOf(t *tx, batch []*request) int {
 	if !t.begun || t.writes == 0 {
 		return 0
 	}
-	bytes := 0
+	bytes := int(t.movedBytes)
 	for _, r := range batch {
 		bytes += r.bytes
 	}

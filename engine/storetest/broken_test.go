@@ -41,6 +41,9 @@ type bent struct {
 	move       func(context.Context) (engine.SweepResult, error)
 	putRecord  func(context.Context, engine.Record) (engine.Record, error)
 	lease      func(context.Context, engine.LeaseParams) (bool, error)
+	// beforePeek and beforeEdit bend what those calls are given.
+	beforePeek func(context.Context, *engine.PeekParams)
+	beforeEdit func(context.Context, *engine.EditParams)
 	// reports bends every report.
 	reports func(engine.Report) engine.Report
 	// reopened bends what is there after a restart.
@@ -174,7 +177,7 @@ type brokenStore struct {
 // the model at a time.
 func TestFaultsAreNoticed(t *testing.T) {
 	t.Parallel()
-	faults := slices.Concat(queueFaults(), sendFaults(), receiveFaults(), refFaults(), restFaults(), restartFaults(),
+	faults := slices.Concat(queueFaults(), sendFaults(), receiveFaults(), refFaults(), restFaults(), restartFaults(), editFaults(),
 		fifoFaults(), lockFaults(), dedupFaults(), attemptFaults(), redriveFaults(), letterFaults(), moveFaults(), taskFaults(), fairFaults(), recordFaults())
 	names := make(map[string]bool)
 	for _, broken := range faults {

@@ -69,7 +69,7 @@ func (e *env) tryEnded(ctx context.Context) {
 	d := e.one(q, "a")
 	for name, call := range queueCalls(q.ID, d.Ref) {
 		switch name {
-		case "DeleteQueue", "PurgeQueue", "Acknowledge", "ChangeVisibility", "Release", "StartMove", "CancelMove":
+		case "DeleteQueue", "PurgeQueue", "Acknowledge", "ChangeVisibility", "Release", "StartMove", "CancelMove", "Standing":
 			continue
 		}
 		if _, err := fateOf(call(ctx, e.store)); err != nil {

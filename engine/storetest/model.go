@@ -91,6 +91,7 @@ type modelMessage struct {
 	engine.Message
 	sequence uint64
 	sent     time.Time
+	arrived  time.Time
 	place    place
 	// due is the end of the delay or the deadline; it stays when that is over.
 	due time.Time

@@ -51,7 +51,7 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 func (m *Model) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
 	q.sequence++
 	m.world.arrivals++
-	msg := &modelMessage{Message: content, sequence: q.sequence, sent: now, arrival: m.world.arrivals}
+	msg := &modelMessage{Message: content, sequence: q.sequence, sent: now, arrived: now, arrival: m.world.arrivals}
 	if msg.ID == (engine.MessageID{}) {
 		msg.ID = engine.MessageID(uuid.New())
 	}

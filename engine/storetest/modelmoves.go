@@ -247,16 +247,23 @@ func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *mod
 
 // move makes a new message of one in another queue.
 func (m *Model) move(q, target *modelQueue, msg *modelMessage, now time.Time) {
+	m.moveAs(q, target, msg, engine.NewMessage{Message: msg.Message}, now)
+}
+
+// moveAs is move with the content given.
+func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMessage, now time.Time) {
 	here := engine.Report{Queue: q.ID}
 	there := m.settled(target, now)
 	begin := target.turn(now)
 	q.remove(msg)
-	content := msg.Message
+	content, delay := copyMessage(n.Message), target.Delay
 	content.ID = engine.MessageID(uuid.New())
-	if q.Kind == engine.FIFO {
+	if target.Kind == engine.FIFO {
 		content.Dedup = content.ID.String()
+	} else if n.Delay != nil {
+		delay = *n.Delay
 	}
-	target.postpone(m.arrive(target, content, now), target.Delay, &there, now)
+	target.postpone(m.arrive(target, content, now), delay, &there, now)
 	m.relined(q, &here, q.turn(now), now)
 	m.relined(target, &there, begin, now)
 	m.tell(here, there)

@@ -120,6 +120,9 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 		return nil, err
 	}
 	report := m.settled(q, now)
+	if q.OnHold && !changed.OnHold {
+		report.Ready, report.Due = len(q.messages), q.next(now)
+	}
 	q.Settings = changed.Settings.Clone()
 	q.Tags = maps.Clone(changed.Tags)
 	if q.Kind == engine.FIFO {

@@ -47,6 +47,10 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		return engine.ReceiveResult{}, err
 	}
 	reports := []engine.Report{m.settled(q, now)}
+	if q.OnHold {
+		m.tell(reports...)
+		return engine.ReceiveResult{}, nil
+	}
 	timeout := q.VisibilityTimeout
 	if p.Visibility != nil {
 		timeout = *p.Visibility

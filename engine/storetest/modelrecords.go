@@ -42,19 +42,30 @@ func (m *Model) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 	if _, err := m.begin(ctx); err != nil {
 		return engine.Record{}, err
 	}
-	name := recordName{r.Kind, r.Key}
-	if m.world.records[name].Version != r.Version {
-		return engine.Record{}, fail(engine.RecordChanged, "the record has another version")
+	if err := m.checkRecord(r); err != nil {
+		return engine.Record{}, err
 	}
+	return m.storeRecord(r), nil
+}
+
+func (m *Model) checkRecord(r engine.Record) error {
+	if m.world.records[recordName{r.Kind, r.Key}].Version != r.Version {
+		return fail(engine.RecordChanged, "the record has another version")
+	}
+	return nil
+}
+
+func (m *Model) storeRecord(r engine.Record) engine.Record {
+	name := recordName{r.Kind, r.Key}
 	if r.Value == nil {
 		delete(m.world.records, name)
 		r.Version = 0
-		return r, nil
+		return r
 	}
 	m.world.versions++
 	r.Version, r.Value = m.world.versions, bytes.Clone(r.Value)
 	m.world.records[name] = r
-	return r, nil
+	return r
 }
 
 // Lease takes, keeps or gives back a lease.

@@ -99,6 +99,22 @@ func (n *nodes) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	return n.next().ChangeVisibility(ctx, p)
 }
 
+func (n *nodes) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
+	return n.next().Peek(ctx, p)
+}
+
+func (n *nodes) Standing(ctx context.Context, queue engine.QueueID, sequence uint64) (engine.Standing, error) {
+	return n.next().Standing(ctx, queue, sequence)
+}
+
+func (n *nodes) BlockedGroups(ctx context.Context, queue engine.QueueID, limit int) ([]engine.BlockedGroup, error) {
+	return n.next().BlockedGroups(ctx, queue, limit)
+}
+
+func (n *nodes) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	return n.next().Edit(ctx, p)
+}
+
 func (n *nodes) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
 	return n.next().ListSources(ctx, p)
 }

@@ -34,6 +34,22 @@ func queueCalls(id engine.QueueID, ref engine.Ref) map[string]func(context.Conte
 		"DeleteQueue": func(ctx context.Context, s engine.Store) error {
 			return s.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: id})
 		},
+		"Peek": func(ctx context.Context, s engine.Store) error {
+			_, err := s.Peek(ctx, engine.PeekParams{Queue: id, Limit: 1})
+			return err
+		},
+		"Standing": func(ctx context.Context, s engine.Store) error {
+			_, err := s.Standing(ctx, id, 1)
+			return err
+		},
+		"BlockedGroups": func(ctx context.Context, s engine.Store) error {
+			_, err := s.BlockedGroups(ctx, id, 1)
+			return err
+		},
+		"Edit": func(ctx context.Context, s engine.Store) error {
+			_, err := s.Edit(ctx, engine.EditParams{Queue: id})
+			return err
+		},
 		"PurgeQueue": func(ctx context.Context, s engine.Store) error {
 			return s.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: id})
 		},

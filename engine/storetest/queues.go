@@ -52,6 +52,7 @@ func fullSettings() engine.Settings {
 			MaxReceives: 3,
 		},
 		ContentDedup: true,
+		OnHold:       true,
 		RedriveAllow: &engine.RedriveAllow{Who: engine.AllowListed, Sources: []engine.QueueName{
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},

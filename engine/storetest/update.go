@@ -44,10 +44,10 @@ func testUpdate(t testing.TB, e *env) {
 		t.Errorf("found (-want +got):\n%s", d)
 	}
 
-	want.Tags, want.Redrive, want.Extra = nil, nil, nil
+	want.Tags, want.Redrive, want.Extra, want.OnHold = nil, nil, nil, false
 	e.update(before, func(q *engine.Queue) {
 		clear(q.Tags)
-		q.Redrive, q.Extra = nil, nil
+		q.Redrive, q.Extra, q.OnHold = nil, nil, false
 	})
 	if d := diffQueues(&want, e.find(named("q"))); d != "" {
 		t.Errorf("found after taking things away (-want +got):\n%s", d)

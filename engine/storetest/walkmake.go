@@ -21,6 +21,7 @@ func (w *walk) settings(kind engine.Kind) engine.Settings {
 		MaxMessageBytes:   1024,
 		Retention:         pick(w, time.Minute, time.Hour, 24*time.Hour, 4*24*time.Hour, 4*24*time.Hour, 14*24*time.Hour),
 		VisibilityTimeout: pick[time.Duration](w, 0, time.Second, 30*time.Second, 30*time.Second, 10*time.Minute),
+		OnHold:            w.chance(12),
 		Redrive:           w.redrive(kind),
 		Extra:             map[string]string{"n": fmt.Sprint(w.rng.IntN(100))},
 	}

@@ -23,6 +23,7 @@ func walkOps(f Features) []walkOp {
 		{18, (*walk).acknowledge},
 		{18, (*walk).change},
 		{6, (*walk).release},
+		{5, (*walk).edit},
 		{1, (*walk).purge},
 		{3, (*walk).update},
 		{8, (*walk).advance},

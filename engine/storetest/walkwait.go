@@ -33,7 +33,7 @@ func (w *walk) tell() map[engine.QueueID]engine.Report {
 // receivable says whether the model would give something.
 func (w *walk) receivable(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
-	if mq == nil {
+	if mq == nil || mq.OnHold {
 		return false
 	}
 	now := w.e.clock.Now()

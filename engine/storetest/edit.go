@@ -1,0 +1,213 @@
+package storetest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func editTests() []test {
+	return []test{
+		{"Remove", testEditRemove},
+		{"Release", testEditRelease},
+		{"Move", testEditMove},
+		{"Content", testEditContent},
+		{"DeadLetter", testEditDeadLetter},
+		{"UnblocksGroup", testEditUnblocks},
+		{"Record", testEditRecord},
+		{"OneOfManyTakesAStep", testEditRace},
+	}
+}
+
+// What an edit may be left out for.
+const (
+	editGone     = int(engine.MessageGone)
+	editInFlight = int(engine.MessageInFlight)
+)
+
+// edits does the same to each message. The target may be nil.
+func edits(op engine.EditOp, target *engine.Queue, messages ...engine.Sent) []engine.Edit {
+	all := make([]engine.Edit, len(messages))
+	for i, m := range messages {
+		all[i] = engine.Edit{Sequence: m.Sequence, Op: op}
+		if target != nil {
+			all[i].Target = target.ID
+		}
+	}
+	return all
+}
+
+func editErrors(res engine.EditResult) (errs []error) {
+	for _, done := range res.Edits {
+		errs = append(errs, done.Err)
+	}
+	return errs
+}
+
+// edit wants one outcome for each edit. It forgets earlier reports.
+func (e *env) edit(q *engine.Queue, inFlight bool, all []engine.Edit, want ...int) []engine.Edited {
+	e.t.Helper()
+	e.log.take()
+	res, err := e.store.Edit(e.t.Context(), engine.EditParams{Queue: q.ID, Edits: all, InFlight: inFlight})
+	if got := e.outcomes("Edit", len(all), editErrors(res), err); !slices.Equal(got, want) {
+		e.t.Fatalf("Edit gave the codes %v, want %v (-1 is success): %v", got, want, editErrors(res))
+	}
+	return res.Edits
+}
+
+func (e *env) wantWoken(q *engine.Queue) {
+	e.t.Helper()
+	if e.log.take()[q.ID].Ready == 0 {
+		e.t.Fatalf("%s was not reported as ready", q.Name.Name)
+	}
+}
+
+// eachKind runs a test with a standard, a fair and a FIFO queue, and a second queue of
+// the kind. The first has a1 in flight, and b1 and b2 visible.
+func (e *env) eachKind(run func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref)) {
+	for i, create := range []func(string, ...func(*engine.CreateQueueParams)) *engine.Queue{e.create, e.create, e.fifo} {
+		q, other, send := create(fmt.Sprint("q", i)), create(fmt.Sprint("other", i)), e.push
+		if i == 0 {
+			send = e.send
+		}
+		sent := send(q, "a1 b1 b2")
+		run(q, other, sent, []engine.Ref{e.expectOne(q, "a1").Ref})
+	}
+}
+
+func testEditRemove(_ testing.TB, e *env) {
+	e.eachKind(func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+		e.edit(other, true, edits(engine.EditRemove, nil, sent[1]), editGone)
+		e.edit(q, false, edits(engine.EditRemove, nil, sent[0], sent[1], sent[1]), editInFlight, ok, editGone)
+		e.wantSizes(q, 1, 1, 0)
+		e.edit(q, true, edits(engine.EditRemove, nil, sent[0]), ok)
+		e.wantWoken(q)
+		e.ack(q, engine.StaleActs, held, editGone)
+		e.expectFor(q, time.Second, "b2")
+		e.update(q, func(q *engine.Queue) { q.Delay = time.Minute })
+		later := e.push(q, "c1")
+		e.clock.Advance(time.Second)
+		e.edit(q, false, edits(engine.EditRemove, nil, sent[2], later[0]), ok, ok)
+		e.wantSizes(q, 0, 0, 0)
+	})
+}
+
+func testEditRelease(t testing.TB, e *env) {
+	e.eachKind(func(q, _ *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+		e.edit(q, false, edits(engine.EditRelease, nil, sent[1]), int(engine.MessageNotInFlight))
+		e.expect(q, "b1 b2")
+		e.edit(q, false, edits(engine.EditRelease, nil, sent[0]), ok)
+		e.wantWoken(q)
+		e.wantSizes(q, 1, 2, 0)
+		if got := e.one(q, "a1").Receives; got != 2 {
+			t.Errorf("got %d receives, want 2", got)
+		}
+		e.ack(q, engine.StaleFails, held, int(engine.StaleReceipt))
+	})
+}
+
+func testEditMove(t testing.TB, e *env) {
+	deleted := e.create("deleted")
+	e.delete(deleted)
+	e.eachKind(func(q, other *engine.Queue, sent []engine.Sent, held []engine.Ref) {
+		e.clock.Advance(time.Second)
+		e.edit(q, false, edits(engine.EditMove, deleted, sent[1]), int(engine.NoTarget))
+		done := e.edit(q, true, slices.Concat(edits(engine.EditMove, other, sent[0]), edits(engine.EditMove, q, sent[1])), ok, ok)[0]
+		e.wantWoken(other)
+		d := e.one(other, "a1")
+		if d.ID != done.ID || d.ID == sent[0].ID || d.Sequence != done.Sequence || d.Receives != 1 || !d.Sent.Equal(e.clock.Now()) {
+			t.Errorf("got %+v, want the new message %+v", d, done)
+		}
+		e.ack(q, engine.StaleActs, held, editGone)
+		e.wantSizes(q, 2, 0, 0)
+		e.expect(q, "b2 b1")
+	})
+}
+
+func testEditContent(t testing.TB, e *env) {
+	q, to, content := e.create("q"), e.fifo("to"), grouped("g1")
+	e.sendAll(to, content)
+	all := edits(engine.EditMove, to, e.send(q, "a b c")...)
+	all[0].Content = &content
+	all[1].Content, all[1].Target = &engine.NewMessage{Message: engine.Message{Body: "later"}, Delay: new(time.Minute)}, q.ID
+	done := e.edit(q, false, all, ok, ok, int(engine.TargetOfOtherKind))[0]
+	e.wantStates(q, "c", "", "later")
+	if d := e.expect(to, "g1 g1")[1]; d.ID != done.ID || d.Sequence != done.Sequence || d.Dedup != d.ID.String() || d.Group != "g" {
+		t.Errorf("got %+v, want the new message %+v", d, done)
+	}
+}
+
+func testEditDeadLetter(t testing.TB, e *env) {
+	e.eachKind(func(q, dead *engine.Queue, sent []engine.Sent, _ []engine.Ref) {
+		e.update(dead, func(q *engine.Queue) { q.Delay = time.Minute })
+		e.edit(q, true, edits(engine.EditDeadLetter, q, sent[0]), int(engine.NoTarget))
+		done := e.edit(q, true, edits(engine.EditDeadLetter, dead, sent[:2]...), ok, ok)
+		e.wantSizes(q, 1, 0, 0)
+		for i, d := range e.expect(dead, "a1 b1") {
+			if d.ID != sent[i].ID || d.Sequence != done[i].Sequence || d.Source != q.Name || d.Receives != 2-i || !d.FirstReceived.Equal(e.clock.Now()) {
+				t.Errorf("got %+v, want the dead letter %+v", d, done[i])
+			}
+		}
+	})
+}
+
+func testEditUnblocks(_ testing.TB, e *env) {
+	dead := e.fifo("dead")
+	for _, op := range []engine.EditOp{engine.EditRemove, engine.EditMove, engine.EditDeadLetter} {
+		q := e.fifo(fmt.Sprint("q", op))
+		sent := e.push(q, "a1 a2 a3")
+		e.expectOne(q, "a1")
+		e.expect(q, "")
+		e.edit(q, false, edits(engine.EditMove, dead, sent[1]), editInFlight)
+		e.edit(q, true, edits(op, dead, sent[0]), ok)
+		e.wantWoken(q)
+		e.expect(q, "a2 a3")
+	}
+}
+
+func testEditRecord(t testing.TB, e *env) {
+	q, to := e.create("q"), e.create("to")
+	all := edits(engine.EditMove, to, e.send(q, strings.Repeat("m ", engine.MaxEdits+1))...)
+	value := func(done []engine.Edited) []byte { return fmt.Append(nil, done) }
+	p := engine.EditParams{Queue: q.ID, Edits: all[1:], Record: &engine.Record{Kind: "task", Key: "k"}, RecordValue: value}
+	res, err := e.store.Edit(t.Context(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Edits = all[:1]
+	_, err = e.store.Edit(t.Context(), p)
+	e.wantCode("Edit", err, engine.RecordChanged)
+	if e.h.Features.Persistent {
+		e.reopen()
+	}
+	e.wantSizes(q, 1, 0, 0)
+	e.wantSizes(to, engine.MaxEdits, 0, 0)
+	got, err := e.store.Records(t.Context(), engine.ListRecordsParams{Kind: "task", Limit: 2})
+	if err != nil || len(got) != 1 || got[0].Version != res.Record.Version || !slices.Equal(got[0].Value, value(res.Edits)) {
+		t.Fatalf("got %d records (%v), want the one made of the results", len(got), err)
+	}
+	if again, err := e.store.Edit(t.Context(), engine.EditParams{Queue: q.ID, Record: &got[0]}); err != nil || again.Record.Version == got[0].Version {
+		t.Errorf("without edits: version %d (%v), want a new one", again.Record.Version, err)
+	}
+}
+
+func testEditRace(t testing.TB, e *env) {
+	q := e.create("q")
+	var all sync.WaitGroup
+	for _, m := range e.send(q, "a b c d e f") {
+		all.Go(func() {
+			r := engine.Record{Kind: "task", Key: "k", Value: []byte("step 1")}
+			_, err := e.store.Edit(t.Context(), engine.EditParams{Queue: q.ID, Edits: edits(engine.EditRemove, nil, m), Record: &r})
+			if err != nil && engine.ErrorCode(err) != engine.RecordChanged {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	e.wantSizes(q, 5, 0, 0)
+}

@@ -1,0 +1,72 @@
+package storetest
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+// Edit removes, releases and moves chosen messages.
+func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditResult, err error) {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	q, now, err := m.queue(ctx, p.Queue)
+	if err != nil {
+		return res, err
+	}
+	if p.Record != nil {
+		if err := m.checkRecord(*p.Record); err != nil {
+			return res, err
+		}
+	}
+	report := m.settled(q, now)
+	res.Edits = make([]engine.Edited, len(p.Edits))
+	for i, e := range p.Edits {
+		begin, done := q.turn(now), &res.Edits[i]
+		if done.Sent, done.Err = m.edit(q, e, p.InFlight, now); done.Err == nil {
+			report.Ready++
+			m.relined(q, &report, begin, now)
+		}
+	}
+	if p.Record != nil {
+		res.Record = m.storeRecord(p.RecordAfter(res.Edits))
+	}
+	m.tell(report)
+	return res, nil
+}
+
+func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time) (none engine.Sent, err error) {
+	i := q.numbered(e.Sequence)
+	if i < 0 {
+		return none, fail(engine.MessageGone, "the message is gone")
+	}
+	msg, target := q.messages[i], m.world.queues[e.Target]
+	switch {
+	case e.Op == engine.EditRelease && msg.place != inFlight:
+		return none, fail(engine.MessageNotInFlight, "the message is not in flight")
+	case e.Op == engine.EditRelease:
+		msg.hide(now, 0)
+		msg.touched = true
+		return none, nil
+	case msg.place == inFlight && !evenHeld:
+		return none, fail(engine.MessageInFlight, "the message is in flight")
+	case e.Op == engine.EditRemove:
+		q.remove(msg)
+		return none, nil
+	case q.Kind == engine.FIFO && !evenHeld && q.groups[msg.Group].head.place == inFlight:
+		return none, fail(engine.MessageInFlight, "the first message of its group is in flight")
+	case target == nil || target == q && e.Op == engine.EditDeadLetter:
+		return none, fail(engine.NoTarget, "there is no other queue with the target's id")
+	case target.Kind != q.Kind && e.Content == nil:
+		return none, fail(engine.TargetOfOtherKind, "the target is of another kind")
+	case e.Op == engine.EditDeadLetter:
+		m.tell(m.bury(q, target, []*modelMessage{msg}, now))
+	case e.Content == nil:
+		m.move(q, target, msg, now)
+	default:
+		m.moveAs(q, target, msg, *e.Content, now)
+	}
+	arrived := target.messages[len(target.messages)-1]
+	return engine.Sent{ID: arrived.ID, Sequence: arrived.sequence}, nil
+}

@@ -1,0 +1,238 @@
+package storetest
+
+import (
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/engine"
+)
+
+func peekTests() []test {
+	return []test{
+		{"ChangesNothing", testPeekChangesNothing},
+		{"OrderAndPages", testPeekOrder},
+		{"StatesFollowTheClock", testPeekStates},
+		{"FIFODelay", testPeekFIFODelay},
+		{"DeadLetter", testPeekDeadLetter},
+		{"HidesExpiredAndPurged", testPeekHides},
+		{"Bytes", testPeekBytes},
+		{"Ahead", testStandingAhead},
+		{"Noisy", testStandingNoisy},
+		{"BlockedGroups", testBlockedGroups},
+	}
+}
+
+// peek returns all pages of a peek, with whole bodies.
+func (e *env) peek(q *engine.Queue, p engine.PeekParams) (all []engine.Peeked) {
+	e.t.Helper()
+	p.Queue, p.BodyBytes = q.ID, engine.WholeBody
+	if p.Limit == 0 {
+		p.Limit = engine.MaxPeek
+	}
+	for range maxSweeps {
+		page, err := e.store.Peek(e.t.Context(), p)
+		if err != nil || len(page.Messages) > min(p.Limit, page.Scanned) {
+			e.t.Fatalf("Peek(%+v) returned %d of %d messages: %v", p, len(page.Messages), page.Scanned, err)
+		}
+		all = append(all, page.Messages...)
+		if p.After = page.Next; p.After == 0 {
+			return all
+		}
+	}
+	e.t.Fatal("the pages of a peek do not end")
+	return nil
+}
+
+// wantPeek wants a peek to find these bodies in this order.
+func (e *env) wantPeek(q *engine.Queue, p engine.PeekParams, want string) []engine.Peeked {
+	e.t.Helper()
+	all := e.peek(q, p)
+	var bodies []string
+	for _, m := range all {
+		bodies = append(bodies, m.Body)
+	}
+	if got := strings.Join(bodies, " "); got != want {
+		e.t.Fatalf("Peek(%+v) found %q, want %q", p, got, want)
+	}
+	return all
+}
+
+func (e *env) wantStates(q *engine.Queue, visible, inFlight, delayed string) {
+	e.t.Helper()
+	e.wantPeek(q, engine.PeekParams{State: engine.StateVisible, Limit: 1}, visible)
+	e.wantPeek(q, engine.PeekParams{State: engine.StateInFlight, Limit: 1}, inFlight)
+	e.wantPeek(q, engine.PeekParams{State: engine.StateDelayed, Limit: 1}, delayed)
+}
+
+func (e *env) wantStanding(q *engine.Queue, m engine.Sent, want engine.Standing) {
+	e.t.Helper()
+	if got, err := e.store.Standing(e.t.Context(), q.ID, m.Sequence); err != nil || got != want {
+		e.t.Fatalf("Standing is %+v (%v), want %+v", got, err, want)
+	}
+}
+
+func testPeekChangesNothing(t testing.TB, e *env) {
+	q, _ := e.deadly("q", "dead")
+	e.send(q, "a b")
+	for range 100 {
+		e.wantPeek(q, engine.PeekParams{}, "a b")
+	}
+	if got := e.expect(q, "a b")[0].Receives; got != 1 {
+		t.Errorf("got %d receives, want 1", got)
+	}
+}
+
+func testPeekOrder(_ testing.TB, e *env) {
+	q, other := e.create("q"), e.create("other")
+	a := e.send(q, "a")[0].Sequence
+	e.sendLater(q, time.Minute, "b")
+	foreign := e.send(other, "u v w x y z")[5].Sequence
+	c := e.push(q, "c")[0].Sequence
+	e.send(q, "d e")
+	for limit := range 7 {
+		e.wantPeek(q, engine.PeekParams{Limit: limit}, "a b c d e")
+		e.wantPeek(q, engine.PeekParams{Limit: limit, Newest: true}, "e d c b a")
+	}
+	e.wantPeek(q, engine.PeekParams{After: c}, "d e")
+	e.wantPeek(q, engine.PeekParams{After: c, Newest: true}, "b a")
+	e.wantPeek(q, engine.PeekParams{After: math.MaxUint64}, "")
+	e.wantPeek(q, engine.PeekParams{After: math.MaxUint64, Newest: true}, "e d c b a")
+	chosen := []uint64{c, 0, a, c, foreign, math.MaxUint64}
+	e.wantPeek(q, engine.PeekParams{Sequences: chosen}, "a c")
+	e.wantPeek(q, engine.PeekParams{Sequences: chosen, Newest: true, Limit: 1}, "c a")
+}
+
+func testPeekStates(_ testing.TB, e *env) {
+	q := e.create("q")
+	e.send(q, "a b c")
+	e.sendLater(q, time.Minute, "d")
+	e.expectOf(q, 2, time.Minute, "a b")
+	e.clock.Advance(time.Minute - time.Millisecond)
+	e.wantStates(q, "c", "a b", "d")
+	e.wantPeek(q, engine.PeekParams{State: engine.StateInFlight, Newest: true}, "b a")
+	e.clock.Advance(time.Millisecond)
+	e.wantStates(q, "a b c d", "", "")
+}
+
+func testPeekFIFODelay(_ testing.TB, e *env) {
+	q := e.fifo("q")
+	e.push(q, "a1 b1")
+	e.expectOf(q, 1, 0, "a1")
+	e.update(q, func(q *engine.Queue) { q.Delay = time.Minute })
+	e.wantStates(q, "a1", "", "b1")
+	e.clock.Advance(time.Minute)
+	e.wantStates(q, "a1 b1", "", "")
+}
+
+func testPeekDeadLetter(t testing.TB, e *env) {
+	q, dead := e.deadly("q", "dead", withRetention(time.Hour))
+	n, start := message("body"), e.clock.Now()
+	n.Sender, n.Trace, n.Attributes = "me", "trace", []engine.Attribute{{Name: "n", Type: "String", Value: []byte("v")}}
+	e.sendAll(q, n)
+	for _, bodies := range []string{"body", ""} {
+		e.clock.Advance(time.Second)
+		e.expectLook(q, 1, 0, bodies)
+	}
+	e.clock.Advance(time.Second)
+	d := e.one(dead, "body")
+	want := []engine.Peeked{{
+		Message: n.Message, Sequence: d.Sequence, BodyBytes: 4, Bytes: 12, State: engine.StateInFlight, Until: d.Deadline,
+		Sent: start, FirstReceived: start.Add(time.Second), Arrived: start.Add(2 * time.Second), LastReceived: e.clock.Now(),
+		Receives: 2, ReceivesHere: 1, Source: q.Name,
+	}}
+	if d := cmp.Diff(want, e.peek(dead, engine.PeekParams{})); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+	e.clock.Set(start.Add(time.Hour))
+	e.wantPeek(dead, engine.PeekParams{}, "")
+	e.edit(dead, true, []engine.Edit{{Sequence: d.Sequence, Op: engine.EditMove, Target: q.ID}}, editGone)
+}
+
+func testPeekHides(t testing.TB, e *env) {
+	q := e.create("q", withRetention(time.Minute))
+	a := e.send(q, "a")[0]
+	e.clock.Advance(time.Minute - time.Millisecond)
+	b := e.send(q, "b")[0]
+	e.wantPeek(q, engine.PeekParams{}, "a b")
+	e.clock.Advance(time.Millisecond)
+	e.clock.SetTrusted(false)
+	e.wantPeek(q, engine.PeekParams{}, "a b")
+	e.clock.SetTrusted(true)
+	e.wantPeek(q, engine.PeekParams{Limit: 1}, "b")
+	e.update(q, func(q *engine.Queue) { q.Retention = time.Hour })
+	_, err := e.store.Standing(t.Context(), q.ID, a.Sequence)
+	e.wantCode("Standing", err, engine.MessageGone)
+	e.edit(q, true, edits(engine.EditRemove, nil, a), editGone)
+	e.purge(q)
+	e.send(q, "c d")
+	e.wantPeek(q, engine.PeekParams{}, "c d")
+	e.wantPeek(q, engine.PeekParams{Sequences: []uint64{b.Sequence}}, "")
+	e.edit(q, true, edits(engine.EditRemove, nil, b), editGone)
+}
+
+func testPeekBytes(t testing.TB, e *env) {
+	q, body := e.create("q"), strings.Repeat("ü", engine.MaxPeekBytes/8)
+	e.sendAll(q, message(body), message(body), message(body), message(body), message("last"))
+	for _, cut := range []int{0, 3} {
+		page, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 10, BodyBytes: cut})
+		if n := len(page.Messages); err != nil || n < 1 || n > 4 || page.Next == 0 {
+			t.Fatalf("got %d messages, next %d, %v; want 1 to 4 and a next page", n, page.Next, err)
+		}
+		if m := page.Messages[0]; m.Body != body[:cut] || m.BodyBytes != len(body) {
+			t.Errorf("got %d of %d bytes, want %d of %d", len(m.Body), m.BodyBytes, cut, len(body))
+		}
+	}
+}
+
+func testStandingAhead(_ testing.TB, e *env) {
+	q := e.create("q")
+	e.send(q, "late")
+	for range 3 {
+		e.expectFor(q, 0, "late")
+	}
+	sent := e.send(q, strings.Repeat("m ", engine.MaxCounted+3))[1:]
+	e.expectOne(q, "m")
+	for _, n := range []int{0, 1, engine.MaxCounted} {
+		e.wantStanding(q, sent[n], engine.Standing{Ahead: n})
+	}
+	e.wantStanding(q, sent[engine.MaxCounted+1], engine.Standing{Ahead: engine.MaxCounted, More: true})
+}
+
+func testStandingNoisy(_ testing.TB, e *env) {
+	q := e.create("q")
+	sent := e.push(q, strings.Repeat("a1 ", noisyHeld+1)+"b1")[noisyHeld:]
+	e.receive(q, noisyHeld-1)
+	e.wantStanding(q, sent[0], engine.Standing{Ahead: 1})
+	e.receive(q, 1)
+	e.wantStanding(q, sent[0], engine.Standing{Noisy: true})
+	e.wantStanding(q, sent[1], engine.Standing{Ahead: 1})
+}
+
+func testBlockedGroups(t testing.TB, e *env) {
+	q := e.fifo("q")
+	want := func(limit int, want ...engine.BlockedGroup) {
+		t.Helper()
+		got, err := e.store.BlockedGroups(t.Context(), q.ID, limit)
+		if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" || err != nil {
+			t.Fatalf("%v (-want +got):\n%s", err, d)
+		}
+	}
+	heads := e.push(q, "a1 b1 c1")
+	e.expectFor(q, 0, "a1 b1 c1")
+	e.clock.Advance(time.Second)
+	behind := e.push(q, "a2 a3 b2")
+	want(10)
+	a := engine.BlockedGroup{Group: "a", Head: heads[0].Sequence, Receives: 2, Behind: 2, Since: e.clock.Now()}
+	b := engine.BlockedGroup{Group: "b", Head: heads[1].Sequence, Receives: 2, Behind: 1, Since: e.clock.Now()}
+	e.expectOne(q, "a1")
+	e.expectFor(q, 0, "b1 b2 c1")
+	want(10, a, b)
+	want(1, a)
+	e.wantStanding(q, behind[1], engine.Standing{WaitsFor: a.Head, Ahead: 3})
+	e.wantStanding(q, behind[2], engine.Standing{Ahead: 4})
+}

@@ -1,0 +1,65 @@
+package storetest
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/engine"
+)
+
+// peekBoth compares what a peek finds in both stores. It orders by body, since the
+// order of dead letters that came together is open.
+func (w *walk) peekBoth(q *walkQueue, state engine.State) (got, want []engine.Peeked) {
+	w.t.Helper()
+	p := engine.PeekParams{State: state, Newest: w.chance(2), Limit: pick(w, 7, 100)}
+	w.note("Peek %v, %+v", q, p)
+	got = w.e.peek(&engine.Queue{ID: q.real}, p)
+	want = (&env{t: w.t, store: w.model}).peek(&engine.Queue{ID: q.model}, p)
+	for _, all := range [][]engine.Peeked{got, want} {
+		slices.SortFunc(all, func(a, b engine.Peeked) int { return strings.Compare(a.Body, b.Body) })
+	}
+	if d := cmp.Diff(want, got, cmpopts.IgnoreFields(engine.Peeked{}, "ID", "Dedup", "Attributes", "Sequence", "LastReceived")); d != "" {
+		w.failf("the peeks differ (-model +store):\n%s", d)
+	}
+	return got, want
+}
+
+// edit peeks at a queue and edits some of what it finds.
+func (w *walk) edit() {
+	q := w.queue()
+	if q == nil || q.deleted {
+		return
+	}
+	found, modelFound := w.peekBoth(q, pick(w, engine.AnyState, engine.AnyState, engine.StateVisible, engine.StateInFlight, engine.StateDelayed))
+	if len(found) == 0 {
+		return
+	}
+	p := engine.EditParams{Queue: q.real, InFlight: w.chance(2)}
+	m := engine.EditParams{Queue: q.model, InFlight: p.InFlight}
+	var bodies []string
+	for range pick(w, 1, 2, 6) {
+		i, to := w.rng.IntN(len(found)), pick(w, q, pick(w, w.queues...), pick(w, w.queues...))
+		op := pick(w, engine.EditRemove, engine.EditRelease, engine.EditMove, engine.EditMove, engine.EditDeadLetter)
+		var content *engine.NewMessage
+		if op == engine.EditMove && w.chance(2) {
+			content = new(w.newMessage(to))
+			w.ids[content.Body] = content.ID
+		}
+		w.note("Edit %v, in flight %v: op %d on %s, to %v, as %v", q, p.InFlight, op, found[i].Body, to, content)
+		p.Edits = append(p.Edits, engine.Edit{Sequence: found[i].Sequence, Op: op, Target: to.real, Content: content})
+		m.Edits = append(m.Edits, engine.Edit{Sequence: modelFound[i].Sequence, Op: op, Target: to.model, Content: content})
+		bodies = append(bodies, found[i].Body)
+	}
+	got, err := w.e.store.Edit(w.t.Context(), p)
+	want, wantErr := w.model.Edit(w.t.Context(), m)
+	w.sameError(err, wantErr)
+	w.sameResults(editErrors(got), editErrors(want), false)
+	for i, done := range want.Edits {
+		if done.Err == nil {
+			delete(w.holds, bodies[i])
+		}
+	}
+}

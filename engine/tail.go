@@ -1,0 +1,258 @@
+package engine
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// The bounds of watching sends.
+const (
+	// MaxTailBody is how much of a body a watcher gets.
+	MaxTailBody = 64 << 10
+	// TailLinger is how long a queue stays watched after the last call to Tail.
+	TailLinger = time.Minute
+	// maxTails is how many queues are watched at once. Each keeps its last
+	// maxTailMessages sends, or as many as fit in maxTailBytes.
+	maxTails        = 32
+	maxTailMessages = 1000
+	maxTailBytes    = 2 << 20
+)
+
+// TailParams ask for the next sends to a queue.
+type TailParams struct {
+	// After is the Next of the call before. Empty starts now.
+	After string
+	// Wait is how long to wait for a first send.
+	Wait time.Duration
+	// Limit is the most messages to return, at least 1.
+	Limit int
+}
+
+// TailResult has sends in the order in which they were answered.
+type TailResult struct {
+	// Messages are as they were at their send; a receiver may have deleted them since.
+	// They have no Trace and no Dedup. Nobody may change their attributes.
+	Messages []Peeked
+	Next     string
+	// Missed counts the sends before Messages that were dropped because the caller was slow.
+	Missed uint64
+	// Gap is true when the watch that After belongs to has ended, for example with a
+	// restart. Nobody knows how many sends were missed then.
+	Gap bool
+}
+
+// Tail returns the messages that were sent to the queue through this node. Dead
+// letters and moved messages are not sends. It takes the same grants as [Grant.Peek],
+// and returns Overloaded while too many other queues are watched.
+func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
+	if err := g.permitsLooking(); err != nil {
+		return TailResult{}, err
+	}
+	e := g.engine
+	t, err := e.tails.join(g.ID)
+	if err != nil {
+		return TailResult{}, err
+	}
+	defer e.tails.leave(t)
+	res, sent := t.read(p.After, p.Limit)
+	if len(res.Messages) == 0 && !res.Gap && p.Wait > 0 {
+		over := e.clock.NewTimer(e.clock.Now().Add(p.Wait))
+		defer over.Stop()
+		select {
+		case <-ctx.Done():
+			return TailResult{}, ctx.Err()
+		case <-sent:
+		case <-over.C():
+		case <-e.wakeups.drained:
+		}
+		res, _ = t.read(res.Next, p.Limit)
+	}
+	g.redact(res.Messages)
+	return res, nil
+}
+
+// tails are the queues that somebody watches.
+type tails struct {
+	clock   Clock
+	drained <-chan struct{}
+	// used is all that a send looks at while nobody watches.
+	used   atomic.Bool
+	mu     sync.Mutex
+	queues map[QueueID]*tail
+}
+
+// tail has the last sends to one queue.
+type tail struct {
+	queue QueueID
+	// name tells this watch's cursors from those of earlier ones.
+	name string
+	// ended is closed when it is taken out of tails.
+	ended chan struct{}
+	// callers and left, the time when the last one left, belong to the lock of tails.
+	callers int
+	left    time.Time
+
+	mu       sync.Mutex
+	messages []Peeked
+	bytes    int
+	dropped  uint64
+	// sent is closed by the next send; nil while nobody has asked for it.
+	sent chan struct{}
+}
+
+// join starts or keeps the watch of a queue. At the bound it ends the watch that has
+// been without a caller for longest.
+func (ts *tails) join(queue QueueID) (*tail, error) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	if t := ts.queues[queue]; t != nil {
+		t.callers++
+		return t, nil
+	}
+	if len(ts.queues) == maxTails {
+		var idle *tail
+		for _, t := range ts.queues {
+			if t.callers == 0 && (idle == nil || t.left.Before(idle.left)) {
+				idle = t
+			}
+		}
+		if idle == nil {
+			return nil, &Error{Code: Overloaded, Text: "too many queues are watched at once; try again"}
+		}
+		ts.end(idle)
+	}
+	t := &tail{queue: queue, name: rand.Text()[:10] + "-", ended: make(chan struct{}), callers: 1}
+	ts.queues[queue] = t
+	ts.used.Store(true)
+	go ts.linger(t)
+	return t, nil
+}
+
+func (ts *tails) leave(t *tail) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	t.callers--
+	t.left = ts.clock.Now()
+}
+
+// end ends a watch. The caller holds the lock.
+func (ts *tails) end(t *tail) {
+	delete(ts.queues, t.queue)
+	ts.used.Store(len(ts.queues) > 0)
+	close(t.ended)
+}
+
+// linger ends a watch once it has had no caller for TailLinger.
+func (ts *tails) linger(t *tail) {
+	for at := ts.expire(t); !at.IsZero(); at = ts.expire(t) {
+		timer := ts.clock.NewTimer(at)
+		select {
+		case <-timer.C():
+		case <-t.ended:
+		case <-ts.drained:
+			timer.Stop()
+			return
+		}
+		timer.Stop()
+	}
+}
+
+// expire ends a watch whose time is over. It returns when to ask again, or zero.
+func (ts *tails) expire(t *tail) time.Time {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	switch now := ts.clock.Now(); {
+	case ts.queues[t.queue] != t:
+	case t.callers > 0:
+		return now.Add(TailLinger)
+	case now.Sub(t.left) < TailLinger:
+		return t.left.Add(TailLinger)
+	default:
+		ts.end(t)
+	}
+	return time.Time{}
+}
+
+// tell gives stored messages to the watchers of their queue.
+func (ts *tails) tell(q *Queue, messages []NewMessage, sent []Sent) {
+	if !ts.used.Load() {
+		return
+	}
+	ts.mu.Lock()
+	t := ts.queues[q.ID]
+	ts.mu.Unlock()
+	if t == nil {
+		return
+	}
+	now := ts.clock.Now()
+	for i, s := range sent {
+		if !s.Duplicate {
+			t.add(justSent(q, &messages[i], s, now))
+		}
+	}
+}
+
+// justSent copies a message, so that it keeps no request's memory alive.
+func justSent(q *Queue, n *NewMessage, s Sent, now time.Time) Peeked {
+	m := Peeked{Sequence: s.Sequence, BodyBytes: len(n.Body), Bytes: n.Size(), State: StateVisible, Sent: now, Arrived: now}
+	m.Message = Message{
+		ID: s.ID, Body: strings.Clone(n.Body[:min(len(n.Body), MaxTailBody)]),
+		Sender: strings.Clone(n.Sender), Group: strings.Clone(n.Group),
+	}
+	for _, a := range n.Attributes {
+		m.Attributes = append(m.Attributes, Attribute{strings.Clone(a.Name), strings.Clone(a.Type), slices.Clone(a.Value)})
+	}
+	delay := q.Delay
+	if n.Delay != nil {
+		delay = *n.Delay
+	}
+	if delay > 0 {
+		m.State, m.Until = StateDelayed, now.Add(delay)
+	}
+	return m
+}
+
+func (t *tail) add(m Peeked) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.bytes += m.Size()
+	for len(t.messages) == maxTailMessages || len(t.messages) > 0 && t.bytes > maxTailBytes {
+		t.bytes -= t.messages[0].Size()
+		t.messages[0] = Peeked{}
+		t.messages = t.messages[1:]
+		t.dropped++
+	}
+	t.messages = append(t.messages, m)
+	if t.sent != nil {
+		close(t.sent)
+		t.sent = nil
+	}
+}
+
+// read returns what follows a cursor, and a channel that the next send closes.
+func (t *tail) read(after string, limit int) (res TailResult, sent <-chan struct{}) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	end := t.dropped + uint64(len(t.messages))
+	number, ours := strings.CutPrefix(after, t.name)
+	at, err := strconv.ParseUint(number, 10, 64)
+	if !ours || err != nil || at > end {
+		at, res.Gap = end, after != ""
+	}
+	if at < t.dropped {
+		at, res.Missed = t.dropped, t.dropped-at
+	}
+	rest := t.messages[at-t.dropped:]
+	res.Messages = slices.Clone(rest[:min(len(rest), max(limit, 1))])
+	res.Next = t.name + strconv.FormatUint(at+uint64(len(res.Messages)), 10)
+	if t.sent == nil {
+		t.sent = make(chan struct{})
+	}
+	return res, t.sent
+}
