@@ -42,6 +42,8 @@ type Options struct {
 	Clock engine.Clock
 	// Report is told of every commit; nil for nobody.
 	Report engine.ReportFunc
+	// OnCommit is told the size and duration of every commit; nil for nobody.
+	OnCommit engine.CommitFunc
 	// Log takes warnings; nil for nowhere.
 	Log *slog.Logger
 	// Sync says what an answer promises.

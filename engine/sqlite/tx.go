@@ -216,6 +216,7 @@ func (t *tx) commit() error {
 	if !t.begun {
 		return nil
 	}
+	t.w.beginSync()
 	if err := t.fault("commit"); err != nil {
 		return err
 	}

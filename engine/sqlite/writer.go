@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"time"
 
 	"queues/engine"
 	"queues/engine/sqlite/sqlitedb"
@@ -59,6 +60,8 @@ type writer struct {
 
 	// hurries is true once transactions wait only briefly for the lock.
 	hurries bool
+	// syncBegan is when the last commit began, if somebody times commits.
+	syncBegan time.Time
 
 	reserve reserve
 	copier  *copier
@@ -199,6 +202,7 @@ func (w *writer) runBatch(batch []*request) (again bool, err error) {
 		}
 	}
 	failure := t.commit()
+	w.tellCommit(t, len(batch), failure)
 	if failure == nil {
 		w.untended++
 		grown := pagesOf(t, batch)

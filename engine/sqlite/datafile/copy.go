@@ -134,3 +134,12 @@ func escapeGlob(path string) string {
 	}
 	return string(b)
 }
+
+// FreeSpace returns the bytes that are free on the data's disk, or -1 if the system does
+// not say.
+func (f *File) FreeSpace() int64 {
+	if free, ok := freeSpace(f.folder.o.Dir); ok {
+		return free
+	}
+	return -1
+}

@@ -1,0 +1,42 @@
+package sqlite
+
+import (
+	"cmp"
+	"os"
+	"time"
+
+	"queues/engine"
+)
+
+// Status returns the store's sizes and known trouble. Unlike Health it writes nothing
+// and never waits for the writer.
+func (s *Store) Status() engine.StoreStatus {
+	status := engine.StoreStatus{DataBytes: -1, WALBytes: s.file.WALSize(), FreeBytes: s.file.FreeSpace()}
+	if info, err := os.Stat(s.file.Path()); err == nil {
+		status.DataBytes = info.Size()
+	}
+	if err := cmp.Or(s.failed.Load(), s.hurt.Load(), s.lost.Load()); err != nil {
+		status.Trouble = *err
+	} else if s.scarce.Load() {
+		status.Trouble = &engine.Error{Code: engine.Unavailable, Text: "the disk is full"}
+	}
+	return status
+}
+
+// beginSync notes that the transaction is about to be made durable.
+func (w *writer) beginSync() {
+	if w.store.o.OnCommit != nil {
+		w.syncBegan = time.Now() //nolint:forbidigo // times the disk, not a message
+	}
+}
+
+// tellCommit reports a transaction that has just ended.
+func (w *writer) tellCommit(t *tx, requests int, failure error) {
+	switch tell := w.store.o.OnCommit; {
+	case tell == nil:
+	case failure != nil:
+		tell(engine.Commit{Requests: requests, Failed: true})
+	case t.begun && t.writes > 0:
+		tell(engine.Commit{Requests: requests, Sync: time.Since(w.syncBegan)}) //nolint:forbidigo // as in beginSync
+	}
+}

@@ -1,0 +1,25 @@
+package engine
+
+import "time"
+
+// Commit describes one transaction of a store that wrote something, or failed.
+type Commit struct {
+	// Requests is how many calls shared the transaction.
+	Requests int
+	// Sync is how long it took to make the transaction durable, in real time.
+	Sync   time.Duration
+	Failed bool
+}
+
+// CommitFunc is told of each commit before its calls return. It must not block or call
+// the store.
+type CommitFunc func(Commit)
+
+// StoreStatus is what a store knows of itself without a transaction.
+type StoreStatus struct {
+	// Trouble is why the store is not ready, as of its last transaction; nil for none.
+	Trouble error
+	// DataBytes and WALBytes are the sizes of the data and of its write-ahead log, and
+	// FreeBytes is the room that is left for both. A size that is not known is negative.
+	DataBytes, WALBytes, FreeBytes int64
+}
