@@ -27,7 +27,7 @@ var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:     "Delete queues that nobody uses, or raise --max-queues.",
 	engine.InvalidReceipt:    "The handle is from another queue. Use the URL of the queue that the message was received from.",
 	engine.VisibilityLimit:   "A message can be held for 12 hours after its receive. Split longer work into several messages.",
-	engine.InFlightLimit:     "Receivers take messages and do not delete them. Delete each one when its work is done.",
+	engine.InFlightLimit:     "Receivers take messages and do not delete them. Delete each one when its work is done. A full disk causes this too.",
 	engine.NoTarget:          "Create the dead-letter queue first, in the same region.",
 	engine.TargetOfOtherKind: "A FIFO queue needs a FIFO dead-letter queue, and a standard queue a standard one.",
 	engine.TargetRefuses:     "Add this queue to the RedriveAllowPolicy of the dead-letter queue.",

@@ -10,8 +10,9 @@ import (
 
 // Call is one request, or the empty receives of one caller from one queue.
 type Call struct {
-	// ID stays the same when further receives fold into the call.
-	ID uint64
+	// ID stays the same when further receives fold into the call. Rev grows with every
+	// request.
+	ID, Rev uint64
 	// At is when the call ended, and First when the first of the folded ones did.
 	At, First time.Time
 	// Folded counts empty receives. It is zero for every other call.
@@ -30,7 +31,6 @@ type Call struct {
 	// Failure is nil for a success. It is shared and must not be changed.
 	Failure *Failure
 
-	rev uint64
 	did engine.Action
 	// span is the delay of a send, or the new timeout of a change of visibility.
 	span time.Duration

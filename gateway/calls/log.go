@@ -25,8 +25,9 @@ type Log struct {
 	ring []slot
 	// folds finds the slots that hold empty receives.
 	folds map[fold]*slot
-	// rev counts requests, and last is the newest ID.
-	rev, last uint64
+	// latest is the newest Rev, zero for none, and last the newest ID. Both count up
+	// from first.
+	first, latest, last uint64
 	// changed is closed by the next request; nil while nobody waits.
 	changed chan struct{}
 	seconds [Seconds]Second
@@ -46,7 +47,10 @@ type fold struct {
 
 // New returns an empty log that goes by the engine's clock.
 func New(clock engine.Clock) *Log {
+	// Numbers begin at the time, so that a reader's from before a restart are smaller.
+	first := uint64(max(clock.Now().UnixMicro(), 0))
 	return &Log{
+		first: first, last: first,
 		clock: clock, ring: make([]slot, Kept), folds: map[fold]*slot{}, actions: map[string]*Action{},
 		callers:  callers{young: map[engine.QueueID][]caller{}},
 		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
@@ -58,8 +62,8 @@ func (l *Log) add(c *Call, f fold) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.count(c)
-	l.rev++
-	c.rev = l.rev
+	l.latest = max(l.latest, l.first) + 1
+	c.Rev = l.latest
 	if l.changed != nil {
 		close(l.changed)
 		l.changed = nil
@@ -93,14 +97,20 @@ func (l *Log) Recent() []Call {
 		}
 	}
 	l.mu.Unlock()
-	slices.SortFunc(list, func(a, b Call) int { return cmp.Compare(b.rev, a.rev) })
+	slices.SortFunc(list, func(a, b Call) int { return cmp.Compare(b.Rev, a.Rev) })
 	return list
 }
 
-// Changed returns a channel that the next call closes. Take it before reading.
-func (l *Log) Changed() <-chan struct{} {
+// Changed returns a channel that is closed once rev is not the Rev of the latest call.
+// That of an empty log is zero.
+func (l *Log) Changed(rev uint64) <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if rev != l.latest {
+		done := make(chan struct{})
+		close(done)
+		return done
+	}
 	if l.changed == nil {
 		l.changed = make(chan struct{})
 	}

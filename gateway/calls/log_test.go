@@ -46,9 +46,8 @@ func TestCallsSayWhoDidWhat(t *testing.T) {
 	equal(t, "failed entries", 1, e.Actions()["DeleteMessageBatch"].FailedEntries)
 
 	then := e.clock.Now().Add((calls.Seconds - 1) * time.Second)
-	for _, first := range []calls.Second{e.History(then)[0], calls.HistoryOf(e.Recent(), then)[0]} {
-		equal(t, "calls and errors", []int64{8, 3}, []int64{first.Calls, first.Errors})
-	}
+	first := e.History(then)[0]
+	equal(t, "calls and errors", []int64{8, 3}, []int64{first.Calls, first.Errors})
 	e.clock.Advance(calls.Seconds * time.Second)
 	e.do("shop", "SendMessage", "q", body)
 	equal(t, "calls two minutes later", 1, e.History(e.clock.Now())[calls.Seconds-1].Calls)
@@ -84,7 +83,7 @@ func TestAWaitingReceiverIsThereAndIsNotSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnv(t, gatewaytest.Options{})
 		q := e.create("q", "")
-		changed := e.Changed()
+		changed := e.Changed(e.Recent()[0].Rev)
 		go e.do("worker", "ReceiveMessage", "q", `"WaitTimeSeconds":20`)
 		synctest.Wait()
 		equal(t, "last asked", e.clock.Now(), e.LastAsked(q))

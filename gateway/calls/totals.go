@@ -98,16 +98,3 @@ func (l *Log) History(now time.Time) (history [Seconds]Second) {
 	}
 	return history
 }
-
-// HistoryOf is [Log.History] for some calls only. Folded receives count once.
-func HistoryOf(list []Call, now time.Time) (history [Seconds]Second) {
-	for i := range list {
-		if age := now.Unix() - list[i].At.Unix(); age >= 0 && age < Seconds {
-			s := &history[Seconds-1-age]
-			if s.Calls++; list[i].Failure != nil {
-				s.Errors++
-			}
-		}
-	}
-	return history
-}

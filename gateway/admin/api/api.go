@@ -15,11 +15,14 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/calls"
 )
 
 // Options configure an [API].
 type Options struct {
 	Engine *engine.Engine
+	// Calls is the log of the API port.
+	Calls *calls.Log
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
 	// Version is the server's version.

@@ -23,6 +23,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
+	"queues/gateway/calls"
 	"queues/gateway/gatewaytest"
 	"queues/gateway/openapitest"
 )
@@ -44,6 +45,7 @@ type env struct {
 	clock  *storetest.ManualClock
 	store  engine.Store
 	engine *engine.Engine
+	calls  *calls.Log
 	server *gateway.Server
 	log    *gatewaytest.Log
 	// token is sent with each request; see as.
@@ -79,7 +81,8 @@ func (s setup) start(t testing.TB) *env {
 	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
 	e.engine = engine.New(e.store, s.engine)
 	t.Cleanup(e.engine.Drain)
-	o := api.Options{Engine: e.engine, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
+	e.calls = calls.New(e.clock)
+	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
 	if s.api != nil {
 		s.api(&o)
 	}

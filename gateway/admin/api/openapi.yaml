@@ -375,7 +375,8 @@ paths:
       operationId: listCalls
       summary: Recent SQS calls, newest first
       description: >-
-        From this node's memory. With `after` it waits for newer calls. Needs queue:Operate.
+        From this node's memory: the last 2,000 of all accounts and regions, so it needs queue:Operate. With `after` it returns
+        only calls that are new or have folded since, and with `wait` too it answers at the next call, once a second at most.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/after'
@@ -1002,20 +1003,19 @@ components:
         region: {type: string}
         account: {type: string}
         status: {type: integer}
-        code: {type: string}
-        text: {type: string}
+        code: {type: string, description: "The error's. With status 200, that of the first failed entry of a batch."}
+        text: {type: string, description: "The error's text without what it repeats of the request, or a few words such as `10 messages`."}
         hint: {type: string, description: What to do about the error.}
-        ms: {type: number}
+        ms: {type: number, description: Milliseconds that the server worked.}
         waited: {type: number, description: Seconds that a receive waited.}
         messages: {type: integer}
         caller: {type: string}
         address: {type: string}
         client: {type: string}
-        request_id: {type: string}
         folded: {type: integer, description: How many empty receives the row stands for.}
         since: {type: string, format: date-time, description: The first of them.}
     CallList:
-      description: "The figures are of the last minute; `p50` and `p99` are milliseconds."
+      description: "The figures are of the last minute; `slow`, `p50` and `p99` (milliseconds) go by the calls that are kept."
       type: object
       additionalProperties: false
       required: [calls, rate, errors, slow, p50, p99, history, next, can]

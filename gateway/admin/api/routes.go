@@ -24,6 +24,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	// Many messages, and tasks.
 
 	// Recent calls.
+	"listCalls": (*API).listCalls,
 }
 
 // OpenAPI is the contract, in YAML.

@@ -1,0 +1,173 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+const (
+	// slowCall is the time past which a call counts as slow.
+	slowCall = 10 * time.Millisecond
+	// maxPlaces bounds where a missing queue is looked for.
+	maxPlaces = 100
+)
+
+type callRow struct {
+	ID       string  `json:"id"`
+	At       string  `json:"at"`
+	Action   string  `json:"action"`
+	Queue    string  `json:"queue,omitempty"`
+	Region   string  `json:"region"`
+	Account  string  `json:"account"`
+	Status   int     `json:"status"`
+	Code     string  `json:"code,omitempty"`
+	Text     string  `json:"text,omitempty"`
+	Hint     string  `json:"hint,omitempty"`
+	MS       float64 `json:"ms"`
+	Waited   float64 `json:"waited,omitempty"`
+	Messages int     `json:"messages"`
+	Caller   string  `json:"caller"`
+	Address  string  `json:"address"`
+	Client   string  `json:"client,omitempty"`
+	Folded   int     `json:"folded,omitempty"`
+	Since    string  `json:"since,omitempty"`
+}
+
+type callList struct {
+	Calls   []callRow `json:"calls"`
+	Rate    int64     `json:"rate"`
+	Errors  int64     `json:"errors"`
+	Slow    int       `json:"slow"`
+	P50     float64   `json:"p50"`
+	P99     float64   `json:"p99"`
+	History struct {
+		Calls  [calls.Seconds]int64 `json:"calls"`
+		Errors [calls.Seconds]int64 `json:"errors"`
+	} `json:"history"`
+	Next string `json:"next"`
+	Can  Can    `json:"can"`
+}
+
+// listCalls shows the calls of all accounts and regions, since a client in the wrong one
+// is what people look for. So it is for operators only.
+func (a *API) listCalls(r *request) (any, error) {
+	limit, badLimit := r.limit()
+	failed, badErrors := r.flag("errors")
+	slow, badSlow := r.flag("slow")
+	if err := cmp.Or(r.operate(), badLimit, badErrors, badSlow); err != nil {
+		return nil, err
+	}
+	after, err := a.awaitCalls(r)
+	if err != nil {
+		return nil, err
+	}
+	recent, now := a.o.Calls.Recent(), a.engine.Clock().Now()
+	var latest uint64
+	if len(recent) > 0 {
+		latest = recent[0].Rev
+	}
+	list := callList{Calls: []callRow{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.can()}
+	list.sum(recent, a.o.Calls.History(now), now)
+
+	known := map[string][]engine.Namespace{}
+	places := func(name string) []engine.Namespace {
+		if _, ok := known[name]; !ok && err == nil {
+			known[name], err = a.engine.Namespaces(r.ctx, name, maxPlaces)
+		}
+		return known[name]
+	}
+	find := strings.ToLower(r.query.Get("find"))
+	for i := 0; i < len(recent) && len(list.Calls) < limit; i++ {
+		c := &recent[i]
+		seen := c.Rev <= after && after <= latest // a later cursor is another node's
+		if !seen && (!failed || c.Failure != nil) && (!slow || c.Took > slowCall) && callMentions(c, find) {
+			list.Calls = append(list.Calls, callRowOf(c, places))
+		}
+	}
+	return list, err
+}
+
+// awaitCalls returns the revision in the parameter after, once there is a newer one or
+// the wait is over. The cursor has its time too, so that a reader who follows a busy
+// server gets one answer a second.
+func (a *API) awaitCalls(r *request) (uint64, error) {
+	wait, err := r.wait()
+	if err != nil || r.query.Get("after") == "" {
+		return 0, err
+	}
+	first, second, _ := strings.Cut(r.query.Get("after"), "-")
+	rev, badRev := strconv.ParseUint(first, 10, 64)
+	at, badTime := strconv.ParseUint(second, 10, 48)
+	if badRev != nil || badTime != nil {
+		return 0, invalid("The parameter after must be the next of an earlier answer.")
+	}
+	if wait == 0 {
+		return rev, nil
+	}
+	now := a.engine.Clock().Now()
+	pause, endPause := r.park(time.UnixMilli(min(int64(at), now.UnixMilli())).Add(time.Second))
+	defer endPause()
+	over, endWait := r.park(now.Add(wait))
+	defer endWait()
+	<-pause.Done()
+	select {
+	case <-a.o.Calls.Changed(rev):
+	case <-over.Done():
+	}
+	return rev, nil
+}
+
+// sum sets the figures of the last minute. Counts are of all calls, durations of those
+// that are kept.
+func (l *callList) sum(recent []calls.Call, history [calls.Seconds]calls.Second, now time.Time) {
+	for i, s := range history {
+		l.History.Calls[i], l.History.Errors[i] = s.Calls, s.Errors
+		if i >= calls.Seconds-60 {
+			l.Rate, l.Errors = l.Rate+s.Calls, l.Errors+s.Errors
+		}
+	}
+	var took []time.Duration
+	for i := range recent {
+		if c := &recent[i]; now.Unix()-c.At.Unix() < 60 {
+			if took = append(took, c.Took); c.Took > slowCall {
+				l.Slow++
+			}
+		}
+	}
+	if n := len(took); n > 0 {
+		slices.Sort(took)
+		l.P50, l.P99 = milliseconds(took[(n*50-1)/100]), milliseconds(took[(n*99-1)/100])
+	}
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+// callMentions reports whether a call has a text, which is in lower case.
+func callMentions(c *calls.Call, text string) bool {
+	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
+	return has(c.Queue.Name) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code)
+}
+
+func callRowOf(c *calls.Call, places func(string) []engine.Namespace) callRow {
+	space := cmp.Or(c.Queue.Namespace, c.Who.Namespace)
+	row := callRow{
+		ID: strconv.FormatUint(c.ID, 10), At: stamp(c.At), Action: c.Action, Queue: c.Queue.Name, Region: space.Region, Account: space.Account,
+		Status: c.Status, Text: c.Answer(), Hint: c.Advice(places), Messages: c.Messages,
+		MS: milliseconds(c.Took), Waited: float64(c.Waited.Milliseconds()) / 1000,
+		Caller: c.Who.Name, Address: c.Who.Address, Client: c.Who.Client,
+	}
+	if c.Failure != nil {
+		row.Code = c.Failure.Code
+	}
+	if c.Folded > 1 {
+		row.Folded, row.Since = c.Folded, stamp(c.First)
+	}
+	return row
+}

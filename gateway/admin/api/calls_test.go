@@ -1,0 +1,110 @@
+package api_test
+
+import (
+	"net/url"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+// called records a send.
+func (e *env) called(by string, name engine.QueueName, took time.Duration) {
+	trace := e.calls.Begin(calls.Who{Name: by, Address: "10.0.9.2", Client: "aws-cli/2", Namespace: name.Namespace})
+	q, err := e.store.FindQueue(e.t.Context(), name)
+	if trace.Opened(engine.ActionSend, name, q); err != nil {
+		trace.End("SendMessage", 400, took, &calls.Failure{Code: "QueueDoesNotExist", Text: "No such queue."})
+		return
+	}
+	trace.End("SendMessage", 200, took, nil)
+}
+
+func TestCallsHaveFiguresAndAdvice(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.get("/api/calls").has("calls.#", 0, "rate", 0, "p99", 0)
+	e.create("orders")
+	e.called("early", named("orders"), time.Second)
+	e.clock.Advance(time.Minute)
+	for i := range 99 {
+		e.called("shop", named("orders"), time.Duration(i+1)*100*time.Microsecond)
+	}
+	elsewhere := named("orders")
+	elsewhere.Region = "eu-west-1"
+	e.called("Jordan", elsewhere, 11*time.Millisecond)
+
+	e.get("/api/calls?limit=2").has("calls.*.caller", "[Jordan shop]", "rate", 100, "errors", 1, "slow", 1, "p50", 5, "p99", 9.9,
+		"history.calls.59", 1, "history.calls.119", 100, "history.errors.119", 1)
+	e.get("/api/calls?errors=true").has("calls.#", 1, "calls.0.code", "QueueDoesNotExist", "calls.0.text", "No such queue.", "calls.0.ms", 11,
+		"calls.0.region", "eu-west-1", "calls.0.hint", "There is an orders in us-east-1. This call was signed for eu-west-1.")
+	e.get("/api/calls?slow=true").has("calls.*.caller", "[Jordan early]")
+	e.get("/api/calls?find=jORD").has("calls.#", 1)
+	for _, query := range []string{"after=x", "after=1", "after=1--1", "wait=26", "errors=maybe", "limit=0"} {
+		e.do("GET", "/api/calls?"+query, nil).fails(400, "invalid")
+	}
+}
+
+func TestAFoldedCallComesAgainUnderItsID(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	poll := func() {
+		trace := e.calls.Begin(calls.Who{})
+		trace.Opened(engine.ActionReceive, named("sms"), &engine.Queue{})
+		e.clock.Advance(20 * time.Second)
+		trace.End("ReceiveMessage", 200, 0, nil)
+	}
+	poll()
+	first := e.get("/api/calls").has("calls.0.text", "empty", "calls.0.waited", 20)
+	poll()
+	e.get("/api/calls?after="+first.at("next")).has("calls.0.id", first.at("calls.0.id"), "calls.0.folded", 2, "calls.0.since", first.at("calls.0.at"))
+}
+
+func TestCallsAreForOperators(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.called("stranger", engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: home.Region}, Name: "theirs"}, 0)
+	e.as("sqs:*", "queue:Peek", "queue:Edit").do("GET", "/api/calls", nil).fails(403, "forbidden")
+	e.as("queue:Operate").get("/api/calls").has("calls.0.account", "111111111111")
+}
+
+func TestCallsWaitForNews(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		next := e.get("/api/calls").at("next")
+		// follow parks a request, which must wait through first and end with then.
+		follow := func(first, then func()) answer {
+			got := make(chan answer, 1)
+			go func() { got <- e.do("GET", "/api/calls?wait=25&after="+next, nil) }()
+			synctest.Wait()
+			first()
+			if synctest.Wait(); len(got) > 0 {
+				t.Error("want the request to wait, got an answer")
+			}
+			then()
+			a := (<-got).status(200)
+			next = a.at("next")
+			return a
+		}
+		call := func(by string) func() { return func() { e.called(by, named("q"), 0) } }
+		pass := func(d time.Duration) func() { return func() { e.clock.Advance(d) } }
+		follow(pass(5*time.Second), call("a")).has("calls.*.caller", "[a]")
+		follow(call("b"), pass(time.Second)).has("calls.*.caller", "[b]") // once a second at most
+		follow(pass(24*time.Second), pass(time.Second)).has("calls.#", 0)
+		next = "18446744073709551615-9999999999999" // of a node whose clock is ahead
+		follow(pass(0), pass(time.Second)).has("calls.#", 2)
+		follow(pass(0), func() { e.must(e.server.Shutdown(t.Context())) }).has("calls.#", 0)
+	})
+}
+
+func FuzzCallsCursor(f *testing.F) {
+	f.Add("1-2")
+	f.Add("-")
+	f.Fuzz(func(t *testing.T, after string) {
+		if got := newEnv(t).do("GET", "/api/calls?after="+url.QueryEscape(after), nil); got.Code >= 500 {
+			t.Errorf("want no failure of the server, got %s", got.Body)
+		}
+	})
+}
