@@ -40,6 +40,10 @@ var translations = map[engine.Code]translation{
 	engine.QueueNotFound:        {protocol.QueueDoesNotExist, nil},
 	engine.QueueDeletedRecently: {protocol.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},
 	engine.TooManyQueues:        {protocol.OverLimit, text("The server has as many queues as it may have. Delete queues that are not used, or raise its limit.")},
+	engine.QueueFull: {protocol.OverLimit, func(a about) string {
+		return fmt.Sprintf("The queue %s would hold more bytes than it may. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes.", a.Queue)
+	}},
+	engine.AccountFull: {protocol.OverLimit, text("The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes.")},
 	engine.PurgeInProgress: {protocol.PurgeQueueInProgress, func(a about) string {
 		return fmt.Sprintf("Only one PurgeQueue operation on %s is allowed every 60 seconds.", a.Queue)
 	}},

@@ -39,6 +39,8 @@ type Options struct {
 	// MaxQueues bounds the queues of all accounts and regions together; zero for
 	// no bound.
 	MaxQueues int
+	// MaxBytes bounds what each queue and each account may hold.
+	MaxBytes ByteLimits
 	// Authorizer decides who may do what. Nil lets everybody do everything.
 	Authorizer Authorizer
 	// MaxParked bounds the receives that wait at once; past it a receive looks
@@ -64,7 +66,7 @@ func New(store Store, o Options) *Engine {
 		clock:   o.Clock,
 		wakeups: o.Wakeups,
 		sealer:  newSealer(store.Secret()),
-		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups.activity),
+		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups),
 		mover:   newSweeper(store.Move, o.Clock, o.Log, nil),
 		parked:  make(chan struct{}, o.MaxParked),
 		tails:   &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},

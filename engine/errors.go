@@ -52,6 +52,10 @@ const (
 	DelayNotTaken
 	// MessageTooLong: a message is longer than its queue takes.
 	MessageTooLong
+	// QueueFull: the queue would hold more bytes than it may.
+	QueueFull
+	// AccountFull: the queues of the account would hold more bytes than they may.
+	AccountFull
 	// NoTarget: the target of a redrive does not exist where it could be used.
 	NoTarget
 	// TargetOfOtherKind: the target of a redrive is not of the queue's kind.

@@ -22,6 +22,9 @@ type Minute struct {
 // Level is how many messages a queue holds at a moment.
 type Level struct{ Visible, InFlight int64 }
 
+// Level returns the visible messages and those in flight.
+func (c Counts) Level() Level { return Level{c.Visible, c.InFlight} }
+
 // FirstKeptMinute returns the start of the oldest minute that a store keeps at a time.
 func FirstKeptMinute(now time.Time) time.Time {
 	return now.Truncate(time.Minute).Add(-KeptMinutes * time.Minute)
@@ -40,7 +43,7 @@ func MergeMinutes(known, news []Minute, now time.Time) []Minute {
 // History fills into with consecutive minutes, quiet ones too. The last is the
 // current one, which is not over.
 func (s *QueueStats) History(now time.Time, into []Minute) {
-	level, rows := Level{s.Counts.Visible, s.Counts.InFlight}, s.Minutes
+	level, rows := s.Counts.Level(), s.Minutes
 	start := now.Truncate(time.Minute)
 	for i := len(into) - 1; i >= 0; i, start = i-1, start.Add(-time.Minute) {
 		for len(rows) > 0 && rows[len(rows)-1].Start.After(start) {

@@ -27,10 +27,30 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 		}
 		messages[i].ID = MessageID(id)
 	}
-	sent, err := g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages})
+	sent, err := g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes})
 	if err == nil && g.observer != nil {
 		g.observer.Sent(messages)
 	}
 	g.engine.tails.tell(g.Queue, messages, sent)
 	return sent, err
+}
+
+// ByteLimits bound the [QueueStats].Bytes that sends may fill; zero for no bound.
+// Dead letters and moves are never refused: they store nothing new.
+type ByteLimits struct {
+	Queue int64
+	// Account bounds the queues of an account together, in all regions. Over several
+	// nodes it may be passed by what the others stored in the last second.
+	Account int64
+}
+
+// Check returns QueueFull or AccountFull for sizes that pass the limits.
+func (l ByteLimits) Check(queue, account int64) error {
+	switch {
+	case l.Queue > 0 && queue > l.Queue:
+		return &Error{Code: QueueFull, Text: "the queue is full; delete or purge messages, or raise the limit"}
+	case l.Account > 0 && account > l.Account:
+		return &Error{Code: AccountFull, Text: "the account's queues are full; delete or purge messages, or raise the limit"}
+	}
+	return nil
 }

@@ -17,7 +17,8 @@ type Totals struct {
 	// Undone counts those of them that never reached their receiver; see
 	// [Store].Release.
 	Undone int64
-	// Deleted counts the messages that were acknowledged or removed one by one.
+	// Deleted counts the messages that receivers acknowledged. What an operator purges,
+	// removes or moves away is in no total of the queue that it leaves.
 	Deleted int64
 	// Returned counts the deliveries that ended with the message visible again: by its
 	// timeout, or by a timeout of zero.
@@ -31,15 +32,28 @@ type Totals struct {
 	SentBytes int64
 }
 
+// Add adds other totals to t.
+func (t *Totals) Add(o Totals) {
+	t.Sent += o.Sent
+	t.Received += o.Received
+	t.Undone += o.Undone
+	t.Deleted += o.Deleted
+	t.Returned += o.Returned
+	t.DeadLettered += o.DeadLettered
+	t.DeadArrived += o.DeadArrived
+	t.Expired += o.Expired
+	t.SentBytes += o.SentBytes
+}
+
 // Delivered returns how many deliveries reached their receiver.
 func (t Totals) Delivered() int64 { return max(0, t.Received-t.Undone) }
 
-// QueueStats are the figures of one queue.
+// QueueStats are the figures of one queue, all from the same commit.
 type QueueStats struct {
 	Queue  *Queue
 	Counts Counts
 	// Bytes is the size of the stored messages: their bodies and what is stored with
-	// them, such as attributes and ids.
+	// them, such as attributes and ids, as engine/codec packs it.
 	Bytes  int64
 	Totals Totals
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
@@ -56,7 +70,7 @@ type Revision string
 
 // StatsParams choose queues. The zero value chooses all.
 type StatsParams struct {
-	// Queue chooses one queue; zero for any.
+	// Queue chooses one queue, whatever its namespace; zero for any.
 	Queue QueueID
 	// Namespace chooses the queues of a namespace; zero for any.
 	Namespace Namespace

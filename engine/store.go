@@ -68,7 +68,8 @@ type Store interface {
 	Counts(ctx context.Context, queue QueueID) (Counts, error)
 	// Stats returns the figures of queues as of the last commit. It changes nothing,
 	// waits for no commit and holds none up. What time alone changes shows once a call
-	// or Sweep has applied it.
+	// or Sweep has applied it: a message that is acknowledged after its deadline but
+	// before that has not come back.
 	Stats(ctx context.Context, p StatsParams) (StatsResult, error)
 	// Changed returns a channel that is closed once Stats may have something new after
 	// the revision; for a commit of another node, within a second. It does not block.
@@ -76,7 +77,8 @@ type Store interface {
 
 	// Send stores messages, in their order, under the ids they come with. The
 	// result has one entry for each. A FIFO queue does not store duplicates (see
-	// Sent); a purge forgets what was sent.
+	// Sent); a purge forgets what was sent. It returns QueueFull or AccountFull, and
+	// stores nothing, if all the messages together, duplicates too, would pass Limits.
 	Send(ctx context.Context, p SendParams) ([]Sent, error)
 	// Receive claims up to Max visible messages, oldest send first. On a
 	// standard queue a message keeps its place for its first two returns; once
@@ -331,6 +333,7 @@ type PurgeQueueParams struct {
 type SendParams struct {
 	Queue    QueueID
 	Messages []NewMessage
+	Limits   ByteLimits
 }
 
 // ReceiveParams describe one receive.

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// sweepLag is the longest that background work waits after a commit. A receive
-// and a count look after their own queue, so a lag is seen by nobody; it only
-// spares the store a look after every commit.
+// sweepLag is the longest that background work waits after a commit. It spares
+// the store a look after every commit. A deadline does not wait for it, since Stats
+// shows a timeout only once it is applied.
 const sweepLag = 30 * time.Second
 
 // sweepPause is how long the sweeper leaves a store alone that has failed.
@@ -18,23 +18,23 @@ const sweepPause = 5 * time.Second
 // sweeper does one kind of the store's background work, step by step, when
 // something falls due. An idle store costs it nothing.
 type sweeper struct {
-	step     func(context.Context) (SweepResult, error)
-	clock    Clock
-	log      *slog.Logger
-	activity <-chan struct{}
-	kicked   chan struct{}
-	cancel   context.CancelFunc
-	ctx      context.Context
-	started  sync.Once
-	done     chan struct{}
+	step    func(context.Context) (SweepResult, error)
+	clock   Clock
+	log     *slog.Logger
+	commits *Wakeups
+	kicked  chan struct{}
+	cancel  context.CancelFunc
+	ctx     context.Context
+	started sync.Once
+	done    chan struct{}
 }
 
-// newSweeper makes a sweeper that also looks after commits, of which activity
-// tells; nil for one that needs to be kicked.
-func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, activity <-chan struct{}) *sweeper {
+// newSweeper makes a sweeper that also looks after the commits that are reported;
+// nil for one that needs to be kicked.
+func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups) *sweeper {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &sweeper{
-		step: step, clock: clock, log: log, activity: activity,
+		step: step, clock: clock, log: log, commits: commits,
 		kicked: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
 	}
 }
@@ -62,6 +62,11 @@ func (s *sweeper) run() {
 	for s.ctx.Err() == nil {
 		var next time.Time
 		kicked := s.kicked
+		var activity, sooner <-chan struct{}
+		if s.commits != nil {
+			s.commits.forgetDue()
+			activity, sooner = s.commits.activity, s.commits.sooner
+		}
 		res, err := s.step(s.ctx)
 		switch {
 		case s.ctx.Err() != nil:
@@ -69,20 +74,19 @@ func (s *sweeper) run() {
 		case err != nil:
 			s.log.Warn("background work failed and will be tried again", slog.Any("error", err))
 			// However much it is asked for: it would fail again.
-			next, kicked = s.clock.Now().Add(sweepPause), nil
+			next, kicked, sooner = s.clock.Now().Add(sweepPause), nil, nil
 		case res.More:
 			continue
 		default:
 			next = res.Next
 		}
-		s.sleep(next, kicked)
+		s.sleep(next, kicked, activity, sooner)
 	}
 }
 
 // sleep returns when something falls due: at next, if not zero; at once on a
-// kick; a lag after the first commit.
-func (s *sweeper) sleep(next time.Time, kicked <-chan struct{}) {
-	activity := s.activity
+// kick; a lag after the first commit; at a deadline that a commit sets.
+func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}) {
 	for {
 		var timer Timer
 		var due <-chan struct{}
@@ -95,10 +99,15 @@ func (s *sweeper) sleep(next time.Time, kicked <-chan struct{}) {
 		case <-s.ctx.Done():
 		case <-kicked:
 		case <-due:
+		case <-sooner:
+			again = true
+			if first := s.commits.firstDue(); isSooner(first, next) {
+				next = first
+			}
 		case <-activity:
 			// One commit is enough to be awake in time for all that follow.
 			activity, again = nil, true
-			if lag := s.clock.Now().Add(sweepLag); next.IsZero() || lag.Before(next) {
+			if lag := s.clock.Now().Add(sweepLag); isSooner(lag, next) {
 				next = lag
 			}
 		}

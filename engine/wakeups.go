@@ -24,6 +24,10 @@ type Wakeups struct {
 	drained chan struct{}
 	// activity holds a token after a commit.
 	activity chan struct{}
+	// due is the earliest deadline that commits have set since the sweeper's last step,
+	// zero for none. sooner holds a token after it has moved.
+	due    time.Time
+	sooner chan struct{}
 }
 
 // line is the receives that wait on one queue.
@@ -53,7 +57,7 @@ type waiter struct {
 func NewWakeups(clock Clock) *Wakeups {
 	return &Wakeups{
 		clock: clock, lines: map[QueueID]*line{},
-		drained: make(chan struct{}), activity: make(chan struct{}, 1),
+		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
 	}
 }
 
@@ -66,6 +70,13 @@ func (w *Wakeups) Report(reports []Report) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, r := range reports {
+		if isSooner(r.Due, w.due) {
+			w.due = r.Due
+			select {
+			case w.sooner <- struct{}{}:
+			default:
+			}
+		}
 		l := w.lines[r.Queue]
 		if l == nil {
 			continue
@@ -79,6 +90,23 @@ func (w *Wakeups) Report(reports []Report) {
 		l.wakeFor(r.Ready)
 		w.arm(l, r.Due)
 	}
+}
+
+// isSooner reports whether a comes before b, where zero is never.
+func isSooner(a, b time.Time) bool { return !a.IsZero() && (b.IsZero() || a.Before(b)) }
+
+// firstDue returns the earliest deadline reported since forgetDue, zero for none.
+func (w *Wakeups) firstDue() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.due
+}
+
+// forgetDue is called before a sweep, whose result covers all deadlines so far.
+func (w *Wakeups) forgetDue() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.due = time.Time{}
 }
 
 // join puts a receive at the end of its queue's line. It stands there before
@@ -175,7 +203,7 @@ func (x *waiter) rouse() {
 // arm makes the line's timer fire at due, if that is earlier than what it is
 // set to. A zero due is none.
 func (w *Wakeups) arm(l *line, due time.Time) {
-	if due.IsZero() || !l.due.IsZero() && !due.Before(l.due) {
+	if !isSooner(due, l.due) {
 		return
 	}
 	l.disarm()

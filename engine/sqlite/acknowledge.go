@@ -10,9 +10,10 @@ import (
 
 const (
 	acknowledgeSQL = `DELETE FROM deliveries WHERE id = ? AND queue = ? AND stamp = ? AND receives > 0
-		RETURNING state, `
+		RETURNING state, ` + sizeOfDeliverySQL + `, `
 	acknowledgeUnexpiredSQL = `DELETE FROM deliveries WHERE id = ? AND queue = ? AND stamp = ? AND receives > 0
-		AND state = 2 AND due > ? RETURNING state, `
+		AND state = 2 AND due > ? RETURNING state, ` + sizeOfDeliverySQL + `, `
+	sizeOfDeliverySQL = `(SELECT ` + sizeColumn + ` FROM messages AS m WHERE m.id = deliveries.id)`
 	groupOfMemberSQL  = `(SELECT grp FROM messages AS m WHERE m.id = deliveries.id)`
 	removeMessagesSQL = `DELETE FROM messages WHERE id IN (`
 )
@@ -73,7 +74,9 @@ func (q *queue) acknowledge(t *tx, ref engine.Ref, p engine.AcknowledgeParams) (
 func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
 	q, state, group := r.q, fresh, int64(0)
 	take := func(row sqlitedb.Row) error {
-		removed, state, group = true, class(row.Int(0)), row.Int(1)
+		removed, state, group = true, class(row.Int(0)), row.Int(2)
+		t.grow(q, -row.Int(1))
+		t.count(q).Deleted++
 		return nil
 	}
 	remove, removeUnexpired := t.w.acknowledge, t.w.acknowledgeUnexpired

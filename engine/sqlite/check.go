@@ -107,6 +107,14 @@ var rules = []rule{
 		WHERE m.status NOT BETWEEN 0 AND 4 OR m.failure NOT BETWEEN 0 AND 2 OR (m.status = 3) <> (m.failure > 0)
 		OR m.moved < 0 OR m.to_move < 0 OR m.boundary >= o.cursor OR m.started > o.cut
 		OR (m.target_name IS NULL AND coalesce(m.target_account, m.target_region) IS NOT NULL)`},
+	{"minutes without their queue", `SELECT DISTINCT 'queue ' || (slot / 64) FROM minutes WHERE slot / 64 NOT IN (SELECT number FROM queues)`},
+	{"bytes that differ from the rows", `SELECT 'queue ' || s.number || ' counts ' || s.bytes || ' has ' || coalesce(r.bytes, 0)
+		FROM queue_state AS s LEFT JOIN (
+			SELECT queue, sum(size) AS bytes FROM (
+				SELECT queue, ` + sizeColumn + ` AS size FROM messages LIMIT -1 -- or bodies would be sorted too
+			) GROUP BY queue
+		) AS r ON r.queue = s.epoch
+		WHERE s.number > 0 AND s.bytes <> coalesce(r.bytes, 0)`},
 	{"counters that differ from the rows", `SELECT 'queue ' || s.number || ' counts '
 			|| s.fresh || ' ' || s.delayed || ' ' || s.in_flight || ' ' || s.again || ' ' || s.late || ' has '
 			|| coalesce(r.fresh, 0) || ' ' || coalesce(r.delayed, 0) || ' ' || coalesce(r.in_flight, 0)
@@ -130,6 +138,8 @@ var readings = []struct {
 }{
 	{`SELECT ` + queueColumns + ` FROM queues`, func(r sqlitedb.Row) error { _, err := readQueue(r); return err }},
 	{`SELECT ` + moveColumns + ` FROM moves`, func(r sqlitedb.Row) error { _, err := readMove(r); return err }},
+	{`SELECT ledger FROM queue_state`, func(r sqlitedb.Row) error { _, err := codec.DecodeLedger(r.Blob(0)); return err }},
+	{`SELECT figures FROM minutes`, func(r sqlitedb.Row) error { _, err := codec.DecodeMinute(r.Blob(0)); return err }},
 	{`SELECT id, meta FROM messages`, func(r sqlitedb.Row) error {
 		if _, err := codec.DecodeMessage(r.Blob(1)); err != nil {
 			return fmt.Errorf("message %d: %w", r.Int(0), err)

@@ -93,6 +93,8 @@ func (q *queue) deadLetter(t *tx, to *queue, m candidate) error {
 		return err
 	}
 	to.moved++
+	t.count(q).DeadLettered++
+	t.count(to).DeadArrived++
 	to.nextExpiry = min(to.nextExpiry, sent+spanMS(to.snapshot.Retention))
 	return q.drop(t, m)
 }
@@ -106,6 +108,11 @@ func (q *queue) copyRow(t *tx, from int64, meta, group any, isFresh int64) (id i
 	err = t.runNow(t.w.copyMessage, func(r sqlitedb.Row) error {
 		found = true
 		t.movedBytes += r.Int(0)
+		if meta == nil {
+			t.grow(q, r.Int(0))
+		} else {
+			t.stored(q, r.Int(0))
+		}
 		return nil
 	}, id, q.epoch, t.now, meta, from, group, isFresh)
 	if err != nil {

@@ -54,7 +54,7 @@
 // The calls of the contract. What only a standard queue does for a call is beside it:
 //
 //   - send.go, receive.go, release.go, acknowledge.go, visibility.go, counts.go
-//   - edit.go, peek.go, view.go: chosen messages, and looking without the writer
+//   - edit.go, peek.go, view.go, stats.go: chosen messages, and looking without the writer
 //   - queues.go, settings.go, list.go, moves.go, sweep.go, records.go, leases.go
 //
 // What each kind of queue does in its own way, behind the interface kind:
@@ -76,6 +76,7 @@
 //   - writer.go: requests, in transactions that they share
 //   - wal.go, fulldisk.go, copier.go: what the writer does for its files
 //   - registry.go, readers.go: queues by name, reads beside the writer
+//   - totals.go, revisions.go: what commits count, and how readers learn of them
 //   - failure.go, inbox.go, clock.go, tx.go, queue.go, statements.go
 //   - options.go, errors.go
 //
@@ -84,6 +85,6 @@
 //   - fair_receive.go to receive.go: what a receive leaves is the same for all
 //     standard queues.
 //   - inbox.go to writer.go: a caller that is alone is the writer itself.
-//   - tx.go to fifo_groups.go and fair_groups.go: the rows of groups are written once,
-//     at the end of a request and of a transaction, whatever has changed them.
+//   - tx.go to fifo_groups.go, fair_groups.go, totals.go and revisions.go: their rows are
+//     written once, at the end of a request and of a transaction, whatever has changed them.
 package sqlite

@@ -114,6 +114,7 @@ func (q *queue) edit(t *tx, e engine.Edit, evenHeld bool) (done engine.Edited, e
 	case e.Op == engine.EditRelease && !m.held:
 		return leftOut(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
+		t.count(q).Returned++
 		to := q.returned(m.receives)
 		if err := t.run(t.w.moveDelivery, nil, m.id, int64(to), nil); err != nil {
 			return done, err

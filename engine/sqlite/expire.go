@@ -199,9 +199,9 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 			return r, err
 		}
 	}
-	for _, kind := range []struct{ count, removeDeliveries, remove *sqlitedb.Stmt }{
-		{t.w.countFresh, t.w.removeFreshDue, t.w.removeFreshRows},
-		{t.w.countHeld, t.w.removeHeldDue, t.w.removeHeldRows},
+	for _, kind := range []struct{ count, size, removeDeliveries, remove *sqlitedb.Stmt }{
+		{t.w.countFresh, t.w.sizeFresh, t.w.removeFreshDue, t.w.removeFreshRows},
+		{t.w.countHeld, t.w.sizeHeld, t.w.removeHeldDue, t.w.removeHeldRows},
 	} {
 		var n, last int64
 		err := t.run(kind.count, func(row sqlitedb.Row) error {
@@ -226,6 +226,11 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 				if err := t.run(t.w.forgetMovedHeld, func(sqlitedb.Row) error { r.moved++; return nil }, epoch, last); err != nil {
 					return r, err
 				}
+			}
+		}
+		if q != nil {
+			if err := t.shrink(q, kind.size, epoch, last); err != nil {
+				return r, err
 			}
 		}
 		if err := t.run(kind.removeDeliveries, nil, epoch, last); err != nil {

@@ -66,7 +66,7 @@ func (q *queue) removeOutlived(t *tx, limit int64) (removed int64, err error) {
 		return 0, err
 	}
 	for _, m := range over {
-		if err := q.drop(t, m); err != nil {
+		if err := q.dropExpired(t, m); err != nil {
 			return 0, err
 		}
 		if m.class == inFlight {
@@ -86,6 +86,12 @@ func (q *queue) endOutlived(t *tx) error {
 	return t.run(t.w.endOutlived, nil, q.epoch, t.now-spanMS(q.snapshot.Retention))
 }
 
+// dropExpired drops a message and counts it as expired.
+func (q *queue) dropExpired(t *tx, m candidate) error {
+	t.count(q).Expired++
+	return q.drop(t, m)
+}
+
 // drop removes a message with everything that belongs to it.
 func (q *queue) drop(t *tx, m candidate) error {
 	if m.class != fresh {
@@ -94,6 +100,9 @@ func (q *queue) drop(t *tx, m candidate) error {
 		}
 	}
 	if err := q.kind().reclass(t, m.id, m.group, m.class, absent); err != nil {
+		return err
+	}
+	if err := t.shrink(q, t.w.size, m.id); err != nil {
 		return err
 	}
 	t.remove(m.id)

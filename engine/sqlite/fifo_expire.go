@@ -41,6 +41,10 @@ func (q *fifo) removeExpiredRows(t *tx, limit int64) (removed int64, err error) 
 	if byClass[inFlight] > 0 {
 		t.ready(q.queue, 1) // room under an in-flight limit
 	}
+	t.count(q.queue).Expired += removed
+	if err := t.shrink(q.queue, t.w.sizeFresh, q.epoch, last); err != nil {
+		return 0, err
+	}
 	if err := t.run(t.w.removeFreshDue, nil, q.epoch, last); err != nil {
 		return 0, err
 	}

@@ -104,6 +104,7 @@ func (q *fifo) promoteMembers(t *tx, limit int64, groups *[]opened) (promoted in
 		t.ready(q.queue, promoted)
 		q.count[inFlight] -= promoted
 		q.count[again] += promoted
+		t.count(q.queue).Returned += promoted
 	}
 	return promoted, t.run(t.w.firstDue, func(r sqlitedb.Row) error { q.nextDue = min(q.nextDue, r.Int(0)); return nil }, q.epoch)
 }

@@ -40,6 +40,7 @@ func (q *fifo) send(t *tx, messages []packedMessage, sent []engine.Sent) error {
 		}
 		groups[m.group] = g
 		t.add(t.w.insertMessages, sequence, q.epoch, int64(1), t.nowArg, g.number, m.meta, m.body)
+		t.stored(q.queue, m.size)
 	}
 	return nil
 }

@@ -196,3 +196,12 @@ func bodies(ds []engine.Delivery) []string {
 	}
 	return bodies
 }
+
+func (f *fixture) stats(q *engine.Queue) engine.QueueStats {
+	f.t.Helper()
+	r, err := f.Stats(f.t.Context(), engine.StatsParams{Queue: q.ID, Minutes: true})
+	if err != nil {
+		f.t.Fatalf("Stats: %v", err)
+	}
+	return r.Queues[0]
+}

@@ -119,7 +119,7 @@ func (q standard) moveSome(t *tx, m *moveTask, n int64) error {
 				return nil
 			}
 			t.dropped++
-			if err := q.drop(t, c); err != nil {
+			if err := q.dropExpired(t, c); err != nil {
 				return err
 			}
 			w.take()

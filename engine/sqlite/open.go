@@ -37,6 +37,8 @@ type Store struct {
 	registry *registry
 	leases   leases
 
+	revisions revisions
+
 	// failed is set when the store has failed for good, hurt when damage was met
 	// in the data, and lost while one of its files is gone.
 	failed, hurt, lost atomic.Pointer[error]

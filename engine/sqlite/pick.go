@@ -115,7 +115,7 @@ func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 		return false, true, nil
 	case expired:
 		p.t.dropped++
-		return false, false, p.q.drop(p.t, m)
+		return false, false, p.q.dropExpired(p.t, m)
 	case overLimit && (p.c.movesNone || !p.t.mayMove(p.q)):
 		p.q.leaveDeadLetters(p.t)
 		return false, true, nil

@@ -11,8 +11,9 @@ import (
 
 const (
 	removeStateSQL = `DELETE FROM queue_state WHERE number = ?`
-	putStatesSQL   = `REPLACE INTO queue_state (number, epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups) VALUES `
-	putStateParams = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+	putStatesSQL   = `REPLACE INTO queue_state (number, epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups,
+		revision, bytes, ledger) VALUES `
+	putStateParams = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
 )
 
 // class is what a message is counted as. All but fresh are the values of
@@ -65,6 +66,12 @@ type queue struct {
 	moved int64
 	// groups is how many message groups of a standard queue have rows.
 	groups int64
+	// bytes is the size of the rows that count counts.
+	bytes int64
+	// ledger is a codec.Ledger. It stays packed, which takes a quarter of the memory.
+	ledger []byte
+	// lastMinute is the newest of the queue's rows in minutes, zero for none.
+	lastMinute int64
 
 	// unknown is true when the stored state must be read before it is used: a
 	// transaction that changed it has failed.
@@ -80,9 +87,8 @@ type queue struct {
 	deadLetters   bool
 	deadLettersAt int64
 
-	// touched is the transaction that changes the queue, and report its report.
-	touched *tx
-	report  engine.Report
+	// effect is nil unless the transaction under way changes the queue.
+	effect *effect
 
 	// at and index are the queue's place in the agenda; index is -1 outside.
 	at    int64
@@ -183,9 +189,9 @@ func (q *queue) wake() int64 {
 		return 0
 	}
 	if q.deadLetters {
-		return min(q.deadLettersAt, q.nextDue, q.nextExpiry)
+		return min(q.deadLettersAt, q.nextDue, q.nextExpiry, q.minutesEnd())
 	}
-	return min(q.nextDue, q.nextExpiry)
+	return min(q.nextDue, q.nextExpiry, q.minutesEnd())
 }
 
 // returned is the class of a message that becomes visible again after a number of

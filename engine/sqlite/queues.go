@@ -130,6 +130,9 @@ func (q *queue) delete(t *tx) error {
 	if err := t.run(w.removeState, nil, q.number); err != nil {
 		return err
 	}
+	if err := q.removeMinutes(t); err != nil {
+		return err
+	}
 	if err := t.run(w.removeMoves, nil, q.number); err != nil {
 		return err
 	}
@@ -139,7 +142,7 @@ func (q *queue) delete(t *tx) error {
 	if err := t.run(w.trimNames, nil); err != nil {
 		return err
 	}
-	q.deleted, q.report.Deleted = true, true
+	q.deleted, q.effect.report.Deleted = true, true
 	delete(w.byID, q.snapshot.ID)
 	delete(w.byName, name)
 	t.undo = append(t.undo, func() {
@@ -155,6 +158,7 @@ func (q *queue) dropEpoch(t *tx) error {
 	if err := t.putGroups(); err != nil {
 		return err
 	}
+	t.grow(q, -q.bytes)
 	if q.rows() == 0 && q.fifo == nil {
 		return nil
 	}

@@ -48,6 +48,8 @@ type reader struct {
 	list, sources     *sqlitedb.Stmt
 	moveSource, moves *sqlitedb.Stmt
 	records           *sqlitedb.Stmt
+
+	stats, queueStats, minutes *sqlitedb.Stmt
 }
 
 func openReaders(path string, o *Options, failed func(error)) (*readers, error) {
@@ -71,6 +73,9 @@ func openReader(path string, o *Options) (*reader, error) {
 	r.stored.prepare(c)
 	r.view.prepare(c)
 	prepareAll(c, []preparation{
+		{&r.stats, "read.stats", statsSQL},
+		{&r.queueStats, "read.queue_stats", queueStatsSQL},
+		{&r.minutes, "read.minutes", minutesSQL},
 		{&r.list, "read.list", listQueuesSQL},
 		{&r.sources, "read.sources", listSourcesSQL},
 		{&r.moveSource, "read.move_source", moveSourceSQL},

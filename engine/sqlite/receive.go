@@ -149,6 +149,14 @@ func (c *claim) take(t *tx, p engine.ReceiveParams, last bool) error {
 	if err := q.kind().receive(t, p, c); err != nil {
 		return err
 	}
+	if n := int64(len(c.rows)); n > 0 {
+		if !c.repeated {
+			t.count(q).Received += n
+		}
+		if q.hiddenFor(p) == 0 {
+			t.count(q).Returned += n
+		}
+	}
 	c.sweep = q.deadLetters || q.expired
 	if c.unfinished && last {
 		t.ready(q, 1)

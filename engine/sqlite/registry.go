@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	loadQueuesSQL = `SELECT ` + queueColumns + `, epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups
+	loadQueuesSQL = `SELECT ` + queueColumns + `, epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups, bytes, ledger
 		FROM queues JOIN queue_state USING (number)`
 )
 
@@ -120,8 +120,8 @@ func readQueue(r sqlitedb.Row) (*engine.Queue, error) {
 
 // loadAll reads everything that is kept in memory: nothing for each message.
 func (w *writer) loadAll() error {
-	err := w.conn.Query("SELECT epoch, cursor, cut FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
-		w.nextNumber, w.nextID, w.latest = r.Int(0), r.Int(1), r.Int(2)
+	err := w.conn.Query("SELECT epoch, cursor, cut, revision FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
+		w.nextNumber, w.nextID, w.latest, w.revision = r.Int(0), r.Int(1), r.Int(2), r.Int(3)
 		return nil
 	})
 	if err != nil {
@@ -130,6 +130,7 @@ func (w *writer) loadAll() error {
 	if w.nextNumber == 0 || w.nextID == 0 {
 		return fmt.Errorf("the state of the store is missing")
 	}
+	w.store.revisions.start(w.revision, w.latest)
 	err = w.conn.Query(loadQueuesSQL, func(r sqlitedb.Row) error {
 		snapshot, err := readQueue(r)
 		if err != nil {
@@ -138,6 +139,9 @@ func (w *writer) loadAll() error {
 		q := newQueue(r.Int(0), snapshot)
 		q.purged = r.Int(9)
 		q.setState(r, 13)
+		if err := w.setTotals(q, r); err != nil {
+			return datafile.NotWhole(w.store.file.Path(), fmt.Errorf("queue %s: %w", snapshot.ID, err))
+		}
 		q.forget()
 		w.byID[snapshot.ID], w.byName[snapshot.Name] = q, q
 		w.store.registry.put(snapshot)

@@ -53,6 +53,7 @@ func (r receipt) undo(t *tx, onlyInFlight bool) error {
 		return nil
 	}
 	t.ready(r.q, 1)
+	t.count(r.q).Undone++
 	to, err := r.q.kind().unreceive(t, r.Message, d)
 	if err != nil {
 		return err

@@ -46,6 +46,7 @@ var schemaQueues = map[string]struct {
 	"letters":   {3, "dead-1 dead-2 moving-1 moving-2"},
 	"target":    {3, ""},
 	"shared":    {4, "a-1 a-2 b-1 plain"},
+	"counted":   {8, "first second"},
 }
 
 // fill puts everything into a store that a schema version knew.
@@ -106,6 +107,12 @@ func fill(f *fixture, version int) {
 		f.expect(shared, 1, time.Hour, "a-1")
 		f.expect(shared, 1, 0, "a-2")
 		send(shared, 0, "plain")
+	}
+	if version >= 8 {
+		counted := create("counted")
+		send(counted, 0, "first")
+		f.clock.advance(time.Minute)
+		send(counted, 0, "second")
 	}
 }
 
@@ -253,6 +260,7 @@ func wantOldSchema(t *testing.T, version int, data []byte) {
 		t.Error("the secret changed")
 	}
 	f.reopen() // which checks it
+	wantOldTotals(f, version)
 	f.clock.advance(24 * time.Hour)
 	for name, want := range schemaQueues {
 		if want.since > version {
@@ -313,4 +321,22 @@ func changes(refs []engine.Ref) (all []engine.Change) {
 		all = append(all, engine.Change{Ref: ref, Timeout: time.Minute})
 	}
 	return all
+}
+
+// wantOldTotals checks that stored totals are read, and that messages from before
+// there were any are in the level but not in the totals.
+func wantOldTotals(f *fixture, version int) {
+	f.t.Helper()
+	if version >= 8 {
+		s := f.stats(f.registry.find(name("counted")))
+		if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Visible != 1 {
+			f.t.Errorf("got %+v, want one send in each of two minutes", s)
+		}
+		return
+	}
+	q := f.registry.find(name("purged"))
+	f.receive(q, 1)
+	if s := f.stats(q); s.Totals != (engine.Totals{Received: 1}) || len(s.Minutes) != 1 || s.Minutes[0].Before.Visible != 1 {
+		f.t.Errorf("got %+v, want one receive of a message that was there before", s)
+	}
 }

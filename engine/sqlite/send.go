@@ -21,7 +21,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	}
 	defer s.calls.Done()
 	// The message is packed here: the writer's time is everybody's.
-	c := &send{queue: p.Queue, sent: make([]engine.Sent, len(p.Messages))}
+	c := &send{queue: p.Queue, limits: p.Limits, sent: make([]engine.Sent, len(p.Messages))}
 	c.messages = c.one[:]
 	if len(p.Messages) != 1 {
 		c.messages = make([]packedMessage, len(p.Messages))
@@ -52,6 +52,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 type send struct {
 	request
 	queue    engine.QueueID
+	limits   engine.ByteLimits
 	messages []packedMessage
 	sent     []engine.Sent
 	one      [1]packedMessage
@@ -65,6 +66,11 @@ func (c *send) store(t *tx) error {
 	if err := t.room(); err != nil {
 		return err
 	}
+	if size := int64(c.bytes); c.limits != (engine.ByteLimits{}) {
+		if err := c.limits.Check(q.bytes+size, t.w.accountBytes[q.snapshot.Name.Account]+size); err != nil {
+			return err
+		}
+	}
 	return q.kind().send(t, c.messages, c.sent)
 }
 
@@ -77,10 +83,11 @@ type packedMessage struct {
 	group string
 	dedup string
 	delay int64
+	size  int64
 }
 
 func pack(m *engine.NewMessage, meta []byte) packedMessage {
-	p := packedMessage{id: m.ID, meta: meta, body: m.Body, group: m.Group, dedup: m.Dedup, delay: -1}
+	p := packedMessage{id: m.ID, meta: meta, body: m.Body, group: m.Group, dedup: m.Dedup, delay: -1, size: int64(len(meta) + len(m.Body))}
 	if m.Delay != nil {
 		p.delay = spanMS(*m.Delay)
 	}
@@ -103,6 +110,7 @@ func (q standard) send(t *tx, messages []packedMessage, sent []engine.Sent) erro
 			return err
 		}
 		t.add(t.w.insertMessages, id, epoch, isFresh, t.nowArg, nil, m.meta, m.body)
+		t.stored(q.queue, m.size)
 	}
 	if len(messages) > 0 {
 		q.nextExpiry = min(q.nextExpiry, t.now+spanMS(q.snapshot.Retention))

@@ -82,6 +82,7 @@ func (q standard) promote(t *tx, limit int64) (promoted int64, err error) {
 		t.ready(q.queue, promoted)
 		q.count[delayed] -= wereDelayed
 		q.count[inFlight] -= promoted - wereDelayed
+		t.count(q.queue).Returned += promoted - wereDelayed
 		q.count[late] += nowLate
 		q.count[again] += promoted - nowLate
 	}
@@ -117,6 +118,7 @@ func (q standard) removeExpiredRows(t *tx, limit int64) (removed int64, err erro
 			q.count[c] -= n
 		}
 		q.moved -= r.moved
+		t.count(q.queue).Expired += r.rows
 		if r.byClass[inFlight] > 0 {
 			t.ready(q.queue, 1) // room under an in-flight limit
 		}

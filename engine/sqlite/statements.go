@@ -7,7 +7,9 @@ import "queues/engine/sqlite/sqlitedb"
 type statements struct {
 	begin, commit, rollback *sqlitedb.Stmt
 
-	insertMessages, removeMessages, putStates *sqlitedb.Multi
+	insertMessages, removeMessages, putStates, putMinutes *sqlitedb.Multi
+
+	removeMinutes, size, sizeFresh, sizeHeld *sqlitedb.Stmt
 
 	readState, removeState *sqlitedb.Stmt
 
@@ -51,6 +53,10 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 		{&w.rollback, "rollback", "ROLLBACK"},
 		{&w.readState, "state.read", readStateSQL},
 		{&w.removeState, "state.remove", removeStateSQL},
+		{&w.removeMinutes, "minutes.remove", removeMinutesSQL},
+		{&w.size, "size.one", sizeSQL},
+		{&w.sizeFresh, "size.fresh", sizeFreshSQL},
+		{&w.sizeHeld, "size.held", sizeHeldSQL},
 		{&w.insertQueue, "queue.insert", insertQueueSQL},
 		{&w.updateQueue, "queue.update", updateQueueSQL},
 		{&w.purgeQueue, "queue.purge", purgeQueueSQL},
@@ -121,6 +127,7 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 	}{
 		{&w.insertMessages, "send.messages", insertMessagesSQL, insertMessageParams, ""},
 		{&w.removeMessages, "acknowledge.messages", removeMessagesSQL, "?", ")"},
+		{&w.putMinutes, "minutes.put", putMinutesSQL, "(?, ?, ?)", ""},
 		{&w.putStates, "state.put", putStatesSQL, putStateParams, ""},
 	} {
 		*p.to = c.PrepareMulti(p.name, p.head, p.params, p.behind)

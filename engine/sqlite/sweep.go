@@ -140,6 +140,12 @@ func (s *sweep) visit(q *queue) error {
 		}
 		s.left = 0 // a move costs much more than a row that goes
 	}
+	if q.minutesEnd() <= t.now {
+		if err := q.removeMinutes(t); err != nil {
+			return err
+		}
+		s.left -= groupedCost // they are short and lie together
+	}
 	at := q.wake()
 	if !t.expiry && at <= t.now && q.nextDue > t.now && !q.expired && !q.deadLetters {
 		at = min(q.nextDue, t.now+distrustedPause)

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	readStateSQL = `SELECT epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups FROM queue_state WHERE number = ?`
+	readStateSQL = `SELECT epoch, cursor, cut, fresh, delayed, in_flight, again, late, moved, fair_groups, bytes, ledger FROM queue_state WHERE number = ?`
 )
 
 // tx is one transaction over the requests of a batch. It begins with the first
@@ -168,16 +168,26 @@ func (t *tx) queue(id engine.QueueID) (*queue, error) {
 // touch must be called when anything of a queue's stored state changes.
 func (t *tx) touch(q *queue) {
 	t.writes++
-	if q.touched != t {
-		q.touched, q.report = t, engine.Report{Queue: q.snapshot.ID}
-		t.touched = append(t.touched, q)
+	t.attach(q)
+}
+
+// attach gives a queue an effect, and so has its state written by the commit.
+func (t *tx) attach(q *queue) {
+	if q.effect != nil {
+		return
 	}
+	if len(t.w.effects) == len(t.touched) {
+		t.w.effects = append(t.w.effects, new(effect))
+	}
+	q.effect = t.w.effects[len(t.touched)]
+	*q.effect = effect{report: engine.Report{Queue: q.snapshot.ID}}
+	t.touched = append(t.touched, q)
 }
 
 // ready reports that n messages became receivable.
 func (t *tx) ready(q *queue, n int64) {
 	t.touch(q)
-	q.report.Ready += int(n)
+	q.effect.report.Ready += int(n)
 }
 
 // due notes a deadline in a queue, and reports it.
@@ -188,8 +198,8 @@ func (t *tx) due(q *queue, at int64) {
 		// A group goes on when a head expires that locks it.
 		at = min(at, q.nextExpiry)
 	}
-	if due := fromMS(at); q.report.Due.IsZero() || due.Before(q.report.Due) {
-		q.report.Due = due
+	if due := fromMS(at); q.effect.report.Due.IsZero() || due.Before(q.effect.report.Due) {
+		q.effect.report.Due = due
 	}
 }
 
@@ -228,14 +238,23 @@ func (t *tx) commit() error {
 
 // writeStates writes one row for each queue touched, and the store's own.
 func (t *tx) writeStates() error {
+	t.w.revision++
+	revision := any(t.w.revision)
 	t.add(t.w.putStates, int64(0), t.w.nextNumber, t.w.nextID, t.nowArg,
-		int64(0), int64(0), int64(0), int64(0), int64(0), int64(0), int64(0))
+		int64(0), int64(0), int64(0), int64(0), int64(0), int64(0), int64(0), revision, int64(0), nil)
 	for _, q := range t.touched {
 		if q.deleted {
 			continue
 		}
+		if err := q.record(t); err != nil {
+			return t.fail("totals", err)
+		}
 		t.add(t.w.putStates, q.number, q.epoch, q.cursor, q.watermark,
-			q.count[fresh], q.count[delayed], q.count[inFlight], q.count[again], q.count[late], q.moved, q.groups)
+			q.count[fresh], q.count[delayed], q.count[inFlight], q.count[again], q.count[late], q.moved, q.groups,
+			revision, q.bytes, q.ledger)
+	}
+	if err := t.runRows(t.w.putMinutes, nil); err != nil {
+		return err
 	}
 	return t.runRows(t.w.putStates, nil)
 }
@@ -248,7 +267,9 @@ func (t *tx) rollback() error {
 	t.w.conn.DropRows()
 	t.w.garbage, t.w.nextForget = true, 0 // what was collected is back
 	for _, q := range t.touched {
-		q.touched, q.unknown = nil, true
+		// Its account cannot wait until the queue is read again.
+		t.w.setBytes(q, q.bytes-q.effect.bytes)
+		q.effect, q.unknown = nil, true
 		q.nextDue, q.nextExpiry = 0, 0
 		t.w.agenda.update(q)
 	}
@@ -267,11 +288,14 @@ func (t *tx) done() []engine.Report {
 	}
 	var reports []engine.Report
 	for _, q := range t.touched {
-		q.touched = nil
 		t.w.agenda.update(q)
-		if r := q.report; r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
+		if r := q.effect.report; r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
 			reports = append(reports, r)
 		}
+		q.effect = nil
+	}
+	if len(t.touched) > 0 {
+		t.w.store.revisions.publish(t.w.revision, t.now, t.touched)
 	}
 	return reports
 }
@@ -308,7 +332,7 @@ func (t *tx) load(q *queue) error {
 	err := t.run(t.w.readState, func(r sqlitedb.Row) error {
 		found = true
 		q.setState(r, 0)
-		return nil
+		return t.w.setTotals(q, r)
 	}, q.number)
 	if err != nil {
 		return err

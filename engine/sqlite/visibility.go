@@ -72,6 +72,9 @@ func (q *queue) changeVisibility(t *tx, change engine.Change, p engine.ChangeVis
 		t.due(q, t.now+span)
 	} else {
 		t.ready(q, 1)
+		if d.state == inFlight {
+			t.count(q).Returned++
+		}
 	}
 	return nil, nil
 }

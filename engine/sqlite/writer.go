@@ -29,6 +29,12 @@ type writer struct {
 	byID   map[engine.QueueID]*queue
 	byName map[engine.QueueName]*queue
 	agenda agenda
+	// accountBytes is the size of each account's queues together, unless that is zero.
+	accountBytes map[string]int64
+	// effects are those of the last transactions, for reuse.
+	effects []*effect
+	// revision counts the transactions that have written.
+	revision int64
 	// garbage is true while dead epochs may have rows.
 	garbage bool
 	// nextNumber and nextID are the next queue or epoch number and message id.
@@ -78,6 +84,8 @@ func newWriter(c *sqlitedb.Conn, s *Store) (*writer, error) {
 		stopped: make(chan struct{}),
 		byID:    make(map[engine.QueueID]*queue),
 		byName:  make(map[engine.QueueName]*queue),
+
+		accountBytes: make(map[string]int64),
 	}
 	w.prepare(c)
 	if err := w.loadAll(); err != nil {

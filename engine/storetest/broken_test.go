@@ -46,6 +46,9 @@ type bent struct {
 	beforeEdit func(context.Context, *engine.EditParams)
 	// reports bends every report.
 	reports func(engine.Report) engine.Report
+	// stats bends every result of Stats.
+	stats   func(*engine.StatsResult)
+	changed func(engine.Revision) <-chan struct{}
 	// reopened bends what is there after a restart.
 	reopened func(*Model)
 	// closing bends what a close leaves.
@@ -177,7 +180,7 @@ type brokenStore struct {
 // the model at a time.
 func TestFaultsAreNoticed(t *testing.T) {
 	t.Parallel()
-	faults := slices.Concat(queueFaults(), sendFaults(), receiveFaults(), refFaults(), restFaults(), restartFaults(), editFaults(),
+	faults := slices.Concat(queueFaults(), sendFaults(), receiveFaults(), refFaults(), restFaults(), restartFaults(), editFaults(), statsFaults(),
 		fifoFaults(), lockFaults(), dedupFaults(), attemptFaults(), redriveFaults(), letterFaults(), moveFaults(), taskFaults(), fairFaults(), recordFaults())
 	names := make(map[string]bool)
 	for _, broken := range faults {

@@ -53,6 +53,11 @@ type world struct {
 	records  map[recordName]engine.Record
 	versions int64
 	leases   map[string]modelLease
+	// revision counts changes, and changed has the last of each queue, deleted ones too.
+	// The next closes the channels in waiting.
+	revision int
+	changed  map[engine.QueueID]int
+	waiting  []chan struct{}
 	// reports are those of the nodes that are open.
 	reports map[*Model]engine.ReportFunc
 }
@@ -63,6 +68,9 @@ type modelQueue struct {
 	messages []*modelMessage
 	sequence uint64
 	purged   time.Time
+	// stats are as of the last commit, and did is what the one under way adds.
+	stats engine.QueueStats
+	did   engine.Totals
 
 	// groups, turns and lined are the line of groups of a FIFO queue.
 	groups map[string]*modelGroup
@@ -90,6 +98,7 @@ const (
 type modelMessage struct {
 	engine.Message
 	sequence uint64
+	size     int64
 	sent     time.Time
 	arrived  time.Time
 	place    place
@@ -131,6 +140,7 @@ func NewModel(clock engine.Clock, report engine.ReportFunc) *Model {
 		refs:    make(map[engine.Ref]modelRef),
 		records: make(map[recordName]engine.Record),
 		leases:  make(map[string]modelLease),
+		changed: make(map[engine.QueueID]int),
 		reports: make(map[*Model]engine.ReportFunc),
 	}
 	_, _ = rand.Read(w.secret[:])
@@ -180,10 +190,14 @@ func (m *Model) queue(ctx context.Context, id engine.QueueID) (*modelQueue, time
 	return q, now, nil
 }
 
-// tell hands over the reports of a commit, without those that say nothing.
+// tell ends a commit, which has a report for each queue that it touched. It hands
+// over those that say something.
 func (m *Model) tell(all ...engine.Report) {
 	var said []engine.Report
 	for _, r := range all {
+		if q := m.world.queues[r.Queue]; q != nil {
+			m.world.record(q)
+		}
 		if r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
 			said = append(said, r)
 		}
@@ -226,12 +240,16 @@ func (m *Model) settle(q *modelQueue, now time.Time) int {
 			if msg.place == inFlight {
 				ready++
 			}
+			q.did.Expired++
 			continue
 		}
 		if q.Kind == engine.FIFO {
 			q.delay(msg, now)
 		}
 		if msg.place != visible && !now.Before(msg.due) {
+			if msg.place == inFlight {
+				q.did.Returned++
+			}
 			msg.place = visible
 			ready++
 		}

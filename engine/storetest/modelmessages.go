@@ -18,6 +18,9 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	if err != nil {
 		return nil, err
 	}
+	if err := m.world.room(q, p); err != nil {
+		return nil, err
+	}
 	report := m.settled(q, now)
 	sent := make([]engine.Sent, 0, len(p.Messages))
 	turns := make(map[string]modelTurn)
@@ -51,7 +54,7 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 func (m *Model) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
 	q.sequence++
 	m.world.arrivals++
-	msg := &modelMessage{Message: content, sequence: q.sequence, sent: now, arrived: now, arrival: m.world.arrivals}
+	msg := &modelMessage{Message: content, sequence: q.sequence, size: storedSize(content), sent: now, arrived: now, arrival: m.world.arrivals}
 	if msg.ID == (engine.MessageID{}) {
 		msg.ID = engine.MessageID(uuid.New())
 	}
@@ -59,8 +62,10 @@ func (m *Model) arrive(q *modelQueue, content engine.Message, now time.Time) *mo
 	return msg
 }
 
-// postpone delays a message that has just arrived.
+// postpone counts and delays a new message that has just arrived.
 func (q *modelQueue) postpone(msg *modelMessage, delay time.Duration, report *engine.Report, now time.Time) {
+	q.did.Sent++
+	q.did.SentBytes += msg.size
 	msg.due = now.Add(delay)
 	if delay > 0 {
 		msg.place = delayed

@@ -46,6 +46,7 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		sends:    make(map[string]modelSend),
 		attempts: make(map[string]modelAttempt),
 	}
+	m.world.change(q.ID)
 	return engine.CreateQueueResult{Queue: copyQueue(q), Created: true}, nil
 }
 
@@ -129,6 +130,7 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 		m.relay(q, now)
 		report.Ready, report.Due = len(q.inLine(nil, now)), q.next(now)
 	}
+	m.world.change(q.ID)
 	m.tell(report)
 	if p.Touch {
 		q.Modified = now
@@ -147,6 +149,7 @@ func (m *Model) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 	delete(m.world.queues, q.ID)
 	m.world.moves = slices.DeleteFunc(m.world.moves, func(t *modelMove) bool { return t.queue == q.ID })
 	m.world.deleted[q.Name] = now
+	m.world.change(q.ID)
 	m.tell(engine.Report{Queue: q.ID, Deleted: true})
 	return nil
 }
@@ -186,20 +189,5 @@ func (m *Model) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts
 		return engine.Counts{}, err
 	}
 	m.tell(m.settled(q, now))
-	var c engine.Counts
-	for _, msg := range q.messages {
-		if q.over(msg, now) {
-			continue
-		}
-		switch msg.place {
-		case visible:
-			c.Visible++
-		case delayed:
-			c.Delayed++
-		case inFlight:
-			c.InFlight++
-		}
-		c.Oldest = earlier(c.Oldest, msg.sent)
-	}
-	return c, nil
+	return q.stats.Counts, nil
 }

@@ -105,6 +105,8 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	}
 	if len(taken) > 0 && timeout > 0 {
 		reports[0].Due = now.Add(timeout)
+	} else {
+		q.did.Returned += int64(len(taken))
 	}
 	m.tell(reports...)
 	return result, nil
@@ -143,7 +145,7 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 		}
 	}
 	if q.spent = len(dead) == maxDeadLetters; len(dead) > 0 {
-		m.tell(m.bury(q, m.deadLetters(q, dead[0]), dead, now))
+		m.tell(m.bury(q, m.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
 	}
 	return q.spent
 }
@@ -229,6 +231,7 @@ func (q *modelQueue) goesOn(rest, taken []*modelMessage, timeout time.Duration) 
 
 // deliver makes one receive of a message.
 func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout time.Duration) engine.Delivery {
+	q.did.Received++
 	m.world.deliveries++
 	msg.delivery = m.world.deliveries
 	msg.receives++

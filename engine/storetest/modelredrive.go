@@ -29,7 +29,9 @@ func (m *Model) bury(q, target *modelQueue, dead []*modelMessage, now time.Time)
 		q.remove(msg)
 		letter := m.arrive(target, msg.Message, now)
 		letter.receives, letter.first, letter.source = msg.receives, msg.first, q.Name
-		letter.due = now
+		letter.due, letter.size = now, msg.size
+		q.did.DeadLettered++
+		target.did.DeadArrived++
 		if target.Kind == engine.FIFO {
 			letter.Dedup = letter.ID.String()
 		} else {

@@ -58,6 +58,7 @@ func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine
 			continue
 		}
 		msg.place, msg.due = visible, now
+		q.did.Undone++
 		msg.delivery = 0
 		msg.receives--
 		msg.here--
@@ -93,6 +94,7 @@ func (m *Model) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 			report.Ready++
 		}
 		q.remove(msg)
+		q.did.Deleted++
 	}
 	m.relined(q, &report, begin, now)
 	m.tell(report)
@@ -120,6 +122,9 @@ func (m *Model) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 		if p.MaxTotal > 0 && change.Timeout > 0 && deadline.After(msg.last.Add(p.MaxTotal)) {
 			results[i] = fail(engine.VisibilityLimit, "the message would be hidden too long")
 			continue
+		}
+		if msg.place == inFlight && change.Timeout <= 0 {
+			q.did.Returned++
 		}
 		msg.hide(now, change.Timeout)
 		msg.touched = true

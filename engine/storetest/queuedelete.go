@@ -57,6 +57,10 @@ func queueCalls(id engine.QueueID, ref engine.Ref) map[string]func(context.Conte
 			_, err := s.Counts(ctx, id)
 			return err
 		},
+		"Stats": func(ctx context.Context, s engine.Store) error {
+			_, err := s.Stats(ctx, engine.StatsParams{Queue: id})
+			return err
+		},
 		"Send": func(ctx context.Context, s engine.Store) error {
 			_, err := s.Send(ctx, engine.SendParams{Queue: id, Messages: []engine.NewMessage{message("late")}})
 			return err

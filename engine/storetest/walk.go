@@ -116,7 +116,11 @@ func runWalk(t testing.TB, h Harness, seed uint64, steps int) {
 			w.createNamed(named(name))
 		}
 	}
+	var figures mirror
 	for w.step = range steps {
+		if w.step%followEvery == 0 {
+			figures.follow(e)
+		}
 		n := w.rng.IntN(total)
 		for _, op := range ops {
 			if n -= op.weight; n < 0 {

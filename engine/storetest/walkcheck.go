@@ -140,6 +140,7 @@ func (w *walk) checkCounts(q *walkQueue, drained bool) {
 	if d := cmp.Diff(want, got); d != "" {
 		w.failf("the counts differ (-model +store):\n%s", d)
 	}
+	w.checkStats(q)
 }
 
 // list compares the lists of a namespace page by page, and those of a target's

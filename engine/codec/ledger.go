@@ -1,0 +1,125 @@
+package codec
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"queues/engine"
+)
+
+// ErrLedger is the error of bytes that are no stored ledger or minute.
+var ErrLedger = errors.New("the stored totals cannot be read")
+
+// MinuteMS is a minute in milliseconds.
+const MinuteMS = 60_000
+
+// Ledger is what a store keeps in a queue's state to count. It is stored as one
+// short value, since every commit rewrites it.
+type Ledger struct {
+	Totals engine.Totals
+	// LastSend and LastReceive are Unix milliseconds; zero for never.
+	LastSend, LastReceive int64
+	// Open is the last minute in which the queue changed.
+	Open Minute
+	// Closed is the number of the newest minute that has a row of its own; zero for none.
+	Closed int64
+}
+
+// Minute is an [engine.Minute] as it is stored.
+type Minute struct {
+	// Number counts minutes from 1970; zero for none.
+	Number        int64
+	Totals        engine.Totals
+	Level, Before engine.Level
+}
+
+// Record adds what a commit did at a time, in Unix milliseconds, and the level that
+// it left. The first change of a minute ends the open one: Record returns it if it is
+// recent enough to keep.
+func (l *Ledger) Record(now int64, did engine.Totals, level engine.Level) (ended Minute, keep bool) {
+	if did == (engine.Totals{}) && level == l.Open.Level {
+		return Minute{}, false
+	}
+	if minute := now / MinuteMS; minute > l.Open.Number {
+		ended, keep = l.Open, l.Open.Number >= max(1, minute-engine.KeptMinutes)
+		l.Open = Minute{Number: minute, Before: ended.Level}
+	}
+	l.Totals.Add(did)
+	l.Open.Totals.Add(did)
+	l.Open.Level = level
+	if did.Sent > 0 {
+		l.LastSend = now
+	}
+	if did.Received > 0 {
+		l.LastReceive = now
+	}
+	return ended, keep
+}
+
+// Minute returns the minute in the engine's form.
+func (m *Minute) Minute() engine.Minute {
+	return engine.Minute{Start: time.UnixMilli(m.Number * MinuteMS).UTC(), Totals: m.Totals, Level: m.Level, Before: m.Before}
+}
+
+// fields returns the numbers in their stored order.
+func (m *Minute) fields() [14]*int64 {
+	t := &m.Totals
+	return [...]*int64{
+		&m.Number, &m.Level.Visible, &m.Level.InFlight, &m.Before.Visible, &m.Before.InFlight,
+		&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes,
+	}
+}
+
+// fields returns the numbers that are stored before the open minute.
+func (l *Ledger) fields() [12]*int64 {
+	t := &l.Totals
+	return [...]*int64{
+		&l.LastSend, &l.LastReceive, &l.Closed,
+		&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes,
+	}
+}
+
+// Append appends the stored form.
+func (m *Minute) Append(b []byte) []byte {
+	for _, n := range m.fields() {
+		b = binary.AppendUvarint(b, uint64(*n))
+	}
+	return b
+}
+
+// Append appends the stored form.
+func (l *Ledger) Append(b []byte) []byte {
+	for _, n := range l.fields() {
+		b = binary.AppendUvarint(b, uint64(*n))
+	}
+	return l.Open.Append(b)
+}
+
+// DecodeMinute reads what [Minute.Append] wrote.
+func DecodeMinute(b []byte) (m Minute, err error) {
+	d := reader{rest: b}
+	for _, n := range m.fields() {
+		*n = int64(d.length())
+	}
+	if d.failed || len(d.rest) > 0 {
+		return Minute{}, ErrLedger
+	}
+	return m, nil
+}
+
+// DecodeLedger reads what [Ledger.Append] wrote. No bytes are an empty ledger.
+func DecodeLedger(b []byte) (l Ledger, err error) {
+	if len(b) == 0 {
+		return l, nil
+	}
+	d := reader{rest: b}
+	for _, n := range l.fields() {
+		*n = int64(d.length())
+	}
+	// A reader that has failed has no rest, which is no minute.
+	if l.Open, err = DecodeMinute(d.rest); err != nil {
+		return Ledger{}, err
+	}
+	return l, nil
+}

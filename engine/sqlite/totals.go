@@ -1,0 +1,121 @@
+package sqlite
+
+import (
+	"queues/engine"
+	"queues/engine/codec"
+	"queues/engine/sqlite/sqlitedb"
+)
+
+const (
+	putMinutesSQL    = `REPLACE INTO minutes (slot, minute, figures) VALUES `
+	removeMinutesSQL = `DELETE FROM minutes WHERE slot BETWEEN ?1 * 64 AND ?1 * 64 + 63`
+
+	// SQLite reads sizes from the heads of rows and touches no page of a body.
+	sizeColumn   = `octet_length(meta) + octet_length(body)`
+	sizeSQL      = `SELECT ` + sizeColumn + ` FROM messages WHERE id = ?`
+	sizeFreshSQL = `SELECT sum(` + sizeColumn + `) FROM messages INDEXED BY messages_fresh WHERE queue = ? AND fresh = 1 AND id <= ?`
+	sizeHeldSQL  = `SELECT sum(` + sizeColumn + `) FROM messages INDEXED BY messages_held WHERE queue = ? AND fresh = 0 AND id <= ?`
+)
+
+// minuteSlots is how many rows a queue can have in minutes.
+const minuteSlots = 64
+
+// effect is what the transaction under way has done to a queue. The writer reuses
+// them, so that a queue at rest has none.
+type effect struct {
+	report engine.Report
+	totals engine.Totals
+	// bytes is how much the queue has grown.
+	bytes int64
+}
+
+// count returns the totals that the commit adds to those of the queue.
+func (t *tx) count(q *queue) *engine.Totals {
+	t.attach(q)
+	return &q.effect.totals
+}
+
+// grow counts bytes that a queue stores, or frees if they are negative.
+func (t *tx) grow(q *queue, bytes int64) {
+	t.attach(q)
+	q.effect.bytes += bytes
+	t.w.setBytes(q, q.bytes+bytes)
+}
+
+// shrink frees the bytes that a statement sums up, before their rows are removed.
+func (t *tx) shrink(q *queue, size *sqlitedb.Stmt, args ...any) error {
+	return t.runNow(size, func(r sqlitedb.Row) error { t.grow(q, -r.Int(0)); return nil }, args...)
+}
+
+// stored counts a new message.
+func (t *tx) stored(q *queue, bytes int64) {
+	totals := t.count(q)
+	totals.Sent++
+	totals.SentBytes += bytes
+	t.grow(q, bytes)
+}
+
+// setBytes sets the size of a queue and keeps that of its account in step.
+func (w *writer) setBytes(q *queue, bytes int64) {
+	account := q.snapshot.Name.Account
+	if sum := w.accountBytes[account] + bytes - q.bytes; sum == 0 {
+		delete(w.accountBytes, account)
+	} else {
+		w.accountBytes[account] = sum
+	}
+	q.bytes = bytes
+}
+
+func (q *queue) level() engine.Level {
+	return engine.Level{Visible: q.visible(), InFlight: q.count[inFlight]}
+}
+
+// setTotals takes size and ledger from the last two columns of a row, after setState.
+func (w *writer) setTotals(q *queue, r sqlitedb.Row) error {
+	w.setBytes(q, r.Int(len(r)-2))
+	q.ledger = r.Blob(len(r) - 1)
+	l, err := codec.DecodeLedger(q.ledger)
+	if q.lastMinute = l.Closed; len(q.ledger) == 0 && q.rows() > 0 {
+		// The messages are from before the store had totals.
+		l.Open.Level = q.level()
+		q.ledger = l.Append(nil)
+	}
+	return err
+}
+
+// record adds the effect of the transaction to the queue's ledger. The first commit of
+// a minute also stores the last one, unless the disk is full: what is left of it is for
+// deletions.
+func (q *queue) record(t *tx) error {
+	l, err := codec.DecodeLedger(q.ledger)
+	if err != nil {
+		return err
+	}
+	if ended, keep := l.Record(t.now, q.effect.totals, q.level()); keep && t.w.reserve.held {
+		t.add(t.w.putMinutes, q.number*minuteSlots+ended.Number%minuteSlots, ended.Number, ended.Append(nil))
+		q.lastMinute = ended.Number
+	}
+	if l.Closed = q.lastMinute; l.Open.Number > 0 {
+		var packed [128]byte
+		q.ledger = append(q.ledger[:0], l.Append(packed[:0])...)
+	}
+	return nil
+}
+
+// minutesEnd returns when none of the queue's rows in minutes is needed any more.
+func (q *queue) minutesEnd() int64 {
+	if q.lastMinute == 0 {
+		return never
+	}
+	return (q.lastMinute + engine.KeptMinutes + 1) * codec.MinuteMS
+}
+
+// removeMinutes removes the queue's rows in minutes.
+func (q *queue) removeMinutes(t *tx) error {
+	if q.lastMinute == 0 {
+		return nil
+	}
+	t.touch(q)
+	q.lastMinute = 0
+	return t.runNow(t.w.removeMinutes, nil, q.number)
+}

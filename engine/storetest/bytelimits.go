@@ -1,0 +1,87 @@
+package storetest
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func byteLimitTests() []test {
+	return append(forKinds([]kindTest{{"Queue", testQueueBytes}}),
+		test{"Account", testAccountBytes}, test{"AtOnce", testBytesAtOnce})
+}
+
+// sendWithin sends under limits, and wants an outcome.
+func (e *env) sendWithin(limits engine.ByteLimits, q *engine.Queue, want int, messages ...engine.NewMessage) {
+	e.t.Helper()
+	sent, err := e.store.Send(e.t.Context(), engine.SendParams{Queue: q.ID, Messages: messages, Limits: limits})
+	if want != ok {
+		e.wantCode("Send", err, engine.Code(want))
+	} else if err != nil || sent[0].Duplicate {
+		e.t.Fatalf("Send gave %+v, %v", sent, err)
+	}
+}
+
+func testQueueBytes(_ testing.TB, e kindEnv) {
+	const full = int(engine.QueueFull)
+	q, dead := e.deadly("q", "dead", e.kind)
+	size := e.put(q, "a")
+	limits, b, c := engine.ByteLimits{Queue: 2 * size}, e.message("b"), e.message("c")
+	e.sendWithin(limits, q, full, b, c)
+	e.sendWithin(engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
+	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	e.sendWithin(limits, q, ok, b) // a refused message is no duplicate
+	e.sendWithin(limits, dead, ok, e.message("x"), e.message("y"))
+
+	got := e.expect(q, "a b")
+	e.sendWithin(limits, q, full, c)
+	e.ackAll(q, got[:1])
+	e.sendWithin(limits, q, ok, c)
+
+	// A full queue takes dead letters.
+	e.clock.Advance(time.Minute)
+	e.expectLook(q, 10, time.Hour, "c")
+	e.wantSizes(dead, 3, 0, 0)
+	e.sendWithin(limits, q, ok, e.message("d"))
+}
+
+func testAccountBytes(_ testing.TB, e *env) {
+	const full = int(engine.AccountFull)
+	q, far, other := e.create("q"), e.create("far", inRegion, withRetention(time.Hour)), e.create("other", inAccount)
+	limits := engine.ByteLimits{Account: 2 * storedSize(message("a").Message)}
+	for _, free := range []func(){
+		func() { e.ackAll(far, e.receive(far, 2)) },
+		func() { e.purge(far) },
+		func() { e.clock.Advance(time.Hour); e.drain() },
+		func() { e.restart(); e.sendWithin(limits, q, full, message("c")); e.delete(far) },
+	} {
+		e.sendWithin(limits, far, ok, message("a"), message("b"))
+		e.clock.Advance(time.Second) // for other nodes
+		e.sendWithin(limits, q, full, message("c"))
+		e.sendWithin(limits, other, ok, message("c"))
+		free()
+		e.clock.Advance(time.Second)
+		e.sendWithin(limits, q, ok, message("c"), message("d"))
+		e.purge(q)
+		e.purge(other)
+		e.clock.Advance(time.Second)
+	}
+}
+
+func testBytesAtOnce(t testing.TB, e *env) {
+	q := e.create("q")
+	limits := engine.ByteLimits{Queue: 5 * storedSize(message("a").Message)}
+	var wg sync.WaitGroup
+	for range 20 {
+		wg.Go(func() {
+			_, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message("a")}, Limits: limits})
+			if err != nil && engine.ErrorCode(err) != engine.QueueFull {
+				t.Errorf("Send: %v", err)
+			}
+		})
+	}
+	wg.Wait()
+	e.wantSizes(q, 5, 0, 0)
+}

@@ -1,0 +1,197 @@
+package storetest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/engine"
+)
+
+func statsTests() []test {
+	return []test{
+		{"Choice", testStatsChoice},
+		{"Minutes", testStatsMinutes},
+		{"AnHourOfMinutes", testStatsHour},
+		{"Since", testStatsSince},
+		{"Changed", testStatsChanged},
+	}
+}
+
+// namesIn returns the names of the queues in a result, sorted.
+func namesIn(r engine.StatsResult) string {
+	var names []string
+	for _, s := range r.Queues {
+		names = append(names, s.Queue.Name.Name)
+	}
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}
+
+func inRegion(p *engine.CreateQueueParams)  { p.Name.Region = "eu-west-1" }
+func inAccount(p *engine.CreateQueueParams) { p.Name.Account = "111111111111" }
+
+func testStatsChoice(t testing.TB, e *env) {
+	a, far := e.create("a"), e.create("far", inRegion)
+	e.create("b")
+	e.create("other", inAccount)
+	e.send(a, "m")
+	for p, want := range map[engine.StatsParams]string{
+		{}: "a b far other", {Since: "no revision"}: "a b far other",
+		{Namespace: home}: "a b", {Namespace: far.Name.Namespace}: "far", {Queue: a.ID}: "a",
+	} {
+		r := e.statsOf(p)
+		if got := namesIn(r); got != want || r.Partial || !r.Now.Equal(e.clock.Now()) {
+			t.Errorf("Stats(%+v) gave %q at %v, partial: %v; want %q", p, got, r.Now, r.Partial, want)
+		}
+		if slices.ContainsFunc(r.Queues, func(s engine.QueueStats) bool { return len(s.Minutes) > 0 }) {
+			t.Errorf("Stats(%+v) gave minutes", p)
+		}
+	}
+}
+
+func testStatsMinutes(t testing.TB, e *env) {
+	q := e.create("q", withTimeout(12*time.Hour))
+	start, size := e.clock.Now().Truncate(time.Minute).Add(time.Minute), storedSize(message("a").Message)
+	at := func(d time.Duration) { e.clock.Set(start.Add(d)); e.drain() }
+	at(0)
+	e.send(q, "a b c")
+	at(time.Minute - time.Millisecond)
+	got := e.receive(q, 2)
+	e.restart()
+	at(time.Minute)
+	e.ackAll(q, got[:1])
+	at(3 * time.Minute)
+	e.countsNow(q)
+	at(5 * time.Minute)
+	e.purge(q)
+	e.restart()
+	first, second := engine.Level{Visible: 1, InFlight: 2}, engine.Level{Visible: 1, InFlight: 1}
+	want := []engine.Minute{
+		{Start: start, Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2}, Level: first},
+		{Start: start.Add(time.Minute), Totals: engine.Totals{Deleted: 1}, Level: second, Before: first},
+		{Start: start.Add(5 * time.Minute), Before: second},
+	}
+	for gone, after := range []time.Duration{60, 61, 62, 66} {
+		at(after * time.Minute)
+		if d := cmp.Diff(want[gone:], e.stats(q).Minutes, cmpopts.EquateEmpty()); d != "" {
+			t.Errorf("after %d minutes (-want +got):\n%s", after, d)
+		}
+	}
+}
+
+func testStatsHour(t testing.TB, e *env) {
+	q := e.create("q")
+	for range 100 {
+		e.clock.Advance(time.Minute)
+		e.send(q, "m")
+		e.drain()
+	}
+	minutes := e.stats(q).Minutes
+	if len(minutes) != engine.KeptMinutes+1 {
+		t.Fatalf("got %d minutes, want an hour and the current one", len(minutes))
+	}
+	for i, m := range minutes {
+		if m.Sent != 1 || m.Visible != int64(40+i) || !m.Start.Equal(engine.FirstKeptMinute(e.clock.Now()).Add(time.Duration(i)*time.Minute)) {
+			t.Errorf("minute %d is %+v", i, m)
+		}
+	}
+}
+
+// mirror follows a store by partial results.
+type mirror struct {
+	revision engine.Revision
+	queues   map[engine.QueueID]engine.QueueStats
+}
+
+func (m *mirror) update(e *env) engine.StatsResult {
+	e.t.Helper()
+	r := e.statsOf(engine.StatsParams{Since: m.revision, Minutes: true})
+	if m.revision = r.Revision; !r.Partial {
+		m.queues = make(map[engine.QueueID]engine.QueueStats)
+	}
+	for id, s := range m.queues {
+		s.Minutes = engine.MergeMinutes(s.Minutes, nil, r.Now)
+		m.queues[id] = s
+	}
+	for _, s := range r.Queues {
+		s.Minutes = engine.MergeMinutes(m.queues[s.Queue.ID].Minutes, s.Minutes, r.Now)
+		m.queues[s.Queue.ID] = s
+	}
+	for _, id := range r.Deleted {
+		delete(m.queues, id)
+	}
+	return r
+}
+
+// follow updates the mirror, which must then be what a whole result has.
+func (m *mirror) follow(e *env) engine.StatsResult {
+	e.t.Helper()
+	r, whole := m.update(e), mirror{}
+	whole.update(e)
+	if d := cmp.Diff(whole.queues, m.queues, cmpopts.EquateEmpty()); d != "" {
+		e.t.Fatalf("partial results differ from a whole one (-whole +partial):\n%s", d)
+	}
+	return r
+}
+
+// everyChange returns steps that change a queue in each way, one after the other.
+func (e *env) everyChange() []func() {
+	var q *engine.Queue
+	return []func(){
+		func() { q = e.create("q") },
+		func() { e.send(q, "a b") },
+		func() { e.send(q, "c"); e.clock.Advance(time.Minute); e.receive(q, 1) },
+		func() { e.clock.Advance(time.Minute); e.drain() },
+		func() { e.ackAll(q, e.receive(q, 1)) },
+		func() { e.update(q, func(q *engine.Queue) { q.Delay = time.Second }) },
+		func() { e.purge(q) },
+		func() { e.delete(q) },
+	}
+}
+
+func testStatsSince(t testing.TB, e *env) {
+	quiet := e.create("quiet")
+	e.send(quiet, "m")
+	var m mirror
+	m.follow(e)
+	for i, change := range e.everyChange() {
+		change()
+		if r := m.follow(e); !r.Partial || strings.Contains(namesIn(r), "quiet") {
+			t.Errorf("change %d gave %q, partial: %v", i, namesIn(r), r.Partial)
+		}
+	}
+	e.delete(quiet)
+	e.restart()
+	m.follow(e)
+}
+
+func testStatsChanged(t testing.TB, e *env) {
+	idle := e.create("idle")
+	for i, change := range e.everyChange() {
+		revision := e.statsOf(engine.StatsParams{}).Revision
+		early := e.store.Changed(revision)
+		e.expect(idle, "")
+		e.counts(idle)
+		select {
+		case <-early:
+			t.Fatalf("Changed told of change %d before it happened", i)
+		default:
+		}
+		change()
+		if e.h.Features.Nodes > 1 {
+			<-early // another node's commit may take a second
+		}
+		for _, c := range []<-chan struct{}{early, e.store.Changed(revision), e.store.Changed("")} {
+			select {
+			case <-c:
+			default:
+				t.Fatalf("Changed did not tell of change %d", i)
+			}
+		}
+	}
+}

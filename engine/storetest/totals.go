@@ -1,0 +1,226 @@
+package storetest
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func totalsTests() []test {
+	return append(forKinds([]kindTest{
+		{"Cycle", testTotalsCycle},
+		{"Returned", testTotalsReturned},
+		{"Expired", testTotalsExpired},
+		{"DeadLettersAndMoves", testTotalsDeadLetters},
+		{"Edits", testTotalsEdits},
+	}), test{"DuplicatesAndAttempts", testTotalsRepeats}, test{"OldDeadLetters", testTotalsOldDeadLetters})
+}
+
+// kindTest is a test for each way in which a queue keeps messages.
+type kindTest struct {
+	name string
+	run  func(t testing.TB, e kindEnv)
+}
+
+// kindEnv makes queues and messages of one kind.
+type kindEnv struct {
+	*env
+	kind    func(*engine.CreateQueueParams)
+	message func(body string) engine.NewMessage
+}
+
+func forKinds(tests []kindTest) (all []test) {
+	standard := func(*engine.CreateQueueParams) {}
+	fair := func(body string) engine.NewMessage {
+		n := message(body)
+		n.Group = groupOf(body)
+		return n
+	}
+	for _, tc := range tests {
+		all = append(all,
+			test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{e, standard, message}) }},
+			test{tc.name + "Fair", func(t testing.TB, e *env) { tc.run(t, kindEnv{e, standard, fair}) }},
+			test{tc.name + "FIFO", func(t testing.TB, e *env) { tc.run(t, kindEnv{e, asFIFO, grouped}) }})
+	}
+	return all
+}
+
+// put sends a message for each letter and returns the size of one.
+func (e kindEnv) put(q *engine.Queue, letters string) int64 {
+	e.t.Helper()
+	for _, letter := range letters {
+		e.sendAll(q, e.message(string(letter)))
+	}
+	return storedSize(e.message("a").Message)
+}
+
+func (e *env) statsOf(p engine.StatsParams) engine.StatsResult {
+	e.t.Helper()
+	r, err := e.store.Stats(e.t.Context(), p)
+	if err != nil {
+		e.t.Fatalf("Stats: %v", err)
+	}
+	return r
+}
+
+// stats returns the figures of a queue, with its minutes.
+func (e *env) stats(q *engine.Queue) engine.QueueStats {
+	e.t.Helper()
+	r := e.statsOf(engine.StatsParams{Queue: q.ID, Minutes: true})
+	if len(r.Queues) != 1 || r.Queues[0].Queue.ID != q.ID {
+		e.t.Fatalf("Stats of %s gave %+v", q.Name.Name, r.Queues)
+	}
+	return r.Queues[0]
+}
+
+// wantTotals compares a queue's totals and size, and its counts with those of Counts.
+func (e *env) wantTotals(q *engine.Queue, want engine.Totals, bytes int64) {
+	e.t.Helper()
+	got := e.stats(q)
+	if got.Totals != want || got.Bytes != bytes {
+		e.t.Fatalf("%s has %+v and %d bytes, want %+v and %d", q.Name.Name, got.Totals, got.Bytes, want, bytes)
+	}
+	if c := e.countsNow(q); !sameCounts(got.Counts, c) {
+		e.t.Fatalf("Stats of %s has %+v, Counts %+v", q.Name.Name, got.Counts, c)
+	}
+}
+
+// restart reopens a store that keeps its data.
+func (e *env) restart() {
+	e.t.Helper()
+	if e.h.Features.Persistent {
+		e.reopen()
+	}
+}
+
+func testTotalsCycle(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind)
+	e.expect(q, "")
+	if s := e.stats(q); !s.LastSend.IsZero() || !s.LastReceive.IsZero() || len(s.Minutes) > 0 {
+		t.Errorf("an unused queue has %+v", s)
+	}
+	size := e.put(q, "a")
+	e.clock.Advance(time.Second)
+	sent := e.clock.Now()
+	e.put(q, "bc")
+	e.clock.Advance(time.Second)
+	received := e.clock.Now()
+	got := e.expect(q, "a b c")
+	want := engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 3}
+	e.wantTotals(q, want, 3*size)
+
+	e.clock.Advance(time.Second)
+	e.expect(q, "")
+	e.ack(q, engine.StaleFails, []engine.Ref{got[0].Ref, got[0].Ref}, ok, int(engine.MessageGone))
+	e.release(q, got[0].Ref, got[1].Ref, got[1].Ref)
+	want.Deleted, want.Undone = 1, 1
+	e.restart()
+	e.wantTotals(q, want, 2*size)
+	e.purge(q)
+	e.drain()
+	e.wantTotals(q, want, 0)
+	if s := e.stats(q); !s.LastSend.Equal(sent) || !s.LastReceive.Equal(received) {
+		t.Errorf("last send %v and receive %v, want %v and %v", s.LastSend, s.LastReceive, sent, received)
+	}
+	e.delete(q)
+	e.wantTotals(e.create("q", e.kind), engine.Totals{}, 0)
+}
+
+func testTotalsReturned(_ testing.TB, e kindEnv) {
+	q := e.create("q", e.kind, withDelay(time.Second))
+	size := e.put(q, "ab")
+	want := engine.Totals{Sent: 2, SentBytes: 2 * size}
+	e.wantTotals(q, want, 2*size)
+	e.clock.Advance(time.Second) // the end of a delay is no return
+	e.drain()
+	e.wantTotals(q, want, 2*size)
+
+	refs := refsOf(e.expect(q, "a b"))
+	e.change(q, engine.StaleFails, time.Minute, refs, ok, ok)
+	e.change(q, engine.StaleFails, 0, []engine.Ref{refs[0], refs[0]}, ok, ok)
+	want.Received, want.Returned = 2, 1
+	e.wantTotals(q, want, 2*size)
+	e.clock.Advance(time.Minute)
+	e.drain()
+	want.Returned = 2
+	e.wantTotals(q, want, 2*size)
+
+	e.expectFor(q, 0, "a b")
+	e.ack(q, engine.StaleIgnored, refs, ok, ok) // deletes nothing
+	want.Received, want.Returned = 4, 4
+	e.wantTotals(q, want, 2*size)
+}
+
+func testTotalsExpired(_ testing.TB, e kindEnv) {
+	q := e.create("q", e.kind, withRetention(time.Hour))
+	size := e.put(q, "ab")
+	e.receiveFor(q, 1, 2*time.Hour)
+	e.clock.Advance(time.Minute)
+	e.put(q, "c")
+	e.clock.Advance(59 * time.Minute)
+	e.drain()
+	e.wantTotals(q, engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 1, Expired: 2}, size)
+}
+
+func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
+	q, dead := e.deadly("q", "dead", e.kind)
+	size := e.put(q, "ab")
+	e.expectFor(q, 0, "a b")
+	e.clock.Advance(time.Second)
+	e.expectLook(q, 10, 0, "")
+	want := engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 2, Returned: 2, DeadLettered: 2}
+	e.wantTotals(q, want, 0)
+	e.wantTotals(dead, engine.Totals{DeadArrived: 2}, 2*size)
+
+	e.startMove(dead, q, 0)
+	e.moveAll()
+	size = storedSize(e.receive(q, 1)[0].Message) // a FIFO message has a new deduplication id
+	want.Add(engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 1})
+	e.wantTotals(q, want, 2*size)
+	e.wantTotals(dead, engine.Totals{DeadArrived: 2}, 0)
+}
+
+func testTotalsEdits(t testing.TB, e kindEnv) {
+	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	size := e.put(q, "abcd")
+	got := e.expect(q, "a b c d")
+	_, err := e.store.Edit(t.Context(), engine.EditParams{Queue: q.ID, InFlight: true, Edits: []engine.Edit{
+		{Sequence: got[0].Sequence, Op: engine.EditMove, Target: other.ID, Content: new(e.message("longer"))},
+		{Sequence: got[1].Sequence, Op: engine.EditDeadLetter, Target: other.ID},
+		{Sequence: got[2].Sequence, Op: engine.EditRemove},
+		{Sequence: got[3].Sequence, Op: engine.EditRelease},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.wantTotals(q, engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 4, Returned: 1, DeadLettered: 1}, size)
+	edited := storedSize(e.expectOne(other, "longer").Message)
+	e.wantTotals(other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
+}
+
+func testTotalsRepeats(_ testing.TB, e *env) {
+	q, m := e.fifo("q"), grouped("a1")
+	e.sendAll(q, m, m)
+	e.sendAll(q, m)
+	for range 2 {
+		e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "again"})
+	}
+	size := storedSize(m.Message)
+	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size, Received: 1}, size)
+}
+
+// testTotalsOldDeadLetters lets dead letters expire by the send time that they kept.
+func testTotalsOldDeadLetters(_ testing.TB, e *env) {
+	q, dead := e.deadly("q", "dead", withRetention(time.Hour))
+	for i, notice := range []func(){func() {}, func() { e.expect(dead, "") }} {
+		e.send(q, "a")
+		e.one(q, "a")
+		e.clock.Advance(30 * time.Minute)
+		e.expect(q, "")
+		e.clock.Advance(30 * time.Minute)
+		notice()
+		e.drain()
+		e.wantTotals(dead, engine.Totals{DeadArrived: int64(i + 1), Expired: int64(i + 1)}, 0)
+	}
+}

@@ -1,0 +1,28 @@
+package storetest
+
+import "queues/engine"
+
+// followEvery is how many steps of a walk lie between two partial results.
+const followEvery = 100
+
+// checkStats compares the figures of a queue that both stores have just counted.
+func (w *walk) checkStats(q *walkQueue) {
+	w.t.Helper()
+	model := w.model.world.queues[q.model]
+	got, want := w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0], model.stats
+	// A timeout or an expiry counts only if the store applied it before a call removed or
+	// hid the message, and stores may apply them at different times.
+	got.Totals.Returned = want.Totals.Returned
+	if !model.purged.IsZero() {
+		got.Totals.Expired = want.Totals.Expired
+	}
+	if got.Totals != want.Totals || got.Bytes != want.Bytes || !sameCounts(got.Counts, want.Counts) ||
+		!got.LastSend.Equal(want.LastSend) || !got.LastReceive.Equal(want.LastReceive) {
+		want.Minutes = nil
+		w.failf("the store has the figures\n%+v, the model\n%+v", got, want)
+	}
+}
+
+func sameCounts(a, b engine.Counts) bool {
+	return a.Level() == b.Level() && a.Delayed == b.Delayed && a.Oldest.Equal(b.Oldest)
+}
