@@ -9,6 +9,7 @@ import (
 func (a *App) adminAPI() *api.API {
 	return api.New(api.Options{
 		Engine:     a.engine,
+		Calls:      a.calls,
 		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
 		Version:    Version(),
 		Endpoint:   a.endpoint,
