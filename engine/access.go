@@ -77,6 +77,9 @@ type Access struct {
 	// removes.
 	Tags    map[string]string
 	TagKeys []string
+	// Quiet marks a question that no action follows. It is not logged, and a denial
+	// needs no reason: a list asks it of every queue.
+	Quiet bool
 }
 
 // Grant is the right to do one action to one queue, as [Engine.Open] returns
@@ -129,7 +132,7 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 
 // May reports whether [Engine.Open] would allow the action on the queue.
 func (e *Engine) May(ctx context.Context, who Principal, action Action, q *Queue) bool {
-	a := Access{Who: who, Action: action, Name: q.Name}
+	a := Access{Who: who, Action: action, Name: q.Name, Quiet: true}
 	if action != ActionCreate {
 		a.Queue = q
 	}

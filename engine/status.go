@@ -23,3 +23,6 @@ type StoreStatus struct {
 	// FreeBytes is the room that is left for both. A size that is not known is negative.
 	DataBytes, WALBytes, FreeBytes int64
 }
+
+// ErrDiskFull is the trouble of a store that takes nothing new for want of room.
+var ErrDiskFull error = &Error{Code: Unavailable, Text: "the disk is full"}

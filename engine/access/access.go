@@ -73,11 +73,14 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	}
 	r := z.request(&a, need)
 	d := policy.Decide(&r)
-	if z.options.Log.Enabled(ctx, slog.LevelDebug) {
+	if !a.Quiet && z.options.Log.Enabled(ctx, slog.LevelDebug) {
 		z.log(ctx, &r, d)
 	}
 	if d.Allowed {
 		return nil
+	}
+	if a.Quiet {
+		return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied"}
 	}
 	return z.deny(&r, d)
 }

@@ -2,6 +2,7 @@ package notice
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -10,6 +11,7 @@ type Code string
 
 // The kinds of notices, worst first.
 const (
+	Store          Code = "store"
 	Expiring       Code = "expiring"
 	Failing        Code = "failing"
 	DeadLetters    Code = "dead_letters"
@@ -25,6 +27,17 @@ type Notice struct {
 	Text string
 	// Since is when it began, as far as that is known.
 	Since time.Time
+	// Message is the sequence number of the message that is the cause; zero for none.
+	Message uint64
+}
+
+// Rank orders notices: the worst has the smallest rank, and nil the largest.
+func (n *Notice) Rank() int {
+	order := []Code{Store, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
+	if n == nil {
+		return len(order)
+	}
+	return slices.Index(order, n.Code)
 }
 
 // Queue is what has to be known of a queue to judge it.
@@ -44,8 +57,12 @@ type Queue struct {
 	// became dead letters in the last hour.
 	Minute   Activity
 	DeadHour int64
-	// WaitingBefore is how many messages were waiting at the end of each full minute,
-	// the latest last.
+	// DeadSince is when the first of those died, zero for not known. OneReceiver is true
+	// if they all failed with the same receiver.
+	DeadSince   time.Time
+	OneReceiver bool
+	// WaitingBefore is how many messages were waiting at times a minute apart. The last
+	// is a minute ago.
 	WaitingBefore []int64
 	// Blocked is a message group that stands still; nil for none.
 	Blocked *Group
@@ -57,11 +74,14 @@ type Activity struct{ Sent, Received, Deleted, Returned, Dead int64 }
 // Group is a message group of a FIFO queue whose first message fails.
 type Group struct {
 	Name string
+	// Head is the sequence number of its first message.
+	Head uint64
 	// Receives of MaxReceives is how often the first message was received. MaxReceives
 	// is zero for a queue without dead letters.
 	Receives, MaxReceives int
 	// Behind messages have waited for it since a time.
 	Behind int64
+	OrMore bool
 	Since  time.Time
 }
 
@@ -69,15 +89,40 @@ type Group struct {
 const (
 	fewReceives = 10 // and fewer dead letters
 	soon        = time.Hour
-	long        = 5 * time.Minute
 	recent      = 24 * time.Hour
 	growing     = 10 // minutes
 	fewTries    = 2
 )
 
+// Long is how long messages wait before that is worth a notice.
+const Long = 5 * time.Minute
+
+// NextChange returns when time alone may next change the kind of a queue's notice,
+// while its figures stay as they are.
+func NextChange(q Queue, now time.Time) time.Time {
+	next := now.Add(recent)
+	var blocked time.Time
+	if q.Blocked != nil {
+		blocked = q.Blocked.Since.Add(Long)
+	}
+	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked} {
+		if t.After(now) && t.Before(next) {
+			next = t
+		}
+	}
+	return next
+}
+
+// warnsFrom returns when the oldest message is near its end. That is later in a queue
+// that keeps messages for minutes, or it would always be.
+func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
+
 // Judge returns the worst that is wrong with a queue at a time, nil for nothing.
 // A queue that is on hold, idle or that nobody has ever received from is not wrong.
 func Judge(q Queue, now time.Time) *Notice {
+	if q.OnHold {
+		return nil
+	}
 	for _, rule := range []func(Queue, time.Time) *Notice{
 		expiring, failing, deadLetters, nobodyReceives, groupBlocked, inFlightLimit, tooSlow,
 	} {
@@ -88,16 +133,24 @@ func Judge(q Queue, now time.Time) *Notice {
 	return nil
 }
 
+// OfStore returns the notice of a store in trouble. It leaves other causes than a full
+// disk to the log: they name the server's files.
+func OfStore(diskFull bool) *Notice {
+	if diskFull {
+		return &Notice{Code: Store, Text: "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room."}
+	}
+	return &Notice{Code: Store, Text: "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do."}
+}
+
 func expiring(q Queue, now time.Time) *Notice {
 	if q.Oldest.IsZero() || q.LastReceive.IsZero() && !q.HasDeadLetters {
 		return nil
 	}
-	// A queue that keeps messages for minutes loses some all the time.
-	ends, near := q.Oldest.Add(q.Retention), min(soon, q.Retention/4)
-	if ends.After(now.Add(near)) {
+	ends := q.Oldest.Add(q.Retention)
+	if warnsFrom(q).After(now) {
 		return nil
 	}
-	return &Notice{Code: Expiring, Since: ends, Text: fmt.Sprintf(
+	return &Notice{Code: Expiring, Since: warnsFrom(q), Text: fmt.Sprintf(
 		"Messages are lost from %s on: the oldest has been here for %s.", clock(ends), Age(now.Sub(q.Oldest)))}
 }
 
@@ -106,20 +159,27 @@ func failing(q Queue, _ time.Time) *Notice {
 		return nil
 	}
 	ended := q.Minute.Returned + q.Minute.Deleted
-	return &Notice{Code: Failing, Text: fmt.Sprintf(
-		"Messages fail: %s of the last %s receives ended by timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))}
+	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
+	if q.DeadHour > 1 && !q.DeadSince.IsZero() {
+		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadHour), clock(q.DeadSince))
+	}
+	return &Notice{Code: Failing, Text: text}
 }
 
 func deadLetters(q Queue, _ time.Time) *Notice {
 	if q.DeadHour < fewReceives {
 		return nil
 	}
-	return &Notice{Code: DeadLetters, Text: fmt.Sprintf("%s messages became dead letters in the last hour.", Number(q.DeadHour))}
+	text := Number(q.DeadHour) + " messages became dead letters in the last hour"
+	if q.OneReceiver {
+		text += ", all by the same receiver"
+	}
+	return &Notice{Code: DeadLetters, Since: q.DeadSince, Text: text + "."}
 }
 
 func nobodyReceives(q Queue, now time.Time) *Notice {
 	idle := now.Sub(q.LastReceive)
-	if q.OnHold || q.Waiting == 0 || q.LastReceive.IsZero() || idle < long || idle > recent || now.Sub(q.Oldest) < long {
+	if q.Waiting == 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < Long {
 		return nil
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
@@ -128,15 +188,19 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 
 func groupBlocked(q Queue, now time.Time) *Notice {
 	g := q.Blocked
-	if q.OnHold || g == nil || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < long {
+	if g == nil || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
 		return nil
 	}
 	tries := fmt.Sprintf("%d times", g.Receives)
 	if g.MaxReceives > 0 {
 		tries = fmt.Sprintf("%d of %d times", g.Receives, g.MaxReceives)
 	}
-	return &Notice{Code: GroupBlocked, Since: g.Since, Text: fmt.Sprintf(
-		"One group stands still: the first message of %s failed %s, and %s behind it.", g.Name, tries, waits(g.Behind))}
+	behind := waits(g.Behind)
+	if g.OrMore {
+		behind = "at least " + behind
+	}
+	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
+		"One group stands still: the first message of %s failed %s, and %s behind it.", g.Name, tries, behind)}
 }
 
 func inFlightLimit(q Queue, _ time.Time) *Notice {
@@ -153,7 +217,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.WaitingBefore)
-	if q.OnHold || q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < long || n <= growing {
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < Long || n <= growing {
 		return nil
 	}
 	before := q.WaitingBefore[n-growing-1:]
@@ -162,7 +226,7 @@ func tooSlow(q Queue, now time.Time) *Notice {
 			return nil
 		}
 	}
-	if before[growing] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
+	if before[1] == 0 || before[growing] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
 		return nil
 	}
 	return &Notice{Code: TooSlow, Text: fmt.Sprintf(

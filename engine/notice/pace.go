@@ -1,6 +1,9 @@
 package notice
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // State says in a word how a queue's receivers get on.
 type State string
@@ -21,6 +24,17 @@ type Pace struct {
 	Growth int64
 	// EmptyIn is when the queue will be empty, for [Emptying].
 	EmptyIn time.Duration
+}
+
+// String returns the pace in words, such as "+25 a min".
+func (p Pace) String() string {
+	switch p.State {
+	case Behind:
+		return "+" + Number(p.Growth) + " a min"
+	case Emptying:
+		return "empty in " + Age(max(time.Minute, p.EmptyIn.Round(time.Minute)))
+	}
+	return strings.ReplaceAll(string(p.State), "_", " ")
 }
 
 // paceMinutes is over how many minutes the growth is measured, so that a single burst

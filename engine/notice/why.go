@@ -70,7 +70,7 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, the most there can be.", Number(q.InFlight)), time.Time{}}
 	case q.LastReceive.IsZero():
 		return Why{NobodyAsks, "Nobody has received from this queue yet.", time.Time{}}
-	case now.Sub(q.LastReceive) >= long:
+	case now.Sub(q.LastReceive) >= Long:
 		return Why{NobodyAsks, fmt.Sprintf("Nobody receives: the last receive was at %s, %s ago.", clock(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
 	case m.Late:
 		return Why{Late, fmt.Sprintf("It can be received now, but after all others: it came back %s.", times(m.Receives)), time.Time{}}

@@ -18,7 +18,7 @@ func (s *Store) Status() engine.StoreStatus {
 	if err := cmp.Or(s.failed.Load(), s.hurt.Load(), s.lost.Load()); err != nil {
 		status.Trouble = *err
 	} else if s.scarce.Load() {
-		status.Trouble = &engine.Error{Code: engine.Unavailable, Text: "the disk is full"}
+		status.Trouble = engine.ErrDiskFull
 	}
 	return status
 }

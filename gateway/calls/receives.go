@@ -189,3 +189,9 @@ func (l *Log) SoleFailer(queue engine.QueueID, since time.Time) (Who, bool) {
 	}
 	return last.Value(), true
 }
+
+// FailsAlone reports whether [Log.SoleFailer] finds a caller.
+func (l *Log) FailsAlone(queue engine.QueueID, since time.Time) bool {
+	_, found := l.SoleFailer(queue, since)
+	return found
+}

@@ -10,6 +10,8 @@ func (a *App) adminAPI() *api.API {
 	return api.New(api.Options{
 		Engine:     a.engine,
 		Calls:      a.calls,
+		Survey:     a.survey,
+		Trouble:    func() error { return a.store.Status().Trouble },
 		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
 		Version:    Version(),
 		Endpoint:   a.endpoint,

@@ -17,6 +17,7 @@ import (
 	"queues/engine/access"
 	"queues/engine/keyring"
 	"queues/engine/sqlite"
+	"queues/engine/survey"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/calls"
@@ -42,6 +43,7 @@ type App struct {
 	temporary  string
 	store      *sqlite.Store
 	engine     *engine.Engine
+	survey     *survey.Survey
 	keys       *keyring.Keyring
 	authorizer *access.Authorizer
 	// calls is nil without an admin port, where nobody could read it.
@@ -138,6 +140,7 @@ func (a *App) open() error {
 		a.gateway.KeepPort()
 	}
 	if c.Admin != off {
+		a.survey = survey.New(a.engine, a.calls, a.log)
 		a.admin = admin.New(admin.Options{
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,

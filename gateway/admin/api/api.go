@@ -14,6 +14,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/survey"
 	"queues/gateway"
 	"queues/gateway/calls"
 )
@@ -21,6 +22,9 @@ import (
 // Options configure an [API].
 type Options struct {
 	Engine *engine.Engine
+	Survey *survey.Survey
+	// Trouble returns why the store takes nothing new, or nil. It must not block.
+	Trouble func() error
 	// Calls is the log of the API port.
 	Calls *calls.Log
 	// Home is the namespace of requests that name none.

@@ -20,6 +20,7 @@ import (
 	"queues/engine/access"
 	"queues/engine/policy"
 	"queues/engine/storetest"
+	"queues/engine/survey"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
@@ -83,9 +84,11 @@ func (s setup) start(t testing.TB) *env {
 	t.Cleanup(e.engine.Drain)
 	e.calls = calls.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
+	o.Trouble = func() error { return nil }
 	if s.api != nil {
 		s.api(&o)
 	}
+	o.Survey = survey.New(e.engine, o.Calls, log)
 	port.API = api.New(o)
 	e.server = admin.New(port)
 	t.Cleanup(func() { e.server.Close() })

@@ -399,7 +399,7 @@ components:
     task: {name: task, in: path, required: true, schema: {type: string}}
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
     find: {name: find, in: query, schema: {type: string}, description: "Text to look for, in any case."}
-    show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main` and `idle` leave out dead-letter queues that need nobody. The default is `all`."}
+    show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need nobody. The default is `all`."}
     order: {name: order, in: query, schema: {type: string, enum: [worst, name, waiting, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
     after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last answer."}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -592,6 +592,8 @@ components:
         receives: {type: integer}
         deletes: {type: integer}
         last: {type: string, format: date-time}
+        last_send: {type: string, format: date-time}
+        last_receive: {type: string, format: date-time, description: An empty receive counts too.}
     QueueList:
       type: object
       additionalProperties: false

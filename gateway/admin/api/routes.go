@@ -17,7 +17,17 @@ import (
 // port serves. A handler returns what is sent as JSON, or nil for 204.
 var handlers = map[string]func(*API, *request) (any, error){
 	// The server and its queues.
-	"getOpenAPI": (*API).getOpenAPI,
+	"getOpenAPI":      (*API).getOpenAPI,
+	"getServer":       (*API).getServer,
+	"getChanges":      (*API).getChanges,
+	"listQueues":      (*API).listQueues,
+	"createQueue":     (*API).createQueue,
+	"getQueue":        (*API).getQueue,
+	"updateQueue":     (*API).updateQueue,
+	"deleteQueue":     (*API).deleteQueue,
+	"purgeQueue":      (*API).purgeQueue,
+	"listDeadLetters": (*API).listDeadLetters,
+	"getWiring":       (*API).getWiring,
 
 	// One message, and sends.
 

@@ -1,0 +1,139 @@
+package survey
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/access"
+	"queues/engine/notice"
+)
+
+// judge works out all that follows from a queue's figures, and until when that holds.
+func (s *Survey) judge(q *Queue, now time.Time) {
+	q.hour = q.hour.trim(now)
+	q.Minute = notice.Activity{
+		Sent: q.lastMinute(Sent, now), Received: q.lastMinute(Received, now), Deleted: q.lastMinute(Deleted, now),
+		Returned: q.lastMinute(Returned, now), Dead: q.lastMinute(Died, now),
+	}
+	f := notice.Queue{
+		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, HasDeadLetters: len(q.Sources) > 0,
+		Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
+		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, LastReceive: q.LastReceive,
+		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
+	}
+	q.ArrivedHour = 0
+	for i := range q.hour {
+		m := &q.hour[i]
+		if f.DeadHour == 0 && m.of[Died] > 0 {
+			f.DeadSince = m.start()
+		}
+		f.DeadHour += int64(m.of[Died])
+		q.ArrivedHour += int64(m.of[Arrived])
+	}
+	if !q.mayBeBlocked(now) {
+		q.probed.blocked = nil
+	}
+	f.Blocked = q.probed.blocked
+	// Receivers who get nothing, as behind a blocked group, are still there.
+	if f.Waiting > 0 && !f.LastReceive.IsZero() && now.Sub(f.LastReceive) >= notice.Long {
+		if asked := s.witness.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
+			f.LastReceive = asked
+		}
+	}
+	q.DeadHour, q.Notice, q.Pace = f.DeadHour, notice.Judge(f, now), notice.PaceOf(f)
+	q.dateNotice(f.InFlightLimit)
+	switch q.due = notice.NextChange(f, now); {
+	case q.Minute != notice.Activity{}:
+		q.due = nextStep(now)
+	case len(q.hour) > 0 || q.Notice != nil:
+		if minute := now.Truncate(time.Minute).Add(time.Minute); minute.Before(q.due) {
+			q.due = minute
+		}
+	}
+}
+
+func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }
+
+// dateNotice finds in the history when the trouble began.
+func (q *Queue) dateNotice(inFlightLimit int64) {
+	switch n := q.Notice; {
+	case n == nil:
+	case n.Code == notice.Failing:
+		n.Since = q.hour.since(func(m *minute) bool { return m.of[Returned] > m.of[Deleted] })
+	case n.Code == notice.InFlightLimit:
+		n.Since = q.hour.since(func(m *minute) bool { return int64(m.of[InFlight]) >= inFlightLimit })
+	case n.Code == notice.TooSlow:
+		n.Since = q.hour.since(func(m *minute) bool { return m.of[Waiting] > m.of[waitingBefore] })
+	}
+}
+
+// probed is what a closer look found that a queue's figures cannot tell.
+type probed struct {
+	at time.Time
+	// version is the queue's at that time.
+	version     uint64
+	blocked     *notice.Group
+	oneReceiver bool
+}
+
+// A probe costs as much as judging a thousand queues. A look makes one for each
+// probeEvery since the look before, within bounds.
+const (
+	probeEvery             = 500 * time.Millisecond
+	leastProbes, maxProbes = 2, 100
+)
+
+func (q *Queue) mayBeBlocked(now time.Time) bool {
+	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= notice.Long
+}
+
+func (q *Queue) hasDeadLetterNotice() bool {
+	return q.Notice != nil && q.Notice.Code == notice.DeadLetters
+}
+
+func (q *Queue) needsProbe(now time.Time) bool {
+	return q.probed.version != q.Version && (q.mayBeBlocked(now) || q.hasDeadLetterNotice())
+}
+
+// probe looks closer at the queues that have waited longest for it.
+func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, rested time.Duration) error {
+	slices.SortFunc(suspects, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
+	for _, q := range suspects[:min(len(suspects), int(min(max(rested/probeEvery, leastProbes), maxProbes)))] {
+		q.probed = probed{at: now, oneReceiver: q.hasDeadLetterNotice() && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
+		var err error
+		if q.mayBeBlocked(now) {
+			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
+		}
+		switch {
+		case err == nil:
+			q.probed.version = q.Version
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
+			s.log.Warn("cannot look for blocked groups", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
+		}
+		s.judge(q, now)
+	}
+	return nil
+}
+
+// blockedGroup returns the group that has waited longest, of those with the oldest heads.
+func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*notice.Group, error) {
+	grant, err := s.engine.Open(ctx, engine.Principal{Identity: access.Reader{}}, engine.ActionInspect, q.Name)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := grant.BlockedGroups(ctx, 3)
+	if len(groups) == 0 {
+		return nil, err
+	}
+	b := slices.MinFunc(groups, func(a, b engine.BlockedGroup) int { return a.Since.Compare(b.Since) })
+	g := &notice.Group{Name: b.Group, Head: b.Head, Receives: b.Receives, Behind: int64(b.Behind), OrMore: b.Behind >= engine.MaxCounted, Since: b.Since}
+	if q.Redrive != nil {
+		g.MaxReceives = q.Redrive.MaxReceives
+	}
+	return g, nil
+}

@@ -1,0 +1,119 @@
+package survey
+
+import (
+	"iter"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/notice"
+)
+
+// View has all queues at one moment. It is shared: nobody may change it.
+type View struct {
+	// Queues are ordered by account, region and name.
+	Queues []*Queue
+	Now    time.Time
+	// Revision is for [engine.Engine.AwaitChange].
+	Revision engine.Revision
+	// Version is the same in two views only if Queues is.
+	Version uint64
+	// due is when the first queue must be judged again.
+	due time.Time
+}
+
+// Queue is a queue with its figures and what follows from them.
+type Queue struct {
+	// QueueStats has no Minutes; see [Queue.Series].
+	engine.QueueStats
+	// Minute is what happened in the last minute: in the running minute of the clock, and
+	// in the share of the one before that lies within 60 seconds, rounded up. So one send
+	// shows at once, and a steady rate is steady.
+	Minute notice.Activity
+	// DeadHour and ArrivedHour count the dead letters that left and came in the last hour.
+	DeadHour, ArrivedHour int64
+	// Notice is nil for a queue that needs nobody.
+	Notice *notice.Notice
+	Pace   notice.Pace
+	// Sources are the names of the other queues whose dead letters come here.
+	Sources []string
+	// Version is that of the first view with the queue's latest commit.
+	Version uint64
+
+	hour   hour
+	probed probed
+	// due is when it must be judged again, and owner the version of the view that made
+	// this copy.
+	due   time.Time
+	owner uint64
+}
+
+// Messages returns how many messages the queue holds.
+func (q *Queue) Messages() int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
+
+// FirstExpires returns when the oldest message expires; zero for none.
+func (q *Queue) FirstExpires() time.Time {
+	if q.Counts.Oldest.IsZero() {
+		return time.Time{}
+	}
+	return q.Counts.Oldest.Add(q.Queue.Retention)
+}
+
+func (q *Queue) target() engine.QueueName {
+	if q.Queue.Redrive == nil {
+		return engine.QueueName{}
+	}
+	return q.Queue.Redrive.Target
+}
+
+// Find returns the queue that has the name, or nil.
+func (v *View) Find(name engine.QueueName) *Queue {
+	if i, found := v.index(name); found {
+		return v.Queues[i]
+	}
+	return nil
+}
+
+// Target returns the dead-letter queue of a queue, or nil.
+func (v *View) Target(q *Queue) *Queue {
+	if q.Queue.Redrive == nil {
+		return nil
+	}
+	return v.Find(q.target())
+}
+
+// In returns the queues of a namespace.
+func (v *View) In(space engine.Namespace) []*Queue {
+	from, _ := v.index(engine.QueueName{Namespace: space})
+	rest := v.Queues[from:]
+	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Queue.Name.Namespace != space })]
+}
+
+// Namespaces yields each namespace that has queues, and their number.
+func (v *View) Namespaces() iter.Seq2[engine.Namespace, int] {
+	return func(yield func(engine.Namespace, int) bool) {
+		for i, n := 0, 0; i < len(v.Queues); i += n {
+			space := v.Queues[i].Queue.Name.Namespace
+			if n = len(v.In(space)); !yield(space, n) {
+				return
+			}
+		}
+	}
+}
+
+func (v *View) index(name engine.QueueName) (int, bool) {
+	return slices.BinarySearchFunc(v.Queues, name, compare)
+}
+
+func compare(q *Queue, b engine.QueueName) int {
+	switch a := &q.Queue.Name; {
+	case a.Account != b.Account:
+		return strings.Compare(a.Account, b.Account)
+	case a.Region != b.Region:
+		return strings.Compare(a.Region, b.Region)
+	default:
+		return strings.Compare(a.Name, b.Name)
+	}
+}

@@ -1,0 +1,174 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/survey"
+)
+
+// Changes has what is on every page, and the part of one page that has changed.
+type Changes struct {
+	Rev     string  `json:"rev"`
+	Now     string  `json:"now"`
+	Can     Can     `json:"can"`
+	Summary Summary `json:"summary"`
+	Trouble *Notice `json:"trouble,omitempty"`
+
+	Names       []string        `json:"names,omitzero"`
+	Total       *int            `json:"total,omitempty"`
+	Next        string          `json:"next,omitempty"`
+	Queues      []Queue         `json:"queues,omitzero"`
+	Queue       *QueueDetail    `json:"queue,omitempty"`
+	Gone        bool            `json:"gone,omitempty"`
+	DeadLetters *DeadLetterList `json:"dead_letters,omitempty"`
+	Wiring      *Wiring         `json:"wiring,omitempty"`
+
+	rev revision
+	// commits changes with every commit to the page's queue: its messages may have changed
+	// though its figures have not.
+	commits uint64
+}
+
+// page fills in its own part. A plain GET draws a page once; getChanges draws it until
+// it differs from what the client has.
+type page func(*scene, *Changes)
+
+func (s *scene) draw(p page) *Changes {
+	c := &Changes{Summary: s.summary(), Trouble: s.api.trouble(), Can: s.can()}
+	p(s, c)
+	for i := range c.Queues {
+		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
+	}
+	rest := *c
+	rest.Queues = nil
+	c.rev.at, c.rev.whole = s.api.engine.Clock().Now(), checksum(&rest, c.rev.rows, c.commits)
+	switch c.Rev, c.Now = c.rev.String(), stamp(c.rev.at); {
+	case c.Queue != nil:
+		c.Queue.Rev = c.Rev
+	case c.DeadLetters != nil:
+		c.DeadLetters.Rev = c.Rev
+	case c.Wiring != nil:
+		c.Wiring.Rev = c.Rev
+	}
+	return c
+}
+
+// drawOnce draws the page that open returns after it has checked the request.
+func (r *request) drawOnce(open func() (page, error)) (*Changes, error) {
+	p, err := open()
+	if err != nil {
+		return nil, err
+	}
+	s, err := r.scene(0)
+	if err != nil {
+		return nil, err
+	}
+	return s.draw(p), nil
+}
+
+// followedPage returns the page that the parameters view and queue choose.
+func (r *request) followedPage() (page, error) {
+	view, err := r.choice("view", "queues", "queue", "dead_letters", "wiring", "summary")
+	if r.vars["name"] = r.query.Get("queue"); r.vars["name"] != "" && !r.query.Has("view") {
+		view = "queue"
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case (view == "queue") != (r.vars["name"] != ""):
+		return nil, invalid("The view queue needs the parameter queue, and no other view takes it.")
+	case view == "queue":
+		return r.queuePage()
+	case view == "queues":
+		return r.queuesPage()
+	case view == "dead_letters":
+		return r.deadLettersPage()
+	case view == "wiring":
+		return r.wiringPage()
+	}
+	return func(*scene, *Changes) {}, nil
+}
+
+const (
+	// changeInterval is the least time between two answers with changes.
+	changeInterval = time.Second
+	// sharedAge is how old a view may be that open pages share, so that a hundred of
+	// them ask the store hardly more than one does.
+	sharedAge = changeInterval / 2
+)
+
+func (a *API) getChanges(r *request) (any, error) {
+	p, badPage := r.followedPage()
+	since, badSince := parseRevision(r.query.Get("since"))
+	wait, badWait := r.wait()
+	if err := cmp.Or(badPage, badSince, badWait); err != nil {
+		return nil, err
+	}
+	c, err := r.follow(p, since, wait)
+	if err != nil {
+		return nil, err
+	}
+	if c.rev.whole == since.whole {
+		return Changes{Rev: since.String(), Now: stamp(a.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, Trouble: c.Trouble}, nil
+	}
+	changed := c.Queues[:0]
+	for i, row := range c.Queues {
+		if !slices.Contains(since.rows, c.rev.rows[i]) {
+			changed = append(changed, row)
+		}
+	}
+	c.Queues = changed
+	return c, nil
+}
+
+// follow returns the page when it differs from a revision, or when the wait ends.
+func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, error) {
+	clock := r.api.engine.Clock()
+	end := clock.Now().Add(wait)
+	next := earliest(since.at, clock.Now()).Add(changeInterval)
+	var c *Changes
+	var drawn uint64
+	for woken := false; ; {
+		var maxAge time.Duration
+		if until := earliest(next, end); until.After(clock.Now()) {
+			ctx, cancel := r.park(until)
+			<-ctx.Done()
+			cancel()
+			maxAge = sharedAge
+		}
+		s, err := r.scene(maxAge)
+		if err != nil {
+			return nil, err
+		}
+		if c == nil || s.view.Version != drawn || (r.api.trouble() == nil) != (c.Trouble == nil) {
+			c, drawn = s.draw(p), s.view.Version
+		}
+		now := clock.Now()
+		if c.rev.whole != since.whole || !now.Before(end) || r.api.serving.Err() != nil {
+			return c, nil
+		}
+		if woken { // by a queue that is not on the page
+			next = now.Add(changeInterval)
+		}
+		// No commit tells of time passing, or of a full disk.
+		ctx, cancel := r.park(earliest(s.view.Now.Truncate(survey.Step).Add(survey.Step), end))
+		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
+		cancel()
+		if woken = err == nil; !woken && engine.ErrorCode(err) == engine.Closed {
+			return nil, err // an empty answer would be asked for again at once
+		}
+		if err := r.ctx.Err(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func earliest(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}

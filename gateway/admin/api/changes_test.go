@@ -1,0 +1,175 @@
+package api_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+// follower is an open page.
+type follower struct {
+	*env
+	query, rev string
+	answers    chan answer
+}
+
+func (e *env) openPage(query string) *follower {
+	f := &follower{env: e, query: query, rev: e.get("/api/changes?wait=25&" + query).at("rev"), answers: make(chan answer, 1)}
+	f.ask()
+	return f
+}
+
+func (f *follower) ask() {
+	go func() { f.answers <- f.do("GET", "/api/changes?wait=25&since="+f.rev+"&"+f.query, nil) }()
+	synctest.Wait()
+}
+
+// after checks that the answer comes after so many seconds and no sooner.
+func (f *follower) after(seconds int) answer {
+	f.t.Helper()
+	for i := range seconds {
+		if synctest.Wait(); len(f.answers) > 0 {
+			f.t.Fatalf("got an answer after %d s, want %d: %s", i, seconds, (<-f.answers).Body)
+		}
+		f.clock.Advance(time.Second)
+	}
+	a := <-f.answers // the bubble fails if none comes
+	f.rev = a.at("rev")
+	return a
+}
+
+func TestChangesComeOnceASecondWithChangedRowsOnly(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.create("a")
+		e.create("b")
+		f := e.openPage("")
+		f.after(25).has("names", nil, "queues", nil, "now", "2026-03-04T03:00:25.000Z")
+		f.ask()
+		e.send("b", "m")
+		f.after(0).has("names", "[b a]", "queues.*.name", "[b]", "queues.0.waiting", 1)
+		f.ask()
+		e.send("b", "m", "m")
+		f.after(1).has("queues.*.waiting", "[3]")
+		f.ask()
+		e.do("DELETE", "/api/queues/b?confirm=b", nil).status(204)
+		f.after(1).has("names", "[a]", "queues", "[]", "total", 1)
+	})
+}
+
+func TestChangesOfOneQueue(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.create("q")
+		e.create("other")
+		e.send("other", "m")
+		f := e.openPage("queue=q")
+		e.send("other", "m")
+		f.after(25).has("queue", nil)
+		f.ask()
+		e.send("q", "m")
+		f.after(0).has("queue.waiting", 1)
+		f.ask()
+		e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
+		f.after(1).has("gone", true)
+	})
+}
+
+func TestChangesWithoutACommit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var full atomic.Bool
+		e := setup{api: func(o *api.Options) {
+			o.Trouble = func() error { return map[bool]error{true: engine.ErrDiskFull}[full.Load()] }
+		}}.start(t)
+		e.create("q")
+		e.clock.Advance(20 * time.Second)
+		e.sendMany("q", 12)
+		e.consume("q", 1)
+		e.clock.Advance(40 * time.Second)
+		e.openPage("").after(5).has("queues.0.sent", 11)
+		e.clock.Advance(4 * time.Minute)
+		e.openPage("").after(15).has("queues.0.notice.code", "nobody_receives")
+		f := e.openPage("view=summary")
+		e.clock.Advance(time.Second)
+		synctest.Wait()
+		full.Store(true)
+		f.after(4).has("trouble.code", "store")
+	})
+}
+
+func TestRevisionOfAPlainGetIsCurrent(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 1))
+	for _, page := range [][3]string{{"queues", "queues"}, {"queues/q", "queue", "&queue=q"}, {"dead-letters", "dead_letters"}, {"wiring", "wiring"}} {
+		changes := "/api/changes?view=" + page[1] + page[2] + "&since=" + e.get("/api/"+page[0]).at("rev")
+		e.get(changes).has(page[1], nil)
+		if e.letDie("q", 1); e.get(changes).at(page[1]) == "<nil>" {
+			t.Errorf("%s: got no change", page[0])
+		}
+	}
+	for _, query := range []string{"since=AAAA", "wait=26", "view=x", "view=queue", "view=wiring&queue=q"} {
+		e.do("GET", "/api/changes?"+query, nil).fails(400, "invalid")
+	}
+}
+
+func TestWaitingEndsAtShutdown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		waiting := e.openPage("")
+		e.clock.Advance(time.Second)
+		resting := e.openPage("")
+		e.engine.Drain()
+		waiting.after(0).fails(503, "unavailable")
+		e.must(e.server.Shutdown(t.Context()))
+		resting.after(0).status(200)
+		e.do("GET", "/api/queues", nil).fails(503, "unavailable")
+	})
+}
+
+// meteredStore counts the calls of Stats and the queues that they return.
+type meteredStore struct {
+	engine.Store
+	calls, queues atomic.Int64
+}
+
+func (s *meteredStore) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
+	res, err := s.Store.Stats(ctx, p)
+	s.calls.Add(1)
+	s.queues.Add(int64(len(res.Queues)))
+	return res, err
+}
+
+func TestOpenPagesShareOneReadAndClosedOnesCostNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var store meteredStore
+		e := setup{store: func(s engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store { store.Store = s; return &store }}.start(t)
+		e.create("busy")
+		e.create("quiet")
+		pages := []*follower{e.openPage(""), e.openPage("queue=busy"), e.openPage("view=wiring")}
+		store.calls.Store(0)
+		store.queues.Store(0)
+		e.sendMany("busy", 5)
+		e.clock.Advance(time.Second)
+		for _, f := range pages {
+			f.after(0).status(200)
+		}
+		timers := e.clock.Timers()
+		e.send("busy", "m")
+		e.clock.Advance(time.Hour)
+		if synctest.Wait(); store.calls.Load() != 1 || store.queues.Load() != 1 || timers != 0 {
+			t.Errorf("got %d reads of %d queues and %d timers, want 1, 1 and 0", store.calls.Load(), store.queues.Load(), timers)
+		}
+	})
+}

@@ -1,0 +1,58 @@
+package api
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+var wrongBodies = []string{
+	``, `null`, `[]`, `{`, `{}{}`, `{} x`, `{"nme":"a"}`, `{"name":1}`, `{"name":"a","name":"b"}`, "{\"name\":\"\xff\"}",
+	`{"settings":{"delay":1.5}}`, `{"settings":{"delay":1e99}}`, `{"tags":{"a":"","a":""}}`, `{"any":[[[[[[[[[1]]]]]]]]]}`,
+}
+
+func TestDecodingIsStrictAndBounded(t *testing.T) {
+	t.Parallel()
+	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", maxValues) + `0]}`}, wrongBodies...) {
+		var into struct {
+			NewQueue
+			Any any
+		}
+		if err := decodeJSON([]byte(body), &into); err == nil || translate(err).Code != "invalid" {
+			t.Errorf("%.60s: got %v, want it refused", body, err)
+		}
+	}
+}
+
+func FuzzDecodeJSON(f *testing.F) {
+	f.Add([]byte(`{"name":"q","settings":{"delay":1,"dead_letter_queue":"d"},"tags":{"a":"\u00e9"}}`))
+	for _, body := range wrongBodies {
+		f.Add([]byte(body))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		var got, want NewQueue
+		if err := decodeJSON(body, &got); err != nil {
+			if e := translate(err); e.Status != 400 || len(e.Text) > 1000 {
+				t.Errorf("got %d: %s", e.Status, e.Text)
+			}
+		} else if err := json.Unmarshal(body, &want); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %v, want %v, %v", got, want, err)
+		}
+	})
+}
+
+func FuzzCursorAndRevision(f *testing.F) {
+	f.Add("8~-12~orders.fifo")
+	f.Add(revision{whole: 1, rows: []uint32{2, 3}}.String())
+	f.Fuzz(func(t *testing.T, text string) {
+		if p, err := parsePlace(text); err == nil && !strings.HasSuffix(text, "~"+p.name) {
+			t.Errorf("got %v", p)
+		}
+		if want, err := parseRevision(text); err == nil && text != "" {
+			if got, err := parseRevision(want.String()); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("got %v, %v, want %v", got, err, want)
+			}
+		}
+	})
+}

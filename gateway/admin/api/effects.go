@@ -1,0 +1,65 @@
+package api
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/notice"
+)
+
+// Effect is one thing that an update changes. Warning means that messages can be lost.
+type Effect struct {
+	Field   string `json:"field"`
+	Text    string `json:"text"`
+	Warning bool   `json:"warning,omitempty"`
+}
+
+// settingEffects says what changes for a queue that holds these messages.
+func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) []Effect {
+	effects := []Effect{}
+	add := func(changes bool, field, format string, args ...any) {
+		if changes {
+			effects = append(effects, Effect{Field: field, Text: fmt.Sprintf(format, args...)})
+		}
+	}
+	span := func(field, text string, from, to time.Duration) {
+		add(from != to, field, "%s %s instead of %s.", text, notice.Age(to), notice.Age(from))
+	}
+	span("retention", "Messages are kept for", was.Retention, is.Retention)
+	if age := now.Sub(holds.Oldest); is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
+		effects[0].Warning = true
+		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + notice.Age(age) + "."
+	}
+	span("visibility_timeout", "A receive hides a message for", was.VisibilityTimeout, is.VisibilityTimeout)
+	span("delay", "Messages are delayed for", was.Delay, is.Delay)
+	span("receive_wait", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
+	add(was.MaxMessageBytes != is.MaxMessageBytes, "max_message_bytes", "A new message may have %s bytes instead of %s.",
+		notice.Number(int64(is.MaxMessageBytes)), notice.Number(int64(was.MaxMessageBytes)))
+	add(!was.ContentDedup && is.ContentDedup, "content_dedup", "A send without a deduplication id is deduplicated by its body.")
+	add(was.ContentDedup && !is.ContentDedup, "content_dedup", "A send without a deduplication id is refused.")
+	if r := is.Redrive; r != nil {
+		add(was.Redrive == nil || *was.Redrive != *r, "dead_letter_queue",
+			"A message moves to %s when its receive number %d has failed. That includes messages that are here already.", r.Target.Name, r.MaxReceives)
+	} else {
+		add(was.Redrive != nil, "dead_letter_queue", "A message that fails comes back until it expires.")
+	}
+	add(!was.OnHold && is.OnHold, "on_hold", "The queue is on hold: receives get nothing. Sends are taken, and messages still expire.")
+	add(was.OnHold && !is.OnHold, "on_hold", "The hold ends: receives get messages again.")
+	return effects
+}
+
+// tagEffects does not compare with the queue's tags: the caller may not be allowed to
+// read them.
+func tagEffects(tags map[string]*string) (effects []Effect) {
+	for _, key := range slices.Sorted(maps.Keys(tags)) {
+		what := "set"
+		if tags[key] == nil {
+			what = "removed"
+		}
+		effects = append(effects, Effect{Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
+	}
+	return effects
+}

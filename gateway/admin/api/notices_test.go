@@ -1,0 +1,175 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/sqlite"
+	"queues/gateway/admin/api"
+)
+
+// elapse moves the clock and does what the sweeper would.
+func (e *env) elapse(d time.Duration) {
+	e.t.Helper()
+	e.clock.Advance(d)
+	all, err := e.store.Stats(e.t.Context(), engine.StatsParams{})
+	e.must(err)
+	for _, q := range all.Queues {
+		_, err := e.store.Counts(e.t.Context(), q.Queue.ID)
+		e.must(err)
+	}
+}
+
+func (e *env) sendMany(name string, n int) []engine.Sent {
+	return e.send(name, slices.Repeat([]string{"m"}, n)...)
+}
+
+// consume receives and deletes n messages.
+func (e *env) consume(name string, n int) {
+	e.t.Helper()
+	for _, d := range e.receive(name, n) {
+		_, err := e.open(name, engine.ActionAcknowledge).Acknowledge(e.t.Context(), engine.SettleParams{Handles: []string{d.Handle}})
+		e.must(err)
+	}
+}
+
+// letDie makes n dead letters in a queue that allows one receive.
+func (e *env) letDie(name string, n int) {
+	e.sendMany(name, n)
+	e.receive(name, n)
+	e.elapse(30 * time.Second)
+	e.receive(name, n)
+}
+
+// stored returns the setup with the real store.
+func (s setup) stored(t testing.TB) setup {
+	s.store = func(_ engine.Store, clock engine.Clock, w *engine.Wakeups) engine.Store {
+		store, err := sqlite.Open(t.Context(), sqlite.Options{
+			Dir: t.TempDir(), Clock: clock, Report: w.Report, Log: slog.New(slog.DiscardHandler), Sync: sqlite.Off,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { store.Close() })
+		return store
+	}
+	return s
+}
+
+func TestEachNoticeIsBroughtAbout(t *testing.T) {
+	t.Parallel()
+	const q = "/api/queues/q"
+	for name, test := range map[string]func(*env){
+		"Expiring": func(e *env) {
+			e.letDie("q", 1)
+			e.send("q", "m")
+			e.elapse(95*time.Hour - 31*time.Second)
+			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "summary.need_you", 0)
+			e.clock.Advance(time.Second)
+			e.get("/api/queues?show=main").has("queues.0.name", "dlq", "queues.0.notice.code", "expiring",
+				"queues.0.notice.text", "Messages are lost from 2026-03-08T03:00:00Z on: the oldest has been here for 3 d 23 h.")
+		},
+		"FailingThenDeadLetters": func(e *env) {
+			e.sendMany("q", 2)
+			e.consume("q", 2)
+			e.letDie("q", 19)
+			e.get(q).has("notice.code", "failing", "notice.link", "/q/dlq", "notice.since", "2026-03-04T03:00:00.000Z", "notice.text",
+				"Messages fail: 19 of the last 21 receives ended by timeout, not by a delete. 19 became dead letters since 2026-03-04T03:00:00Z.")
+			e.clock.Advance(2 * time.Minute)
+			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "died_hour", 19)
+			e.clock.Advance(59 * time.Minute)
+			e.get(q).has("notice", nil, "died_hour", 0, "dead_letters.count", 19)
+		},
+		"NobodyReceives": func(e *env) {
+			e.sendMany("q", 4)
+			e.clock.Advance(time.Hour + 12*time.Second)
+			e.get(q).has("notice", nil, "pace.text", "idle") // nobody ever has
+			e.consume("q", 1)
+			e.clock.Advance(5*time.Minute - time.Second)
+			e.get(q).has("notice", nil)
+			e.clock.Advance(time.Second)
+			e.get(q).has("notice.text", "Nobody receives: the last receive was at 2026-03-04T04:00:12Z, 5 min ago. 3 messages wait.", "notice.link", "/q/q")
+			e.do("PATCH", q, `{"on_hold":true}`).status(200).has("queue.notice", nil, "queue.pace.text", "on hold")
+		},
+		"GroupBlocked": func(e *env) {
+			e.create("q.fifo")
+			head := e.sendMany("q.fifo", 4)[0].Sequence
+			for range 5 {
+				e.get(q+".fifo").has("notice", nil)
+				e.receive("q.fifo", 1)
+				e.elapse(time.Minute)
+			}
+			e.get(q+".fifo").has("notice.link", fmt.Sprint("/q/q.fifo/m/", head),
+				"notice.text", "One group stands still: the first message of g failed 5 times, and 3 wait behind it.")
+			e.consume("q.fifo", 1)
+			e.get(q+".fifo").has("notice", nil)
+		},
+		"InFlightLimit": func(e *env) {
+			e.sendMany("q", 21)
+			e.receive("q", 19)
+			e.get(q).has("notice", nil)
+			e.receive("q", 1)
+			e.get(q).has("notice.text", "20 messages are in flight, the most there can be. Receives get OverLimit.")
+		},
+		"TooSlowThenEmptying": func(e *env) {
+			for range 11 {
+				e.get(q).has("notice", nil)
+				e.sendMany("q", 7)
+				e.consume("q", 2)
+				e.clock.Advance(time.Minute)
+			}
+			e.get(q).has("notice.text", "Receivers are too slow: 7 messages come in a minute, 2 get done.",
+				"notice.since", "2026-03-04T03:00:00.000Z", "pace.text", "+5 a min", "pace.growth", 5)
+			for range 5 {
+				e.consume("q", 5)
+				e.clock.Advance(time.Minute)
+			}
+			e.get(q).has("notice", nil, "pace.text", "empty in 6 min", "pace.empty_in", 360)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{engine: engine.Options{InFlightLimit: 20}}.stored(t).start(t)
+			e.create("dlq")
+			e.create("q", redrive("dlq", 1))
+			test(e)
+		})
+	}
+}
+
+func TestStoreTroubleIsOnEveryPage(t *testing.T) {
+	t.Parallel()
+	var trouble error
+	e := setup{api: func(o *api.Options) { o.Trouble = func() error { return trouble } }}.start(t)
+	for _, path := range []string{"/api/server", "/api/queues", "/api/changes?view=wiring"} {
+		trouble = nil
+		e.get(path).has("trouble", nil)
+		trouble = engine.ErrDiskFull
+		e.get(path).has("trouble.text", "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room.")
+		trouble = errors.New("/data/queues.db is gone")
+		e.get(path).has("trouble.text", "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do.")
+	}
+}
+
+func TestTheLastMinute(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("one")
+	e.create("steady")
+	e.send("one", "m")
+	e.get("/api/queues/one").has("sent", 1, "history.sent.59", 1, "history.waiting.58", 0, "history.deleted", "[]")
+	for i := range 15 {
+		if i >= 6 {
+			e.get("/api/queues/steady").has("sent", 12, "received", 12, "deleted", 12, "pace.text", "keeps up")
+		}
+		e.sendMany("steady", 2)
+		e.consume("steady", 2)
+		e.clock.Advance(10 * time.Second)
+	}
+	e.get("/api/queues/one").has("sent", 0, "history.sent.57", 1, "history.sent.59", 0, "history.waiting.56", 0, "history.waiting.58", 1)
+}

@@ -1,0 +1,98 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"queues/engine/survey"
+)
+
+// place is where a queue stands in a list. A cursor is the place of a page's last row,
+// so it holds when that queue is deleted.
+type place struct {
+	first, second int64
+	name          string
+}
+
+const placeFormat = "%d~%d~%s"
+
+func (p place) compare(o place) int {
+	if c := cmp.Or(cmp.Compare(p.first, o.first), cmp.Compare(p.second, o.second)); c != 0 {
+		return c
+	}
+	return strings.Compare(p.name, o.name)
+}
+
+func parsePlace(text string) (*place, error) {
+	var p place
+	if _, err := fmt.Sscanf(text, placeFormat, &p.first, &p.second, &p.name); err != nil || p.String() != text {
+		return nil, invalid("The parameter after must be the next of an earlier answer.")
+	}
+	return &p, nil
+}
+
+func (p place) String() string { return fmt.Sprintf(placeFormat, p.first, p.second, p.name) }
+
+// pager picks one page out of any number of queues, without sorting them all.
+type pager struct {
+	find  string
+	after *place
+	limit int
+	// total counts the queues that match.
+	total int
+	// best are the candidates. Once it is cut, the first limit of them are sorted.
+	best []placed
+	cut  bool
+}
+
+type placed struct {
+	place
+	queue *survey.Queue
+}
+
+// pager reads find, after and limit.
+func (r *request) pager() (p pager, err error) {
+	p.find = strings.ToLower(r.query.Get("find"))
+	if p.limit, err = r.limit(); err == nil && r.query.Get("after") != "" {
+		p.after, err = parsePlace(r.query.Get("after"))
+	}
+	return p, err
+}
+
+// offer adds a queue with the keys of its order, smallest first. It reports whether the
+// queue matches.
+func (p *pager) offer(q *survey.Queue, first, second int64) bool {
+	at := place{first, second, q.Queue.Name.Name}
+	if p.find != "" && !strings.Contains(strings.ToLower(at.name), p.find) {
+		return false
+	}
+	p.total++
+	if p.after != nil && at.compare(*p.after) <= 0 || p.cut && at.compare(p.best[p.limit-1].place) > 0 {
+		return true
+	}
+	if p.best = append(p.best, placed{at, q}); len(p.best) >= 2*p.limit {
+		p.trim()
+	}
+	return true
+}
+
+func (p *pager) trim() {
+	slices.SortFunc(p.best, func(a, b placed) int { return a.compare(b.place) })
+	if len(p.best) > p.limit {
+		p.best, p.cut = p.best[:p.limit], true
+	}
+}
+
+// page returns the page, and the cursor of the next one if there is one.
+func (p *pager) page() (queues []*survey.Queue, next string) {
+	p.trim()
+	for _, b := range p.best {
+		queues = append(queues, b.queue)
+	}
+	if p.cut {
+		next = p.best[p.limit-1].String()
+	}
+	return queues, next
+}

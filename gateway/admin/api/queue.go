@@ -1,0 +1,172 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/survey"
+	"queues/protocol"
+)
+
+// QueueDetail is all that is known of one queue.
+type QueueDetail struct {
+	Queue
+	Settings     Settings          `json:"settings"`
+	Tags         map[string]string `json:"tags"`
+	URL          string            `json:"url"`
+	ARN          string            `json:"arn"`
+	Created      string            `json:"created"`
+	Bytes        int64             `json:"bytes"`
+	LastSend     string            `json:"last_send,omitempty"`
+	LastReceive  string            `json:"last_receive,omitempty"`
+	FirstExpires string            `json:"first_expires,omitempty"`
+	Sources      []string          `json:"sources"`
+	ArrivedHour  int64             `json:"arrived_hour"`
+	Callers      []Caller          `json:"callers"`
+	Rev          string            `json:"rev"`
+	Can          Can               `json:"can"`
+}
+
+// Caller is somebody who has used a queue through this node. The counts are messages
+// in the last minute.
+type Caller struct {
+	Name        string `json:"name"`
+	Address     string `json:"address"`
+	Client      string `json:"client"`
+	Sends       int64  `json:"sends"`
+	Receives    int64  `json:"receives"`
+	Deletes     int64  `json:"deletes"`
+	Last        string `json:"last"`
+	LastSend    string `json:"last_send,omitempty"`
+	LastReceive string `json:"last_receive,omitempty"`
+}
+
+func (s *scene) detail(q *survey.Queue) *QueueDetail {
+	d := &QueueDetail{
+		Queue: s.row(q), Settings: settingsOf(q.Queue), Tags: map[string]string{},
+		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
+		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
+		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []Caller{}, Can: s.can(q.Queue),
+	}
+	if len(q.Queue.Tags) > 0 && s.api.engine.May(s.ctx, s.who, engine.ActionListTags, q.Queue) {
+		d.Tags = q.Queue.Tags
+	}
+	h := &d.History
+	h.Sent, h.InFlight, h.Deleted = s.series(q, survey.Sent), s.series(q, survey.InFlight), s.series(q, survey.Deleted)
+	h.Arrived, h.Dead = s.series(q, survey.Arrived), []int64{}
+	if target := s.view.Target(q); s.sees(target) {
+		h.Dead = s.series(target, survey.Waiting)
+	}
+	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
+		d.Callers = append(d.Callers, Caller{
+			c.Name, c.Address, c.Client, c.Minute.Sends, c.Minute.Receives, c.Minute.Deletes, stamp(c.Last), stamp(c.LastSend), stamp(c.LastReceive),
+		})
+	}
+	return d
+}
+
+// queuePage draws one queue, or that it is gone.
+func (r *request) queuePage() (page, error) {
+	if _, err := r.open(engine.ActionInspect); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
+		return nil, err
+	}
+	return func(s *scene, c *Changes) {
+		q := s.view.Find(r.queue())
+		if c.Gone = !s.sees(q); !c.Gone {
+			c.Queue = s.detail(q)
+			c.Can, c.commits = c.Queue.Can, q.Version
+		}
+	}, nil
+}
+
+// queueDetail returns the queue in the path as it is now.
+func (r *request) queueDetail() (*QueueDetail, error) {
+	c, err := r.drawOnce(r.queuePage)
+	if err != nil {
+		return nil, err
+	}
+	if c.Gone {
+		return nil, new(translations[engine.QueueNotFound])
+	}
+	return c.Queue, nil
+}
+
+func (a *API) getQueue(r *request) (any, error) { return r.queueDetail() }
+
+// changedQueue returns the queue after a change. Its error must not read as a refusal,
+// neither to the caller nor in the audit log.
+func (r *request) changedQueue() (*QueueDetail, error) {
+	s, err := r.scene(0)
+	if err == nil {
+		if q := s.view.Find(r.queue()); q != nil {
+			return s.draw(func(s *scene, c *Changes) { c.Queue = s.detail(q) }).Queue, nil
+		}
+	}
+	return nil, errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
+}
+
+// NewQueue asks for a queue. A name that ends in .fifo makes a FIFO queue.
+type NewQueue struct {
+	Name     string            `json:"name"`
+	Settings Settings          `json:"settings,omitzero"`
+	Tags     map[string]string `json:"tags,omitempty"`
+}
+
+func (a *API) createQueue(r *request) (any, error) {
+	var in NewQueue
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	r.vars["name"], r.status = in.Name, http.StatusCreated
+	attributes, err := in.Settings.attributes(r.space, nil)
+	if err != nil {
+		return nil, err
+	}
+	if strings.HasSuffix(in.Name, ".fifo") {
+		attributes["FifoQueue"] = "true"
+	}
+	input := &protocol.CreateQueueInput{QueueName: &in.Name, Attributes: attributes, Tags: in.Tags}
+	res, refused := a.sqs.Do(r.ctx, r.caller(), protocol.Call{Operation: protocol.CreateQueue, Input: input})
+	if refused != nil && refused.Kind != protocol.QueueNameExists {
+		return nil, refused
+	}
+	if !res.Created {
+		return nil, errorf(http.StatusConflict, "queue_exists", "There is a queue named %s already.", in.Name)
+	}
+	return r.changedQueue()
+}
+
+func (a *API) purgeQueue(r *request) (any, error) {
+	g, err := r.open(engine.ActionPurge)
+	if err == nil {
+		_, err = r.open(engine.ActionInspect) // for the answer
+	}
+	if err != nil {
+		return nil, err
+	}
+	var in struct {
+		Confirm string `json:"confirm"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	if err := r.confirm(in.Confirm); err != nil {
+		return nil, err
+	}
+	if err := g.Purge(r.ctx); err != nil {
+		return nil, err
+	}
+	return r.changedQueue()
+}
+
+func (a *API) deleteQueue(r *request) (any, error) {
+	g, err := r.open(engine.ActionDelete)
+	if err := cmp.Or(err, r.confirm(r.query.Get("confirm"))); err != nil {
+		return nil, err
+	}
+	return nil, g.Delete(r.ctx)
+}

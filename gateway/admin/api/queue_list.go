@@ -1,0 +1,106 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/notice"
+	"queues/engine/survey"
+)
+
+// QueueList is a page of queues.
+type QueueList struct {
+	Queues  []Queue `json:"queues"`
+	Total   int     `json:"total"`
+	Next    string  `json:"next,omitempty"`
+	Summary Summary `json:"summary"`
+	Trouble *Notice `json:"trouble,omitempty"`
+	Rev     string  `json:"rev"`
+	Now     string  `json:"now"`
+	Can     Can     `json:"can"`
+}
+
+// Summary counts the queues of a namespace, and their dead letters.
+type Summary struct {
+	All         int   `json:"all"`
+	Main        int   `json:"main"`
+	NeedYou     int   `json:"need_you"`
+	FIFO        int   `json:"fifo"`
+	OnHold      int   `json:"on_hold"`
+	Idle        int   `json:"idle"`
+	DeadLetters int64 `json:"dead_letters"`
+}
+
+// showNames are the values of the parameter show, and shownBy tells which of them
+// select a queue.
+var showNames = [...]string{"all", "main", "need_you", "fifo", "on_hold", "idle"}
+
+func shownBy(q *survey.Queue) [len(showNames)]bool {
+	main := len(q.Sources) == 0 || q.Notice != nil
+	return [...]bool{true, main, q.Notice != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.OnHold, main && q.Pace.State == notice.Idle}
+}
+
+func (s *scene) summary() Summary {
+	var n [len(showNames)]int
+	var dead int64
+	for _, q := range s.queues() {
+		for i, shown := range shownBy(q) {
+			if shown {
+				n[i]++
+			}
+		}
+		if len(q.Sources) > 0 {
+			dead += q.Messages()
+		}
+	}
+	return Summary{n[0], n[1], n[2], n[3], n[4], n[5], dead}
+}
+
+// orderKeys returns what a queue is sorted by before its name.
+func orderKeys(q *survey.Queue, order string) (first, second int64) {
+	oldest := int64(math.MaxInt64)
+	if !q.Counts.Oldest.IsZero() {
+		oldest = q.Counts.Oldest.UnixMilli()
+	}
+	switch order {
+	case "worst":
+		return int64(q.Notice.Rank()), oldest
+	case "oldest":
+		return oldest, 0
+	case "waiting":
+		return -q.Counts.Visible, 0
+	case "sent":
+		return -q.Minute.Sent, 0
+	}
+	return 0, 0
+}
+
+func (a *API) listQueues(r *request) (any, error) {
+	c, err := r.drawOnce(r.queuesPage)
+	if err != nil {
+		return nil, err
+	}
+	return QueueList{c.Queues, *c.Total, c.Next, c.Summary, c.Trouble, c.Rev, c.Now, c.Can}, nil
+}
+
+func (r *request) queuesPage() (page, error) {
+	empty, badPage := r.pager()
+	show, badShow := r.choice("show", showNames[:]...)
+	order, badOrder := r.choice("order", "worst", "name", "waiting", "oldest", "sent")
+	return func(s *scene, c *Changes) {
+		p, tab := empty, slices.Index(showNames[:], show)
+		for _, q := range s.queues() {
+			if shownBy(q)[tab] {
+				first, second := orderKeys(q, order)
+				p.offer(q, first, second)
+			}
+		}
+		queues, next := p.page()
+		c.Total, c.Next, c.Can, c.Names, c.Queues = &p.total, next, s.canAny(queues), make([]string, len(queues)), make([]Queue, len(queues))
+		for i, q := range queues {
+			c.Names[i], c.Queues[i] = q.Queue.Name.Name, s.row(q)
+		}
+	}, cmp.Or(r.mayList(), badPage, badShow, badOrder)
+}

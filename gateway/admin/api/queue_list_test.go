@@ -1,0 +1,120 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+func TestQueuesAreOrderedAndFiltered(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.get("/api/queues").has("queues", "[]", "total", 0)
+	for _, name := range []string{"dlq", "old", "left", "Busy", "a.fifo"} {
+		e.create(name)
+	}
+	e.create("held", func(s *engine.Settings) { s.OnHold = true })
+	e.create("pay", redrive("dlq", 1))
+	e.send("old", "m")
+	e.elapse(time.Second)
+	e.sendMany("left", 3)
+	e.consume("left", 1)
+	e.elapse(10 * time.Minute)
+	e.letDie("pay", 10)
+	e.sendMany("Busy", 11)
+	for query, want := range map[string]string{
+		"":                      "[pay left old dlq Busy a.fifo held]",
+		"order=name":            "[Busy a.fifo dlq held left old pay]",
+		"order=waiting&limit=3": "[Busy dlq left]",
+		"order=oldest&limit=3":  "[old left dlq]",
+		"order=sent&limit=2":    "[Busy pay]",
+		"show=main":             "[pay left old Busy a.fifo held]",
+		"show=need_you":         "[pay left]",
+		"show=fifo":             "[a.fifo]",
+		"show=on_hold":          "[held]",
+		"show=idle":             "[left old a.fifo]",
+		"find=bUS":              "[Busy]",
+	} {
+		e.get("/api/queues?"+query).has("queues.*.name", want, "summary", "map[all:7 dead_letters:10 fifo:1 idle:3 main:6 need_you:2 on_hold:1]")
+	}
+	for _, query := range []string{"order=x", "show=x", "limit=0", "limit=1001", "after=x", "fnd=a", "find=a&find=b", "in=/", "in=eu-west-1,1", "find=%zz"} {
+		e.do("GET", "/api/queues?"+query, nil).fails(400, "invalid")
+	}
+}
+
+func TestPagesHaveEachQueueOnce(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	want := make([]string, 42)
+	for i := range want {
+		want[i] = fmt.Sprint("q", i*11%len(want))
+		e.create(want[i])
+		e.send(want[i], "m")
+		e.clock.Advance(time.Second)
+	}
+	var got []string
+	for pages, after := 1, ""; ; pages++ {
+		var list api.QueueList
+		e.get("/api/queues?limit=7&after="+after).has("queues.#", 7, "total", 43-pages).into(&list)
+		for _, q := range list.Queues {
+			got = append(got, q.Name)
+		}
+		if after = list.Next; after == "" {
+			break
+		}
+		e.must(e.open(got[len(got)-1], engine.ActionDelete).Delete(t.Context())) // the cursor outlives its queue
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestDeadLetterQueuesFullestFirst(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("few")
+	e.create("many")
+	e.create("a", redrive("few", 1))
+	e.create("b", redrive("many", 1))
+	e.create("c", redrive("many", 1))
+	e.letDie("b", 3)
+	e.elapse(2 * time.Hour)
+	e.letDie("c", 2)
+	e.letDie("a", 1)
+	e.get("/api/dead-letters").has("count", 6, "hour", 3, "queues.*.name", "[many few]", "queues.*.count", "[5 1]", "queues.*.hour", "[2 1]",
+		"queues.0.sources", "[b c]", "queues.0.first_expires", "2026-03-08T03:00:00.000Z")
+	e.get("/api/dead-letters?find=few").has("count", 1, "total", 1)
+	e.get("/api/queues/many").has("is_dead_letter_queue", true, "arrived_hour", 2, "history.arrived.59", 2)
+	e.get("/api/queues/b").has("history.dead.0", 3, "history.dead.59", 5)
+}
+
+func TestEachFaultIsMendedByItsFix(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	for _, name := range []string{"short", "gone.fifo", "dlq.fifo", "busy"} {
+		e.create(name)
+	}
+	e.create("emails", redrive("short", 3))
+	e.create("sms", redrive("short", 3))
+	e.create("returns.fifo", redrive("gone.fifo", 3))
+	e.create("loop", redrive("loop", 3))
+	e.create("a.fifo", redrive("dlq.fifo", 3))
+	e.send("busy", "m")
+	e.must(e.open("gone.fifo", engine.ActionDelete).Delete(t.Context()))
+	var w api.Wiring
+	e.get("/api/wiring").has("queues.*.name", "[emails loop returns.fifo sms busy a.fifo]", "queues.2.target.missing", true,
+		"faults.*.code", "[short_retention redrive_loop target_missing]", "faults.*.queue", "[short loop returns.fifo]",
+		"faults.2.text", "returns.fifo sends its dead letters to gone.fifo, which does not exist. They stay in returns.fifo until it does.").into(&w)
+	for i, f := range w.Faults {
+		if f.Fix.Create != nil {
+			e.do("POST", "/api/queues", f.Fix.Create).status(201)
+		} else {
+			e.do("PATCH", "/api/queues/"+f.Fix.Queue, f.Fix.Update).status(200)
+		}
+		e.get("/api/wiring").has("faults.#", len(w.Faults)-i-1)
+	}
+}

@@ -1,0 +1,52 @@
+package api
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"hash/crc32"
+	"time"
+)
+
+// revision tells what a client has of a page: checksums of the whole and of each row.
+// The client carries it, so the server remembers nothing about open pages, and a
+// revision holds after a restart and on another node.
+type revision struct {
+	at    time.Time
+	whole uint32
+	rows  []uint32
+}
+
+func (v revision) String() string {
+	b := binary.BigEndian.AppendUint64(nil, uint64(v.at.UnixMilli()))
+	b = binary.BigEndian.AppendUint32(b, v.whole)
+	for _, row := range v.rows {
+		b = binary.BigEndian.AppendUint32(b, row)
+	}
+	return base64.RawURLEncoding.EncodeToString(b)
+}
+
+// parseRevision returns the zero revision for an empty text.
+func parseRevision(text string) (v revision, err error) {
+	if text == "" {
+		return v, nil
+	}
+	b, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || len(b) < 12 || len(b)%4 != 0 {
+		return v, invalid("The parameter since must be the rev of an earlier answer.")
+	}
+	v.at, v.whole = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), binary.BigEndian.Uint32(b[8:])
+	for b = b[12:]; len(b) > 0; b = b[4:] {
+		v.rows = append(v.rows, binary.BigEndian.Uint32(b))
+	}
+	return v, nil
+}
+
+// checksum is never zero, which stands for no revision.
+func checksum(parts ...any) uint32 {
+	sum := crc32.NewIEEE()
+	if err := json.NewEncoder(sum).Encode(parts); err != nil {
+		panic(err) // answers hold only strings and whole numbers
+	}
+	return max(1, sum.Sum32())
+}

@@ -1,0 +1,116 @@
+package api
+
+import (
+	"errors"
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/notice"
+	"queues/engine/survey"
+)
+
+// scene is the survey's view as one caller may see it.
+type scene struct {
+	*request
+	view *survey.View
+	// listed caches what queues returns.
+	listed []*survey.Queue
+}
+
+// scene looks at all queues; see [survey.Survey.Recent].
+func (r *request) scene(maxAge time.Duration) (*scene, error) {
+	view, err := r.api.o.Survey.Recent(r.ctx, maxAge)
+	return &scene{request: r, view: view}, err
+}
+
+func (r *request) mayList() error { return r.api.engine.MayList(r.ctx, r.who, r.space) }
+
+// sees reports whether the queue exists and the caller may see its figures.
+func (s *scene) sees(q *survey.Queue) bool {
+	return q != nil && (s.readOnly || s.api.engine.MayInspect(s.ctx, s.who, q.Queue))
+}
+
+// queues returns the queues of the namespace that the caller may list and see.
+func (s *scene) queues() []*survey.Queue {
+	all := s.view.In(s.space)
+	if s.x.Caller.Identity() == nil {
+		return all
+	}
+	if s.listed == nil && s.mayList() == nil {
+		s.listed = make([]*survey.Queue, 0, len(all))
+		for _, q := range all {
+			if s.sees(q) {
+				s.listed = append(s.listed, q)
+			}
+		}
+	}
+	return s.listed
+}
+
+// maxNamed bounds the lists within an answer: sources and faults.
+const maxNamed = 100
+
+// sources returns the queues whose dead letters come to q.
+func (s *scene) sources(q *survey.Queue) []string {
+	names := []string{}
+	for _, name := range q.Sources {
+		if len(names) < maxNamed && s.sees(s.view.Find(s.named(name))) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// canAny returns what the caller may do with any queue, or with one of a page.
+func (s *scene) canAny(page []*survey.Queue) Can {
+	queues := []*engine.Queue{{Name: s.named("*")}}
+	for _, q := range page {
+		queues = append(queues, q.Queue)
+	}
+	return s.can(queues...)
+}
+
+// Notice says what needs somebody.
+type Notice struct {
+	Code  notice.Code `json:"code"`
+	Text  string      `json:"text"`
+	Since string      `json:"since,omitempty"`
+	Link  string      `json:"link,omitempty"`
+}
+
+// noticeOf returns a queue's notice with a link to the cause, or nil.
+func (s *scene) noticeOf(q *survey.Queue) *Notice {
+	n := q.Notice
+	if n == nil {
+		return nil
+	}
+	link := "/q/" + q.Queue.Name.Name
+	switch n.Code {
+	case notice.GroupBlocked:
+		link += "/m/" + strconv.FormatUint(n.Message, 10)
+	case notice.Failing, notice.DeadLetters:
+		if target := s.view.Target(q); s.sees(target) && target.Messages() > 0 {
+			link = "/q/" + target.Queue.Name.Name
+		}
+	}
+	return &Notice{n.Code, n.Text, stamp(n.Since), link}
+}
+
+// notice returns what is wrong with a queue; nil for nothing that the caller may see.
+func (r *request) notice(name engine.QueueName) (*Notice, error) {
+	s, err := r.scene(0)
+	if err != nil || !s.sees(s.view.Find(name)) {
+		return nil, err
+	}
+	return s.noticeOf(s.view.Find(name)), nil
+}
+
+// trouble returns the notice that stands over every page, or nil.
+func (a *API) trouble() *Notice {
+	if err := a.o.Trouble(); err != nil {
+		n := notice.OfStore(errors.Is(err, engine.ErrDiskFull))
+		return &Notice{Code: n.Code, Text: n.Text}
+	}
+	return nil
+}

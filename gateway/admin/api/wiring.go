@@ -1,0 +1,127 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine/survey"
+)
+
+// Wiring is a page of queues with their senders, receivers and dead-letter queues.
+type Wiring struct {
+	Queues []Wire  `json:"queues"`
+	Faults []Fault `json:"faults"`
+	Total  int     `json:"total"`
+	Next   string  `json:"next,omitempty"`
+	Rev    string  `json:"rev"`
+	Can    Can     `json:"can"`
+}
+
+// Wire is one queue of the wiring.
+type Wire struct {
+	Name        string   `json:"name"`
+	OnHold      bool     `json:"on_hold"`
+	Waiting     int64    `json:"waiting"`
+	Sent        int64    `json:"sent"`
+	Received    int64    `json:"received"`
+	Died        int64    `json:"died"`
+	DiedHour    int64    `json:"died_hour"`
+	LastReceive string   `json:"last_receive,omitempty"`
+	Senders     []string `json:"senders"`
+	Receivers   []string `json:"receivers"`
+	Target      *Target  `json:"target,omitempty"`
+	Notice      *Notice  `json:"notice,omitempty"`
+}
+
+// Fault is something that is wired wrongly.
+type Fault struct {
+	Code  survey.FaultCode `json:"code"`
+	Queue string           `json:"queue"`
+	Text  string           `json:"text"`
+	Fix   Fix              `json:"fix"`
+}
+
+// Fix is the request that mends a fault.
+type Fix struct {
+	Label  string       `json:"label"`
+	Queue  string       `json:"queue"`
+	Create *NewQueue    `json:"create,omitempty"`
+	Update *QueueUpdate `json:"update,omitempty"`
+}
+
+func (a *API) getWiring(r *request) (any, error) {
+	c, err := r.drawOnce(r.wiringPage)
+	if err != nil {
+		return nil, err
+	}
+	return c.Wiring, nil
+}
+
+func (r *request) wiringPage() (page, error) {
+	empty, err := r.pager()
+	return func(s *scene, c *Changes) {
+		p, w := empty, &Wiring{Queues: []Wire{}, Faults: []Fault{}}
+		told := map[[2]string]bool{} // one fix of a target serves all its sources
+		for _, q := range s.queues() {
+			if len(q.Sources) > 0 && q.Queue.Redrive == nil {
+				continue
+			}
+			rank, fault := 2*int64(q.Notice.Rank()), s.view.Fault(q)
+			faulty := fault == survey.TargetMissing || fault != "" && s.sees(s.view.Target(q))
+			if faulty {
+				rank--
+			}
+			if !p.offer(q, rank, -q.Minute.Sent-q.Minute.Received) || !faulty || len(w.Faults) == maxNamed {
+				continue
+			}
+			if key := [2]string{string(fault), q.Queue.Redrive.Target.Name}; !told[key] {
+				told[key], w.Faults = true, append(w.Faults, s.fault(q, fault))
+			}
+		}
+		queues, next := p.page()
+		for _, q := range queues {
+			w.Queues = append(w.Queues, s.wire(q))
+		}
+		w.Total, w.Next, w.Can = p.total, next, s.canAny(queues)
+		c.Wiring, c.Can = w, w.Can
+	}, cmp.Or(r.mayList(), err)
+}
+
+func (s *scene) fault(q *survey.Queue, code survey.FaultCode) Fault {
+	f, target, longest := Fault{Code: code}, q.Queue.Redrive.Target.Name, Settings{Retention: inSeconds(survey.LongestRetention)}
+	switch f.Queue, f.Text = s.view.Explain(q, code); code {
+	case survey.TargetMissing:
+		f.Fix = Fix{Label: "Make " + target, Queue: target, Create: &NewQueue{Name: target, Settings: longest}}
+	case survey.RedriveLoop:
+		f.Fix = Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &QueueUpdate{Settings: Settings{DeadLetterQueue: new("")}}}
+	case survey.ShortRetention:
+		f.Fix = Fix{Label: "Keep for 14 days", Queue: target, Update: &QueueUpdate{Settings: longest}}
+	}
+	return f
+}
+
+func (s *scene) wire(q *survey.Queue) Wire {
+	sends, receives, from := map[string]int64{}, map[string]int64{}, s.view.Now.Add(-time.Hour)
+	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
+		name := cmp.Or(c.Name, c.Address)
+		if c.LastSend.After(from) {
+			sends[name] += c.Total.Sends
+		}
+		if c.LastReceive.After(from) {
+			receives[name] += c.Total.Receives
+		}
+	}
+	return Wire{
+		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Waiting: q.Counts.Visible,
+		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadHour, LastReceive: stamp(q.LastReceive),
+		Senders: busiestFirst(sends), Receivers: busiestFirst(receives), Target: s.target(q), Notice: s.noticeOf(q),
+	}
+}
+
+func busiestFirst(counts map[string]int64) []string {
+	names := slices.AppendSeq([]string{}, maps.Keys(counts))
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+	return names
+}
