@@ -2,9 +2,6 @@ package engine
 
 import "context"
 
-// sourcesAtOnce is how many queues are asked about at a time.
-const sourcesAtOnce = 1000
-
 // Sources returns one page of the queues whose redrive names this one, ordered
 // by name. After is the last name of the page before.
 func (g Grant) Sources(ctx context.Context, after string, limit int) (ListQueuesResult, error) {
@@ -37,30 +34,6 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	task, err := g.engine.store.StartMove(ctx, p)
 	g.engine.mover.kick()
 	return task, err
-}
-
-// maySendBack asks whether the principal may send to all queues whose dead letters
-// come here.
-func (g Grant) maySendBack(ctx context.Context, who Principal) error {
-	auth := g.engine.options.Authorizer
-	if auth == nil {
-		return nil
-	}
-	for p := (ListSourcesParams{Target: g.Name, Limit: sourcesAtOnce}); ; {
-		page, err := g.engine.store.ListSources(ctx, p)
-		if err != nil {
-			return err
-		}
-		for _, q := range page.Queues {
-			if err := auth.Authorize(ctx, Access{Who: who, Action: ActionSend, Name: q.Name, Queue: q}); err != nil {
-				return err
-			}
-			p.After = q.Name.Name
-		}
-		if !page.More {
-			return nil
-		}
-	}
 }
 
 // CancelMove makes a running task stop; errors as for [Store].

@@ -87,6 +87,7 @@ var translations = map[engine.Code]Error{
 	engine.MoveNotFound:         {404, "task_not_found", ""},
 	engine.MoveEnded:            {409, "task_ended", ""},
 	engine.RecordChanged:        {409, "changed_meanwhile", ""},
+	engine.Throttled:            {429, "throttled", ""},
 	engine.Overloaded:           {429, "throttled", ""},
 	engine.Unavailable:          {503, "unavailable", ""},
 	engine.OutcomeUnknown:       {503, "outcome_unknown", "The server cannot tell whether this was done. Look before you retry."},
@@ -140,6 +141,9 @@ func (r *request) fail(err error) {
 	if r.streaming {
 		r.x.Entry.Code = e.Code
 		panic(http.ErrAbortHandler)
+	}
+	if wait := engine.RetryAfter(err); wait > 0 {
+		r.x.RetryAfter(gateway.Busy, wait)
 	}
 	e.Write(r.x)
 }

@@ -1,0 +1,46 @@
+package engine_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// notToNamesake denies a principal sending to the queue that has its ID as name.
+type notToNamesake struct{}
+
+func (notToNamesake) Authorize(_ context.Context, a engine.Access) error {
+	if a.Action == engine.ActionSend && a.Name.Name == a.Who.ID {
+		return &engine.Error{Code: engine.AccessDenied}
+	}
+	return nil
+}
+
+// A move without a destination needs permission for a queue that is no source any
+// more, as long as one of its messages is there.
+func TestMoveBackToAFormerSource(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{Authorizer: notToNamesake{}}, func(t *testing.T, b *bubble) {
+		dead := b.create("dead")
+		b.queue = b.createAs("former", engine.Standard, engine.Settings{Redrive: &engine.Redrive{Target: dead, MaxReceives: 1}})
+		b.send(0, "dies")
+		b.take()
+		time.Sleep(time.Minute)
+		<-b.poll(t.Context(), 1, 0)
+		if err := b.to(engine.ActionDelete).Delete(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		b.create("former")
+		b.queue = dead
+		b.send(0, slices.Repeat([]string{"fills the first page"}, engine.MaxPeek)...)
+
+		_, err := b.to(engine.ActionStartMove).StartMove(t.Context(), engine.Principal{ID: "former"}, nil, 0)
+		wantCode(t, "denied at the former source", err, engine.AccessDenied)
+		if _, err := b.to(engine.ActionStartMove).StartMove(t.Context(), engine.Principal{ID: "q"}, nil, 0); err != nil {
+			t.Errorf("denied at another queue only: %v", err)
+		}
+	})
+}
