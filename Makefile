@@ -1,4 +1,4 @@
-# Everything here needs Go, gcc and make, and nothing else.
+# Everything here needs Go, gcc and make. A target that needs more says so.
 
 GO        ?= go
 ARGS      ?=
@@ -91,6 +91,13 @@ mutants: ## put 100 small faults into the code, one at a time, and list those th
 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)
+
+.PHONY: console console-check
+console: ## serve the console's sources over a running server, and reload when they change (ADMIN=http://127.0.0.1:9325)
+	cd gateway/admin/console && $(GO) run ./bundle -server $(or $(ADMIN),http://127.0.0.1:9325) $(ARGS)
+
+console-check: ## check the console's formatting and types, and run its unit tests; needs Node (ARGS=--write formats)
+	bash gateway/admin/console/check $(ARGS)
 
 cover: ## test coverage by package
 	$(GO) test -coverpkg=./... -coverprofile=$(COVERFILE) ./...

@@ -20,6 +20,7 @@ import (
 	"queues/engine/survey"
 	"queues/gateway"
 	"queues/gateway/admin"
+	"queues/gateway/admin/console"
 	"queues/gateway/calls"
 	"queues/gateway/certificate"
 	"queues/gateway/rest"
@@ -145,6 +146,7 @@ func (a *App) open() error {
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,
 			API: a.adminAPI(), Audit: newAudit(*c, auditWriter{a.output}), Connections: here().adminConnections(),
+			Console: console.New(), IsConsole: console.Owns,
 			Certificate: a.shown(), RequireTLS: c.RequireTLS, TrustedProxies: proxies,
 		})
 	}

@@ -1,0 +1,75 @@
+// Command bundle turns the console's sources into assets/console.js and assets/console.css.
+// With -server it serves the sources over a running server instead, and reloads the page
+// when they change. It runs in the console's folder. The server does not link it.
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+)
+
+func main() {
+	server := flag.String("server", "", "serve the sources over the admin port at this `URL`")
+	port := flag.Int("port", 9326, "the port on 127.0.0.1 for -server")
+	flag.Parse()
+	if err := run(*server, *port); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(server string, port int) error {
+	o, err := options(".")
+	if err != nil {
+		return err
+	}
+	if server != "" {
+		return serve(o, server, port)
+	}
+	o.Write = true
+	_, err = build(o)
+	return err
+}
+
+// options returns the settings of the committed bundle, for the console in dir.
+func options(dir string) (api.BuildOptions, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return api.BuildOptions{}, err
+	}
+	license, err := os.ReadFile(filepath.Join(dir, "preact", "LICENSE"))
+	if err != nil {
+		return api.BuildOptions{}, err
+	}
+	return api.BuildOptions{
+		AbsWorkingDir: dir,
+		EntryPointsAdvanced: []api.EntryPoint{
+			{InputPath: "src/main.tsx", OutputPath: "console"},
+			{InputPath: "src/styles/index.css", OutputPath: "console"},
+		},
+		Alias: map[string]string{
+			"preact":             "./preact/preact.js",
+			"preact/hooks":       "./preact/hooks.js",
+			"preact/jsx-runtime": "./preact/jsx-runtime.js",
+		},
+		External: []string{"/assets/*"},
+		Footer:   map[string]string{"js": "/* Includes Preact.\n\n" + string(license) + "*/"},
+		Outdir:   "assets", Bundle: true, Format: api.FormatESModule, Target: api.ES2023,
+		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true,
+	}, nil
+}
+
+// build fails on warnings too.
+func build(o api.BuildOptions) ([]api.OutputFile, error) {
+	result := api.Build(o)
+	if problems := append(result.Errors, result.Warnings...); len(problems) > 0 {
+		return nil, errors.New(strings.Join(api.FormatMessages(problems, api.FormatMessagesOptions{}), ""))
+	}
+	return result.OutputFiles, nil
+}

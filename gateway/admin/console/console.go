@@ -1,0 +1,134 @@
+// Package console serves the web console: one page, its script, its styles and its fonts.
+//
+// The files are the same for everybody and hold no data. The page asks the admin API
+// for all that it shows. The sources are in src; go generate bundles them into assets.
+package console
+
+//go:generate go run ./bundle
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"embed"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+//go:embed assets
+var assets embed.FS
+
+// Policy is the console's Content-Security-Policy. Message bodies are hostile, so
+// nothing inline runs, no string becomes markup, and nothing leaves for another host.
+const Policy = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; " +
+	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+
+// contentTypes does not depend on the machine, as package mime does.
+var contentTypes = map[string]string{
+	".html":  "text/html; charset=utf-8",
+	".js":    "text/javascript; charset=utf-8",
+	".css":   "text/css; charset=utf-8",
+	".txt":   "text/plain; charset=utf-8",
+	".svg":   "image/svg+xml",
+	".woff2": "font/woff2",
+}
+
+// Owns reports whether a URL path is the console's.
+func Owns(urlPath string) bool {
+	return isPage(urlPath) || strings.HasPrefix(urlPath, "/assets/")
+}
+
+func isPage(urlPath string) bool {
+	switch urlPath {
+	case "/", "/dead", "/wiring", "/calls":
+		return true
+	}
+	return strings.HasPrefix(urlPath, "/q/")
+}
+
+// New returns the handler of the paths that the console owns. It reads and compresses
+// a file at the first request for it, so a console that nobody opens costs nothing.
+func New() http.Handler {
+	h := handler{}
+	for _, name := range must(fs.Glob(assets, "assets/*")) {
+		h["/"+name] = sync.OnceValue(func() file { return load(name) })
+	}
+	return h
+}
+
+type handler map[string]func() file
+
+type file struct {
+	contentType, digest string
+	plain, gzipped      []byte
+}
+
+func load(name string) file {
+	f := file{contentType: contentTypes[path.Ext(name)], plain: must(assets.ReadFile(name))}
+	f.digest = fmt.Sprintf("%.12x", sha256.Sum256(f.plain))
+	if strings.HasPrefix(f.contentType, "text/") {
+		var packed bytes.Buffer
+		w := gzip.NewWriter(&packed)
+		must(w.Write(f.plain))
+		must(0, w.Close())
+		f.gzipped = packed.Bytes()
+	}
+	return f
+}
+
+// must is for reading embedded files and writing to memory, which cannot fail.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	header.Set("Content-Security-Policy", Policy)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Referrer-Policy", "same-origin")
+
+	name := r.URL.Path
+	if isPage(name) {
+		name = "/assets/index.html"
+	}
+	open, ok := h[name]
+	if !ok {
+		http.NotFound(w, r)
+		return
+	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		header.Set("Allow", "GET, HEAD")
+		http.Error(w, "the method is not allowed here", http.StatusMethodNotAllowed)
+		return
+	}
+
+	f := open()
+	content, tag := f.plain, f.digest
+	if f.gzipped != nil && acceptsGzip(r.Header.Get("Accept-Encoding")) {
+		content, tag = f.gzipped, f.digest+"-gzip"
+		header.Set("Content-Encoding", "gzip")
+	}
+	header.Set("Content-Type", f.contentType)
+	header.Set("ETag", strconv.Quote(tag))
+	header.Set("Vary", "Accept-Encoding")
+	header.Set("Cache-Control", "no-cache") // an upgraded server must not meet an old script
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+}
+
+func acceptsGzip(accepted string) bool {
+	for entry := range strings.SplitSeq(strings.ReplaceAll(accepted, " ", ""), ",") {
+		if coding, weight, weighted := strings.Cut(entry, ";q="); coding == "gzip" {
+			return !weighted || strings.Trim(weight, "0.") != ""
+		}
+	}
+	return false
+}

@@ -1,0 +1,112 @@
+// Requests to the admin API. Paths, parameters and answers are typed by its OpenAPI file.
+
+import { signedOut } from '../state/frame'
+import { href, type Params } from '../state/route'
+import type { components, paths } from './schema'
+
+export type Schema = components['schemas']
+
+type Method = 'get' | 'post' | 'patch' | 'delete'
+type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths]
+type Json<T> = { content: { 'application/json': T } }
+type Answer<Op> = Op extends { responses: { 200: Json<infer T> } }
+  ? T
+  : Op extends { responses: { 201: Json<infer T> } }
+    ? T
+    : void
+type QueryOf<Op> = Op extends { parameters: { query?: infer Q } } ? NonNullable<Q> : never
+export type Query<P extends keyof paths> = QueryOf<paths[P]['get']>
+
+interface Transport {
+  signal?: AbortSignal
+  token?: string
+}
+
+type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameters: { path: infer P } }
+    ? P
+    : unknown) &
+  (Op extends { requestBody: Json<infer B> } ? { body: B } : unknown)
+
+/** The server's refusal, or with status 0 its silence. */
+export class ApiError extends Error {
+  constructor(
+    readonly code: string,
+    text: string,
+    readonly status = 400,
+  ) {
+    super(text)
+  }
+}
+
+export const isNotFound = (error?: Error) => error instanceof ApiError && error.status === 404
+
+const noAnswer = () => new ApiError('no_answer', 'The server did not answer.', 0)
+
+/** The admin port cuts every answer at 30 s. After that the connection is dead. */
+const TIMEOUT_MS = 35_000
+const AHEAD_MS = 10_000
+
+function fill(path: string, options: object): string {
+  const values = options as Record<string, unknown>
+  return href(
+    path.replace(/{(\w+)}/g, (_, name) => encodeURIComponent(String(values[name]))),
+    values.query as Params,
+  )
+}
+
+export const urlOf = <P extends PathOf<'get'>>(path: P, options: Options<paths[P]['get']>) =>
+  fill(path, options)
+
+/** Fetches a URL and reads the whole answer. Every failure is an ApiError. */
+export async function fetchAll<T>(
+  url: string,
+  init: RequestInit,
+  read: (r: Response) => Promise<T>,
+): Promise<T> {
+  try {
+    const response = await fetch(url, init)
+    if (response.ok) return await read(response)
+    if (response.status === 401 && !url.startsWith('/api/session')) signedOut.set(true)
+    const { code, text, reason } = await response.json()
+    throw new ApiError(code ?? String(response.status), text ?? reason, response.status)
+  } catch (error) {
+    throw error instanceof ApiError ? error : noAnswer()
+  }
+}
+
+function exchange(method: Method, url: string, { signal, token, body }: Transport & { body?: unknown }) {
+  const headers: Record<string, string> = {}
+  if (token) headers.Authorization = `Bearer ${token}`
+  if (body) headers['Content-Type'] = 'application/json'
+  const timeout = AbortSignal.timeout(TIMEOUT_MS)
+  const init = {
+    method: method.toUpperCase(),
+    headers,
+    body: JSON.stringify(body),
+    signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
+  }
+  return fetchAll(url, init, async response => (response.status === 204 ? undefined : response.json()))
+}
+
+let ahead: { url: string; until: number; answer: unknown } | undefined
+
+/** Loads a list's next page before the reader asks for it. A failure shows when the reader does. */
+export function loadAhead(url: string) {
+  exchange('get', url, {}).then(
+    answer => (ahead = { url, answer, until: Date.now() + AHEAD_MS }),
+    () => {},
+  )
+}
+
+export async function api<M extends Method, P extends PathOf<M>>(
+  method: M,
+  path: P,
+  options: Options<paths[P][M]>,
+): Promise<Answer<paths[P][M]>> {
+  const url = fill(path, options)
+  if (method !== 'get') ahead = undefined
+  if (ahead?.url !== url || ahead.until < Date.now()) return exchange(method, url, options)
+  const { answer } = ahead
+  ahead = undefined
+  return answer as Answer<paths[P][M]>
+}

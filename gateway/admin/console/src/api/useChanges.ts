@@ -1,0 +1,33 @@
+import { status } from '../state/frame'
+import { edits, setServerTime } from '../state/live'
+import { useStore } from '../state/store'
+import { api, urlOf, type Query, type Schema } from './client'
+import { useFollow } from './useFollow'
+
+type Changes = Schema['Changes']
+
+/** Follows a view. In the result, `queues` holds all rows of the page in their order. */
+export function useChanges(query: Query<'/api/changes'>) {
+  const followed = useFollow<Changes>(
+    JSON.stringify([query, useStore(edits)]),
+    async (last, wait, signal) => {
+      const changes = await api('get', '/api/changes', {
+        query: { ...query, since: last?.rev, wait },
+        signal,
+      })
+      const view = merge(last, changes)
+      setServerTime(view.now)
+      status.set(view)
+      return view
+    },
+  )
+  return { ...followed, pageURL: (after: string) => urlOf('/api/changes', { query: { ...query, after } }) }
+}
+
+function merge(last: Changes | undefined, changes: Changes): Changes {
+  const view = { ...last, ...changes, trouble: changes.trouble }
+  if (changes.queue) view.gone = false
+  if (changes.total === undefined) return view
+  const rows = new Map([...(last?.queues ?? []), ...(changes.queues ?? [])].map(queue => [queue.name, queue]))
+  return { ...view, next: changes.next, queues: (changes.names ?? []).flatMap(name => rows.get(name) ?? []) }
+}

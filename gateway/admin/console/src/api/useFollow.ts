@@ -1,0 +1,51 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { live, outage, visible } from '../state/live'
+import { useStore } from '../state/store'
+import { patiently, pause } from './retry'
+
+const WAIT_SECONDS = 25
+const REST_MS = 250
+const AFTER_ERROR_MS = 5000
+
+/** Makes one request. `last` is what the previous one returned for the same key. */
+type Step<T> = (last: T | undefined, wait: number, signal: AbortSignal) => Promise<T>
+
+/**
+ * Keeps one request parked at the server while the page is live and visible. A new key starts
+ * over, and the old data stays until there is new. Without a key nothing is asked.
+ */
+export function useFollow<T>(key: string | false, step: Step<T>) {
+  const [state, setState] = useState<{ key?: string; data?: T; error?: Error }>({})
+  const latestStep = useRef(step)
+  latestStep.current = step
+  const isLive = useStore(live)
+  const isVisible = useStore(visible)
+
+  useLayoutEffect(() => {
+    if (!key || !isVisible) return
+    const controller = new AbortController()
+    const { signal } = controller
+    const follow = async () => {
+      let data = state.key === key ? state.data : undefined
+      while (isLive || !data) {
+        try {
+          // A parked request would not tell that the server is back.
+          data = await patiently(signal, () =>
+            latestStep.current(data, data && !outage.get() ? WAIT_SECONDS : 0, signal),
+          )
+          setState({ key, data })
+          await pause(signal, REST_MS)
+        } catch (error) {
+          signal.throwIfAborted()
+          setState(old => ({ data: old.data, error: error as Error }))
+          data = undefined
+          await pause(signal, isLive ? AFTER_ERROR_MS : Infinity)
+        }
+      }
+    }
+    follow().catch(error => signal.aborted || reportError(error))
+    return () => controller.abort()
+  }, [key, isLive, isVisible])
+
+  return state
+}

@@ -1,0 +1,52 @@
+import type { Line } from './lines'
+
+export type Bytes = Uint8Array<ArrayBuffer>
+
+export const encode = (text: string): Bytes => new TextEncoder().encode(text)
+
+export function fromBase64(text: string): Bytes | undefined {
+  const joined = text.replace(/\r?\n/g, '')
+  if (joined.length % 4 || !/^[A-Za-z0-9+/]+={0,2}$/.test(joined)) return
+  return Uint8Array.from(atob(joined), character => character.charCodeAt(0))
+}
+
+/** Returns the bytes as text, if they are UTF-8 without control characters. */
+export function asText(bytes: Bytes): string | undefined {
+  const text = new TextDecoder().decode(bytes)
+  return /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\ufffd]/.test(text) ? undefined : text
+}
+
+const FILE_TYPES = [
+  { magic: '\x89PNG', name: 'PNG image', extension: 'png' },
+  { magic: '\xff\xd8\xff', name: 'JPEG image', extension: 'jpg' },
+  { magic: 'GIF8', name: 'GIF image', extension: 'gif' },
+  { magic: '%PDF', name: 'PDF document', extension: 'pdf' },
+  { magic: '\x1f\x8b', name: 'gzip data', extension: 'gz' },
+  { magic: '\x28\xb5\x2f\xfd', name: 'Zstandard data', extension: 'zst' },
+  { magic: 'PK\x03\x04', name: 'ZIP archive', extension: 'zip' },
+  { magic: 'Obj\x01', name: 'Avro file', extension: 'avro' },
+]
+
+export function fileType(bytes: Bytes) {
+  const start = String.fromCharCode(...bytes.subarray(0, 4))
+  return FILE_TYPES.find(type => start.startsWith(type.magic))
+}
+
+const hex = (bytes: number[]) =>
+  bytes
+    .map(byte => byte.toString(16).padStart(2, '0'))
+    .join(' ')
+    .padEnd(23)
+
+export function hexLines(bytes: Bytes): Line[] {
+  const lines: Line[] = []
+  for (let at = 0; at < bytes.length; at += 16) {
+    const row = [...bytes.subarray(at, at + 16)]
+    lines.push([
+      { text: at.toString(16).padStart(8, '0'), tone: 'soft' },
+      { text: `  ${hex(row.slice(0, 8))}  ${hex(row.slice(8))}  ` },
+      { text: String.fromCharCode(...row).replace(/[^ -~]/g, '.'), tone: 'soft' },
+    ])
+  }
+  return lines
+}

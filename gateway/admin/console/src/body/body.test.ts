@@ -1,0 +1,91 @@
+import { deepEqual, equal, match, ok } from 'node:assert/strict'
+import { test } from 'node:test'
+import { arrange, fieldsOf, rank, shared } from './fields'
+import { firstOf, plainLines, textOf } from './lines'
+import { pretty } from './pretty'
+
+const shown = (body: string) => textOf(pretty(body).lines).split('\n')
+
+test('JSON keeps its numbers, escapes, order and repeated keys', () => {
+  deepEqual(shown('{"2":12345678901234567890,"1":[1.10,-0,1E400],"1":"\\u00e9\\",","e":{}}'), [
+    '{',
+    '  "2": 12345678901234567890,',
+    '  "1": [',
+    '    1.10,',
+    '    -0,',
+    '    1E400',
+    '  ],',
+    '  "1": "\\u00e9\\",",',
+    '  "e": {}',
+    '}',
+  ])
+})
+
+test('text that holds JSON is unfolded and marked so', () => {
+  const body = JSON.stringify({ Message: '{"n":9007199254740993}', id: '17' })
+  deepEqual(shown(body), ['{', '  "Message": {', '    "n": 9007199254740993', '  },', '  "id": "17"', '}'])
+  match(pretty(body).note!, /^Message was text/)
+})
+
+test('XML is indented, and its entities stay', () => {
+  deepEqual(shown('<?xml version="1.0"?><a x="1>2"><b> &x; </b><c/><![CDATA[<d>]]></a>'), [
+    '<?xml version="1.0"?>',
+    '<a x="1>2">',
+    '  <b> &x; </b>',
+    '  <c/>',
+    '  <![CDATA[<d>]]>',
+    '</a>',
+  ])
+})
+
+test('base64 is decoded when it is text, else shown as hex with its type', () => {
+  deepEqual(shown(Buffer.from('["é"]').toString('base64')), ['[', '  "é"', ']'])
+  equal(pretty('iVBORw0KGgo=').note, 'PNG image, 8 bytes, sent as base64.')
+  match(shown('iVBORw0KGgo=')[0]!, /^00000000 {2}89 50 4e 47 0d 0a 1a 0a +\.PNG\.{4}$/)
+})
+
+test('everything else stays as it is', () => {
+  for (const body of [
+    'test',
+    'password',
+    '5a94e38ca94bcebaea061b1920976253',
+    '{"a":',
+    '<a></b>',
+    '<a>',
+    '</>',
+    ' x ',
+  ]) {
+    deepEqual([pretty(body).kind, shown(body)], ['text', [body]])
+  }
+})
+
+test('hostile bodies take bounded room', () => {
+  const n = 100_000
+  for (const body of [
+    '['.repeat(n) + ']'.repeat(n),
+    '<a>'.repeat(n) + '</a>'.repeat(n),
+    '<!-- >'.repeat(n),
+    `<${'a'.repeat(10 * n)}>`,
+    `"${'\\n'.repeat(5 * n)}"`,
+  ]) {
+    ok(textOf(pretty(body).lines).length < 100 * body.length)
+  }
+  equal(textOf(firstOf(plainLines('abc\ndefgh\ni'), 7)), 'abc\nde')
+})
+
+test('the start of a body gives fields wherever it is cut', () => {
+  const body = '{"a":{"b":1.50},"c":["x",2],"__proto__":"long"}'
+  deepEqual([...fieldsOf(body)].join(' '), 'a.b,1.50 c.0,x c.1,2 __proto__,long')
+  equal(fieldsOf(body.slice(0, -4)).get('__proto__'), 'lo…')
+  equal(fieldsOf('{"n":12').get('n'), '12…')
+  for (let end = 0; end < body.length; end++) {
+    for (const path of fieldsOf(body.slice(0, end)).keys()) ok(fieldsOf(body).has(path), path)
+  }
+})
+
+test('fields that differ come first, and what all share is set aside', () => {
+  const list = [1, 2, 3].map(id => fieldsOf(JSON.stringify({ same: 'x', odd: id % 2, id })))
+  deepEqual([...shared(list)], [['same', 'x']])
+  equal(arrange(list[1]!, rank(list), shared(list)).join(' '), 'id,2 odd,0')
+  equal(shared([...list, fieldsOf('text')]).size, 0)
+})

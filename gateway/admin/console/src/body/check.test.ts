@@ -1,0 +1,14 @@
+import { deepEqual } from 'node:assert/strict'
+import { test } from 'node:test'
+import { check } from './check'
+
+test('a draft is measured in bytes, with its attributes', () => {
+  const message = { body: '"😀"', attributes: [{ name: 'a', type: 'Binary', value: 'AAAA' }] }
+  deepEqual(check(message, 16), { text: 'JSON, 16 of 16 bytes', valid: true })
+  deepEqual(check(message, 15), { text: 'JSON, 16 of 15 bytes: too large', valid: false })
+})
+
+test('broken JSON can be sent, a forbidden character cannot', () => {
+  deepEqual(check({ body: '{' }, 9), { text: 'text, not valid JSON, 1 of 9 bytes', valid: true })
+  deepEqual(check({ body: 'a\0' }), { text: 'A body cannot have the character U+0000.', valid: false })
+})

@@ -1,0 +1,33 @@
+import type { Schema } from '../api/client'
+import { exact } from '../text/format'
+import { encode, fromBase64 } from './binary'
+import { isJSON } from './json'
+import { xmlLines } from './xml'
+
+const FORBIDDEN = /[^\t\n\r\x20-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
+
+function kindOf(body: string): string {
+  if (isJSON(body)) return 'JSON'
+  if (xmlLines(body)) return 'XML'
+  return /^\s*[[{]/.test(body) ? 'text, not valid JSON' : 'text'
+}
+
+/** Tells size and validity of a message while somebody types it. Attributes count, as in SQS. */
+export function check(
+  { body, attributes = [] }: Schema['NewMessage'],
+  limit = 2 ** 20,
+): { text: string; valid: boolean } {
+  const forbidden = FORBIDDEN.exec(body)?.[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
+  if (forbidden) return { text: `A body cannot have the character U+${forbidden}.`, valid: false }
+
+  let bytes = encode(body).length
+  for (const { name, type, value = '' } of attributes) {
+    bytes +=
+      encode(name + type).length + ((type.startsWith('Binary') && fromBase64(value)) || encode(value)).length
+  }
+  const valid = bytes <= limit
+  return {
+    text: `${kindOf(body)}, ${exact(bytes)} of ${exact(limit)} bytes${valid ? '' : ': too large'}`,
+    valid,
+  }
+}

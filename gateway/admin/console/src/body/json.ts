@@ -1,0 +1,82 @@
+// JSON is shown token by token. Parsing it into values would round numbers, drop repeated
+// keys and reorder the others.
+
+import { indent, type Line } from './lines'
+
+const MAX_UNFOLDED = 4
+
+export function isJSON(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Whether text is a JSON object or array. */
+export const isDocument = (text: string) => /^\s*[[{]/.test(text) && isJSON(text)
+
+/** Splits JSON into its tokens. The text may be cut off anywhere. */
+export function tokenize(text: string): string[] {
+  const tokens: string[] = []
+  const next = /[{}[\]:,"]|[^\s{}[\]:,"]+/g
+  for (let match; (match = next.exec(text));) {
+    if (match[0] === '"') {
+      let end = next.lastIndex
+      while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
+      next.lastIndex = end + 1
+    }
+    tokens.push(text.slice(match.index, next.lastIndex))
+  }
+  return tokens
+}
+
+/** Returns what a string token says, and any other token as it is. */
+export function unquote(token: string): string {
+  if (!token.startsWith('"')) return token
+  return isJSON(token) ? (JSON.parse(token) as string) : `${token.slice(1)}…`
+}
+
+export const opens = (token?: string) => token === '{' || token === '['
+export const closes = (token?: string) => token === '}' || token === ']'
+
+/** Indents valid JSON. Strings that hold JSON are unfolded, and their keys returned. */
+export function jsonLines(text: string): { lines: Line[]; unfolded: string[] } {
+  let line: Line = []
+  let depth = 0
+  const lines = [line]
+  const unfolded = new Set<string>()
+  const breakLine = () => lines.push((line = [indent(depth)]))
+
+  function write(source: string, level: number) {
+    tokenize(source).forEach((token, i, tokens) => {
+      if (opens(token)) {
+        line.push({ text: token })
+        depth++
+        if (!closes(tokens[i + 1])) breakLine()
+      } else if (closes(token)) {
+        depth--
+        if (!opens(tokens[i - 1])) breakLine()
+        line.push({ text: token })
+      } else if (token === ',') {
+        line.push({ text: token })
+        breakLine()
+      } else if (token === ':') {
+        line.push({ text: ': ' })
+      } else if (tokens[i + 1] === ':') {
+        line.push({ text: token, tone: 'soft' })
+      } else if (!token.startsWith('"')) {
+        line.push({ text: token, tone: 'flight' })
+      } else if (level < MAX_UNFOLDED && isDocument(unquote(token))) {
+        unfolded.add(tokens[i - 1] === ':' ? unquote(tokens[i - 2]!) : 'A value')
+        write(unquote(token), level + 1)
+      } else {
+        line.push({ text: token })
+      }
+    })
+  }
+
+  write(text, 0)
+  return { lines, unfolded: [...unfolded] }
+}

@@ -1,0 +1,156 @@
+// What destroys asks for the queue's name, and saves the messages first.
+
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { api, fetchAll } from '../api/client'
+import { useAction } from '../api/useAction'
+import { nounOf, sizeOf, type Queue } from '../pages/queue/queue'
+import { forgetSends } from '../pages/queue/useTail'
+import { LeftOut } from '../pages/triage/DryRun'
+import { choice, usePlan, type Chosen } from '../pages/triage/usePlan'
+import { Check, Field, Input } from '../parts/controls'
+import { saveFile } from '../parts/Copy'
+import { Failure, Loading, Searching } from '../parts/states'
+import { go, href } from '../state/route'
+import { count, exact, some } from '../text/format'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+import { exportURL } from './Export'
+
+interface Props {
+  queue: Queue
+  title: string
+  button: string
+  keep?: string
+  chosen?: Chosen
+  /** Absent while there is nothing to destroy. */
+  destroy?(confirm: string): Promise<string>
+  children: ComponentChildren
+}
+
+function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, children }: Props) {
+  const [save, setSave] = useState(queue.can.bodies)
+  const [typed, setTyped] = useState('')
+  const [closing] = useState(() => new AbortController())
+  useEffect(() => () => closing.abort(), [])
+  const { run, busy, error } = useAction()
+  const confirmed = typed === queue.name && destroy
+
+  const submit = () =>
+    confirmed &&
+    run(async () => {
+      if (save) {
+        // Nothing is deleted until the whole file is here. Closing the dialog stops both.
+        const file = await fetchAll(exportURL(queue.name, chosen), { signal: closing.signal }, response =>
+          response.blob(),
+        )
+        if (file.size) saveFile(`${queue.name}.jsonl`, file)
+      }
+      const done = await confirmed(typed)
+      forgetSends(chosen?.ids)
+      closeDialog()
+      return done
+    })
+
+  return (
+    <Dialog title={title} class="slim" onSubmit={submit}>
+      <div>{children}</div>
+      {queue.can.bodies && (
+        <Check checked={save} set={setSave}>
+          Save them to a file first
+        </Check>
+      )}
+      {save && !chosen && queue.sent > 0 && (
+        <p class="note">
+          Messages still come in. Those sent while the file is saved are deleted too, and are not in it.
+        </p>
+      )}
+      <Field
+        label={
+          <>
+            Type <b class="ink">{queue.name}</b> to confirm
+          </>
+        }
+      >
+        <Input autofocus value={typed} set={setTyped} />
+      </Field>
+      {busy && <Loading text={save ? 'Saving them, then deleting …' : 'Deleting …'} />}
+      <Failure error={error} />
+      <div class="bar">
+        <Cancel text={keep} />
+        <button type="submit" class="destroy" disabled={!confirmed}>
+          {button}
+        </button>
+      </div>
+    </Dialog>
+  )
+}
+
+export function Purge({ queue }: { queue: Queue }) {
+  const { name } = queue
+  const n = sizeOf(queue)
+  async function purge(confirm: string) {
+    await api('post', '/api/queues/{name}/purge', { name, body: { confirm } })
+    return `Purged ${name}.`
+  }
+  return (
+    <Destroy
+      queue={queue}
+      title={`Delete all ${n > 1 ? `${exact(n)} ` : ''}messages of ${name}?`}
+      button={`Delete ${n ? exact(n) : 'all'}`}
+      destroy={purge}
+    >
+      Nothing brings them back. That includes those in flight; messages sent afterwards stay.
+    </Destroy>
+  )
+}
+
+export function DeleteQueue({ queue }: { queue: Queue }) {
+  const { name, sources } = queue
+  const n = sizeOf(queue)
+  async function remove(confirm: string) {
+    await api('delete', '/api/queues/{name}', { name, query: { confirm } })
+    go(href('/'))
+    return `Deleted ${name}.`
+  }
+  return (
+    <Destroy
+      queue={queue}
+      title={`Delete ${name}${n ? ` and its ${count(n, 'message')}` : ''}?`}
+      button="Delete the queue"
+      keep={n ? undefined : 'Keep it'}
+      destroy={remove}
+    >
+      Nothing brings it back. Its senders and receivers get QueueDoesNotExist.
+      {sources.length > 0 && ` The dead letters of ${some(sources, 3)} have nowhere to go then.`}
+    </Destroy>
+  )
+}
+
+export function DeleteChosen({ queue, chosen, onDone }: { queue: Queue; chosen: Chosen; onDone(): void }) {
+  const { name } = queue
+  const dryRun = usePlan('delete', name, choice(chosen))
+  const plan = dryRun.phase === 'done' ? dryRun.data : undefined
+  async function remove(confirm: string) {
+    const body = { ...choice(chosen), until: plan?.until, expect: plan?.count, confirm }
+    const done = await api('post', '/api/queues/{name}/delete', { name, body })
+    onDone()
+    return done.task ? `Deleting ${exact(done.task.of)}.` : `Deleted ${exact(done.count)}.`
+  }
+  return (
+    <Destroy
+      queue={queue}
+      chosen={chosen}
+      title={`Delete ${plan ? count(plan.count, nounOf(queue)) : 'the chosen'}?`}
+      button={plan ? `Delete ${exact(plan.count)}` : 'Delete'}
+      destroy={plan?.count ? remove : undefined}
+    >
+      Nothing brings them back. Those that arrive from now on stay.
+      <Searching search={dryRun} found={dryRun.data?.matched} />
+      {plan && (
+        <ul>
+          <LeftOut plan={plan} />
+        </ul>
+      )}
+    </Destroy>
+  )
+}

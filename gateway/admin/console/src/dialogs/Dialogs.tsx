@@ -1,0 +1,28 @@
+import { useEffect } from 'preact/hooks'
+import type { Schema } from '../api/client'
+import { dialog } from '../state/frame'
+import { param, route } from '../state/route'
+import { useStore } from '../state/store'
+import { ANY_QUEUE } from './Dialog'
+import { Keys } from './Keys'
+import { NewQueue } from './NewQueue'
+import { Send } from './Send'
+import { Settings } from './Settings'
+
+/** The dialog that a button has opened, or else the one that the URL names. */
+export function Dialogs({ server }: { server?: Schema['Server'] }) {
+  const opened = useStore(dialog)
+  useEffect(
+    () => route.subscribe(() => route.get().path !== route.get().previous && dialog.set(undefined)),
+    [],
+  )
+  const send = param('send')
+  const settings = param('settings')
+
+  if (opened) return opened
+  if (send) return <Send to={send === ANY_QUEUE ? '' : send} />
+  if (settings) return <Settings name={settings} />
+  if (param('new')) return <NewQueue />
+  if (param('keys')) return <Keys version={server?.version} />
+  return null
+}

@@ -1,0 +1,32 @@
+import { urlOf } from '../api/client'
+import { nounOf, sizeOf, type Queue } from '../pages/queue/queue'
+import type { Chosen } from '../pages/triage/usePlan'
+import { count } from '../text/format'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+
+export const exportURL = (name: string, chosen?: Chosen, format?: 'csv') =>
+  urlOf('/api/queues/{name}/messages.jsonl', { name, query: { ...chosen, format } })
+
+export function Export({ queue, chosen }: { queue: Queue; chosen?: Chosen }) {
+  const { name } = queue
+  const noun = nounOf(queue)
+  const link = (format?: 'csv') => ({
+    href: exportURL(name, chosen, format),
+    download: `${name}.${format ?? 'jsonl'}`,
+    onClick: () => setTimeout(closeDialog),
+  })
+  return (
+    <Dialog title={`Export ${chosen ? `the chosen ${noun}s` : count(sizeOf(queue), noun)}`} class="slim">
+      <p>The file has one message a line, with body and attributes. They stay in {name}.</p>
+      <div class="bar">
+        <Cancel />
+        <a class="button" {...link('csv')}>
+          Save as CSV
+        </a>
+        <a class="button main" {...link()}>
+          Save as JSON lines
+        </a>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,153 @@
+import { useState } from 'preact/hooks'
+import { api, ApiError, type Schema } from '../api/client'
+import { useLoad, type Load } from '../api/useLoad'
+import { sizeOf } from '../pages/queue/queue'
+import { Input } from '../parts/controls'
+import { Failure, Searching } from '../parts/states'
+import { go, href, queuePath } from '../state/route'
+import { count } from '../text/format'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+
+const HITS = 8
+const MESSAGE_ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
+
+interface Found {
+  hits: (Schema['MessageRow'] & { queue: string })[]
+  scanned: number
+  of: number
+  /** Queues that the reader may not search. */
+  closed: number
+}
+
+/** Returns the queues that hold messages, the smallest first. */
+async function filledQueues(signal: AbortSignal) {
+  const filled: Schema['Queue'][] = []
+  let after: string | undefined
+  do {
+    const page = await api('get', '/api/queues', { query: { order: 'name', limit: 1000, after }, signal })
+    filled.push(...page.queues.filter(sizeOf))
+    after = page.next
+  } while (after)
+  return filled.sort((a, b) => sizeOf(a) - sizeOf(b))
+}
+
+async function findEverywhere(find: string, signal: AbortSignal, { report }: Load<Found>): Promise<Found> {
+  const queues = await filledQueues(signal)
+  const wanted = MESSAGE_ID.test(find) ? 1 : HITS
+  const found: Found = {
+    hits: [],
+    scanned: 0,
+    closed: 0,
+    of: queues.reduce((sum, queue) => sum + sizeOf(queue), 0),
+  }
+  for (const { name } of queues) {
+    let after: string | undefined
+    try {
+      do {
+        const query = { find, after, order: 'newest', limit: wanted - found.hits.length } as const
+        const step = await api('get', '/api/queues/{name}/messages', { name, query, signal })
+        found.hits.push(...step.messages.map(row => ({ ...row, queue: name })))
+        found.scanned += step.scanned
+        if (found.hits.length >= wanted) return found
+        await report(found)
+        after = step.next
+      } while (after)
+    } catch (error) {
+      if (!(error instanceof ApiError) || ![403, 404].includes(error.status)) throw error
+      if (error.status === 403) found.closed++
+    }
+  }
+  return found
+}
+
+function moveFocus(event: KeyboardEvent) {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[event.key]
+  if (!by) return
+  event.preventDefault()
+  const stops = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('input, a')]
+  stops[stops.indexOf(event.target as HTMLElement) + by]?.focus()
+}
+
+export function GoTo() {
+  const [typed, setTyped] = useState('')
+  const [asked, setAsked] = useState('')
+  const find = typed.trim()
+  const searching = find !== '' && asked === find
+  const named = async (signal?: AbortSignal) => {
+    const { queues } = await api('get', '/api/queues', {
+      query: { find, order: find ? 'name' : 'worst' },
+      signal,
+    })
+    const names = queues.map(queue => queue.name)
+    return names.sort((a, b) => Number(b.startsWith(find)) - Number(a.startsWith(find))).slice(0, HITS)
+  }
+  const names = useLoad([find], named, { delay: 50 })
+  const search = useLoad<Found>(searching && find, (signal, load) => findEverywhere(find, signal, load))
+  const hits = (search.phase !== 'loading' && search.data?.hits) || []
+
+  async function openFirst() {
+    // Enter may come before the list does. The search reports a failure.
+    const [name] = names.phase === 'done' ? names.data! : await named().catch(() => [])
+    const path = hits[0] ? queuePath(hits[0].queue, hits[0].id) : name && queuePath(name)
+    if (!path) return setAsked(find)
+    closeDialog()
+    go(href(path))
+  }
+
+  return (
+    <Dialog title="Go to a queue or a message" class="high" onSubmit={openFirst}>
+      <div onKeyDown={moveFocus}>
+        <div class="line">
+          <Input
+            class="grow"
+            aria-label="Go to"
+            placeholder="Queue, message id, order number …"
+            value={typed}
+            set={setTyped}
+          />
+        </div>
+        <ul class="hits above-2" onClick={closeDialog}>
+          {!searching &&
+            names.data?.map(name => (
+              <li key={name}>
+                <a class="cut" href={href(queuePath(name))}>
+                  {name}
+                </a>
+              </li>
+            ))}
+          {hits.map(hit => (
+            <li>
+              <a class="cut" href={href(queuePath(hit.queue, hit.id))}>
+                <b>{hit.queue}</b> <code>{hit.start ?? hit.message_id}</code>
+              </a>
+            </li>
+          ))}
+        </ul>
+        {searching ? <Searching search={search} found={hits.length} /> : <Failure error={names.error} />}
+        <p class="soft" role="status">
+          {find &&
+            !searching &&
+            names.data?.length === 0 &&
+            'No queue has that in its name. Enter looks for a message.'}
+          {search.phase === 'done' &&
+            !hits.length &&
+            `No message has “${find}” in its id, body or attributes. `}
+          {search.phase === 'done' &&
+            !!search.data?.closed &&
+            `You may not search ${count(search.data.closed, 'queue')}.`}
+        </p>
+      </div>
+      <div class="bar">
+        {find && (
+          <button type="button" onClick={() => setAsked(find)}>
+            Look in all messages
+          </button>
+        )}
+        <Cancel />
+        <button type="submit" class="main">
+          Go
+        </button>
+      </div>
+    </Dialog>
+  )
+}

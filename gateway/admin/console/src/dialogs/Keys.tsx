@@ -1,0 +1,47 @@
+import { Check } from '../parts/controls'
+import { singleKeys } from '../state/preferences'
+import { useStore } from '../state/store'
+import { Dialog } from './Dialog'
+
+const KEYS = {
+  '/': 'go to a queue, a message id, a text',
+  'j k': 'next, previous row',
+  Enter: 'open it',
+  Esc: 'close, back',
+  f: 'filter this list',
+  x: 'choose the row',
+  'Shift x': 'choose all rows up to it',
+  'Ctrl Enter': 'do what the dialog is for',
+  s: 'send a message',
+  r: 'resend the chosen, after Enter',
+  l: 'live or still',
+  '?': 'all keys',
+  'g o': 'queues',
+  'g d': 'dead letters',
+  'g w': 'wiring',
+  'g c': 'calls',
+}
+
+export const Keys = ({ version }: { version?: string }) => (
+  <Dialog title="Keys">
+    <dl class="keys">
+      {Object.entries(KEYS).map(([key, does]) => (
+        <div>
+          <dt>
+            <kbd>{key}</kbd>
+          </dt>
+          <dd>{does}</dd>
+        </div>
+      ))}
+    </dl>
+    <div class="bar loose">
+      <Check checked={useStore(singleKeys) !== 'off'} set={on => singleKeys.set(on ? 'on' : 'off')}>
+        Single keys work on this machine
+      </Check>
+      <span class="soft push">Queues {version}</span>
+      <button type="submit" class="main">
+        Close
+      </button>
+    </div>
+  </Dialog>
+)

@@ -1,0 +1,69 @@
+import { useState } from 'preact/hooks'
+import { api } from '../api/client'
+import { useAction } from '../api/useAction'
+import { Check, Field, Input, Select } from '../parts/controls'
+import { isFifo } from '../parts/QueuePicker'
+import { Failure } from '../parts/states'
+import { go, href, queuePath } from '../state/route'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+import { MAX_RECEIVES, MAX_RETENTION } from '../pages/queue/queue'
+
+export function NewQueue({ name: suggested = '' }: { name?: string }) {
+  const [typed, setTyped] = useState(suggested)
+  const [kind, setKind] = useState('standard')
+  const [withDeadLetters, setWithDeadLetters] = useState(false)
+  const [madeForLetters, setMadeForLetters] = useState('')
+  const { run, error } = useAction()
+  const suffix = kind === 'fifo' || isFifo(typed) ? '.fifo' : ''
+  const stem = typed.trim().replace(/\.fifo$/, '')
+  const name = stem + suffix
+  const forLetters = `${stem}-dlq${suffix}`
+
+  const create = () =>
+    run(async () => {
+      if (withDeadLetters && madeForLetters !== forLetters) {
+        await api('post', '/api/queues', {
+          body: { name: forLetters, settings: { retention: MAX_RETENTION } },
+        })
+        setMadeForLetters(forLetters)
+      }
+      const settings = withDeadLetters ? { dead_letter_queue: forLetters, max_receives: MAX_RECEIVES } : {}
+      await api('post', '/api/queues', { body: { name, settings } })
+      closeDialog()
+      go(href(queuePath(name)))
+      return `Made ${name}.`
+    })
+  const chooseKind = (kind: string) => {
+    setKind(kind)
+    setTyped(stem)
+  }
+
+  return (
+    <Dialog title="New queue" class="slim" onSubmit={create}>
+      <Field label="Name">
+        <Input required maxLength={80} placeholder="Letters, digits, - and _" value={typed} set={setTyped} />
+      </Field>
+      <Field label="Type">
+        <Select
+          value={suffix ? 'fifo' : 'standard'}
+          set={chooseKind}
+          options={[
+            ['standard', 'standard: in any order'],
+            ['fifo', 'FIFO: in order within each group'],
+          ]}
+        />
+      </Field>
+      <Check checked={withDeadLetters} set={setWithDeadLetters}>
+        Also make {stem ? forLetters : 'a dead-letter queue'} for what fails {MAX_RECEIVES} times
+      </Check>
+      <Failure error={error} />
+      {error && madeForLetters && <p>{madeForLetters} was made.</p>}
+      <div class="bar">
+        <Cancel />
+        <button type="submit" class="main">
+          Make {stem ? name : 'the queue'}
+        </button>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,209 @@
+import { useMemo, useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useAction } from '../api/useAction'
+import { useLoad } from '../api/useLoad'
+import { check } from '../body/check'
+import { forgetSends } from '../pages/queue/useTail'
+import { Field, Input, Select } from '../parts/controls'
+import { Copy } from '../parts/Copy'
+import { Icon } from '../parts/Icon'
+import { isFifo, QueuePicker } from '../parts/QueuePicker'
+import { Failure, Loading } from '../parts/states'
+import { sendCommand } from '../text/command'
+import { exact } from '../text/format'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+import { lastMessage, randomID, sendCopies, type Draft } from './sending'
+
+const MAX_ATTRIBUTES = 10
+const EMPTY: Draft = { body: '' }
+
+interface Props {
+  to: string
+  /** Without one the dialog starts with the last message sent to the queue. */
+  draft?: Draft
+  /** The dead letter that goes when the new message is stored. */
+  replaces?: { name: string; id: string }
+  /** Makes the queue first, on a server that has none. */
+  makesQueue?: boolean
+  onSent?(): void
+}
+
+export function Send({ replaces, makesQueue, ...props }: Props) {
+  const [to, setTo] = useState(props.to)
+  const [edited, setEdited] = useState(props.draft)
+  const [delay, setDelay] = useState('')
+  const [copies, setCopies] = useState('1')
+  const { run, busy, error } = useAction()
+  const { data: target } = useLoad(!makesQueue && to, async signal => {
+    const queue = await api('get', '/api/queues/{name}', { name: to, signal })
+    return { queue, last: edited ? undefined : await lastMessage(queue, signal) }
+  })
+
+  const queue = target?.queue.name === to ? target.queue : undefined
+  const draft = edited ?? target?.last ?? EMPTY
+  const { attributes = [] } = draft
+  const edit = (change: Partial<Draft>) => setEdited({ ...draft, ...change })
+  const verdict = useMemo(() => check(draft, queue?.settings.max_message_bytes), [draft, queue])
+  // The id lasts as long as the draft, so that a second try after a lost answer sends nothing twice.
+  const dedup = useMemo(randomID, [draft])
+  const fifo = isFifo(to)
+  const message: Draft = {
+    ...draft,
+    group: draft.group || undefined,
+    dedup: fifo && !replaces ? draft.dedup || dedup : undefined,
+    delay: !fifo && delay ? Number(delay) : undefined,
+  }
+
+  async function deliver() {
+    if (makesQueue) await api('post', '/api/queues', { body: { name: to } })
+    if (!replaces) return sendCopies(to, message, Number(copies))
+    await api('post', '/api/queues/{name}/messages/{id}/resend', { ...replaces, body: { to, message } })
+    forgetSends([replaces.id])
+    return `Resent to ${to}. It has left ${replaces.name}.`
+  }
+  const submit = () =>
+    run(async () => {
+      setEdited(draft)
+      const done = await deliver()
+      closeDialog()
+      props.onSent?.()
+      return done
+    })
+
+  return (
+    <Dialog title={replaces ? 'Edit and resend' : 'Send a message'} onSubmit={submit}>
+      <Field label={makesQueue ? 'To a new queue' : 'To'}>
+        {makesQueue ? (
+          <Input value={to} set={setTo} />
+        ) : (
+          <QueuePicker empty="Choose a queue" partnerOf={replaces?.name} value={to} set={setTo} />
+        )}
+      </Field>
+      <div>
+        <Field label="Body">
+          <textarea
+            rows={9}
+            required
+            autofocus={!!props.to}
+            spellcheck={false}
+            aria-describedby="verdict"
+            aria-invalid={!verdict.valid}
+            value={draft.body}
+            onInput={event => edit({ body: event.currentTarget.value })}
+          />
+        </Field>
+        <p id="verdict" class={`above-1 ${verdict.valid ? 'soft' : 'dead'}`}>
+          {verdict.text}
+          {!fifo && draft.group && `, in group ${draft.group}`}
+        </p>
+      </div>
+      {fifo && (
+        <div class="columns">
+          <Field label="Group" hint="MessageGroupId">
+            <Input class="mono" required value={draft.group ?? ''} set={group => edit({ group })} />
+          </Field>
+          {!replaces && (
+            <Field label="Deduplication id" hint="MessageDeduplicationId">
+              <Input
+                class="mono"
+                placeholder="a new one"
+                value={draft.dedup ?? ''}
+                set={dedup => edit({ dedup })}
+              />
+            </Field>
+          )}
+        </div>
+      )}
+      {attributes.map((attribute, i) => (
+        <Attribute
+          attribute={attribute}
+          set={changed => edit({ attributes: attributes.with(i, changed) })}
+          remove={() => edit({ attributes: attributes.toSpliced(i, 1) })}
+        />
+      ))}
+      <div class="bar loose">
+        {attributes.length < MAX_ATTRIBUTES && (
+          <button
+            type="button"
+            class="link"
+            onClick={() => edit({ attributes: [...attributes, { name: '', type: 'String', value: '' }] })}
+          >
+            Add an attribute
+          </button>
+        )}
+        {!fifo && !replaces && (
+          <label>
+            Delay{' '}
+            <Input
+              type="number"
+              min={0}
+              max={900}
+              placeholder={String(queue?.settings.delay ?? 0)}
+              value={delay}
+              set={setDelay}
+            />{' '}
+            s
+          </label>
+        )}
+        {!replaces && (
+          <label>
+            Copies <Input type="number" required min={1} max={1000} value={copies} set={setCopies} />
+          </label>
+        )}
+        {replaces && <span class="soft">It leaves {replaces.name} when the new message is stored.</span>}
+      </div>
+      {busy && <Loading text="Sending …" />}
+      <Failure error={error} />
+      {queue?.can.send === false && (
+        <p class="note calm">
+          You may not send to {to}. {queue.can.hint}
+        </p>
+      )}
+      <div class="bar">
+        {queue && <Copy worded label="Copy as AWS CLI" text={() => sendCommand(queue, message)} />}
+        <Cancel />
+        {queue?.can.send !== false && (
+          <button type="submit" class="main" disabled={!to || !verdict.valid}>
+            {replaces ? 'Resend' : 'Send'} {Number(copies) > 1 && exact(Number(copies))}
+            <kbd class="not-phone" aria-hidden="true">
+              Ctrl Enter
+            </kbd>
+          </button>
+        )}
+      </div>
+    </Dialog>
+  )
+}
+
+function Attribute({
+  attribute,
+  set,
+  remove,
+}: {
+  attribute: Schema['Attribute']
+  set(changed: Schema['Attribute']): void
+  remove(): void
+}) {
+  const { name, type, value } = attribute
+  const types = [...new Set(['String', 'Number', 'Binary', type])]
+  return (
+    <div class="attribute">
+      <Field label="Attribute">
+        <Input class="mono" required value={name} set={name => set({ ...attribute, name })} />
+      </Field>
+      <Field label="Type">
+        <Select
+          value={type}
+          options={types.map(type => [type, type] as const)}
+          set={type => set({ ...attribute, type })}
+        />
+      </Field>
+      <Field label={type.startsWith('Binary') ? 'Value, in base64' : 'Value'}>
+        <Input class="mono" required value={value} set={value => set({ ...attribute, value })} />
+      </Field>
+      <button type="button" class="plain" aria-label={`Remove the attribute ${name}`} onClick={remove}>
+        <Icon name="close" />
+      </button>
+    </div>
+  )
+}

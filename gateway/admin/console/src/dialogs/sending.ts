@@ -1,0 +1,65 @@
+import { api, ApiError, isNotFound, type Schema } from '../api/client'
+import { newestSend } from '../pages/queue/useTail'
+import type { Queue } from '../pages/queue/queue'
+import { exact } from '../text/format'
+import { encode } from '../body/binary'
+
+export type Draft = Schema['NewMessage']
+
+const BATCH_MESSAGES = 10
+const BATCH_BYTES = 256 * 1024
+
+/** A copy leaves the deduplication id behind, or it would be dropped. */
+export const draftOf = ({ body = '', attributes, group }: Partial<Draft>): Draft => ({
+  body,
+  attributes,
+  group,
+})
+
+/** Returns the last message sent to a queue, if it is still there or the page saw it pass. */
+export async function lastMessage(
+  { name, arn, can }: Queue,
+  signal: AbortSignal,
+): Promise<Draft | undefined> {
+  if (!can.bodies) return
+  const seen = newestSend(arn)
+  if (seen) return draftOf(seen)
+  const { messages } = await api('get', '/api/queues/{name}/messages', {
+    name,
+    query: { order: 'newest', limit: 1 },
+    signal,
+  })
+  try {
+    return (
+      messages[0] &&
+      draftOf(await api('get', '/api/queues/{name}/messages/{id}', { name, id: messages[0].id, signal }))
+    )
+  } catch (error) {
+    if (!isNotFound(error as Error)) throw error
+  }
+}
+
+export const randomID = () => crypto.getRandomValues(new BigUint64Array(1))[0]!.toString(36)
+
+/** Sends copies of a message in batches, and returns what to tell the reader. */
+export async function sendCopies(name: string, message: Draft, copies: number): Promise<string> {
+  const fit = Math.floor(BATCH_BYTES / encode(JSON.stringify(message)).length)
+  const batch = Math.max(1, Math.min(BATCH_MESSAGES, fit))
+  const copy = (n: number) =>
+    n && message.dedup ? { ...message, dedup: `${message.dedup}-${n + 1}` } : message
+  let sent = 0
+  try {
+    while (sent < copies) {
+      const messages = Array.from({ length: Math.min(batch, copies - sent) }, (_, i) => copy(sent + i))
+      const { results } = await api('post', '/api/queues/{name}/messages', { name, body: { messages } })
+      sent += results.filter(result => !result.error).length
+      const refusal = results.find(result => result.error)?.error
+      if (refusal) throw new ApiError(refusal.code, refusal.text)
+      if (copies === 1) return `Sent to ${name}: ${results[0]?.message_id}.`
+    }
+  } catch (error) {
+    if (sent) (error as Error).message += ` ${exact(sent)} of ${exact(copies)} were sent.`
+    throw error
+  }
+  return `Sent ${exact(copies)} messages to ${name}.`
+}

@@ -1,0 +1,74 @@
+import { useEffect, useState } from 'preact/hooks'
+import type { Schema } from '../api/client'
+import { retryNow } from '../api/retry'
+import { SignInDialog } from '../dialogs/SignIn'
+import { Sentence } from '../parts/figures'
+import { dialog, status } from '../state/frame'
+import { outage } from '../state/live'
+import { useStore } from '../state/store'
+import { age, clock } from '../text/format'
+
+/** What is wrong with the server itself. It stands over every page. */
+export function Alarms() {
+  const down = useStore(outage)
+  const trouble = useStore(status)?.trouble
+  const [headline = '', ...rest] = trouble?.text.split(/(?<=\.) /) ?? []
+  return (
+    <div class="alarms">
+      {down && <NoAnswer {...down} />}
+      {trouble && (
+        <p class="note bad" role="alert">
+          <b>
+            <Sentence text={headline} />
+          </b>{' '}
+          <Sentence text={rest.join(' ')} />
+        </p>
+      )}
+    </div>
+  )
+}
+
+function NoAnswer({ since, retryAt }: { since: number; retryAt: number }) {
+  const [, setTicks] = useState(0)
+  const seconds = Math.ceil((retryAt - Date.now()) / 1000)
+  useEffect(() => {
+    if (seconds <= 0) return
+    const timer = setTimeout(() => setTicks(n => n + 1), 1000)
+    return () => clearTimeout(timer)
+  })
+  return (
+    <p class="note bad">
+      <b role="alert">No answer since {clock(since)}.</b> You see what was there then. Next try in{' '}
+      {age(seconds)}.{' '}
+      <button class="link" onClick={retryNow}>
+        Try now
+      </button>
+    </p>
+  )
+}
+
+/** What the reader cannot do is not drawn. This line says how to get it. */
+export function Rights({ server }: { server?: Schema['Server'] }) {
+  const can = useStore(status)?.can
+  if (!can || !server) return null
+  const changes = [can.edit, can.send, can.create, can.configure, can.purge, can.delete]
+  if (can.bodies && changes.every(Boolean)) return null
+  const signIn = (text: string) => (
+    <button class="link" onClick={() => dialog.set(<SignInDialog />)}>
+      {text}
+    </button>
+  )
+  return (
+    <p class="note calm below-4">
+      {!changes.some(Boolean) &&
+        `You can look at everything${can.bodies ? '' : ' but bodies,'} and change nothing. `}
+      {server.who ? (
+        <>
+          {can.hint} {signIn('Sign in with another token')}
+        </>
+      ) : (
+        <>{signIn('Sign in with a token')} to change.</>
+      )}
+    </p>
+  )
+}

@@ -1,0 +1,71 @@
+import { Fragment } from 'preact'
+import { useEffect, useErrorBoundary } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useLoad } from '../api/useLoad'
+import { Dialogs } from '../dialogs/Dialogs'
+import { SignInPage } from '../dialogs/SignIn'
+import { CallsPage } from '../pages/calls/CallsPage'
+import { DeadLettersPage } from '../pages/dead/DeadLettersPage'
+import { OverviewPage } from '../pages/overview/OverviewPage'
+import { QueuePage } from '../pages/queue/QueuePage'
+import { WiringPage } from '../pages/wiring/WiringPage'
+import { Head } from '../parts/Head'
+import { Failure } from '../parts/states'
+import { said, signedOut } from '../state/frame'
+import { href, param, route, shownQueue } from '../state/route'
+import { useStore } from '../state/store'
+import { Alarms, Rights } from './Alarms'
+import { TopBar } from './TopBar'
+
+export function App() {
+  const { path } = useStore(route)
+  const needsToken = useStore(signedOut)
+  const { data: server } = useLoad(
+    !needsToken && [param('in')],
+    signal => api('get', '/api/server', { signal }),
+    { version: path, rest: () => 5000 },
+  )
+
+  if (needsToken) return <SignInPage />
+  return (
+    <>
+      <TopBar server={server} />
+      <main>
+        <Alarms />
+        <Rights server={server} />
+        <Fragment key={param('in')}>
+          <Page server={server} />
+          <Dialogs server={server} />
+        </Fragment>
+        <Said />
+      </main>
+    </>
+  )
+}
+
+const Said = () => (
+  <div class="said" role="status">
+    {useStore(said)}
+  </div>
+)
+
+function Page({ server }: { server?: Schema['Server'] }) {
+  const { path } = route.get()
+  const [error, reset] = useErrorBoundary(error => reportError(error))
+  useEffect(reset, [path])
+  if (error)
+    return (
+      <>
+        <Head title="The console cannot draw this page" />
+        <Failure error={error} />
+      </>
+    )
+
+  const { name, id } = shownQueue()
+  if (name) return <QueuePage key={name} name={name} id={id} />
+  if (path === '/') return <OverviewPage server={server} />
+  if (path === '/dead') return <DeadLettersPage />
+  if (path === '/wiring') return <WiringPage />
+  if (path === '/calls') return <CallsPage server={server} />
+  return <Head title="There is no such page" about={<a href={href('/')}>See all queues</a>} />
+}

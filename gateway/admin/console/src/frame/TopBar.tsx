@@ -1,0 +1,86 @@
+import type { Schema } from '../api/client'
+import { GoTo } from '../dialogs/GoTo'
+import { Select } from '../parts/controls'
+import { Icon, Logo } from '../parts/Icon'
+import { dialog, status } from '../state/frame'
+import { live, outage, toggleLive } from '../state/live'
+import { toggleTheme } from '../state/preferences'
+import { go, here, href, route, shownQueue } from '../state/route'
+import { useStore } from '../state/store'
+import { figure } from '../text/format'
+import { Account } from '../dialogs/SignIn'
+
+export const PAGES = [
+  { path: '/', name: 'Queues', key: 'o' },
+  { path: '/dead', name: 'Dead letters', key: 'd' },
+  { path: '/wiring', name: 'Wiring', key: 'w' },
+  { path: '/calls', name: 'Calls', key: 'c' },
+]
+
+export function TopBar({ server }: { server?: Schema['Server'] }) {
+  const { summary, queue } = useStore(status) ?? {}
+  const isLive = useStore(live)
+  const isDown = useStore(outage)
+  const above = queue?.is_dead_letter_queue ? '/dead' : '/'
+  const current = shownQueue().name ? above : route.get().path
+  const pages = PAGES.filter(page => page.path !== '/calls' || server?.can.operate !== false)
+
+  return (
+    <header class="top">
+      <a class="logo" href={href('/')} aria-label="First page">
+        <Logo />
+      </a>
+      <nav aria-label="Pages">
+        {pages.map(({ path, name }) => (
+          <a key={path} href={href(path)} aria-current={path === current && 'page'}>
+            {name}{' '}
+            {path === '/dead' && !!summary?.dead_letters && (
+              <span class="dead not-phone">{figure(summary.dead_letters)}</span>
+            )}
+          </a>
+        ))}
+      </nav>
+      <button
+        class="goto"
+        data-key="/"
+        aria-label="Go to a queue or a message"
+        onClick={() => dialog.set(<GoTo />)}
+      >
+        <Icon name="find" />
+        <span class="cut">Go to a queue or a message</span>
+        <kbd aria-hidden="true">/</kbd>
+      </button>
+      {server && (
+        <Select
+          label="Region and account"
+          class={server.namespaces.length > 1 ? '' : 'desktop-only'}
+          value={`${server.region},${server.account}`}
+          options={server.namespaces.map(
+            ({ region, account }) => [`${region},${account}`, `${region}, ${account}`] as const,
+          )}
+          set={namespace => go(href(current, { in: namespace }))}
+        />
+      )}
+      <button
+        class={`plain live ${isLive && !isDown ? '' : 'still'}`}
+        data-key="l"
+        title={isLive ? 'Make the page stand still' : 'Follow the server again'}
+        onClick={toggleLive}
+      >
+        {isLive ? 'Live' : 'Still'}
+      </button>
+      <button class="plain" aria-label="Light or dark" onClick={toggleTheme}>
+        <Icon name="theme" />
+      </button>
+      <button
+        class="plain not-phone"
+        data-key="?"
+        aria-label="Keys"
+        onClick={() => go(here({ keys: 1 }), 'replace')}
+      >
+        ?
+      </button>
+      {server?.who && <Account who={server.who} />}
+    </header>
+  )
+}

@@ -1,0 +1,70 @@
+// The keys of the page. Most press the control that has them in its data-key attribute, so a
+// key does nothing that is not drawn.
+
+import { rowLinks } from '../parts/Rows'
+import { status } from '../state/frame'
+import { singleKeys } from '../state/preferences'
+import { go, href, shownQueue } from '../state/route'
+import { openSend } from '../dialogs/Dialog'
+import { PAGES } from './TopBar'
+
+const CHORD_MS = 2000
+
+const find = <E extends HTMLElement>(selector: string) => document.querySelector<E>(selector)
+const control = (key: string) => find(`[data-key="${CSS.escape(key)}"]`)
+const focusedRow = () => document.activeElement?.closest('.rows tr')
+
+/** Goes to the next or previous row. Where a message is open, it opens that row's. */
+function step(by: 1 | -1) {
+  const links = rowLinks()
+  const isOpen = shownQueue().id
+  const row = isOpen ? find('.rows tr[aria-current=true]') : focusedRow()
+  const at = links.findIndex(link => row?.contains(link))
+  const next = links[at < 0 ? 0 : at + by]
+  if (!next) find(by > 0 ? 'a[rel=next]' : 'a[rel=prev]')?.click()
+  else if (isOpen) go(next.href, 'replace')
+  else next.focus()
+}
+
+function choose(shiftKey: boolean) {
+  focusedRow()
+    ?.querySelector('[type=checkbox]')
+    ?.dispatchEvent(new MouseEvent('click', { shiftKey, bubbles: true }))
+}
+
+const ACTIONS: Record<string, (event: KeyboardEvent) => void> = {
+  j: () => step(1),
+  k: () => step(-1),
+  x: event => choose(event.shiftKey),
+  X: event => choose(event.shiftKey),
+  f: () => find('main .search')?.focus(),
+  s: () => status.get()?.can.send && openSend(),
+  Escape: () => shownQueue().name && find('nav [aria-current=page]')?.click(),
+}
+
+export function watchKeys() {
+  let chordUntil = 0
+  addEventListener('keydown', event => {
+    const { key } = event
+    const target = event.target as HTMLInputElement
+    if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey || find('dialog[open]'))
+      return
+    if (target.matches('input:not([type=checkbox]), textarea, select')) {
+      if (!target.matches('.search')) return
+      if (key === 'Escape' && !target.value) target.blur()
+      if (key === 'ArrowDown') rowLinks()[0]?.focus()
+      return
+    }
+    if (key.length === 1 && singleKeys.get() === 'off') return
+
+    const page = event.timeStamp < chordUntil && PAGES.find(page => page.key === key)
+    chordUntil = key === 'g' ? event.timeStamp + CHORD_MS : 0
+    if (page) go(href(page.path))
+    else if (key === 'r')
+      control(key)?.focus() // a stray key must not move messages: Enter confirms
+    else if (control(key)) control(key)?.click()
+    else if (ACTIONS[key]) ACTIONS[key](event)
+    else return
+    event.preventDefault()
+  })
+}

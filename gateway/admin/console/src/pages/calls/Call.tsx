@@ -1,0 +1,146 @@
+import type { Schema } from '../../api/client'
+import { Dialog } from '../../dialogs/Dialog'
+import { Sentence, Time } from '../../parts/figures'
+import { dialog } from '../../state/frame'
+import { here, href, queuePath } from '../../state/route'
+import { age, exact, utc } from '../../text/format'
+
+interface Props {
+  call: Schema['Call']
+}
+
+export const Caller = ({ call }: Props) => (
+  <>
+    {call.caller} {call.address !== call.caller && <span class="soft">{call.address}</span>}
+  </>
+)
+
+/** An error has AWS's text and, below it, what to do. */
+export function Answer({ call: { code, text = '', hint, folded = 0, since } }: Props) {
+  if (!code)
+    return (
+      <p class="soft">
+        {folded > 1 && since ? (
+          <>
+            empty, {exact(folded)} times since <Time at={since} />
+          </>
+        ) : (
+          text
+        )}
+      </p>
+    )
+  return (
+    <>
+      <p>
+        <b class="dead">{code}</b> {text}
+      </p>
+      {hint && (
+        <p class="soft">
+          <Sentence text={hint} />
+        </p>
+      )}
+    </>
+  )
+}
+
+const Took = ({ call: { waited = 0, ms } }: Props) =>
+  waited >= 1 ? (
+    <span class="soft">waited {age(Math.round(waited))}</span>
+  ) : (
+    <>{ms < 100 ? ms.toFixed(2) : exact(ms)} ms</>
+  )
+
+export const CallColumns = () => (
+  <>
+    <th class="time not-phone">Time</th>
+    <th class="action">Call</th>
+    <th class="queue">Queue</th>
+    <th class="not-phone">Answer</th>
+    <th class="status num">Status</th>
+    <th class="took num desktop-only">Took</th>
+    <th class="caller desktop-only">Caller</th>
+  </>
+)
+
+export function CallRow({ call }: Props) {
+  // A call is soon forgotten, so it has no URL. In another tab the link shows calls like it.
+  function open(event: MouseEvent) {
+    if (event.ctrlKey || event.metaKey) return
+    event.preventDefault()
+    dialog.set(<CallDialog call={call} />)
+  }
+  return (
+    <tr>
+      <td class="soft not-phone">
+        <Time precision="ms" at={call.at} />
+      </td>
+      <td>
+        <a class="row-link" href={here({ find: call.action })} aria-haspopup="dialog" onClick={open}>
+          {call.action || 'unknown'}
+        </a>
+        {call.code && (
+          <div class="phone-only">
+            <Answer call={call} />
+          </div>
+        )}
+      </td>
+      <td>{call.queue}</td>
+      <td class="not-phone">
+        <Answer call={call} />
+      </td>
+      <td class={`num ${call.code ? 'dead' : 'soft'}`}>{call.status}</td>
+      <td class="num desktop-only">
+        <Took call={call} />
+      </td>
+      <td class="caller cut desktop-only">
+        <Caller call={call} />
+      </td>
+    </tr>
+  )
+}
+
+function CallDialog({ call }: Props) {
+  const { queue, region, account } = call
+  const namespace = region && account && `${region},${account}`
+  const facts = {
+    Time: (
+      <>
+        <Time precision="ms" at={call.at} /> <span class="soft">{utc(call.at)}</span>
+      </>
+    ),
+    Queue: queue && (
+      <a class="button link" href={href(queuePath(queue), { in: namespace })}>
+        {queue}
+      </a>
+    ),
+    Region: region,
+    Account: account,
+    Status: call.status,
+    Took: <Took call={call} />,
+    Caller: <Caller call={call} />,
+    Client: call.client,
+  }
+  return (
+    <Dialog title={call.action || 'A call'} class="slim">
+      {(call.text || call.code) && (
+        <div class="explanation">
+          <Answer call={call} />
+        </div>
+      )}
+      <dl class="facts">
+        {Object.entries(facts).map(
+          ([label, value]) =>
+            !!value && (
+              <>
+                <dt>{label}</dt>
+                <dd>{value}</dd>
+              </>
+            ),
+        )}
+      </dl>
+      <button type="submit" class="main push" autofocus>
+        Close
+      </button>
+    </Dialog>
+  )
+}

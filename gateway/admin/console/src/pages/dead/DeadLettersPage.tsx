@@ -1,0 +1,93 @@
+import type { Schema } from '../../api/client'
+import { useChanges } from '../../api/useChanges'
+import { Search } from '../../parts/controls'
+import { Age, Figure, None } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Icon } from '../../parts/Icon'
+import { Pager } from '../../parts/Pager'
+import { Rows } from '../../parts/Rows'
+import { Failure, Pending } from '../../parts/states'
+import { Tasks } from '../../parts/Tasks'
+import { href, param, queuePath } from '../../state/route'
+import { count, exact, some } from '../../text/format'
+
+const Columns = () => (
+  <>
+    <th>Dead-letter queue</th>
+    <th class="num">Letters</th>
+    <th class="num">in the last hour</th>
+    <th class="sources not-phone">They come from</th>
+    <th class="num not-phone">First one expires in</th>
+  </>
+)
+
+export function DeadLettersPage() {
+  const find = param('find')
+  const after = param('after')
+  const { data, error, key, pageURL } = useChanges({ view: 'dead_letters', find, after })
+  const list = data?.dead_letters
+  if (!list) return <Pending error={error} />
+  const filled = list.queues.filter(queue => queue.count).length
+  const share = !after && filled && filled < list.queues.length ? `${exact(filled)} of ` : ''
+
+  return (
+    <>
+      <Head
+        title={list.count ? count(list.count, 'dead letter') : 'No dead letters'}
+        about={list.total > 0 && `in ${share}${count(list.total, 'dead-letter queue')}`}
+      >
+        <Search label="Filter queues" />
+      </Head>
+      <Failure error={error} />
+      <Tasks version={list} />
+      <Rows
+        class="dead-queues above-4"
+        caption="Dead-letter queues, fullest first"
+        head={() => <Columns />}
+        rows={list.queues}
+        source={key}
+        rowKey={queue => queue.name}
+      >
+        {rows => (
+          <tbody>
+            {rows.map(queue => (
+              <Row key={queue.name} queue={queue} />
+            ))}
+          </tbody>
+        )}
+      </Rows>
+      {list.total === 0 &&
+        (find ? (
+          <p>
+            No dead-letter queue has “{find}” in its name. <a href={href('/dead')}>Show all</a>
+          </p>
+        ) : (
+          <p>
+            Messages that fail too often would be here, but no queue has a dead-letter queue. Name one in the
+            settings of <a href={href('/')}>a queue</a>.
+          </p>
+        ))}
+      <Pager next={list.next} pageURL={pageURL} />
+    </>
+  )
+}
+
+const Row = ({ queue }: { queue: Schema['DeadLetterQueue'] }) => (
+  <tr>
+    <td>
+      <a class="row-link name" href={href(queuePath(queue.name))}>
+        {queue.name} {queue.notice && <Icon name="warning" tone="warn" label="needs you" />}
+      </a>
+    </td>
+    <td class="num">
+      <Figure n={queue.count} tone={queue.hour ? 'dead name' : ''} />
+    </td>
+    <td class="num">
+      <Figure n={queue.hour} />
+    </td>
+    <td class="sources not-phone soft">{some(queue.sources, 4)}</td>
+    <td class={`num not-phone ${queue.notice?.code === 'expiring' ? 'warn' : ''}`}>
+      {queue.first_expires ? <Age ahead at={queue.first_expires} /> : <None />}
+    </td>
+  </tr>
+)

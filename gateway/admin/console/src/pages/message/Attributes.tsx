@@ -1,0 +1,50 @@
+import type { Schema } from '../../api/client'
+import { Copy } from '../../parts/Copy'
+
+const MAX_SHOWN = 200
+
+const FACTS = [
+  ['sender', 'Sender', 'SenderId'],
+  ['source', 'Came from', 'DeadLetterQueueSourceArn'],
+  ['group', 'Group', 'MessageGroupId'],
+  ['dedup', 'Deduplication id', 'MessageDeduplicationId'],
+  ['trace', 'Trace', 'AWSTraceHeader'],
+  ['id', 'Sequence number', 'SequenceNumber'],
+  ['md5', 'MD5 of the body', 'MD5OfBody'],
+] as const
+
+export const Attributes = ({ message }: { message: Partial<Schema['Message']> }) => (
+  <>
+    <h2 class="above-4">Attributes</h2>
+    <table class="attributes">
+      <caption class="spoken">Name, type and value</caption>
+      <tbody>
+        {message.attributes?.map(({ name, type, value = '' }) => (
+          <tr>
+            <th scope="row" class="mono">
+              {name}
+            </th>
+            <td class="soft">{type}</td>
+            <td class="mono">
+              {value.slice(0, MAX_SHOWN)}
+              {value.length > MAX_SHOWN && (
+                <>
+                  … <Copy label={`Copy all of ${name}`} text={() => value} />
+                </>
+              )}
+            </td>
+          </tr>
+        ))}
+        {FACTS.filter(([key]) => message[key]).map(([key, label, aws]) => (
+          <tr>
+            <th scope="row" class="soft" title={aws}>
+              {label}
+            </th>
+            <td />
+            <td class="mono">{message[key]}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  </>
+)

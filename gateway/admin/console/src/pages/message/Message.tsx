@@ -1,0 +1,114 @@
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { Send } from '../../dialogs/Send'
+import { draftOf } from '../../dialogs/sending'
+import { Body } from '../../parts/Body'
+import { DeleteButton } from '../../parts/controls'
+import { Copy } from '../../parts/Copy'
+import { Icon } from '../../parts/Icon'
+import { Failure, Loading } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { go, here, queuePath } from '../../state/route'
+import type { Queue } from '../queue/queue'
+import { forgetSends, sends } from '../queue/useTail'
+import { Attributes } from './Attributes'
+import { Timeline } from './Timeline'
+import { useMessage } from './useMessage'
+import { Gone, Why } from './Why'
+
+/** One message: why it is not delivered, what is in it, and what happened to it. */
+export function Message({ queue, id }: { queue: Queue; id: string }) {
+  const { name } = queue
+  const { message, gone, error } = useMessage(queue, id)
+  const action = useAction()
+  // A receiver may have been faster than the reader. Then the page shows what it saw of the send.
+  const passed = gone ? sends.get().rows.find(row => row.id === id) : undefined
+  const content = message ?? passed
+  const present = gone ? undefined : message
+  const list = here({}, queuePath(name))
+
+  return (
+    <article class="message">
+      <div class="head">
+        <h2 class="id">{content?.message_id ?? `Message ${id}`}</h2>
+        {content && <Copy label="Copy the message id" text={() => content.message_id} />}
+        <div class="actions">
+          {queue.can.send && content?.body !== undefined && (
+            <button onClick={() => dialog.set(<Send to={name} draft={draftOf(content)} />)}>Duplicate</button>
+          )}
+          {present?.can.edit && (
+            <Edits
+              key={present.id}
+              queue={queue}
+              message={present}
+              run={action.run}
+              onGone={() => go(list, 'replace')}
+            />
+          )}
+          <a class="button plain" data-key="Escape" href={list} aria-label="Close">
+            <Icon name="close" />
+          </a>
+        </div>
+      </div>
+      <Failure error={action.error ?? error} />
+      {!message && !gone && !error && <Loading />}
+      {(present || gone) && (
+        <div class="explanation">
+          <h3>Why is it not delivered?</h3>
+          {present ? (
+            <Why queue={queue} message={present} />
+          ) : (
+            <Gone queue={queue} messageID={content?.message_id} />
+          )}
+        </div>
+      )}
+      {content && (
+        <div class="content">
+          <div>
+            <Body message={{ ...content, body: content.body ?? passed?.start }} />
+            {passed && content.body === undefined && (
+              <p class="soft above-1">This is the first KB at most: of large bodies, and on a busy queue, the page keeps no more.</p>
+            )}
+            <Attributes message={content} />
+          </div>
+          {present && <Timeline message={present} />}
+        </div>
+      )}
+    </article>
+  )
+}
+
+interface EditsProps {
+  queue: Queue
+  message: Schema['Message']
+  run: ReturnType<typeof useAction>['run']
+  onGone(): void
+}
+
+function Edits({ queue: { name, dead_letters: target }, message, run, onGone }: EditsProps) {
+  const { id } = message
+  const release = () =>
+    run(async () => {
+      await api('post', '/api/queues/{name}/messages/{id}/release', { name, id })
+      return 'Released: it waits again.'
+    })
+  const takeOut = (request: () => Promise<unknown>, done: string) =>
+    run(async () => {
+      await request()
+      forgetSends([id])
+      onGone()
+      return done
+    })
+  const setAside = () => api('post', '/api/queues/{name}/messages/{id}/dead-letter', { name, id })
+  const remove = () => api('delete', '/api/queues/{name}/messages/{id}', { name, id })
+
+  return (
+    <>
+      {message.state === 'in_flight' && <button onClick={release}>Release now</button>}
+      {target && !target.missing && message.receives > 0 && (
+        <button onClick={() => takeOut(setAside, `Moved to ${target.queue}.`)}>Move to dead letters</button>
+      )}
+      <DeleteButton onDelete={() => takeOut(remove, 'Deleted.')} />
+    </>
+  )
+}

@@ -1,0 +1,88 @@
+import type { Schema } from '../../api/client'
+import { Time } from '../../parts/figures'
+import { Icon, type IconName } from '../../parts/Icon'
+import { now } from '../../state/live'
+import { useStore } from '../../state/store'
+import { age, count } from '../../text/format'
+
+type Message = Schema['Message']
+type Event = Schema['Event']
+
+interface Entry {
+  icon: IconName
+  tone?: string
+  title: string
+  detail?: string
+}
+
+const isFuture = ({ what }: Event) => what === 'due' || what === 'comes_back' || what === 'expires'
+
+function entryOf(event: Event, message: Message): Entry {
+  const { who, count: n = 1 } = event
+  switch (event.what) {
+    case 'sent':
+      return { icon: 'sent', title: 'Sent', detail: who }
+    case 'received': {
+      const holds =
+        message.state === 'in_flight' && event === message.events.findLast(e => e.what === 'received')
+      const end = event.ended?.replace('_', ' ').concat(event.held ? ` after ${age(event.held)}` : '')
+      return {
+        icon: 'in_flight',
+        tone: 'flight',
+        title: `Received, ${message.max_receives ? `${n} of ${message.max_receives}` : `number ${n}`}`,
+        detail: holds ? `${who ?? 'somebody'} holds it` : [who, end].filter(Boolean).join(', '),
+      }
+    }
+    case 'not_kept':
+      return { icon: 'in_flight', title: `${count(n, 'more receive')}, details not kept` }
+    case 'came_back':
+      return { icon: 'waiting', tone: 'ink', title: 'Came back' }
+    case 'died':
+      return {
+        icon: 'dead',
+        tone: 'dead',
+        title: 'Became a dead letter',
+        detail: message.source && `of ${message.source}`,
+      }
+    case 'due':
+      return { icon: 'delayed', title: 'The delay ends' }
+    case 'comes_back':
+      return { icon: 'waiting', title: 'Comes back', detail: 'unless it is deleted' }
+    case 'expires':
+      return {
+        icon: 'close',
+        title: 'Expires',
+        detail: `${age((Date.parse(message.expires) - Date.parse(message.sent)) / 1000)} after the send`,
+      }
+  }
+}
+
+export function Timeline({ message }: { message: Message }) {
+  const item = (event: Event) => {
+    const { icon, tone = 'soft', title, detail } = entryOf(event, message)
+    return (
+      <li class={isFuture(event) ? 'future' : event.what === 'received' ? 'held' : ''}>
+        <span>{event.at && <Time short at={event.at} />}</span>
+        <Icon name={icon} tone={tone} />
+        <div>
+          {title}
+          <div class="soft">{detail}</div>
+        </div>
+      </li>
+    )
+  }
+  return (
+    <section>
+      <h2 title="Who received it is from this node's memory.">What happened</h2>
+      <ol class="timeline above-2">
+        {message.events.filter(event => !isFuture(event)).map(item)}
+        <li class="now">
+          <Time at={useStore(now)} />
+          <Icon name="now" />
+          <div>Now</div>
+        </li>
+        {message.events.filter(isFuture).map(item)}
+      </ol>
+    </section>
+  )
+}

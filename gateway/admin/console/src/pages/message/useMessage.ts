@@ -1,0 +1,18 @@
+import { api, isNotFound, type Schema } from '../../api/client'
+import { useLoad } from '../../api/useLoad'
+import type { Queue } from '../queue/queue'
+
+/** Keeps one message fresh. What was read stays when the message goes. */
+export function useMessage(queue: Queue, id?: string) {
+  const { name } = queue
+  const { data, error } = useLoad<Schema['Message']>(
+    id && [name, id],
+    signal => api('get', '/api/queues/{name}/messages/{id}', { name, id: id!, signal }),
+    {
+      version: queue,
+      rest: message => 500 + message.size / 100,
+    },
+  )
+  const gone = isNotFound(error)
+  return { message: data, gone, error: gone ? undefined : error }
+}

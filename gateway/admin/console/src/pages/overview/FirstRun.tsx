@@ -1,0 +1,93 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useLoad } from '../../api/useLoad'
+import { plainLines } from '../../body/lines'
+import { openNewQueue } from '../../dialogs/Dialog'
+import { Send } from '../../dialogs/Send'
+import { Code } from '../../parts/Code'
+import { Switch } from '../../parts/controls'
+import { Copy } from '../../parts/Copy'
+import { Time } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Icon } from '../../parts/Icon'
+import { dialog } from '../../state/frame'
+import { href } from '../../state/route'
+import { count } from '../../text/format'
+import { Answer, Caller } from '../calls/Call'
+import { useCalls } from '../calls/useCalls'
+import { LANGUAGES, snippet, type Language } from './snippets'
+
+const SHOWN = 5
+
+export function FirstRun({ server }: { server: Schema['Server'] }) {
+  const [language, setLanguage] = useState<Language>('AWS CLI')
+  const { can } = server
+  const text = snippet(language, server)
+  const calls = useCalls(can.operate && { limit: SHOWN }).data?.calls ?? []
+  // A client that signs for another region makes its queues there.
+  const { data: latest = server } = useLoad(calls[0]?.id, signal =>
+    api('get', '/api/server', { signal }),
+  )
+  const elsewhere = latest.namespaces.filter(
+    n => n.queues && (n.region !== server.region || n.account !== server.account),
+  )
+
+  return (
+    <div class="welcome">
+      <Head title="Ready. Send the first message." />
+      <p class="soft above-2">
+        Any SDK works when its endpoint points here;{' '}
+        {server.keys ? 'it needs one of your access keys' : 'any credentials will do'}. What it does shows up
+        on this page.
+      </p>
+      {elsewhere.slice(0, SHOWN).map(({ region, account, queues }) => (
+        <p class="note above-2">
+          {count(queues, 'queue is', 'queues are')} in{' '}
+          <a href={href('/', { in: `${region},${account}` })}>
+            {region}, {account}
+          </a>
+          .
+        </p>
+      ))}
+      <div class="bar above-4">
+        <Switch value={language} options={LANGUAGES} set={setLanguage} />
+        <span class="push">
+          <Copy worded label="Copy" text={() => text} />
+        </span>
+      </div>
+      <Code label={`First steps with ${language}`} lines={plainLines(text)} />
+      {can.create && (
+        <p class="bar above-4">
+          <span class="soft">Or without a terminal:</span>
+          <button onClick={openNewQueue}>New queue</button>
+          {can.send && (
+            <button
+              data-key="s"
+              onClick={() => dialog.set(<Send makesQueue to="jobs" draft={{ body: 'resize image 17' }} />)}
+            >
+              Send a message
+            </button>
+          )}
+        </p>
+      )}
+      {can.operate && (
+        <ul class="faults above-12">
+          {calls.map(call => (
+            <li key={call.id}>
+              <span class="soft">
+                <Time at={call.at} />
+              </span>{' '}
+              {call.action} {call.queue} by <Caller call={call} />
+              <Answer call={call} />
+            </li>
+          ))}
+          {calls.length === 0 && (
+            <li class="soft">
+              <Icon name="sent" /> Waiting for the first call …
+            </li>
+          )}
+        </ul>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,90 @@
+import type { Schema } from '../../api/client'
+import { useChanges } from '../../api/useChanges'
+import { openNewQueue, openSend } from '../../dialogs/Dialog'
+import { Announce } from '../../parts/Announce'
+import { Search, Select, Tabs } from '../../parts/controls'
+import { Head } from '../../parts/Head'
+import { Pager } from '../../parts/Pager'
+import { Failure, Pending } from '../../parts/states'
+import { Tasks } from '../../parts/Tasks'
+import { queueOrder } from '../../state/preferences'
+import { filtered, go, href, oneOf, param } from '../../state/route'
+import { count, exact } from '../../text/format'
+import { FirstRun } from './FirstRun'
+import { QueueTable } from './QueueTable'
+
+const ORDERS = {
+  worst: 'Worst first',
+  name: 'By name',
+  waiting: 'Most waiting',
+  oldest: 'Oldest first',
+  sent: 'Most sent',
+}
+const TABS = { need_you: 'Need you', fifo: 'FIFO', on_hold: 'On hold', idle: 'Idle' }
+const NONE = { need_you: 'needs you', fifo: 'is a FIFO queue', on_hold: 'is on hold', idle: 'is idle' }
+
+function answer({ main, need_you, on_hold }: Schema['Summary']) {
+  if (need_you) {
+    const others = main - need_you
+    return {
+      title: `${count(need_you, 'queue needs', 'queues need')} you`,
+      about: others > 0 && `${count(others, 'other is', 'others are')} well.`,
+    }
+  }
+  if (on_hold) return { title: 'No queue needs you', about: `${count(on_hold, 'is', 'are')} on hold.` }
+  return {
+    title:
+      ['No queue needs you', 'The queue keeps up', 'Both queues keep up'][main] ??
+      `All ${exact(main)} queues keep up`,
+  }
+}
+
+export function OverviewPage({ server }: { server?: Schema['Server'] }) {
+  const find = param('find')
+  const tab = oneOf(TABS, param('show'))
+  const order = oneOf(ORDERS, param('order') ?? queueOrder.get()) ?? 'worst'
+  const { data, error, key, pageURL } = useChanges({
+    view: 'queues',
+    show: tab ?? (find ? 'all' : 'main'),
+    find,
+    order,
+    after: param('after'),
+  })
+  if (!data) return <Pending error={error} />
+  const { summary, can, queues = [] } = data
+  if (summary.all === 0) return server ? <FirstRun server={server} /> : <Pending />
+
+  function setOrder(order: string) {
+    queueOrder.set(order)
+    go(filtered({ order }), 'replace')
+  }
+  const tabs = Object.entries(TABS).map(([show, text]): [string, string] => [
+    show,
+    `${text} ${exact(summary[show as keyof typeof TABS])}`,
+  ])
+
+  return (
+    <div class="overview">
+      <Head {...answer(summary)}>
+        {can.send && <button onClick={openSend}>Send a message</button>}
+        {can.create && <button onClick={openNewQueue}>New queue</button>}
+      </Head>
+      <Announce key={key} queues={queues} />
+      <Failure error={error} />
+      <Tasks version={data.rev} />
+      <div class="bar above-4">
+        <Tabs name="show" options={[['', `All ${exact(summary.main)}`], ...tabs]} />
+        <Search label="Filter queues" />
+        <Select label="Order" value={order} options={Object.entries(ORDERS)} set={setOrder} />
+      </div>
+      <QueueTable queues={queues} source={key} caption={`Queues, ${ORDERS[order].toLowerCase()}`} />
+      {queues.length === 0 && (
+        <p class="above-4">
+          No queue {find ? `has “${find}” in its name` : tab ? NONE[tab] : 'is on this page'}.{' '}
+          <a href={href('/')}>Show all {exact(summary.main)}</a>
+        </p>
+      )}
+      <Pager next={data.next} pageURL={pageURL} />
+    </div>
+  )
+}

@@ -1,0 +1,140 @@
+import type { Schema } from '../../api/client'
+import { Chart, minuteAt, pointed } from '../../parts/Chart'
+import { Age, Figure, None, Sentence } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
+import { Rows } from '../../parts/Rows'
+import { href, queuePath } from '../../state/route'
+import { useStore } from '../../state/store'
+import { count, exact, figure } from '../../text/format'
+import { AWS, causeOf } from '../queue/queue'
+
+type Queue = Schema['Queue']
+
+const PACE_TONES = { keeps_up: 'soft', idle: 'soft', behind: 'warn', emptying: '', on_hold: '' }
+
+export const QueueTable = ({ queues, ...props }: { queues: Queue[]; source: unknown; caption: string }) => (
+  <Rows
+    {...props}
+    class="queues"
+    head={() => <Columns />}
+    rows={queues}
+    rowKey={queue => queue.name}
+    update={keepHeight}
+  >
+    {rows => rows.map(queue => <Row key={queue.name} queue={queue} />)}
+  </Rows>
+)
+
+/** A notice that comes or goes would move the rows below it. */
+const keepHeight = (shown: Queue, latest = shown): Queue => ({
+  ...latest,
+  notice: shown.notice && (latest.notice ?? { code: shown.notice.code, text: 'It needs nobody any more.' }),
+})
+
+function Columns() {
+  const at = useStore(pointed)
+  return (
+    <>
+      <th>Queue</th>
+      <th class="num not-phone" title={AWS.sent}>
+        Sent <br />a minute
+      </th>
+      <th class="num desktop-only" title={AWS.delayed}>
+        Delayed
+      </th>
+      <th class="num" title={AWS.waiting}>
+        Waiting
+      </th>
+      <th class="history desktop-only">{at === undefined ? 'in the last hour' : `at ${minuteAt(at)}`}</th>
+      <th class="num" title={AWS.oldest}>
+        Oldest
+      </th>
+      <th class="pace not-phone">Pace</th>
+      <th class="num not-phone" title={AWS.in_flight}>
+        In flight
+      </th>
+      <th class="num not-phone" title={AWS.deleted}>
+        Deleted <br />a minute
+      </th>
+      <th class="num">
+        Dead letters, <br />
+        last hour
+      </th>
+    </>
+  )
+}
+
+function Row({ queue }: { queue: Queue }) {
+  const { name, notice, pace } = queue
+  const tone = PACE_TONES[pace.state]
+  const cause = causeOf(queue) ?? { path: queuePath(name), label: 'Open' }
+  return (
+    <tbody class={notice && 'needs'}>
+      <tr>
+        <td>
+          <a class="row-link name" href={href(queuePath(name))}>
+            {name}
+          </a>
+        </td>
+        <td class="num not-phone">
+          <Figure n={queue.sent} />
+        </td>
+        <td class="num desktop-only">
+          <Figure n={queue.delayed} />
+        </td>
+        <td class="num">
+          <Figure n={queue.waiting} />
+        </td>
+        <td class="history desktop-only">
+          <Chart
+            tells
+            values={queue.history.waiting}
+            label={`Waiting in the last hour, now ${exact(queue.waiting)}`}
+            least={Math.max(10, queue.sent)}
+            tone={tone === 'soft' && !notice ? 'quiet' : ''}
+          />
+        </td>
+        <td class="num">{queue.oldest ? <Age at={queue.oldest} /> : <None />}</td>
+        <td class={`pace not-phone ${tone}`}>{pace.text}</td>
+        <td class="num not-phone">
+          <Figure n={queue.in_flight} />
+        </td>
+        <td class="num not-phone">
+          <Figure n={queue.deleted} />
+        </td>
+        <td class="num">
+          <Died queue={queue} />
+        </td>
+      </tr>
+      {notice && (
+        <tr>
+          <td colSpan={10}>
+            <div class="fault">
+              <Icon name="warning" tone="warn" label={`${name} needs you`} />
+              <p>
+                <Sentence text={notice.text} />
+              </p>
+              <a class="button" href={href(cause.path)}>
+                {cause.label}
+              </a>
+            </div>
+          </td>
+        </tr>
+      )}
+    </tbody>
+  )
+}
+
+function Died({ queue: { dead_letters, died_hour } }: { queue: Queue }) {
+  if (!dead_letters) return <None label="It has no dead-letter queue" />
+  if (!died_hour) return <Figure n={0} />
+  return (
+    <a
+      class="dead"
+      href={href(queuePath(dead_letters.queue))}
+      title={`${count(died_hour, 'dead letter')} in ${dead_letters.queue}`}
+    >
+      {figure(died_hour)}
+    </a>
+  )
+}

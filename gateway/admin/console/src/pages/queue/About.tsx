@@ -1,0 +1,145 @@
+import type { Schema } from '../../api/client'
+import { openSettings } from '../../dialogs/Dialog'
+import { Export } from '../../dialogs/Export'
+import { Copy } from '../../parts/Copy'
+import { Time } from '../../parts/figures'
+import { dialog } from '../../state/frame'
+import { href, queuePath } from '../../state/route'
+import { count, figure } from '../../text/format'
+import { SETTINGS, sizeOf, type Queue } from './queue'
+
+type Caller = Schema['Caller']
+
+/** What stands beside a queue's messages. */
+export function About({ queue }: { queue: Queue }) {
+  const { name, can, settings, dead_letters } = queue
+  const tags = Object.entries(queue.tags)
+  return (
+    <aside aria-label="About the queue">
+      <section>
+        <div class="bar">
+          <h2 class="grow">Who uses it</h2>
+          <span class="soft">as this node saw it</span>
+        </div>
+        <Callers queue={queue} />
+      </section>
+      <section>
+        <div class="bar">
+          <h2 class="grow">Settings</h2>
+          {(can.configure || can.delete) && (
+            <button class="link" onClick={() => openSettings(name)}>
+              Edit
+            </button>
+          )}
+        </div>
+        <dl class="facts above-1">
+          {SETTINGS.map(({ key, label, aws, show }) => (
+            <>
+              <dt title={aws}>{label}</dt>
+              <dd>{show(settings[key] ?? 0)}</dd>
+            </>
+          ))}
+          <dt title="RedrivePolicy">Dead letters</dt>
+          <dd>{dead_letters ? `after ${count(dead_letters.max_receives, 'receive')}` : 'none'}</dd>
+          {queue.kind === 'fifo' && (
+            <>
+              <dt title="ContentBasedDeduplication">Duplicates</dt>
+              <dd>{settings.content_dedup ? 'by id or body' : 'by id'}</dd>
+            </>
+          )}
+        </dl>
+      </section>
+      {tags.length > 0 && (
+        <section>
+          <h2>Tags</h2>
+          <dl class="facts">
+            {tags.map(([key, value]) => (
+              <>
+                <dt>{key}</dt>
+                <dd>{value}</dd>
+              </>
+            ))}
+          </dl>
+        </section>
+      )}
+      <section>
+        <h2>Address</h2>
+        <Address kind="URL" text={queue.url} />
+        <Address kind="ARN" text={queue.arn} />
+      </section>
+      {sizeOf(queue) > 0 && (
+        <section class="bar loose">
+          {can.edit && (
+            <a class="button link" href={href(queuePath(name), { as: 'triage' })}>
+              Move or delete several
+            </a>
+          )}
+          {can.bodies && (
+            <button class="link" onClick={() => dialog.set(<Export queue={queue} />)}>
+              Export
+            </button>
+          )}
+        </section>
+      )}
+    </aside>
+  )
+}
+
+const Address = ({ kind, text }: { kind: string; text: string }) => (
+  <p class="line">
+    <code class="cut grow" title={text}>
+      {text}
+    </code>
+    <Copy label={`Copy the ${kind}`} text={() => text} />
+  </p>
+)
+
+/** One row for each name and role, however many addresses it calls from. */
+function roles(callers: Caller[], role: 'sends' | 'receives') {
+  const lastOf = (caller: Caller) => (role === 'sends' ? caller.last_send : caller.last_receive)
+  const nameOf = (caller: Caller) => caller.name || caller.address
+  const active = callers.filter(lastOf)
+  return [...new Set(active.map(nameOf))].sort().map(name => {
+    const same = active.filter(caller => nameOf(caller) === name)
+    return {
+      name,
+      role,
+      addresses: new Set(same.map(caller => caller.address)).size,
+      details: same.map(caller => `${caller.address} ${caller.client}`).join('\n'),
+      rate: same.reduce((sum, caller) => sum + caller[role], 0),
+      last: same.map(lastOf).sort().at(-1)!,
+    }
+  })
+}
+
+function Callers({ queue }: { queue: Queue }) {
+  const rows = [...roles(queue.callers, 'sends'), ...roles(queue.callers, 'receives')]
+  if (!rows.length)
+    return <p class="soft above-1">Nobody yet. Senders and receivers show up with their first call.</p>
+  const isMissed = (role: string) => role === 'receives' && queue.notice?.code === 'nobody_receives'
+  return (
+    <table class="callers">
+      <caption class="spoken">Senders and receivers</caption>
+      <tbody>
+        {rows.map(({ name, role, addresses, details, rate, last }) => (
+          <tr key={role + name} title={details}>
+            <th scope="row">{name}</th>
+            <td class="soft">
+              {role}
+              {addresses > 1 && `, ${addresses} addresses`}
+            </td>
+            <td class="num">
+              {rate ? (
+                `${figure(rate)} a min`
+              ) : (
+                <span class={isMissed(role) ? 'warn' : 'soft'}>
+                  {isMissed(role) ? 'silent since' : 'last'} <Time short at={last} />
+                </span>
+              )}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}

@@ -1,0 +1,106 @@
+import type { ComponentChildren } from 'preact'
+import { Chart, minuteAt, pointed } from '../../parts/Chart'
+import { Age, Figure, None, QueueLink } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
+import { useStore } from '../../state/store'
+import { exact, figure, period } from '../../text/format'
+import { AWS, type Queue } from './queue'
+
+const STAGES = {
+  sent: { label: 'Sent', tone: '', bars: true },
+  waiting: { label: 'Waiting', tone: 'ink', bars: false },
+  in_flight: { label: 'In flight', tone: 'flight', bars: false },
+  deleted: { label: 'Deleted', tone: '', bars: true },
+  dead: { label: 'Dead letters', tone: 'dead', bars: false },
+}
+
+/** The way of a message from left to right, and below it the two ways back. */
+export function Flow({ queue }: { queue: Queue }) {
+  const { dead_letters: target, returned, died } = queue
+  return (
+    <section class="flow" aria-label="The way of a message">
+      <Stage queue={queue} name="sent">
+        a minute
+      </Stage>
+      <Stage queue={queue} name="waiting">
+        {queue.oldest && (
+          <>
+            oldest <Age at={queue.oldest} />
+          </>
+        )}
+      </Stage>
+      <Stage queue={queue} name="in_flight">
+        held for {period(queue.settings.visibility_timeout ?? 0)}
+      </Stage>
+      <Stage queue={queue} name="deleted">
+        a minute
+      </Stage>
+      <Stage queue={queue} name="dead">
+        {target ? (
+          <>
+            <QueueLink name={target.queue} />
+            {target.missing && ' is missing'}
+          </>
+        ) : (
+          'no queue for them'
+        )}
+      </Stage>
+      {returned > 0 && (
+        <p class="way-back returned">
+          <span>
+            <b>{figure(returned)}</b> a minute came back
+          </span>
+        </p>
+      )}
+      {died > 0 && target && (
+        <p class="way-back died">
+          <span>
+            <b>{figure(died)}</b> a minute failed{' '}
+            {target.max_receives === 1 ? 'once' : `${target.max_receives} times`}
+          </span>
+        </p>
+      )}
+    </section>
+  )
+}
+
+function Stage({
+  queue,
+  name,
+  children,
+}: {
+  queue: Queue
+  name: keyof typeof STAGES
+  children: ComponentChildren
+}) {
+  const { label, tone, bars } = STAGES[name]
+  const history = queue.history[name]
+  const value = name === 'dead' ? queue.dead_letters?.count : queue[name]
+  const at = useStore(pointed)
+  return (
+    <div class="stage">
+      <p class="soft" title={AWS[name]}>
+        <Icon name={name} tone={tone} /> {label}
+      </p>
+      <p class="figure">
+        <b class="large">
+          {value === undefined ? (
+            <None />
+          ) : (
+            <Figure
+              n={at === undefined ? value : (history?.[at] ?? 0)}
+              tone={name === 'dead' ? 'dead' : ''}
+            />
+          )}
+        </b>{' '}
+        <span class="soft cut">{at === undefined ? children : `at ${minuteAt(at)}`}</span>
+      </p>
+      <Chart
+        values={history}
+        bars={bars}
+        least={Math.max(10, queue.sent)}
+        label={`${label} in the last hour, now ${exact(value ?? 0)}`}
+      />
+    </div>
+  )
+}

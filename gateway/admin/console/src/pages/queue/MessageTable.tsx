@@ -1,0 +1,119 @@
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useMemo } from 'preact/hooks'
+import { arrange, fieldsOf, rank, shared, type Fields } from '../../body/fields'
+import { Pager } from '../../parts/Pager'
+import { Rows } from '../../parts/Rows'
+import { Searching } from '../../parts/states'
+import { count } from '../../text/format'
+import type { List, Row } from './useMessages'
+
+const MAX_FIELDS = 12
+const MAX_TEXT = 240
+
+interface Props {
+  list: List
+  rows: Row[]
+  caption: string
+  /** The id of the message that is open. */
+  current?: string
+  hold?: boolean
+  link(row: Row): string
+  /** The narrow first column. */
+  markName: string
+  mark(row: Row, shown: Row[]): ComponentChildren
+  /** The columns after the body. */
+  columns: ComponentChildren
+  cells(row: Row): ComponentChildren
+  empty: ComponentChildren
+}
+
+/** Messages, each with its body in one line: what differs comes first, what all share is said once. */
+export function MessageTable({ list, rows, current, ...props }: Props) {
+  const source = list.data?.origin
+  const fields = useMemo(() => new Map(rows.map(row => [row.id, fieldsOf(row.start ?? '')])), [rows])
+  const order = useMemo(() => rank([...fields.values()]), [source, rows.length > 2])
+  const fieldsIn = (row: Row) => fields.get(row.id) ?? fieldsOf(row.start ?? '')
+  useLayoutEffect(() => {
+    if (props.hold)
+      document.querySelector('.messages [aria-current=true]')?.scrollIntoView({ block: 'nearest' })
+  }, [current, props.hold])
+
+  function head(shown: Row[]) {
+    const same = [...shared(shown.map(fieldsIn))].map(field => field.join(' ')).join(', ')
+    return (
+      <>
+        <th class="mark">
+          <span class="spoken">{props.markName}</span>
+        </th>
+        <th class="cut" title={same || undefined}>
+          Body
+          {same && (
+            <>
+              , all {!list.isWhole && 'here '}with <b class="ink">{same}</b>
+            </>
+          )}
+        </th>
+        {props.columns}
+      </>
+    )
+  }
+  function body(shown: Row[]) {
+    const same = shared(shown.map(fieldsIn))
+    return (
+      <tbody>
+        {shown.map(row => (
+          <tr key={row.id} class={row.gone && 'gone'} aria-current={row.id === current || undefined}>
+            <td class="mark">{props.mark(row, shown)}</td>
+            <td>
+              <a class="row-link brief cut" href={props.link(row)}>
+                <Brief row={row} fields={fieldsIn(row)} order={order} same={same} />
+              </a>
+            </td>
+            {props.cells(row)}
+          </tr>
+        ))}
+      </tbody>
+    )
+  }
+
+  return (
+    <>
+      <Searching search={list} found={list.data?.rows.length} />
+      <Rows
+        class="messages"
+        caption={props.caption}
+        head={head}
+        rows={rows}
+        source={source}
+        rowKey={row => row.id}
+        hold={props.hold}
+        update={(shown, latest): Row => latest ?? { gone: 'from this list', ...shown }}
+      >
+        {body}
+      </Rows>
+      {list.phase === 'done' && rows.length === 0 && <p class="above-4">{props.empty}</p>}
+      {list.phase !== 'partial' && <Pager next={list.data?.next} pageURL={list.pageURL} />}
+    </>
+  )
+}
+
+function Brief({ row, fields, order, same }: { row: Row; fields: Fields; order: string[]; same: Fields }) {
+  if (!row.start?.trim())
+    return (
+      <>
+        {count(row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
+      </>
+    )
+  if (!fields.size) return <bdi>{row.start.trim().slice(0, MAX_TEXT)}</bdi>
+  return (
+    <>
+      {arrange(fields, order, same)
+        .slice(0, MAX_FIELDS)
+        .map(([path, value]) => (
+          <bdi>
+            <span class="soft">{path}</span> {value.slice(0, MAX_TEXT) || '""'}{' '}
+          </bdi>
+        ))}
+    </>
+  )
+}

@@ -1,0 +1,162 @@
+import { useMemo } from 'preact/hooks'
+import { openSend } from '../../dialogs/Dialog'
+import { Input, Search, Select, Tabs } from '../../parts/controls'
+import { Receives, Time } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
+import { now } from '../../state/live'
+import { filtered, go, here, oneOf, param, queuePath } from '../../state/route'
+import { exact } from '../../text/format'
+import { MessageTable } from './MessageTable'
+import { sizeOf, type Queue } from './queue'
+import { useMessages, type Page, type Row } from './useMessages'
+import { useTail } from './useTail'
+
+const STATES = { waiting: 'Waiting', in_flight: 'In flight', delayed: 'Delayed' }
+const TONES = { waiting: '', in_flight: 'flight', delayed: 'soft' }
+const ORDERS = { oldest: 'Oldest first', newest: 'Newest first', time: 'From a time …' }
+const NO_FILTER = { find: '', state: '', sent_from: '' }
+const NO_ROWS: Row[] = []
+
+/** Adds the sends that the list lacks: it is older than they are, or they are gone already. */
+function withSends(page: Page, sends: (Row & { seen: number })[], newestFirst: boolean): Row[] {
+  const listed = new Set(page.rows.map(row => row.id))
+  const missing = sends
+    .filter(row => !listed.has(row.id))
+    .map((row): Row => (row.seen < page.started ? { ...row, gone: 'from the queue' } : row))
+  return [...page.rows, ...missing].sort((a, b) => (BigInt(a.id) < BigInt(b.id) === newestFirst ? 1 : -1))
+}
+
+/** A queue's messages. The list is narrow beside the one that is `open`. */
+export function Messages({ queue, open }: { queue: Queue; open?: string }) {
+  const find = param('find')
+  const after = param('after')
+  const state = oneOf(STATES, param('state'))
+  const sent_from = Date.parse(param('sent_from') ?? '') ? param('sent_from') : undefined
+  const order = param('order') === 'newest' ? 'newest' : 'oldest'
+  const sends = useTail(queue)
+  const list = useMessages(queue, { find, state, sent_from, order, after }, sends.total)
+  const page = list.data
+  const isFiltered = find || state || sent_from || after
+  const rows = useMemo(
+    () =>
+      page && !page.next && !isFiltered
+        ? withSends(page, sends.rows, order === 'newest')
+        : (page?.rows ?? NO_ROWS),
+    [page, sends],
+  )
+
+  const total = sizeOf(queue)
+  const hasGroups = !open && (queue.kind === 'fifo' || rows.some(row => row.group))
+  const tabs = Object.entries(STATES)
+    .filter(([key]) => !open || key === state)
+    .map(([key, text]): [string, string] => [key, `${text} ${exact(queue[key as keyof typeof STATES])}`])
+  function showNew() {
+    go(filtered({ order: 'newest', sent_from: '' }))
+    list.reload()
+  }
+  const empty = isFiltered ? (
+    <>
+      None of {exact(total)}{' '}
+      {find
+        ? `has “${find}” in its body or attributes`
+        : state
+          ? `is ${STATES[state].toLowerCase()}`
+          : 'comes after that'}
+      . <a href={filtered(NO_FILTER)}>Show all {exact(total)}</a>
+    </>
+  ) : (
+    <>
+      Nothing is here. A message that is sent shows up at once.{' '}
+      {queue.can.send && (
+        <button class="link" onClick={openSend}>
+          Send one
+        </button>
+      )}
+    </>
+  )
+
+  return (
+    <section aria-label="Messages">
+      <div class="bar">
+        <Tabs name="state" options={[['', `All ${exact(total)}`], ...tabs]} />
+        {list.unseen > 0 ? (
+          <button class="link" onClick={showNew}>
+            {exact(list.unseen)} new
+          </button>
+        ) : (
+          !open && <span class="soft desktop-only">Looking does not receive.</span>
+        )}
+        {queue.can.bodies && <Search label="Find in bodies and attributes" />}
+        {!open && <Order order={order} from={sent_from} />}
+      </div>
+      <MessageTable
+        list={list}
+        rows={rows}
+        caption={`Messages, ${order} first`}
+        current={open}
+        hold={!!open}
+        empty={empty}
+        link={row => here({}, queuePath(queue.name, row.id))}
+        markName="State"
+        mark={row =>
+          row.gone ? (
+            <Icon name="deleted" label={`gone ${row.gone}`} />
+          ) : (
+            <Icon name={row.state} tone={TONES[row.state]} label={STATES[row.state].toLowerCase()} />
+          )
+        }
+        columns={
+          <>
+            {hasGroups && (
+              <th class="group not-phone" title="MessageGroupId">
+                Group
+              </th>
+            )}
+            <th class="received" title="ApproximateReceiveCount">
+              Received
+            </th>
+            <th class="num" title="SentTimestamp">
+              Sent
+            </th>
+          </>
+        }
+        cells={row => (
+          <>
+            {hasGroups && <td class="not-phone soft cut">{row.group}</td>}
+            <td class="received">
+              {row.gone ? 'gone' : <Receives n={row.receives} max={queue.dead_letters?.max_receives} />}
+            </td>
+            <td class="num soft">
+              <Time short at={row.sent} />
+            </td>
+          </>
+        )}
+      />
+    </section>
+  )
+}
+
+function Order({ order, from }: { order: string; from?: string }) {
+  const show = (order: string, at?: number) =>
+    go(filtered({ order, sent_from: at && new Date(at - (at % 60_000)).toISOString() }), 'replace')
+  const local = (at: Date) =>
+    new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
+  return (
+    <>
+      <Select
+        label="Order"
+        value={from ? 'time' : order}
+        options={Object.entries(ORDERS)}
+        set={order => (order === 'time' ? show('', now.get() - 600_000) : show(order))}
+      />
+      {from && (
+        <Input
+          type="datetime-local"
+          aria-label="Sent from"
+          value={local(new Date(from))}
+          set={text => Date.parse(text) && show('', Date.parse(text))}
+        />
+      )}
+    </>
+  )
+}

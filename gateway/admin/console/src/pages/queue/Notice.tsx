@@ -1,0 +1,80 @@
+import { openSettings } from '../../dialogs/Dialog'
+import { Settings } from '../../dialogs/Settings'
+import { Age, Sentence } from '../../parts/figures'
+import { dialog } from '../../state/frame'
+import { href, queuePath } from '../../state/route'
+import { count, period, some } from '../../text/format'
+import { commonest, useShared } from '../triage/Shared'
+import { causeOf, MAX_RETENTION, type Queue } from './queue'
+
+/** What is wrong with a queue, and what can be done about it from here. */
+export function Notice({ queue }: { queue: Queue }) {
+  const { name, notice, can, settings, dead_letters } = queue
+  if (!notice) return null
+  const cause = causeOf(queue)
+  const fails = notice.code === 'failing' || notice.code === 'dead_letters'
+  const pilesUp = ['nobody_receives', 'expiring', 'too_slow'].includes(notice.code)
+  const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retention: MAX_RETENTION }} />)
+
+  return (
+    <div class="note above-2 remedies">
+      <p>
+        <Sentence text={notice.text} />{' '}
+        {fails && can.bodies && !!dead_letters?.count && <Clue from={name} letters={dead_letters.queue} />}
+        {notice.code === 'failing' &&
+          !dead_letters &&
+          `A receiver has ${period(settings.visibility_timeout ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
+        {notice.code === 'nobody_receives' && <Absent queue={queue} />}
+      </p>
+      {cause && (
+        <a class="button" href={href(cause.path)}>
+          {cause.label}
+        </a>
+      )}
+      {!cause && !pilesUp && can.configure && (
+        <button onClick={() => openSettings(name)}>Change the settings</button>
+      )}
+      {pilesUp && can.configure && settings.retention !== MAX_RETENTION && (
+        <button onClick={keepLonger}>Keep for 14 days</button>
+      )}
+      {pilesUp && can.edit && !queue.is_dead_letter_queue && (
+        <a class="button" href={href(queuePath(name), { as: 'triage', all: true })}>
+          Move to another queue
+        </a>
+      )}
+      {!cause && notice.code !== 'expiring' && can.operate && (
+        <a class="button" href={href('/calls', { find: name })}>
+          See its calls
+        </a>
+      )}
+    </div>
+  )
+}
+
+function Absent({ queue }: { queue: Queue }) {
+  const receivers = queue.callers
+    .filter(caller => caller.last_receive)
+    .map(({ name, address }) => (name ? `${name} at ${address}` : address))
+  return (
+    <>
+      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its receiver'} again.{' '}
+      {queue.first_expires && (
+        <>
+          The first message expires in <Age ahead at={queue.first_expires} />.
+        </>
+      )}
+    </>
+  )
+}
+
+/** What most of a queue's dead letters have in common. */
+function Clue({ from, letters }: { from: string; letters: string }) {
+  const clue = commonest(useShared(letters, { from: [from] }).data)
+  if (!clue) return null
+  return (
+    <>
+      {count(clue.count, 'dead letter has', 'dead letters have')}{' '}
+      <a href={href(queuePath(letters), { where: clue.where })}>{clue.text}</a>.
+    </>
+  )
+}

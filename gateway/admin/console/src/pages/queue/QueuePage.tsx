@@ -1,0 +1,104 @@
+import { api, isNotFound } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { useChanges } from '../../api/useChanges'
+import { Purge } from '../../dialogs/Destroy'
+import { openSend } from '../../dialogs/Dialog'
+import { NewQueue } from '../../dialogs/NewQueue'
+import { Announce } from '../../parts/Announce'
+import { Head } from '../../parts/Head'
+import { Failure, Pending } from '../../parts/states'
+import { Tasks } from '../../parts/Tasks'
+import { dialog, status } from '../../state/frame'
+import { here, href, param, queuePath } from '../../state/route'
+import { count, day, figure } from '../../text/format'
+import { Message } from '../message/Message'
+import { Triage } from '../triage/Triage'
+import { About } from './About'
+import { Flow } from './Flow'
+import { Messages } from './Messages'
+import { Notice } from './Notice'
+import type { Queue } from './queue'
+import { ViewTabs } from './ViewTabs'
+
+/** A queue, with or without an open message. Both share the list, so it keeps its rows. */
+export function QueuePage({ name, id }: { name: string; id?: string }) {
+  const { data, error } = useChanges({ view: 'queue', queue: name })
+  if (data?.gone || isNotFound(error)) return <NoQueue name={name} />
+  const queue = data?.queue
+  if (!queue) return <Pending error={error} />
+  const view = param('as') ?? (queue.is_dead_letter_queue ? 'triage' : 'queue')
+
+  return (
+    <>
+      <Announce queues={[queue]} />
+      <Failure error={error} />
+      {view === 'triage' && !id ? (
+        <Triage queue={queue} />
+      ) : (
+        <>
+          {id ? (
+            <Head title={name} up={here({}, queuePath(name))} about={inShort(queue)} />
+          ) : (
+            <Top queue={queue} />
+          )}
+          <div class={id ? 'split open' : 'split'}>
+            <Messages queue={queue} open={id} />
+            {id ? <Message queue={queue} id={id} /> : <About queue={queue} />}
+          </div>
+        </>
+      )}
+    </>
+  )
+}
+
+const inShort = ({ waiting, in_flight, dead_letters }: Queue) =>
+  `${figure(waiting)} waiting, ${figure(in_flight)} in flight` +
+  (dead_letters ? `, ${count(dead_letters.count, 'dead letter')}` : '')
+
+function Top({ queue }: { queue: Queue }) {
+  const { name, can, on_hold } = queue
+  const { run, error } = useAction()
+  const toggleHold = () =>
+    run(async () => {
+      await api('patch', '/api/queues/{name}', { name, body: { on_hold: !on_hold } })
+      return on_hold ? `${name} delivers again.` : `${name} is on hold.`
+    })
+  return (
+    <>
+      <Head
+        title={name}
+        about={`${queue.kind === 'fifo' ? 'FIFO' : 'standard'}, made ${day(queue.created, 'long')}`}
+      >
+        {queue.is_dead_letter_queue && <ViewTabs queue={queue} current="queue" />}
+        {can.send && <button onClick={openSend}>Send a message</button>}
+        {can.configure && (
+          <button onClick={toggleHold}>{on_hold ? 'Release the hold' : 'Put on hold'}</button>
+        )}
+        {can.purge && <button onClick={() => dialog.set(<Purge queue={queue} />)}>Purge</button>}
+      </Head>
+      <Failure error={error} />
+      {on_hold && (
+        <p class="note calm above-2">
+          It is on hold: sends are stored, receives get nothing. Messages still expire.
+        </p>
+      )}
+      <Notice queue={queue} />
+      <Tasks queue={name} version={queue} />
+      <Flow queue={queue} />
+    </>
+  )
+}
+
+const NoQueue = ({ name }: { name: string }) => (
+  <>
+    <Head title={`There is no queue ${name}`}>
+      {status.get()?.can.create && (
+        <button onClick={() => dialog.set(<NewQueue name={name} />)}>Make it</button>
+      )}
+    </Head>
+    <p class="above-2">
+      It was deleted or never made, or it is in another region or account.{' '}
+      <a href={href('/')}>See all queues</a>
+    </p>
+  </>
+)

@@ -1,0 +1,85 @@
+import { useMemo, useRef, useState } from 'preact/hooks'
+import { api, urlOf, type Query, type Schema } from '../../api/client'
+import { useLoad, type Load } from '../../api/useLoad'
+import { PAGE } from '../../parts/Pager'
+import { sizeOf, type Queue } from './queue'
+
+type ListQuery = Query<'/api/queues/{name}/messages'>
+
+/** A row that is `gone` has left the queue, or at least this list. */
+export type Row = Schema['MessageRow'] & { gone?: 'from the queue' | 'from this list' }
+
+export interface Page {
+  rows: Row[]
+  scanned: number
+  of: number
+  next?: string
+  /** The page's own time when this load began. */
+  started: number
+  /** The same until the list is loaded anew: the queue's size and the sends seen at that time. */
+  origin: { size: number; sends: number }
+  /** Keeps new messages off the top of a long list. */
+  pin?: string
+}
+
+/** A search that looked at more messages is not repeated unasked. */
+export const CHEAP_SCAN = 20_000
+
+/** Fills a page. The server looks in short steps, each of which may find nothing. */
+async function fill(name: string, query: ListQuery, origin: Page['origin'], signal: AbortSignal, { report }: Load<Page>) {
+  let page: Page = { rows: [], scanned: 0, of: 0, next: query.after, started: performance.now(), origin }
+  for (;;) {
+    const step = await api('get', '/api/queues/{name}/messages', {
+      name,
+      query: { ...query, after: page.next, limit: PAGE - page.rows.length },
+      signal,
+    })
+    page = {
+      ...page,
+      rows: [...page.rows, ...step.messages],
+      scanned: page.scanned + step.scanned,
+      of: step.of,
+      next: step.next,
+    }
+    if (!page.next || page.rows.length >= PAGE) return page
+    await report(page)
+  }
+}
+
+/** Keeps one page of a queue's messages fresh. `sends` counts the sends that the page has seen. */
+export function useMessages(queue: Queue, query: ListQuery, sends = 0) {
+  const { name } = queue
+  const [reloads, setReloads] = useState(0)
+  const present = useRef({ size: 0, sends })
+  present.current = { size: sizeOf(queue), sends }
+
+  async function load(signal: AbortSignal, context: Load<Page>): Promise<Page> {
+    const { origin = present.current, pin } = context.last ?? {}
+    const pinned = pin && (await fill(name, { ...query, after: pin }, origin, signal, context))
+    if (pinned && pinned.next) return { ...pinned, pin }
+    const page = await fill(name, query, origin, signal, context)
+    if (query.order !== 'newest' || query.after || !page.next) return page
+    Object.assign(origin, present.current)
+    return { ...page, pin: String(BigInt(page.rows[0]!.id) + 1n) }
+  }
+
+  const list = useLoad([name, query, reloads], load, {
+    version: useMemo(() => ({}), [queue, sends]),
+    rest: page =>
+      page.scanned > CHEAP_SCAN ? Infinity : page.next ? 1000 + page.scanned : 250 + page.scanned,
+  })
+  const page = list.phase === 'done' ? list.data : undefined
+  const isWhole = !!page && !page.next && !query.after
+  const takesNew = !page || (isWhole && page.scanned <= CHEAP_SCAN)
+  return {
+    ...list,
+    isWhole,
+    /** How many messages have come that the list does not show. */
+    unseen: takesNew ? 0 : Math.max(sends - page.origin.sends, sizeOf(queue) - page.origin.size),
+    reload: () => setReloads(reloads + 1),
+    pageURL: (after: string) =>
+      urlOf('/api/queues/{name}/messages', { name, query: { ...query, after, limit: PAGE } }),
+  }
+}
+
+export type List = ReturnType<typeof useMessages>

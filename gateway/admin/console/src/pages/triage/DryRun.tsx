@@ -1,0 +1,60 @@
+import { Sentence } from '../../parts/figures'
+import { Point } from '../../parts/states'
+import { count, exact } from '../../text/format'
+import type { Plan } from './usePlan'
+
+interface Props {
+  plan: Plan
+  /** Each goes to where it came from. */
+  back: boolean
+  tried: boolean
+  /** The one that was tried was deleted by a receiver. */
+  works: boolean
+}
+
+/** What a resend would do. */
+export const DryRun = ({ plan, back, tried, works }: Props) => (
+  <div class="explanation above-4">
+    <h3>{tried ? 'The others are still here.' : 'Nothing is sent yet.'} This would happen:</h3>
+    <ul>
+      {plan.matched === 0 && <Point warning>Nothing: none matches.</Point>}
+      {plan.targets.map(({ queue, count: n }) => (
+        <Point>
+          {count(n, 'goes', 'go')} {back && 'back '}to {queue}, as{' '}
+          {n === 1 ? 'a new message' : 'new messages'} with no receives
+        </Point>
+      ))}
+      {plan.example && plan.changed > 0 && (
+        <Point>
+          {count(plan.changed, 'body changes', 'bodies change')}:
+          <code class="dead">− {plan.example.before}</code>
+          <code class="flight">+ {plan.example.after}</code>
+        </Point>
+      )}
+      <LeftOut plan={plan} />
+      {plan.targets.map(({ queue, notice }) => {
+        const fails = notice?.code === 'failing'
+        return (
+          notice && (
+            <Point warning>
+              {queue} {fails ? 'still fails' : 'needs you'}. <Sentence text={notice.text} />
+              {fails &&
+                !works &&
+                ` Unless ${plan.changed ? 'the change helps' : 'the cause is gone'}, they will be back here.`}
+            </Point>
+          )
+        )
+      })}
+    </ul>
+  </div>
+)
+
+export const LeftOut = ({ plan }: { plan: Plan }) => (
+  <>
+    {plan.left_out.map(({ count: n, text }) => (
+      <Point warning>
+        {exact(n)} left out: {text}
+      </Point>
+    ))}
+  </>
+)

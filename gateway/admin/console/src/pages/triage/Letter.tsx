@@ -1,0 +1,99 @@
+import { useEffect, useRef } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { Send } from '../../dialogs/Send'
+import { draftOf } from '../../dialogs/sending'
+import { Body } from '../../parts/Body'
+import { DeleteButton } from '../../parts/controls'
+import { QueueLink, Time } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
+import { Failure } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { href, queuePath } from '../../state/route'
+import { count, some } from '../../text/format'
+import { useMessage } from '../message/useMessage'
+import type { Queue } from '../queue/queue'
+
+interface Props {
+  queue: Queue
+  id: string
+  /** The reader asked for this one. Otherwise it is just the newest. */
+  opened: boolean
+  close(): void
+  choose?(): void
+}
+
+/** One dead letter, beside the list. */
+export function Letter({ queue, id, opened, close, choose }: Props) {
+  const { name, can } = queue
+  const { message, gone, error } = useMessage(queue, id)
+  const action = useAction()
+  const top = useRef<HTMLDivElement>(null)
+  useEffect(() => void (opened && top.current?.scrollIntoView({ block: 'nearest' })), [id, opened])
+
+  const remove = (id: string) =>
+    action.run(async () => {
+      await api('delete', '/api/queues/{name}/messages/{id}', { name, id })
+      close()
+      return 'Deleted.'
+    })
+  const edit = (letter: Schema['Message']) =>
+    dialog.set(
+      <Send
+        to={letter.source ?? ''}
+        draft={draftOf(letter)}
+        replaces={{ name, id: letter.id }}
+        onSent={close}
+      />,
+    )
+
+  return (
+    <>
+      <div class="line" ref={top}>
+        <h2 class="mono grow">{message?.message_id ?? `Message ${id}`}</h2>
+        {opened && (
+          <button class="plain" data-key="Escape" aria-label="Close" onClick={close}>
+            <Icon name="close" />
+          </button>
+        )}
+      </div>
+      {gone && <p class="above-1">It is not in {name} any more.</p>}
+      {message && !gone && (
+        <>
+          <p class="soft above-1 below-4">
+            <Story message={message} />{' '}
+            <a href={href(queuePath(name, message.id), { order: 'newest' })}>See what happened</a>
+          </p>
+          <Body message={message} />
+          {can.edit && (
+            <div class="bar above-4">
+              {choose && <button onClick={choose}>Choose it</button>}
+              {can.bodies && <button onClick={() => edit(message)}>Edit and resend</button>}
+              <span class="push">
+                <DeleteButton key={message.id} onDelete={() => remove(message.id)} />
+              </span>
+            </div>
+          )}
+        </>
+      )}
+      <Failure error={action.error ?? error} />
+    </>
+  )
+}
+
+function Story({ message: { source, sent, receives, events } }: { message: Schema['Message'] }) {
+  const receivers = [...new Set(events.flatMap(event => (event.what === 'received' && event.who) || []))]
+  return (
+    <>
+      Sent{' '}
+      {source && (
+        <>
+          to <QueueLink name={source} />
+        </>
+      )}{' '}
+      at <Time at={sent} />.
+      {receives > 0 &&
+        ` Received ${count(receives, 'time')}${receivers.length ? `, by ${some(receivers)},` : ''} and never deleted.`}
+    </>
+  )
+}

@@ -1,0 +1,165 @@
+import { useEffect, useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { fieldsOf } from '../../body/fields'
+import { DeleteChosen } from '../../dialogs/Destroy'
+import { Field, Input, Select } from '../../parts/controls'
+import { QueuePicker } from '../../parts/QueuePicker'
+import { Failure, Searching } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { age, count, exact, some } from '../../text/format'
+import type { Queue } from '../queue/queue'
+import type { Row } from '../queue/useMessages'
+import { DryRun } from './DryRun'
+import { Trial, useTrial } from './Trial'
+import { choice, usePlan, type Chosen } from './usePlan'
+
+const RATES = [1, 10, 50, 500]
+const DEFAULT_RATE = 50
+
+interface Props {
+  queue: Queue
+  chosen: Chosen
+  /** One of the chosen, for the names and values of fields. */
+  sample?: Row
+  /** Tells how many the dry run found. */
+  onCount(matched?: number): void
+  onDone(): void
+}
+
+export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
+  const { name } = queue
+  const [to, setTo] = useState('')
+  const [rate, setRate] = useState(DEFAULT_RATE)
+  const [edited, setChange] = useState<Schema['FieldChange']>()
+  const { run, error } = useAction()
+
+  // The field that the letters were chosen by is the likeliest to need a change.
+  const fields = [...fieldsOf(sample?.start ?? '')].filter(([path]) => /^[^.]+(\.\D[^.]*)?$/.test(path))
+  const [suspect = ''] = fields.find(field => chosen.where?.includes(field.join('='))) ?? []
+  const change = edited ?? { path: suspect, value: '' }
+  const paths = [...new Set(['', ...fields.map(([path]) => path), change.path])]
+
+  const request = {
+    ...choice(chosen),
+    to: to || undefined,
+    set: change.path && change.value ? change : undefined,
+  }
+  const hasTarget = to || queue.is_dead_letter_queue
+  const dryRun = usePlan('resend', name, hasTarget ? request : undefined, queue)
+  const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
+  const n = plan?.count ?? 0
+  const isReady = dryRun.phase === 'done' && n > 0
+  const trial = useTrial(JSON.stringify(request))
+  const works = trial.task?.outcome === 'deleted'
+  const matched = plan?.matched
+  useEffect(() => {
+    onCount(matched)
+    return () => onCount()
+  }, [matched])
+
+  // What goes is what the dry run saw: later arrivals stay.
+  const post = (how: Schema['Resend']) =>
+    api('post', '/api/queues/{name}/resend', { name, body: { ...request, until: plan?.until, ...how } })
+  const tryOne = () =>
+    isReady &&
+    run(async () => {
+      const { task } = await post({ first: true })
+      if (!task) return 'None of them could be sent.'
+      trial.follow(task)
+    })
+  const resend = () =>
+    isReady &&
+    run(async () => {
+      const done = await post({ expect: n, rate: rate || undefined })
+      onDone()
+      const where = some(
+        plan!.targets.map(target => target.queue),
+        2,
+      )
+      return done.task
+        ? `${count(n, 'is', 'are')} on the way to ${where}.`
+        : `Resent ${exact(done.count)} to ${where}.`
+    })
+  const speeds = RATES.map(
+    rate => [String(rate), `${rate} a second${n ? `, takes ${age(Math.ceil(n / rate))}` : ''}`] as const,
+  )
+
+  return (
+    <>
+      <h2>Resend {plan && exact(n)}</h2>
+      <Field label="To">
+        <QueuePicker
+          empty={queue.is_dead_letter_queue ? 'where each came from' : 'Choose a queue'}
+          partnerOf={name}
+          value={to}
+          set={setTo}
+        />
+      </Field>
+      {paths.length > 1 && (
+        <div class="field" role="group" aria-labelledby="change">
+          <span id="change">Change before sending</span>
+          <div class="line">
+            <Select
+              label="Field"
+              class={change.path ? '' : 'grow'}
+              value={change.path}
+              options={paths.map(path => [path, path || 'nothing'] as const)}
+              set={path => setChange({ path, value: '' })}
+            />
+            {change.path && (
+              <>
+                to{' '}
+                <Input
+                  class="mono grow"
+                  aria-label="New value"
+                  placeholder="no change"
+                  value={change.value}
+                  set={value => setChange({ ...change, value })}
+                />
+              </>
+            )}
+          </div>
+        </div>
+      )}
+      <Field label="Speed">
+        <Select
+          value={String(rate)}
+          options={[...speeds, ['0', 'as fast as possible']]}
+          set={rate => setRate(Number(rate))}
+        />
+      </Field>
+      {hasTarget && <Searching search={dryRun} found={dryRun.data?.matched} />}
+      {plan && (plan.matched > 0 || !trial.task) && (
+        <DryRun plan={plan} back={!to} tried={!!trial.task} works={works} />
+      )}
+      <ul role="status">{trial.task && <Trial task={trial.task} />}</ul>
+      <Failure error={error ?? trial.error} />
+      <div class="bar above-4">
+        <button
+          class="main"
+          data-key="r"
+          aria-disabled={!isReady || trial.isOpen}
+          onClick={trial.isOpen ? undefined : works ? resend : tryOne}
+        >
+          {works
+            ? `Resend the other ${exact(n)}`
+            : trial.task && !trial.isOpen
+              ? 'Try another'
+              : 'Try one first'}
+        </button>
+        {!works && (
+          <button aria-disabled={!isReady} onClick={resend}>
+            Resend {plan && exact(n)}
+          </button>
+        )}
+        <button
+          class="destroy push"
+          onClick={() => dialog.set(<DeleteChosen queue={queue} chosen={chosen} onDone={onDone} />)}
+        >
+          Delete
+        </button>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,105 @@
+import { api, type Schema } from '../../api/client'
+import { useLoad, type Loaded } from '../../api/useLoad'
+import { Chart, minuteAt, MINUTES, pointed } from '../../parts/Chart'
+import { Failure, Loading } from '../../parts/states'
+import { filtered, go, route } from '../../state/route'
+import { useStore } from '../../state/store'
+import { exact } from '../../text/format'
+import type { Queue } from '../queue/queue'
+import type { Chosen } from './usePlan'
+
+type Field = Schema['SharedField']
+
+export const useShared = (name: string, query: Omit<Chosen, 'ids'>, version?: unknown) =>
+  useLoad<Schema['Shared']>(
+    [name, query],
+    signal => api('get', '/api/queues/{name}/shared', { name, query, signal }),
+    { version, rest: shared => 2000 + 2 * shared.sampled },
+  )
+
+const labelOf = ({ kind, path }: Field) => kind === 'source' ? 'came from' : path.replace(/^attribute:/, 'attribute ')
+
+/** The parameter of the URL and of the API that selects a field's value. */
+function selector({ kind, path }: Field, value: string) {
+  if (kind === 'source') return { name: 'from', term: value }
+  return { name: 'where', term: `${path}=${value}` }
+}
+
+/** Returns the value that most messages have, if more than half do. One that sets them apart tells more. */
+export function commonest(shared?: Schema['Shared']) {
+  if (!shared || shared.sampled < 3) return
+  const fields = shared.fields.filter(
+    field => field.kind !== 'source' && (field.values[0]?.count ?? 0) > shared.sampled / 2,
+  )
+  const field =
+    fields.find(({ values }) => values.length > 1 && values[0]!.count > 0.9 * shared.sampled) ?? fields[0]
+  const top = field?.values[0]
+  return top && { ...top, text: `${labelOf(field)} ${top.value}`, where: selector(field, top.value).term }
+}
+
+/** What the messages have in common. A click filters and chooses. */
+export function Shared({
+  queue,
+  shared: { data, error },
+}: {
+  queue: Queue
+  shared: Loaded<Schema['Shared']>
+}) {
+  const at = useStore(pointed)
+  const arrivals = queue.is_dead_letter_queue ? queue.history.arrived : queue.history.sent
+  return (
+    <aside aria-label="What they share">
+      <h2>What they share</h2>
+      <Chart bars values={arrivals} least={1} tone="dead" label="Arrivals a minute in the last hour" />
+      <p class="bar soft">
+        {at === undefined ? (
+          <>
+            <span class="grow">{minuteAt(0)}</span>
+            {minuteAt(MINUTES - 1)}
+          </>
+        ) : (
+          `${exact(arrivals?.[at] ?? 0)} arrived at ${minuteAt(at)}`
+        )}
+      </p>
+      {data?.fields.map(field => (
+        <fieldset key={field.kind + field.path}>
+          <legend class="cut">
+            {labelOf(field)}
+          </legend>
+          {field.values.map(value => (
+            <Share key={value.value} {...value} field={field} of={data.sampled} />
+          ))}
+        </fieldset>
+      ))}
+      {data?.fields.length === 0 && <p class="soft above-4">No field has a value that they share.</p>}
+      {data && data.sampled < data.of && (
+        <p class="soft above-4">
+          Counted in {exact(data.sampled)} of {exact(data.of)}. A click chooses among all.
+        </p>
+      )}
+      {queue.can.bodies ? (
+        !data && !error && <Loading />
+      ) : (
+        <p class="soft above-4">Values need the permission queue:Peek.</p>
+      )}
+      <Failure error={error} />
+    </aside>
+  )
+}
+
+function Share({ field, value, count, of }: { field: Field; value: string; count: number; of: number }) {
+  const { name, term } = selector(field, value)
+  const terms = route.get().params.getAll(name)
+  const checked = terms.includes(term)
+  const toggle = () =>
+    go(filtered({ letter: '', [name]: checked ? terms.filter(other => other !== term) : [...terms, term] }))
+  return (
+    <label class="check share" style={{ backgroundSize: `${(100 * count) / of}%` }}>
+      <input type="checkbox" checked={checked} onChange={toggle} />
+      <span class="cut grow" title={value}>
+        {value || '""'}
+      </span>{' '}
+      {exact(count)}
+    </label>
+  )
+}

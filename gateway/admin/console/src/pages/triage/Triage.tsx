@@ -1,0 +1,215 @@
+import { useState } from 'preact/hooks'
+import type { Schema } from '../../api/client'
+import { openSend } from '../../dialogs/Dialog'
+import { Export } from '../../dialogs/Export'
+import { Search } from '../../parts/controls'
+import { Age, Time } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Tasks } from '../../parts/Tasks'
+import { dialog } from '../../state/frame'
+import { filtered, go, here, href, param, route } from '../../state/route'
+import { count, exact, some } from '../../text/format'
+import { MessageTable } from '../queue/MessageTable'
+import { Notice } from '../queue/Notice'
+import { nounOf, sizeOf, type Queue } from '../queue/queue'
+import { useMessages } from '../queue/useMessages'
+import { ViewTabs } from '../queue/ViewTabs'
+import { Letter } from './Letter'
+import { Resend } from './Resend'
+import { commonest, Shared, useShared } from './Shared'
+import { useChoice } from './useChoice'
+import { isFilter } from './usePlan'
+
+const NO_FILTER = { find: '', from: '', where: '', all: '', letter: '' }
+
+/** Dead letters: what they share, which are chosen, and what a resend would do. */
+export function Triage({ queue }: { queue: Queue }) {
+  const { name, can, first_expires, sources } = queue
+  const { params } = route.get()
+  const filter = { find: param('find'), from: params.getAll('from'), where: params.getAll('where') }
+  const list = useMessages(queue, { ...filter, order: 'newest', after: param('after') })
+  const shared = useShared(name, {}, queue)
+  const choice = useChoice(filter)
+  const [planned, setPlanned] = useState<number>()
+
+  const total = sizeOf(queue)
+  const noun = nounOf(queue)
+  const rows = list.data?.rows ?? []
+  const chosen = can.edit ? choice.chosen : undefined
+  const matching = isFilter(filter) ? (list.isWhole ? rows.length : planned) : total
+  const howMany = chosen?.ids?.length ?? matching
+  const opened = param('letter')
+  const letter = opened ?? (chosen ? undefined : rows[0]?.id)
+  const closeLetter = () => opened && go(here({ letter: '' }), 'replace')
+
+  const toggle: typeof choice.toggle = (...row) => {
+    choice.toggle(...row)
+    closeLetter()
+  }
+  function toggleAll() {
+    choice.setAll(!chosen)
+    closeLetter()
+  }
+  function finish() {
+    choice.setAll(false)
+    go(filtered(NO_FILTER), 'replace')
+    document.querySelector('h1')?.focus()
+  }
+  const chosenText = howMany === undefined ? 'All that match are chosen' : `${exact(howMany)} chosen`
+  const showAll = (
+    <a class="button link" href={filtered(NO_FILTER)}>
+      Show all {exact(total)}
+    </a>
+  )
+
+  return (
+    <>
+      <Head
+        title={total ? count(total, noun) : `No ${noun}s`}
+        about={
+          <>
+            in {name}.{' '}
+            {first_expires && (
+              <>
+                The first expires in <Age ahead at={first_expires} />.
+              </>
+            )}
+          </>
+        }
+      >
+        <ViewTabs queue={queue} current="triage" />
+        {can.bodies && total > 0 && (
+          <button
+            onClick={() =>
+              dialog.set(<Export queue={queue} chosen={chosen ?? (isFilter(filter) ? filter : undefined)} />)
+            }
+          >
+            Export
+          </button>
+        )}
+        {can.send && (
+          <button class="not-phone" onClick={openSend}>
+            Send a message
+          </button>
+        )}
+      </Head>
+      {queue.is_dead_letter_queue && total > 0 && (
+        <>
+          <Notice queue={queue} />
+          <Arrivals shared={shared.data} />
+        </>
+      )}
+      <Tasks queue={name} version={queue} />
+      {total === 0 && !chosen ? (
+        <p class="above-4">
+          {sources.length > 0 && `What fails too often in ${some(sources, 3)} shows up here. `}
+          <a href={href('/')}>See all queues</a>
+        </p>
+      ) : (
+        <div class="triage">
+          <Shared queue={queue} shared={shared} />
+          <section aria-label="Messages">
+            <div class="bar">
+              <div class="bar loose grow">
+                {can.edit && (
+                  <label class="check">
+                    <input
+                      type="checkbox"
+                      checked={!!chosen}
+                      indeterminate={!!chosen?.ids}
+                      onChange={toggleAll}
+                    />
+                    <b>
+                      {chosen
+                        ? chosenText
+                        : `Choose all ${matching === undefined ? 'that match' : exact(matching)}`}
+                    </b>
+                  </label>
+                )}
+                {isFilter(filter) && rows.length > 0 && showAll}
+                {list.unseen > 0 && !param('after') && (
+                  <button class="link" onClick={list.reload}>
+                    {exact(list.unseen)} new
+                  </button>
+                )}
+              </div>
+              {can.bodies && <Search label="Find in bodies and attributes" />}
+            </div>
+            <MessageTable
+              list={list}
+              rows={rows}
+              caption={`The ${noun}s, newest first`}
+              current={letter}
+              link={row => here({ letter: row.id })}
+              markName="Chosen"
+              mark={(row, shown) =>
+                can.edit &&
+                !row.gone && (
+                  <label class="check">
+                    <input
+                      type="checkbox"
+                      aria-label={`Choose ${row.message_id}`}
+                      checked={choice.has(row.id)}
+                      onClick={event => toggle(row.id, shown, event.shiftKey)}
+                    />
+                  </label>
+                )
+              }
+              columns={<th class="num">Arrived</th>}
+              cells={row => (
+                <td class="num soft">{row.gone ? 'gone' : <Time short at={row.arrived ?? row.sent} />}</td>
+              )}
+              empty={
+                <>
+                  None of {exact(total)} has{' '}
+                  {filter.find ? `“${filter.find}” in its body or attributes` : 'that'}. {showAll}
+                </>
+              }
+            />
+          </section>
+          <aside class="panel" aria-label={letter ? `One ${noun}` : 'Resend'}>
+            {letter && (
+              <Letter
+                queue={queue}
+                id={letter}
+                opened={!!opened}
+                close={closeLetter}
+                choose={choice.has(letter) ? undefined : () => toggle(letter, rows)}
+              />
+            )}
+            {chosen && (
+              <div hidden={!!letter}>
+                <Resend
+                  queue={queue}
+                  chosen={chosen}
+                  sample={rows.find(row => choice.has(row.id))}
+                  onCount={setPlanned}
+                  onDone={finish}
+                />
+              </div>
+            )}
+          </aside>
+        </div>
+      )}
+    </>
+  )
+}
+
+function Arrivals({ shared }: { shared?: Schema['Shared'] }) {
+  if (!shared?.recent || !shared.since) return null
+  const clue = commonest(shared)
+  const recent = exact(shared.recent)
+  return (
+    <p class="note above-2">
+      {shared.sampled < shared.of && 'At least '}
+      {recent} of them arrived since <Time precision="min" at={shared.since} />
+      {clue && (clue.recent ?? 0) > 1 && (
+        <>
+          , and {clue.recent === shared.recent ? `those ${recent}` : `${exact(clue.recent!)} of those`} share{' '}
+          <b>{clue.text}</b>
+        </>
+      )}
+      .
+    </p>
+  )
+}

@@ -1,0 +1,41 @@
+import { api, type Schema } from '../../api/client'
+import { useLoad, type Load } from '../../api/useLoad'
+import { TYPING_MS } from '../../parts/controls'
+import { CHEAP_SCAN } from '../queue/useMessages'
+
+export type Plan = Schema['Plan']
+
+/** Messages by their ids, or all that match a filter. */
+export type Chosen = Pick<Schema['Delete'], 'ids' | 'find' | 'from' | 'where'>
+
+export const isFilter = ({ find, from, where }: Chosen) => !!(find || from?.length || where?.length)
+
+/** The API takes no empty filter for "all": that must be said. */
+export const choice = (chosen: Chosen): Schema['Delete'] =>
+  chosen.ids || isFilter(chosen) ? chosen : { all: true }
+
+/** Makes the dry run of a request, which over many messages takes several steps. */
+export function usePlan(
+  verb: 'resend' | 'delete',
+  name: string,
+  request: Schema['Resend'] | undefined,
+  version?: unknown,
+) {
+  async function load(signal: AbortSignal, { report }: Load<Plan>) {
+    for (let after: string | undefined; ;) {
+      const plan = await api('post', `/api/queues/{name}/${verb}`, {
+        name,
+        body: { ...request, dry_run: true, after },
+        signal,
+      })
+      if (!plan.next) return plan
+      after = plan.next
+      await report(plan)
+    }
+  }
+  return useLoad(request && [verb, name, request], load, {
+    version,
+    delay: TYPING_MS,
+    rest: plan => (plan.scanned > CHEAP_SCAN ? Infinity : 2000 + plan.scanned),
+  })
+}

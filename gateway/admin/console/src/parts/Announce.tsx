@@ -1,0 +1,19 @@
+import { useMemo } from 'preact/hooks'
+import type { Schema } from '../api/client'
+import { Sentence } from './figures'
+
+/** Reads a notice aloud when it appears, and not again when only its figures change. */
+export function Announce({ queues }: { queues: Pick<Schema['Queue'], 'name' | 'notice'>[] }) {
+  const keyOf = (queue: (typeof queues)[number]) => `${queue.name} ${queue.notice?.code}`
+  const atFirst = useMemo(() => new Set(queues.map(keyOf)), [])
+  const news = queues.filter(queue => queue.notice && !atFirst.has(keyOf(queue))).slice(0, 3)
+  const text = useMemo(
+    () => news.map(queue => `${queue.name}: ${queue.notice?.text}`).join(' '),
+    [news.map(keyOf).sort().join()],
+  )
+  return (
+    <div class="spoken" aria-live="polite">
+      <Sentence text={text} />
+    </div>
+  )
+}

@@ -1,0 +1,83 @@
+import { useMemo, useState } from 'preact/hooks'
+import { encode, hexLines } from '../body/binary'
+import { firstOf, plainLines } from '../body/lines'
+import { pretty } from '../body/pretty'
+import { count } from '../text/format'
+import { Code } from './Code'
+import { Switch } from './controls'
+import { Copy, saveFile } from './Copy'
+
+const FORMS = ['Pretty', 'As sent', 'Hex'] as const
+const FIRST_BYTES = 64 * 1024
+
+interface Content {
+  message_id: string
+  size: number
+  body?: string
+  fields?: string[]
+}
+
+/** A message's body, or what a reader without the right to bodies may know of it. */
+export function Body({ message: { message_id, size, body, fields } }: { message: Content }) {
+  if (body !== undefined) return <Forms key={message_id} name={message_id} body={body} />
+  return (
+    <>
+      <div class="bar">
+        <h2>Body</h2>
+        <span class="soft">{count(size, 'byte')}</span>
+      </div>
+      {!!fields?.length && <Code label="Field names" lines={fields.map(text => [{ text }])} />}
+      <p class="soft above-1">Values need the permission queue:Peek.</p>
+    </>
+  )
+}
+
+function Forms({ name, body }: { name: string; body: string }) {
+  const [form, setForm] = useState<(typeof FORMS)[number]>('Pretty')
+  const [showAll, setShowAll] = useState(false)
+  const bytes = useMemo(() => encode(body), [body])
+  const best = useMemo(() => pretty(body), [body])
+  const isLarge = bytes.length > FIRST_BYTES
+  const isCut = isLarge && !showAll
+  const lines = useMemo(() => {
+    if (form === 'Hex') return hexLines(isCut ? bytes.subarray(0, FIRST_BYTES) : bytes)
+    const all = form === 'Pretty' ? best.lines : plainLines(body)
+    return isCut ? firstOf(all, FIRST_BYTES) : all
+  }, [body, form, isCut])
+  const { file } = best
+
+  return (
+    <>
+      <div class="bar">
+        <h2>Body</h2>
+        <span class="soft grow">
+          {best.kind}, {count(bytes.length, 'byte')}
+        </span>
+        <Switch value={form} options={FORMS} set={setForm} />
+        <Copy label="Copy the body" text={() => body} />
+      </div>
+      <Code key={form} label="Body" lines={lines} wrap={form === 'As sent' || (form === 'Pretty' && !file)} />
+      {form === 'Pretty' && best.note && (
+        <p class="soft above-1">
+          {best.note}{' '}
+          {file && (
+            <button class="link" onClick={() => saveFile(`${name}.${file.extension}`, file.bytes)}>
+              Save
+            </button>
+          )}
+        </p>
+      )}
+      {isLarge && (
+        <p class="bar soft above-1">
+          {isCut ? 'The first 64 KB of' : 'All'} {count(bytes.length, 'byte')}.
+          <button class="link" onClick={() => setShowAll(isCut)}>
+            {isCut ? 'Show all' : 'Show less'}
+          </button>
+          <button class="link" onClick={() => saveFile(`${name}.txt`, bytes)}>
+            Save
+          </button>
+        </p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,65 @@
+import { useEffect, useMemo } from 'preact/hooks'
+import { now } from '../state/live'
+import { Store, useStore } from '../state/store'
+import { clock, figure } from '../text/format'
+
+export const MINUTES = 60
+const HEIGHT = 20
+
+/** The position that the reader points at. All charts of a page share it. */
+export const pointed = new Store<number | undefined>(undefined)
+
+/** The time of a position in a chart of the last hour. */
+export const minuteAt = (position: number) => clock(now.get() - (MINUTES - 1 - position) * 60_000, 'min')
+
+interface Props {
+  /** None stands for an hour of zeros. */
+  values?: number[]
+  label: string
+  /** Bars are for what happens, an area for what is there. */
+  bars?: boolean
+  /** The chart is at least this high, so that small changes look small. */
+  least?: number
+  tone?: string
+  /** Writes the value that is pointed at beside the chart. */
+  tells?: boolean
+}
+
+function outline(values: number[], least: number, bars?: boolean): string {
+  const top = Math.max(least, ...values)
+  const y = (value = 0) => (HEIGHT - 1 - ((HEIGHT - 2) * value) / top).toFixed(1)
+  if (bars)
+    return values.map((value, x) => (value ? `M${x}.15 ${HEIGHT}V${y(value)}h.65V${HEIGHT}z` : '')).join('')
+  // The area closes outside the picture, so that only its upper edge shows as a line.
+  const points = values.map((value, x) => `L${x}.5 ${y(value)}`).join('')
+  return `M-9 ${2 * HEIGHT}V${y(values[0])}${points}h9V${2 * HEIGHT}z`
+}
+
+export function Chart({ values, label, bars, least = 10, tone = '', tells }: Props) {
+  const series = values?.length ? values : Array<number>(MINUTES).fill(0)
+  const path = useMemo(() => outline(series, least, bars), [values, least, bars])
+  const at = useStore(pointed)
+  const leave = () => pointed.set(undefined)
+  useEffect(() => leave, [])
+
+  function point(event: PointerEvent) {
+    const { left, width } = (event.currentTarget as Element).getBoundingClientRect()
+    const position = Math.floor(((event.clientX - left) / width) * series.length)
+    pointed.set(Math.max(0, Math.min(series.length - 1, position)))
+  }
+
+  return (
+    <div class={`chart ${tone}`} onPointerMove={point} onPointerLeave={leave}>
+      <svg
+        viewBox={`0 0 ${series.length} ${HEIGHT}`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={label}
+      >
+        <path class={bars ? 'bars' : 'area'} d={path} />
+        {at !== undefined && <path class="cursor" d={`M${at}.5 0V${HEIGHT}`} />}
+      </svg>
+      {tells && at !== undefined && <span>{figure(series[at] ?? 0)}</span>}
+    </div>
+  )
+}

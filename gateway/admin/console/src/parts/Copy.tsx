@@ -1,0 +1,57 @@
+import { useEffect, useState } from 'preact/hooks'
+import { say } from '../state/frame'
+import { Icon } from './Icon'
+
+async function copy(text: string): Promise<boolean> {
+  try {
+    await navigator.clipboard.writeText(text)
+    return true
+  } catch {
+    // Pages over plain HTTP have no clipboard API.
+    const fill = (event: ClipboardEvent) => {
+      event.clipboardData?.setData('text/plain', text)
+      event.preventDefault()
+    }
+    document.addEventListener('copy', fill)
+    const copied = document.execCommand('copy')
+    document.removeEventListener('copy', fill)
+    return copied
+  }
+}
+
+/** A button that copies. Its label is only spoken unless it is `worded`. */
+export function Copy({ text, label, worded }: { text(): string; label: string; worded?: boolean }) {
+  const [copied, setCopied] = useState(false)
+  useEffect(() => {
+    if (!copied) return
+    const timer = setTimeout(() => setCopied(false), 2000)
+    return () => clearTimeout(timer)
+  }, [copied])
+
+  async function onClick() {
+    const done = await copy(text())
+    setCopied(done)
+    say(done ? 'Copied.' : 'The browser does not let this page copy.')
+  }
+  return (
+    <button
+      type="button"
+      class={worded ? '' : 'plain'}
+      aria-label={label}
+      title={worded ? undefined : label}
+      onClick={onClick}
+    >
+      <Icon name={copied ? 'deleted' : 'copy'} />
+      {worded && label}
+    </button>
+  )
+}
+
+/** Saves content as a file. Its type keeps the browser from showing or running it. */
+export function saveFile(name: string, content: BlobPart) {
+  const link = document.createElement('a')
+  link.download = name
+  link.href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }))
+  link.click()
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
+}

@@ -1,0 +1,36 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { route } from '../state/route'
+import { rowLinks } from './Rows'
+
+interface Props {
+  /** The page's answer. */
+  title: string
+  about?: ComponentChildren
+  /** Makes the heading a small link to the page above. */
+  up?: string
+  /** The page's actions. */
+  children?: ComponentChildren
+}
+
+/** A page's heading. It takes the focus on a new page, unless the reader returns to a message's row. */
+export function Head({ title, about, up, children }: Props) {
+  const heading = useRef<HTMLHeadingElement>(null)
+  const { path, previous } = route.get()
+  useEffect(() => void (document.title = `${title} · Queues`), [title])
+  useLayoutEffect(() => {
+    const row = previous.startsWith(`${path}/m/`) && rowLinks().find(link => link.pathname === previous)
+    if (row) row.focus()
+    else heading.current?.focus({ preventScroll: true })
+  }, [path])
+
+  return (
+    <div class="head">
+      <h1 ref={heading} tabIndex={-1} class={up && 'small'}>
+        {up ? <a href={up}>{title}</a> : title}
+      </h1>
+      {about && <p class="soft">{about}</p>}
+      {children && <div class="actions">{children}</div>}
+    </div>
+  )
+}

@@ -1,0 +1,53 @@
+import { useEffect, useRef } from 'preact/hooks'
+import { loadAhead } from '../api/client'
+import { here, param } from '../state/route'
+
+export const PAGE = 100
+
+/** Leads to the pages around this one. The next is loaded when the reader nears the end. */
+export function Pager({ next, pageURL }: { next?: string; pageURL(after: string): string }) {
+  const after = param('after')
+  const cameFrom = useRef(new Map<string | undefined, string | undefined>()).current
+  const bar = useRef<HTMLDivElement>(null)
+  const nextURL = useRef<string>()
+  nextURL.current = next && pageURL(next)
+
+  useEffect(() => {
+    if (!bar.current) return
+    const observer = new IntersectionObserver(
+      ([entry]) => {
+        if (entry?.isIntersecting && nextURL.current) loadAhead(nextURL.current)
+      },
+      { rootMargin: '600px' },
+    )
+    observer.observe(bar.current)
+    return () => observer.disconnect()
+  }, [!next])
+
+  if (!after && !next) return null
+  return (
+    <div
+      class="bar above-4"
+      ref={bar}
+      onClick={event =>
+        event.target !== bar.current && bar.current?.parentElement?.querySelector('.rows')?.scrollIntoView()
+      }
+    >
+      {after && (
+        <a class="button" rel="prev" href={here({ after: cameFrom.get(after) })}>
+          {cameFrom.has(after) ? 'Previous' : 'First'} {PAGE}
+        </a>
+      )}
+      {next && (
+        <a
+          class="button"
+          rel="next"
+          href={here({ after: next })}
+          onClick={() => next !== after && cameFrom.set(next, after)}
+        >
+          Next {PAGE}
+        </a>
+      )}
+    </div>
+  )
+}

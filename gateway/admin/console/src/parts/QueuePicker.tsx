@@ -1,0 +1,52 @@
+import { useId, useState } from 'preact/hooks'
+import { api } from '../api/client'
+import { useLoad } from '../api/useLoad'
+import { Input, Select, TYPING_MS } from './controls'
+
+interface Props {
+  value: string
+  set(name: string): void
+  /** What the empty value means. */
+  empty: string
+  /** Offers only the other queues of this queue's kind. */
+  partnerOf?: string
+}
+
+export const isFifo = (name: string) => name.endsWith('.fifo')
+
+/** Chooses a queue: from a list while they fit on a page, else by typing its name. */
+export function QueuePicker({ value, set, empty, partnerOf }: Props) {
+  const id = useId()
+  const [typed, setTyped] = useState<string>()
+  const { data, error } = useLoad(
+    [typed],
+    signal => api('get', '/api/queues', { query: { order: 'name', find: typed }, signal }),
+    { delay: typed ? TYPING_MS : 0 },
+  )
+  const fits = (name: string) => !partnerOf || (name !== partnerOf && isFifo(name) === isFifo(partnerOf))
+  const names = data?.queues.map(queue => queue.name).filter(fits) ?? []
+
+  if (typed === undefined && !data?.next && !error) {
+    return (
+      <Select
+        value={value}
+        set={set}
+        options={[...new Set(['', ...names, value])].map(name => [name, name || empty] as const)}
+      />
+    )
+  }
+  const type = (name: string) => {
+    setTyped(name)
+    set(name.trim())
+  }
+  return (
+    <>
+      <Input list={id} placeholder={empty} value={value} set={type} />
+      <datalist id={id}>
+        {names.map(name => (
+          <option value={name} />
+        ))}
+      </datalist>
+    </>
+  )
+}

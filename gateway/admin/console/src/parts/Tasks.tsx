@@ -1,0 +1,83 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../api/client'
+import { useAction } from '../api/useAction'
+import { useLoad } from '../api/useLoad'
+import { now } from '../state/live'
+import { age, exact, HOUR, some } from '../text/format'
+import { QueueLink, Sentence } from './figures'
+import { Failure, Progress } from './states'
+
+type Task = Schema['Task']
+
+const isRunning = (task: Task) => task.state === 'running' && !task.outcome
+
+/** Tasks that run, those that ended while the reader looked, and recent failures. */
+export function Tasks({ queue, version }: { queue?: string; version: unknown }) {
+  const [opened] = useState(now.get())
+  const [watched] = useState(() => new Set<string>())
+  const [dismissed, setDismissed] = useState<string[]>([])
+  const { data } = useLoad([queue], signal => api('get', '/api/tasks', { query: { queue }, signal }), {
+    version,
+    rest: list => (list.tasks.some(isRunning) ? 1000 : 3000),
+    unfinished: list => list.tasks.some(isRunning),
+  })
+  for (const task of data?.tasks ?? []) {
+    const since = task.state === 'failed' ? opened - HOUR * 1000 : opened
+    if (isRunning(task) || (!task.outcome && Date.parse(task.started) > since)) watched.add(task.id)
+  }
+  const shown = data?.tasks.filter(task => watched.has(task.id) && !dismissed.includes(task.id))
+  return (
+    <>
+      {shown?.map(task => (
+        <TaskLine
+          key={task.id}
+          task={task}
+          mayStop={data!.can.edit}
+          dismiss={() => setDismissed([...dismissed, task.id])}
+        />
+      ))}
+    </>
+  )
+}
+
+function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; dismiss(): void }) {
+  const { run, error } = useAction()
+  const running = isRunning(task)
+  const stop = () =>
+    run(async () => {
+      const { moved } = await api('post', '/api/tasks/{task}/cancel', { task: task.id })
+      return `Stopped after ${exact(moved)}. The others stay in ${task.from}.`
+    })
+  return (
+    <div class="task above-2">
+      <p class={task.state === 'failed' ? 'note bad' : ''}>
+        <b>
+          {exact(task.moved)} of {exact(task.of)}
+        </b>{' '}
+        {task.kind === 'delete' ? 'deleted' : 'moved'} from <QueueLink name={task.from} />
+        {task.kind !== 'delete' && (
+          <>
+            {' '}
+            to{' '}
+            {task.to ? (
+              <QueueLink name={task.to} />
+            ) : (
+              some(task.targets ?? [], 2) || 'where each came from'
+            )}
+          </>
+        )}
+        {running && !!task.rate && `, ${exact(task.rate)} a second`}
+        {running && !!task.left && `, ${age(task.left)} left`}
+        {task.state === 'cancelled' && ', then stopped'}. {task.text && <Sentence text={`${task.text} `} />}
+        {task.left_out?.map(({ count, text }) => `${exact(count)} left out: ${text} `)}
+        {(mayStop || !running) && (
+          <button key={running} class="link" onClick={running ? stop : dismiss}>
+            {running ? 'Stop' : 'Hide'}
+          </button>
+        )}
+      </p>
+      {running && <Progress done={task.moved} of={task.of} label={`Task on ${task.from}`} tone="flight" />}
+      <Failure error={error} />
+    </div>
+  )
+}

@@ -1,0 +1,126 @@
+import type { ComponentChildren, InputHTMLAttributes } from 'preact'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { filtered, go, param } from '../state/route'
+
+export const Field = ({
+  label,
+  hint,
+  children,
+}: {
+  label: ComponentChildren
+  hint?: string
+  children: ComponentChildren
+}) => (
+  <label class="field">
+    <span title={hint}>{label}</span>
+    {children}
+  </label>
+)
+
+type InputProps = InputHTMLAttributes<HTMLInputElement> & { set(value: string): void }
+
+export const Input = ({ set, ...props }: InputProps) => (
+  <input
+    autocomplete="off"
+    autocapitalize="off"
+    spellcheck={false}
+    {...props}
+    onInput={event => set(event.currentTarget.value)}
+  />
+)
+
+interface Choice<K extends string> {
+  value: K
+  options: (readonly [value: K, text: string])[]
+  set(value: NoInfer<K>): void
+  label?: string
+  class?: string
+}
+
+export const Select = <K extends string>({ value, options, set, label, ...props }: Choice<K>) => (
+  <select {...props} aria-label={label} value={value} onChange={event => set(event.currentTarget.value as K)}>
+    {options.map(([value, text]) => (
+      <option key={value} value={value}>
+        {text}
+      </option>
+    ))}
+  </select>
+)
+
+export const Check = ({
+  checked,
+  set,
+  children,
+}: {
+  checked: boolean
+  set(checked: boolean): void
+  children: ComponentChildren
+}) => (
+  <label class="check">
+    <input type="checkbox" checked={checked} onChange={event => set(event.currentTarget.checked)} />
+    {children}
+  </label>
+)
+
+/** Tabs that set a parameter of the URL. The empty value is the default. */
+export const Tabs = ({ name, options }: { name: string; options: [value: string, text: string][] }) => (
+  <div class="tabs grow">
+    {options.map(([value, text]) => (
+      <a key={value} href={filtered({ [name]: value })} aria-current={value === (param(name) ?? '')}>
+        {text}
+      </a>
+    ))}
+  </div>
+)
+
+/** Tabs for the forms of one text. */
+export const Switch = <K extends string>({
+  value,
+  options,
+  set,
+}: {
+  value: K
+  options: readonly K[]
+  set(value: NoInfer<K>): void
+}) => (
+  <div class="tabs">
+    {options.map(option => (
+      <button type="button" aria-current={option === value} onClick={() => set(option)}>
+        {option}
+      </button>
+    ))}
+  </div>
+)
+
+export const TYPING_MS = 200
+
+/** The filter of the page's list: the URL's `find`. */
+export function Search({ label }: { label: string }) {
+  const find = param('find') ?? ''
+  const [text, setText] = useState(find)
+  const timer = useRef<number>()
+  useLayoutEffect(() => setText(find), [find])
+  useEffect(() => () => clearTimeout(timer.current), [])
+
+  function type(value: string) {
+    setText(value)
+    clearTimeout(timer.current)
+    timer.current = window.setTimeout(() => go(filtered({ find: value }), 'replace'), TYPING_MS)
+  }
+  return <Input type="search" class="search" placeholder={label} aria-label={label} value={text} set={type} />
+}
+
+/** Asks once, in its own place. The second half of a double click is no answer. */
+export function DeleteButton({ onDelete }: { onDelete(): void }) {
+  const [asking, setAsking] = useState(false)
+  return (
+    <button
+      class="destroy"
+      aria-live="polite"
+      onBlur={() => setAsking(false)}
+      onClick={event => (asking && event.detail < 2 ? onDelete() : setAsking(true))}
+    >
+      {asking ? 'Delete it for good?' : 'Delete'}
+    </button>
+  )
+}

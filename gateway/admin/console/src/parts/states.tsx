@@ -1,0 +1,111 @@
+// Loading, progress and failure.
+
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { ApiError } from '../api/client'
+import type { Loaded } from '../api/useLoad'
+import { exact, figure } from '../text/format'
+import { Sentence } from './figures'
+import { Head } from './Head'
+import { Icon } from './Icon'
+
+/** Shows nothing for the first second. */
+export function Late({ children }: { children: ComponentChildren }) {
+  const [due, setDue] = useState(false)
+  useEffect(() => {
+    const timer = setTimeout(() => setDue(true), 1000)
+    return () => clearTimeout(timer)
+  }, [])
+  return <>{due && children}</>
+}
+
+export const Loading = ({ text = 'Loading …' }: { text?: string }) => (
+  <Late>
+    <p class="soft above-2">{text}</p>
+  </Late>
+)
+
+/** The server's words and code. */
+export function Failure({ error }: { error?: Error }) {
+  if (!error) return null
+  return (
+    <p class="note bad above-2" role="alert">
+      <Sentence text={error.message} /> {error instanceof ApiError && <code class="soft">{error.code}</code>}
+    </p>
+  )
+}
+
+/** Stands for a page that has no data yet. */
+export function Pending({ error }: { error?: Error }) {
+  if (!error) return <Loading />
+  const forbidden = error instanceof ApiError && error.status === 403
+  return (
+    <>
+      <Head title={forbidden ? 'You may not see this' : 'The server cannot show this'} />
+      <Failure error={error} />
+    </>
+  )
+}
+
+export function Progress({
+  done,
+  of,
+  label,
+  tone = '',
+}: {
+  done: number
+  of: number
+  label: string
+  tone?: string
+}) {
+  const percent = Math.min(100, Math.round((100 * done) / (of || 1)))
+  return (
+    <div class={`progress ${tone}`} role="progressbar" aria-label={label} aria-valuenow={percent}>
+      <div style={{ width: `${percent}%` }} />
+    </div>
+  )
+}
+
+/** How far a look through many messages has come. */
+export function Searching({
+  search,
+  found = 0,
+}: {
+  search: Loaded<{ scanned: number; of: number }>
+  found?: number
+}) {
+  const { scanned = 0, of = 0 } = search.data ?? {}
+  if (search.phase === 'done' || search.phase === 'failed') return <Failure error={search.error} />
+  if (search.phase === 'stopped') {
+    return (
+      <p class="soft above-2">
+        Stopped after {exact(scanned)} of {figure(of)} messages, {exact(found)} found.
+      </p>
+    )
+  }
+  return (
+    <Late>
+      {search.phase === 'loading' ? (
+        <p class="soft above-2">Loading …</p>
+      ) : (
+        <div class="above-2">
+          <p class="soft">
+            Looking through {figure(of)} messages. {exact(scanned)} done, {exact(found)} found.{' '}
+            <button type="button" class="link" onClick={search.stop}>
+              Stop
+            </button>
+          </p>
+          <Progress done={scanned} of={of} label="Messages looked at" />
+        </div>
+      )}
+    </Late>
+  )
+}
+
+/** One thing that a dry run foresees. */
+export const Point = ({ warning, children }: { warning?: boolean; children: ComponentChildren }) => (
+  <li class="point">
+    {warning ? <Icon name="warning" tone="warn" label="Warning" /> : <Icon name="deleted" tone="flight" />}
+    <div>{children}</div>
+  </li>
+)

@@ -1,0 +1,20 @@
+/** No list puts more rows into the page. */
+export const MAX_ROWS = 200
+
+/**
+ * Keeps the shown rows in their places and gives them their latest values. New rows join only
+ * where that moves nothing: at the end, if they belong there.
+ */
+export function holdOrder<T>(
+  shown: T[],
+  latest: T[],
+  key: (row: T) => string,
+  update = (shown: T, latest?: T) => latest ?? shown,
+): T[] {
+  if (!shown.length) return latest
+  const byKey = new Map(latest.map(row => [key(row), row]))
+  const known = new Set(shown.map(key))
+  const lastKnown = latest.findLastIndex(row => known.has(key(row)))
+  const added = lastKnown < 0 ? [] : latest.slice(lastKnown + 1)
+  return [...shown.map(row => update(row, byKey.get(key(row)))), ...added].slice(0, MAX_ROWS)
+}

@@ -1,0 +1,24 @@
+// What lies around and over every page.
+
+import type { VNode } from 'preact'
+import type { Schema } from '../api/client'
+import { Store } from './store'
+
+/** The part of the latest changes that every page shows. */
+export const status = new Store<Schema['Changes'] | undefined>(undefined)
+
+/** True once the server has asked for a token. */
+export const signedOut = new Store(false)
+
+/** The open dialog, unless the URL names it. */
+export const dialog = new Store<VNode | undefined>(undefined)
+
+export const said = new Store('')
+let saidTimer: number | undefined
+
+/** Tells the reader what an action did. */
+export function say(text: string) {
+  said.set(text)
+  clearTimeout(saidTimer)
+  saidTimer = window.setTimeout(() => said.set(''), 6000)
+}

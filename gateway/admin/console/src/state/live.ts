@@ -1,0 +1,37 @@
+// Whether the page follows the server, and the server's time.
+
+import { Store } from './store'
+
+/** False while the reader wants the page to stand still. */
+export const live = new Store(true)
+export const toggleLive = () => live.set(!live.get())
+
+export const visible = new Store(!document.hidden)
+
+/** Set while the server does not answer. The times are the browser's. */
+export const outage = new Store<{ since: number; retryAt: number; tries: number } | undefined>(undefined)
+
+/** Counts the reader's own changes. Each loads the page's data anew, even on a still page. */
+export const edits = new Store(0)
+
+/** The server's time in milliseconds. It stops with the page, so that ages fit the figures. */
+export const now = new Store(Date.now())
+let serverAhead = 0
+
+export function setServerTime(time: string) {
+  now.set(Date.parse(time))
+  serverAhead = now.get() - Date.now()
+}
+
+export function startClock() {
+  let timer: number | undefined
+  const update = () => {
+    clearInterval(timer)
+    if (visible.get() && live.get() && !outage.get()) {
+      timer = window.setInterval(() => now.set(Date.now() + serverAhead), 1000)
+    }
+  }
+  document.addEventListener('visibilitychange', () => visible.set(!document.hidden))
+  for (const store of [visible, live, outage]) store.subscribe(update)
+  update()
+}

@@ -1,0 +1,40 @@
+// A message as a command of the AWS CLI. The message may be a stranger's.
+
+import type { Schema } from '../api/client'
+
+/** Quotes a word for a POSIX shell. */
+export const quote = (word: string) =>
+  /^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
+
+/** The CLI takes these for an option or a file to read, or a terminal changes them. */
+const UNSAFE = /^-|^\w+:\/\/|[\0-\x09\x0b-\x1f\x7f-\x9f]/
+
+const json = (value: unknown) =>
+  JSON.stringify(value).replace(/[\x7f-\x9f]/g, c => `\\u00${c.charCodeAt(0).toString(16)}`)
+
+export function sendCommand(queue: { url: string; arn: string }, message: Schema['NewMessage']): string {
+  const attributes = message.attributes?.map(({ name, type, value }) => [
+    name,
+    { DataType: type, [type.startsWith('Binary') ? 'BinaryValue' : 'StringValue']: value },
+  ])
+  const input = {
+    MessageBody: message.body,
+    MessageAttributes: attributes?.length ? Object.fromEntries(attributes) : undefined,
+    DelaySeconds: message.delay,
+    MessageGroupId: message.group,
+    MessageDeduplicationId: message.dedup,
+  }
+  const given = Object.entries(input).filter(([, value]) => value !== undefined)
+  const options = given.some(([, value]) => typeof value === 'string' && UNSAFE.test(value))
+    ? [`--cli-input-json ${quote(json(input))}`]
+    : given.map(
+        ([name, value]) =>
+          `-${name.replace(/[A-Z]/g, '-$&').toLowerCase()} ${quote(typeof value === 'string' ? value : json(value))}`,
+      )
+  const region = queue.arn.split(':')[3] ?? ''
+  return [
+    `aws sqs send-message --endpoint-url ${quote(new URL(queue.url).origin)} --region ${quote(region)}`,
+    `--queue-url ${quote(queue.url)}`,
+    ...options,
+  ].join(' \\\n  ')
+}
