@@ -26,31 +26,50 @@ func batchWords(i int) sendWords {
 	}
 }
 
-// sendMessageBatch stores the good entries in their order and reports the bad
-// ones. On a FIFO queue, whose order a missing entry would break, one bad entry
-// fails them all.
 func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *protocol.SendMessageBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {
 		return Result{}, err
 	}
-	if err := checkBatch(sendEntry, in.Entries, func(e *protocol.SendMessageBatchRequestEntry) *string { return e.ID }); err != nil {
+	out, _, err := SendBatch(ctx, c, q, in.Entries)
+	if err != nil {
 		return Result{}, err
 	}
+	return Result{Output: out}, nil
+}
+
+// NewMessage applies the rules of SendMessage to a message that another door stores.
+func NewMessage(c Caller, q *engine.Queue, e protocol.SendMessageBatchRequestEntry) (engine.NewMessage, *protocol.Error) {
+	return newMessage(c, q, outgoingOf(e), singleWords)
+}
+
+func outgoingOf(e protocol.SendMessageBatchRequestEntry) outgoing {
+	return outgoing{e.MessageBody, e.DelaySeconds, e.MessageAttributes, e.MessageSystemAttributes, e.MessageDeduplicationID, e.MessageGroupID}
+}
+
+// SendBatch stores the good entries in their order and reports the bad
+// ones. On a FIFO queue, whose order a missing entry would break, one bad entry
+// fails them all. It also returns the engine's result for each successful entry.
+func SendBatch(
+	ctx context.Context, c Caller, q engine.Grant, entries []protocol.SendMessageBatchRequestEntry,
+) (*protocol.SendMessageBatchOutput, []engine.Sent, *protocol.Error) {
+	if err := checkBatch(sendEntry, entries, func(e *protocol.SendMessageBatchRequestEntry) *string { return e.ID }); err != nil {
+		return nil, nil, err
+	}
 	size := 0
-	for _, e := range in.Entries {
+	for _, e := range entries {
 		size += messageSize(e.MessageBody, e.MessageAttributes)
 	}
 	if size > maxBatchBytes {
-		return Result{}, protocol.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", maxBatchBytes, size))
+		return nil, nil, protocol.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", maxBatchBytes, size))
 	}
 	out := &protocol.SendMessageBatchOutput{}
-	messages := make([]engine.NewMessage, 0, len(in.Entries))
-	for i, e := range in.Entries {
-		m := outgoing{e.MessageBody, e.DelaySeconds, e.MessageAttributes, e.MessageSystemAttributes, e.MessageDeduplicationID, e.MessageGroupID}
+	messages := make([]engine.NewMessage, 0, len(entries))
+	for i, e := range entries {
+		m := outgoingOf(e)
 		msg, err := newMessage(c, q.Queue, m, batchWords(i))
 		if err != nil && q.Kind == engine.FIFO {
-			return Result{}, wholeBatch(err)
+			return nil, nil, wholeBatch(err)
 		}
 		if err != nil {
 			out.Failed = append(out.Failed, failedEntry(e.ID, err))
@@ -62,18 +81,18 @@ func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *protocol.S
 		out.Successful = append(out.Successful, result)
 	}
 	if len(messages) == 0 {
-		return Result{Output: out}, nil
+		return out, nil, nil
 	}
 	sent, failure := q.Send(ctx, messages)
 	if failure != nil {
-		return Result{}, translate(failure, about{Queue: q.Name.Name})
+		return nil, nil, translate(failure, about{Queue: q.Name.Name})
 	}
 	for i := range out.Successful {
 		id := sent[i].ID.String()
 		out.Successful[i].MessageID = &id
 		out.Successful[i].SequenceNumber = sequenceNumber(q.Queue, sent[i].Sequence)
 	}
-	return Result{Output: out}, nil
+	return out, sent, nil
 }
 
 // wholeBatch is the error of a batch for a FIFO queue of which one entry is

@@ -91,6 +91,8 @@ type Standing struct {
 	// WaitsFor is, on a FIFO queue, the first hidden message before it in its group;
 	// zero for none.
 	WaitsFor uint64
+	// Late is true when it has come back so often that it has lost its place.
+	Late bool
 	// Noisy is true when its group on a standard queue was noisy at the last commit.
 	Noisy bool
 	// Ahead counts the visible messages before it that have kept their place, up to

@@ -94,6 +94,7 @@ func (s *Store) Standing(ctx context.Context, queue engine.QueueID, sequence uin
 			return err
 		}
 		if v.snapshot.Kind == engine.Standard {
+			st.Late = found[0].ReceivesHere > keptReturns
 			return v.groupFlights.Run(func(r sqlitedb.Row) error {
 				st.Noisy = r.Int(0) >= noisyLeast && r.Int(0)*noisyShare > v.inFlight
 				return nil

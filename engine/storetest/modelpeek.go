@@ -82,6 +82,7 @@ func (m *Model) Standing(ctx context.Context, queue engine.QueueID, sequence uin
 			st.WaitsFor = msg.sequence
 		}
 	}
+	st.Late = !fifo && q.messages[i].here > keptReturns
 	st.Noisy, st.Ahead, st.More = q.noisy(now)[group], min(st.Ahead, engine.MaxCounted), st.Ahead > engine.MaxCounted
 	return st, nil
 }

@@ -191,9 +191,10 @@ func testPeekBytes(t testing.TB, e *env) {
 
 func testStandingAhead(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.send(q, "late")
-	for range 3 {
+	late := e.send(q, "late")[0]
+	for i := range 3 {
 		e.expectFor(q, 0, "late")
+		e.wantStanding(q, late, engine.Standing{Late: i == 2})
 	}
 	sent := e.send(q, strings.Repeat("m ", engine.MaxCounted+3))[1:]
 	e.expectOne(q, "m")

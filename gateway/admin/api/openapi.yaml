@@ -228,12 +228,12 @@ paths:
       operationId: tailMessages
       summary: Wait for sends
       description: >-
-        Reports each send through this node, even if a consumer deletes it at once. Without `after` it returns a cursor at once. Needs
-        queue:Peek.
+        Reports each send through this node, even if a consumer deletes it at once. Without `after` it returns a cursor at once. The cursor
+        lasts for a minute after the last call. Dead letters and moved messages are not sends. Values need queue:Peek.
       parameters:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/wait'
-        - {name: full, in: query, schema: {type: boolean}, description: Adds whole bodies and attributes.}
+        - {name: full, in: query, schema: {type: boolean}, description: Adds attributes and the first 64 KiB of bodies.}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Tail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -244,6 +244,7 @@ paths:
       operationId: getMessage
       summary: One message, and why it is not delivered
       description: >-
+        One that was deleted, moved, expired or purged is 404 with the code message_gone. Who received it is known from this node's memory only.
         Values need queue:Peek.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}}
@@ -253,7 +254,7 @@ paths:
       operationId: deleteMessage
       summary: Delete one message
       description: >-
-        Needs queue:Edit.
+        Also one that is in flight. Needs queue:Edit.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -274,9 +275,21 @@ paths:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
     post:
       operationId: releaseMessage
-      summary: Make a message receivable now
+      summary: Make a message that is in flight receivable now
       description: >-
         Needs queue:Edit.
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/messages/{id}/dead-letter:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/id'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: deadLetterMessage
+      summary: Move a message to the dead-letter queue now
+      description: >-
+        Also one that is in flight. Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -288,7 +301,8 @@ paths:
       operationId: resendMessage
       summary: Edit and resend one message
       description: >-
-        Stores the new message and removes the old one in one commit. Needs queue:Edit, and sqs:SendMessage on the target.
+        Stores the new message and removes the old one in one commit, unless that is in flight. Nothing of the old one is kept. On a FIFO queue
+        the new MessageId replaces `dedup`. Needs queue:Edit, and sqs:SendMessage on the target.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/EditedMessage'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Resent'}}}}
@@ -751,6 +765,7 @@ components:
         start: {type: string, description: The first KB of the body.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without `bodies`."}
         body: {type: string, description: Only in a full tail.}
+        cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
     MessageList:
       type: object
@@ -769,6 +784,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         missed: {type: integer, description: Sends that came too fast to keep.}
+        gap: {type: boolean, description: "The cursor was too old or from before a restart, so an unknown number was missed."}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Attribute:
@@ -801,6 +817,7 @@ components:
         md5: {type: string}
         source: {type: string}
         sent: {type: string, format: date-time}
+        arrived: {type: string, format: date-time, description: When a dead letter came here.}
         first_received: {type: string, format: date-time}
         last_received: {type: string, format: date-time}
         until: {type: string, format: date-time}
@@ -857,6 +874,7 @@ components:
       properties:
         id: {$ref: '#/components/schemas/Sequence'}
         message_id: {type: string}
+        duplicate: {type: boolean, description: A FIFO queue did not store it again. The ids are those of the first.}
         error: {$ref: '#/components/schemas/Error'}
     EditedMessage:
       type: object

@@ -30,6 +30,14 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"getWiring":       (*API).getWiring,
 
 	// One message, and sends.
+	"getMessage":        (*API).getMessage,
+	"getMessageBody":    (*API).getMessageBody,
+	"deleteMessage":     (*API).deleteMessage,
+	"releaseMessage":    (*API).releaseMessage,
+	"deadLetterMessage": (*API).deadLetterMessage,
+	"resendMessage":     (*API).resendMessage,
+	"sendMessages":      (*API).sendMessages,
+	"tailMessages":      (*API).tailMessages,
 
 	// Many messages, and tasks.
 

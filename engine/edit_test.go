@@ -1,0 +1,97 @@
+package engine_test
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func TestHoldAnswersEmptyAfterTheWait(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+		hold := func(on bool) {
+			if err := b.to(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error { q.OnHold = on; return nil }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var looks atomic.Int64
+		b.store.onReceive(func(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+			looks.Add(1)
+			return b.store.Store.Receive(ctx, p)
+		})
+		early := b.poll(t.Context(), 1, 20*time.Second)
+		hold(true)
+		b.send(0, "a", "b")
+		if a := <-early; a.err != nil || len(a.bodies) > 0 || a.took != 20*time.Second || looks.Load() > 3 {
+			t.Errorf("got %+v after %d looks, want nothing after 20 s and 3 looks", a, looks.Load())
+		}
+		waiting := []<-chan answer{b.poll(t.Context(), 1, 20*time.Second), b.poll(t.Context(), 1, 20*time.Second)}
+		hold(false)
+		for _, c := range waiting {
+			if a := <-c; len(a.bodies) != 1 || a.took != 0 {
+				t.Errorf("got %+v, want a message at once", a)
+			}
+		}
+	})
+}
+
+func TestEditChecksGrantsAndContent(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+		b.send(0, "a")
+		from, peek := b.to(engine.ActionEdit), b.to(engine.ActionPeek)
+		b.queue = b.createAs("to.fifo", engine.FIFO, engine.Settings{MaxMessageBytes: 3})
+		to, next := b.to(engine.ActionSend), b.tail("", 0).Next
+		move := func(body, group string) []engine.Edit {
+			return []engine.Edit{{Sequence: 1, Op: engine.EditMove, Target: to.ID, Content: &engine.NewMessage{Message: engine.Message{Body: body, Group: group}}}}
+		}
+		for name, tc := range map[string]struct {
+			from, to engine.Grant
+			edits    []engine.Edit
+			want     engine.Code
+		}{
+			"NotOpenedToEdit": {peek, to, move("b", "g"), engine.Internal},
+			"NotOpenedToSend": {from, b.to(engine.ActionEdit), move("b", "g"), engine.Internal},
+			"NoOperation":     {from, to, make([]engine.Edit, 1), engine.Internal},
+			"TooLong":         {from, to, move("long", "g"), engine.MessageTooLong},
+			"NoGroup":         {from, to, move("b", ""), engine.NoGroup},
+		} {
+			if _, err := tc.from.Edit(t.Context(), engine.EditParams{Edits: tc.edits}, tc.to); err == nil || engine.ErrorCode(err) != tc.want {
+				t.Errorf("%s: got %v, want code %d", name, err, tc.want)
+			}
+		}
+		if _, err := from.Peek(t.Context(), engine.PeekParams{}); err == nil {
+			t.Error("a grant to edit may peek")
+		}
+		if _, err := from.Edit(t.Context(), engine.EditParams{Edits: move("new", "g")}, to); err != nil {
+			t.Fatal(err)
+		}
+		if told, d := b.tail(next, 0).Messages, b.take(); len(told) != 1 || told[0].ID != d.ID || d.Body != "new" {
+			t.Errorf("received %+v and was told of %+v, want the new message", d, told)
+		}
+	})
+}
+
+func FuzzRedactedFields(f *testing.F) {
+	known := map[string]string{`{"a":"v","b":{"c":["v"]},"d":"cu`: "[a b d]", `["v"]`: "[]", `"v"`: "[]", `{"a" "v"}`: "[a]", `{}"v"`: "[]"}
+	for body := range known {
+		f.Add(body)
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
+			b.send(0, body)
+			res, err := b.to(engine.ActionInspect).Peek(t.Context(), engine.PeekParams{BodyBytes: engine.WholeBody})
+			if err != nil {
+				t.Fatal(err)
+			}
+			m := res.Messages[0]
+			if want, ok := known[body]; m.Body != "" || m.BodyBytes != len(body) || ok && fmt.Sprint(m.Fields) != want {
+				t.Errorf("got %+v, want no body and the fields %s", m, want)
+			}
+		})
+	})
+}

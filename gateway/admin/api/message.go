@@ -1,0 +1,135 @@
+package api
+
+import (
+	"io"
+
+	"queues/engine"
+	"queues/engine/notice"
+	"queues/protocol"
+)
+
+// messageDetail is one message with all that is known of it.
+type messageDetail struct {
+	messageRow
+	Sequence      string      `json:"sequence"`
+	MaxReceives   int         `json:"max_receives,omitempty"`
+	Attributes    []attribute `json:"attributes"`
+	Sender        string      `json:"sender,omitempty"`
+	Dedup         string      `json:"dedup,omitempty"`
+	Trace         string      `json:"trace,omitempty"`
+	MD5           string      `json:"md5,omitempty"`
+	FirstReceived string      `json:"first_received,omitempty"`
+	LastReceived  string      `json:"last_received,omitempty"`
+	Expires       string      `json:"expires"`
+	Why           whyNot      `json:"why"`
+	Events        []event     `json:"events"`
+	Can           Can         `json:"can"`
+}
+
+type whyNot struct {
+	Code    notice.Reason `json:"code"`
+	Text    string        `json:"text"`
+	Until   string        `json:"until,omitempty"`
+	Message string        `json:"message,omitempty"`
+}
+
+func (a *API) getMessage(r *request) (any, error) {
+	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	if err != nil {
+		return nil, err
+	}
+	m, err := r.message(g, engine.WholeBody)
+	if err != nil {
+		return nil, err
+	}
+	known, expires := r.knownReceives(g, m), m.Sent.Add(g.Retention)
+	d := messageDetail{
+		messageRow: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: r.receiveLimit(g), Attributes: attributesOf(m.Attributes),
+		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
+		Expires: stamp(expires), Events: timeLine(m, g.Kind, known, expires), Can: r.can(g.Queue),
+	}
+	if d.Start, d.Body = "", m.Body; !m.Redacted {
+		d.MD5 = protocol.MD5OfBody(m.Body)
+	}
+	d.Why, err = r.whyNot(g, m, known[m.Receives].Who, d.MaxReceives)
+	return d, err
+}
+
+func (a *API) getMessageBody(r *request) (any, error) {
+	g, err := r.open(engine.ActionPeek)
+	if err != nil {
+		return nil, err
+	}
+	m, err := r.message(g, engine.WholeBody)
+	if err != nil {
+		return nil, err
+	}
+	if m.Bytes > smallAnswer && !r.x.Take(int64(m.Bytes)) {
+		return nil, errNoMemory
+	}
+	_, err = io.WriteString(r.stream("application/octet-stream", m.ID.String()+".txt"), m.Body)
+	return nil, err
+}
+
+// message returns the message in the path, or MessageGone.
+func (r *request) message(g engine.Grant, bodyBytes int) (*engine.Peeked, error) {
+	sequence, err := parseSequence(r.vars["id"])
+	if err != nil {
+		return nil, err
+	}
+	res, err := g.Peek(r.ctx, engine.PeekParams{Sequences: []uint64{sequence}, BodyBytes: bodyBytes})
+	if err != nil {
+		return nil, err
+	}
+	if len(res.Messages) == 0 {
+		return nil, &engine.Error{Code: engine.MessageGone, Text: "the queue has no such message"}
+	}
+	return &res.Messages[0], nil
+}
+
+// receiveLimit returns after how many receives a message becomes a dead letter. It is
+// zero while there is no queue to take it.
+func (r *request) receiveLimit(g engine.Grant) int {
+	if g.Redrive == nil {
+		return 0
+	}
+	// An allow policy counts when a redrive is set, not when a message moves.
+	if err := r.api.engine.CheckRedrive(r.ctx, g.Name, g.Kind, g.Redrive.Target); err != nil && engine.ErrorCode(err) != engine.TargetRefuses {
+		return 0
+	}
+	return g.Redrive.MaxReceives
+}
+
+// whyNot returns the one reason why a message is not delivered now.
+func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxReceives int) (whyNot, error) {
+	e := r.api.engine
+	standing, err := g.Standing(r.ctx, m.Sequence)
+	if err != nil {
+		return whyNot{}, err
+	}
+	// Whoever may see the message may learn why it waits.
+	stats, err := e.OperatorStats(r.ctx, engine.StatsParams{Queue: g.ID})
+	if err != nil {
+		return whyNot{}, err
+	}
+	q := notice.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
+	for _, s := range stats.Queues {
+		if q.InFlight = s.Counts.InFlight; s.LastReceive.After(q.LastReceive) {
+			q.LastReceive = s.LastReceive
+		}
+	}
+	facts := notice.Message{
+		InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
+		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
+		Blocked: standing.WaitsFor != 0, Noisy: standing.Noisy, Late: standing.Late, Ahead: int64(standing.Ahead), AndMore: standing.More,
+	}
+	if maxReceives > 0 {
+		facts.Target = g.Redrive.Target.Name
+	}
+	found := notice.WhyNot(q, facts, e.Clock().Now())
+	why := whyNot{Code: found.Reason, Text: found.Text, Until: stamp(found.Until)}
+	if found.Reason == notice.BehindGroup {
+		why.Message = formatSequence(standing.WaitsFor)
+	}
+	return why, nil
+}

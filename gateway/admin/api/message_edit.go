@@ -1,0 +1,117 @@
+package api
+
+import (
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+)
+
+func (a *API) deleteMessage(r *request) (any, error) { return nil, r.editAs(engine.EditRemove) }
+
+func (a *API) releaseMessage(r *request) (any, error) { return nil, r.editAs(engine.EditRelease) }
+
+func (r *request) editAs(op engine.EditOp) error {
+	g, err := r.open(engine.ActionEdit)
+	if err == nil {
+		_, err = r.editOne(g, engine.Edit{Op: op})
+	}
+	return err
+}
+
+func (a *API) deadLetterMessage(r *request) (any, error) {
+	g, err := r.open(engine.ActionEdit)
+	if err != nil {
+		return nil, err
+	}
+	if g.Redrive == nil || g.Redrive.Target == g.Name {
+		return nil, errorf(http.StatusBadRequest, "no_target", "No other queue takes the dead letters of this one.")
+	}
+	to, err := r.openToMoveTo(g.Redrive.Target)
+	if err == nil {
+		_, err = r.editOne(g, engine.Edit{Op: engine.EditDeadLetter}, to)
+	}
+	return nil, err
+}
+
+func (a *API) resendMessage(r *request) (any, error) {
+	g, err := r.open(engine.ActionEdit)
+	if err != nil {
+		return nil, err
+	}
+	var in struct {
+		To      string     `json:"to"`
+		Message newMessage `json:"message"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	name := r.named(in.To)
+	if in.To == "" {
+		if name, err = r.messageSource(); err != nil {
+			return nil, err
+		}
+	}
+	to, err := r.openToMoveTo(name)
+	if err != nil {
+		return nil, err
+	}
+	if to.Kind == engine.FIFO {
+		in.Message.Dedup = new("new") // SQS's rules want one, and the store makes its own
+	}
+	entry, err := in.Message.entry(0)
+	if err != nil {
+		return nil, err
+	}
+	content, failure := compat.NewMessage(r.caller(), to.Queue, entry)
+	if failure != nil {
+		return nil, failure
+	}
+	sent, err := r.editOne(g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
+	return struct {
+		Queue string `json:"queue"`
+		sendResult
+	}{name.Name, resultOf(sent)}, err
+}
+
+// messageSource returns the queue that the dead letter in the path came from.
+func (r *request) messageSource() (none engine.QueueName, err error) {
+	g, err := r.api.engine.OpenToLook(r.ctx, r.who, r.queue())
+	if err != nil {
+		return none, err
+	}
+	m, err := r.message(g, 0)
+	if err != nil {
+		return none, err
+	}
+	if m.Source == none {
+		return none, invalid("This message is not a dead letter. Name a queue in the field to.")
+	}
+	return m.Source, nil
+}
+
+func (r *request) openToMoveTo(name engine.QueueName) (engine.Grant, error) {
+	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
+	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
+		err = errorf(http.StatusBadRequest, "no_target", "The queue %.80q does not exist.", name.Name)
+	}
+	return to, err
+}
+
+// editOne edits the message in the path, with at most one target. Only a resend leaves a
+// message in flight alone: its receiver and the next would both do the work.
+func (r *request) editOne(g engine.Grant, e engine.Edit, to ...engine.Grant) (none engine.Sent, err error) {
+	if e.Sequence, err = parseSequence(r.vars["id"]); err != nil {
+		return none, err
+	}
+	r.audit("message %d", e.Sequence)
+	if len(to) > 0 {
+		e.Target = to[0].ID
+		r.audit("message %d to %s", e.Sequence, to[0].Name.Name)
+	}
+	res, err := g.Edit(r.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
+	if err != nil {
+		return none, err
+	}
+	return res.Edits[0].Sent, res.Edits[0].Err
+}

@@ -1,0 +1,109 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+// maxShownReceives is how many of a message's last receives its time line has.
+const maxShownReceives = 50
+
+// event is a point on a message's time line.
+type event struct {
+	At    string  `json:"at,omitempty"`
+	What  string  `json:"what"`
+	Who   string  `json:"who,omitempty"`
+	Held  float64 `json:"held,omitempty"`
+	Count int     `json:"count,omitempty"`
+	Ended string  `json:"ended,omitempty"`
+}
+
+// knownReceives returns a message's receives by their number. The store knows when the
+// first and the last were. The rest is from this node's memory.
+func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event {
+	known := make(map[int]event)
+	if m.Receives == 0 {
+		return known
+	}
+	if m.ReceivesHere > 0 {
+		known[m.Receives] = event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
+	}
+	known[1] = event{At: stamp(m.FirstReceived), What: "received", Count: 1}
+	// Who receives from another queue is told only to those who may look at that queue.
+	mayName := map[engine.QueueID]bool{g.ID: true}
+	if m.Source.Name != "" {
+		if source, err := r.api.engine.OpenToLook(r.ctx, r.who, m.Source); err == nil {
+			mayName[source.ID] = true
+		}
+	}
+	for _, c := range r.api.o.Calls.Receives(m.ID) {
+		if c.Number > m.Receives || c.Number <= m.Receives-maxShownReceives {
+			continue
+		}
+		e := event{At: stamp(c.At), What: "received", Count: c.Number}
+		if mayName[c.Queue] {
+			e.Who = receiverName(c.Who)
+		}
+		switch held := c.Until.Sub(c.At).Seconds(); {
+		case c.Number == m.Receives && m.State == engine.StateInFlight:
+		case c.End == calls.Held, c.Queue != g.ID && c.Until.After(m.Arrived):
+			e.Ended = "released" // by an operator or through another node
+		case c.End == calls.Released:
+			e.Ended, e.Held = "released", held
+		default:
+			e.Ended, e.Held = "timed_out", held
+		}
+		known[c.Number] = e
+	}
+	return known
+}
+
+func receiverName(who calls.Who) string {
+	if who.Name != "" && who.Address != "" {
+		return who.Name + " (" + who.Address + ")"
+	}
+	return cmp.Or(who.Name, who.Address)
+}
+
+// timeLine returns what has happened to a message and what will. It counts the
+// receives of which nothing is known, and guesses nothing.
+func timeLine(m *engine.Peeked, kind engine.Kind, known map[int]event, expires time.Time) []event {
+	events, told := []event{{At: stamp(m.Sent), What: "sent", Who: m.Sender}}, 0
+	skipTo := func(number int) {
+		if number > told {
+			events, told = append(events, event{What: "not_kept", Count: number - told}), number
+		}
+	}
+	tellUpTo := func(last int) {
+		for _, number := range slices.Sorted(maps.Keys(known)) {
+			if number > told && number <= last {
+				skipTo(number - 1)
+				events, told = append(events, known[number]), number
+			}
+		}
+		skipTo(last)
+	}
+	if m.Source.Name != "" {
+		if kind == engine.FIFO {
+			events[0].At = "" // its send time started anew with the move
+		}
+		tellUpTo(m.Receives - m.ReceivesHere)
+		events = append(events, event{At: stamp(m.Arrived), What: "died"})
+	}
+	tellUpTo(m.Receives)
+	switch {
+	case !m.Until.Before(expires):
+	case m.State == engine.StateDelayed:
+		events = append(events, event{At: stamp(m.Until), What: "due"})
+	case m.State == engine.StateInFlight:
+		events = append(events, event{At: stamp(m.Until), What: "comes_back"})
+	case m.ReceivesHere > 0 && known[m.Receives].Ended == "":
+		events = append(events, event{What: "came_back"})
+	}
+	return append(events, event{At: stamp(expires), What: "expires"})
+}

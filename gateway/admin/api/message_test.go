@@ -1,0 +1,208 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+// pathOf returns the path of a message.
+func pathOf(queue string, sequence any) string {
+	return fmt.Sprintf("/api/queues/%s/messages/%v", queue, sequence)
+}
+
+// timeOut receives a message and lets it come back, n times.
+func (e *env) timeOut(queue string, n int) {
+	for range n {
+		e.receive(queue, 1)
+		e.clock.Advance(30 * time.Second)
+	}
+}
+
+// workerReceives makes a receive that the log of calls sees.
+func (e *env) workerReceives(queue string) {
+	trace := e.calls.Begin(calls.Who{Name: "worker", Address: "10.0.3.17"})
+	trace.Opened(engine.ActionReceive, named(queue), e.open(queue, engine.ActionReceive).Queue)
+	trace.Received(e.receive(queue, 1))
+}
+
+func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
+	t.Parallel()
+	plain := func(*engine.Settings) {}
+	takes := func(n int) func(*env, string) { return func(e *env, q string) { e.receive(q, n) } }
+	fails := func(n int) func(*env, string) { return func(e *env, q string) { e.timeOut(q, n) } }
+	// Each asks about the last of the messages sent.
+	for name, tc := range map[string]struct {
+		queue      string
+		settings   func(*engine.Settings)
+		sent       int
+		then       func(*env, string)
+		code, text string
+	}{
+		"OnHold":       {"q", func(s *engine.Settings) { s.OnHold = true }, 1, takes(1), "on_hold", "on hold"},
+		"Delayed":      {"q", func(s *engine.Settings) { s.Delay = time.Minute }, 1, takes(1), "delayed", "03:01:00"},
+		"InFlight":     {"q", redrive("dead", 2), 1, (*env).workerReceives, "in_flight", "worker (10.0.3.17) received it"},
+		"ReceivesLeft": {"q", redrive("dead", 3), 1, takes(1), "in_flight", "2 more receives"},
+		"BehindGroup":  {"q.fifo", plain, 2, takes(1), "behind_group", "group g"},
+		"Spent":        {"q", redrive("dead", 1), 1, fails(1), "next_receive_moves_it", "to dead"},
+		"SpentWithoutTarget": {"q", redrive("dead", 1), 1, func(e *env, q string) {
+			e.must(e.open("dead", engine.ActionDelete).Delete(e.t.Context()))
+			e.timeOut(q, 1)
+		}, "ahead", "is the next"},
+		"Limit":      {"q", plain, 41, takes(40), "in_flight_limit", "40 messages"},
+		"NobodyEver": {"q", plain, 1, takes(0), "nobody_asks", "yet"},
+		"NobodyNow":  {"q", plain, 1, func(e *env, q string) { e.receive(q, 1); e.clock.Advance(time.Hour) }, "nobody_asks", "03:00:00"},
+		"AskedInVain": {"q", func(s *engine.Settings) { s.Delay = time.Second }, 1, func(e *env, q string) {
+			e.workerReceives(q)
+			e.clock.Advance(time.Second)
+		}, "ahead", "is the next"},
+		"Late":      {"q", plain, 1, fails(3), "late", "3 times"},
+		"NeverLate": {"q.fifo", plain, 1, fails(3), "ahead", "is the next"},
+		"Noisy":     {"q", plain, 31, takes(30), "noisy_group", "g has many"},
+		"Ahead":     {"q", plain, 5, takes(1), "ahead", "3 are ahead"},
+		"FarBack":   {"q", plain, 1003, takes(1), "ahead", "More than 1,000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{engine: engine.Options{InFlightLimit: 40}}.start(t)
+			e.create("dead")
+			e.create(tc.queue, tc.settings, func(s *engine.Settings) { s.ContentDedup = true })
+			messages := make([]engine.NewMessage, tc.sent)
+			for i := range messages {
+				messages[i].Body, messages[i].Group = fmt.Sprint(i), "g"
+			}
+			sent, err := e.open(tc.queue, engine.ActionSend).Send(t.Context(), messages)
+			e.must(err)
+			tc.then(e, tc.queue)
+			got := e.get(pathOf(tc.queue, sent[tc.sent-1].Sequence)).has("why.code", tc.code)
+			if text := got.at("why.text"); !strings.Contains(text, tc.text) {
+				t.Errorf("got %q, want %q in it", text, tc.text)
+			}
+			if tc.code == "behind_group" {
+				got.has("why.message", sent[0].Sequence)
+			}
+		})
+	}
+}
+
+func TestMessageIsGone(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	for _, end := range []func(path string){
+		func(string) { e.clock.Advance(96 * time.Hour) },
+		func(string) { e.must(e.open("q", engine.ActionPurge).Purge(t.Context())) },
+		func(path string) { e.do("DELETE", path, nil).status(204) },
+	} {
+		path := pathOf("q", e.send("q", "a")[0].Sequence)
+		e.get(path)
+		end(path)
+		for _, call := range [][2]string{{"GET"}, {"GET", "/body"}, {"DELETE"}, {"POST", "/release"}} {
+			e.do(call[0], path+call[1], nil).fails(404, "message_gone")
+		}
+	}
+	e.do("GET", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid")
+	e.do("DELETE", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid")
+	e.do("GET", pathOf("other", 1), nil).fails(404, "queue_not_found")
+}
+
+func TestTimeLineGuessesNothing(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t).as("queue:Peek")
+	e.create("dead")
+	e.create("q", redrive("dead", 5))
+	path := pathOf("q", e.send("q", "a")[0].Sequence)
+	e.timeOut("q", 3)
+	e.get(path).has("events.*.what", "[sent received not_kept received came_back expires]", "max_receives", 5)
+	e.workerReceives("q")
+	e.get(path).has("events.3.ended", nil, "events.4.what", "comes_back", "events.4.at", "2026-03-04T03:02:00.000Z")
+	e.clock.Advance(30 * time.Second)
+	e.timeOut("q", 2)
+	path = pathOf("dead", e.receive("dead", 1)[0].Sequence)
+	e.get(path).has("source", "q", "expires", "2026-03-08T03:00:00.000Z",
+		"events.*.what", "[sent received not_kept received not_kept died received comes_back expires]",
+		"events.*.count", []any{nil, 1, 2, 4, 1, nil, 6, nil, nil},
+		"events.1.who", nil, "events.3.who", "worker (10.0.3.17)", "events.3.held", 30, "events.3.ended", "timed_out")
+	e.as("queue:Peek@dead").get(path).has("events.3.who", nil)
+}
+
+func TestBodyIsAnAttachment(t *testing.T) {
+	t.Parallel()
+	e, body := newEnv(t), "<script>alert(1)</script>"+strings.Repeat("ü", 100_000)
+	e.create("q")
+	got := e.get(pathOf("q", e.send("q", body)[0].Sequence) + "/body")
+	if h := got.Header(); got.Body.String() != body || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") || h.Get("X-Content-Type-Options") != "nosniff" {
+		t.Errorf("got %d bytes with %v, want %d as an attachment", got.Body.Len(), h, len(body))
+	}
+}
+
+func TestMessageHasNoValuesWithoutPeek(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t).as("sqs:*")
+	e.create("q.fifo")
+	tail := "/api/queues/q.fifo/tail?full=true&after=" + e.get("/api/queues/q.fifo/tail").at("next")
+	path := pathOf("q.fifo", e.post("q.fifo",
+		`{"body":"{\"card\":\"secret\"}","group":"g","dedup":"secret","attributes":[{"name":"n","type":"String","value":"secret"}]}`).at("results.0.id"))
+	seen := e.get(path).has("fields", "[card]", "size", 30, "md5", nil, "attributes.0.name", "n", "can.bodies", false).Body.String() +
+		e.get(tail).has("messages.0.fields", "[card]").Body.String() +
+		e.do("GET", path+"/body", nil).fails(403, "forbidden").Body.String()
+	if strings.Contains(seen, "secret") {
+		t.Errorf("a value is shown: %s", seen)
+	}
+	e.as("queue:Peek").get(tail).has("messages.0.attributes.0.value", "secret")
+	e.as("sqs:ReceiveMessage").do("GET", path, nil).fails(403, "forbidden")
+	e.as("sqs:ReceiveMessage").do("GET", tail, nil).fails(403, "forbidden")
+}
+
+func TestEditsNeedEachPermission(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("dead")
+	e.create("q", redrive("dead", 5))
+	both := []string{"queue:Edit@q", "sqs:SendMessage@dead"}
+	for _, tc := range []struct {
+		method, path, body string
+		needs              []string
+		status             int
+	}{
+		{"DELETE", "", "", both[:1], 204},
+		{"POST", "/release", "", both[:1], 409},
+		{"POST", "/dead-letter", "", both, 204},
+		{"POST", "/resend", `{"to":"dead","message":{"body":"b"}}`, both, 200},
+	} {
+		path := pathOf("q", e.send("q", "a")[0].Sequence) + tc.path
+		for i := range tc.needs {
+			e.as(slices.Concat(tc.needs[:i], tc.needs[i+1:], []string{"queue:Peek", "sqs:*@q"})...).do(tc.method, path, tc.body).fails(403, "forbidden")
+		}
+		e.as(tc.needs...).do(tc.method, path, tc.body).status(tc.status)
+	}
+	e.as("queue:Edit").post("q", `{"body":"a"}`).fails(403, "forbidden")
+}
+
+func TestBlockedGroupIsRepaired(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dead.fifo")
+	e.create("q.fifo", redrive("dead.fifo", 5))
+	e.send("q.fifo", "a", "b", "c")
+	next := func(queue, want string) string {
+		t.Helper()
+		got := e.receive(queue, 1)
+		if len(got) != 1 || got[0].Body != want {
+			t.Fatalf("received %v, want %s", got, want)
+		}
+		return pathOf(queue, got[0].Sequence)
+	}
+	e.do("POST", next("q.fifo", "a")+"/release", nil).status(204)
+	e.do("DELETE", next("q.fifo", "a"), nil).status(204)
+	e.do("POST", next("q.fifo", "b")+"/dead-letter", nil).status(204)
+	next("q.fifo", "c")
+	letter := next("dead.fifo", "b")
+	e.get(letter).has("source", "q.fifo", "events.0.at", nil)
+	e.do("POST", letter+"/dead-letter", nil).fails(400, "no_target")
+}

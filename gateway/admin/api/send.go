@@ -1,0 +1,86 @@
+package api
+
+import (
+	"encoding/base64"
+	"slices"
+	"strconv"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/protocol"
+)
+
+// newMessage is a message to send.
+type newMessage struct {
+	Body       *string     `json:"body"`
+	Attributes []attribute `json:"attributes"`
+	Delay      *int32      `json:"delay"`
+	Group      *string     `json:"group"`
+	Dedup      *string     `json:"dedup"`
+}
+
+type sendResult struct {
+	ID        string `json:"id,omitempty"`
+	MessageID string `json:"message_id,omitempty"`
+	Duplicate bool   `json:"duplicate,omitempty"`
+	Error     *Error `json:"error,omitempty"`
+}
+
+func resultOf(s engine.Sent) sendResult {
+	return sendResult{ID: formatSequence(s.Sequence), MessageID: s.ID.String(), Duplicate: s.Duplicate}
+}
+
+// entry returns the message as entry i of a SendMessageBatch.
+func (m newMessage) entry(i int) (e protocol.SendMessageBatchRequestEntry, err error) {
+	e = protocol.SendMessageBatchRequestEntry{
+		ID: new(strconv.Itoa(i)), MessageBody: m.Body, DelaySeconds: m.Delay, MessageGroupID: m.Group, MessageDeduplicationID: m.Dedup,
+		MessageAttributes: make(map[string]protocol.MessageAttributeValue),
+	}
+	for _, a := range m.Attributes {
+		if _, twice := e.MessageAttributes[a.Name]; twice {
+			return e, invalid("The attribute %.80q is given twice.", a.Name)
+		}
+		value := protocol.MessageAttributeValue{DataType: &a.Type}
+		if !strings.HasPrefix(a.Type, "Binary") {
+			value.StringValue = &a.Value
+		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(a.Value); err != nil {
+			return e, invalid("The value of the attribute %.80q must be base64.", a.Name)
+		}
+		e.MessageAttributes[a.Name] = value
+	}
+	return e, nil
+}
+
+func (a *API) sendMessages(r *request) (any, error) {
+	g, err := r.open(engine.ActionSend)
+	if err != nil {
+		return nil, err
+	}
+	var in struct {
+		Messages []newMessage `json:"messages"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	entries := make([]protocol.SendMessageBatchRequestEntry, len(in.Messages))
+	for i, m := range in.Messages {
+		if entries[i], err = m.entry(i); err != nil {
+			return nil, err
+		}
+	}
+	out, sent, failure := compat.SendBatch(r.ctx, r.caller(), g, entries)
+	if failure != nil {
+		return nil, failure
+	}
+	r.audit("%d sent", len(sent))
+	results := make([]sendResult, len(entries))
+	for i, e := range entries {
+		if j := slices.IndexFunc(out.Failed, func(f protocol.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
+			results[i].Error = invalid("%s", sentence(*out.Failed[j].Message))
+		} else {
+			results[i], sent = resultOf(sent[0]), sent[1:]
+		}
+	}
+	return map[string]any{"results": results}, nil
+}

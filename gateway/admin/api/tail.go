@@ -1,0 +1,54 @@
+package api
+
+import (
+	"cmp"
+	"strings"
+
+	"queues/engine"
+)
+
+// tailPage has the sends since a cursor.
+type tailPage struct {
+	Messages []tailRow `json:"messages"`
+	Missed   uint64    `json:"missed"`
+	Gap      bool      `json:"gap,omitempty"`
+	Next     string    `json:"next"`
+	Can      Can       `json:"can"`
+}
+
+type tailRow struct {
+	messageRow
+	Cut bool `json:"cut,omitempty"`
+}
+
+func (a *API) tailMessages(r *request) (any, error) {
+	wait, waitErr := r.wait()
+	full, fullErr := r.flag("full")
+	if err := cmp.Or(waitErr, fullErr); err != nil {
+		return nil, err
+	}
+	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	if err != nil {
+		return nil, err
+	}
+	p := engine.TailParams{After: r.query.Get("after"), Limit: engine.MaxPeek}
+	ctx := r.ctx
+	if p.After != "" && wait > 0 {
+		parked, cancel := r.park(a.engine.Clock().Now().Add(wait))
+		defer cancel()
+		ctx, p.Wait = parked, wait
+	}
+	res, err := g.Tail(ctx, p)
+	if err != nil && ctx.Err() == nil {
+		return nil, err
+	}
+	// A wait that was ended has found nothing, and keeps its cursor.
+	page := tailPage{Messages: make([]tailRow, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
+	for i := range res.Messages {
+		m, row := &res.Messages[i], &page.Messages[i]
+		if row.messageRow = rowOf(m); full {
+			row.Body, row.Attributes, row.Cut = strings.ToValidUTF8(m.Body, ""), attributesOf(m.Attributes), !m.Redacted && len(m.Body) < m.BodyBytes
+		}
+	}
+	return page, nil
+}
