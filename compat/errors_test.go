@@ -23,6 +23,8 @@ func TestTranslate(t *testing.T) {
 		engine.Internal:             {protocol.InternalFailure, ""},
 		engine.QueueNotFound:        {protocol.QueueDoesNotExist, ""},
 		engine.TooManyQueues:        {protocol.OverLimit, "The server has as many queues as it may have. Delete queues that are not used, or raise its limit."},
+		engine.QueueFull:            {protocol.OverLimit, "The queue q would hold more bytes than it may. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes."},
+		engine.AccountFull:          {protocol.OverLimit, "The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes."},
 		engine.QueueDeletedRecently: {protocol.QueueDeletedRecently, "You must wait 60 seconds after deleting a queue before you can create another with the same name."},
 		engine.PurgeInProgress:      {protocol.PurgeQueueInProgress, "Only one PurgeQueue operation on q is allowed every 60 seconds."},
 		engine.UnknownReceipt:       {protocol.ReceiptHandleIsInvalid, `The input receipt handle "h" is not a valid receipt handle.`},

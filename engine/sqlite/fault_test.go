@@ -131,6 +131,8 @@ type memory struct {
 	Tasks                      []engine.MoveTask
 	// Grouped is what else is stored of a queue with groups, a text for each row.
 	Grouped []string
+	Bytes   int64
+	Ledger  string
 }
 
 // remembered returns the writer's memory, and checks that it is what is on disk.
@@ -142,7 +144,7 @@ func (f *fixture) remembered() map[string]memory {
 			if _, err := t.queue(id); err != nil {
 				return err
 			}
-			m := memory{q.epoch, q.cursor, q.watermark, q.purged, q.count, q.moved, q.groups, q.snapshot, nil, nil}
+			m := memory{q.epoch, q.cursor, q.watermark, q.purged, q.count, q.moved, q.groups, q.snapshot, nil, nil, q.bytes, string(q.ledger)}
 			err := t.run(t.w.lastMove, func(r sqlitedb.Row) error {
 				task, err := readMove(r)
 				m.Tasks = append(m.Tasks, task.MoveTask)
@@ -164,11 +166,15 @@ func (f *fixture) remembered() map[string]memory {
 				f.t.Errorf("queue %s is not the same by id, by name and for readers", q.snapshot.Name.Name)
 			}
 			onDisk := &queue{}
-			err = t.run(t.w.readState, func(r sqlitedb.Row) error { onDisk.setState(r, 0); return nil }, q.number)
+			err = t.run(t.w.readState, func(r sqlitedb.Row) error {
+				onDisk.setState(r, 0)
+				onDisk.bytes, onDisk.ledger = r.Int(len(r)-2), r.Blob(len(r)-1)
+				return nil
+			}, q.number)
 			if err != nil {
 				return err
 			}
-			if d := cmp.Diff(m, memory{onDisk.epoch, onDisk.cursor, onDisk.watermark, q.purged, onDisk.count, onDisk.moved, onDisk.groups, q.snapshot, nil, nil}); d != "" {
+			if d := cmp.Diff(m, memory{onDisk.epoch, onDisk.cursor, onDisk.watermark, q.purged, onDisk.count, onDisk.moved, onDisk.groups, q.snapshot, nil, nil, onDisk.bytes, string(onDisk.ledger)}); d != "" {
 				f.t.Errorf("queue %s differs (-memory +disk):\n%s", q.snapshot.Name.Name, d)
 			}
 		}

@@ -25,6 +25,8 @@ var adviceByText = []struct{ part, advice string }{
 // adviceByCause is for errors of which the engine knows more than their code says.
 var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:     "Delete queues that nobody uses, or raise --max-queues.",
+	engine.QueueFull:         "Check whether the queue's receivers run and delete what they receive. Sends work again as soon as there is room.",
+	engine.AccountFull:       "Look for the account's fullest queue, dead-letter queues too. Sends work again as soon as there is room.",
 	engine.InvalidReceipt:    "The handle is from another queue. Use the URL of the queue that the message was received from.",
 	engine.VisibilityLimit:   "A message can be held for 12 hours after its receive. Split longer work into several messages.",
 	engine.InFlightLimit:     "Receivers take messages and do not delete them. Delete each one when its work is done. A full disk causes this too.",

@@ -124,6 +124,7 @@ func (a *App) open() error {
 		rules.Authorizer = a.authorizer
 	}
 	rules.QueueRates = engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate}
+	rules.MaxBytes = engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)}
 	if c.Cooldowns != off {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}

@@ -49,6 +49,9 @@ type Config struct {
 	MaxWaiting     int      `env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Most receives that wait at once; past it a receive answers at once (${default})."`
 	MaxQueues      int      `env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Most queues, of all accounts and regions together; each takes 2 to 4 KB of memory (${default})."`
 
+	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Most bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
+	MaxAccountBytes Size `env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
+
 	// Dev is true for "queues dev": other defaults for Data, Sync and Cooldowns.
 	Dev bool `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;

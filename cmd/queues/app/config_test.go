@@ -39,6 +39,8 @@ var settings = []struct {
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *Config) { c.MaxConnections = 7 }},
 	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *Config) { c.MaxWaiting = 7 }},
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *Config) { c.MaxQueues = 7 }},
+	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *Config) { c.MaxQueueBytes = 2 << 30 }},
+	{"--max-account-bytes", "QUEUES_MAX_ACCOUNT_BYTES", "20GiB", func(c *Config) { c.MaxAccountBytes = 20 << 30 }},
 }
 
 // defaults is what the command line makes of nothing.

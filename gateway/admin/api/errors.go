@@ -68,6 +68,8 @@ var translations = map[engine.Code]Error{
 	engine.QueueNotFound:        {404, "queue_not_found", "There is no such queue in this region and account."},
 	engine.QueueDeletedRecently: {409, "queue_deleted_recently", ""},
 	engine.TooManyQueues:        {409, "too_many_queues", ""},
+	engine.QueueFull:            {409, "queue_full", ""},
+	engine.AccountFull:          {409, "account_full", ""},
 	engine.PurgeInProgress:      {409, "purged_recently", ""},
 	engine.AccessDenied:         {403, "forbidden", ""},
 	engine.MessageGone:          {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
