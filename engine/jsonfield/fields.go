@@ -1,0 +1,108 @@
+// Package jsonfield reads and changes single fields of JSON bodies in place.
+//
+// Principles:
+//
+//   - A body is never decoded and encoded again, so numbers keep their digits and
+//     every other byte stays where its sender put it.
+//   - A field is a member of the first two levels whose value is no object or array.
+//     Its path is its keys joined by a dot: "provider", "card.country".
+//   - Bodies are hostile: the work is linear in their length.
+package jsonfield
+
+import (
+	"encoding/json"
+	"strings"
+)
+
+// maxPath bounds a path, in bytes. Without it a long key would be copied for each
+// of its members.
+const maxPath = 256
+
+// Field is one field of a body.
+type Field struct {
+	Path string
+	// Raw is the value as it was sent, with its quotes if it is a string.
+	Raw string
+	// key and value are where the two begin in the body.
+	key, value int
+}
+
+// Text returns a string without its quotes and escapes, and any other value as it
+// was sent.
+func (f Field) Text() string { return unquote(f.Raw) }
+
+// Walk calls visit for each field, in the body's order. It reports whether the body
+// is a JSON object; no other body has fields.
+func Walk(body string, visit func(Field)) bool {
+	start := skip(body, 0)
+	if start == len(body) || body[start] != '{' || !json.Valid([]byte(body)) {
+		return false
+	}
+	members(body, start, "", visit)
+	return true
+}
+
+// members visits the object that begins at i. The body is valid JSON.
+func members(body string, i int, prefix string, visit func(Field)) {
+	for i = skip(body, i+1); body[i] != '}'; {
+		keyEnd := valueEnd(body, i)
+		start := skip(body, keyEnd)
+		end := valueEnd(body, start)
+		switch key := unquote(body[i:keyEnd]); {
+		case len(prefix)+len(key) > maxPath, body[start] == '[':
+		case body[start] != '{':
+			visit(Field{Path: prefix + key, Raw: body[start:end], key: i, value: start})
+		case prefix == "":
+			members(body, start, key+".", visit)
+		}
+		i = skip(body, end)
+	}
+}
+
+// skip returns where the next key, value or bracket begins.
+func skip(body string, i int) int {
+	for ; i < len(body); i++ {
+		switch body[i] {
+		case ' ', '\t', '\r', '\n', ',', ':':
+		default:
+			return i
+		}
+	}
+	return i
+}
+
+// valueEnd returns the end of the key or member value that begins at i.
+func valueEnd(body string, i int) int {
+	if c := body[i]; c != '"' && c != '{' && c != '[' {
+		return i + strings.IndexAny(body[i:], ",} \t\r\n")
+	}
+	for depth := 0; ; i++ {
+		switch body[i] {
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		case '"':
+			for i++; body[i] != '"'; i++ {
+				if body[i] == '\\' {
+					i++
+				}
+			}
+		}
+		if depth == 0 {
+			return i + 1
+		}
+	}
+}
+
+func unquote(raw string) string {
+	if raw[0] != '"' {
+		return raw
+	}
+	if !strings.Contains(raw, `\`) {
+		return raw[1 : len(raw)-1]
+	}
+	var text string
+	_ = json.Unmarshal([]byte(raw), &text) // the body is valid
+	return text
+}
