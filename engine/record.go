@@ -1,6 +1,9 @@
 package engine
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Record is something small that a feature keeps in the store.
 type Record struct {
@@ -34,4 +37,29 @@ type LeaseParams struct {
 	Holder string
 	// For is how long the lease lasts from now; zero gives it back.
 	For time.Duration
+}
+
+// Records returns one page of a feature's records; see [Store].
+func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, error) {
+	return e.store.Records(ctx, p)
+}
+
+// PutRecord stores or removes a feature's record; see [Store].
+func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
+	return e.store.PutRecord(ctx, r)
+}
+
+// Reopen returns a grant again for background work that was allowed when it started,
+// and has kept the queue's name and id in a record. It asks nobody, so it is not for
+// doors. It returns QueueNotFound when that queue is gone, even if another has its name.
+// A zero id takes the queue that has the name now.
+func (e *Engine) Reopen(ctx context.Context, action Action, name QueueName, id QueueID) (Grant, error) {
+	q, err := e.store.FindQueue(ctx, name)
+	if err != nil {
+		return Grant{}, err
+	}
+	if q.ID != id && id != (QueueID{}) {
+		return Grant{}, &Error{Code: QueueNotFound, Text: "the queue was deleted, and another has its name"}
+	}
+	return Grant{Queue: q, engine: e, action: action}, nil
 }

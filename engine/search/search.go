@@ -1,0 +1,144 @@
+// Package search finds messages in a queue, and what they have in common.
+//
+// Principles:
+//
+//   - A search is a row of short steps, and a step a row of peeks. Nothing is held
+//     between two peeks, so neither the writer nor the WAL waits for a search.
+//   - A search's only state is a sequence number that its caller keeps.
+//   - It sees what its grant sees, so it cannot tell of values that the reader may
+//     not read.
+package search
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+// A step ends with the first peek that passes one of these bounds.
+const (
+	StepMessages = 10_000
+	StepTime     = 50 * time.Millisecond
+)
+
+// page is how many messages one peek returns at most.
+const page = 250
+
+// Searcher runs the steps of all searches of a node.
+type Searcher struct {
+	clock engine.Clock
+	// Steps that read whole bodies take turns in scans, so that they use one core
+	// however many people search. A plain list does not wait behind them.
+	scans, lists chan struct{}
+}
+
+// New returns a searcher.
+func New(clock engine.Clock) *Searcher {
+	return &Searcher{clock: clock, scans: make(chan struct{}, 1), lists: make(chan struct{}, 1)}
+}
+
+// Query describes one step.
+type Query struct {
+	Filter
+	// Newest begins with the newest message, not with the oldest.
+	Newest bool
+	// After is the Next of the step before; zero for the first.
+	After uint64
+	// Until ends a search from the oldest on at this sequence number; zero for never.
+	Until uint64
+	// BodyBytes is how much of each body the caller needs. It may get more.
+	BodyBytes int
+	// Want is how many messages the caller expects to take; zero for all.
+	Want int
+}
+
+// Progress is how far a step came.
+type Progress struct {
+	// Next is the After of the next step, and zero at the end.
+	Next uint64
+	// Scanned is how many messages this step looked at.
+	Scanned int
+}
+
+// Step calls visit for the messages that match, until it returns false or the step is
+// over. Other searches wait meanwhile, so visit must not wait for a client. Step
+// returns AccessDenied for a filter on values that the grant does not show.
+func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func(*engine.Peeked) bool) (Progress, error) {
+	if err := q.Check(g); err != nil {
+		return Progress{}, err
+	}
+	p := engine.PeekParams{Newest: q.Newest, After: q.After, Sequences: q.Sequences, State: q.State, Limit: page, BodyBytes: q.BodyBytes}
+	if q.Text != "" || len(q.Where) > 0 {
+		p.BodyBytes = engine.WholeBody
+	} else if q.Want > 0 && len(q.From) == 0 {
+		p.Limit = min(q.Want+1, page) // one more shows whether the end has come
+	}
+	turn := s.lists
+	if p.BodyBytes == engine.WholeBody {
+		turn = s.scans
+	}
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+	case <-ctx.Done():
+		return Progress{}, ctx.Err()
+	}
+	matcher, end := q.compile(), s.clock.Now().Add(StepTime)
+	for scanned := 0; ; {
+		res, err := g.Peek(ctx, p)
+		if err != nil {
+			return Progress{}, err
+		}
+		scanned += res.Scanned
+		for i := range res.Messages {
+			m, unread := &res.Messages[i], len(res.Messages)-i-1
+			if q.Until != 0 && m.Sequence > q.Until {
+				return Progress{Scanned: scanned - unread - 1}, nil
+			}
+			if matcher.matches(m) && !visit(m) && (unread > 0 || res.Next != 0) {
+				return q.progress(m.Sequence, scanned-unread), nil
+			}
+		}
+		progress := q.progress(res.Next, scanned)
+		if progress.Next == 0 || scanned >= StepMessages || !s.clock.Now().Before(end) {
+			return progress, nil
+		}
+		p.After = res.Next
+	}
+}
+
+func (q *Query) progress(next uint64, scanned int) Progress {
+	if q.Until != 0 && next >= q.Until {
+		next = 0
+	}
+	return Progress{Next: next, Scanned: scanned}
+}
+
+// Last returns an Until that takes in the messages which the queue has now and no
+// later ones; zero if it has none.
+func Last(ctx context.Context, g engine.Grant) (uint64, error) {
+	res, err := g.Peek(ctx, engine.PeekParams{Newest: true, Limit: 1})
+	if len(res.Messages) == 0 {
+		return res.Next, err
+	}
+	return res.Messages[0].Sequence, err
+}
+
+// Before returns the After from which a search finds what arrived at a time or later.
+// Messages arrive in the order of their numbers, so it takes at most 64 peeks.
+func Before(ctx context.Context, g engine.Grant, at time.Time) (uint64, error) {
+	low := uint64(0)
+	high, err := Last(ctx, g)
+	for err == nil && low < high {
+		middle := low + (high-low)/2
+		var res engine.PeekResult
+		res, err = g.Peek(ctx, engine.PeekParams{After: middle, Limit: 1})
+		if len(res.Messages) > 0 && res.Messages[0].Arrived.Before(at) {
+			low = res.Messages[0].Sequence
+		} else {
+			high = middle
+		}
+	}
+	return low, err
+}

@@ -1,0 +1,152 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+)
+
+// The bounds of [Searcher.Shared]: of what it reads, keeps and returns.
+const (
+	sampleMessages = 2000
+	sampleBytes    = 32 << 20
+	sampleSteps    = 40
+
+	fieldsOfMessage = 100
+	valueBytes      = 200
+	countedValues   = 20_000
+
+	sharedFields = 4
+	sharedValues = 5
+)
+
+// Kind says where a shared field is.
+type Kind uint8
+
+// The kinds, in the order that breaks a tie.
+const (
+	KindBody Kind = iota
+	KindAttribute
+	KindSource
+)
+
+// Shared is what the newest messages of a queue have in common.
+type Shared struct {
+	// Sampled is how many messages were compared.
+	Sampled int
+	// Recent of them arrived in the last hour, the first at Since.
+	Recent int
+	Since  time.Time
+	// Fields has first those whose commonest value covers most.
+	Fields []SharedField
+}
+
+// SharedField is a field with its commonest values, the commonest first.
+type SharedField struct {
+	Kind Kind
+	// Path is for Filter.Where. KindSource has none: its values are for Filter.From.
+	Path   string
+	Values []SharedValue
+}
+
+// SharedValue counts the sampled messages that have a value, and the recent ones.
+type SharedValue struct {
+	Value         string
+	Count, Recent int
+	// last is the message counted last: a body may repeat a field.
+	last uint64
+}
+
+// Shared compares the newest messages that match. With a grant that hides values it
+// compares only where they came from: even a count would say that values are equal.
+func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter) (Shared, error) {
+	c := census{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
+	q := Query{Filter: f, Newest: true}
+	if g.SeesValues() {
+		q.BodyBytes = engine.WholeBody
+	}
+	for range sampleSteps {
+		progress, err := s.Step(ctx, g, q, c.add)
+		if err != nil {
+			return Shared{}, err
+		}
+		if q.After = progress.Next; q.After == 0 || c.full() {
+			break
+		}
+	}
+	c.Fields = c.commonest()
+	return c.Shared, nil
+}
+
+// census counts the values of a sample.
+type census struct {
+	Shared
+	hourAgo time.Time
+	bytes   int
+	values  map[fieldValue]*SharedValue
+}
+
+type fieldValue struct {
+	kind        Kind
+	path, value string
+}
+
+// full ends the sample between two messages, so that its counts are exact.
+func (c *census) full() bool {
+	return c.Sampled >= sampleMessages || c.bytes >= sampleBytes || len(c.values) >= countedValues
+}
+
+func (c *census) add(m *engine.Peeked) bool {
+	c.Sampled++
+	c.bytes += m.Bytes
+	recent, seen := 0, 0
+	if m.Arrived.After(c.hourAgo) {
+		recent, c.Since = 1, m.Arrived
+		c.Recent++
+	}
+	count := func(kind Kind, path, value string) {
+		// Filters are written path=value, so such a path could not be chosen.
+		if seen++; seen > fieldsOfMessage || len(value) > valueBytes || strings.Contains(path, "=") {
+			return
+		}
+		v := c.values[fieldValue{kind, path, value}]
+		if v == nil {
+			v = &SharedValue{Value: strings.Clone(value)} // or the whole body would stay
+			c.values[fieldValue{kind, strings.Clone(path), v.Value}] = v
+		}
+		if v.last != m.Sequence {
+			v.Count, v.Recent, v.last = v.Count+1, v.Recent+recent, m.Sequence
+		}
+	}
+	if m.Source.Name != "" {
+		count(KindSource, "", m.Source.Name)
+	}
+	if !m.Redacted {
+		fields(m, count)
+	}
+	return !c.full()
+}
+
+func (c *census) commonest() []SharedField {
+	byField := map[fieldValue][]SharedValue{}
+	for key, v := range c.values {
+		key.value = ""
+		byField[key] = append(byField[key], *v)
+	}
+	var all []SharedField
+	for key, values := range byField {
+		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
+		// An amount that a few happen to have is not something that they share.
+		if values[0].Count >= max(2, c.Sampled/10) {
+			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), sharedValues)]})
+		}
+	}
+	slices.SortFunc(all, func(a, b SharedField) int {
+		return cmp.Or(b.Values[0].Count-a.Values[0].Count, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Path, b.Path))
+	})
+	return all[:min(len(all), sharedFields)]
+}

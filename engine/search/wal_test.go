@@ -1,0 +1,28 @@
+package search
+
+import (
+	"database/sql"
+	"path/filepath"
+	"testing"
+
+	"queues/engine"
+)
+
+func TestSearchHoldsUpNeitherWriterNorWAL(t *testing.T) {
+	w := newWorld(t)
+	w.send("q", 3*page, engine.Message{Body: "<#>"})
+	db := must(sql.Open("sqlite3", filepath.Join(w.dir, "queues.db")))
+	defer db.Close()
+	busy, frames := -1, -1
+	w.step(Query{Filter: Filter{Text: "<300>"}}, func(*engine.Peeked) bool {
+		w.send("q", 1, engine.Message{Body: "in the middle of a step"})
+		// Any open read would keep this from emptying the WAL.
+		if err := db.QueryRow("PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, &frames, new(int)); err != nil {
+			t.Error(err)
+		}
+		return true
+	})
+	if busy != 0 || frames != 0 {
+		t.Errorf("want an empty WAL, got busy %d with %d frames", busy, frames)
+	}
+}

@@ -1,0 +1,159 @@
+package triage
+
+import (
+	"context"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// Do carries out an order. If that fits in one commit, the plan is what was done and
+// the task is nil. Otherwise the plan is what was counted before the task began.
+//
+// It takes ActionEdit on the queue and ActionSend on each target. Choosing by values,
+// changing them and naming the target take ActionPeek too. It returns ErrNotConfirmed,
+// ErrTooLong, ErrTooManyTasks, MoveInProgress while the queue has a task, and NoTarget or
+// TargetOfOtherKind for a target that was named.
+func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Approval) (Plan, *Task, error) {
+	sorter, err := s.sorterFor(ctx, who, o)
+	if err != nil {
+		return Plan{}, nil, err
+	}
+	if o.Kind == Delete && len(o.Filter.Sequences) != 1 && ok.Name != o.Queue.Name {
+		return Plan{}, nil, ErrNotConfirmed
+	}
+	plan, err := newPlan(ctx, sorter.look, ok.Until)
+	if err != nil {
+		return Plan{}, nil, err
+	}
+	select {
+	case s.planning <- struct{}{}:
+		defer func() { <-s.planning }()
+	case <-ctx.Done():
+		return Plan{}, nil, ctx.Err()
+	}
+	var first batch
+	err = s.count(ctx, sorter, &plan, func(it item) {
+		if !first.full() {
+			first.add(it)
+		}
+	})
+	switch n := len(first.items); {
+	case err != nil, plan.Complete() && n == 0:
+		return plan, nil, err
+	case !plan.Complete(), plan.Count > int64(n), o.Rate > 0 && n > o.Rate, o.First:
+		task, err := s.startTask(ctx, who, sorter, &plan, ok.Count)
+		return plan, task, err
+	}
+	res, err := sorter.commit(ctx, first, engine.EditParams{})
+	for i, edit := range res.Edits {
+		if edit.Err != nil {
+			plan.add(first.items[i], -1)
+			plan.leave(first.items[i], refusal(edit.Err))
+		}
+	}
+	return plan, nil, err
+}
+
+// sorterFor checks that a principal may give an order.
+func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) (*sorter, error) {
+	if len(encode(o)) > maxOrderBytes {
+		return nil, ErrTooLong
+	}
+	st := &sorter{Order: o, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
+	st.open = func(name engine.QueueName) (engine.Grant, error) {
+		return s.engine.Open(ctx, who, engine.ActionSend, name)
+	}
+	var err error
+	if st.edit, err = s.engine.Open(ctx, who, engine.ActionEdit, o.Queue); err != nil {
+		return nil, err
+	}
+	// Who chooses the target can choose a queue of their own, and read the bodies there.
+	if o.Set != nil || o.To.Name != "" {
+		st.look, err = s.engine.Open(ctx, who, engine.ActionPeek, o.Queue)
+	} else {
+		st.look, err = s.engine.OpenToLook(ctx, who, o.Queue)
+	}
+	if err == nil {
+		err = o.Filter.Check(st.look)
+	}
+	if err != nil || o.To.Name == "" {
+		return st, err
+	}
+	to, err := st.open(o.To)
+	switch {
+	case is(err, engine.QueueNotFound):
+		return nil, &engine.Error{Code: engine.NoTarget, Text: "there is no queue " + o.To.Name + " to resend to"}
+	case err != nil:
+		return nil, err
+	case to.Kind != st.look.Kind:
+		return nil, &engine.Error{Code: engine.TargetOfOtherKind, Text: "messages cannot move between a standard queue and a FIFO queue"}
+	}
+	st.targets[o.To] = to
+	return st, nil
+}
+
+// startTask stores a new task.
+func (s *Service) startTask(ctx context.Context, who engine.Principal, sorter *sorter, plan *Plan, expected int64) (*Task, error) {
+	r := record{
+		Task: Task{
+			ID: uuid.NewString(), Order: sorter.Order, Progress: newProgress(plan.Until),
+			State: Running, Of: plan.Count, Started: s.clock.Now(),
+		},
+		QueueID: uuid.UUID(sorter.edit.ID), Starter: who.ID, SeesValues: sorter.look.SeesValues(), Due: s.clock.Now(),
+	}
+	if !plan.Complete() {
+		stats, err := s.stats(ctx, sorter.edit.ID)
+		if err != nil {
+			return nil, err
+		}
+		if r.Of = expected; expected == 0 {
+			r.Of = plan.Count + max(0, size(stats)-plan.Scanned)
+		}
+		if err := s.openSources(ctx, sorter); err != nil {
+			return nil, err
+		}
+	}
+	if r.First {
+		r.Of = 1
+	}
+	for name, g := range sorter.targets {
+		r.Targets = append(r.Targets, Pinned{Name: name, ID: uuid.UUID(g.ID)})
+	}
+	defer s.kick() // also after an error: the outcome may be unknown
+	if err := s.insert(ctx, &r); err != nil {
+		return nil, err
+	}
+	// A trial takes its step here, so that the answer has it. The runner may be faster.
+	if r.First && !s.try(ctx, &r) {
+		if now, err := s.find(ctx, r.ID); err == nil {
+			r = now
+		}
+	}
+	// The task exists, so nothing may fail the call any more.
+	task := r.shown()
+	if r.First && r.Moved > 0 {
+		task.Outcome = Waiting // as of its commit
+	}
+	return &task, nil
+}
+
+// openSources opens the queues whose dead letters may be among the messages that were
+// not counted. The starter's permissions cannot be asked for later.
+func (s *Service) openSources(ctx context.Context, sorter *sorter) error {
+	if sorter.Kind != Resend || sorter.To.Name != "" {
+		return nil
+	}
+	g, err := s.engine.Reopen(ctx, engine.ActionListSources, sorter.Queue, sorter.edit.ID)
+	if err != nil {
+		return err
+	}
+	sources, err := g.Sources(ctx, "", maxTargets)
+	for _, q := range sources.Queues {
+		if _, _, err := sorter.target(q.Name); err != nil {
+			return err
+		}
+	}
+	return err
+}

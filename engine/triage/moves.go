@@ -1,0 +1,91 @@
+package triage
+
+import (
+	"context"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// keptMoves is how many move tasks a store keeps of each source.
+const keptMoves = 10
+
+var (
+	// A task that is being cancelled moves nothing more.
+	moveStates = map[engine.MoveStatus]State{
+		engine.MoveRunning: Running, engine.MoveCompleted: Done, engine.MoveFailed: Failed,
+		engine.MoveCancelling: Cancelled, engine.MoveCancelled: Cancelled,
+	}
+	moveFailures = map[engine.MoveFailure]string{
+		engine.TargetGone:    "A queue that messages were to go to is gone.",
+		engine.SourceUnknown: "A message was sent here directly, so there is no queue to go back to.",
+	}
+)
+
+// taskOf shows a move task. Its id includes its source, by which a store finds it.
+func taskOf(m engine.MoveTask) Task {
+	t := Task{
+		ID: m.ID.String() + "." + m.Source.Name, Order: Order{Kind: Move, Queue: m.Source, Rate: m.Rate},
+		State: moveStates[m.Status], Failure: moveFailures[m.Failure], Moved: m.Moved, Of: max(m.ToMove, m.Moved), Started: m.Started,
+	}
+	if m.Target != nil {
+		t.To = *m.Target
+	}
+	return t
+}
+
+func parseMoveID(space engine.Namespace, id string) (engine.QueueName, engine.MoveID, bool) {
+	id, name, _ := strings.Cut(id, ".")
+	move, err := uuid.Parse(id)
+	return engine.QueueName{Namespace: space, Name: name}, engine.MoveID(move), err == nil && name != ""
+}
+
+// movesOf returns none for a queue that is gone or hidden.
+func (s *Service) movesOf(ctx context.Context, who engine.Principal, source engine.QueueName, limit int) (moves []engine.MoveTask, err error) {
+	g, err := s.engine.Open(ctx, who, engine.ActionListMoves, source)
+	if err == nil {
+		moves, err = g.Moves(ctx, limit)
+	}
+	if is(err, engine.AccessDenied) || is(err, engine.QueueNotFound) {
+		return nil, nil
+	}
+	return moves, err
+}
+
+func (s *Service) moves(ctx context.Context, who engine.Principal, space engine.Namespace, sources []string) ([]Task, error) {
+	var tasks []Task
+	for _, name := range sources {
+		moves, err := s.movesOf(ctx, who, engine.QueueName{Namespace: space, Name: name}, 1)
+		if err != nil {
+			return nil, err
+		}
+		if len(moves) > 0 {
+			tasks = append(tasks, taskOf(moves[0]))
+		}
+	}
+	return tasks, nil
+}
+
+func (s *Service) move(ctx context.Context, who engine.Principal, source engine.QueueName, id engine.MoveID) (Task, error) {
+	moves, err := s.movesOf(ctx, who, source, keptMoves)
+	if err != nil {
+		return Task{}, err
+	}
+	for _, m := range moves {
+		if m.ID == id {
+			return taskOf(m), nil
+		}
+	}
+	return Task{}, errNoTask
+}
+
+func (s *Service) cancelMove(ctx context.Context, who engine.Principal, source engine.QueueName, id engine.MoveID) (Task, error) {
+	g, err := s.engine.Open(ctx, who, engine.ActionCancelMove, source)
+	if err != nil {
+		return Task{}, err
+	}
+	m, err := g.CancelMove(ctx, id)
+	return taskOf(m), err
+}

@@ -1,0 +1,87 @@
+package triage
+
+import (
+	"queues/engine"
+	"queues/engine/search"
+)
+
+// Kind is what happens to the chosen messages.
+type Kind string
+
+// The kinds.
+const (
+	// Resend makes them new messages of a queue.
+	Resend Kind = "resend"
+	Delete Kind = "delete"
+	// Move is a move task of the SQS API. It is only listed and cancelled here.
+	Move Kind = "move"
+)
+
+// Order says what to do with which messages.
+type Order struct {
+	Kind   Kind             `json:"kind"`
+	Queue  engine.QueueName `json:"queue"`
+	Filter search.Filter    `json:"filter"`
+	// InFlight also takes messages that a receiver holds.
+	InFlight bool `json:"in_flight,omitempty"`
+	// To is where a resend goes; zero for where each message came from.
+	To engine.QueueName `json:"to,omitzero"`
+	// Set changes one field of each body that is resent.
+	Set *Set `json:"set,omitempty"`
+	// Rate bounds the messages in a second; zero for no bound.
+	Rate int `json:"rate,omitempty"`
+	// First resends only the first message, and follows it; see [Outcome].
+	First bool `json:"first,omitempty"`
+}
+
+// Set is a new value for a field; see package jsonfield.
+type Set struct {
+	Path  string `json:"path"`
+	Value string `json:"value"`
+}
+
+// Approval is what the caller has seen and agreed to.
+type Approval struct {
+	// Until is the dry run's: what arrived later stays. Nil takes what is there now.
+	Until *uint64
+	// Count is the dry run's. It spares counting a long queue again, and only serves
+	// to show progress.
+	Count int64
+	// Name must be the queue's to delete anything but one message by its number.
+	Name string
+}
+
+// Reason says why a chosen message stays where it is.
+type Reason string
+
+// The reasons.
+const (
+	InFlight      Reason = "in_flight"
+	NotJSON       Reason = "no_json"
+	NoField       Reason = "no_field"
+	TooLarge      Reason = "too_large"
+	NoSource      Reason = "no_source"
+	SourceGone    Reason = "source_gone"
+	NotAllowed    Reason = "not_allowed"
+	NotOpen       Reason = "not_open"
+	TooManyQueues Reason = "too_many_queues"
+	BehindGroup   Reason = "behind_group"
+	Gone          Reason = "gone"
+)
+
+var reasonTexts = map[Reason]string{
+	InFlight:      "in flight: a receiver holds them",
+	NotJSON:       "the body is no JSON object",
+	NoField:       "the body lacks the field, or has it twice",
+	TooLarge:      "too large for the queue that they would go to",
+	NoSource:      "sent here directly, so there is no queue to go back to",
+	SourceGone:    "the queue that they would go to is gone",
+	NotAllowed:    "no permission to send to the queue that they came from",
+	NotOpen:       "the queue that they came from was gone, not allowed or no longer a source when the task began",
+	TooManyQueues: "from more queues than one resend takes",
+	BehindGroup:   "they would overtake a message of their group that stays",
+	Gone:          "no longer in the queue",
+}
+
+// Text completes "3 are left out: ".
+func (r Reason) Text() string { return reasonTexts[r] }

@@ -1,0 +1,150 @@
+package triage
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+// One call counts for this long or this many steps. A longer dry run takes more calls.
+const (
+	countTime  = 2 * time.Second
+	countSteps = 40
+)
+
+// exampleBytes bounds each side of an [Example].
+const exampleBytes = 1 << 10
+
+// Plan is what an order would do, or has done.
+type Plan struct {
+	Progress
+	// Scanned messages were looked at, Count of them go, Changed with another body.
+	Scanned, Count, Changed int64
+	Targets                 []Target
+	Example                 *Example
+}
+
+// Target counts the messages that go to one queue.
+type Target struct {
+	Queue engine.QueueName
+	Count int64
+}
+
+// Example is the field of the first body that changes.
+type Example struct{ Before, After string }
+
+// newPlan returns an empty plan for the messages that a queue has now, up to until.
+func newPlan(ctx context.Context, g engine.Grant, until *uint64) (Plan, error) {
+	last, err := search.Last(ctx, g)
+	if until != nil {
+		last = min(last, *until)
+	}
+	return Plan{Progress: newProgress(last)}, err
+}
+
+// Matched returns how many messages are chosen, whether they go or stay.
+func (p *Plan) Matched() int64 {
+	n := p.Count
+	for _, left := range p.LeftOut {
+		n += left
+	}
+	return n
+}
+
+// Next returns the cursor from which the dry run goes on, empty when it is complete.
+// It holds the figures so far, so any node can go on. Who forges one only deceives
+// themselves: no real run reads it.
+func (p *Plan) Next() string {
+	if p.Complete() {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(encode(p))
+}
+
+func parsePlan(cursor string) (Plan, error) {
+	var p Plan
+	text, err := base64.RawURLEncoding.DecodeString(cursor)
+	if err != nil || len(text) > engine.MaxRecordBytes || json.Unmarshal(text, &p) != nil ||
+		p.LeftOut == nil || p.Held == nil || len(p.Targets) > maxTargets {
+		return Plan{}, ErrBadCursor
+	}
+	return p, nil
+}
+
+// add counts an item n times: once, or minus once to take it back.
+func (p *Plan) add(it item, n int64) {
+	p.Count += n
+	if it.Op != engine.EditMove {
+		return
+	}
+	i := slices.IndexFunc(p.Targets, func(t Target) bool { return t.Queue == it.target.Name })
+	if i < 0 {
+		i, p.Targets = len(p.Targets), append(p.Targets, Target{Queue: it.target.Name})
+	}
+	p.Targets[i].Count += n
+	if it.Content == nil {
+		return
+	}
+	if p.Changed += n; p.Example == nil {
+		p.Example = &Example{Before: shorten(it.change.Before), After: shorten(it.change.After)}
+	}
+}
+
+func shorten(text string) string {
+	if len(text) <= exampleBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:exampleBytes], "") + "…"
+}
+
+// DryRun returns what an order would do, and changes nothing. The cursor is empty, or
+// the [Plan.Next] of the call before; until is as in [Approval]. It takes the permissions
+// of [Service.Do].
+func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, until *uint64, cursor string) (Plan, error) {
+	sorter, err := s.sorterFor(ctx, who, o)
+	if err != nil {
+		return Plan{}, err
+	}
+	plan, err := newPlan(ctx, sorter.look, until)
+	if err != nil {
+		return Plan{}, err
+	}
+	if cursor != "" {
+		if plan, err = parsePlan(cursor); err != nil {
+			return Plan{}, err
+		}
+	}
+	for _, t := range plan.Targets { // they count towards maxTargets
+		if _, _, err := sorter.target(t.Queue); err != nil {
+			return Plan{}, err
+		}
+	}
+	err = s.count(ctx, sorter, &plan, func(item) {})
+	return plan, err
+}
+
+// count takes a plan further, and shows each message that would go to visit.
+func (s *Service) count(ctx context.Context, sorter *sorter, plan *Plan, visit func(item)) error {
+	end := s.clock.Now().Add(countTime)
+	for i := 0; i < countSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
+		scanned, err := sorter.step(ctx, &plan.Progress, 0, func(it item) bool {
+			plan.add(it, 1)
+			visit(it)
+			return !sorter.First
+		})
+		if err != nil {
+			return err
+		}
+		plan.Scanned += int64(scanned)
+		if sorter.First && plan.Count > 0 {
+			plan.After = plan.Until
+		}
+	}
+	return nil
+}

@@ -1,0 +1,179 @@
+package triage
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func TestDryRunSaysWhatTheResendDoes(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, name := range []string{"other", "gone", "forbidden"} {
+			w.create(name, "dead")
+		}
+		w.kill("work", `{"p":"held"}`, `{"p": "old", "n": 1.10}`, `{"p":"newer"}`, "text", `{"q":1}`, `{"p":"","x":"`+strings.Repeat("x", 85)+`"}`)
+		for _, name := range []string{"other", "gone", "forbidden"} {
+			w.kill(name, `{"p":"old"}`)
+		}
+		w.send("dead", `{"p":"direct"}`)
+		w.receive("dead", 1, time.Hour)
+		w.drop("gone")
+		w.deny(engine.ActionSend, "forbidden")
+		before := w.peek("dead")
+
+		o := resend(0)
+		o.Set = &Set{Path: "p", Value: "newer"}
+		dry, err := w.DryRun(w.t.Context(), operator, o, nil, "")
+		w.check(err)
+		last := before[9].Sequence
+		w.equal("dry run", Plan{
+			Progress: Progress{After: last, Until: last, LeftOut: map[Reason]int64{
+				InFlight: 1, NotJSON: 1, NoField: 1, TooLarge: 1, SourceGone: 1, NotAllowed: 1, NoSource: 1,
+			}},
+			Scanned: 10, Count: 3, Changed: 2, Targets: []Target{{named("work"), 2}, {named("other"), 1}},
+			Example: &Example{`"p": "old"`, `"p": "newer"`},
+		}, dry)
+		w.equal("matched", int64(10), dry.Matched())
+		w.equal("after the dry run", before, w.peek("dead"))
+
+		done, _, err := w.do(o)
+		w.check(err)
+		w.equal("done", dry, done)
+		w.equal("resent", []string{`{"p": "newer", "n": 1.10}`, `{"p":"newer"}`}, w.bodies("work"))
+		w.equal("senders", []string{operator.ID, ""}, []string{w.peek("work")[0].Sender, w.peek("work")[1].Sender})
+		w.equal("left", 7, len(w.bodies("dead")))
+	})
+}
+
+func TestLaterArrivalsStay(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, n := range []int{0, 3, 150} {
+			w.kill("work", numbered("%d", n)...)
+			o := Order{Kind: Delete, Queue: named("dead")}
+			dry, err := w.DryRun(w.t.Context(), operator, o, nil, "")
+			w.check(err)
+			w.kill("work", "late")
+			_, _, err = w.Do(w.t.Context(), operator, o, Approval{Until: &dry.Until, Name: "dead"})
+			w.check(err)
+			time.Sleep(time.Second)
+			w.equal("left", []string{"late"}, w.bodies("dead"))
+		}
+	})
+}
+
+func TestHundredGoInOneCommit(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", numbered("%d", 100)...)
+		plan, task, err := w.do(resend(0))
+		w.check(err)
+		w.equal("count, commits, no task", []any{int64(100), int64(1), true}, []any{plan.Count, w.store.edits.Load(), task == nil})
+		w.kill("work", "one more")
+		w.wantTask("done, 101 of 101", w.after(0, w.start(resend(0))))
+	})
+}
+
+func TestLongQueueIsCountedInParts(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.create("other", "dead")
+		w.create("forbidden", "dead")
+		w.deny(engine.ActionSend, "forbidden")
+		w.kill("work", numbered("%d", 600)...)
+		w.kill("other", "o")
+		w.kill("forbidden", "f")
+		w.store.slow.Store(true)
+		part, err := w.DryRun(w.t.Context(), operator, resend(0), nil, "")
+		w.check(err)
+		w.equal("first part", int64(500), part.Count)
+		w.kill("work", "late")
+		whole, err := w.DryRun(w.t.Context(), operator, resend(0), nil, part.Next())
+		w.check(err)
+		w.equal("count, scanned, next", []any{int64(601), int64(602), ""}, []any{whole.Count, whole.Scanned, whole.Next()})
+
+		// The task begins before it has seen the last two sources.
+		_, task, err := w.Do(w.t.Context(), operator, resend(0), Approval{Until: &whole.Until, Count: whole.Count})
+		w.check(err)
+		w.wantTask("done, 601 of 601", w.after(time.Minute, task.ID))
+		w.equal("left", []string{"f", "late"}, w.bodies("dead"))
+	})
+}
+
+func TestMessagesThatChangeBeforeTheCommitAreNotCounted(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.aroundEdits(func(commit func() error) error {
+			w.consume("dead")
+			w.receive("dead", 1, time.Hour)
+			return commit()
+		})
+		w.kill("work", "a", "b", "c")
+		plan, _, err := w.do(resend(0))
+		w.check(err)
+		w.equal("moved", []Target{{named("work"), 1}}, plan.Targets)
+		w.equal("left out", map[Reason]int64{Gone: 1, InFlight: 1}, plan.LeftOut)
+
+		w.kill("work", numbered("%d", 109)...)
+		w.wantTask("done, 106 of 110", w.after(0, w.start(resend(0))))
+		w.equal("resent", 106, len(w.bodies("work")))
+	})
+}
+
+func TestRefusedOrdersChangeNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Order)
+		action engine.Action
+		queue  string
+		want   engine.Code
+	}{
+		"NoEdit":            {func(*Order) {}, engine.ActionEdit, "dead", engine.AccessDenied},
+		"NoSend":            {func(o *Order) { o.To = named("work") }, engine.ActionSend, "work", engine.AccessDenied},
+		"TargetWithoutPeek": {func(o *Order) { o.To = named("work") }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"SetWithoutPeek":    {func(o *Order) { o.Set = &Set{Path: "p"} }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"FindWithoutPeek":   {func(o *Order) { o.Filter.Text = "p" }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"NoTarget":          {change: func(o *Order) { o.To = named("none") }, want: engine.NoTarget},
+		"OtherKind":         {change: func(o *Order) { o.To = named("q.fifo") }, want: engine.TargetOfOtherKind},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.create("q.fifo", "")
+				w.kill("work", `{"p":1}`)
+				w.deny(c.action, c.queue)
+				o := resend(0)
+				c.change(&o)
+				_, err := w.DryRun(w.t.Context(), operator, o, nil, "")
+				w.wantCode(c.want, err)
+				_, _, err = w.do(o)
+				w.wantCode(c.want, err)
+				w.equal("left", 1, len(w.bodies("dead")))
+			})
+		})
+	}
+}
+
+func TestDeletingSeveralTakesTheName(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.send("work", "a", "b")
+		o := Order{Kind: Delete, Queue: named("work"), InFlight: true}
+		_, _, err := w.Do(w.t.Context(), operator, o, Approval{Name: "dead"})
+		w.equal("error", ErrNotConfirmed, err)
+		o.Filter.Sequences = []uint64{w.receive("work", 1, time.Hour)[0].Sequence}
+		_, _, err = w.Do(w.t.Context(), operator, o, Approval{})
+		w.check(err)
+		w.equal("left", []string{"b"}, w.bodies("work"))
+	})
+}
+
+func FuzzParsePlan(f *testing.F) {
+	f.Add((&Plan{Progress: newProgress(9), Targets: []Target{{named("q"), 1}}}).Next())
+	f.Add("e30")
+	f.Fuzz(func(t *testing.T, cursor string) {
+		p, err := parsePlan(cursor)
+		if err != nil || p.Complete() {
+			return
+		}
+		p.leave(item{group: 1}, InFlight)
+		if again, err := parsePlan(p.Next()); err != nil || again.Matched() != p.Matched() {
+			t.Errorf("want %+v, got %+v, %v", p, again, err)
+		}
+	})
+}

@@ -1,0 +1,133 @@
+package triage
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+const recordKind = "triage-task"
+
+// maxTasks is how many tasks are kept. Their keys are the numbers below it, so nodes
+// cannot exceed it together, and a new task takes the place of the oldest that ended.
+const maxTasks = 64
+
+// maxRunning bounds the running tasks of one account.
+const maxRunning = 8
+
+// record is a task as it is stored.
+type record struct {
+	Task
+	QueueID uuid.UUID `json:"queue_id"`
+	// Starter is the id of the principal, and SeesValues whether it might read bodies.
+	Starter    string `json:"starter"`
+	SeesValues bool   `json:"sees_values"`
+	// Due is when the rate allows the next step.
+	Due   time.Time `json:"due"`
+	Trial trial     `json:"trial,omitzero"`
+
+	key     string
+	version int64
+}
+
+func encode(v any) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // plain data
+	}
+	return text
+}
+
+func decodeRecord(stored engine.Record) (record, error) {
+	r := record{key: stored.Key, version: stored.Version}
+	if json.Unmarshal(stored.Value, &r) != nil || r.LeftOut == nil || r.Held == nil || r.Kind != Resend && r.Kind != Delete {
+		return record{}, fmt.Errorf("the record %s/%s is no task", recordKind, stored.Key)
+	}
+	return r, nil
+}
+
+// load returns all tasks, the oldest first.
+func (s *Service) load(ctx context.Context) ([]record, error) {
+	page, err := s.engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: maxTasks})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]record, len(page))
+	for i, stored := range page {
+		if all[i], err = decodeRecord(stored); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(all, func(a, b record) int { return a.Started.Compare(b.Started) })
+	return all, nil
+}
+
+var (
+	errNoTask = &engine.Error{Code: engine.MoveNotFound, Text: "there is no such task"}
+	errEnded  = &engine.Error{Code: engine.MoveEnded, Text: "the task has ended"}
+)
+
+func (s *Service) find(ctx context.Context, id string) (record, error) {
+	all, err := s.load(ctx)
+	if err != nil {
+		return record{}, err
+	}
+	if i := slices.IndexFunc(all, func(r record) bool { return r.ID == id }); i >= 0 {
+		return all[i], nil
+	}
+	return record{}, errNoTask
+}
+
+// put stores a task without moving a message. A full disk refuses that but takes an
+// empty edit, so a task that it has stalled can still be cancelled.
+func (s *Service) put(ctx context.Context, r *record) error {
+	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
+	res, err := s.engine.PutRecord(ctx, stored)
+	if is(err, engine.Unavailable) && r.State == Cancelled {
+		var g engine.Grant
+		if g, err = s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID)); err == nil {
+			_, err = g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
+		}
+	}
+	r.version = res.Version
+	return err
+}
+
+// insert stores a new task. Two that start at once choose the same key, so the second
+// is checked again.
+func (s *Service) insert(ctx context.Context, r *record) error {
+	for {
+		all, err := s.load(ctx)
+		if err != nil {
+			return err
+		}
+		running := 0
+		for _, other := range all {
+			if other.State != Running || other.Queue.Account != r.Queue.Account {
+				continue
+			}
+			if running++; other.QueueID == r.QueueID {
+				return &engine.Error{Code: engine.MoveInProgress, Text: "the queue has a task that is still running"}
+			}
+		}
+		ended := slices.IndexFunc(all, func(other record) bool { return other.State != Running })
+		switch {
+		case running >= maxRunning, len(all) == maxTasks && ended < 0:
+			return ErrTooManyTasks
+		case len(all) == maxTasks:
+			r.key, r.version = all[ended].key, all[ended].version
+		default:
+			r.key, r.version = strconv.Itoa(len(all)), 0
+		}
+		if err := s.put(ctx, r); !is(err, engine.RecordChanged) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package triage
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+)
+
+// retryPause is how long a task waits after a step that failed.
+const retryPause = 2 * time.Second
+
+// stall is a step that failed.
+type stall struct {
+	err   error
+	retry time.Time
+}
+
+// kick makes the runner read the tasks again.
+func (s *Service) kick() {
+	select {
+	case s.kicked <- struct{}{}:
+	default:
+	}
+}
+
+// run takes the steps of all tasks in turn.
+func (s *Service) run() {
+	defer close(s.done)
+	for s.ctx.Err() == nil {
+		tasks, err := s.load(s.ctx)
+		if err != nil && s.ctx.Err() == nil {
+			s.log.Warn("tasks cannot be read and will be tried again", slog.Any("error", err))
+			s.wait(s.clock.Now().Add(retryPause))
+			continue
+		}
+		for {
+			r, due := s.earliest(tasks)
+			if !s.wait(due) || !s.try(s.ctx, r) {
+				break
+			}
+		}
+	}
+}
+
+// earliest returns the task whose step is next, and when; zero for none.
+func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
+	for i := range tasks {
+		r := &tasks[i]
+		if r.State != Running {
+			s.stalled.Delete(r.ID)
+			continue
+		}
+		due := r.Due
+		if stalled, ok := s.stalled.Load(r.ID); ok && stalled.(stall).retry.After(due) {
+			due = stalled.(stall).retry
+		}
+		if next == nil || due.Before(at) {
+			next, at = r, due
+		}
+	}
+	return next, at
+}
+
+// wait reports whether a time came before a kick or the close. Zero never comes.
+func (s *Service) wait(at time.Time) bool {
+	var due <-chan struct{}
+	if !at.IsZero() {
+		timer := s.clock.NewTimer(at.Truncate(time.Millisecond))
+		defer timer.Stop()
+		due = timer.C()
+	}
+	select {
+	case <-due:
+		return true
+	case <-s.kicked:
+	case <-s.ctx.Done():
+	}
+	return false
+}
+
+// try takes one step, and reports whether r is now what the store has.
+func (s *Service) try(ctx context.Context, r *record) bool {
+	next, err := s.step(ctx, *r)
+	switch {
+	case err == nil:
+		*r = next
+		s.stalled.Delete(r.ID)
+		if r.State != Running {
+			s.log.Info("a task ended", slog.String("task", r.ID), slog.String("queue", r.Queue.Name), slog.String("state", string(r.State)),
+				slog.Int64("messages", r.Moved), slog.Any("left_out", r.LeftOut), slog.String("failure", r.Failure))
+		}
+	case ctx.Err() == nil && !is(err, engine.RecordChanged):
+		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryPause)}); !again {
+			s.log.Warn("a task cannot go on and will be tried again", slog.String("task", r.ID), slog.Any("error", err))
+		}
+	}
+	return err == nil
+}

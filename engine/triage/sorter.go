@@ -1,0 +1,213 @@
+package triage
+
+import (
+	"context"
+	"errors"
+	"hash/fnv"
+	"maps"
+
+	"queues/engine"
+	"queues/engine/jsonfield"
+	"queues/engine/search"
+)
+
+// These bounds keep a task within [engine.MaxRecordBytes].
+const (
+	maxOrderBytes = 64 << 10
+	maxTargets    = 200
+	maxHeld       = 2000
+)
+
+// batchBytes ends a batch, so that one commit does not keep others waiting.
+const batchBytes = 4 << 20
+
+// Progress is how far a pass over a queue has come, from the oldest message on.
+type Progress struct {
+	// After is the last sequence number looked at, Until the last to look at.
+	After uint64 `json:"after"`
+	Until uint64 `json:"until"`
+	// LeftOut counts the chosen messages that stay.
+	LeftOut map[Reason]int64 `json:"left_out"`
+	// Held has the hashes of the FIFO groups of which a chosen message stays. Once it
+	// is full, every group counts as held.
+	Held map[uint64]bool `json:"held"`
+}
+
+func newProgress(until uint64) Progress {
+	return Progress{Until: until, LeftOut: map[Reason]int64{}, Held: map[uint64]bool{}}
+}
+
+// Complete reports whether the pass has looked at every message.
+func (p *Progress) Complete() bool { return p.After >= p.Until }
+
+func (p Progress) clone() Progress {
+	p.LeftOut, p.Held = maps.Clone(p.LeftOut), maps.Clone(p.Held)
+	return p
+}
+
+func (p *Progress) leave(it item, why Reason) {
+	p.LeftOut[why]++
+	if it.group != 0 && why != Gone && len(p.Held) < maxHeld {
+		p.Held[it.group] = true
+	}
+}
+
+// item is a chosen message with what is to happen to it.
+type item struct {
+	engine.Edit
+	target engine.Grant
+	bytes  int
+	change jsonfield.Change
+	// group is the hash of its group if its order must be kept, else zero.
+	group uint64
+}
+
+// sorter decides which of the chosen messages go, and where.
+type sorter struct {
+	Order
+	search     *search.Searcher
+	look, edit engine.Grant
+	// sender becomes the sender of a changed body: the first one did not write it.
+	sender string
+	// open opens a queue to send to it.
+	open    func(engine.QueueName) (engine.Grant, error)
+	targets map[engine.QueueName]engine.Grant
+}
+
+// step sorts the next messages and passes those that go to take, until it returns
+// false. It returns how many it looked at.
+func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item) bool) (int, error) {
+	q := search.Query{Filter: s.Filter, After: p.After, Until: p.Until, Want: want}
+	if s.Set != nil {
+		q.BodyBytes = engine.WholeBody
+	}
+	var failed error
+	done, err := s.search.Step(ctx, s.look, q, func(m *engine.Peeked) bool {
+		it, why, err := s.sort(m, p.Held)
+		if failed = err; err != nil {
+			return false
+		}
+		if why != "" {
+			p.leave(it, why)
+			return true
+		}
+		return take(it)
+	})
+	if err := errors.Join(err, failed); err != nil {
+		return 0, err
+	}
+	if p.After = done.Next; p.After == 0 {
+		p.After = p.Until
+	}
+	return done.Scanned, nil
+}
+
+// sort returns what is to happen to a message, or why it stays.
+func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
+	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
+	if s.Kind == Resend && s.look.Kind == engine.FIFO {
+		hash := fnv.New64a()
+		_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
+		it.group = hash.Sum64()
+	}
+	if m.State == engine.StateInFlight && !s.InFlight {
+		return it, InFlight, nil
+	}
+	if s.Kind == Delete {
+		return it, "", nil
+	}
+	to := s.To
+	if to.Name == "" {
+		to = m.Source
+	}
+	if it.target, why, err = s.target(to); why != "" || err != nil {
+		return it, why, err
+	}
+	it.Op, it.Target = engine.EditMove, it.target.ID
+	switch why = s.change(&it, m); {
+	case why != "":
+	case it.target.MaxMessageBytes > 0 && it.bytes > it.target.MaxMessageBytes:
+		why = TooLarge
+	case held[it.group] || len(held) >= maxHeld:
+		why = BehindGroup
+	}
+	return it, why, nil
+}
+
+// change gives the item its new body, if there is to be one.
+func (s *sorter) change(it *item, m *engine.Peeked) Reason {
+	if s.Set == nil {
+		return ""
+	}
+	change, err := jsonfield.Set(m.Body, s.Set.Path, s.Set.Value)
+	switch {
+	case errors.Is(err, jsonfield.ErrNotJSON):
+		return NotJSON
+	case err != nil:
+		return NoField
+	case change.Before != change.After:
+		it.change, it.Content = change, &engine.NewMessage{Message: m.Message}
+		it.Content.Body, it.Content.Sender = change.Body, s.sender
+		it.bytes = it.Content.Size()
+	}
+	return ""
+}
+
+var errNotPinned = errors.New("the queue is not among the task's targets")
+
+// target opens a queue to send to it, or says why nothing goes there.
+func (s *sorter) target(name engine.QueueName) (engine.Grant, Reason, error) {
+	g, known := s.targets[name]
+	switch {
+	case known:
+		return g, "", nil
+	case name.Name == "":
+		return g, NoSource, nil
+	case len(s.targets) >= maxTargets:
+		return g, TooManyQueues, nil
+	}
+	g, err := s.open(name)
+	switch {
+	case errors.Is(err, errNotPinned):
+		return g, NotOpen, nil
+	case is(err, engine.AccessDenied):
+		return g, NotAllowed, nil
+	case is(err, engine.QueueNotFound), err == nil && g.Kind != s.look.Kind:
+		return g, SourceGone, nil
+	case err == nil:
+		s.targets[name] = g
+	}
+	return g, "", err
+}
+
+// batch is the messages of one commit.
+type batch struct {
+	items []item
+	bytes int
+}
+
+func (b *batch) add(it item) { b.items, b.bytes = append(b.items, it), b.bytes+it.bytes }
+
+func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }
+
+// commit carries out a batch, with the record that p may have.
+func (s *sorter) commit(ctx context.Context, b batch, p engine.EditParams) (engine.EditResult, error) {
+	p.InFlight = s.InFlight
+	var targets []engine.Grant
+	for _, it := range b.items {
+		p.Edits, targets = append(p.Edits, it.Edit), append(targets, it.target)
+	}
+	return s.edit.Edit(ctx, p, targets...)
+}
+
+// refusal says why the store left a message out: it has changed since it was sorted.
+func refusal(err error) Reason {
+	switch engine.ErrorCode(err) {
+	case engine.MessageGone:
+		return Gone
+	case engine.MessageInFlight:
+		return InFlight
+	default:
+		return SourceGone
+	}
+}

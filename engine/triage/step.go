@@ -1,0 +1,130 @@
+package triage
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// stepsPerSecond spreads the messages of a task with a rate over each second.
+const stepsPerSecond = 10
+
+// step takes one step of a task, and returns the task as it is stored then.
+func (s *Service) step(ctx context.Context, r record) (record, error) {
+	sorter, err := s.resume(ctx, &r)
+	if is(err, engine.QueueNotFound) {
+		return s.fail(ctx, r, r.Queue)
+	}
+	if err != nil {
+		return r, err
+	}
+	if r.To.Name != "" {
+		if _, why, err := sorter.target(r.To); err != nil {
+			return r, err
+		} else if why != "" {
+			return s.fail(ctx, r, r.To)
+		}
+	}
+
+	var b batch
+	limit := r.stepSize()
+	r.Progress = r.Progress.clone()
+	_, err = sorter.step(ctx, &r.Progress, limit, func(it item) bool {
+		b.add(it)
+		return len(b.items) < limit && !b.full()
+	})
+	if err == nil && r.First && len(b.items) > 0 {
+		r.Trial, err = s.newTrial(ctx, sorter.edit.ID, b.items[0].target)
+	}
+	if err != nil {
+		return r, err
+	}
+	r.pace(s.clock.Now(), len(b.items))
+	res, err := sorter.commit(ctx, b, engine.EditParams{
+		Record:      &engine.Record{Kind: recordKind, Key: r.key, Version: r.version},
+		RecordValue: func(edits []engine.Edited) []byte { return encode(r.after(b, edits)) },
+	})
+	if err != nil {
+		return r, err
+	}
+	next := r.after(b, res.Edits)
+	next.version = res.Record.Version
+	return next, nil
+}
+
+// resume returns a sorter with the permissions that the task began with.
+func (s *Service) resume(ctx context.Context, r *record) (st *sorter, err error) {
+	st = &sorter{Order: r.Order, search: s.search, sender: r.Starter, targets: map[engine.QueueName]engine.Grant{}}
+	st.open = func(name engine.QueueName) (engine.Grant, error) {
+		for _, t := range r.Targets {
+			if t.Name == name {
+				return s.engine.Reopen(ctx, engine.ActionSend, name, engine.QueueID(t.ID))
+			}
+		}
+		return engine.Grant{}, errNotPinned
+	}
+	look := engine.ActionInspect
+	if r.SeesValues {
+		look = engine.ActionPeek
+	}
+	if st.look, err = s.engine.Reopen(ctx, look, r.Queue, engine.QueueID(r.QueueID)); err != nil {
+		return nil, err
+	}
+	st.edit, err = s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID))
+	return st, err
+}
+
+// fail ends a task because a queue is gone.
+func (s *Service) fail(ctx context.Context, r record, gone engine.QueueName) (record, error) {
+	r.State, r.Failure = Failed, deleted(gone)
+	err := s.put(ctx, &r)
+	return r, err
+}
+
+func deleted(q engine.QueueName) string { return "The queue " + q.Name + " was deleted." }
+
+func (r *record) stepSize() int {
+	switch {
+	case r.First:
+		return 1
+	case r.Rate > 0:
+		return min(max(r.Rate/stepsPerSecond, 1), engine.MaxEdits)
+	}
+	return engine.MaxEdits
+}
+
+// pace sets when the step after one of n messages is due. A task that was kept waiting
+// does not make up for it.
+func (r *record) pace(now time.Time, n int) {
+	if r.Rate == 0 || now.Sub(r.Due) > time.Second/stepsPerSecond {
+		r.Due = now
+	}
+	if r.Rate > 0 {
+		r.Due = r.Due.Add(time.Duration(n) * time.Second / time.Duration(r.Rate))
+	}
+}
+
+// after returns the task with the results of a batch counted.
+func (r record) after(b batch, edits []engine.Edited) record {
+	r.Progress = r.Progress.clone()
+	for i, edit := range edits {
+		if edit.Err == nil {
+			r.Moved++
+		} else {
+			r.leave(b.items[i], refusal(edit.Err))
+		}
+	}
+	r.Of = max(r.Of, r.Moved)
+	switch {
+	case r.First && r.Moved > 0:
+		r.State, r.Trial.Sequence, r.Trial.Message = Done, edits[0].Sequence, uuid.UUID(edits[0].ID)
+	case r.To.Name != "" && r.LeftOut[SourceGone] > 0:
+		r.State, r.Failure = Failed, deleted(r.To)
+	case r.Complete():
+		r.State = Done
+	}
+	return r
+}

@@ -1,0 +1,176 @@
+package triage
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// State is where a task stands.
+type State string
+
+// The states.
+const (
+	Running   State = "running"
+	Done      State = "done"
+	Cancelled State = "cancelled"
+	Failed    State = "failed"
+)
+
+// Task is an order that is carried out in steps. Its Filter and Set are empty when it is
+// shown, since they hold values of messages.
+type Task struct {
+	ID string `json:"id"`
+	Order
+	Progress
+	State State `json:"state"`
+	// Failure is a sentence that says why the task failed.
+	Failure string `json:"failure,omitempty"`
+	// Moved counts the messages resent or deleted. Of is how many were expected: some
+	// may leave the queue before their turn.
+	Moved   int64     `json:"moved"`
+	Of      int64     `json:"of"`
+	Started time.Time `json:"started"`
+	// Targets are the only queues that it sends to.
+	Targets []Pinned `json:"targets,omitempty"`
+	// Outcome is empty unless a message was tried first.
+	Outcome Outcome `json:"outcome,omitempty"`
+	// Stalled is the error of the last step on this node, which will be tried again.
+	Stalled error `json:"-"`
+}
+
+// Pinned is one queue, and no later one of its name.
+type Pinned struct {
+	Name engine.QueueName `json:"name"`
+	ID   uuid.UUID        `json:"id"`
+}
+
+// Left estimates how long the task will still run; zero if that is not known.
+func (t *Task) Left(now time.Time) time.Duration {
+	rate := float64(t.Rate)
+	if rate == 0 && now.After(t.Started) {
+		rate = float64(t.Moved) / now.Sub(t.Started).Seconds()
+	}
+	if t.State != Running || t.Stalled != nil || rate == 0 {
+		return 0
+	}
+	return time.Duration(min(float64(max(0, t.Of-t.Moved))/rate, 1e9) * float64(time.Second))
+}
+
+// Tasks returns the tasks of a namespace on whose queue the principal has ActionInspect,
+// and the newest move task of each of moveSources on which it has ActionListMoves. The
+// newest comes first.
+func (s *Service) Tasks(ctx context.Context, who engine.Principal, space engine.Namespace, moveSources []string) ([]Task, error) {
+	all, err := s.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := s.moves(ctx, who, space, moveSources)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range slices.Backward(all) {
+		switch task, err := s.showTo(ctx, who, space, r); {
+		case err == nil:
+			tasks = append(tasks, task)
+		case !is(err, engine.MoveNotFound):
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(tasks, func(a, b Task) int { return b.Started.Compare(a.Started) })
+	return tasks, nil
+}
+
+// Task returns one of [Service.Tasks], or MoveNotFound.
+func (s *Service) Task(ctx context.Context, who engine.Principal, space engine.Namespace, id string) (Task, error) {
+	if source, move, ok := parseMoveID(space, id); ok {
+		return s.move(ctx, who, source, move)
+	}
+	r, err := s.find(ctx, id)
+	if err != nil {
+		return Task{}, err
+	}
+	return s.showTo(ctx, who, space, r)
+}
+
+// Cancel stops a task: no message moves after it returns. It takes ActionEdit, or
+// ActionCancelMove for a move task, and returns MoveNotFound or MoveEnded.
+func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine.Namespace, id string) (Task, error) {
+	if source, move, ok := parseMoveID(space, id); ok {
+		return s.cancelMove(ctx, who, source, move)
+	}
+	defer s.kick()
+	for {
+		r, err := s.find(ctx, id)
+		if err == nil {
+			err = s.may(ctx, who, engine.ActionEdit, space, &r)
+		}
+		if err != nil {
+			return Task{}, err
+		}
+		if r.State != Running {
+			return Task{}, errEnded
+		}
+		r.State = Cancelled
+		switch err := s.put(ctx, &r); {
+		case err == nil:
+			return s.show(ctx, r)
+		case !is(err, engine.RecordChanged): // or a step came in between
+			return Task{}, err
+		}
+	}
+}
+
+// may asks for an action on the queue of a task, which may be gone.
+func (s *Service) may(ctx context.Context, who engine.Principal, action engine.Action, space engine.Namespace, r *record) error {
+	if r.Queue.Namespace != space {
+		return errNoTask
+	}
+	if _, err := s.engine.Open(ctx, who, action, r.Queue); !is(err, engine.QueueNotFound) {
+		return err
+	}
+	return nil
+}
+
+func (s *Service) showTo(ctx context.Context, who engine.Principal, space engine.Namespace, r record) (Task, error) {
+	switch err := s.may(ctx, who, engine.ActionInspect, space, &r); {
+	case is(err, engine.AccessDenied):
+		return Task{}, errNoTask
+	case err != nil:
+		return Task{}, err
+	}
+	return s.show(ctx, r)
+}
+
+// show returns a task as callers see it.
+func (s *Service) show(ctx context.Context, r record) (Task, error) {
+	if r.State == Running {
+		if stalled, ok := s.stalled.Load(r.ID); ok {
+			r.Stalled = stalled.(stall).err
+		} else if s.clock.Now().Sub(r.Due) > retryPause {
+			s.kick() // the node that ran it may be gone
+		}
+	} else if r.First && r.Moved > 0 && r.Outcome == "" {
+		var err error
+		if r.Outcome, err = s.outcome(ctx, r.Trial); err != nil && !is(err, engine.QueueNotFound) {
+			return Task{}, err
+		}
+		// What proves an outcome does not last, so a final one is kept.
+		if slices.Contains([]Outcome{Deleted, DiedAgain, Unknown}, r.Outcome) {
+			if err := s.put(ctx, &r); err != nil {
+				s.log.Debug("the outcome of a trial was not stored", slog.String("task", r.ID), slog.Any("error", err))
+			}
+		}
+	}
+	return r.shown(), nil
+}
+
+func (r record) shown() Task {
+	r.Order = Order{Kind: r.Kind, Queue: r.Queue, To: r.To, Rate: r.Rate, First: r.First}
+	return r.Task
+}

@@ -1,0 +1,234 @@
+package triage
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+func TestTaskKeepsItsRateAndCanBeCancelled(t *testing.T) {
+	inWorld(t, func(w *world) {
+		all := numbered("%d", 405)
+		w.kill("work", all...)
+		id := w.start(resend(50))
+		task := w.after(4*time.Second, id)
+		w.wantTask("running, 205 of 405", task)
+		w.equal("left", 4*time.Second, task.Left(time.Now()))
+
+		other, _ := w.node()
+		task, err := other.Cancel(w.t.Context(), operator, space, id)
+		w.check(err)
+		w.wantTask("cancelled, 205 of 405", task)
+		w.wantTask("cancelled, 205 of 405", w.after(time.Minute, id))
+		w.equal("resent", all[:205], w.bodies("work"))
+		_, err = w.Cancel(w.t.Context(), operator, space, id)
+		w.wantCode(engine.MoveEnded, err)
+	})
+}
+
+func TestTaskGoesOnAfterARestart(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", slices.Concat(numbered(`{"n":%d,"p":"a"}`, 150), []string{`{"p":"z"}`})...)
+		o := resend(50)
+		o.Filter.Where, o.Set = map[string][]string{"p": {"a"}}, &Set{"p", "b"}
+		id := w.start(o)
+		w.after(time.Second, id)
+		w.Close()
+		time.Sleep(time.Hour)
+		w.Service, w.store = w.node()
+		w.wantTask("running, 60 of 150", w.after(0, id)) // no burst for the lost hour
+		w.wantTask("done, 150 of 150", w.after(time.Minute, id))
+		w.equal("resent", numbered(`{"n":%d,"p":"b"}`, 150), w.bodies("work"))
+	})
+}
+
+func TestTwoNodesTakeEachStepOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", numbered("%d", 300)...)
+		id := w.start(resend(100))
+		_, other := w.node()
+		w.wantTask("running, 110 of 300", w.after(time.Second, id))
+		task := w.after(time.Minute, id)
+		w.wantTask("done, 300 of 300", task)
+		w.equal("left out", 0, len(task.LeftOut))
+		w.equal("resent", numbered("%d", 300), w.bodies("work"))
+		w.equal("the other node tried", true, other.edits.Load() > 0)
+	})
+}
+
+func TestNodeTakesOverATaskThatItIsAskedAbout(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "a", "b", "c")
+		other, _ := w.node()
+		id := w.start(resend(1))
+		w.after(0, id)
+		w.Close()
+		w.Service = other
+		w.wantTask("running, 1 of 3", w.after(time.Minute, id))
+		w.wantTask("done, 3 of 3", w.after(time.Minute, id))
+	})
+}
+
+func TestTaskRetriesWhenTheStoreFails(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", numbered("%d", 250)...)
+		w.aroundEdits(func(func() error) error { return &engine.Error{Code: engine.Unavailable} })
+		id := w.start(resend(0))
+		task := w.after(5*retryPause, id)
+		w.wantTask("running, 0 of 250", task)
+		w.wantCode(engine.Unavailable, task.Stalled)
+		w.equal("tries", int64(6), w.store.edits.Load())
+
+		// From here on every commit happens, and the task never hears of it.
+		w.aroundEdits(func(commit func() error) error { return &engine.Error{Code: engine.OutcomeUnknown, Err: commit()} })
+		w.wantTask("done, 250 of 250", w.after(time.Minute, id))
+		w.equal("resent", numbered("%d", 250), w.bodies("work"))
+	})
+}
+
+func TestTaskIsCancelledOnAFullDisk(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "a", "b", "c")
+		id := w.start(resend(1))
+		w.after(0, id)
+		w.store.full.Store(true)
+		_, err := w.Cancel(w.t.Context(), operator, space, id)
+		w.check(err)
+		_, _, err = w.do(resend(1))
+		w.wantCode(engine.Unavailable, err)
+		w.wantTask("cancelled, 1 of 3", w.after(time.Minute, id))
+	})
+}
+
+func TestIdleServiceLeavesTheStoreAlone(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "a", "b")
+		w.wantTask("done, 2 of 2", w.after(time.Minute, w.start(resend(1))))
+		before := w.store.reads.Load()
+		time.Sleep(48 * time.Hour)
+		w.equal("reads", before, w.store.reads.Load())
+	})
+}
+
+func TestTaskEndsWhenAQueueGoes(t *testing.T) {
+	for name, c := range map[string]struct{ to, gone, want, why string }{
+		"Source":      {"", "dead", "failed, 1 of 3", "The queue dead was deleted. map[]"},
+		"NamedTarget": {"work", "work", "failed, 1 of 3", "The queue work was deleted. map[]"},
+		"WayBack":     {"", "work", "done, 1 of 3", " map[source_gone:2]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.kill("work", "a", "b", "c")
+				o := resend(1)
+				o.To = named(c.to)
+				id := w.start(o)
+				w.after(0, id)
+				w.drop(c.gone)
+				w.create(c.gone, "") // nobody has asked whether the starter may use this one
+				w.send(c.gone, "new")
+				task := w.after(time.Minute, id)
+				w.wantTask(c.want, task)
+				w.equal("why", c.why, fmt.Sprint(task.Failure, " ", task.LeftOut))
+				w.equal("the new queue", []string{"new"}, w.bodies(c.gone))
+			})
+		})
+	}
+}
+
+func TestTaskKeepsTheOrderOfGroups(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.create("from.fifo", "")
+		w.create("to.fifo", "")
+		w.send("from.fifo", "a1", "b1", "b2", "b3", "a2", "b4")
+		w.receive("from.fifo", 1, 500*time.Millisecond) // a1 is back before it is the turn of a2
+		task := w.after(time.Minute, w.start(Order{Kind: Resend, Queue: named("from.fifo"), To: named("to.fifo"), Rate: 1}))
+		w.equal("left out", map[Reason]int64{InFlight: 1, BehindGroup: 1}, task.LeftOut)
+		w.equal("resent", []string{"b1", "b2", "b3", "b4"}, w.bodies("to.fifo"))
+	})
+}
+
+func TestTasksAreBounded(t *testing.T) {
+	inWorld(t, func(w *world) {
+		var orders []Order
+		for _, name := range numbered("q%d", maxRunning+1) {
+			w.create(name, "")
+			w.send(name, "a", "b", "c")
+			orders = append(orders, Order{Kind: Resend, Queue: named(name), To: named(name), Rate: 1})
+		}
+		oldest := w.start(orders[0])
+		_, _, err := w.do(orders[0])
+		w.wantCode(engine.MoveInProgress, err)
+		for _, o := range orders[1:maxRunning] {
+			w.start(o)
+		}
+		_, _, err = w.do(orders[maxRunning])
+		w.equal("error", ErrTooManyTasks, err)
+
+		var newest string
+		for range maxTasks - maxRunning + 1 {
+			time.Sleep(time.Minute)
+			newest = w.start(orders[0])
+		}
+		tasks, err := w.Tasks(w.t.Context(), operator, space, nil)
+		w.check(err)
+		w.equal("kept, first", []any{maxTasks, newest}, []any{len(tasks), tasks[0].ID})
+		_, err = w.Task(w.t.Context(), operator, space, oldest)
+		w.wantCode(engine.MoveNotFound, err)
+	})
+}
+
+func TestWhoSeesAndCancelsTasks(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "secret", "secret")
+		o := resend(1)
+		o.Filter.Text = "secret"
+		id := w.start(o)
+		w.equal("filter", search.Filter{}, w.after(0, id).Filter)
+		_, err := w.Task(w.t.Context(), operator, engine.Namespace{Account: "1"}, id)
+		w.wantCode(engine.MoveNotFound, err)
+		w.deny(engine.ActionEdit, "dead")
+		_, err = w.Cancel(w.t.Context(), operator, space, id)
+		w.wantCode(engine.AccessDenied, err)
+		w.deny(engine.ActionInspect, "dead")
+		tasks, err := w.Tasks(w.t.Context(), operator, space, nil)
+		w.check(err)
+		w.equal("tasks", 0, len(tasks))
+	})
+}
+
+func TestMoveTasksAreListedAndCancelled(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "a", "b")
+		_, err := w.open(engine.ActionStartMove, "dead").StartMove(w.t.Context(), root, nil, 1)
+		w.check(err)
+		tasks, err := w.Tasks(w.t.Context(), operator, space, []string{"work", "none", "dead"})
+		w.check(err)
+		w.wantTask("running, 0 of 2", tasks[0])
+		_, err = w.Cancel(w.t.Context(), operator, space, tasks[0].ID)
+		w.check(err)
+		w.wantTask("cancelled, 0 of 2", w.after(0, tasks[0].ID))
+		w.deny(engine.ActionListMoves, "dead")
+		_, err = w.Task(w.t.Context(), operator, space, tasks[0].ID)
+		w.wantCode(engine.MoveNotFound, err)
+	})
+}
+
+func TestLargestTaskFitsItsRecord(t *testing.T) {
+	inWorld(t, func(w *world) {
+		r := record{Task: Task{Order: resend(0), Progress: newProgress(1)}}
+		r.Filter.Text = strings.Repeat("x", maxOrderBytes)
+		_, _, err := w.do(r.Order)
+		w.equal("error", ErrTooLong, err)
+		for i := range uint64(2 * maxHeld) {
+			r.leave(item{group: math.MaxUint64 - i}, InFlight)
+		}
+		r.Targets = slices.Repeat([]Pinned{{Name: named(strings.Repeat("q", 200))}}, maxTargets)
+		w.equal("fits", true, len(encode(r)) < engine.MaxRecordBytes)
+	})
+}

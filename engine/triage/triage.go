@@ -1,0 +1,72 @@
+// Package triage resends and deletes chosen messages, after a dry run.
+//
+// Principles:
+//
+//   - A dry run and the real one sort messages with the same code.
+//   - What fits in one commit is done at once. More is a task: a record that commits
+//     with each step's messages, so its cursor and counters are exact after any kill.
+//   - The record changes by version. Any node may try a step, and only one takes it.
+//   - Permissions are checked at the start. A task keeps the ids of the queues that its
+//     starter may send to, and sends to no other.
+//   - Without a running task there is no timer and no read.
+package triage
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+// The caller's errors, beside those of the engine. Nothing has changed.
+var (
+	ErrNotConfirmed = errors.New("deleting several messages takes the queue's name as confirmation")
+	ErrTooLong      = errors.New("the filter and the new value are too long")
+	ErrBadCursor    = errors.New("the cursor is not that of a dry run")
+	ErrTooManyTasks = errors.New("too many tasks are running")
+)
+
+// Service does the triage of one node.
+type Service struct {
+	engine *engine.Engine
+	search *search.Searcher
+	clock  engine.Clock
+	log    *slog.Logger
+	// planning bounds the requests that hold a batch in memory.
+	planning chan struct{}
+	kicked   chan struct{}
+	// stalled has a stall for the id of each task whose last step failed on this node.
+	stalled sync.Map
+	ctx     context.Context
+	cancel  context.CancelFunc
+	started sync.Once
+	done    chan struct{}
+}
+
+// New returns a service. Tasks run from [Service.Start] on.
+func New(e *engine.Engine, log *slog.Logger) *Service {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Service{
+		engine: e, search: search.New(e.Clock()), clock: e.Clock(), log: log,
+		planning: make(chan struct{}, 2), kicked: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
+	}
+}
+
+// Searcher returns the searcher that tasks take turns with.
+func (s *Service) Searcher() *search.Searcher { return s.search }
+
+// Start goes on with the tasks that the store has, and runs new ones.
+func (s *Service) Start() { s.started.Do(func() { go s.run() }) }
+
+// Close stops the work on tasks until the next start. It may be called more than once.
+func (s *Service) Close() {
+	s.cancel()
+	s.started.Do(func() { close(s.done) })
+	<-s.done
+}
+
+// is reports whether err has the code.
+func is(err error, code engine.Code) bool { return err != nil && engine.ErrorCode(err) == code }

@@ -1,0 +1,175 @@
+package triage
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+// Outcome is what has become of the message that was tried first. It is worked out when
+// somebody asks, so a trial costs receives and deletes nothing.
+type Outcome string
+
+// The outcomes. The last three are final.
+const (
+	Waiting Outcome = "waiting"
+	// Received: its first receiver holds it.
+	Received Outcome = "in_flight"
+	// CameBack: a receive ended without a delete.
+	CameBack  Outcome = "came_back"
+	Deleted   Outcome = "deleted"
+	DiedAgain Outcome = "died_again"
+	// Unknown: it is gone, and may have been purged, moved or expired.
+	Unknown Outcome = "unknown"
+)
+
+// trialSteps bounds the search for the message among new dead letters.
+const trialSteps = 20
+
+// trial is a message that was tried, and how its queues stood just before. A delete
+// leaves no trace, so it is proved by ruling out every other way to leave.
+type trial struct {
+	Target Pinned `json:"target"`
+	// Sequence and Message are those of the new message.
+	Sequence uint64    `json:"sequence"`
+	Message  uuid.UUID `json:"message"`
+	// Modified, Deleted, Died and Vanished are the target's.
+	Modified time.Time `json:"modified"`
+	Deleted  int64     `json:"deleted"`
+	Died     int64     `json:"died"`
+	Vanished int64     `json:"vanished"`
+	// Dead is its dead-letter queue, with its last sequence number and its departures.
+	Dead         Pinned `json:"dead,omitzero"`
+	DeadLast     uint64 `json:"dead_last"`
+	DeadDeparted int64  `json:"dead_departed"`
+}
+
+func size(q engine.QueueStats) int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
+
+// departed counts the messages that have left a queue in any way.
+func departed(q engine.QueueStats) int64 { return q.Totals.Sent + q.Totals.DeadArrived - size(q) }
+
+// vanished counts those that expired, or were purged or moved away.
+func vanished(q engine.QueueStats) int64 {
+	return departed(q) - q.Totals.Deleted - q.Totals.DeadLettered
+}
+
+func (s *Service) stats(ctx context.Context, id engine.QueueID) (engine.QueueStats, error) {
+	res, err := s.engine.OperatorStats(ctx, engine.StatsParams{Queue: id})
+	if err != nil {
+		return engine.QueueStats{}, err
+	}
+	return res.Queues[0], nil
+}
+
+// newTrial notes how the queues stand before a message moves from source to target.
+func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target engine.Grant) (trial, error) {
+	q, err := s.stats(ctx, target.ID)
+	if err != nil {
+		return trial{}, err
+	}
+	t := trial{
+		Target: Pinned{target.Name, uuid.UUID(target.ID)}, Modified: target.Modified,
+		Deleted: q.Totals.Deleted, Died: q.Totals.DeadLettered, Vanished: vanished(q),
+	}
+	if target.ID == source {
+		t.Vanished++ // by the move itself
+	}
+	if target.Redrive == nil {
+		return t, nil
+	}
+	dead, err := s.engine.Reopen(ctx, engine.ActionInspect, target.Redrive.Target, engine.QueueID{})
+	if is(err, engine.QueueNotFound) {
+		return t, nil
+	}
+	if err == nil {
+		q, err = dead.Stats(ctx, false)
+	}
+	if err != nil {
+		return t, err
+	}
+	t.Dead, t.DeadDeparted = Pinned{dead.Name, uuid.UUID(dead.ID)}, departed(q)
+	if dead.ID == source {
+		t.DeadDeparted++
+	}
+	t.DeadLast, err = search.Last(ctx, dead)
+	return t, err
+}
+
+// outcome looks for the message. It returns QueueNotFound when a queue is gone.
+func (s *Service) outcome(ctx context.Context, t trial) (Outcome, error) {
+	g, err := s.engine.Reopen(ctx, engine.ActionInspect, t.Target.Name, engine.QueueID(t.Target.ID))
+	if err != nil {
+		return Unknown, err
+	}
+	res, err := g.Peek(ctx, engine.PeekParams{Sequences: []uint64{t.Sequence}, Limit: 1})
+	switch {
+	case err != nil:
+		return Unknown, err
+	case len(res.Messages) == 0:
+		return s.howItLeft(ctx, g, t)
+	case res.Messages[0].Receives == 0:
+		return Waiting, nil
+	case res.Messages[0].Receives == 1 && res.Messages[0].State == engine.StateInFlight:
+		return Received, nil
+	}
+	return CameBack, nil
+}
+
+// settledStats returns figures that include whatever a peek before it saw. A peek can
+// see a commit, or an expiry, before Stats does; Counts waits for both.
+func settledStats(ctx context.Context, g engine.Grant) (engine.QueueStats, error) {
+	if _, err := g.Counts(ctx); err != nil {
+		return engine.QueueStats{}, err
+	}
+	return g.Stats(ctx, false)
+}
+
+func (s *Service) howItLeft(ctx context.Context, target engine.Grant, t trial) (Outcome, error) {
+	q, err := settledStats(ctx, target)
+	if err != nil {
+		return Unknown, err
+	}
+	if q.Totals.DeadLettered != t.Died {
+		found, certain, err := s.amongTheDead(ctx, t)
+		if found {
+			return DiedAgain, nil
+		}
+		// With other settings it may have died into another queue.
+		if !certain || !q.Queue.Modified.Equal(t.Modified) {
+			return Unknown, err
+		}
+	}
+	if q.Totals.Deleted == t.Deleted || vanished(q) != t.Vanished {
+		return Unknown, nil
+	}
+	return Deleted, nil
+}
+
+// amongTheDead reports whether the message is a dead letter and, if not, whether it is
+// certain that it never was.
+func (s *Service) amongTheDead(ctx context.Context, t trial) (found, certain bool, err error) {
+	dead, err := s.engine.Reopen(ctx, engine.ActionInspect, t.Dead.Name, engine.QueueID(t.Dead.ID))
+	if err != nil {
+		return false, false, err
+	}
+	q := search.Query{After: t.DeadLast}
+	for range trialSteps {
+		progress, err := s.search.Step(ctx, dead, q, func(m *engine.Peeked) bool {
+			found = m.ID == engine.MessageID(t.Message)
+			return !found
+		})
+		if found || err != nil {
+			return found, false, err
+		}
+		if q.After = progress.Next; q.After == 0 {
+			stats, err := settledStats(ctx, dead)
+			return false, err == nil && departed(stats) == t.DeadDeparted, err
+		}
+	}
+	return false, false, nil
+}

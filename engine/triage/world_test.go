@@ -1,0 +1,241 @@
+package triage
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/engine"
+	"queues/engine/storetest"
+)
+
+var (
+	space = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
+	// root builds the world; only operator is ever denied something.
+	root     = engine.Principal{ID: "root"}
+	operator = engine.Principal{ID: "operator"}
+)
+
+func named(name string) engine.QueueName { return engine.QueueName{Namespace: space, Name: name} }
+
+// world is a node over the model in a time bubble, with a queue "work" whose messages
+// die into "dead" after one receive.
+type world struct {
+	*Service
+	t      *testing.T
+	model  *storetest.Model
+	store  *probe
+	denied sync.Map
+}
+
+// probe counts and disturbs the calls of a store.
+type probe struct {
+	engine.Store
+	reads, edits atomic.Int64
+	// slow makes every peek take a second, and full refuses records as a full disk does.
+	slow, full atomic.Bool
+	onEdit     atomic.Pointer[func(commit func() error) error]
+}
+
+func (p *probe) Records(ctx context.Context, r engine.ListRecordsParams) ([]engine.Record, error) {
+	p.reads.Add(1)
+	return p.Store.Records(ctx, r)
+}
+
+func (p *probe) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if p.full.Load() {
+		return engine.Record{}, &engine.Error{Code: engine.Unavailable}
+	}
+	return p.Store.PutRecord(ctx, r)
+}
+
+func (p *probe) Peek(ctx context.Context, r engine.PeekParams) (engine.PeekResult, error) {
+	if p.reads.Add(1); p.slow.Load() {
+		time.Sleep(time.Second)
+	}
+	return p.Store.Peek(ctx, r)
+}
+
+func (p *probe) Edit(ctx context.Context, e engine.EditParams) (res engine.EditResult, err error) {
+	p.edits.Add(1)
+	f := p.onEdit.Load()
+	if f == nil {
+		return p.Store.Edit(ctx, e)
+	}
+	if err := (*f)(func() error { res, err = p.Store.Edit(ctx, e); return err }); err != nil {
+		return engine.EditResult{}, err
+	}
+	return res, nil
+}
+
+func (w *world) aroundEdits(f func(commit func() error) error) { w.store.onEdit.Store(&f) }
+
+func inWorld(t *testing.T, f func(w *world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, model: storetest.NewModel(engine.NewSystemClock(), nil)}
+		w.Service, w.store = w.node()
+		w.create("dead", "")
+		w.create("work", "dead")
+		f(w)
+	})
+}
+
+// node starts another node over the same data.
+func (w *world) node() (*Service, *probe) {
+	clock, log := engine.NewSystemClock(), slog.New(slog.DiscardHandler)
+	wakeups := engine.NewWakeups(clock)
+	store := &probe{Store: w.model.Node(clock, wakeups.Report)}
+	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, Authorizer: w})
+	s := New(e, log)
+	s.Start()
+	w.t.Cleanup(func() { s.Close(); e.Close() })
+	synctest.Wait()
+	return s, store
+}
+
+func (w *world) deny(action engine.Action, queue string) { w.denied.Store(string(action)+queue, true) }
+
+func (w *world) Authorize(_ context.Context, a engine.Access) error {
+	if _, denied := w.denied.Load(string(a.Action) + a.Name.Name); denied && a.Who.ID == operator.ID {
+		return &engine.Error{Code: engine.AccessDenied, Text: "denied"}
+	}
+	return nil
+}
+
+func (w *world) check(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) equal(what string, want, got any) {
+	w.t.Helper()
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.EquateErrors()); diff != "" {
+		w.t.Fatalf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func (w *world) wantCode(code engine.Code, err error) {
+	w.t.Helper()
+	if !is(err, code) {
+		w.t.Fatalf("want code %d, got %v", code, err)
+	}
+}
+
+func (w *world) create(name, dead string) {
+	p := engine.CreateQueueParams{Name: named(name), Settings: engine.Settings{Retention: 24 * time.Hour, VisibilityTimeout: time.Hour, MaxMessageBytes: 100}}
+	if strings.HasSuffix(name, ".fifo") {
+		p.Kind, p.Settings.ContentDedup = engine.FIFO, true
+	}
+	if dead != "" {
+		p.Settings.Redrive = &engine.Redrive{Target: named(dead), MaxReceives: 1}
+	}
+	_, err := w.engine.CreateQueue(w.t.Context(), root, p)
+	w.check(err)
+}
+
+func (w *world) open(action engine.Action, queue string) engine.Grant {
+	g, err := w.engine.Open(w.t.Context(), root, action, named(queue))
+	w.check(err)
+	return g
+}
+
+func (w *world) drop(queue string) { w.check(w.open(engine.ActionDelete, queue).Delete(w.t.Context())) }
+
+// send puts a message of a FIFO queue into the group of its first letter.
+func (w *world) send(queue string, bodies ...string) {
+	g := w.open(engine.ActionSend, queue)
+	messages := make([]engine.NewMessage, len(bodies))
+	for i, body := range bodies {
+		if messages[i].Body = body; g.Kind == engine.FIFO {
+			messages[i].Group = body[:1]
+		}
+	}
+	_, err := g.Send(w.t.Context(), messages)
+	w.check(err)
+}
+
+func (w *world) receive(queue string, n int, hide time.Duration) []engine.Delivery {
+	res, err := w.open(engine.ActionReceive, queue).Receive(w.t.Context(), engine.ReceiveParams{Max: n, Visibility: &hide})
+	w.check(err)
+	return res.Messages
+}
+
+// consume receives and deletes one message.
+func (w *world) consume(queue string) {
+	p := engine.AcknowledgeParams{Queue: w.open(engine.ActionFind, queue).ID, Refs: []engine.Ref{w.receive(queue, 1, time.Hour)[0].Ref}}
+	_, err := w.store.Acknowledge(w.t.Context(), p)
+	w.check(err)
+}
+
+// kill sends messages, and lets all visible ones of the queue become dead letters.
+func (w *world) kill(queue string, bodies ...string) {
+	if len(bodies) > 0 {
+		w.send(queue, bodies...)
+	}
+	for len(w.bodies(queue)) > 0 {
+		w.receive(queue, 1000, 0)
+	}
+}
+
+func (w *world) peek(queue string) []engine.Peeked {
+	res, err := w.open(engine.ActionPeek, queue).Peek(w.t.Context(), engine.PeekParams{Limit: engine.MaxPeek, BodyBytes: engine.WholeBody})
+	w.check(err)
+	return res.Messages
+}
+
+func (w *world) bodies(queue string) (bodies []string) {
+	for _, m := range w.peek(queue) {
+		bodies = append(bodies, m.Body)
+	}
+	return bodies
+}
+
+func numbered(format string, n int) (bodies []string) {
+	for i := range n {
+		bodies = append(bodies, fmt.Sprintf(format, i))
+	}
+	return bodies
+}
+
+// resend sends all of "dead" back, so many a second.
+func resend(rate int) Order { return Order{Kind: Resend, Queue: named("dead"), Rate: rate} }
+
+func (w *world) do(o Order) (Plan, *Task, error) {
+	return w.Do(w.t.Context(), operator, o, Approval{Name: o.Queue.Name})
+}
+
+func (w *world) start(o Order) string {
+	w.t.Helper()
+	_, task, err := w.do(o)
+	if task == nil || err != nil {
+		w.t.Fatalf("want a task, got %v, %v", task, err)
+	}
+	return task.ID
+}
+
+// after returns a task as it is when some time has passed.
+func (w *world) after(d time.Duration, id string) Task {
+	w.t.Helper()
+	time.Sleep(d)
+	synctest.Wait()
+	task, err := w.Task(w.t.Context(), operator, space, id)
+	w.check(err)
+	return task
+}
+
+func (w *world) wantTask(want string, got Task) {
+	w.t.Helper()
+	w.equal("task", want, fmt.Sprintf("%s, %d of %d", got.State, got.Moved, got.Of))
+}
