@@ -13,6 +13,7 @@ func (a *App) adminAPI() *api.API {
 		Survey:     a.survey,
 		Trouble:    func() error { return a.store.Status().Trouble },
 		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
+		Triage:     a.triage,
 		Version:    Version(),
 		Endpoint:   a.endpoint,
 		MayOperate: a.mayOperate,

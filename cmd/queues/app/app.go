@@ -18,6 +18,7 @@ import (
 	"queues/engine/keyring"
 	"queues/engine/sqlite"
 	"queues/engine/survey"
+	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/console"
@@ -46,6 +47,7 @@ type App struct {
 	engine     *engine.Engine
 	survey     *survey.Survey
 	keys       *keyring.Keyring
+	triage     *triage.Service
 	authorizer *access.Authorizer
 	// calls is nil without an admin port, where nobody could read it.
 	calls *calls.Log
@@ -129,6 +131,7 @@ func (a *App) open() error {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}
 	a.engine = engine.New(a.store, rules)
+	a.triage = triage.New(a.engine, a.log)
 	if c.Admin != off {
 		a.calls = calls.New(c.Clock)
 	}
@@ -262,6 +265,7 @@ func (a *App) AdminAddr() string {
 // time.
 func (a *App) Run(ctx context.Context) error {
 	a.engine.Start()
+	a.triage.Start()
 	ended := make(chan error, 2)
 	running := 1
 	go func() { ended <- a.gateway.Serve(a.listener) }()
@@ -317,6 +321,7 @@ func (a *App) release() error {
 		}
 	}
 	if a.engine != nil {
+		a.triage.Close()
 		a.engine.Close()
 	}
 	if a.store != nil {

@@ -11,10 +11,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/survey"
+	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/calls"
 )
@@ -29,6 +31,8 @@ type Options struct {
 	Calls *calls.Log
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
+	// Triage searches, resends and deletes messages.
+	Triage *triage.Service
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
@@ -47,6 +51,8 @@ type API struct {
 	// serving ends when the server begins to stop.
 	serving context.Context
 	stop    context.CancelFunc
+	// exports counts those that are running.
+	exports atomic.Int32
 }
 
 // New returns an API. It does nothing between requests.

@@ -21,6 +21,7 @@ import (
 	"queues/engine/policy"
 	"queues/engine/storetest"
 	"queues/engine/survey"
+	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
@@ -85,6 +86,9 @@ func (s setup) start(t testing.TB) *env {
 	e.calls = calls.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
 	o.Trouble = func() error { return nil }
+	o.Triage = triage.New(e.engine, log)
+	o.Triage.Start()
+	t.Cleanup(o.Triage.Close)
 	if s.api != nil {
 		s.api(&o)
 	}

@@ -179,7 +179,8 @@ paths:
       operationId: listMessages
       summary: List or search messages
       description: >-
-        Takes one short step, which may find nothing: go on while there is `next`. Values and searches need queue:Peek.
+        Takes one short step, which may find nothing: go on while there is `next`. `after` may be any `id`. Values, and searches
+        for anything but a MessageId, need queue:Peek; the rest also works with sqs:GetQueueAttributes.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -188,6 +189,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest]}}
+        - {name: sent_from, in: query, schema: {type: string, format: date-time}, description: "Begins with what came into this queue then. Oldest first only."}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/MessageList'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -210,7 +212,9 @@ paths:
       operationId: exportMessages
       summary: Save messages, one a line
       description: >-
-        Needs queue:Peek.
+        Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
+        `Accept: text/csv` gives CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
+        If the export fails, the connection is cut: the file is whole only if the transfer ends without an error. Needs queue:Peek.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -219,7 +223,11 @@ paths:
         - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
       responses:
-        '200': {description: The file., content: {application/jsonl: {}, text/csv: {}}}
+        '200':
+          description: The file.
+          content: {application/jsonl: {}, text/csv: {}}
+          headers:
+            Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "The `until` with which a delete spares later arrivals."}
         '404': {$ref: '#/components/responses/NotFound'}
         <<: *errors
   /api/queues/{name}/tail:
@@ -316,7 +324,7 @@ paths:
       operationId: getShared
       summary: What messages have in common
       description: >-
-        Needs queue:Peek.
+        Compares up to 2,000 of the newest messages. Without queue:Peek it tells only where they came from.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -332,7 +340,8 @@ paths:
       operationId: resendMessages
       summary: Resend chosen messages
       description: >-
-        Needs queue:Edit, and sqs:SendMessage on each target.
+        Up to 100 messages or 4 MiB go in one commit, and the answer says what was done. More, or `first`, or more than `rate`, starts a
+        `task`. Needs queue:Edit, what listMessages needs, and sqs:SendMessage on each target; `to` and `set` need queue:Peek.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Resend'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
@@ -346,7 +355,7 @@ paths:
       operationId: deleteMessages
       summary: Delete chosen messages
       description: >-
-        Needs queue:Edit.
+        In one commit or as a task, like resendMessages. Needs queue:Edit, and what listMessages needs.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Delete'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
@@ -359,6 +368,9 @@ paths:
     get:
       operationId: listTasks
       summary: List tasks, newest first
+      description: >-
+        Shows the tasks of queues on which the caller has sqs:GetQueueAttributes and, with sqs:ListMessageMoveTasks, the newest SQS move
+        task of each of the 100 fullest dead-letter queues.
       parameters:
         - {name: queue, in: query, schema: {type: string}, description: Only tasks from or to this queue.}
       responses:
@@ -378,6 +390,7 @@ paths:
     post:
       operationId: cancelTask
       summary: Stop a task
+      description: Needs queue:Edit, or sqs:CancelMessageMoveTask for an SQS move task.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Task'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -898,6 +911,8 @@ components:
       properties:
         fields: {type: array, items: {$ref: '#/components/schemas/SharedField'}}
         sampled: {type: integer}
+        recent: {type: integer, description: How many of the sample arrived in the last hour.}
+        since: {type: string, format: date-time, description: When the first of those arrived.}
         of: {type: integer}
         can: {$ref: '#/components/schemas/Can'}
     SharedField:
@@ -906,7 +921,7 @@ components:
       required: [kind, path, values]
       properties:
         kind: {type: string, enum: [body, attribute, source]}
-        path: {type: string}
+        path: {type: string, description: "As `where` takes it. Empty for the source, whose values are for `from`."}
         values: {type: array, items: {$ref: '#/components/schemas/SharedValue'}}
     SharedValue:
       type: object
@@ -915,6 +930,7 @@ components:
       properties:
         value: {type: string}
         count: {type: integer}
+        recent: {type: integer}
     Delete:
       description: "Chooses messages by `ids`, by a filter, or `all`."
       type: object
@@ -926,10 +942,11 @@ components:
         from: {type: array, items: {type: string}}
         where: {type: array, items: {type: string}}
         all: {type: boolean}
+        in_flight: {type: boolean, description: Also takes messages that a receiver holds.}
         dry_run: {type: boolean}
-        after: {type: string, description: "The `next` of an unfinished dry run."}
+        after: {type: string, description: "The `next` of an unfinished dry run. The figures of the answer include those before."}
         until: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: "From the dry run: later arrivals stay."}
-        expect: {type: integer, description: "The dry run's `count`."}
+        expect: {type: integer, description: "The dry run's `count`, to show a long task's progress. It is not checked."}
         confirm: {type: string, description: "The queue's name, to delete several."}
     Resend:
       type: object
@@ -941,6 +958,7 @@ components:
         rate: {type: integer, description: Messages a second.}
         first: {type: boolean, description: Resends one and follows it.}
     FieldChange:
+      description: "Changes a field of the first two levels, such as card.country. A string stays a string; other fields take numbers, true, false and null as written."
       type: object
       additionalProperties: false
       required: [path, value]
@@ -951,7 +969,7 @@ components:
       description: "What would happen, or what was done or begun."
       type: object
       additionalProperties: false
-      required: [matched, count, changed, scanned, of, targets, left_out]
+      required: [matched, count, changed, scanned, of, targets, left_out, until, can]
       properties:
         matched: {type: integer}
         count: {type: integer}
@@ -964,6 +982,7 @@ components:
         until: {$ref: '#/components/schemas/Sequence'}
         next: {type: string}
         task: {$ref: '#/components/schemas/Task'}
+        can: {$ref: '#/components/schemas/Can'}
     PlanTarget:
       type: object
       additionalProperties: false
@@ -984,7 +1003,7 @@ components:
       additionalProperties: false
       required: [reason, text, count]
       properties:
-        reason: {type: string}
+        reason: {type: string, enum: [in_flight, no_json, no_field, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
         text: {type: string}
         count: {type: integer}
     Task:
@@ -996,13 +1015,15 @@ components:
         kind: {type: string, enum: [resend, delete, move]}
         from: {type: string}
         to: {type: string}
+        targets: {type: array, items: {type: string}, description: The queues that a resend may send to.}
+        left_out: {type: array, items: {$ref: '#/components/schemas/LeftOut'}}
         moved: {type: integer}
         of: {type: integer}
         rate: {type: integer}
         left: {type: integer, description: Seconds.}
         state: {type: string, enum: [running, done, cancelled, failed]}
         started: {type: string, format: date-time}
-        text: {type: string, description: Why it failed.}
+        text: {type: string, description: "Why it failed, or cannot go on just now."}
         outcome: {type: string, enum: [waiting, in_flight, came_back, deleted, died_again, unknown], description: Of the message that was tried first.}
     TaskList:
       type: object

@@ -40,6 +40,14 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"tailMessages":      (*API).tailMessages,
 
 	// Many messages, and tasks.
+	"listMessages":   (*API).listMessages,
+	"exportMessages": (*API).exportMessages,
+	"getShared":      (*API).getShared,
+	"resendMessages": (*API).resendMessages,
+	"deleteMessages": (*API).deleteMessages,
+	"listTasks":      (*API).listTasks,
+	"getTask":        (*API).getTask,
+	"cancelTask":     (*API).cancelTask,
 
 	// Recent calls.
 	"listCalls": (*API).listCalls,

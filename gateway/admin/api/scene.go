@@ -97,15 +97,6 @@ func (s *scene) noticeOf(q *survey.Queue) *Notice {
 	return &Notice{n.Code, n.Text, stamp(n.Since), link}
 }
 
-// notice returns what is wrong with a queue; nil for nothing that the caller may see.
-func (r *request) notice(name engine.QueueName) (*Notice, error) {
-	s, err := r.scene(0)
-	if err != nil || !s.sees(s.view.Find(name)) {
-		return nil, err
-	}
-	return s.noticeOf(s.view.Find(name)), nil
-}
-
 // trouble returns the notice that stands over every page, or nil.
 func (a *API) trouble() *Notice {
 	if err := a.o.Trouble(); err != nil {

@@ -1,0 +1,144 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+const (
+	maxExports = 4
+	// exportPart is how many bytes are gathered before they are sent, and exportWrite how
+	// many go in one write. The port's timeout holds for each write, not for the export.
+	exportPart  = 2 << 20
+	exportWrite = 64 << 10
+)
+
+// cutOff ends an export that failed. The connection is cut too, but a proxy or a pipe
+// may hide that. No parser of JSON or CSV accepts the open quote.
+const cutOff = "\n\"THIS EXPORT WAS CUT OFF: MESSAGES ARE MISSING"
+
+const csvHead = "id,message_id,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
+
+// exported is a line of an export.
+type exported struct {
+	messageRow
+	Dedup  string `json:"dedup,omitempty"`
+	Sender string `json:"sender,omitempty"`
+	Trace  string `json:"trace,omitempty"`
+}
+
+func (a *API) exportMessages(r *request) (any, error) {
+	filter, errFilter := r.filter()
+	format, errFormat := r.choice("format", "jsonl", "csv")
+	if err := errors.Join(errFilter, errFormat); err != nil {
+		return nil, err
+	}
+	g, err := r.open(engine.ActionPeek)
+	if err != nil {
+		return nil, err
+	}
+	defer a.exports.Add(-1)
+	if a.exports.Add(1) > maxExports {
+		return nil, NewError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
+	}
+	// Without an end, an export would never catch up with a busy sender.
+	until, err := search.Last(r.ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	e, contentType := export{line: jsonLine}, "application/jsonl"
+	if format == "csv" || !r.query.Has("format") && strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv") {
+		e.line, format, contentType = csvLine, "csv", "text/csv; charset=utf-8"
+		e.part.WriteString(csvHead)
+	}
+	r.x.SetHeader("Queues-Until", formatSequence(until))
+	e.w = r.stream(contentType, g.Name.Name+"."+format)
+	err = e.run(r, g, search.Query{Filter: filter, Until: until, BodyBytes: engine.WholeBody})
+	r.audit("exported %d messages, whole: %t", e.count, err == nil)
+	if err != nil {
+		e.part = *bytes.NewBufferString(cutOff)
+		return nil, errors.Join(err, e.flush())
+	}
+	return nil, nil
+}
+
+// export writes the messages of a search to a client.
+type export struct {
+	w     http.ResponseWriter
+	line  func(*bytes.Buffer, *exported)
+	part  bytes.Buffer
+	count int
+}
+
+func (e *export) run(r *request, g engine.Grant, q search.Query) error {
+	for more := q.Until != 0; ; more = q.After != 0 {
+		if err := e.flush(); err != nil || !more {
+			return err
+		}
+		if err := r.api.serving.Err(); err != nil {
+			return err
+		}
+		progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, e.add)
+		if err != nil {
+			return err
+		}
+		q.After = progress.Next
+	}
+}
+
+func (e *export) add(m *engine.Peeked) bool {
+	row := exported{rowOf(m), m.Dedup, m.Sender, m.Trace}
+	row.Start, row.Body, row.Attributes = "", m.Body, attributesOf(m.Attributes)
+	e.line(&e.part, &row)
+	e.count++
+	return e.part.Len() < exportPart
+}
+
+func (e *export) flush() error {
+	for e.part.Len() > 0 {
+		if _, err := e.w.Write(e.part.Next(exportWrite)); err != nil {
+			return err
+		}
+	}
+	return http.NewResponseController(e.w).Flush()
+}
+
+func jsonLine(b *bytes.Buffer, m *exported) { plainJSON(b, m) }
+
+// plainJSON writes a line in which grep finds <, > and &.
+func plainJSON(memory io.Writer, v any) {
+	e := json.NewEncoder(memory)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(v) // strings and numbers always encode
+}
+
+// csvLine quotes every cell, which encoding/csv cannot: some spreadsheets also split at
+// a semicolon or a tab. An apostrophe keeps a cell from being run as a formula.
+func csvLine(b *bytes.Buffer, m *exported) {
+	var attributes strings.Builder
+	if len(m.Attributes) > 0 {
+		plainJSON(&attributes, m.Attributes)
+	}
+	for i, cell := range []string{
+		m.ID, m.MessageID, m.State, m.Sent, m.Arrived, strconv.Itoa(m.Receives), strconv.Itoa(m.Size),
+		m.Source, m.Group, m.Dedup, m.Sender, m.Trace, strings.TrimSpace(attributes.String()), m.Body,
+	} {
+		if i > 0 {
+			b.WriteByte(',')
+		}
+		// One that begins with an apostrophe gets another, so that this can be undone.
+		if strings.IndexAny(strings.TrimLeft(cell, " "), "=+-@\t\r\n'＝＋－＠") == 0 {
+			cell = "'" + cell
+		}
+		b.WriteString(`"` + strings.ReplaceAll(cell, `"`, `""`) + `"`)
+	}
+	b.WriteString("\r\n")
+}

@@ -1,0 +1,62 @@
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/search"
+)
+
+// The bounds of a filter, which is applied to every message of a queue.
+const (
+	maxFindBytes  = 1 << 10
+	maxConditions = 100
+)
+
+// selection chooses messages, in a query or a body.
+type selection struct {
+	IDs   []string `json:"ids"`
+	Find  string   `json:"find"`
+	State string   `json:"state"`
+	From  []string `json:"from"`
+	Where []string `json:"where"`
+}
+
+func (s *selection) empty() bool {
+	return len(s.IDs)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where) == 0
+}
+
+// filter returns the filter in the query.
+func (r *request) filter() (search.Filter, error) {
+	q := r.query
+	return (&selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"]}).filter()
+}
+
+func (s *selection) filter() (search.Filter, error) {
+	state := slices.Index(stateNames, s.State)
+	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
+	switch {
+	case state < 0:
+		return f, invalid("The state must be waiting, in_flight or delayed.")
+	case s.IDs != nil && len(s.IDs) == 0, len(s.IDs) > engine.MaxPeek:
+		return f, invalid("Give 1 to %d ids, or choose by a filter.", engine.MaxPeek)
+	case len(s.Find) > maxFindBytes, len(s.From)+len(s.Where) > maxConditions:
+		return f, invalid("A filter takes %d bytes to find and %d conditions at most.", maxFindBytes, maxConditions)
+	}
+	for _, condition := range s.Where {
+		path, value, ok := strings.Cut(condition, "=")
+		if !ok {
+			return f, invalid("A condition is PATH=VALUE, such as provider=stripe or attribute:tenant=acme.")
+		}
+		f.Where[path] = append(f.Where[path], value)
+	}
+	for _, id := range s.IDs {
+		n, err := parseSequence(id)
+		if err != nil {
+			return f, err
+		}
+		f.Sequences = append(f.Sequences, n)
+	}
+	return f, nil
+}

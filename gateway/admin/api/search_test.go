@@ -1,0 +1,79 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// payments makes the queue payments, and dead letters of it in dlq: n with the provider
+// stripe, then two with adyen.
+func (e *env) payments(n int) {
+	e.create("dlq")
+	e.create("payments", redrive("dlq", 1))
+	for i := range n {
+		e.send("payments", fmt.Sprintf(`{"order": %d, "provider": "stripe"}`, i))
+	}
+	e.send("payments", `{"provider": "adyen"}`, `{"provider": "adyen"}`)
+	e.receive("payments", n+2)
+	e.clock.Advance(30 * time.Second)
+	for e.get("/api/queues/payments/messages?limit=1").at("of") != "0" {
+		e.receive("payments", 1)
+	}
+}
+
+func TestMessagesAreListedAndFound(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	sent := e.send("q", "one", `{"n":2}`, "x"+strings.Repeat("ä", 600)+"needle")
+	e.receive("q", 1)
+	const path = "/api/queues/q/messages?"
+	first := e.get(path+"limit=2").has("messages.*.start", `[one {"n":2}]`, "messages.*.state", "[in_flight waiting]", "scanned", 2, "of", 3)
+	e.get(path+"limit=1&after="+first.at("next")).has("messages.0.start", "x"+strings.Repeat("ä", 511), "messages.0.size", 1207, "next", nil)
+	for query, want := range map[string]int{
+		"order=newest&limit=1": 2, "find=NEEDLE": 2, "state=in_flight": 0, "where=n%3D2": 1, "find=" + sent[1].ID.String(): 1,
+	} {
+		e.get(path+query).has("messages.*.id", []uint64{sent[want].Sequence})
+	}
+	e.get(path+"from=other").has("messages.#", 0)
+	e.get(path+"after=18446744073709551615").has("messages.#", 0)
+	e.get(path).has("messages.*.receives", "[1 0 0]")
+	for _, query := range []string{"state=gone", "where=n", "after=-1", "limit=0", "order=any", "find=" + strings.Repeat("x", 1025)} {
+		e.do("GET", path+query, nil).fails(400, "invalid")
+	}
+	e.do("GET", "/api/queues/none/messages", nil).fails(404, "queue_not_found")
+}
+
+func TestMessagesAreListedFromATime(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	all := []string{"a", "b", "c", "d", "e", "f"}
+	for i := range 3 {
+		e.send("q", all[2*i:2*i+2]...)
+		e.clock.Advance(time.Minute)
+	}
+	for i := range 4 {
+		e.get(fmt.Sprintf("/api/queues/q/messages?sent_from=2026-03-04T03:0%d:00Z", i)).has("messages.*.start", all[2*i:])
+	}
+	e.do("GET", "/api/queues/q/messages?sent_from=yesterday", nil).fails(400, "invalid")
+}
+
+func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.payments(1)
+	reader := e.as("sqs:GetQueueAttributes", "sqs:SendMessage", "queue:Edit")
+	list := reader.get("/api/queues/dlq/messages").has("messages.0.fields", "[order provider]", "messages.0.size", 34, "messages.0.start", nil, "can.bodies", false)
+	reader.get("/api/queues/dlq/messages?find="+list.at("messages.1.message_id")).has("messages.#", 1)
+	reader.get("/api/queues/dlq/shared").has("fields.*.kind", "[source]")
+	for _, path := range []string{"messages?find=stripe", "messages?where=order%3D0", "shared?find=stripe", "messages.jsonl"} {
+		reader.do("GET", "/api/queues/dlq/"+path, nil).fails(403, "forbidden")
+	}
+	reader.do("POST", "/api/queues/dlq/delete", `{"find":"stripe","dry_run":true}`).fails(403, "forbidden")
+	reader.do("POST", "/api/queues/dlq/resend", `{"all":true,"dry_run":true,"set":{"path":"order","value":"1"}}`).fails(403, "forbidden")
+	reader.do("POST", "/api/queues/dlq/resend", `{"all":true}`).status(200).has("count", 3)
+	e.as("sqs:SendMessage").do("GET", "/api/queues/dlq/messages", nil).fails(403, "forbidden")
+}

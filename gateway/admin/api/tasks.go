@@ -1,0 +1,114 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"queues/engine/survey"
+	"queues/engine/triage"
+)
+
+type (
+	taskAnswer struct {
+		ID      string         `json:"id"`
+		Kind    triage.Kind    `json:"kind"`
+		From    string         `json:"from"`
+		To      string         `json:"to,omitempty"`
+		Targets []string       `json:"targets,omitempty"`
+		Moved   int64          `json:"moved"`
+		Of      int64          `json:"of"`
+		Rate    int            `json:"rate,omitempty"`
+		Left    int64          `json:"left,omitempty"`
+		State   triage.State   `json:"state"`
+		Started string         `json:"started"`
+		Text    string         `json:"text,omitempty"`
+		Outcome triage.Outcome `json:"outcome,omitempty"`
+		LeftOut []leftOut      `json:"left_out,omitempty"`
+	}
+	taskList struct {
+		Tasks []taskAnswer `json:"tasks"`
+		Can   Can          `json:"can"`
+	}
+)
+
+func (a *API) taskOf(t *triage.Task) taskAnswer {
+	answer := taskAnswer{
+		ID: t.ID, Kind: t.Kind, From: t.Queue.Name, To: t.To.Name, Moved: t.Moved, Of: t.Of, Rate: t.Rate,
+		Left:  int64(math.Ceil(t.Left(a.engine.Clock().Now()).Seconds())),
+		State: t.State, Started: stamp(t.Started), Text: t.Failure, Outcome: t.Outcome, LeftOut: leftOutOf(t.LeftOut),
+	}
+	for _, target := range t.Targets {
+		answer.Targets = append(answer.Targets, target.Name.Name)
+	}
+	if slices.Sort(answer.Targets); len(answer.Targets) == 1 {
+		answer.To = answer.Targets[0]
+	}
+	if t.Stalled != nil {
+		answer.Text = "Its last step failed and will be tried again. " + translate(t.Stalled).Text
+	}
+	return answer
+}
+
+func (a *API) listTasks(r *request) (any, error) {
+	queue := r.query.Get("queue")
+	sources, own, err := r.moveSources(queue)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := a.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
+	list := taskList{Tasks: []taskAnswer{}, Can: r.can()}
+	for i := range tasks {
+		t := a.taskOf(&tasks[i])
+		movesBack := t.Kind == triage.Move && t.To == "" && t.From == own
+		if queue == "" || t.From == queue || t.To == queue || slices.Contains(t.Targets, queue) || movesBack {
+			list.Tasks = append(list.Tasks, t)
+		}
+	}
+	return list, err
+}
+
+func (a *API) getTask(r *request) (any, error) {
+	task, err := a.o.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
+	return a.taskOf(&task), err
+}
+
+func (a *API) cancelTask(r *request) (any, error) {
+	task, err := a.o.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
+	if err != nil {
+		return nil, err
+	}
+	r.audit("task %s of %s after %d messages", task.ID, task.Queue.Name, task.Moved)
+	return a.taskOf(&task), nil
+}
+
+// maxMoveSources bounds the queues whose SQS move tasks a list reads, one read each.
+const maxMoveSources = 100
+
+// moveSources returns the fullest dead-letter queues, since only such queues start SQS
+// move tasks. The queue asked about and its own dead-letter queue are always among them.
+func (r *request) moveSources(queue string) (names []string, own string, err error) {
+	s, err := r.scene(time.Second)
+	if err != nil {
+		return nil, "", err
+	}
+	if q := s.view.Find(r.named(queue)); s.sees(q) {
+		if names = append(names, queue); q.Queue.Redrive != nil {
+			own = q.Queue.Redrive.Target.Name
+			names = append(names, own)
+		}
+	}
+	var dead []*survey.Queue
+	for _, q := range s.view.In(r.space) {
+		if len(q.Sources) > 0 && q.Totals.Sent+q.Totals.DeadArrived+q.Messages() > 0 {
+			dead = append(dead, q)
+		}
+	}
+	slices.SortStableFunc(dead, func(a, b *survey.Queue) int { return cmp.Compare(b.Messages(), a.Messages()) })
+	for _, q := range dead[:min(len(dead), maxMoveSources)] {
+		names = append(names, q.Queue.Name.Name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), own, nil
+}

@@ -1,0 +1,139 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"queues/engine/triage"
+)
+
+// maxRate is more messages than a store moves in a second.
+const maxRate = 1_000_000
+
+type (
+	deleteRequest struct {
+		selection
+		All      bool    `json:"all"`
+		InFlight bool    `json:"in_flight"`
+		DryRun   bool    `json:"dry_run"`
+		After    string  `json:"after"`
+		Until    *string `json:"until"`
+		Expect   int64   `json:"expect"`
+		Confirm  string  `json:"confirm"`
+	}
+	resendRequest struct {
+		deleteRequest
+		To  string `json:"to"`
+		Set *struct {
+			Path  string  `json:"path"`
+			Value *string `json:"value"`
+		} `json:"set"`
+		Rate  int  `json:"rate"`
+		First bool `json:"first"`
+	}
+)
+
+func (a *API) deleteMessages(r *request) (any, error) {
+	var in deleteRequest
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	return a.carryOut(r, &in, triage.Order{Kind: triage.Delete})
+}
+
+func (a *API) resendMessages(r *request) (any, error) {
+	var in resendRequest
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	o := triage.Order{Kind: triage.Resend, Rate: in.Rate, First: in.First}
+	if in.Rate < 0 || in.Rate > maxRate {
+		return nil, invalid("The rate must be from 1 to %d messages a second, or 0 for no limit.", maxRate)
+	}
+	if in.To != "" {
+		o.To = r.named(in.To)
+	}
+	if in.Set != nil {
+		if in.Set.Path == "" || in.Set.Value == nil {
+			return nil, invalid("The field set needs a path and a value.")
+		}
+		o.Set = &triage.Set{Path: in.Set.Path, Value: *in.Set.Value}
+	}
+	return a.carryOut(r, &in.deleteRequest, o)
+}
+
+// approval checks what both requests have beside their filter.
+func (in *deleteRequest) approval() (triage.Approval, error) {
+	ok := triage.Approval{Count: in.Expect, Name: in.Confirm}
+	switch {
+	case in.empty() && !in.All:
+		return ok, invalid("Choose messages by ids, find, state, from or where, or set all.")
+	case in.After != "" && !in.DryRun:
+		return ok, invalid("The field after continues a dry run. Confirm one with until.")
+	case in.Expect < 0:
+		return ok, invalid("The field expect cannot be negative.")
+	case in.Until == nil:
+		return ok, nil
+	}
+	until, err := parseSequence(*in.Until)
+	ok.Until = &until
+	return ok, err
+}
+
+// carryOut completes an order and runs it, dry or for real.
+func (a *API) carryOut(r *request, in *deleteRequest, o triage.Order) (any, error) {
+	if in.DryRun {
+		r.dryRun()
+	}
+	filter, errFilter := in.filter()
+	ok, errApproval := in.approval()
+	if err := errors.Join(errFilter, errApproval); err != nil {
+		return nil, err
+	}
+	o.Queue, o.Filter, o.InFlight = r.queue(), filter, in.InFlight
+	// This comes first: an error after the change would say that nothing was done.
+	g, err := a.engine.OpenToLook(r.ctx, r.who, o.Queue)
+	if err != nil {
+		return nil, err
+	}
+	of, err := r.messagesIn(g)
+	if err != nil {
+		return nil, err
+	}
+	if in.DryRun {
+		plan, err := a.o.Triage.DryRun(r.ctx, r.who, o, ok.Until, in.After)
+		if err != nil {
+			return nil, r.triageError(err)
+		}
+		answer := planOf(&plan, of, r.can(g.Queue))
+		answer.Next = plan.Next()
+		return answer, r.addNotices(answer.Targets)
+	}
+	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
+	if err != nil {
+		return nil, r.triageError(err)
+	}
+	answer, what := planOf(&plan, of, r.can(g.Queue)), fmt.Sprintf("%d messages", plan.Count)
+	if task != nil {
+		answer.Task, what = new(a.taskOf(task)), fmt.Sprintf("task %s for %d messages", task.ID, task.Of)
+	}
+	if o.Kind == triage.Resend {
+		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(o.To.Name, "their sources"), o.Set != nil)
+	}
+	r.audit("%s", what)
+	return answer, nil
+}
+
+func (r *request) triageError(err error) error {
+	switch {
+	case errors.Is(err, triage.ErrNotConfirmed):
+		return r.confirm("")
+	case errors.Is(err, triage.ErrTooManyTasks):
+		return NewError(http.StatusTooManyRequests, err.Error())
+	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor):
+		return NewError(http.StatusBadRequest, err.Error())
+	}
+	return err
+}

@@ -1,0 +1,121 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+)
+
+func (e *env) wantLogged(texts ...string) {
+	e.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(e.log.String(), text) {
+			e.t.Errorf("want %q in the log, got:\n%s", text, e.log)
+		}
+	}
+}
+
+func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.payments(120)
+		e.get("/api/queues/dlq/shared").has("sampled", 122, "recent", 122, "since", "2026-03-04T03:00:30.000Z",
+			"fields.*.kind", "[source body]", "fields.1.path", "provider", "fields.1.values.*.count", "[120 2]")
+		e.receive("dlq", 1)
+		resend := func(more string) answer {
+			return e.do("POST", "/api/queues/dlq/resend", `{"where":["provider=stripe"],"set":{"path":"provider","value":"stripe-2"},`+more+`}`)
+		}
+		dry := resend(`"dry_run":true`).status(200).has("matched", 120, "count", 119, "changed", 119, "of", 122, "next", nil, "task", nil,
+			"targets.*.queue", "[payments]", "targets.0.notice.code", "failing", "left_out.*.reason", "[in_flight]",
+			"example.before", `"provider": "stripe"`, "example.after", `"provider": "stripe-2"`)
+		if strings.Contains(e.log.String(), "resendMessages") {
+			t.Errorf("want no dry run in the log, got %s", e.log)
+		}
+
+		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "waiting").at("task.id")
+		_, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
+			Queue: e.open("payments", engine.ActionFind).ID, Refs: []engine.Ref{e.receive("payments", 1)[0].Ref},
+		})
+		e.must(err)
+		e.get("/api/tasks/"+trial).has("outcome", "deleted")
+
+		id := resend(`"rate":50`).status(200).at("task.id")
+		synctest.Wait()
+		e.get("/api/tasks?queue=payments").has("tasks.*.id", []string{id, trial}, "tasks.0.moved", 5, "tasks.0.of", 118, "tasks.0.left", 3)
+		e.get("/api/tasks?queue=other").has("tasks.#", 0)
+		resend(`"rate":50`).fails(409, "task_running")
+		e.do("POST", "/api/tasks/"+id+"/cancel", nil).status(200).has("state", "cancelled")
+		e.do("POST", "/api/tasks/"+id+"/cancel", nil).fails(409, "task_ended")
+
+		e.send("dlq", `{"provider": "stripe"}`)
+		until := fmt.Sprintf(`"to":"payments","until":%q`, dry.at("until"))
+		resend(`"dry_run":true,`+until).has("count", 113)
+		rest := resend(until).status(200).at("task.id")
+		synctest.Wait()
+		e.get("/api/tasks/"+rest).has("state", "done", "moved", 113)
+		e.get("/api/queues/payments/messages?where=provider%3Dstripe-2&limit=200").has("messages.#", 118)
+		e.wantLogged("task "+id+" for 118 messages to their sources, field changed: true", "task "+id+" of dlq after 5 messages", "messages=113")
+		if strings.Contains(e.log.String(), "stripe") {
+			t.Errorf("want no values in the log, got %s", e.log)
+		}
+	})
+}
+
+func TestDeletingSeveralNeedsTheName(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.payments(3)
+	const path = "/api/queues/dlq/delete"
+	e.do("POST", path, `{"find":"adyen","dry_run":true}`).status(200).has("count", 2)
+	e.do("POST", path, `{"find":"adyen"}`).fails(400, "not_confirmed")
+	e.do("POST", path, `{"find":"adyen","confirm":"dlq"}`).status(200).has("count", 2, "task", nil)
+	held := e.receive("dlq", 1)[0].Sequence
+	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"]}`, held)).status(200).has("count", 0, "left_out.0.reason", "in_flight")
+	e.do("POST", path, fmt.Sprintf(`{"ids":["%d"],"in_flight":true}`, held)).status(200).has("count", 1)
+	e.get("/api/queues/dlq/messages").has("messages.#", 2)
+	e.wantLogged("deleteMessages", "2 messages")
+}
+
+func TestWrongResendsChangeNothing(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.payments(1)
+	const path = "/api/queues/dlq/resend"
+	editor := e.as("sqs:*", "queue:Peek", "queue:Edit")
+	for _, body := range []string{`{}`, `{"find":""}`, `{"ids":[],"state":"waiting"}`, `{"ids":["x"]}`} {
+		editor.do("POST", path, body).fails(400, "invalid")
+	}
+	for _, more := range []string{
+		`"rate":-1`, `"expect":-1`, `"until":""`, `"after":"x"`, `"after":"x","dry_run":true`, `"dryrun":true`, `"set":{"path":"order"}`,
+		`"set":{"path":"order","value":"` + strings.Repeat("x", 70_000) + `"}`,
+	} {
+		editor.do("POST", path, `{"all":true,`+more+`}`).fails(400, "invalid")
+	}
+	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(400, "no_target")
+	e.do("POST", path, `{"all":true}`).fails(403, "read_only")
+	e.as("sqs:*", "queue:Peek").do("POST", path, `{"all":true}`).fails(403, "forbidden")
+	e.as("queue:Peek", "queue:Edit").do("POST", path, `{"all":true}`).status(200).has("count", 0, "left_out.0.reason", "not_allowed")
+	e.get("/api/queues/dlq/messages").has("messages.#", 3)
+}
+
+func TestSQSMoveTasksAreTasksToo(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.payments(1)
+	_, err := e.open("dlq", engine.ActionStartMove).StartMove(t.Context(), root, nil, 1)
+	e.must(err)
+	e.clock.Advance(time.Second)
+	id := e.get("/api/tasks").has("tasks.*.kind", "[move]", "tasks.0.of", 3, "tasks.0.state", "running").at("tasks.0.id")
+	for _, queue := range []string{"dlq", "payments"} {
+		e.get("/api/tasks?queue="+queue).has("tasks.*.id", []string{id})
+	}
+	e.do("POST", "/api/tasks/"+id+"/cancel", nil).status(200)
+	e.get("/api/tasks/"+id).has("state", "cancelled")
+	e.do("GET", "/api/tasks/none", nil).fails(404, "task_not_found")
+	e.do("POST", "/api/tasks/none/cancel", nil).fails(404, "task_not_found")
+}

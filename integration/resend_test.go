@@ -1,0 +1,126 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+type resendTask struct {
+	ID, State string
+	Moved, Of int
+}
+
+// startResend starts a task that resends messages of a queue.
+func (p *process) startResend(t *testing.T, queue, in, body string) resendTask {
+	t.Helper()
+	res, err := http.Post("http://"+p.admin+"/api/queues/"+queue+"/resend"+in, "application/json", strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	var plan struct{ Task resendTask }
+	if r := readReply(t, res); json.Unmarshal([]byte(r.Body), &plan) != nil || plan.Task.ID == "" {
+		t.Fatalf("want a task, got %d %s", r.Status, r.Body)
+	}
+	return plan.Task
+}
+
+// awaitMoved returns a task when it has moved more than n messages, or has ended.
+func (p *process) awaitMoved(t *testing.T, path string, n int) (task resendTask) {
+	t.Helper()
+	for end, poll := time.Now().Add(startDeadline), time.Tick(5*time.Millisecond); ; <-poll {
+		r := p.ask(t, "GET", path)
+		if json.Unmarshal([]byte(r.Body), &task) != nil || r.Status != http.StatusOK || time.Now().After(end) {
+			t.Fatalf("want more than %d moved, got %d %s", n, r.Status, r.Body)
+		}
+		if task.Moved > n || task.State != "running" {
+			return task
+		}
+	}
+}
+
+func (p *process) exportedBodies(t *testing.T, queue, in string) (bodies []string) {
+	t.Helper()
+	for line := range strings.Lines(p.ask(t, "GET", "/api/queues/"+queue+"/messages.jsonl"+in).Body) {
+		var m struct{ Body string }
+		if err := json.Unmarshal([]byte(line), &m); err != nil {
+			t.Fatal(err)
+		}
+		bodies = append(bodies, m.Body)
+	}
+	return bodies
+}
+
+func TestResendSurvivesKills(t *testing.T) {
+	t.Parallel()
+	// On a slow machine a task may end before the kill. That proves nothing, so the
+	// next try takes longer.
+	for _, rate := range []int{400, 100, 10} {
+		if resendWithKills(t, rate) > 0 {
+			return
+		}
+	}
+	t.Error("want a kill in the middle of a task, got none")
+}
+
+// resendWithKills resends 405 of 412 dead letters, and returns how many kills the task
+// was seen to outlive.
+func resendWithKills(t *testing.T, rate int) (outlived int) {
+	data := t.TempDir()
+	p := startBinary(t, serveArgs(data)...)
+	e := newEnv(t, p.server(), wireJSON)
+	in := "?in=" + e.region + "," + e.account
+	dlq := e.createNamed(t, "dlq", nil)
+	payments := e.createNamed(t, "payments", attrs{
+		"VisibilityTimeout": "0", "RedrivePolicy": `{"deadLetterTargetArn":"` + e.attributes(t, dlq, "QueueArn")["QueueArn"] + `","maxReceiveCount":1}`,
+	})
+	var all, wantResent, wantLeft []string
+	for i := range 412 {
+		body := func(provider string) string { return fmt.Sprintf(`{"amount": %d.10, "provider": %q}`, i, provider) }
+		if i%60 == 0 {
+			all, wantLeft = append(all, body("adyen")), append(wantLeft, body("adyen"))
+		} else {
+			all, wantResent = append(all, body("stripe")), append(wantResent, body("stripe-2"))
+		}
+	}
+	for batch := range slices.Chunk(all, 10) {
+		e.sendBatch(t, payments, batch...)
+		e.receive(t, payments)
+	}
+	e.wantNothing(t, payments)
+	e.wantCounts(t, dlq, counts{"412", "0", "0"})
+
+	task := p.startResend(t, "dlq", in, fmt.Sprintf(`{"where":["provider=stripe"],"set":{"path":"provider","value":"stripe-2"},"rate":%d}`, rate))
+	path := "/api/tasks/" + task.ID + in
+	for range restartRounds {
+		before := p.awaitMoved(t, path, task.Moved)
+		p.kill()
+		p = startBinary(t, serveArgs(data)...)
+		if task = p.awaitMoved(t, path, -1); task.Moved < before.Moved {
+			t.Fatalf("want at least %d moved as before the kill, got %d", before.Moved, task.Moved)
+		}
+		if task.State == "running" {
+			outlived++
+		}
+	}
+	if got, want := p.awaitMoved(t, path, 412), (resendTask{task.ID, "done", 405, 405}); got != want {
+		t.Errorf("want %+v, got %+v", want, got)
+	}
+	for queue, want := range map[string][]string{"payments": wantResent, "dlq": wantLeft} {
+		if diff := cmp.Diff(want, p.exportedBodies(t, queue, in)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", queue, diff)
+		}
+	}
+	if err := p.stop(); err != nil {
+		t.Error(err)
+	}
+	t.Logf("the task outlived %d kills", outlived)
+	return outlived
+}
