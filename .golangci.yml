@@ -1,5 +1,7 @@
 # golangci-lint v2, pinned in .ci/tools.mod. Run by `make lint`.
 version: "2"
+run:
+  build-tags: [promtool]
 linters:
   default: none
   enable:
@@ -138,6 +140,10 @@ linters:
           allow: [$gostd, queues/cmd/queues/load$, queues/gateway/latency$, golang.org/x/sys/unix]
           deny:
             - { pkg: net/http, desc: the generator makes its requests itself }
+        prometheus:
+          files: ["!${base-path}/gateway/admin/metrics/*.go"]
+          deny:
+            - { pkg: github.com/prometheus, desc: only gateway/admin/metrics knows Prometheus }
         assertions:
           files: ["$test"]
           deny:

@@ -28,7 +28,7 @@ export CGO_CPPFLAGS
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help cflags run dev build dist test test-long race lint fmt fuzz bench bench-peers bench-compare regression torture soak mutants clients cover compatibility ci
+.PHONY: help cflags run dev build dist test test-long race lint fmt fuzz bench bench-peers bench-compare regression torture soak mutants metrics-test clients cover compatibility ci
 
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -88,6 +88,9 @@ soak: ## a mixed load for three hours, watching that nothing grows (ARGS="-durat
 
 mutants: ## put 100 small faults into the code, one at a time, and list those that no test notices (ARGS="-seed REVISION -n 20")
 	$(GO) run ./integration/mutants $(ARGS)
+
+metrics-test: ## test metrics, alert rules and dashboard with promtool (unpacks Debian's into the user's cache)
+	tool=$$(.ci/promtool) && PROMTOOL=$$tool $(GO) test -tags promtool -count=1 -run Promtool ./integration/metrics $(ARGS)
 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)

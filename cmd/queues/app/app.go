@@ -22,6 +22,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/console"
+	"queues/gateway/admin/metrics"
 	"queues/gateway/calls"
 	"queues/gateway/certificate"
 	"queues/gateway/rest"
@@ -49,8 +50,9 @@ type App struct {
 	keys       *keyring.Keyring
 	triage     *triage.Service
 	authorizer *access.Authorizer
-	// calls is nil without an admin port, where nobody could read it.
-	calls *calls.Log
+	// calls and commits are nil without an admin port, where nobody could read them.
+	calls   *calls.Log
+	commits *metrics.Commits
 	// certificate is nil when the ports speak plain HTTP.
 	certificate   *certificate.Pair
 	gateway       *gateway.Server
@@ -109,7 +111,7 @@ func (a *App) open() error {
 	}
 	wakeups := engine.NewWakeups(c.Clock)
 	a.store, err = sqlite.Open(context.Background(), sqlite.Options{
-		Dir: c.Data, Clock: c.Clock, Report: wakeups.Report, Log: a.log,
+		Dir: c.Data, Clock: c.Clock, Report: wakeups.Report, OnCommit: a.onCommit(), Log: a.log,
 		Sync: syncModes[c.Sync], ExpiryGrace: expiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
 		OnFatal: func(err error) {
 			select {
@@ -122,6 +124,7 @@ func (a *App) open() error {
 		return err
 	}
 	rules := engine.Options{Clock: c.Clock, Log: a.log, Wakeups: wakeups, MaxParked: c.MaxWaiting, MaxQueues: c.MaxQueues}
+	rules.InFlightLimit = c.InFlightLimit
 	if a.authorizer != nil {
 		rules.Authorizer = a.authorizer
 	}
@@ -150,7 +153,7 @@ func (a *App) open() error {
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,
 			API: a.adminAPI(), Audit: newAudit(*c, auditWriter{a.output}), Connections: here().adminConnections(),
-			Console: console.New(), IsConsole: console.Owns,
+			Console: console.New(), IsConsole: console.Owns, Metrics: a.metrics(),
 			Certificate: a.shown(), RequireTLS: c.RequireTLS, TrustedProxies: proxies,
 		})
 	}

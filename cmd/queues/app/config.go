@@ -43,6 +43,7 @@ type Config struct {
 	KeyBurst       int      `env:"QUEUES_KEY_BURST" placeholder:"N" help:"Most requests that a key may make at once after a pause (as many as --key-rate)."`
 	StandardRate   int      `env:"QUEUES_STANDARD_RATE" placeholder:"N" help:"Most sends a second, and most receives, of each standard queue; a batch counts once (no limit)."`
 	FIFORate       int      `name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
+	MetricsQueues  int      `env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Most queues that have series of their own at /metrics, 15 each (${default})."`
 	MaxBody        Size     `env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
 	MaxMemory      Size     `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Most bytes of requests and answers in memory at once (${default} here, by the memory that there is)."`
 	MaxConnections int      `env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Most open connections (${default} here, by the memory and the open files that are allowed)."`
@@ -72,6 +73,8 @@ type Config struct {
 	// Output takes the log and the line that tells where the server is; nil
 	// for nowhere.
 	Output io.Writer `kong:"-"`
+	// InFlightLimit is for tests; see engine.Options.
+	InFlightLimit int64 `kong:"-"`
 	// Fault is for tests; see sqlite.Options.
 	Fault func(point string) error `kong:"-"`
 }
@@ -85,6 +88,7 @@ func (c Config) withDefaults() Config {
 	set(&c.Account, "000000000000")
 	set(&c.LogLevel, "info")
 	set(&c.LogFormat, "text")
+	set(&c.MetricsQueues, 1000)
 	set(&c.MaxBody, 16<<20)
 	set(&c.MaxMemory, here().budget())
 	set(&c.MaxConnections, here().connections())

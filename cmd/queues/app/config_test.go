@@ -38,6 +38,7 @@ var settings = []struct {
 	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *Config) { c.MaxMemory = 1 << 30 }},
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *Config) { c.MaxConnections = 7 }},
 	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *Config) { c.MaxWaiting = 7 }},
+	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *Config) { c.MetricsQueues = 7 }},
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *Config) { c.MaxQueues = 7 }},
 	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *Config) { c.MaxQueueBytes = 2 << 30 }},
 	{"--max-account-bytes", "QUEUES_MAX_ACCOUNT_BYTES", "20GiB", func(c *Config) { c.MaxAccountBytes = 20 << 30 }},
@@ -47,7 +48,7 @@ var settings = []struct {
 var defaults = Config{
 	Listen: "127.0.0.1:9324", Region: "us-east-1", Account: "000000000000",
 	LogLevel: "info", LogFormat: "text", MaxBody: 16 << 20, MaxMemory: here().budget(), MaxConnections: here().connections(),
-	MaxWaiting: 16384, MaxQueues: 100_000,
+	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000,
 }
 
 // Every setting can be given as a flag to both commands, and in the
@@ -169,6 +170,8 @@ func TestBadSettings(t *testing.T) {
 		"QueuesApart":      {"--max-queues -1", "at least 1"},
 		"BodyApart":        {"--max-body -1", "not a size"},
 		"NoQueues":         {"--max-queues=-1", "at least 1"},
+		"NoMetrics":        {"--metrics-queues=-1", "at least 1"},
+		"ZeroMetrics":      {"--metrics-queues=0", "at least 1"},
 		"ZeroQueues":       {"--max-queues=0", "at least 1"},
 		"ZeroBody":         {"--max-body=0", "at least 1MiB"},
 		"ZeroMemory":       {"--max-memory=0", "at least 96MiB"},

@@ -46,6 +46,7 @@ func (c Config) Validate() error {
 		require(c.MaxMemory >= max(leastAllowed(), 2*c.MaxBody), "--max-memory: %s is too little with --max-body %s: use at least %s, or a smaller body", c.MaxMemory, c.MaxBody, max(leastAllowed(), 2*c.MaxBody)),
 		require(c.MaxConnections >= 1, "--max-connections: %d: use at least 1", c.MaxConnections),
 		require(c.MaxWaiting >= 1, "--max-waiting: %d: use at least 1", c.MaxWaiting),
+		require(c.MetricsQueues >= 1, "--metrics-queues: %d: use at least 1", c.MetricsQueues),
 		require(c.MaxQueues >= 1, "--max-queues: %d: use at least 1", c.MaxQueues),
 	)
 }

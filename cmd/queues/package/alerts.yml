@@ -1,0 +1,129 @@
+# Prometheus alert rules for Queues; see ../guide/metrics.md. "make metrics-test" tests them.
+groups:
+  - name: queues-server
+    rules:
+      - alert: QueuesDown
+        expr: up{job="queues"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer scrapes."
+          description: "Check that the server runs, and that the token of the scrape is still valid."
+
+      - alert: QueuesNotReady
+        expr: queues_ready == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot do its work."
+          description: "/health/ready on the admin port says why. On a full disk, receiving, deleting and purging still work."
+
+      - alert: QueuesStoreUnreadable
+        expr: queues_store_readable == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read its queues, so no alert about a queue can fire."
+          description: "The server's log says why."
+
+      - alert: QueuesServerErrors
+        expr: |
+          sum without (action, code) (rate(queues_request_errors_total{code=~"InternalFailure|ServiceUnavailable"}[5m]))
+            / sum without (action) (rate(queues_requests_total[5m])) > 0.01
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
+          description: "The console's Calls page and the server's log have the causes."
+
+      - alert: QueuesDiskLow
+        expr: queues_store_disk_free_bytes < 2^30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left."
+          description: "Sends fail once it is full. queues_stored_bytes shows which queues take the room."
+
+      - alert: QueuesDiskSlow
+        expr: rate(queues_store_sync_duration_seconds_sum[5m]) / rate(queues_store_sync_duration_seconds_count[5m]) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A commit takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."
+          description: "Every send, receive and delete waits that long. Check what else uses the disk."
+
+      - alert: QueuesWALLarge
+        expr: queues_store_wal_bytes > 128 * 2^20
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The write-ahead log of {{ $labels.instance }} has {{ $value | humanize1024 }}B."
+          description: "A backup or another program has been reading the data for long. The log grows until that ends."
+
+      - alert: QueuesLeftOut
+        expr: queues_queues_left_out > 0
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $value }} queues of {{ $labels.instance }} have no metrics."
+          description: "Sums over queues lack them. Raise --metrics-queues, or delete queues that nobody uses."
+
+  # The server judges each queue, so these say what the console says. A queue has one
+  # notice at a time: the worst.
+  - name: queues-notices
+    rules:
+      - alert: QueueMessagesExpiring
+        expr: queues_notice{code="expiring"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Messages of {{ $labels.queue }} are about to expire."
+          description: "Raise the queue's retention, or receive, resend or export them."
+
+      - alert: QueueMessagesFailing
+        expr: queues_notice{code="failing"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most receives from {{ $labels.queue }} end by timeout, not by a delete."
+          description: "Read the receivers' logs. If they are only slow, raise the visibility timeout."
+
+      - alert: QueueDeadLetters
+        expr: queues_notice{code="dead_letters"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Ten or more messages of {{ $labels.queue }} became dead letters in the last hour."
+          description: "The console shows what they share, and resends them."
+
+      - alert: QueueNobodyReceives
+        expr: queues_notice{code="nobody_receives"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages wait in {{ $labels.queue }}, and its receivers are gone."
+          description: "Start the receivers. If they are meant to rest, put the queue on hold."
+
+      - alert: QueueGroupBlocked
+        expr: queues_notice{code="group_blocked"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A message group of {{ $labels.queue }} stands still."
+          description: "Its first message keeps failing. The console shows it, and can move or delete it."
+
+      - alert: QueueInFlightLimit
+        expr: queues_notice{code="in_flight_limit"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.queue }} has as many messages in flight as there can be."
+          description: "Receivers take messages and do not delete them. They get no more until they do."
+
+      - alert: QueueReceiversTooSlow
+        expr: queues_notice{code="too_slow"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.queue }} has grown for ten minutes."
+          description: "Add receivers, or let them use batches."

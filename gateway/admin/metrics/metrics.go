@@ -1,0 +1,95 @@
+// Package metrics serves the server's figures in Prometheus' formats.
+//
+// A scrape reads what is counted anyway: the store's totals, and those of the log of
+// calls. It never goes through the store's writer, so it answers while that hangs.
+// The number of series is bounded: actions and error codes are the doors' fixed names,
+// and only so many queues have series of their own.
+package metrics
+
+import (
+	"log/slog"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"queues/engine"
+	"queues/engine/survey"
+	"queues/gateway"
+	"queues/gateway/calls"
+)
+
+// maxScrapes bounds the scrapes under way, and so their memory. Further ones get 503.
+const maxScrapes = 4
+
+// Options say where the figures come from. All are required.
+type Options struct {
+	// Survey is the one that the admin API reads, so both say the same.
+	Survey *survey.Survey
+	// MaxQueues is how many queues have series of their own.
+	MaxQueues int
+	// Front is the API port, and Calls its log.
+	Front *gateway.Server
+	Calls *calls.Log
+	// Store must not wait for the store's writer.
+	Store   func() engine.StoreStatus
+	Commits *Commits
+	Version string
+	Log     *slog.Logger
+}
+
+// New returns the handler of /metrics. It has a registry of its own and does nothing
+// between scrapes. Who may scrape is for the admin port to decide.
+func New(o Options) http.Handler {
+	r := prometheus.NewRegistry()
+	r.MustRegister(
+		collector(o.server), collector(o.requests), collector(o.queues),
+		o.Commits.done, o.Commits.failed, o.Commits.sync, o.Commits.size,
+		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+	)
+	return promhttp.HandlerFor(r, promhttp.HandlerOpts{
+		MaxRequestsInFlight: maxScrapes, ErrorHandling: promhttp.ContinueOnError,
+		ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelWarn),
+	})
+}
+
+// collector makes its metrics at each scrape.
+type collector func(sink)
+
+// Describe describes nothing, so that a start reads no queues.
+func (collector) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements [prometheus.Collector].
+func (c collector) Collect(ch chan<- prometheus.Metric) { c(ch) }
+
+// sink takes the metrics of one scrape.
+type sink chan<- prometheus.Metric
+
+// series adds one series to a metric.
+type series func(value float64, labels ...string)
+
+func (s sink) gauge(name, help string, labels ...string) series {
+	return s.metric(prometheus.GaugeValue, prometheus.NewDesc(name, help, labels, nil))
+}
+
+func (s sink) counter(name, help string, labels ...string) series {
+	return s.metric(prometheus.CounterValue, prometheus.NewDesc(name, help, labels, nil))
+}
+
+func (s sink) metric(kind prometheus.ValueType, desc *prometheus.Desc) series {
+	return func(value float64, labels ...string) {
+		m, err := prometheus.NewConstMetric(desc, kind, value, labels...)
+		if err != nil {
+			m = prometheus.NewInvalidMetric(desc, err)
+		}
+		s <- m
+	}
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,97 @@
+package metrics
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"queues/engine/survey"
+)
+
+// readTimeout bounds the reading of the queues. Prometheus gives up after ten seconds
+// by default, and should get the other metrics before that.
+const readTimeout = 8 * time.Second
+
+type queue = *survey.Queue
+
+// queues collects the figures of queues. If they cannot be read it has none of them:
+// zeros would look like empty queues.
+func (o *Options) queues(s sink) {
+	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
+	defer cancel()
+	view, err := o.Survey.Look(ctx)
+	s.gauge("queues_store_readable", "0 if this scrape could not read the queues and has no series of them.")(oneIf(err == nil))
+	if err != nil {
+		o.Log.Warn("the queues could not be read for metrics", slog.Any("error", err))
+		return
+	}
+	all, now := view.Queues, view.Now
+	shown := choose(all, o.MaxQueues, now)
+	s.gauge("queues_queues", "Queues of all accounts and regions.")(float64(len(all)))
+	s.gauge("queues_queues_left_out", "Queues without series of their own, because of --metrics-queues.")(float64(len(all) - len(shown)))
+
+	labels := []string{"account", "region", "queue"}
+	each := func(add series, value func(queue) float64) {
+		for _, q := range shown {
+			add(value(q), q.Queue.Name.Account, q.Queue.Name.Region, q.Queue.Name.Name)
+		}
+	}
+	gauge := func(name, help string, value func(queue) float64) { each(s.gauge(name, help, labels...), value) }
+	total := func(name, help string, value func(queue) int64) {
+		each(s.counter(name, help, labels...), func(q queue) float64 { return float64(value(q)) })
+	}
+	total("queues_messages_sent_total", "Messages stored by sends and resends.", func(q queue) int64 { return q.Totals.Sent })
+	// Not Delivered: that can fall, which Prometheus takes for a restart.
+	total("queues_messages_received_total", "Deliveries, also to clients that had just hung up.", func(q queue) int64 { return q.Totals.Received })
+	total("queues_messages_deleted_total", "Messages deleted by receivers.", func(q queue) int64 { return q.Totals.Deleted })
+	total("queues_messages_returned_total", "Deliveries that ended by timeout.", func(q queue) int64 { return q.Totals.Returned })
+	total("queues_messages_dead_lettered_total", "Messages that left for the dead-letter queue.", func(q queue) int64 { return q.Totals.DeadLettered })
+	total("queues_messages_expired_total", "Messages lost at the end of their retention.", func(q queue) int64 { return q.Totals.Expired })
+	total("queues_sent_bytes_total", "Size of the sent messages as stored.", func(q queue) int64 { return q.Totals.SentBytes })
+	gauge("queues_messages_waiting", "Messages that wait for a receiver.", func(q queue) float64 { return float64(q.Counts.Visible) })
+	gauge("queues_messages_in_flight", "Messages that a receiver holds.", func(q queue) float64 { return float64(q.Counts.InFlight) })
+	gauge("queues_messages_delayed", "Messages whose delay has not ended.", func(q queue) float64 { return float64(q.Counts.Delayed) })
+	gauge("queues_stored_bytes", "Size of the messages in the queue.", func(q queue) float64 { return float64(q.Bytes) })
+	gauge("queues_oldest_message_age_seconds", "Age of the oldest message; 0 for none.", func(q queue) float64 {
+		return max(0, now.Sub(cmp.Or(q.Counts.Oldest, now)).Seconds())
+	})
+	gauge("queues_last_send_timestamp_seconds", "When a message was last sent; 0 for never.", func(q queue) float64 { return unix(q.LastSend) })
+	gauge("queues_last_receive_timestamp_seconds", "When a message was last received; 0 for never.", func(q queue) float64 { return unix(q.LastReceive) })
+	gauge("queues_on_hold", "1 while the queue is on hold.", func(q queue) float64 { return oneIf(q.Queue.OnHold) })
+
+	notices := s.gauge("queues_notice", "1 for the worst that is wrong with a queue; absent if nothing is.", append(labels, "code")...)
+	for _, q := range shown {
+		if name := q.Queue.Name; q.Notice != nil {
+			notices(1, name.Account, name.Region, name.Name, string(q.Notice.Code))
+		}
+	}
+}
+
+func unix(t time.Time) float64 { return float64(max(0, t.UnixMilli())) / 1000 }
+
+// choose returns the queues that get series: those with a notice, then those in use,
+// then the rest, and of each the oldest first. Unlike a ranking by traffic this hardly
+// changes between scrapes, and a flood of new queues displaces none of the same class.
+func choose(all []queue, most int, now time.Time) []queue {
+	if len(all) <= most {
+		return all
+	}
+	recently := now.Add(-time.Hour)
+	class := func(q queue) int {
+		switch {
+		case q.Notice != nil:
+			return 0
+		case q.Bytes > 0 || q.LastSend.After(recently) || q.LastReceive.After(recently):
+			return 1
+		}
+		return 2
+	}
+	all = slices.Clone(all) // the view is shared
+	slices.SortFunc(all, func(a, b queue) int {
+		return cmp.Or(class(a)-class(b), a.Queue.Created.Compare(b.Queue.Created), bytes.Compare(a.Queue.ID[:], b.Queue.ID[:]))
+	})
+	return all[:most]
+}

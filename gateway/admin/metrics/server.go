@@ -1,0 +1,81 @@
+package metrics
+
+import (
+	"cmp"
+	"runtime"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"queues/engine"
+)
+
+// server collects the state of this node and its store.
+func (o *Options) server(s sink) {
+	status := o.Store()
+	ready := status.Trouble == nil && !o.Front.Draining() && o.Front.Stuck() == nil
+	s.gauge("queues_ready", "0 while the store is full or damaged, requests are stuck, or the server stops.")(oneIf(ready))
+	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
+	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Front.Connections()))
+	s.gauge("queues_requests_running", "Requests under way, waiting receives included.")(float64(o.Front.Running()))
+	s.gauge("queues_request_memory_bytes", "The part of --max-memory that is in use.")(float64(o.Front.Reserved()))
+	size := func(name, help string, bytes int64) {
+		if bytes >= 0 {
+			s.gauge(name, help)(float64(bytes))
+		}
+	}
+	size("queues_store_data_bytes", "Size of the data file.", status.DataBytes)
+	size("queues_store_wal_bytes", "Size of the write-ahead log.", status.WALBytes)
+	size("queues_store_disk_free_bytes", "Free space on the disk of the data.", status.FreeBytes)
+}
+
+// requests collects the totals of the log of calls.
+func (o *Options) requests(s sink) {
+	requests := s.counter("queues_requests_total", "Requests on the API port, failed ones included.", "action")
+	failures := s.counter("queues_request_errors_total", "Requests that were answered with an error.", "action", "code")
+	duration := prometheus.NewDesc("queues_request_duration_seconds",
+		"Time that the server worked on a request, without waiting for messages or for the client.", []string{"action"}, nil)
+	var empty, entries uint64
+	for name, a := range o.Calls.Actions() {
+		name = cmp.Or(name, "unknown")
+		requests(float64(a.Calls), name)
+		for code, n := range a.Errors {
+			failures(float64(n), name, code)
+		}
+		s <- prometheus.MustNewConstHistogram(duration, a.Calls, a.Took.Seconds(), a.Buckets(), name)
+		empty, entries = empty+a.Empty, entries+a.FailedEntries
+	}
+	s.counter("queues_empty_receives_total", "Receives that returned no message.")(float64(empty))
+	s.counter("queues_batch_entries_failed_total", "Entries that failed in batches with status 200.")(float64(entries))
+}
+
+// Commits measures a store's commits. It is made before the store, which needs it.
+type Commits struct {
+	done, failed prometheus.Counter
+	sync, size   prometheus.Histogram
+}
+
+// NewCommits returns measures that have seen no commit.
+func NewCommits() *Commits {
+	return &Commits{
+		done:   prometheus.NewCounter(prometheus.CounterOpts{Name: "queues_store_commits_total", Help: "Commits that wrote something."}),
+		failed: prometheus.NewCounter(prometheus.CounterOpts{Name: "queues_store_commit_failures_total", Help: "Transactions that failed."}),
+		sync: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "queues_store_sync_duration_seconds", Help: "Time to write a commit to the write-ahead log and sync it.",
+			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
+		}),
+		size: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Name: "queues_store_batch_requests", Help: "Requests that shared a commit.", Buckets: prometheus.ExponentialBuckets(1, 2, 9),
+		}),
+	}
+}
+
+// Observe is an [engine.CommitFunc].
+func (c *Commits) Observe(commit engine.Commit) {
+	if commit.Failed {
+		c.failed.Inc()
+		return
+	}
+	c.done.Inc()
+	c.sync.Observe(commit.Sync.Seconds())
+	c.size.Observe(float64(commit.Requests))
+}

@@ -1,0 +1,115 @@
+//go:build promtool
+
+package metrics_test
+
+import (
+	"database/sql"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"queues/engine/sqlite"
+)
+
+// inFlightLimit stands in for 120,000, which takes long to reach.
+const inFlightLimit = 50
+
+// trouble is something that happens to a server with a queue named orders.
+type trouble struct {
+	// alerts are all that must fire.
+	alerts []string
+	cause  func(*server)
+	// series replace those that a test cannot bring about.
+	series map[string]float64
+}
+
+// intrude opens the data as another program would.
+func (s *server) intrude() *sql.DB {
+	db := must(sql.Open("sqlite3", filepath.Join(s.data, sqlite.DataName)))
+	s.t.Cleanup(func() { db.Close() })
+	return db
+}
+
+var troubles = map[string]trouble{
+	"None": {cause: func(s *server) {
+		s.send("orders", 10)
+		s.consume("orders", 10)
+		s.try("ReceiveMessage", "none") // the caller's fault
+		s.create("unread")
+		s.send("unread", 10)
+		s.pass(20*time.Minute, "unread")
+	}},
+	"Down":    {alerts: []string{"QueuesDown"}, cause: func(*server) {}, series: map[string]float64{"up": 0}},
+	"DiskLow": {alerts: []string{"QueuesDiskLow"}, cause: func(*server) {}, series: map[string]float64{freeDisk: 900 << 20}},
+	"DiskFull": {alerts: []string{"QueuesNotReady", "QueuesServerErrors"}, cause: func(s *server) {
+		s.onDisk(failAt(syscall.ENOSPC, "commit", "reserve"))
+		s.try("SendMessage", "orders", `"MessageBody":"x"`)
+	}},
+	"DiskSlow": {alerts: []string{"QueuesDiskSlow"}, cause: func(s *server) {
+		s.onDisk(func(point string) error {
+			if point == "commit" {
+				time.Sleep(600 * time.Millisecond)
+			}
+			return nil
+		})
+		s.send("orders", 1)
+	}},
+	"Unreadable": {alerts: []string{"QueuesStoreUnreadable"}, cause: func(s *server) {
+		s.send("orders", 1)
+		s.clock.Advance(time.Minute)
+		must(s.intrude().Exec("ALTER TABLE queues RENAME TO lost"))
+	}},
+	"LongReader": {alerts: []string{"QueuesWALLarge"}, cause: func(s *server) {
+		must(s.intrude().QueryContext(s.t.Context(), "SELECT * FROM queues")).Next() // and stays open
+		for range 140 {
+			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
+		}
+	}},
+	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *server) {
+		s.create("second")
+		s.create("third")
+	}},
+	"Expiring": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *server) {
+		s.abandon("orders")
+		s.pass(95*time.Hour, "orders")
+	}},
+	"Failing": {alerts: []string{"QueueMessagesFailing"}, cause: func(s *server) {
+		s.send("orders", 10)
+		for range 5 {
+			s.receive("orders", 10)
+			s.pass(30*time.Second, "orders")
+		}
+	}},
+	"DeadLetters": {alerts: []string{"QueueDeadLetters"}, cause: func(s *server) {
+		s.create("dead")
+		s.do("SetQueueAttributes", "orders", `"Attributes":{`+redrive+"}")
+		s.send("orders", 10)
+		for range 2 {
+			s.receive("orders", 10)
+			s.pass(3*time.Minute, "orders")
+		}
+	}},
+	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) { s.abandon("orders") }},
+	"GroupBlocked": {alerts: []string{"QueueGroupBlocked"}, cause: func(s *server) {
+		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
+		s.send("q.fifo", 5, `"MessageGroupId":"g"`)
+		for range 4 {
+			s.pass(2*time.Minute, "q.fifo")
+			s.receive("q.fifo", 1)
+		}
+	}},
+	"InFlightLimit": {alerts: []string{"QueueInFlightLimit"}, cause: func(s *server) {
+		for range inFlightLimit / 10 {
+			s.send("orders", 10)
+			s.receive("orders", 10)
+		}
+	}},
+	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *server) {
+		for range 13 {
+			s.send("orders", 10)
+			s.consume("orders", 1)
+			s.pass(time.Minute, "orders")
+		}
+	}},
+}
