@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,11 @@ type client struct {
 	protocol string
 	// full tells that it must report all of fullSteps.
 	full bool
+	// may is the least that its round trip needs.
+	may grant
+	// refused is nil unless AWS refuses its signatures. Its script must then stop after the
+	// first step when QUEUES_ONE_STEP is set.
+	refused *refusal
 	// probe is a command that succeeds where the machine has the client; empty
 	// for one that gets installed.
 	probe []string
@@ -61,6 +67,8 @@ type result struct {
 	Outcome  outcome `json:"outcome"`
 	Reason   string  `json:"reason,omitempty"`
 	Steps    []step  `json:"steps"`
+	// Refused is the error that a server with keys must answer; empty for none.
+	Refused string `json:"refused,omitempty"`
 	// Install and Run are seconds.
 	Install float64 `json:"install_seconds"`
 	Run     float64 `json:"run_seconds"`
@@ -109,34 +117,56 @@ func (r *result) fail(why ...string) result {
 	return *r
 }
 
-// roundTrip runs a client's script against a server of its own.
+// roundTrip runs a client's script against a server that verifies signatures. A client that
+// must be refused there makes its round trip against a server without keys.
 func (p *program) roundTrip(ctx context.Context, c client, home string, r *result) {
-	work, err := os.MkdirTemp(p.work, c.name+"-")
-	if err != nil {
-		r.fail(err.Error())
-		return
-	}
-	s, err := startServer(ctx, p.server, work)
-	if err != nil {
-		r.fail(err.Error())
-		return
-	}
 	r.Outcome = passed
-	deadline := c.deadline
-	if deadline == 0 {
-		deadline = runDeadline
+	if c.refused != nil {
+		r.Refused = c.refused.code + " (" + c.refused.why + ")"
+		once := c
+		once.env = append(slices.Clip(c.env), "QUEUES_ONE_STEP=1")
+		p.serve(ctx, once, home, true, r, func(said account, _ error, log string) []string { return c.refused.judge(said, log) })
 	}
+	keys := c.refused == nil
+	p.serve(ctx, c, home, keys, r, func(said account, exit error, log string) []string {
+		r.Version, r.Steps = said.version, slices.Concat(r.Steps, said.steps)
+		var required []string
+		if c.full {
+			required = fullSteps
+		}
+		why := said.judge(required, exit)
+		if keys {
+			why = append(why, c.may.judge(log)...)
+		}
+		return why
+	})
+}
+
+// serve runs a client's script against a server of its own. The client fails with what
+// judge returns.
+func (p *program) serve(ctx context.Context, c client, home string, keys bool, r *result, judge func(said account, exit error, log string) []string) {
+	work, err := os.MkdirTemp(p.work, c.name+"-")
+	var keysFile string
+	if err == nil && keys {
+		keysFile, err = c.may.writeKeys(work)
+	}
+	if err != nil {
+		r.fail(err.Error())
+		return
+	}
+	s, err := startServer(ctx, p.server, work, keysFile)
+	if err != nil {
+		r.fail(err.Error())
+		return
+	}
+	deadline := cmp.Or(c.deadline, runDeadline)
 	limited, cancel := context.WithTimeoutCause(ctx, deadline, fmt.Errorf("not done within %v", deadline))
 	defer cancel()
 	said, chatter, exit := p.script(limited, c, home, work, s.url)
-	r.Version, r.Steps = said.version, slices.Concat(r.Steps, said.steps)
-	required := []string{}
-	if c.full {
-		required = fullSteps
-	}
-	why := said.judge(required, exit)
-	if err := s.stop(); err != nil {
-		why = append(why, err.Error())
+	stopped := s.stop()
+	why := judge(said, exit, s.log.String())
+	if stopped != nil {
+		why = append(why, stopped.Error())
 	}
 	if len(why) > 0 {
 		r.fail(why...)

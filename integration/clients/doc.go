@@ -6,6 +6,8 @@
 //     client is kept in this repository.
 //   - Every client has a server of its own, with fresh data on a port of the
 //     system's choosing, so that none meets what another left.
+//   - That server verifies signatures, and the client's policy names the actions and
+//     queues that it needs. An action that it does not use fails the client.
 //   - A script prints a line for each step: `ok send`, `not ok send: why`, or
 //     `skip send: why` where the client has no words for it; before them
 //     `version 1.2.3`, and `done` at the end. A client that can say the whole

@@ -183,6 +183,9 @@ func progress(r result) string {
 	if r.Outcome == skipped {
 		fmt.Fprintf(&b, "        %s\n", r.Reason)
 	}
+	if r.Outcome == passed && r.Refused != "" {
+		fmt.Fprintf(&b, "        without keys; with them it gets %s\n", r.Refused)
+	}
 	for _, line := range r.details {
 		fmt.Fprintf(&b, "        %s\n", line)
 	}

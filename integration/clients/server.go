@@ -66,12 +66,15 @@ func (l *serverLog) String() string {
 }
 
 // startServer starts the server with its data below dir, as a user would, and
-// waits until it says where it listens.
-func startServer(ctx context.Context, binary, dir string) (*server, error) {
+// waits until it says where it listens. The keys file is empty for none.
+func startServer(ctx context.Context, binary, dir, keys string) (*server, error) {
 	s := &server{log: &serverLog{ready: make(chan string, 1)}, gone: make(chan struct{})}
 	// The end of the context is not its end: stop gives it time to end well.
 	s.cmd = exec.CommandContext(context.WithoutCancel(ctx), binary, "serve",
 		"--listen=127.0.0.1:0", "--admin=off", "--data="+filepath.Join(dir, "data"), "--log-format=json")
+	if keys != "" {
+		s.cmd.Args = append(s.cmd.Args, "--keys="+keys, "--log-level=debug")
+	}
 	s.cmd.Stdout, s.cmd.Stderr = s.log, s.log
 	for _, v := range os.Environ() {
 		if !strings.HasPrefix(v, "QUEUES_") {

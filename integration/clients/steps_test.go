@@ -83,6 +83,9 @@ func TestTable(t *testing.T) {
 		if len(c.run) == 0 || c.protocol == "" {
 			t.Errorf("%s has no command or no protocol", c.name)
 		}
+		if want := c.name == "npm-sqs" || c.name == "perl-sqs-simple"; (c.refused != nil) != want {
+			t.Errorf("%s is excused from signing: %v, want %v", c.name, !want, want)
+		}
 		if len(c.probe) == 0 && len(c.apt) == 0 && len(c.npm) == 0 && c.module == "" {
 			t.Errorf("%s comes from nowhere", c.name)
 		}

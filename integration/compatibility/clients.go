@@ -12,6 +12,8 @@ type client struct {
 	// Outcome is passed, failed or skipped; Reason says why, unless it passed.
 	Outcome, Reason string
 	Steps           []step
+	// Refused is the error that a server with keys answers; empty for none.
+	Refused string
 }
 
 // step is one part of a round trip, with the same outcomes. A step is skipped

@@ -115,11 +115,14 @@ func (r *report) writeClients(b *bytes.Buffer) {
 		b.WriteString(withoutClients + "\n")
 		return
 	}
-	b.WriteString("Round trips of real clients against the built server. A client may have no words for a step.\n\n" +
+	b.WriteString("Round trips of real clients against the built server, which verifies their signatures and allows each only what it needs. A client may have no words for a step.\n\n" +
 		"| Client | Version | Protocol | Outcome | Steps passed | no words for |\n|---|---|---|---|---:|---:|\n")
 	for i := range r.clients {
 		c := &r.clients[i]
 		outcome := c.Outcome
+		if c.Outcome == "passed" && c.Refused != "" {
+			outcome += " without keys; with keys refused: " + c.Refused
+		}
 		if c.Reason != "" {
 			outcome += ": " + c.Reason
 		}

@@ -39,6 +39,7 @@ const someDifferences = "# Title\n\n| Difference | Actions | Test in `integratio
 
 const someClients = `{"clients":[
  {"name":"boto","version":"1.2|3","protocol":"Query","outcome":"passed","steps":[{"name":"a","outcome":"passed"},{"name":"b","outcome":"skipped","reason":"no words"}]},
+ {"name":"old","protocol":"JSON","outcome":"passed","refused":"InvalidSecurity"},
  {"name":"perl","version":"","protocol":"Query","outcome":"skipped","reason":"no\nperl","steps":[]}]}`
 
 // files writes the three inputs and gives the arguments that name them.
@@ -76,13 +77,14 @@ func TestTheFile(t *testing.T) {
 		"| Facts covered | 2 | 2 | 3 |\n", "| Bug reports of other servers, as tests | 1 | 1 | 2 |\n", "| Known differences | 1 | 2 | 2 |\n",
 		"| every action | 1 | 0 | 0 | 0 | 1 | 1 |\n", "| DeleteMessage | 0 | 1 | 0 | 0 | 1 | 0 |\n", "| SendMessage | 1 | 1 | 1 | 2 | 1 | 0 |\n",
 		"| 2. errors | 1 | 1 | 0 |\n| 11 | 1 | 0 | 1 |\n", "1 demands that clients make", "| KEDA | 1 |\n",
+		"| old |  | JSON | passed without keys; with keys refused: InvalidSecurity | 0 | 0 |\n",
 		"| boto | 1.2\\|3 | Query | passed | 1 | 1 |\n", "| perl |  | Query | skipped: no perl | 0 | 0 |\n", "- Policies rest\n",
 	} {
 		if !strings.Contains(string(got), want) {
 			t.Errorf("%q is not in\n%s", want, got)
 		}
 	}
-	if !strings.Contains(table.String(), "3 facts, 2 bug reports, 2 differences, 1 demands, 2 clients") {
+	if !strings.Contains(table.String(), "3 facts, 2 bug reports, 2 differences, 1 demands, 3 clients") {
 		t.Errorf("the table is\n%s", &table)
 	}
 	if err := run(t.Context(), args, t.Output(), t.Output()); err != nil {

@@ -4,14 +4,15 @@ import { body, caught, done, endpoint, region, same, step, version } from "./ste
 
 version("@aws-lite/sqs");
 const awsLite = createRequire(import.meta.url)("@aws-lite/client");
-const { SQS } = await awsLite({ accessKeyId: "test", secretAccessKey: "test", region, endpoint, plugins: [import("@aws-lite/sqs")] });
+const aws = await awsLite({ accessKeyId: "test", secretAccessKey: "test", region, endpoint, plugins: [import("@aws-lite/sqs")] });
+const { SQS } = aws;
 const QueueUrl = `${endpoint}/000000000000/jobs`;
 
 await step("create", async () => {
-  // It has no words for it.
+  // The plugin lacks CreateQueue, but the client signs any request.
   const target = { "X-Amz-Target": "AmazonSQS.CreateQueue", "Content-Type": "application/x-amz-json-1.0" };
-  const answer = await fetch(endpoint, { method: "POST", headers: target, body: JSON.stringify({ QueueName: "jobs" }) });
-  same((await answer.json()).QueueUrl, QueueUrl);
+  const answer = await aws({ service: "sqs", headers: target, awsjson: false, payload: { QueueName: "jobs" } });
+  same(answer.payload.QueueUrl, QueueUrl);
 });
 await step("send", async () => {
   const sent = await SQS.SendMessage({ QueueUrl, MessageBody: body });

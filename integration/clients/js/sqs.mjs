@@ -7,9 +7,10 @@ const open = createRequire(import.meta.url)("sqs");
 const queue = open({ access: "test", secret: "test", region, proxy: new URL(endpoint).host });
 const seen = [], errors = [];
 queue.on("error", (err) => errors.push(err));
-const push = (message) => new Promise((resolve, reject) => queue.push("jobs", message, (err) => (err ? reject(err) : resolve())));
+const push = (message) => new Promise((resolve, reject) => queue.once("error", reject).push("jobs", message, (err) => (err ? reject(err) : resolve())));
 
 await step("push", async () => push({ text: body }));
+if (process.env.QUEUES_ONE_STEP) done();
 await step("pull", async () => {
   queue.pull("jobs", (message, done) => (seen.push(message), done()));
   await until("the message", () => seen.length === 1);

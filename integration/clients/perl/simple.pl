@@ -50,6 +50,7 @@ step create => sub {
     same('timeout',   $all->{VisibilityTimeout},      60);
     same('retention', $all->{MessageRetentionPeriod}, 3600);
 };
+exit $failed if $ENV{QUEUES_ONE_STEP};
 step find => sub {
     my $list = $sqs->ListQueues(QueueNamePrefix => 'jo');
     same('found', join(' ', map { $_->Endpoint } @$list), $jobs->Endpoint);

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// grant is all that a client's policy allows: actions on queues, each list separated by
+// spaces. An action that ends in "?" is needed in some runs only.
+type grant struct{ actions, queues string }
+
+// Parts of grants.
+const (
+	basics      = "CreateQueue SendMessage ReceiveMessage DeleteMessage "
+	manage      = basics + "ChangeMessageVisibility GetQueueAttributes ListQueues DeleteQueue "
+	usualQueues = "jobs orders.fifo source dead"
+)
+
+// Grants that several clients share.
+var (
+	beforeMoveTasks = grant{manage + "GetQueueUrl SetQueueAttributes ListDeadLetterSourceQueues PurgeQueue TagQueue UntagQueue ListQueueTags", usualQueues}
+	wholeAPI        = grant{beforeMoveTasks.actions + " StartMessageMoveTask ListMessageMoveTasks", usualQueues}
+	asyncAWS        = grant{manage + "GetQueueUrl PurgeQueue TagQueue", usualQueues}
+	symfony         = grant{basics + "GetQueueAttributes GetQueueUrl", "jobs orders.fifo nothing"}
+	// A worker that stops returns the messages that it has fetched ahead.
+	celery = grant{basics + "GetQueueAttributes GetQueueUrl ListQueues PurgeQueue ChangeMessageVisibility?", "jobs others"}
+)
+
+// refusal is AWS's error for a client whose signatures it does not accept.
+type refusal struct {
+	// code is what the server must answer, and text what the client must report; why is for people.
+	code, text, why string
+}
+
+// writeKeys writes a keys file into dir, and returns its path. Its one principal has the
+// key that all scripts sign with.
+func (g grant) writeKeys(dir string) (string, error) {
+	const arn = "arn:aws:sqs:us-east-1:000000000000:"
+	type object = map[string]any
+	var resources []string
+	for queue := range strings.FieldsSeq(g.queues) {
+		resources = append(resources, arn+queue)
+	}
+	var statements []object
+	for action := range strings.FieldsSeq(g.actions) {
+		s := object{"Effect": "Allow", "Action": "sqs:" + strings.TrimSuffix(action, "?"), "Resource": resources}
+		if action == "ListQueues" { // it is not about one queue
+			s["Resource"] = arn + "*"
+		}
+		statements = append(statements, s)
+	}
+	text, err := json.Marshal(object{"principals": []object{{
+		"name": "client", "account": "000000000000", "id": "AIDACLIENT",
+		"keys":     []object{{"id": "test", "secret": "test"}},
+		"policies": []object{{"Version": "2012-10-17", "Statement": statements}},
+	}}})
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, "keys.yaml")
+	return path, os.WriteFile(path, text, 0o600)
+}
+
+// judge compares the policy with the server's debug log. It reports what was refused,
+// which a client may hide, and each action that was allowed but not needed.
+func (g grant) judge(log string) (why []string) {
+	used := map[string]bool{}
+	for line := range strings.Lines(log) {
+		var l struct {
+			Code, Action, Permission, Principal string
+			Status                              int
+		}
+		if json.Unmarshal([]byte(line), &l) != nil {
+			continue
+		}
+		if l.Status == 403 && l.Code != "PurgeQueueInProgress" && why == nil {
+			why = append(why, "a request was refused: "+strings.TrimSpace(line))
+		}
+		if l.Principal == "arn:aws:iam::000000000000:user/client" {
+			// A decision names only one of the permissions that it took.
+			used[l.Action], used[strings.TrimPrefix(l.Permission, "sqs:")] = true, true
+		}
+	}
+	for action := range strings.FieldsSeq(g.actions) {
+		if !used[action] && !strings.HasSuffix(action, "?") {
+			why = append(why, fmt.Sprintf("its policy allows %s, which it did not use", action))
+		}
+	}
+	return why
+}
+
+// judge reports a client that got in, or that did not see this refusal at its first step.
+// Some clients drop the code; the log has it then.
+func (r *refusal) judge(said account, log string) []string {
+	if len(said.steps) == 0 {
+		return []string{"with keys it reported no step"}
+	}
+	if s := said.steps[0]; s.Outcome != failed || !strings.Contains(s.Reason+log, r.code) || !strings.Contains(s.Reason, r.text) {
+		return []string{fmt.Sprintf("with keys %s %s with %q, want %s: %s", s.Name, s.Outcome, s.Reason, r.code, r.text)}
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPolicyIsTheLeast(t *testing.T) {
+	t.Parallel()
+	const sent = `{"permission":"sqs:SendMessage","principal":"arn:aws:iam::000000000000:user/client"}` + "\n"
+	for name, test := range map[string]struct{ actions, log, want string }{
+		"Exact":      {"SendMessage", sent, ""},
+		"Sometimes":  {"SendMessage PurgeQueue?", sent, ""},
+		"TooMuch":    {"SendMessage PurgeQueue", sent, "allows PurgeQueue"},
+		"Wildcard":   {"*", sent, "allows *"},
+		"Unverified": {"SendMessage", `{"action":"SendMessage","principal":"AIDA"}`, "allows SendMessage"},
+		"Denied":     {"SendMessage", sent + `{"status":403,"code":"AccessDenied"}`, "was refused"},
+		"Cooldown":   {"SendMessage", sent + `{"status":403,"code":"PurgeQueueInProgress"}`, ""},
+	} {
+		got := strings.Join(grant{actions: test.actions}.judge(test.log), "; ")
+		if !strings.Contains(got, test.want) || test.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestRefusalIsTheRightOne(t *testing.T) {
+	t.Parallel()
+	r := refusal{code: "InvalidSecurity", text: "Version 4"}
+	for name, test := range map[string]struct {
+		said, code string
+		ok         bool
+	}{
+		"Refused":   {"not ok push: use Version 4", "InvalidSecurity", true},
+		"GotIn":     {"ok push", "InvalidSecurity", false},
+		"Silent":    {"", "InvalidSecurity", false},
+		"OtherText": {"not ok push: timeout", "InvalidSecurity", false},
+		"OtherCode": {"not ok push: use Version 4", "AccessDenied", false},
+	} {
+		if why := r.judge(parse(strings.NewReader(test.said)), `{"code":"`+test.code+`"}`); (why == nil) != test.ok {
+			t.Errorf("%s: got %q, want it accepted: %v", name, why, test.ok)
+		}
+	}
+}
