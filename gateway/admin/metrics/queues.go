@@ -11,9 +11,9 @@ import (
 	"queues/engine/survey"
 )
 
-// readTimeout bounds the reading of the queues. Prometheus gives up after ten seconds
-// by default, and should get the other metrics before that.
-const readTimeout = 8 * time.Second
+// readTimeout bounds the reading of the queues. It is longer than Prometheus waits: once
+// a first read of very many queues is through, the next scrape reads only what changed.
+const readTimeout = time.Minute
 
 type queue = *survey.Queue
 
