@@ -28,7 +28,7 @@ export function Alarms() {
   )
 }
 
-function NoAnswer({ since, retryAt }: { since: number; retryAt: number }) {
+function NoAnswer({ since, retryAt, reason }: { since: number; retryAt: number; reason?: string }) {
   const [, setTicks] = useState(0)
   const seconds = Math.ceil((retryAt - Date.now()) / 1000)
   useEffect(() => {
@@ -38,7 +38,7 @@ function NoAnswer({ since, retryAt }: { since: number; retryAt: number }) {
   })
   return (
     <p class="note bad">
-      <b role="alert">No answer since {clock(since)}.</b> You see what was there then. Next try in{' '}
+      <b role="alert">No answer since {clock(since)}.</b> {reason} You see what was there then. Next try in{' '}
       {age(seconds)}.{' '}
       <button class="link" onClick={retryNow}>
         Try now

@@ -69,7 +69,7 @@ function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; di
         {running && !!task.rate && `, ${exact(task.rate)} a second`}
         {running && !!task.left && `, ${age(task.left)} left`}
         {task.state === 'cancelled' && ', then stopped'}. {task.text && <Sentence text={`${task.text} `} />}
-        {task.left_out?.map(({ count, text }) => `${exact(count)} left out: ${text} `)}
+        {task.left_out?.map(({ count, text }) => `${exact(count)} left out (${text}). `)}
         {(mayStop || !running) && (
           <button key={running} class="link" onClick={running ? stop : dismiss}>
             {running ? 'Stop' : 'Hide'}

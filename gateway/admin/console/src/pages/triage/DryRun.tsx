@@ -53,7 +53,7 @@ export const LeftOut = ({ plan }: { plan: Plan }) => (
   <>
     {plan.left_out.map(({ count: n, text }) => (
       <Point warning>
-        {exact(n)} left out: {text}
+        {exact(n)} left out ({text})
       </Point>
     ))}
   </>

@@ -81,7 +81,14 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
         ? `${count(n, 'is', 'are')} on the way to ${where}.`
         : `Resent ${exact(done.count)} to ${where}.`
     })
-  const speeds = RATES.map(
+  function nextStep() {
+if (works && n === 0) return { text: 'Done', act: onDone, enabled: true }
+if (works) return { text: `Resend the other ${exact(n)}`, act: resend, enabled: isReady }
+const text = trial.task && !trial.isOpen ? 'Try another' : 'Try one first'
+return { text, act: tryOne, enabled: isReady && !trial.isOpen }
+}
+const main = nextStep()
+const speeds = RATES.map(
     rate => [String(rate), `${rate} a second${n ? `, takes ${age(Math.ceil(n / rate))}` : ''}`] as const,
   )
 
@@ -136,18 +143,7 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
       <ul role="status">{trial.task && <Trial task={trial.task} />}</ul>
       <Failure error={error ?? trial.error} />
       <div class="bar above-4">
-        <button
-          class="main"
-          data-key="r"
-          aria-disabled={!isReady || trial.isOpen}
-          onClick={trial.isOpen ? undefined : works ? resend : tryOne}
-        >
-          {works
-            ? `Resend the other ${exact(n)}`
-            : trial.task && !trial.isOpen
-              ? 'Try another'
-              : 'Try one first'}
-        </button>
+        <button class="main" data-key="r" aria-disabled={!main.enabled} onClick={main.enabled ? main.act : undefined}>{main.text}</button>
         {!works && (
           <button aria-disabled={!isReady} onClick={resend}>
             Resend {plan && exact(n)}

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import type { Schema } from '../../api/client'
 import { openSend } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
@@ -39,7 +39,10 @@ export function Triage({ queue }: { queue: Queue }) {
   const matching = isFilter(filter) ? (list.isWhole ? rows.length : planned) : total
   const howMany = chosen?.ids?.length ?? matching
   const opened = param('letter')
-  const letter = opened ?? (chosen ? undefined : rows[0]?.id)
+  // A newer arrival must not replace the letter that is being read.
+const first = useRef<string>()
+if (!rows.some(row => row.id === first.current)) first.current = rows[0]?.id
+const letter = opened ?? (chosen ? undefined : first.current)
   const closeLetter = () => opened && go(here({ letter: '' }), 'replace')
 
   const toggle: typeof choice.toggle = (...row) => {
