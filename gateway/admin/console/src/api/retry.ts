@@ -24,13 +24,14 @@ export async function pause(signal: AbortSignal, ms: number, ...stores: Watched[
 
 const MAX_BACKOFF_MS = 8000
 
-const isPassing = (error: unknown): error is ApiError => error instanceof ApiError && [0, 429, 503].includes(error.status)
+const isPassing = (error: unknown): error is ApiError =>
+  error instanceof ApiError && [0, 429, 503].includes(error.status)
 
 function noteOutage({ status, message }: ApiError) {
-const { since = Date.now(), retryAt = 0, tries = 0 } = outage.get() ?? {}
-if (retryAt > Date.now()) return
-const backoff = Math.min(1000 * 2 ** tries, MAX_BACKOFF_MS)
-outage.set({ since, tries: tries + 1, retryAt: Date.now() + backoff, reason: status ? message : undefined })
+  const { since = Date.now(), retryAt = 0, tries = 0 } = outage.get() ?? {}
+  if (retryAt > Date.now()) return
+  const backoff = Math.min(1000 * 2 ** tries, MAX_BACKOFF_MS)
+  outage.set({ since, tries: tries + 1, retryAt: Date.now() + backoff, reason: status ? message : undefined })
 }
 
 /** Repeats a read until the server answers. All readers share one countdown. A hidden tab waits. */
@@ -49,8 +50,8 @@ export async function patiently<T>(signal: AbortSignal, read: () => Promise<T>):
         throw error
       }
       noteOutage(error)
-}
- await pause(signal, outage.get()!.retryAt - Date.now() + 1, outage)
+    }
+    await pause(signal, outage.get()!.retryAt - Date.now() + 1, outage)
   }
 }
 

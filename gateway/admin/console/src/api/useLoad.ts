@@ -4,7 +4,6 @@ import { Store, useStore } from '../state/store'
 import { patiently, pause } from './retry'
 
 export interface Load<T> {
-  
   /** What the previous load returned for the same key. */
   last?: T
   /** Shows a result so far. It waits while the tab is hidden. */

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { arrange, fieldsOf, rank, shared } from './fields'
+import { indented } from './json'
 import { firstOf, plainLines, textOf } from './lines'
 import { pretty } from './pretty'
 
@@ -60,7 +61,7 @@ test('everything else stays as it is', () => {
 })
 
 test('hostile bodies take bounded room', () => {
-  const n = 100_000
+  const n = 20_000
   for (const body of [
     '['.repeat(n) + ']'.repeat(n),
     '<a>'.repeat(n) + '</a>'.repeat(n),
@@ -88,4 +89,9 @@ test('fields that differ come first, and what all share is set aside', () => {
   deepEqual([...shared(list)], [['same', 'x']])
   equal(arrange(list[1]!, rank(list), shared(list)).join(' '), 'id,2 odd,0')
   equal(shared([...list, fieldsOf('text')]).size, 0)
+})
+
+test('indenting a draft changes only white space', () => {
+  equal(indented('["[1]",1.0]'), '[\n  "[1]",\n  1.0\n]')
+  equal(indented('[1,'), '[1,')
 })

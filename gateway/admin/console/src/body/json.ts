@@ -1,9 +1,10 @@
 // JSON is shown token by token. Parsing it into values would round numbers, drop repeated
 // keys and reorder the others.
 
-import { indent, type Line } from './lines'
+import { indent, textOf, type Line } from './lines'
 
 const MAX_UNFOLDED = 4
+const MAX_INDENTED = 16 * 1024
 
 export function isJSON(text: string): boolean {
   try {
@@ -42,7 +43,7 @@ export const opens = (token?: string) => token === '{' || token === '['
 export const closes = (token?: string) => token === '}' || token === ']'
 
 /** Indents valid JSON. Strings that hold JSON are unfolded, and their keys returned. */
-export function jsonLines(text: string): { lines: Line[]; unfolded: string[] } {
+export function jsonLines(text: string, maxUnfolded = MAX_UNFOLDED): { lines: Line[]; unfolded: string[] } {
   let line: Line = []
   let depth = 0
   const lines = [line]
@@ -68,7 +69,7 @@ export function jsonLines(text: string): { lines: Line[]; unfolded: string[] } {
         line.push({ text: token, tone: 'soft' })
       } else if (!token.startsWith('"')) {
         line.push({ text: token, tone: 'flight' })
-      } else if (level < MAX_UNFOLDED && isDocument(unquote(token))) {
+      } else if (level < maxUnfolded && isDocument(unquote(token))) {
         unfolded.add(tokens[i - 1] === ':' ? unquote(tokens[i - 2]!) : 'A value')
         write(unquote(token), level + 1)
       } else {
@@ -80,3 +81,7 @@ export function jsonLines(text: string): { lines: Line[]; unfolded: string[] } {
   write(text, 0)
   return { lines, unfolded: [...unfolded] }
 }
+
+/** Indents a small JSON document for editing. Only white space changes. Other text stays as it is. */
+export const indented = (text: string) =>
+  text.length <= MAX_INDENTED && isDocument(text) ? textOf(jsonLines(text, 0).lines) : text

@@ -3,6 +3,7 @@ import { api, type Schema } from '../api/client'
 import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
 import { check } from '../body/check'
+import { indented } from '../body/json'
 import { forgetSends } from '../pages/queue/useTail'
 import { Field, Input, Select } from '../parts/controls'
 import { Copy } from '../parts/Copy'
@@ -36,7 +37,8 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   const { run, busy, error } = useAction()
   const { data: target } = useLoad(!makesQueue && to, async signal => {
     const queue = await api('get', '/api/queues/{name}', { name: to, signal })
-    return { queue, last: edited ? undefined : await lastMessage(queue, signal) }
+    const last = edited ? undefined : await lastMessage(queue, signal)
+    return { queue, last: last && { ...last, body: indented(last.body) } }
   })
 
   const queue = target?.queue.name === to ? target.queue : undefined
@@ -92,10 +94,17 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
             onInput={event => edit({ body: event.currentTarget.value })}
           />
         </Field>
-        <p id="verdict" class={`above-1 ${verdict.valid ? 'soft' : 'dead'}`}>
-          {verdict.text}
-          {!fifo && draft.group && `, in group ${draft.group}`}
-        </p>
+        <div class="bar">
+          <p id="verdict" class={`above-1 grow ${verdict.valid ? 'soft' : 'dead'}`}>
+            {verdict.text}
+            {!fifo && draft.group && `, in group ${draft.group}`}
+          </p>
+          {indented(draft.body) !== draft.body && (
+            <button type="button" class="link" onClick={() => edit({ body: indented(draft.body) })}>
+              Indent
+            </button>
+          )}
+        </div>
       </div>
       {fifo && (
         <div class="columns">

@@ -1,7 +1,7 @@
 import { api, ApiError, isNotFound, type Schema } from '../api/client'
 import { newestSend } from '../pages/queue/useTail'
 import type { Queue } from '../pages/queue/queue'
-import { exact } from '../text/format'
+import { count, exact } from '../text/format'
 import { encode } from '../body/binary'
 
 export type Draft = Schema['NewMessage']
@@ -48,6 +48,7 @@ export async function sendCopies(name: string, message: Draft, copies: number): 
   const copy = (n: number) =>
     n && message.dedup ? { ...message, dedup: `${message.dedup}-${n + 1}` } : message
   let sent = 0
+  let dropped = 0
   try {
     while (sent < copies) {
       const messages = Array.from({ length: Math.min(batch, copies - sent) }, (_, i) => copy(sent + i))
@@ -55,11 +56,13 @@ export async function sendCopies(name: string, message: Draft, copies: number): 
       sent += results.filter(result => !result.error).length
       const refusal = results.find(result => result.error)?.error
       if (refusal) throw new ApiError(refusal.code, refusal.text)
-      if (copies === 1) return `Sent to ${name}: ${results[0]?.message_id}.`
+      dropped += results.filter(result => result.duplicate).length
+      if (copies === 1 && !dropped) return `Sent to ${name}: ${results[0]?.message_id}.`
     }
   } catch (error) {
     if (sent) (error as Error).message += ` ${exact(sent)} of ${exact(copies)} were sent.`
     throw error
   }
+  if (dropped) return `${name} stored ${exact(copies - dropped)} and dropped ${count(dropped, 'duplicate')}.`
   return `Sent ${exact(copies)} messages to ${name}.`
 }

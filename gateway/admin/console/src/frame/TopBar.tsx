@@ -32,7 +32,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
       </a>
       <nav aria-label="Pages">
         {pages.map(({ path, name }) => (
-          <a key={path} href={href(path)} aria-current={path === current && 'page'}>
+          <a key={path} href={href(path)} aria-current={path === current ? 'page' : undefined}>
             {name}{' '}
             {path === '/dead' && !!summary?.dead_letters && (
               <span class="dead not-phone">{figure(summary.dead_letters)}</span>

@@ -6,6 +6,7 @@ const SHAPES = {
   delayed: { line: 'M6.25 3.25h3.5v9.5h-3.5z' },
   in_flight: { line: 'M5.75 4v8l5.5-4z', solid: 'M5.75 4v8l5.5-4z' },
   deleted: { line: 'm3.5 8.75 3 2.75 6-7' },
+  gone: { line: 'M5 8h6' },
   dead: { solid: 'M5 3.4l3 3 3-3L12.6 5l-3 3 3 3-1.6 1.6-3-3-3 3L3.4 11l3-3-3-3z' },
   warning: {
     solid: 'M7 2.4q1-1.4 2 0l5.6 9.8q.6 1.6-1 1.6H2.4q-1.6 0-1-1.6zM7.2 5.5V10h1.6V5.5zm0 5.3v1.5h1.6v-1.5z',

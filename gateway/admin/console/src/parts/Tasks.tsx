@@ -59,17 +59,18 @@ function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; di
           <>
             {' '}
             to{' '}
-            {task.to ? (
-              <QueueLink name={task.to} />
-            ) : (
-              some(task.targets ?? [], 2) || 'where each came from'
-            )}
+            {task.to ? <QueueLink name={task.to} /> : some(task.targets ?? [], 2) || 'where each came from'}
           </>
         )}
         {running && !!task.rate && `, ${exact(task.rate)} a second`}
         {running && !!task.left && `, ${age(task.left)} left`}
-        {task.state === 'cancelled' && ', then stopped'}. {task.text && <Sentence text={`${task.text} `} />}
-        {task.left_out?.map(({ count, text }) => `${exact(count)} left out (${text}). `)}
+        {task.state === 'cancelled' && ', then stopped'}.{' '}
+        {task.text && (
+          <span class="warn">
+            <Sentence text={`${task.text} `} />
+          </span>
+        )}
+        {task.left_out?.map(({ count, text }) => `${exact(count)} left out: ${text}. `)}
         {(mayStop || !running) && (
           <button key={running} class="link" onClick={running ? stop : dismiss}>
             {running ? 'Stop' : 'Hide'}

@@ -39,7 +39,15 @@ export function Age({ at, ahead }: { at: string; ahead?: boolean }) {
 
 /** A sentence of the server, with its times made local. */
 export const Sentence = ({ text }: { text: string }) => (
-  <>{splitTimes(text).map((part, i) => (i % 2 && Date.parse(part) ? <Time at={part} /> : part))}</>
+  <>
+    {splitTimes(text).map((part, i) =>
+      i % 2 && Date.parse(part) ? (
+        <Time at={part} precision={Date.parse(part) % 60_000 ? undefined : 'min'} />
+      ) : (
+        part
+      ),
+    )}
+  </>
 )
 
 export const QueueLink = ({ name }: { name: string }) => <a href={href(queuePath(name))}>{name}</a>

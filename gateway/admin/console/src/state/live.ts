@@ -6,14 +6,16 @@ import { Store } from './store'
 export const live = new Store(true)
 
 export function toggleLive() {
-live.set(!live.get())
-outage.set(undefined) // a still page makes no next try
+  live.set(!live.get())
+  outage.set(undefined) // a still page makes no next try
 }
 
 export const visible = new Store(!document.hidden)
 
 /** Set while the server does not answer. The times are the browser's. */
-export const outage = new Store<{ since: number; retryAt: number; tries: number; reason?: string } | undefined>(undefined)
+export const outage = new Store<
+  { since: number; retryAt: number; tries: number; reason?: string } | undefined
+>(undefined)
 
 /** Counts the reader's own changes. Each loads the page's data anew, even on a still page. */
 export const edits = new Store(0)

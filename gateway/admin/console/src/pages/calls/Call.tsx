@@ -84,7 +84,7 @@ export function CallRow({ call }: Props) {
           </div>
         )}
       </td>
-      <td>{call.queue}</td>
+      <td class="cut">{call.queue}</td>
       <td class="not-phone">
         <Answer call={call} />
       </td>

@@ -9,7 +9,7 @@ import { dialog } from '../../state/frame'
 import { live, now, toggleLive } from '../../state/live'
 import { filtered, href, param } from '../../state/route'
 import { useStore } from '../../state/store'
-import { clock, count, exact } from '../../text/format'
+import { age, clock, count, exact } from '../../text/format'
 import { CallColumns, CallRow } from './Call'
 import { useCalls } from './useCalls'
 
@@ -91,9 +91,18 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
   )
 }
 
-function Traffic({ history: { calls, errors } }: { history: Schema['CallHistory'] }) {
+const BARS = 120
+
+function Traffic({ history }: { history: Schema['CallHistory'] }) {
+  const seconds = Math.ceil(history.calls.length / BARS)
+  const inBars = (counts: number[]) =>
+    Array.from({ length: BARS }, (_, i) =>
+      counts.slice(i * seconds, (i + 1) * seconds).reduce((a, b) => a + b, 0),
+    )
+  const calls = inBars(history.calls)
+  const errors = inBars(history.errors)
   const at = useStore(pointed)
-  const span = `each second in the last ${calls.length} seconds`
+  const span = `every ${age(seconds)} in the last ${age(history.calls.length)}`
   return (
     <div class="traffic">
       <Chart bars values={calls} least={5} tone="quiet" label={`Calls ${span}`} />
@@ -101,7 +110,7 @@ function Traffic({ history: { calls, errors } }: { history: Schema['CallHistory'
       {at !== undefined && (
         <p class="soft">
           {count(calls[at] ?? 0, 'call')} and {count(errors[at] ?? 0, 'error')} at{' '}
-          {clock(now.get() - (calls.length - 1 - at) * 1000)}
+          {clock(now.get() - (calls.length - 1 - at) * seconds * 1000)}
         </p>
       )}
     </div>

@@ -67,7 +67,9 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
           <div>
             <Body message={{ ...content, body: content.body ?? passed?.start }} />
             {passed && content.body === undefined && (
-              <p class="soft above-1">This is the first KB at most: of large bodies, and on a busy queue, the page keeps no more.</p>
+              <p class="soft above-1">
+                This is the first KB at most: of large bodies, and on a busy queue, the page keeps no more.
+              </p>
             )}
             <Attributes message={content} />
           </div>

@@ -25,9 +25,7 @@ export function FirstRun({ server }: { server: Schema['Server'] }) {
   const text = snippet(language, server)
   const calls = useCalls(can.operate && { limit: SHOWN }).data?.calls ?? []
   // A client that signs for another region makes its queues there.
-  const { data: latest = server } = useLoad(calls[0]?.id, signal =>
-    api('get', '/api/server', { signal }),
-  )
+  const { data: latest = server } = useLoad(calls[0]?.id, signal => api('get', '/api/server', { signal }))
   const elsewhere = latest.namespaces.filter(
     n => n.queues && (n.region !== server.region || n.account !== server.account),
   )

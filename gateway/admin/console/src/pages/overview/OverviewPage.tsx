@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import type { Schema } from '../../api/client'
 import { useChanges } from '../../api/useChanges'
 import { openNewQueue, openSend } from '../../dialogs/Dialog'
@@ -50,6 +51,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
     order,
     after: param('after'),
   })
+  const [unfolded, setUnfolded] = useState(!!(find || tab))
   if (!data) return <Pending error={error} />
   const { summary, can, queues = [] } = data
   if (summary.all === 0) return server ? <FirstRun server={server} /> : <Pending />
@@ -64,7 +66,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
   ])
 
   return (
-    <div class="overview">
+    <div class={unfolded ? '' : 'folded'}>
       <Head {...answer(summary)}>
         {can.send && <button onClick={openSend}>Send a message</button>}
         {can.create && <button onClick={openNewQueue}>New queue</button>}
@@ -74,6 +76,9 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
       <Tasks version={data.rev} />
       <div class="bar above-4">
         <Tabs name="show" options={[['', `All ${exact(summary.main)}`], ...tabs]} />
+        <button class="link phone-only" aria-expanded={unfolded} onClick={() => setUnfolded(!unfolded)}>
+          {unfolded ? 'Less' : 'More'}
+        </button>
         <Search label="Filter queues" />
         <Select label="Order" value={order} options={Object.entries(ORDERS)} set={setOrder} />
       </div>

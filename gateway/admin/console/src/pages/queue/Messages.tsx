@@ -100,7 +100,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         markName="State"
         mark={row =>
           row.gone ? (
-            <Icon name="deleted" label={`gone ${row.gone}`} />
+            <Icon name="gone" label={`gone ${row.gone}`} />
           ) : (
             <Icon name={row.state} tone={TONES[row.state]} label={STATES[row.state].toLowerCase()} />
           )

@@ -20,7 +20,9 @@ export function Notice({ queue }: { queue: Queue }) {
     <div class="note above-2 remedies">
       <p>
         <Sentence text={notice.text} />{' '}
-        {fails && can.bodies && !!dead_letters?.count && <Clue from={name} letters={dead_letters.queue} />}
+        {fails && can.bodies && !!dead_letters?.count && (
+          <Clue died={queue.died_hour} from={name} letters={dead_letters.queue} />
+        )}
         {notice.code === 'failing' &&
           !dead_letters &&
           `A receiver has ${period(settings.visibility_timeout ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
@@ -37,7 +39,7 @@ export function Notice({ queue }: { queue: Queue }) {
       {pilesUp && can.configure && settings.retention !== MAX_RETENTION && (
         <button onClick={keepLonger}>Keep for 14 days</button>
       )}
-      {pilesUp && can.edit && !queue.is_dead_letter_queue && (
+      {pilesUp && can.edit && can.bodies && !queue.is_dead_letter_queue && (
         <a class="button" href={href(queuePath(name), { as: 'triage', all: true })}>
           Move to another queue
         </a>
@@ -68,12 +70,15 @@ function Absent({ queue }: { queue: Queue }) {
 }
 
 /** What most of a queue's dead letters have in common. */
-function Clue({ from, letters }: { from: string; letters: string }) {
-  const clue = commonest(useShared(letters, { from: [from] }).data)
-  if (!clue) return null
+function Clue({ from, letters, died }: { from: string; letters: string; died: number }) {
+  const shared = useShared(letters, { from: [from] }, died).data
+  const clue = commonest(shared)
+  if (!shared || !clue) return null
+  const inAllRecent =
+    died > 1 && clue.recent === shared.recent && shared.sampled === shared.of && (shared.recent ?? 0) > 1
   return (
     <>
-      {count(clue.count, 'dead letter has', 'dead letters have')}{' '}
+      {inAllRecent ? 'All of them have' : count(clue.count, 'dead letter has', 'dead letters have')}{' '}
       <a href={href(queuePath(letters), { where: clue.where })}>{clue.text}</a>.
     </>
   )

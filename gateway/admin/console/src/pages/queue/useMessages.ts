@@ -26,7 +26,13 @@ export interface Page {
 export const CHEAP_SCAN = 20_000
 
 /** Fills a page. The server looks in short steps, each of which may find nothing. */
-async function fill(name: string, query: ListQuery, origin: Page['origin'], signal: AbortSignal, { report }: Load<Page>) {
+async function fill(
+  name: string,
+  query: ListQuery,
+  origin: Page['origin'],
+  signal: AbortSignal,
+  { report }: Load<Page>,
+) {
   let page: Page = { rows: [], scanned: 0, of: 0, next: query.after, started: performance.now(), origin }
   for (;;) {
     const step = await api('get', '/api/queues/{name}/messages', {

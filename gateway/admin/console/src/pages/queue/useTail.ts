@@ -33,7 +33,11 @@ export function useTail({ name, arn, can, sent }: Queue): Sends {
       signal,
     })
     const { rows, total } = sends.get()
-    const added = tail.messages.map(row => ({ ...row, body: row.cut ? undefined : row.body, seen: performance.now() }))
+    const added = tail.messages.map(row => ({
+      ...row,
+      body: row.cut ? undefined : row.body,
+      seen: performance.now(),
+    }))
     if (added.length || tail.missed)
       sends.set({ arn, rows: [...rows, ...added].slice(-PAGE), total: total + added.length + tail.missed })
     return tail.next

@@ -1,6 +1,6 @@
 import { Sentence } from '../../parts/figures'
 import { Point } from '../../parts/states'
-import { count, exact } from '../../text/format'
+import { count } from '../../text/format'
 import type { Plan } from './usePlan'
 
 interface Props {
@@ -11,6 +11,9 @@ interface Props {
   /** The one that was tried was deleted by a receiver. */
   works: boolean
 }
+
+/** The first sentence of a notice, without its lead. */
+const figuresOf = (notice: string) => /: (.*?\.)( |$)/.exec(notice)?.[1] ?? notice
 
 /** What a resend would do. */
 export const DryRun = ({ plan, back, tried, works }: Props) => (
@@ -37,7 +40,8 @@ export const DryRun = ({ plan, back, tried, works }: Props) => (
         return (
           notice && (
             <Point warning>
-              {queue} {fails ? 'still fails' : 'needs you'}. <Sentence text={notice.text} />
+              {queue} {fails ? 'still fails:' : 'needs you.'}{' '}
+              <Sentence text={fails ? figuresOf(notice.text) : notice.text} />
               {fails &&
                 !works &&
                 ` Unless ${plan.changed ? 'the change helps' : 'the cause is gone'}, they will be back here.`}
@@ -53,7 +57,7 @@ export const LeftOut = ({ plan }: { plan: Plan }) => (
   <>
     {plan.left_out.map(({ count: n, text }) => (
       <Point warning>
-        {exact(n)} left out ({text})
+        {count(n, 'is', 'are')} left out: {text}
       </Point>
     ))}
   </>

@@ -82,27 +82,29 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
         : `Resent ${exact(done.count)} to ${where}.`
     })
   function nextStep() {
-if (works && n === 0) return { text: 'Done', act: onDone, enabled: true }
-if (works) return { text: `Resend the other ${exact(n)}`, act: resend, enabled: isReady }
-const text = trial.task && !trial.isOpen ? 'Try another' : 'Try one first'
-return { text, act: tryOne, enabled: isReady && !trial.isOpen }
-}
-const main = nextStep()
-const speeds = RATES.map(
+    if (works && n === 0) return { text: 'Done', act: onDone, enabled: true }
+    if (works) return { text: `Resend the other ${exact(n)}`, act: resend, enabled: isReady }
+    const text = trial.task && !trial.isOpen ? 'Try another' : 'Try one first'
+    return { text, act: tryOne, enabled: isReady && !trial.isOpen }
+  }
+  const main = nextStep()
+  const speeds = RATES.map(
     rate => [String(rate), `${rate} a second${n ? `, takes ${age(Math.ceil(n / rate))}` : ''}`] as const,
   )
 
   return (
     <>
       <h2>Resend {plan && exact(n)}</h2>
-      <Field label="To">
-        <QueuePicker
-          empty={queue.is_dead_letter_queue ? 'where each came from' : 'Choose a queue'}
-          partnerOf={name}
-          value={to}
-          set={setTo}
-        />
-      </Field>
+      {queue.can.bodies && (
+        <Field label="To">
+          <QueuePicker
+            empty={queue.is_dead_letter_queue ? 'where each came from' : 'Choose a queue'}
+            partnerOf={name}
+            value={to}
+            set={setTo}
+          />
+        </Field>
+      )}
       {paths.length > 1 && (
         <div class="field" role="group" aria-labelledby="change">
           <span id="change">Change before sending</span>
@@ -140,10 +142,17 @@ const speeds = RATES.map(
       {plan && (plan.matched > 0 || !trial.task) && (
         <DryRun plan={plan} back={!to} tried={!!trial.task} works={works} />
       )}
-      <ul role="status">{trial.task && <Trial task={trial.task} />}</ul>
+      <ul aria-live="polite">{trial.task && <Trial task={trial.task} />}</ul>
       <Failure error={error ?? trial.error} />
       <div class="bar above-4">
-        <button class="main" data-key="r" aria-disabled={!main.enabled} onClick={main.enabled ? main.act : undefined}>{main.text}</button>
+        <button
+          class="main"
+          data-key="r"
+          aria-disabled={!main.enabled}
+          onClick={main.enabled ? main.act : undefined}
+        >
+          {main.text}
+        </button>
         {!works && (
           <button aria-disabled={!isReady} onClick={resend}>
             Resend {plan && exact(n)}

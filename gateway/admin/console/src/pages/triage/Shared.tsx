@@ -17,7 +17,8 @@ export const useShared = (name: string, query: Omit<Chosen, 'ids'>, version?: un
     { version, rest: shared => 2000 + 2 * shared.sampled },
   )
 
-const labelOf = ({ kind, path }: Field) => kind === 'source' ? 'came from' : path.replace(/^attribute:/, 'attribute ')
+const labelOf = ({ kind, path }: Field) =>
+  kind === 'source' ? 'came from' : path.replace(/^attribute:/, 'attribute ')
 
 /** The parameter of the URL and of the API that selects a field's value. */
 function selector({ kind, path }: Field, value: string) {
@@ -63,9 +64,7 @@ export function Shared({
       </p>
       {data?.fields.map(field => (
         <fieldset key={field.kind + field.path}>
-          <legend class="cut">
-            {labelOf(field)}
-          </legend>
+          <legend class="cut">{labelOf(field)}</legend>
           {field.values.map(value => (
             <Share key={value.value} {...value} field={field} of={data.sampled} />
           ))}

@@ -40,9 +40,9 @@ export function Triage({ queue }: { queue: Queue }) {
   const howMany = chosen?.ids?.length ?? matching
   const opened = param('letter')
   // A newer arrival must not replace the letter that is being read.
-const first = useRef<string>()
-if (!rows.some(row => row.id === first.current)) first.current = rows[0]?.id
-const letter = opened ?? (chosen ? undefined : first.current)
+  const first = useRef<string>()
+  if (!rows.some(row => row.id === first.current)) first.current = rows[0]?.id
+  const letter = opened ?? (chosen ? undefined : first.current)
   const closeLetter = () => opened && go(here({ letter: '' }), 'replace')
 
   const toggle: typeof choice.toggle = (...row) => {
