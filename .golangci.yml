@@ -134,6 +134,10 @@ linters:
           files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go"]
           deny:
             - { pkg: github.com/aws, desc: the AWS SDK is for tests of the whole server and of signatures }
+        remote:
+          files: ["${base-path}/cmd/queues/remote/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine/notice$, golang.org/x/sys/unix, golang.org/x/text/width]
         load:
           files: ["${base-path}/cmd/queues/load/*.go", "${base-path}/cmd/queues/bench/*.go", "!$test"]
           list-mode: strict

@@ -19,3 +19,13 @@ func TestTokenInTheClear(t *testing.T) {
 		}
 	}
 }
+
+func TestExitCodesOfRemoteCommands(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
+	admin := "--admin=" + r.AdminAddr()
+	wantExit(t, 0, `"name":"jobs"`, "ls", admin)
+	wantExit(t, 1, "queue_not_found", "show", "other", admin)
+	wantExit(t, 2, "--confirm jobs", "purge", "jobs", admin)
+}

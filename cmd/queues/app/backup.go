@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/remote"
 	"queues/engine/sqlite"
 	"queues/gateway/admin"
 )
@@ -36,10 +36,8 @@ func (c backupCommand) validate() error {
 	if c.Admin == off {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
 	}
-	_, _, err := net.SplitHostPort(strings.TrimPrefix(c.Admin, secureAdmin))
-	return errors.Join(
-		require(err == nil, "--admin: %q is not an address: write HOST:PORT, such as 127.0.0.1:9325", c.Admin),
-		require(c.To != "", "the name of the file is empty: give one, or a folder"))
+	_, err := remote.Dial(c.Admin, "")
+	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"))
 }
 
 func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/handover"
+	"queues/cmd/queues/remote"
 	"queues/engine/keyring"
 )
 
@@ -28,8 +29,9 @@ const (
 
 // commands are what the program can do.
 type commands struct {
-	Serve   serveCommand   `cmd:"" help:"Serve SQS, durably: data in ./data, on disk before every answer."`
-	Dev     devCommand     `cmd:"" help:"Serve SQS for development and tests: temporary data, no fsync, no 60-second rules."`
+	Serve serveCommand `cmd:"" help:"Serve SQS, durably: data in ./data, on disk before every answer."`
+	Dev   devCommand   `cmd:"" help:"Serve SQS for development and tests: temporary data, no fsync, no 60-second rules."`
+	remote.Commands
 	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server, while it serves, into a file."`
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, or in the data of a server that is stopped."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
@@ -149,6 +151,9 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return nil, nil
 	case err != nil:
 		return nil, withUsage(err)
+	}
+	if chosen, ok := parsed.Selected().Target.Addr().Interface().(remote.Command); ok {
+		return remoteCommand{chosen}, nil
 	}
 	name, _, _ := strings.Cut(parsed.Command(), " ") // its arguments follow
 	switch name {

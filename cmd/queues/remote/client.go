@@ -1,0 +1,196 @@
+package remote
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const (
+	// callTimeout is longer than the server lets any call wait.
+	callTimeout = time.Minute
+	// maxAnswer bounds an answer in bytes.
+	maxAnswer = 64 << 20
+	// Retries begin after firstRetry and slow down to lastRetry.
+	firstRetry, lastRetry = 100 * time.Millisecond, 2 * time.Second
+)
+
+// client calls the admin API.
+type client struct {
+	*Port
+	// space is the parameter "in": REGION, REGION,ACCOUNT or empty.
+	space string
+}
+
+// refusedError is an error that the server has answered.
+type refusedError struct {
+	Code, Text string
+	status     int
+}
+
+func (e *refusedError) Error() string { return e.Text + " (" + e.Code + ")" }
+
+// statusOf returns the HTTP status of an error, zero for none.
+func statusOf(err error) int {
+	if e, ok := errors.AsType[*refusedError](err); ok {
+		return e.status
+	}
+	return 0
+}
+
+func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
+
+// open makes a call and returns the body of its answer. Empty parameters are left out.
+func (c *client) open(ctx context.Context, method, path string, query url.Values, body io.Reader) (io.ReadCloser, error) {
+	all := url.Values{"in": {c.space}}
+	maps.Copy(all, query)
+	maps.DeleteFunc(all, func(_ string, values []string) bool { return slices.Equal(values, []string{""}) })
+	resp, err := c.Do(ctx, method, "/api"+path+"?"+all.Encode(), body)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	defer func() { _ = resp.Body.Close() }()
+	e := &refusedError{status: resp.StatusCode}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(e) != nil || e.Text == "" {
+		e.Code, e.Text = resp.Status, "What answers at "+c.address+" is no admin port of this version."
+	}
+	return nil, e
+}
+
+func (c *client) call(ctx context.Context, method, path string, query url.Values, body io.Reader, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	r, err := c.open(ctx, method, path, query, body)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = r.Close() }()
+	data, err := io.ReadAll(io.LimitReader(r, maxAnswer))
+	if err != nil {
+		return fmt.Errorf("%w at %s any more: %w", errNoAnswer, c.address, err)
+	}
+	if err := json.Unmarshal(data, answer); err != nil {
+		return fmt.Errorf("what answers at %s is no admin port of this version: %w", c.address, err)
+	}
+	return nil
+}
+
+func (c *client) get(ctx context.Context, path string, query url.Values, answer any) error {
+	return c.call(ctx, http.MethodGet, path, query, nil, answer)
+}
+
+// post repeats a call only when it was throttled. After other errors it may have been done.
+// Ctrl-C waits for a call under way, so that the user learns what came of it.
+func (c *client) post(ctx context.Context, path string, request, answer any) error {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	for wait := firstRetry; ctx.Err() == nil; wait *= 2 {
+		err := c.call(context.WithoutCancel(ctx), http.MethodPost, path, nil, bytes.NewReader(body), answer)
+		if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); errors.Is(err, errNoAnswer) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
+			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
+		}
+		if statusOf(err) != http.StatusTooManyRequests || wait > lastRetry {
+			return err
+		}
+		pause(ctx, wait)
+	}
+	return context.Cause(ctx)
+}
+
+// getAgain is get for a server that has answered before. It waits for one that restarts.
+func (s *session) getAgain(ctx context.Context, path string, query url.Values, answer any) error {
+	for wait := firstRetry; ; wait = min(2*wait, lastRetry) {
+		err := s.get(ctx, path, query, answer)
+		if err == nil && wait > firstRetry {
+			s.talk.say(plain, "The server answers again.")
+		}
+		mayPass := errors.Is(err, errNoAnswer) || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
+		if !mayPass || ctx.Err() != nil {
+			return err
+		}
+		if wait == firstRetry {
+			s.talk.say(warn, "No answer since %s. Trying again.", s.clock(s.now()))
+		}
+		if !pause(ctx, wait) {
+			return err
+		}
+	}
+}
+
+// pause waits, and returns false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// useAccount adds an account to the region. The API takes none without a region.
+func (c *client) useAccount(ctx context.Context, account string) (err error) {
+	if account == "" {
+		return nil
+	}
+	var s server
+	if c.space == "" {
+		err = c.get(ctx, "/server", nil, &s)
+	}
+	c.space = cmp.Or(c.space, s.Region) + "," + account
+	return err
+}
+
+// advice says what to do about an error in terms of the command line; empty for nothing.
+func (c *client) advice(ctx context.Context, err error) string {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return "Set SSL_CERT_FILE to the certificate of your authority."
+	}
+	switch e, ok := errors.AsType[*refusedError](err); {
+	case !ok:
+	case c.token == "" && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden):
+		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token" makes.`
+	case strings.Contains(e.Text, "MessageGroupId"), strings.Contains(e.Text, "MessageDeduplicationId"):
+		return "MessageGroupId is --group here, and MessageDeduplicationId is --dedup."
+	case e.Code == "queue_not_found":
+		var s server
+		_ = c.get(ctx, "/server", nil, &s) // without it the advice is only shorter
+		return `"queues ls" lists the queues. ` + s.elsewhere()
+	}
+	return ""
+}
+
+// elsewhere names a few other regions and accounts that have queues; empty for none.
+func (s *server) elsewhere() string {
+	var others []string
+	for _, n := range s.Namespaces {
+		switch {
+		case n.Queues == 0 || len(others) == 3:
+		case n.Account != s.Account:
+			others = append(others, "--region "+n.Region+" --account "+n.Account)
+		case n.Region != s.Region:
+			others = append(others, "--region "+n.Region)
+		}
+	}
+	if others == nil {
+		return ""
+	}
+	return "This is " + s.Region + ", account " + s.Account + ". There are queues with " + strings.Join(others, ", and with ") + "."
+}

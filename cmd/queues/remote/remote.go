@@ -1,0 +1,133 @@
+// Package remote has the commands that work on the queues of a running server: ls,
+// show, tail, send, redrive and purge.
+//
+// They use the admin API and nothing else, and say what the console says. Results go
+// to standard output: as tables on a terminal, else as the API's own JSON, one object
+// a line. Questions and progress go to standard error. All text from the server is
+// hostile, and is escaped before it reaches either.
+package remote
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Commands are the commands, with their command lines in the tags.
+type Commands struct {
+	Ls      List    `cmd:"" help:"List the queues of a running server, worst first."`
+	Show    Show    `cmd:"" help:"Show a queue with its messages, or one message. Nothing is received."`
+	Tail    Tail    `cmd:"" help:"Print messages as they are sent to a queue. Nothing is received."`
+	Send    Send    `cmd:"" help:"Send a message, or one for each line of the input."`
+	Redrive Redrive `cmd:"" help:"Resend dead letters, after a dry run."`
+	Purge   Purge   `cmd:"" help:"Delete all messages of a queue."`
+}
+
+// Command is a pointer to one of the [Commands].
+type Command interface {
+	flags() *Flags
+	run(context.Context, *session) error
+}
+
+// Flags are those that all commands have.
+type Flags struct {
+	Admin   string `group:"Server and output" env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it for TLS (${default}). A token is taken from the variable QUEUES_TOKEN."`
+	Region  string `group:"Server and output" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queues (the server's)."`
+	Account string `group:"Server and output" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of the queues (the token's, or the server's)."`
+	JSON    bool   `group:"Server and output" xor:"form" help:"Print JSON, one object a line (the default in a pipe or file)."`
+	Table   bool   `group:"Server and output" xor:"form" help:"Print tables and sentences (the default on a terminal)."`
+}
+
+func (f *Flags) flags() *Flags { return f }
+
+// UsageError is a command line that is wrong or lacks something. Nothing was changed.
+type UsageError struct{ error }
+
+func usage(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
+
+// Env is what surrounds a command.
+type Env struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// OutWidth and ErrWidth are the columns of a terminal; zero for a pipe or file.
+	OutWidth, ErrWidth int
+	// Interactive is true when somebody can answer questions.
+	Interactive bool
+	// Color allows colours on a terminal.
+	Color bool
+	Token string
+	Zone  *time.Location
+}
+
+// ProcessEnv returns the surroundings of this process.
+func ProcessEnv(stdout, stderr io.Writer) Env {
+	return Env{
+		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: widthOf(stdout), ErrWidth: widthOf(stderr),
+		Interactive: widthOf(os.Stdin) > 0 && widthOf(stderr) > 0,
+		Color:       os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb",
+		Token:       os.Getenv(TokenVariable), Zone: time.Local,
+	}
+}
+
+// widthOf returns the columns of a terminal, and zero for anything else.
+func widthOf(stream any) int {
+	if file, ok := stream.(*os.File); ok {
+		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil {
+			return cmp.Or(int(size.Col), 80)
+		}
+	}
+	return 0
+}
+
+// session is one run of a command.
+type session struct {
+	*client
+	words
+	in *bufio.Reader
+	// inBytes is the size of the input, if that is a file.
+	inBytes int64
+	// out takes results, and talk what is for the user alone.
+	out, talk         *screen
+	json, interactive bool
+}
+
+// Run runs a command. The text of its error is safe to print.
+func Run(ctx context.Context, c Command, env Env) error {
+	f := c.flags()
+	port, err := Dial(f.Admin, env.Token)
+	if err != nil {
+		return UsageError{err}
+	}
+	defer port.Close()
+	s := &session{
+		client: &client{Port: port, space: f.Region}, words: words{env.Zone, time.Now}, in: bufio.NewReaderSize(interruptible{ctx, env.In}, 64<<10),
+		out:  &screen{w: env.Out, width: env.OutWidth, color: env.Color && env.OutWidth > 0},
+		talk: &screen{w: env.Err, width: env.ErrWidth, color: env.Color && env.ErrWidth > 0},
+		json: f.JSON || !f.Table && env.OutWidth == 0, interactive: env.Interactive, inBytes: sizeOf(env.In),
+	}
+	if err = s.useAccount(ctx, f.Account); err == nil {
+		err = c.run(ctx, s)
+	}
+	s.talk.endProgress()
+	if _, wrong := errors.AsType[UsageError](err); wrong || err == nil {
+		return cmp.Or(err, s.out.err)
+	}
+	return errors.New(strings.TrimSpace(escape(err.Error()) + "\n" + escape(s.advice(ctx, err))))
+}
+
+// story is where the steps of a change are told: standard output, unless a program or
+// a file would keep them from whoever is asked.
+func (s *session) story() *screen {
+	if s.json || s.interactive && s.out.width == 0 {
+		return s.talk
+	}
+	return s.out
+}
