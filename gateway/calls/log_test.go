@@ -50,7 +50,7 @@ func TestCallsSayWhoDidWhat(t *testing.T) {
 	equal(t, "calls and errors", []int64{8, 3}, []int64{first.Calls, first.Errors})
 	e.clock.Advance(calls.Seconds * time.Second)
 	e.do("shop", "SendMessage", "q", body)
-	equal(t, "calls two minutes later", 1, e.History(e.clock.Now())[calls.Seconds-1].Calls)
+	equal(t, "calls ten minutes later", 1, e.History(e.clock.Now())[calls.Seconds-1].Calls)
 }
 
 func TestEmptyReceivesFoldAndOldCallsLeave(t *testing.T) {

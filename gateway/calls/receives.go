@@ -169,11 +169,11 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 	return list
 }
 
-// SoleFailer returns the one caller behind all known receives from a queue that have
-// ended without a delete since a time. It returns false for none or several.
-func (l *Log) SoleFailer(queue engine.QueueID, since time.Time) (Who, bool) {
+// FailsAlone reports whether exactly one caller is behind the known receives from a queue
+// that have ended without a delete since a time.
+func (l *Log) FailsAlone(queue engine.QueueID, since time.Time) bool {
 	if l == nil {
-		return Who{}, false
+		return false
 	}
 	from, now := since.UnixMilli(), l.clock.Now().UnixMilli()
 	var last unique.Handle[Who]
@@ -184,14 +184,5 @@ func (l *Log) SoleFailer(queue engine.QueueID, since time.Time) (Who, bool) {
 			changes++
 		}
 	})
-	if changes != 1 {
-		return Who{}, false
-	}
-	return last.Value(), true
-}
-
-// FailsAlone reports whether [Log.SoleFailer] finds a caller.
-func (l *Log) FailsAlone(queue engine.QueueID, since time.Time) bool {
-	_, found := l.SoleFailer(queue, since)
-	return found
+	return changes == 1
 }

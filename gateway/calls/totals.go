@@ -7,7 +7,7 @@ import (
 )
 
 // Seconds is how far back [Log.History] reaches.
-const Seconds = 120
+const Seconds = 600
 
 // Second counts the calls that ended in one second.
 type Second struct {
