@@ -1,0 +1,50 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/calls"
+)
+
+// witnessed sends or receives n messages as somebody on the API port does.
+func (e *env) witnessed(by string, action engine.Action, queue string, n int) {
+	trace := e.calls.Begin(calls.Who{Name: by, Address: "10.0.3.17", Namespace: home})
+	if trace.Opened(action, named(queue), e.open(queue, action).Queue); action == engine.ActionSend {
+		trace.Sent(make([]engine.NewMessage, len(e.sendMany(queue, n))))
+	} else {
+		trace.Received(e.receive(queue, n))
+	}
+	trace.End(string(action), 200, 0, nil)
+}
+
+func TestCallersShowInQueueWiringAndNotice(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 1))
+	e.witnessed("billing", engine.ActionSend, "q", 1)
+	e.witnessed("shop", engine.ActionSend, "q", 9)
+	e.witnessed("worker", engine.ActionReceive, "q", 10)
+	e.get("/api/queues/q").has("callers.*.name", "[billing shop worker]", "callers.*.sends", "[1 9 0]", "callers.2.receives", 10)
+	e.elapse(2 * time.Minute)
+	e.witnessed("worker", engine.ActionReceive, "q", 10)
+	e.get("/api/wiring").has("queues.0.senders", "[shop billing]", "queues.0.receivers", "[worker]",
+		"queues.0.notice.text", "10 messages became dead letters in the last hour, all by the same receiver.")
+	e.elapse(time.Hour)
+	e.get("/api/wiring").has("queues.0.senders", "[]", "queues.0.receivers", "[]")
+}
+
+func TestReceiverWhoAsksInVainIsSomebody(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q.fifo", func(s *engine.Settings) { s.VisibilityTimeout = time.Hour })
+	e.sendMany("q.fifo", 2)
+	e.receive("q.fifo", 1)
+	e.clock.Advance(6 * time.Minute)
+	e.witnessed("worker", engine.ActionReceive, "q.fifo", 1)
+	e.get("/api/queues/q.fifo").has("notice", nil)
+	e.clock.Advance(5 * time.Minute)
+	e.get("/api/queues/q.fifo").has("notice.code", "nobody_receives")
+}

@@ -1,0 +1,135 @@
+package api_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// matrix has a request for each operation and the least that it needs. In the request
+// ID is a waiting message of q, HELD one in flight, and TASK a running task.
+var matrix = map[string]struct{ request, needs string }{
+	"getOpenAPI":        {"GET /openapi.yaml", ""},
+	"createSession":     {"POST /session", ""},
+	"deleteSession":     {"DELETE /session", ""},
+	"getServer":         {"GET /server", ""},
+	"getChanges":        {"GET /changes", "sqs:ListQueues"},
+	"listQueues":        {"GET /queues", "sqs:ListQueues"},
+	"listDeadLetters":   {"GET /dead-letters", "sqs:ListQueues"},
+	"getWiring":         {"GET /wiring", "sqs:ListQueues"},
+	"createQueue":       {`POST /queues {"name":"new","tags":{"a":"b"}}`, "sqs:CreateQueue@new sqs:TagQueue@new"},
+	"getQueue":          {"GET /queues/q", "sqs:GetQueueAttributes@q"},
+	"updateQueue":       {`PATCH /queues/q {"on_hold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
+	"deleteQueue":       {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
+	"purgeQueue":        {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
+	"sendMessages":      {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
+	"listMessages":      {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
+	"tailMessages":      {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
+	"getMessage":        {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
+	"getShared":         {"GET /queues/q/shared?find=s", "queue:Peek@q"},
+	"getMessageBody":    {"GET /queues/q/messages/ID/body", "queue:Peek@q"},
+	"exportMessages":    {"GET /queues/q/messages.jsonl", "queue:Peek@q"},
+	"deleteMessage":     {"DELETE /queues/q/messages/ID", "queue:Edit@q"},
+	"releaseMessage":    {"POST /queues/q/messages/HELD/release", "queue:Edit@q"},
+	"deadLetterMessage": {"POST /queues/q/messages/ID/dead-letter", "queue:Edit@q sqs:SendMessage@dlq"},
+	"resendMessage":     {`POST /queues/q/messages/ID/resend {"to":"dlq","message":{"body":"m"}}`, "queue:Edit@q sqs:SendMessage@dlq"},
+	"resendMessages":    {`POST /queues/q/resend {"ids":["ID"],"to":"dlq"}`, "queue:Edit@q queue:Peek@q sqs:SendMessage@dlq"},
+	"deleteMessages":    {`POST /queues/q/delete {"ids":["ID"],"confirm":"q"}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
+	"listTasks":         {"GET /tasks", ""},
+	"getTask":           {"GET /tasks/TASK", "sqs:GetQueueAttributes@long"},
+	"cancelTask":        {"POST /tasks/TASK/cancel", "queue:Edit@long"},
+	"listCalls":         {"GET /calls", "queue:Operate"},
+}
+
+func TestPermissionMatrix(t *testing.T) {
+	t.Parallel()
+	if diff := cmp.Diff(contract.Operations(), slices.Sorted(maps.Keys(matrix))); diff != "" {
+		t.Fatalf("each operation needs a row (-want +got):\n%s", diff)
+	}
+	for id, row := range matrix {
+		t.Run(id, func(t *testing.T) {
+			t.Parallel()
+			e := setup{keys: true}.start(t)
+			e.create("dlq")
+			e.create("q", redrive("dlq", 5))
+			sent, task := e.send("q", `{"a":"secret"}`, `{"a":"secret"}`), ""
+			e.receive("q", 1)
+			if strings.Contains(row.request, "TASK") {
+				e.create("long")
+				e.sendMany("long", 101)
+				task = e.as("*").do("POST", "/api/queues/long/resend", `{"all":true,"to":"dlq","rate":1}`).status(200).at("task.id")
+			}
+			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
+			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)
+			method, path, body := parts[0], "/api"+parts[1], parts[2]
+
+			e.do(method, path, body, "Authorization", "Bearer wrong").fails(401, "unauthorized")
+			e.as("*", "queue:Operate").do(method, path, body, "Sec-Fetch-Site", "same-site").fails(403, "forbidden")
+			if path != "/api/session" {
+				remote := e.request(method, path, body)
+				remote.RemoteAddr = "10.0.0.7:50000"
+				e.serve(remote).fails(401, "unauthorized")
+				if local := e.do(method, path, body); method == "GET" {
+					local.status(200)
+				} else {
+					local.fails(403, "read_only")
+				}
+			}
+			refusal := 403
+			if id == "getTask" { // a denial would name the task's queue
+				refusal = 404
+			}
+			for i := range needs {
+				e.as(slices.Concat(needs[:i], needs[i+1:], []string{"*@other"})...).do(method, path, body).status(refusal)
+			}
+			e.get("/api/queues/q").has("waiting", 1, "in_flight", 1, "on_hold", false, "tags", "map[]")
+
+			got := e.as(needs...).do(method, path, body)
+			if got.Code/100 != 2 {
+				t.Errorf("with %v: got %d %s", needs, got.Code, got.Body)
+			}
+			if shown := got.Body.String(); strings.Contains(e.log.String(), "secret") || strings.Contains(shown, "secret") && !strings.Contains(row.needs, "Peek") {
+				t.Errorf("a body is shown: %.500s\n%s", shown, e.log)
+			}
+		})
+	}
+}
+
+func TestListsShowOnlyWhatTheCallerMaySee(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("dlq")
+	e.create("mine", redrive("dlq", 1))
+	e.create("theirs", redrive("dlq", 1))
+	e.letDie("theirs", 2)
+	e.as("*").do("PATCH", "/api/queues/mine", `{"tags":{"a":"b"}}`).status(200)
+
+	mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@mine", "sqs:SendMessage@mine")
+	mine.get("/api/queues").has("queues.*.name", "[mine]", "summary.all", 1, "summary.dead_letters", 0, "queues.0.dead_letters.count", 0, "can.send", true)
+	mine.get("/api/queues/mine").has("tags", "map[]", "history.dead", "[]", "can.bodies", false, "can.hint",
+		"To do more, you need a policy that allows queue:Peek, queue:Edit, sqs:CreateQueue, sqs:SetQueueAttributes, sqs:PurgeQueue, sqs:DeleteQueue.")
+	mine.get("/api/wiring").has("queues.*.name", "[mine]", "faults", "[]")
+	for _, path := range []string{"/api/queues/theirs", "/api/queues/none", "/api/changes?queue=theirs"} {
+		mine.do("GET", path, nil).fails(403, "forbidden")
+	}
+	e.as("sqs:ListQueues", "sqs:*@mine", "sqs:*@dlq").get("/api/dead-letters").has("queues.0.sources", "[mine]")
+	e.as("sqs:GetQueueAttributes").get("/api/changes?view=summary").has("summary.all", 0)
+	e.get("/api/server").has("keys", true, "who", nil, "can.bodies", true, "can.send", false, "can.edit", false)
+}
+
+func TestOtherAccountsAreForOperators(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	const theirs = "/api/queues?in=us-east-1,111111111111"
+	e.as("*").do("GET", theirs, nil).fails(403, "forbidden")
+	e.as("queue:Operate", "sqs:ListQueues").do("POST", theirs, `{"name":"q"}`).fails(403, "forbidden")
+	operator := e.as("queue:Operate", "sqs:*")
+	operator.do("POST", theirs, `{"name":"q"}`).status(201)
+	operator.get(theirs).has("total", 1)
+	operator.get("/api/server").has("namespaces.*.account", "[000000000000 111111111111]", "can.operate", true)
+	e.as("*").get("/api/server").has("namespaces.#", 1, "can.operate", false, "who", "arn:aws:iam::000000000000:user/jordan")
+}
