@@ -67,6 +67,17 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
+        survey:
+          files: ["${base-path}/engine/survey/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/access$, queues/engine/notice$]
+          deny:
+            - { pkg: net/http, desc: only the gateway speaks HTTP }
+        openapi:
+          files: ["!$test", "!${base-path}/gateway/openapitest/*.go"]
+          deny:
+            - { pkg: github.com/getkin, desc: the validator is for tests }
+            - { pkg: queues/gateway/openapitest, desc: the validator is for tests }
         keyring:
           files: ["${base-path}/engine/keyring/*.go", "!$test"]
           list-mode: strict
@@ -117,7 +128,7 @@ linters:
           deny:
             - { pkg: database/sql, desc: only a store speaks SQL }
         doors:
-          files: ["${base-path}/gateway/*/*.go", "!$test"]
+          files: ["${base-path}/gateway/*/**", "!$test"]
           deny:
             - { pkg: queues/engine/sqlite, desc: doors do not know the store }
             - { pkg: database/sql, desc: only a store speaks SQL }

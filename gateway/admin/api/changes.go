@@ -146,8 +146,8 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 		if c == nil || s.view.Version != drawn || (r.api.trouble() == nil) != (c.Trouble == nil) {
 			c, drawn = s.draw(p), s.view.Version
 		}
-		now := clock.Now()
-		if c.rev.whole != since.whole || !now.Before(end) || r.api.serving.Err() != nil {
+		now, stopping := clock.Now(), r.api.serving.Err() != nil
+		if c.rev.whole != since.whole || !now.Before(end) || stopping {
 			return c, nil
 		}
 		if woken { // by a queue that is not on the page
