@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"slices"
 	"time"
 )
 
@@ -59,10 +58,30 @@ type QueueStats struct {
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
 	LastSend, LastReceive time.Time
 	// Minutes are the minutes of the last hour in which the queue changed, oldest first,
-	// the current one included. With [StatsParams].Since those that the caller has seen
-	// as they are may be left out; see [MergeMinutes].
+	// the current one included. With [StatsParams].Since the first ones may be left out if
+	// they have not changed.
 	Minutes []Minute
 }
+
+// KeptMinutes is how many full minutes a store keeps before the current one.
+const KeptMinutes = 60
+
+// Minute is what happened in a queue in one minute of the clock.
+type Minute struct {
+	Start time.Time
+	// Totals count this minute alone.
+	Totals
+	// Level is that at the minute's end or, in the current minute, now.
+	Level
+	// Before is the level at the minute's start, and so in the quiet minutes before it.
+	Before Level
+}
+
+// Level is how many messages a queue holds at a moment.
+type Level struct{ Visible, InFlight int64 }
+
+// Level returns the visible messages and those in flight.
+func (c Counts) Level() Level { return Level{c.Visible, c.InFlight} }
 
 // Revision marks a moment in the changes of one node's store. It is opaque, and
 // empty for none.
@@ -70,11 +89,9 @@ type Revision string
 
 // StatsParams choose queues. The zero value chooses all.
 type StatsParams struct {
-	// Queue chooses one queue, whatever its namespace; zero for any.
+	// Queue chooses one queue; zero for all.
 	Queue QueueID
-	// Namespace chooses the queues of a namespace; zero for any.
-	Namespace Namespace
-	// Since is the revision of an earlier result for the same choice. It asks only for
+	// Since is the revision of an earlier result for all queues. It asks only for
 	// what has changed after it. It does not apply to one Queue.
 	Since Revision
 	// Minutes asks for [QueueStats].Minutes.
@@ -83,7 +100,8 @@ type StatsParams struct {
 
 // StatsResult has the figures of the chosen queues.
 type StatsResult struct {
-	// Queues are in no order.
+	// Queues are in no order, and need not be from the same commit. A name is there twice,
+	// the newer queue last, if it was deleted and created again during the call.
 	Queues []QueueStats
 	// Partial is true when Queues has only those that were created or changed after
 	// Since, and Deleted those that are gone. Either may have more than that. When it is
@@ -106,27 +124,6 @@ func (g Grant) Stats(ctx context.Context, minutes bool) (QueueStats, error) {
 		return QueueStats{}, err
 	}
 	return res.Queues[0], nil
-}
-
-// Stats returns the figures of those queues of p.Namespace that the principal may
-// inspect. It returns AccessDenied unless the principal may list the namespace. In a
-// partial result a queue that the principal may not inspect counts as deleted.
-func (e *Engine) Stats(ctx context.Context, who Principal, p StatsParams) (StatsResult, error) {
-	if p.Namespace == (Namespace{}) {
-		return StatsResult{}, &Error{Code: Internal, Text: "a principal's stats need a namespace"}
-	}
-	if err := e.MayList(ctx, who, p.Namespace); err != nil {
-		return StatsResult{}, err
-	}
-	res, err := e.store.Stats(ctx, p)
-	res.Queues = slices.DeleteFunc(res.Queues, func(s QueueStats) bool {
-		hidden := !e.MayInspect(ctx, who, s.Queue)
-		if hidden && res.Partial {
-			res.Deleted = append(res.Deleted, s.Queue.ID)
-		}
-		return hidden
-	})
-	return res, err
 }
 
 // OperatorStats returns the figures of any queues and asks for no permission. The

@@ -22,7 +22,7 @@ const (
 	queueStatsSQL = `SELECT ` + statsColumns + ` FROM queues AS q CROSS JOIN queue_state AS s ON s.number = q.number WHERE q.id = ?`
 	// No index has the revisions: every commit would pay for it, and the rows are short.
 	statsSQL = `SELECT ` + statsColumns + ` FROM queue_state AS s CROSS JOIN queues AS q ON q.number = s.number
-		WHERE s.number > ?1 AND s.revision > ?2 AND (?3 || ?4 = '' OR q.account = ?3 AND q.region = ?4) ORDER BY s.number LIMIT ?5`
+		WHERE s.number > ? AND s.revision > ? ORDER BY s.number LIMIT ?`
 	minutesSQL = `SELECT figures FROM minutes WHERE slot BETWEEN ?1 * 64 AND ?1 * 64 + 63 AND minute >= ?2`
 )
 
@@ -94,7 +94,7 @@ func (c *statsRead) changedAfter(ctx context.Context, revision int64) error {
 			return r.stats.Run(func(row sqlitedb.Row) error {
 				last, rows = row.Int(0), rows+1
 				return c.take(r, row)
-			}, last, revision, c.Namespace.Account, c.Namespace.Region, int64(statsPage))
+			}, last, revision, int64(statsPage))
 		})
 		if err != nil {
 			return unavailable(err)

@@ -83,7 +83,7 @@ func TestStatsBesideTheWriter(t *testing.T) {
 		t.Fatalf("got %d queues, the first with %+v; want %d as of the last commit", len(during.Queues), during.Queues[0].Counts, n)
 	}
 	err := f.readers.with(func(r *reader) error {
-		return r.stats.Run(func(sqlitedb.Row) error { f.send(q, 2); return nil }, int64(0), int64(0), "", "", int64(1))
+		return r.stats.Run(func(sqlitedb.Row) error { f.send(q, 2); return nil }, int64(0), int64(0), int64(1))
 	})
 	if r := f.statsSince(during.Revision); err != nil || len(r.Queues) != 1 || r.Queues[0].Counts.Visible != 2 {
 		t.Errorf("got %+v, %v; want the one queue that changed", r.Queues, err)

@@ -104,7 +104,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 		case res.Partial && revision <= since:
 		case res.Partial && q == nil:
 			res.Deleted = append(res.Deleted, id)
-		case q != nil && (p.Namespace == engine.Namespace{} || p.Namespace == q.Name.Namespace):
+		case q != nil:
 			res.Queues = append(res.Queues, q.figures(p.Minutes, now))
 		}
 	}
@@ -116,7 +116,7 @@ func (q *modelQueue) figures(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
 	s.Queue, s.Minutes = copyQueue(q.Queue), nil
 	if minutes {
-		s.Minutes = engine.MergeMinutes(slices.Clone(q.stats.Minutes), nil, now)
+		s.Minutes = mergeMinutes(slices.Clone(q.stats.Minutes), nil, now)
 	}
 	return s
 }
@@ -132,4 +132,19 @@ func (m *Model) Changed(since engine.Revision) <-chan struct{} {
 		close(changed)
 	}
 	return changed
+}
+
+// firstKeptMinute returns the start of the oldest minute that a store keeps at a time.
+func firstKeptMinute(now time.Time) time.Time {
+	return now.Truncate(time.Minute).Add(-engine.KeptMinutes * time.Minute)
+}
+
+// mergeMinutes updates a queue's minutes with those of a later, partial result, and
+// drops those that are no longer kept. It reuses the memory of known.
+func mergeMinutes(known, news []engine.Minute, now time.Time) []engine.Minute {
+	first := firstKeptMinute(now)
+	known = slices.DeleteFunc(known, func(m engine.Minute) bool {
+		return m.Start.Before(first) || len(news) > 0 && !m.Start.Before(news[0].Start)
+	})
+	return append(known, news...)
 }

@@ -42,7 +42,7 @@ func testStatsChoice(t testing.TB, e *env) {
 	e.send(a, "m")
 	for p, want := range map[engine.StatsParams]string{
 		{}: "a b far other", {Since: "no revision"}: "a b far other",
-		{Namespace: home}: "a b", {Namespace: far.Name.Namespace}: "far", {Queue: a.ID}: "a",
+		{Queue: far.ID}: "far", {Queue: a.ID}: "a",
 	} {
 		r := e.statsOf(p)
 		if got := namesIn(r); got != want || r.Partial || !r.Now.Equal(e.clock.Now()) {
@@ -96,7 +96,7 @@ func testStatsHour(t testing.TB, e *env) {
 		t.Fatalf("got %d minutes, want an hour and the current one", len(minutes))
 	}
 	for i, m := range minutes {
-		if m.Sent != 1 || m.Visible != int64(40+i) || !m.Start.Equal(engine.FirstKeptMinute(e.clock.Now()).Add(time.Duration(i)*time.Minute)) {
+		if m.Sent != 1 || m.Visible != int64(40+i) || !m.Start.Equal(firstKeptMinute(e.clock.Now()).Add(time.Duration(i)*time.Minute)) {
 			t.Errorf("minute %d is %+v", i, m)
 		}
 	}
@@ -115,11 +115,11 @@ func (m *mirror) update(e *env) engine.StatsResult {
 		m.queues = make(map[engine.QueueID]engine.QueueStats)
 	}
 	for id, s := range m.queues {
-		s.Minutes = engine.MergeMinutes(s.Minutes, nil, r.Now)
+		s.Minutes = mergeMinutes(s.Minutes, nil, r.Now)
 		m.queues[id] = s
 	}
 	for _, s := range r.Queues {
-		s.Minutes = engine.MergeMinutes(m.queues[s.Queue.ID].Minutes, s.Minutes, r.Now)
+		s.Minutes = mergeMinutes(m.queues[s.Queue.ID].Minutes, s.Minutes, r.Now)
 		m.queues[s.Queue.ID] = s
 	}
 	for _, id := range r.Deleted {
