@@ -47,7 +47,7 @@ func (b *bench) idlePolls(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	share, err := b.idleShare(ctx, server)
+	share, err := b.idleShare(ctx, server, b.window)
 	if err != nil {
 		return err
 	}
@@ -111,20 +111,12 @@ func (b *bench) park(ctx context.Context, server *process, queues []string, n in
 
 // idleShare is the share of a core that a server uses over the window, after a
 // quarter of it to calm down.
-func (b *bench) idleShare(ctx context.Context, server *process) (float64, error) {
+func (b *bench) idleShare(ctx context.Context, server *process, window time.Duration) (float64, error) {
 	if err := load.Pause(ctx, b.window/4); err != nil {
 		return 0, err
 	}
-	before, err := server.cpu()
-	if err != nil {
-		return 0, err
-	}
-	begun := time.Now()
-	if err := load.Pause(ctx, b.window); err != nil {
-		return 0, err
-	}
-	after, err := server.cpu()
-	return float64(after-before) / float64(time.Since(begun)), err
+	used, took, err := cpuDuring(server, func() error { return load.Pause(ctx, window) })
+	return used / took, err
 }
 
 // allowFiles raises the limit of open files as far as n connections need it,

@@ -48,7 +48,7 @@ func (b *bench) idle(ctx context.Context) error {
 	if err := server.fill(ctx, queue, 10*batchSize); err != nil {
 		return err
 	}
-	share, err := b.idleShare(ctx, server)
+	share, err := b.idleShare(ctx, server, b.window)
 	if err != nil {
 		return err
 	}

@@ -51,6 +51,10 @@ const (
 	rowBesideDelete = "beside-delete"
 	rowBesideExpiry = "beside-expiry"
 	rowBesideDrain  = "beside-drain"
+
+	rowConsoleClosed = "console-closed"
+	rowConsoleOpen   = "console-open"
+	rowConsoleBusy   = "console-busy"
 )
 
 // benchCase measures one or several rows with the same servers.
@@ -72,6 +76,7 @@ var cases = []benchCase{
 	{"the deepest backlog", []string{rowDeepSend, rowDeepReceive, rowDeepDelete, rowDeepMemory, rowDeepStart}, (*bench).veryDeep},
 	{"many busy queues", []string{rowQueues}, (*bench).busyQueues},
 	{"very many queues", []string{rowManyQueues, rowManyCounts, rowManyList, rowManyMemory}, (*bench).veryManyQueues},
+	{"the console", []string{rowConsoleClosed, rowConsoleOpen, rowConsoleBusy}, (*bench).console},
 	{"groups", []string{rowFIFO, rowGrouped}, (*bench).groups},
 	{"a locked group", []string{rowLocked}, (*bench).lockedGroup},
 	{
