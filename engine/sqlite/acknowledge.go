@@ -9,13 +9,12 @@ import (
 )
 
 const (
-	acknowledgeSQL = `DELETE FROM deliveries WHERE id = ? AND queue = ? AND stamp = ? AND receives > 0
-		RETURNING state, ` + sizeOfDeliverySQL + `, `
-	acknowledgeUnexpiredSQL = `DELETE FROM deliveries WHERE id = ? AND queue = ? AND stamp = ? AND receives > 0
-		AND state = 2 AND due > ? RETURNING state, ` + sizeOfDeliverySQL + `, `
-	sizeOfDeliverySQL = `(SELECT ` + sizeColumn + ` FROM messages AS m WHERE m.id = deliveries.id)`
-	groupOfMemberSQL  = `(SELECT grp FROM messages AS m WHERE m.id = deliveries.id)`
-	removeMessagesSQL = `DELETE FROM messages WHERE id IN (`
+	// To read the row and then delete it took 18 µs a message, and one DELETE with
+	// RETURNING 23 (32 in a commit, in turns in one process).
+	acknowledgeSQL = `SELECT d.state, coalesce(m.grp, d.grp), ` + sizeColumn + ` FROM deliveries AS d LEFT JOIN messages AS m ON m.id = d.id
+		WHERE d.id = ? AND d.queue = ? AND d.stamp = ? AND d.receives > 0`
+	acknowledgeUnexpiredSQL = acknowledgeSQL + ` AND d.state = 2 AND d.due > ?`
+	removeMessagesSQL       = `DELETE FROM messages WHERE id IN (`
 )
 
 // Acknowledge removes received messages.
@@ -72,27 +71,26 @@ func (q *queue) acknowledge(t *tx, ref engine.Ref, p engine.AcknowledgeParams) (
 
 // remove removes the message with its delivery row, when the receipt is its latest.
 func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
-	q, state, group := r.q, fresh, int64(0)
+	q, state, group, size := r.q, fresh, int64(0), int64(0)
 	take := func(row sqlitedb.Row) error {
-		removed, state, group = true, class(row.Int(0)), row.Int(2)
-		t.grow(q, -row.Int(1))
-		t.count(q).Deleted++
+		removed, state, group, size = true, class(row.Int(0)), row.Int(1), row.Int(2)
 		return nil
-	}
-	remove, removeUnexpired := t.w.acknowledge, t.w.acknowledgeUnexpired
-	if q.fifo != nil {
-		remove, removeUnexpired = t.w.acknowledgeMember, t.w.acknowledgeMemberUnexpired
 	}
 	// The rows that wait to be removed are of other messages, so they may wait
 	// on; those that wait to be inserted have never been received.
 	if unexpired {
-		err = t.runNow(removeUnexpired, take, r.Message, q.epoch, r.Stamp, t.now)
+		err = t.runNow(t.w.acknowledgeUnexpired, take, r.Message, q.epoch, r.Stamp, t.now)
 	} else {
-		err = t.runNow(remove, take, r.Message, q.epoch, r.Stamp)
+		err = t.runNow(t.w.acknowledge, take, r.Message, q.epoch, r.Stamp)
 	}
 	if err != nil || !removed {
 		return false, err
 	}
+	if err := t.runNow(t.w.removeDeliveryRow, nil, r.Message); err != nil {
+		return false, err
+	}
+	t.grow(q, -size)
+	t.count(q).Deleted++
 	if err := q.kind().reclass(t, r.Message, group, state, absent); err != nil {
 		return true, err
 	}

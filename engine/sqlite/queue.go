@@ -49,8 +49,7 @@ type queue struct {
 	// fifo is the same queue as a FIFO queue, nil for a standard one.
 	fifo *fifo
 	// purged is when the queue was last purged, zero for never.
-	purged  int64
-	deleted bool
+	purged int64
 
 	// The stored state. The rows of a queue are found by its epoch, which a purge
 	// changes.
@@ -73,13 +72,15 @@ type queue struct {
 	// lastMinute is the newest of the queue's rows in minutes, zero for none.
 	lastMinute int64
 
-	// unknown is true when the stored state must be read before it is used: a
-	// transaction that changed it has failed.
-	unknown bool
 	// nextDue is no later than the first deadline of a delayed or in-flight
 	// message, and nextExpiry than the first expiry behind the watermark. Zero means
 	// that it has to be looked up.
 	nextDue, nextExpiry int64
+	// The flags stand together, so that they share a word.
+	deleted bool
+	// unknown is true when the stored state must be read before it is used: a
+	// transaction that changed it has failed.
+	unknown bool
 	// expired is true while there may be rows up to the watermark.
 	expired bool
 	// deadLetters is true while receives have left messages that are to move to the

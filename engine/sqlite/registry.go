@@ -131,11 +131,17 @@ func (w *writer) loadAll() error {
 		return fmt.Errorf("the state of the store is missing")
 	}
 	w.store.revisions.start(w.revision, w.latest)
+	var space engine.Namespace
 	err = w.conn.Query(loadQueuesSQL, func(r sqlitedb.Row) error {
 		snapshot, err := readQueue(r)
 		if err != nil {
 			return datafile.NotWhole(w.store.file.Path(), err)
 		}
+		// Most queues can share the strings of the one before.
+		if snapshot.Name.Namespace != space {
+			space = snapshot.Name.Namespace
+		}
+		snapshot.Name.Namespace = space
 		q := newQueue(r.Int(0), snapshot)
 		q.purged = r.Int(9)
 		q.setState(r, 13)

@@ -77,8 +77,8 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 		{&w.freshIDs, "receive.fresh_ids", freshIDsSQL},
 		{&w.claimFresh, "receive.claim_fresh", claimFreshSQL},
 		{&w.claimReturned, "receive.claim_returned", claimReturnedSQL},
-		{&w.acknowledge, "acknowledge.remove", acknowledgeSQL + "grp"},
-		{&w.acknowledgeUnexpired, "acknowledge.remove_unexpired", acknowledgeUnexpiredSQL + "grp"},
+		{&w.acknowledge, "acknowledge.find", acknowledgeSQL},
+		{&w.acknowledgeUnexpired, "acknowledge.find_unexpired", acknowledgeUnexpiredSQL},
 		{&w.readDelivery, "delivery.read", readDeliverySQL},
 		{&w.moveDelivery, "visibility.move", moveDeliverySQL},
 		{&w.release, "release.undo", releaseSQL},
@@ -96,7 +96,7 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 		{&w.deadLetters, "redrive.spent", deadLettersSQL},
 		{&w.copyMessage, "redrive.copy", copyMessageSQL},
 		{&w.insertMoved, "redrive.moved", insertMovedSQL},
-		{&w.removeDeliveryRow, "redrive.delivery", removeDeliverySQL},
+		{&w.removeDeliveryRow, "delivery.remove", removeDeliverySQL},
 		{&w.insertMove, "move.insert", insertMoveSQL},
 		{&w.findMove, "move.find", findMoveSQL},
 		{&w.lastMove, "move.last", listMovesSQL},
@@ -155,8 +155,7 @@ type fifoStatements struct {
 	findGroup, addGroup, readGroup, setGroup, moveHead, removeGroup *sqlitedb.Stmt
 	groupOf, headOfGroup, lastTurn, deadGroups                      *sqlitedb.Stmt
 
-	line, lineHeads, runOfGroup                   *sqlitedb.Stmt
-	acknowledgeMember, acknowledgeMemberUnexpired *sqlitedb.Stmt
+	line, lineHeads, runOfGroup *sqlitedb.Stmt
 
 	dueMembers, flipMembers, waitingGroups              *sqlitedb.Stmt
 	countRange, countRangeBack, lastBefore, rangeHeads  *sqlitedb.Stmt
@@ -176,8 +175,6 @@ func (w *statements) prepareFIFO(c *sqlitedb.Conn) {
 		{&w.holdDeadLetter, "redrive.bury", holdDeadLetterSQL},
 		{&w.freshMembers, "move.walk_members", freshMembersSQL},
 		{&w.headInLine, "move.head_in_line", headInLineSQL},
-		{&w.acknowledgeMember, "acknowledge.remove_member", acknowledgeSQL + groupOfMemberSQL},
-		{&w.acknowledgeMemberUnexpired, "acknowledge.remove_member_unexpired", acknowledgeUnexpiredSQL + groupOfMemberSQL},
 		{&w.findGroup, "group.find", findGroupSQL},
 		{&w.addGroup, "group.add", addGroupSQL},
 		{&w.readGroup, "group.read", readGroupSQL},
