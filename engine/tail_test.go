@@ -25,8 +25,13 @@ func TestTailLosesNothingBetweenPolls(t *testing.T) {
 	t.Parallel()
 	inBubble(t, engine.Options{}, func(t *testing.T, b *bubble) {
 		res, seen := b.tail("", 0), map[uint64]bool{}
+		q := b.to(engine.ActionSend)
 		for range 50 {
-			go b.send(0, "a", "b")
+			go func() {
+				if _, err := q.Send(t.Context(), make([]engine.NewMessage, 2)); err != nil {
+					t.Error(err)
+				}
+			}()
 		}
 		for len(seen) < 100 {
 			if res = b.tail(res.Next, time.Hour); len(res.Messages) == 0 || res.Missed > 0 {

@@ -46,7 +46,7 @@ func (a *API) getMessage(r *request) (any, error) {
 	d := messageDetail{
 		messageRow: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: r.receiveLimit(g), Attributes: attributesOf(m.Attributes),
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
-		Expires: stamp(expires), Events: timeLine(m, g.Kind, known, expires), Can: r.can(g.Queue),
+		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
 	if d.Start, d.Body = "", m.Body; !m.Redacted {
 		d.MD5 = protocol.MD5OfBody(m.Body)

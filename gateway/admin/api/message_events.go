@@ -63,6 +63,16 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 	return known
 }
 
+// senderName returns the name that a recent caller has for a principal's id, or the id.
+func (r *request) senderName(g engine.Grant, id string) string {
+	for _, c := range r.api.o.Calls.Callers(g.ID) {
+		if id != "" && c.ID == id {
+			return cmp.Or(c.Name, id)
+		}
+	}
+	return id
+}
+
 func receiverName(who calls.Who) string {
 	if who.Name != "" && who.Address != "" {
 		return who.Name + " (" + who.Address + ")"
@@ -72,8 +82,8 @@ func receiverName(who calls.Who) string {
 
 // timeLine returns what has happened to a message and what will. It counts the
 // receives of which nothing is known, and guesses nothing.
-func timeLine(m *engine.Peeked, kind engine.Kind, known map[int]event, expires time.Time) []event {
-	events, told := []event{{At: stamp(m.Sent), What: "sent", Who: m.Sender}}, 0
+func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]event, expires time.Time) []event {
+	events, told := []event{{At: stamp(m.Sent), What: "sent", Who: sender}}, 0
 	skipTo := func(number int) {
 		if number > told {
 			events, told = append(events, event{What: "not_kept", Count: number - told}), number

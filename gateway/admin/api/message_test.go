@@ -26,7 +26,7 @@ func (e *env) timeOut(queue string, n int) {
 
 // workerReceives makes a receive that the log of calls sees.
 func (e *env) workerReceives(queue string) {
-	trace := e.calls.Begin(calls.Who{Name: "worker", Address: "10.0.3.17"})
+	trace := e.calls.Begin(calls.Who{Name: "worker", ID: "AIDAJORDAN", Address: "10.0.3.17"})
 	trace.Opened(engine.ActionReceive, named(queue), e.open(queue, engine.ActionReceive).Queue)
 	trace.Received(e.receive(queue, 1))
 }
@@ -116,11 +116,11 @@ func TestTimeLineGuessesNothing(t *testing.T) {
 	e := setup{keys: true}.start(t).as("queue:Peek")
 	e.create("dead")
 	e.create("q", redrive("dead", 5))
-	path := pathOf("q", e.send("q", "a")[0].Sequence)
+	path := pathOf("q", e.as("sqs:SendMessage").post("q", `{"body":"a"}`).at("results.0.id"))
 	e.timeOut("q", 3)
-	e.get(path).has("events.*.what", "[sent received not_kept received came_back expires]", "max_receives", 5)
+	e.get(path).has("events.*.what", "[sent received not_kept received came_back expires]", "max_receives", 5, "events.0.who", "AIDAJORDAN")
 	e.workerReceives("q")
-	e.get(path).has("events.3.ended", nil, "events.4.what", "comes_back", "events.4.at", "2026-03-04T03:02:00.000Z")
+	e.get(path).has("events.0.who", "worker", "events.3.ended", nil, "events.4.what", "comes_back", "events.4.at", "2026-03-04T03:02:00.000Z")
 	e.clock.Advance(30 * time.Second)
 	e.timeOut("q", 2)
 	path = pathOf("dead", e.receive("dead", 1)[0].Sequence)
