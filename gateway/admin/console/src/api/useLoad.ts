@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { edits, live } from '../state/live'
 import { Store, useStore } from '../state/store'
+import { isNotFound } from './client'
 import { patiently, pause } from './retry'
 
 export interface Load<T> {
@@ -60,6 +61,7 @@ export function useLoad<T>(
         } catch (error) {
           signal.throwIfAborted()
           setState({ key, data: last, error: error as Error, phase: 'failed' })
+          if (isNotFound(error as Error)) return
         }
         await pause(signal, (last && options.rest?.(last)) || 0)
         const isDue = () => version.get() !== loadedAt || (live.get() && last && options.unfinished?.(last))

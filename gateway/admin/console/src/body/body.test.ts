@@ -2,7 +2,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { arrange, fieldsOf, rank, shared } from './fields'
 import { indented } from './json'
-import { firstOf, plainLines, textOf } from './lines'
+import { firstOf, plainLines, rowsOf, textOf } from './lines'
 import { pretty } from './pretty'
 
 const shown = (body: string) => textOf(pretty(body).lines).split('\n')
@@ -94,4 +94,11 @@ test('fields that differ come first, and what all share is set aside', () => {
 test('indenting a draft changes only white space', () => {
   equal(indented('["[1]",1.0]'), '[\n  "[1]",\n  1.0\n]')
   equal(indented('[1,'), '[1,')
+})
+
+test('a very long line becomes rows that lose and split no character', () => {
+  const long = `a${'😀'.repeat(5000)}`
+  const rows = rowsOf(plainLines(`${long}\nb`))
+  deepEqual([rows.length, rows.flatMap(row => row.number ?? [])], [71, [1, 2]])
+  equal(Buffer.concat(rows.map(row => Buffer.from(textOf([row.spans])))).toString(), `${long}b`)
 })

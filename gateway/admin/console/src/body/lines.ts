@@ -31,3 +31,16 @@ export function firstOf(lines: Line[], characters: number): Line[] {
   }
   return kept
 }
+
+const MAX_LINE = 4000
+const ROW = /[^]{1,72}/gu
+
+/** Numbers the lines. A very long one becomes many rows, since a browser takes seconds to lay it out whole. */
+export function rowsOf(lines: Line[]): { number?: number; spans: Line }[] {
+  return lines.flatMap((spans, i) => {
+    if (spans.reduce((sum, span) => sum + span.text.length, 0) <= MAX_LINE) return [{ number: i + 1, spans }]
+    return textOf([spans])
+      .match(ROW)!
+      .map((text, part) => ({ number: part ? undefined : i + 1, spans: [{ text }] }))
+  })
+}

@@ -133,6 +133,7 @@ export function DeleteChosen({ queue, chosen, onDone }: { queue: Queue; chosen: 
   async function remove(confirm: string) {
     const body = { ...choice(chosen), until: plan?.until, expect: plan?.count, confirm }
     const done = await api('post', '/api/queues/{name}/delete', { name, body })
+    closeDialog()
     onDone()
     return done.task ? `Deleting ${exact(done.task.of)}.` : `Deleted ${exact(done.count)}.`
   }

@@ -30,7 +30,11 @@ export function Dialog({ title, onSubmit = closeDialog, children, ...props }: Pr
   useLayoutEffect(() => {
     const opened = element.current!
     opened.showModal()
-    return () => opened.close()
+    addEventListener('keydown', onKeyDown) // the focus may have gone with a removed button
+    return () => {
+      removeEventListener('keydown', onKeyDown)
+      opened.close()
+    }
   }, [])
 
   function onKeyDown(event: KeyboardEvent) {
@@ -48,7 +52,7 @@ export function Dialog({ title, onSubmit = closeDialog, children, ...props }: Pr
       {...props}
       ref={element}
       aria-label={title}
-      onKeyDown={onKeyDown}
+
       onCancel={closeDialog}
       onClose={() => element.current && closeDialog()}
     >

@@ -60,6 +60,21 @@ async function findEverywhere(find: string, signal: AbortSignal, { report }: Loa
   return found
 }
 
+function Excerpt({ text, find }: { text: string; find: string }) {
+  const at = text.toLowerCase().indexOf(find.toLowerCase())
+  if (at < 0) return <>{text}</>
+  const from = Math.max(0, at - 24)
+  const end = at + find.length
+  return (
+    <span class="soft">
+      {from > 0 && '…'}
+      {text.slice(from, at)}
+      <u class="ink">{text.slice(at, end)}</u>
+      {text.slice(end)}
+    </span>
+  )
+}
+
 function moveFocus(event: KeyboardEvent) {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (!by) return
@@ -118,7 +133,10 @@ export function GoTo() {
           {hits.map(hit => (
             <li>
               <a class="cut" href={href(queuePath(hit.queue, hit.id))}>
-                <b>{hit.queue}</b> <code>{hit.start ?? hit.message_id}</code>
+                <b>{hit.queue}</b>{' '}
+                <code>
+                  <Excerpt text={hit.start ?? hit.message_id} find={find} />
+                </code>
               </a>
             </li>
           ))}

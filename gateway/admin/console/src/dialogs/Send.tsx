@@ -56,6 +56,10 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
     delay: !fifo && delay ? Number(delay) : undefined,
   }
 
+  function indent() {
+    edit({ body: indented(draft.body) })
+    document.querySelector('textarea')?.focus()
+  }
   async function deliver() {
     if (makesQueue) await api('post', '/api/queues', { body: { name: to } })
     if (!replaces) return sendCopies(to, message, Number(copies))
@@ -100,7 +104,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
             {!fifo && draft.group && `, in group ${draft.group}`}
           </p>
           {indented(draft.body) !== draft.body && (
-            <button type="button" class="link" onClick={() => edit({ body: indented(draft.body) })}>
+            <button type="button" class="link" onClick={indent}>
               Indent
             </button>
           )}

@@ -96,7 +96,10 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         </Field>
         {values.dead_letter_queue && (
           <Field label="After how many receives" hint="maxReceiveCount">
-            {number('max_receives')}
+            <span class="line">
+              {number('max_receives')}
+              <span class="reading" />
+            </span>
           </Field>
         )}
       </div>

@@ -14,6 +14,13 @@ const find = <E extends HTMLElement>(selector: string) => document.querySelector
 const control = (key: string) => find(`[data-key="${CSS.escape(key)}"]`)
 const focusedRow = () => document.activeElement?.closest('.rows tr')
 
+/** The focus leaves the list, so that the next j starts at the new page's first row. */
+function turnPage(rel: 'next' | 'prev') {
+  const link = find(`a[rel=${rel}]`)
+  if (link) find('h1')?.focus({ preventScroll: true })
+  link?.click()
+}
+
 /** Goes to the next or previous row. Where a message is open, it opens that row's. */
 function step(by: 1 | -1) {
   const links = rowLinks()
@@ -21,7 +28,7 @@ function step(by: 1 | -1) {
   const row = isOpen ? find('.rows tr[aria-current=true]') : focusedRow()
   const at = links.findIndex(link => row?.contains(link))
   const next = links[at < 0 ? 0 : at + by]
-  if (!next) find(by > 0 ? 'a[rel=next]' : 'a[rel=prev]')?.click()
+  if (!next) turnPage(by > 0 ? 'next' : 'prev')
   else if (isOpen) go(next.href, 'replace')
   else next.focus()
 }

@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks'
-import type { Line } from '../body/lines'
+import { useMemo, useState } from 'preact/hooks'
+import { rowsOf, type Line } from '../body/lines'
 
 const LINE_REM = 1.25
 const DRAWN = 200
@@ -7,29 +7,35 @@ const STEP = 50
 
 /** Numbered lines. Of many lines only those around the visible ones are drawn, and they do not wrap. */
 export function Code({ lines, label, wrap }: { lines: Line[]; label: string; wrap?: boolean }) {
+  const rows = useMemo(() => rowsOf(lines), [lines])
   const [top, setTop] = useState(0)
-  const first = Math.max(0, Math.min(top, lines.length - DRAWN))
-  const drawn = lines.slice(first, first + DRAWN)
-  const below = lines.length - first - drawn.length
+  const first = Math.max(0, Math.min(top, rows.length - DRAWN))
+  const drawn = rows.slice(first, first + DRAWN)
+  const below = rows.length - first - drawn.length
 
   function onScroll(event: Event) {
     const { scrollTop, scrollHeight } = event.currentTarget as Element
-    const line = (scrollTop / scrollHeight) * lines.length
+    const line = (scrollTop / scrollHeight) * rows.length
     setTop((Math.floor(line / STEP) - 1) * STEP)
   }
 
   return (
     <pre
-      class={`code above-1 ${wrap && lines.length <= DRAWN ? 'wrapped' : ''}`}
+      class={`code above-1 ${wrap && rows.length <= DRAWN ? 'wrapped' : ''}`}
       tabIndex={0}
       role="group"
       aria-label={label}
       onScroll={onScroll}
     >
-      <code style={{ paddingBlock: `${first * LINE_REM}rem ${below * LINE_REM}rem` }}>
-        {drawn.map((line, i) => (
-          <span key={first + i} data-line={first + i + 1}>
-            {line.map(({ text, tone }) => (tone ? <span class={tone}>{text}</span> : text))}
+      <code
+        style={{
+          '--digits': String(lines.length).length,
+          paddingBlock: `${first * LINE_REM}rem ${below * LINE_REM}rem`,
+        }}
+      >
+        {drawn.map(({ number, spans }, i) => (
+          <span key={first + i} data-line={number ?? ''}>
+            {spans.map(({ text, tone }) => (tone ? <span class={tone}>{text}</span> : text))}
           </span>
         ))}
       </code>

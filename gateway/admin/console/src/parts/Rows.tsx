@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { holdOrder } from './steady'
 
 export const rowLinks = () => [...document.querySelectorAll<HTMLAnchorElement>('main a.row-link')]
@@ -16,6 +16,8 @@ interface Props<T> {
   update?(shown: T, latest?: T): T
   /** Holds the order even without pointer and focus. */
   hold?: boolean
+  /** New rows belong at the end, even when all the old ones have left. */
+  growsAtEnd?: boolean
   children(rows: T[]): ComponentChildren
 }
 
@@ -30,8 +32,21 @@ export function Rows<T>(props: Props<T>) {
 
   const inUse = props.hold || pointerInside.current || table.current?.contains(document.activeElement)
   const held = inUse && shown.current.source === props.source
-  const rows = held ? holdOrder(shown.current.rows, props.rows, props.rowKey, props.update) : props.rows
+  const rows = held
+    ? holdOrder(shown.current.rows, props.rows, props.rowKey, props.update, props.growsAtEnd)
+    : props.rows
   shown.current = { rows, source: props.source }
+
+  // When the row with the focus is deleted, the one that takes its place gets the focus.
+  const focused = rowLinks().findIndex(link => link.closest('tr')?.contains(document.activeElement))
+  useLayoutEffect(() => {
+    if (focused < 0 || document.activeElement !== document.body) return
+    const heir =
+      rowLinks()
+        .slice(0, focused + 1)
+        .at(-1) ?? document.querySelector('h1')
+    heir?.focus({ preventScroll: true })
+  })
 
   return (
     <table

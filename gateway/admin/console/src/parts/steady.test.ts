@@ -10,6 +10,7 @@ test('held rows change in place and never move', () => {
     ['a2', 'b1 gone', 'c2', 'y2'],
   )
   deepEqual(holdOrder(['a1'], ['x2'], first), ['a1'])
+  deepEqual(holdOrder(['a1'], ['x2'], first, undefined, true), ['a1', 'x2'])
   deepEqual(holdOrder([], ['x2'], first), ['x2'])
 })
 

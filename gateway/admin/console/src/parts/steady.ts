@@ -10,11 +10,12 @@ export function holdOrder<T>(
   latest: T[],
   key: (row: T) => string,
   update = (shown: T, latest?: T) => latest ?? shown,
+  growsAtEnd = false,
 ): T[] {
   if (!shown.length) return latest
   const byKey = new Map(latest.map(row => [key(row), row]))
   const known = new Set(shown.map(key))
   const lastKnown = latest.findLastIndex(row => known.has(key(row)))
-  const added = lastKnown < 0 ? [] : latest.slice(lastKnown + 1)
+  const added = lastKnown < 0 && !growsAtEnd ? [] : latest.slice(lastKnown + 1)
   return [...shown.map(row => update(row, byKey.get(key(row)))), ...added].slice(0, MAX_ROWS)
 }

@@ -4,7 +4,13 @@ import { href, queuePath } from '../../state/route'
 import type { Queue } from '../queue/queue'
 
 /** The server's one reason. The page lets its countdown run, and links what it names. */
-export function Why({ queue, message: { id, why, can } }: { queue: Queue; message: Schema['Message'] }) {
+export function Why({
+  queue,
+  message: { id, why, can, source },
+}: {
+  queue: Queue
+  message: Schema['Message']
+}) {
   const [, start, rest = why.text] =
     (why.until && /^(It is [a-z ]+ for )\d[\w ]*? more(.*)$/.exec(why.text)) || []
   const target = queue.dead_letters?.queue
@@ -29,6 +35,12 @@ export function Why({ queue, message: { id, why, can } }: { queue: Queue; messag
         )}{' '}
         {why.message && <a href={href(queuePath(queue.name, why.message))}>See that message</a>}
       </p>
+      {source && (
+        <p>
+          It is a dead letter of <QueueLink name={source} />.{' '}
+          <a href={href(queuePath(queue.name), { as: 'triage', letter: id })}>Open it in triage</a>
+        </p>
+      )}
       {blocks && (
         <p class="note above-2">
           <Sentence text={queue.notice!.text} /> This is that message.{' '}

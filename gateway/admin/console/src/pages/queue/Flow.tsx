@@ -98,6 +98,7 @@ function Stage({
       <Chart
         values={history}
         bars={bars}
+        tone={history?.some(Boolean) ? '' : 'quiet'}
         least={Math.max(10, queue.sent)}
         label={`${label} in the last hour, now ${exact(value ?? 0)}`}
       />

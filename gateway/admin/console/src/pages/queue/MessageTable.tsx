@@ -17,6 +17,7 @@ interface Props {
   /** The id of the message that is open. */
   current?: string
   hold?: boolean
+  growsAtEnd?: boolean
   link(row: Row): string
   /** The narrow first column. */
   markName: string
@@ -87,6 +88,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
         source={source}
         rowKey={row => row.id}
         hold={props.hold}
+        growsAtEnd={props.growsAtEnd}
         update={(shown, latest): Row => latest ?? { gone: 'from this list', ...shown }}
       >
         {body}

@@ -1,4 +1,4 @@
-import { useMemo } from 'preact/hooks'
+import { useEffect, useMemo } from 'preact/hooks'
 import { openSend } from '../../dialogs/Dialog'
 import { Input, Search, Select, Tabs } from '../../parts/controls'
 import { Receives, Time } from '../../parts/figures'
@@ -44,6 +44,15 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         : (page?.rows ?? NO_ROWS),
     [page, sends],
   )
+
+  // A link may open a message far down the queue. The list then starts there, so that j goes on from it.
+  useEffect(() => {
+    const last = page?.rows.at(-1)
+    if (!open || !last || !page?.next || isFiltered || rows.some(row => row.id === open)) return
+    const step = order === 'newest' ? -1n : 1n
+    if ((BigInt(open) - BigInt(last.id)) * step > 0n)
+      go(here({ after: String(BigInt(open) - step) }), 'replace')
+  }, [!page])
 
   const total = sizeOf(queue)
   const hasGroups = !open && (queue.kind === 'fifo' || rows.some(row => row.group))
@@ -95,6 +104,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         caption={`Messages, ${order} first`}
         current={open}
         hold={!!open}
+        growsAtEnd={order === 'oldest' && list.isWhole}
         empty={empty}
         link={row => here({}, queuePath(queue.name, row.id))}
         markName="State"

@@ -3,7 +3,7 @@ import { Settings } from '../../dialogs/Settings'
 import { Age, Sentence } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
-import { count, period, some } from '../../text/format'
+import { exact, period, some } from '../../text/format'
 import { commonest, useShared } from '../triage/Shared'
 import { causeOf, MAX_RETENTION, type Queue } from './queue'
 
@@ -73,12 +73,12 @@ function Absent({ queue }: { queue: Queue }) {
 function Clue({ from, letters, died }: { from: string; letters: string; died: number }) {
   const shared = useShared(letters, { from: [from] }, died).data
   const clue = commonest(shared)
-  if (!shared || !clue) return null
-  const inAllRecent =
-    died > 1 && clue.recent === shared.recent && shared.sampled === shared.of && (shared.recent ?? 0) > 1
+  // Old dead letters say nothing about what fails now.
+  if (!shared || !clue?.recent || clue.recent < 2) return null
+  const inAllRecent = clue.recent >= died && clue.recent === shared.recent
   return (
     <>
-      {inAllRecent ? 'All of them have' : count(clue.count, 'dead letter has', 'dead letters have')}{' '}
+      {inAllRecent ? 'All of them have' : `${exact(clue.recent)} recent dead letters have`}{' '}
       <a href={href(queuePath(letters), { where: clue.where })}>{clue.text}</a>.
     </>
   )

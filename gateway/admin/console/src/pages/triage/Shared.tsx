@@ -49,9 +49,15 @@ export function Shared({
   const at = useStore(pointed)
   const arrivals = queue.is_dead_letter_queue ? queue.history.arrived : queue.history.sent
   return (
-    <aside aria-label="What they share">
+    <aside aria-label="What they share" class={queue.is_dead_letter_queue ? 'letters' : ''}>
       <h2>What they share</h2>
-      <Chart bars values={arrivals} least={1} tone="dead" label="Arrivals a minute in the last hour" />
+      <Chart
+        bars
+        values={arrivals}
+        least={1}
+        tone={queue.is_dead_letter_queue ? 'dead' : ''}
+        label="Arrivals a minute in the last hour"
+      />
       <p class="bar soft">
         {at === undefined ? (
           <>
