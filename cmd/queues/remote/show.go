@@ -153,8 +153,12 @@ func (s *session) printCallers(q *queue) {
 	if rows != nil {
 		s.out.gap()
 		s.out.table([]column{
-			{over: "Callers", head: "of this node"}, {head: "Address", spare: 1}, {over: "Sent", head: "a min", right: true},
-			{over: "Received", head: "a min", right: true}, {over: "Deleted", head: "a min", right: true}, {head: "Last call", spare: 2},
+			{over: "Callers", head: "of this node"},
+			{head: "Address", spare: 1},
+			{over: "Sent", head: "a min", right: true},
+			{over: "Received", head: "a min", right: true},
+			{over: "Deleted", head: "a min", right: true},
+			{head: "Last call", spare: 2},
 		}, rows)
 	}
 }
