@@ -137,6 +137,10 @@ linters:
           files: ["${base-path}/gateway/calls/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$, queues/engine/notice$]
+        console:
+          files: ["${base-path}/gateway/admin/console/*.go"]
+          list-mode: strict
+          allow: [$gostd]
         sigv4:
           files: ["${base-path}/gateway/sigv4/*.go", "!$test"]
           list-mode: strict

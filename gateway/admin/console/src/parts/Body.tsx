@@ -27,7 +27,9 @@ export function Body({ message: { message_id, size, body, fields } }: { message:
         <span class="soft">{count(size, 'byte')}</span>
       </div>
       {!!fields?.length && <Code label="Field names" lines={fields.map(text => [{ text }])} />}
-      <p class="soft above-1">Values need the permission queue:Peek.</p>
+      <p class="soft above-1">
+        {!!fields?.length && 'These are the names of its fields. '}Values need the permission queue:Peek.
+      </p>
     </>
   )
 }

@@ -1,4 +1,4 @@
-import { useId, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useState } from 'preact/hooks'
 import { api } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import { Input, Select, TYPING_MS } from './controls'
@@ -26,9 +26,15 @@ export function QueuePicker({ value, set, empty, partnerOf }: Props) {
   const fits = (name: string) => !partnerOf || (name !== partnerOf && isFifo(name) === isFifo(partnerOf))
   const names = data?.queues.map(queue => queue.name).filter(fits) ?? []
 
-  if (typed === undefined && !data?.next && !error) {
+  const isList = typed === undefined && !data?.next && !error
+  // The field that replaces the list inherits its focus.
+  const hadFocus = document.activeElement?.id === id
+  useLayoutEffect(() => void (hadFocus && document.getElementById(id)?.focus()), [isList])
+
+  if (isList) {
     return (
       <Select
+        id={id}
         value={value}
         set={set}
         options={[...new Set(['', ...names, value])].map(name => [name, name || empty] as const)}
@@ -41,8 +47,8 @@ export function QueuePicker({ value, set, empty, partnerOf }: Props) {
   }
   return (
     <>
-      <Input list={id} placeholder={empty} value={value} set={type} />
-      <datalist id={id}>
+      <Input id={id} list={`${id}-names`} placeholder={empty} value={value} set={type} />
+      <datalist id={`${id}-names`}>
         {names.map(name => (
           <option value={name} />
         ))}

@@ -33,6 +33,7 @@ interface Choice<K extends string> {
   value: K
   options: (readonly [value: K, text: string])[]
   set(value: NoInfer<K>): void
+  id?: string
   label?: string
   class?: string
 }
