@@ -63,7 +63,7 @@ var startRules = []rule{
 var rules = []rule{
 	{"an epoch used twice", `SELECT 'epoch ' || epoch FROM queue_state WHERE number > 0 AND (
 		epoch IN (SELECT epoch FROM garbage)
-		OR epoch IN (SELECT o.epoch FROM queue_state AS o WHERE o.number > 0 AND o.number <> queue_state.number))`},
+		OR epoch IN (SELECT o.epoch FROM queue_state AS o WHERE o.number > 0 GROUP BY o.epoch HAVING count(*) > 1))`},
 	{"a queue of no kind", `SELECT 'queue ' || number FROM queues WHERE kind NOT IN (0, 1)`},
 	{"a queue without a name", `SELECT 'queue ' || number FROM queues WHERE '' IN (slug, account, region, name)`},
 	{"a number from the future", `SELECT 'queue ' || s.number FROM queue_state AS s JOIN queue_state AS o ON o.number = 0

@@ -43,6 +43,7 @@ func TestCheckFinds(t *testing.T) {
 		"NoName":          {"UPDATE queues SET name = '' WHERE number = 1", "queue without a name"},
 		"Unreadable":      {"UPDATE messages SET meta = x'01' WHERE id = 2", "message 2: the stored message cannot be read"},
 		"MoveOfNoID":      {"UPDATE moves SET id = x'01'", "move task 1 has no id"},
+		"SharedEpoch":     {"UPDATE queue_state SET epoch = 1 WHERE number = 2", "epoch used twice"},
 		"Bytes":           {"UPDATE queue_state SET bytes = bytes + 1 WHERE number = 1", "bytes that differ"},
 		"Ledger":          {"UPDATE queue_state SET ledger = x'01' WHERE number = 1", "totals cannot be read"},
 		"Minute":          {"REPLACE INTO minutes VALUES (64, 0, x'01')", "totals cannot be read"},
