@@ -88,15 +88,21 @@ func keysFile(of []holder) string {
 // has read it.
 func (g *guarded) write(t *testing.T, of []holder) {
 	t.Helper()
+	g.writeText(t, keysFile(of), len(of))
+}
+
+// writeText is write for a file with so many principals.
+func (g *guarded) writeText(t *testing.T, text string, principals int) {
+	t.Helper()
 	g.log.Take()
 	next := g.keys + ".next"
-	if err := os.WriteFile(next, []byte(keysFile(of)), 0o600); err != nil {
+	if err := os.WriteFile(next, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Rename(next, g.keys); err != nil {
 		t.Fatal(err)
 	}
-	g.log.Wait(t, fmt.Sprintf(`msg="keys are read" principals=%d `, len(of)))
+	g.log.Wait(t, fmt.Sprintf(`msg="keys are read" principals=%d `, principals))
 }
 
 // startGuarded runs a server with keys for the length of a test.

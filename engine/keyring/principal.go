@@ -61,6 +61,9 @@ func (c *Credential) Refused(now time.Time) error {
 type Key struct {
 	Credential
 	Secret Secret
+	// SessionToken is what a temporary key sends with each request; empty for a permanent
+	// key.
+	SessionToken Secret
 	// Limit is nil if the file gives none.
 	Limit *Limit
 	// Prepared is what [Options.Prepare] returned for the key.
@@ -100,16 +103,13 @@ func newRing(principals []*Principal) *ring {
 }
 
 // Key finds an access key by its ID. The error is [ErrUnknown], [ErrDisabled] or
-// [ErrExpired].
+// [ErrExpired]. With the last two it still returns the key.
 func (k *Keyring) Key(id string, now time.Time) (*Key, error) {
 	key := k.ring.Load().keys[id]
 	if key == nil {
 		return nil, ErrUnknown
 	}
-	if err := key.Refused(now); err != nil {
-		return nil, err
-	}
-	return key, nil
+	return key, key.Refused(now)
 }
 
 // Token finds whoever sends a token. The error is that of [Keyring.Key].

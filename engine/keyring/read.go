@@ -274,11 +274,12 @@ func (r *reader) credential(c *Credential, id *regexp.Regexp, field string, read
 
 // key reads an access key.
 func (r *reader) key(n *yaml.Node, p *Principal) {
-	var secret string
+	var secret, session string
 	k := &Key{Credential: Credential{Owner: p}}
 	before := len(r.faults)
 	fields := r.credential(&k.Credential, idForm, "secret", r.text(&secret, secretForm, "a secret without spaces"))
 	fields["limit"] = r.limit(&k.Limit)
+	fields["session_token"] = r.text(&session, secretForm, "a session token without spaces")
 	r.object(n, "a key", fields)
 	switch {
 	case len(r.faults) > before:
@@ -290,7 +291,7 @@ func (r *reader) key(n *yaml.Node, p *Principal) {
 		r.warn(n, "the secret of %s is short and can be guessed", k.ID)
 	}
 	r.once(n, "the id", k.ID)
-	k.Secret = NewSecret(secret)
+	k.Secret, k.SessionToken = NewSecret(secret), NewSecret(session)
 	p.Keys = append(p.Keys, k)
 }
 

@@ -66,7 +66,7 @@ func TestFaults(t *testing.T) {
 		"PolicyIsWrong":     {worker + "    policies:\n      - Statement: {Effect: Maybe}", ":7: policy of worker: statement 1"},
 		"KeyWithoutSecret":  {root + "    keys:\n      - id: AKIA1", ":6: a key needs id and secret"},
 		"KeyWithoutID":      {root + "    keys:\n      - secret: SECRET", ":6: a key needs id and secret"},
-		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, limit, secret"},
+		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, limit, secret, session_token"},
 		"SecretOfTwoWords":  {root + "    keys:\n      - {id: AKIA1, secret: MY SECRET}", ":6: there has to be a secret without spaces"},
 		"KeyTwice":          {root + "    keys:\n      - {id: AKIA1, secret: SECRET}\n      - {id: AKIA1, secret: SECRET}", ":7: the id AKIA1 belongs to another"},
 		"DisabledIsNoFlag":  {root + "    keys:\n      - {id: AKIA1, secret: x, disabled: SECRET}", ":6: there has to be true or false here"},

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -106,6 +107,9 @@ func (a *App) policyOf(ctx context.Context, arn string) (admin.QueuePolicy, erro
 func (a *App) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)
 	id.Rate = a.config.rateOf(k)
+	if token := k.SessionToken.Reveal(); token != "" {
+		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.Owner.Expires, id)
+	}
 	return sigv4.NewKey(k.Secret.Reveal(), id)
 }
 
@@ -126,7 +130,9 @@ func (a *App) signatures() *sigv4.Verifier {
 		IsRegion: gateway.IsRegion,
 		Key: func(id string) *sigv4.Key {
 			k, err := a.keys.Key(id, time.Now())
-			if err != nil {
+			// The verifier refuses a session that has ended, with AWS's own error for that.
+			ended := errors.Is(err, keyring.ErrExpired) && k.SessionToken.Reveal() != ""
+			if err != nil && !ended {
 				return nil
 			}
 			return k.Prepared.(*sigv4.Key)
