@@ -145,6 +145,7 @@ func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.R
 	case p.InFlightLimit > 0:
 	case timeout == 0 && got.More && !want.More:
 	case mq.Redrive != nil && (got.More || !w.returnable(q, want.Messages)):
+	case got.More && !want.More && mq.Kind == engine.FIFO && w.holdsExpired(q): // one may lock a group
 	case got.More != want.More:
 		w.failf("more: %v, the model says %v", got.More, want.More)
 	}

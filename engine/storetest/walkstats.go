@@ -26,3 +26,9 @@ func (w *walk) checkStats(q *walkQueue) {
 func sameCounts(a, b engine.Counts) bool {
 	return a.Level() == b.Level() && a.Delayed == b.Delayed && a.Oldest.Equal(b.Oldest)
 }
+
+// holdsExpired reports whether the store has yet to remove expired messages of a queue
+// that the model has just settled.
+func (w *walk) holdsExpired(q *walkQueue) bool {
+	return w.e.statsOf(engine.StatsParams{Queue: q.real}).Queues[0].Bytes > w.model.world.queues[q.model].stats.Bytes
+}
