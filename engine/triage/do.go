@@ -13,8 +13,8 @@ import (
 //
 // It takes ActionEdit on the queue and ActionSend on each target. Choosing by values,
 // changing them and naming the target take ActionPeek too. It returns ErrNotConfirmed,
-// ErrTooLong, ErrTooManyTasks, MoveInProgress while the queue has a task, and NoTarget or
-// TargetOfOtherKind for a target that was named.
+// ErrTooLong, ErrTooManyTasks, MoveInProgress while the queue has a task, and NoTarget
+// or TargetOfOtherKind for a target that was named.
 func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Approval) (Plan, *Task, error) {
 	sorter, err := s.sorterFor(ctx, who, o)
 	if err != nil {
