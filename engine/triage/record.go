@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strconv"
 	"time"
@@ -47,13 +48,14 @@ func encode(v any) []byte {
 
 func decodeRecord(stored engine.Record) (record, error) {
 	r := record{key: stored.Key, version: stored.Version}
-	if json.Unmarshal(stored.Value, &r) != nil || r.LeftOut == nil || r.Held == nil || r.Kind != Resend && r.Kind != Delete {
+	if json.Unmarshal(stored.Value, &r) != nil || r.LeftOut == nil || r.Held == nil || r.Due.IsZero() || r.Kind != Resend && r.Kind != Delete {
 		return record{}, fmt.Errorf("the record %s/%s is no task", recordKind, stored.Key)
 	}
 	return r, nil
 }
 
-// load returns all tasks, the oldest first.
+// load returns all tasks, the oldest first. An unreadable record counts as a failed task
+// of no namespace: nobody sees it, and it stays until its key is needed.
 func (s *Service) load(ctx context.Context) ([]record, error) {
 	page, err := s.engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: maxTasks})
 	if err != nil {
@@ -62,7 +64,10 @@ func (s *Service) load(ctx context.Context) ([]record, error) {
 	all := make([]record, len(page))
 	for i, stored := range page {
 		if all[i], err = decodeRecord(stored); err != nil {
-			return nil, err
+			all[i] = record{Task: Task{State: Failed}, key: stored.Key, version: stored.Version}
+			if logged, _ := s.unreadable.Swap(stored.Key, stored.Version); logged != stored.Version {
+				s.log.Warn("a task cannot be read and is skipped; its remaining messages stay where they are", slog.Any("error", err))
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b record) int { return a.Started.Compare(b.Started) })
@@ -124,10 +129,20 @@ func (s *Service) insert(ctx context.Context, r *record) error {
 		case len(all) == maxTasks:
 			r.key, r.version = all[ended].key, all[ended].version
 		default:
-			r.key, r.version = strconv.Itoa(len(all)), 0
+			r.key, r.version = freeKey(all), 0
 		}
 		if err := s.put(ctx, r); !is(err, engine.RecordChanged) {
 			return err
+		}
+	}
+}
+
+// freeKey returns the lowest key that no task has.
+func freeKey(all []record) string {
+	for n := 0; ; n++ {
+		key := strconv.Itoa(n)
+		if !slices.ContainsFunc(all, func(r record) bool { return r.key == key }) {
+			return key
 		}
 	}
 }

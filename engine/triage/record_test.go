@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"testing"
+	"time"
 
 	"queues/engine"
 )
@@ -23,6 +24,25 @@ func TestStoredTaskLosesNothing(t *testing.T) {
 	if r, err := decodeRecord(engine.Record{Value: want}); err != nil || !bytes.Equal(encode(r), want) {
 		t.Errorf("want %s, got %s, %v", want, encode(r), err)
 	}
+}
+
+func TestUnreadableRecordsBlockNoTask(t *testing.T) {
+	inWorld(t, func(w *world) {
+		// Key 0 stays free: the first task fills that gap, the second replaces a bad record.
+		bad := []string{`{"kind":`, `{"kind":"newer"}`, `{"kind":"delete","state":"running","left_out":{},"held":{}}`}
+		for i, key := range numbered("%d", maxTasks)[1:] {
+			_, err := w.engine.PutRecord(w.t.Context(), engine.Record{Kind: recordKind, Key: key, Value: []byte(bad[i%len(bad)])})
+			w.check(err)
+		}
+		w.send("work", "a", "b", "c")
+		for range 2 {
+			w.kill("work")
+			w.wantTask("done, 3 of 3", w.after(time.Minute, w.start(resend(1))))
+		}
+		tasks, err := w.Tasks(w.t.Context(), operator, space, nil)
+		w.check(err)
+		w.equal("listed", 2, len(tasks))
+	})
 }
 
 func FuzzDecodeRecord(f *testing.F) {

@@ -40,10 +40,12 @@ type Service struct {
 	kicked   chan struct{}
 	// stalled has a stall for the id of each task whose last step failed on this node.
 	stalled sync.Map
-	ctx     context.Context
-	cancel  context.CancelFunc
-	started sync.Once
-	done    chan struct{}
+	// unreadable has the version of each bad record that was logged, by its key.
+	unreadable sync.Map
+	ctx        context.Context
+	cancel     context.CancelFunc
+	started    sync.Once
+	done       chan struct{}
 }
 
 // New returns a service. Tasks run from [Service.Start] on.
