@@ -186,7 +186,11 @@ type batch struct {
 	bytes int
 }
 
-func (b *batch) add(it item) { b.items, b.bytes = append(b.items, it), b.bytes+it.bytes }
+// add also counts the value that a change replaces, which stays in memory with the item.
+func (b *batch) add(it item) {
+	b.items = append(b.items, it)
+	b.bytes += it.bytes + len(it.change.Before)
+}
 
 func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }
 

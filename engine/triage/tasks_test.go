@@ -232,3 +232,25 @@ func TestLargestTaskFitsItsRecord(t *testing.T) {
 		w.equal("fits", true, len(encode(r)) < engine.MaxRecordBytes)
 	})
 }
+
+func TestLargeMessagesTakeSeveralCommits(t *testing.T) {
+	for name, o := range map[string]Order{
+		"delete": {Kind: Delete},
+		"resend": {Kind: Resend, To: named("large")},
+		"shrink": {Kind: Resend, To: named("large"), Set: &Set{"p", "small"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				o.Queue = named("large")
+				settings := engine.Settings{Retention: time.Hour, MaxMessageBytes: batchBytes}
+				_, err := w.engine.CreateQueue(w.t.Context(), root, engine.CreateQueueParams{Name: o.Queue, Settings: settings})
+				w.check(err)
+				for range 5 {
+					w.send("large", `{"p":"`+strings.Repeat("x", batchBytes/4)+`"}`)
+				}
+				w.wantTask("done, 5 of 5", w.after(time.Minute, w.start(o)))
+				w.equal("commits", int64(2), w.store.edits.Load())
+			})
+		})
+	}
+}
