@@ -23,7 +23,7 @@ const (
 	Held End = iota
 	// TimedOut passed its deadline.
 	TimedOut
-	// Released was given back by a change of visibility to zero.
+	// Released was given back by a change of visibility to zero, or by an operator.
 	Released
 	// DeletedLate passed its deadline, and a delete came after that.
 	DeletedLate
@@ -160,13 +160,26 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 		list = append(list, Receive{Who: who.Value(), Queue: r.queue, Number: int(r.number), At: timeOf(r.at), Until: timeOf(r.until), End: end})
 	})
 	slices.SortFunc(list, func(a, b Receive) int { return cmp.Or(a.At.Compare(b.At), a.Number-b.Number) })
-	// Somebody else may have released the message, an operator for example.
+	// The message may have been released through another node.
 	for i := 1; i < len(list); i++ {
 		if r := &list[i-1]; list[i].At.Before(r.Until) {
 			r.Until, r.End = list[i].At, Released
 		}
 	}
 	return list
+}
+
+// Release notes that an operator has ended the receive of a message that has this number.
+func (l *Log) Release(message engine.MessageID, number int) {
+	if l == nil {
+		return
+	}
+	now := l.clock.Now().UnixMilli()
+	l.receives.scan(func(r *receive, _ unique.Handle[Who]) {
+		if r.message == message && int(r.number) == number && r.until > now {
+			r.until, r.end = now, Released
+		}
+	})
 }
 
 // FailsAlone reports whether exactly one caller is behind the known receives from a queue

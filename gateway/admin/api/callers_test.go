@@ -48,3 +48,16 @@ func TestReceiverWhoAsksInVainIsSomebody(t *testing.T) {
 	e.clock.Advance(5 * time.Minute)
 	e.get("/api/queues/q.fifo").has("notice.code", "nobody_receives")
 }
+
+func TestReleaseByAnOperatorNeverBecomesATimeout(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.send("q", "a", "b")
+	e.witnessed("worker", engine.ActionReceive, "q", 2)
+	e.clock.Advance(5 * time.Second)
+	e.do("POST", "/api/queues/q/messages/1/release", nil).status(204)
+	e.clock.Advance(time.Minute)
+	e.get("/api/queues/q/messages/1").has("events.1.ended", "released", "events.1.held", 5)
+	e.get("/api/queues/q/messages/2").has("events.1.ended", "timed_out", "events.1.held", 30)
+}

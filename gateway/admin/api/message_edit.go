@@ -7,16 +7,29 @@ import (
 	"queues/engine"
 )
 
-func (a *API) deleteMessage(r *request) (any, error) { return nil, r.editAs(engine.EditRemove) }
-
-func (a *API) releaseMessage(r *request) (any, error) { return nil, r.editAs(engine.EditRelease) }
-
-func (r *request) editAs(op engine.EditOp) error {
+func (a *API) deleteMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err == nil {
-		_, err = r.editOne(g, engine.Edit{Op: op})
+		_, err = r.editOne(g, engine.Edit{Op: engine.EditRemove})
 	}
-	return err
+	return nil, err
+}
+
+func (a *API) releaseMessage(r *request) (any, error) {
+	g, err := r.open(engine.ActionEdit)
+	if err != nil {
+		return nil, err
+	}
+	// The time line must know which receive ends, and the next may begin at once.
+	// A caller who may not look still releases the message.
+	m, err := r.messageHead()
+	if err != nil && engine.ErrorCode(err) != engine.AccessDenied {
+		return nil, err
+	}
+	if _, err = r.editOne(g, engine.Edit{Op: engine.EditRelease}); err == nil && m != nil {
+		a.o.Calls.Release(m.ID, m.Receives)
+	}
+	return nil, err
 }
 
 func (a *API) deadLetterMessage(r *request) (any, error) {
@@ -74,13 +87,18 @@ func (a *API) resendMessage(r *request) (any, error) {
 	}{name.Name, resultOf(sent)}, err
 }
 
-// messageSource returns the queue that the dead letter in the path came from.
-func (r *request) messageSource() (none engine.QueueName, err error) {
+// messageHead returns the message in the path without its body.
+func (r *request) messageHead() (*engine.Peeked, error) {
 	g, err := r.api.engine.OpenToLook(r.ctx, r.who, r.queue())
 	if err != nil {
-		return none, err
+		return nil, err
 	}
-	m, err := r.message(g, 0)
+	return r.message(g, 0)
+}
+
+// messageSource returns the queue that the dead letter in the path came from.
+func (r *request) messageSource() (none engine.QueueName, err error) {
+	m, err := r.messageHead()
 	if err != nil {
 		return none, err
 	}

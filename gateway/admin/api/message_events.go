@@ -52,7 +52,7 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 		switch held := c.Until.Sub(c.At).Seconds(); {
 		case c.Number == m.Receives && m.State == engine.StateInFlight:
 		case c.End == calls.Held, c.Queue != g.ID && c.Until.After(m.Arrived):
-			e.Ended = "released" // by an operator or through another node
+			e.Ended = "released" // through another node, or made a dead letter by an operator
 		case c.End == calls.Released:
 			e.Ended, e.Held = "released", held
 		default:
