@@ -50,6 +50,7 @@ const (
 	rowBesidePurge  = "beside-purge"
 	rowBesideDelete = "beside-delete"
 	rowBesideExpiry = "beside-expiry"
+	rowBesideSearch = "beside-search"
 	rowBesideDrain  = "beside-drain"
 
 	rowConsoleClosed = "console-closed"
@@ -85,7 +86,7 @@ var cases = []benchCase{
 		(*bench).standingState,
 	},
 	{"checkpoints", []string{rowCheckpoint}, (*bench).checkpoints},
-	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, (*bench).neighbours},
+	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesideSearch, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, (*bench).neighbours},
 	{"idle long polls", []string{rowPollCPU, rowPollMemory}, (*bench).idlePolls},
 	{"wake-up of a long poll", []string{rowWakeUp}, (*bench).wakeUp},
 	{"start", []string{rowStart}, (*bench).start},

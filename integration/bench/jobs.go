@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"path/filepath"
 	"time"
 
@@ -42,10 +43,32 @@ var jobs = []job{
 			return err
 		}, nil
 	}},
+	{rowBesideSearch, "a search", searching},
 	{rowBesidePurge, "a purge", removing("PurgeQueue", nil)},
 	{rowBesideDelete, "a deletion", removing("DeleteQueue", nil)},
 	{rowBesideExpiry, "an expiry", removing("SetQueueAttributes", args{"Attributes": args{"MessageRetentionPeriod": "60"}})},
 	{rowBesideDrain, "a dead-letter drain", drain},
+}
+
+// searching looks through all bodies for a text that none has, as the console does.
+func searching(_ context.Context, v victim) (func(context.Context) error, error) {
+	return func(ctx context.Context) error {
+		scanned := 0
+		for after := "0"; after != ""; {
+			var step struct {
+				Scanned int
+				Next    string
+			}
+			if err := v.server.getAdmin(ctx, "/api/queues/"+path.Base(v.queue)+"/messages?find=no+such+text&after="+after, &step); err != nil {
+				return err
+			}
+			scanned, after = scanned+step.Scanned, step.Next
+		}
+		if scanned != v.n {
+			return fmt.Errorf("the search looked at %d messages, want %d", scanned, v.n)
+		}
+		return nil
+	}, nil
 }
 
 // removing is a job that begins with a request and ends when all messages have

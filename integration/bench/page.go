@@ -73,22 +73,27 @@ func (p *page) close() error {
 
 // get makes one request and returns the revision in its answer.
 func (p *page) get(ctx context.Context, path string) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.server.admin+path, nil)
+	var got struct{ Rev string }
+	err := p.server.getAdmin(ctx, path, &got)
+	return got.Rev, err
+}
+
+// getAdmin decodes the admin API's answer to a GET.
+func (p *process) getAdmin(ctx context.Context, path string, into any) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.admin+path, nil)
 	if err != nil {
-		return "", err
+		return err
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return "", err
+		return err
 	}
 	text, err := io.ReadAll(answer.Body)
 	if err = errors.Join(err, answer.Body.Close()); err != nil {
-		return "", err
+		return err
 	}
 	if answer.StatusCode != http.StatusOK {
-		return "", fmt.Errorf("GET %s: status %d: %s", path, answer.StatusCode, text)
+		return fmt.Errorf("GET %s: status %d: %s", path, answer.StatusCode, text)
 	}
-	var got struct{ Rev string }
-	err = json.Unmarshal(text, &got)
-	return got.Rev, err
+	return json.Unmarshal(text, into)
 }
