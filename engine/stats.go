@@ -63,6 +63,9 @@ type QueueStats struct {
 	Minutes []Minute
 }
 
+// Messages returns how many messages the queue holds.
+func (q *QueueStats) Messages() int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
+
 // KeptMinutes is how many full minutes a store keeps before the current one.
 const KeptMinutes = 60
 
@@ -114,12 +117,12 @@ type StatsResult struct {
 	Now time.Time
 }
 
-// Stats returns the figures of the queue.
-func (g Grant) Stats(ctx context.Context, minutes bool) (QueueStats, error) {
+// Stats returns the figures of the queue, without its minutes.
+func (g Grant) Stats(ctx context.Context) (QueueStats, error) {
 	if err := g.permits(ActionInspect); err != nil {
 		return QueueStats{}, err
 	}
-	res, err := g.engine.store.Stats(ctx, StatsParams{Queue: g.ID, Minutes: minutes})
+	res, err := g.engine.store.Stats(ctx, StatsParams{Queue: g.ID})
 	if err != nil {
 		return QueueStats{}, err
 	}

@@ -29,7 +29,7 @@ func TestStatsFollowTime(t *testing.T) {
 			if took, err := b.awaitChange(t.Context()); err != nil || took != want {
 				t.Fatalf("the change came after %v, %v; want %v", took, err, want)
 			}
-			s, err := b.to(engine.ActionInspect).Stats(t.Context(), false)
+			s, err := b.to(engine.ActionInspect).Stats(t.Context())
 			if err != nil || s.Counts.Visible != visible || s.Totals.Returned != returned || s.Totals.Expired != expired {
 				t.Fatalf("got %+v, %v; want %d visible, %d returned, %d expired", s, err, visible, returned, expired)
 			}
@@ -63,7 +63,7 @@ func TestAwaitChangeEnds(t *testing.T) {
 func TestStatsNeedPermission(t *testing.T) {
 	inBubble(t, engine.Options{Authorizer: separateAccounts{}}, func(t *testing.T, b *bubble) {
 		q := b.to(engine.ActionSend)
-		if _, err := q.Stats(t.Context(), false); err == nil {
+		if _, err := q.Stats(t.Context()); err == nil {
 			t.Error("the right to send gave the figures")
 		}
 		for account, want := range map[string]bool{who.Account: true, "111111111111": false} {

@@ -50,9 +50,6 @@ type Queue struct {
 	owner uint64
 }
 
-// Messages returns how many messages the queue holds.
-func (q *Queue) Messages() int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
-
 // FirstExpires returns when the oldest message expires; zero for none.
 func (q *Queue) FirstExpires() time.Time {
 	if q.Counts.Oldest.IsZero() {

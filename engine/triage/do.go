@@ -109,7 +109,7 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, sorter *s
 			return nil, err
 		}
 		if r.Of = expected; expected == 0 {
-			r.Of = plan.Count + max(0, size(stats)-plan.Scanned)
+			r.Of = plan.Count + max(0, stats.Messages()-plan.Scanned)
 		}
 		if err := s.openSources(ctx, sorter); err != nil {
 			return nil, err

@@ -48,10 +48,8 @@ type trial struct {
 	DeadDeparted int64  `json:"dead_departed"`
 }
 
-func size(q engine.QueueStats) int64 { return q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed }
-
 // departed counts the messages that have left a queue in any way.
-func departed(q engine.QueueStats) int64 { return q.Totals.Sent + q.Totals.DeadArrived - size(q) }
+func departed(q engine.QueueStats) int64 { return q.Totals.Sent + q.Totals.DeadArrived - q.Messages() }
 
 // vanished counts those that expired, or were purged or moved away.
 func vanished(q engine.QueueStats) int64 {
@@ -87,7 +85,7 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 		return t, nil
 	}
 	if err == nil {
-		q, err = dead.Stats(ctx, false)
+		q, err = dead.Stats(ctx)
 	}
 	if err != nil {
 		return t, err
@@ -126,7 +124,7 @@ func settledStats(ctx context.Context, g engine.Grant) (engine.QueueStats, error
 	if _, err := g.Counts(ctx); err != nil {
 		return engine.QueueStats{}, err
 	}
-	return g.Stats(ctx, false)
+	return g.Stats(ctx)
 }
 
 func (s *Service) howItLeft(ctx context.Context, target engine.Grant, t trial) (Outcome, error) {

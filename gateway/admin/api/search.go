@@ -62,8 +62,7 @@ func (r *request) messagesIn(g engine.Grant) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	c := res.Queues[0].Counts
-	return c.Visible + c.InFlight + c.Delayed, nil
+	return res.Queues[0].Messages(), nil
 }
 
 type (

@@ -110,7 +110,7 @@ func (a *API) updateQueue(r *request) (any, error) {
 			u.Tags[key] = *value
 		}
 	}
-	stats, err := g.Stats(r.ctx, false)
+	stats, err := g.Stats(r.ctx)
 	if err != nil {
 		return nil, err
 	}
