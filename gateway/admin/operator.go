@@ -47,10 +47,12 @@ func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 func (d *door) admit(x *gateway.Exchange) (code int, reason string) {
 	switch r := x.Request; {
 	case x.Caller.Identity() != nil:
-	case !d.knows(r.Host) && (d.o.Tokens == nil || isLocal(r) || !api.Owns(r.URL.Path)): // else the console asks to sign in
+	case !d.knows(r.Host) && (d.o.Tokens == nil || !api.Owns(r.URL.Path)): // else the console asks to sign in
 		return http.StatusForbidden, "the Host of the request is not a name of this server: use its address, or name it with --admin-host"
 	case d.o.Tokens != nil && !isLocal(r):
 		return http.StatusUnauthorized, "callers on other machines need a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\""
+	case !d.knows(r.Host):
+		return http.StatusUnauthorized, "the Host of the request is not a name of this server: send a token, or use its address"
 	}
 	return 0, ""
 }

@@ -22,10 +22,11 @@ func TestOtherSitesCannotEvenLook(t *testing.T) {
 	} {
 		e.do("GET", "/api/queues", nil, header[:]...).status(want)
 	}
-	for _, e := range []*env{e, setup{keys: true}.start(t)} {
+	// With keys the console must ask for a token, since that would help.
+	for want, e := range map[int]*env{403: e, 401: setup{keys: true}.start(t)} {
 		rebound := e.request("GET", "/api/queues", nil, "Sec-Fetch-Site", "same-origin")
 		rebound.Host = "evil.example:9325"
-		e.serve(rebound).fails(403, "forbidden")
+		e.serve(rebound).status(want)
 	}
 }
 
