@@ -95,12 +95,18 @@ metrics-test: ## test metrics, alert rules and dashboard with promtool (unpacks 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)
 
-.PHONY: console console-check
+.PHONY: console console-check console-test console-demo
 console: ## serve the console's sources over a running server, and reload when they change (ADMIN=http://127.0.0.1:9325)
 	cd gateway/admin/console && $(GO) run ./bundle -server $(or $(ADMIN),http://127.0.0.1:9325) $(ARGS)
 
 console-check: ## check the console's formatting and types, and run its unit tests; needs Node (ARGS=--write formats)
 	bash gateway/admin/console/check $(ARGS)
+
+console-test: build ## test the console in Chromium, which it installs as root (ARGS="-run Shop -screenshots")
+	GO="$(GO)" bash integration/console/run $(ARGS)
+
+console-demo: ## serve the console over a made-up shop whose queues are in trouble
+	$(GO) run ./integration/console/demo $(ARGS)
 
 cover: ## test coverage by package
 	$(GO) test -coverpkg=./... -coverprofile=$(COVERFILE) ./...

@@ -112,8 +112,7 @@ func (w *World) yesterday(ctx context.Context) error {
 			more = len(got) > 0
 		}
 	}
-	_ = Admin(ctx, http.MethodPatch, w.Console+"/api/queues/newsletter", `{"on_hold":true}`, nil)
-	return nil
+	return Admin(ctx, http.MethodPatch, w.Console+"/api/queues/newsletter", `{"on_hold":true}`, nil)
 }
 
 // lastHour plays whole minutes, which is cheap, and then short steps up to now.
@@ -140,7 +139,10 @@ func (w *World) step(ctx context.Context, span time.Duration) error {
 	for _, f := range w.flows {
 		errs = append(errs, f.step(ctx, w, w.minute(), span))
 	}
-	// This one is set up for the wrong region.
+	if w.minute() < -1 {
+		return errors.Join(errs...)
+	}
+	// This one has just been set up for the wrong region.
 	lost := Caller{Endpoint: w.Endpoint, Name: "reports", Region: "eu-west-1"}
 	if _, err := lost.Call(ctx, "GetQueueUrl", "", request.Args{"QueueName": "exports"}); !errors.Is(err, ErrRefused) {
 		errs = append(errs, err)

@@ -1,0 +1,111 @@
+//go:build browser
+
+package console
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine/keyring"
+)
+
+// guarded starts a server with access keys and some messages. It returns a token for
+// each list of actions.
+func guarded(t *testing.T, actions ...string) (s *process, keys string, tokens []keyring.Issued) {
+	t.Helper()
+	s = start(t, t.TempDir())
+	s.bury("jobs", `{"card":"top-secret","n":1}`, `{"card":"top-secret","n":2}`, `{"card":"top-secret","n":3}`)
+	s.send("jobs", `{"card":"top-secret"}`)
+	keys, policy := filepath.Join(t.TempDir(), "keys.yaml"), filepath.Join(t.TempDir(), "policy.yaml")
+	for i, list := range actions {
+		check(t, os.WriteFile(policy, []byte(`{Version: "2012-10-17", Statement: [{Effect: Allow, Resource: "*", Action: [`+list+`]}]}`), 0o600))
+		token, err := keyring.Issue(keys, keyring.Order{Account: "000000000000", Name: fmt.Sprint("user", i), Token: true, PolicyFile: policy, Now: time.Now()})
+		check(t, err)
+		tokens = append(tokens, token)
+	}
+	s.restart("--keys=" + keys)
+	return s, keys, tokens
+}
+
+const everything = `"sqs:*", "queue:Peek", "queue:Edit", "queue:Operate"`
+
+func (p *page) signIn(token keyring.Issued) {
+	p.t.Helper()
+	p.fill("textbox", "Token", token.Secret.Reveal())
+	eval[any](p, `() => { window.before = true }`)
+	p.click("button", "Sign in")
+	p.until("the page anew", `() => !window.before`)
+	p.has("button", "Sign out")
+}
+
+func TestReadOnly(t *testing.T) {
+	s, _, tokens := guarded(t, `"sqs:ListQueues", "sqs:GetQueueAttributes"`, everything)
+	message := s.pathOf("jobs", "oldest")
+	p := open(t, s.console, "/")
+	const changes = "Send.*|New queue|Purge|Put on hold|Edit.*|Delete.*|Duplicate|Resend.*|Choose.*|Keep for.*"
+	look := func(body string, values bool) {
+		for path, text := range map[string]string{"/": "jobs", "/wiring": "jobs-dlq", "/q/jobs": body, "/q/jobs-dlq": "never deleted.*" + body, message: body + ".*What happened"} {
+			p.visit(path)
+			p.see("change nothing", text)
+			if _, err := p.named("button", changes); !errors.Is(err, errAbsent) {
+				t.Errorf("%s offers a change: %v", path, err)
+			}
+			if !values && eval[bool](p, `() => document.body.outerHTML.includes('top-secret')`) {
+				t.Errorf("%s shows a value", path)
+			}
+		}
+		if got := p.fetch("POST", "/api/queues/jobs/purge", `{"confirm":"jobs"}`); got != 403 {
+			t.Errorf("a purge: got %d, want 403", got)
+		}
+	}
+
+	look("top-secret", true) // on the server's machine, without a token
+	p.click("button", "Sign in with a token")
+	p.audit()
+	p.signIn(tokens[0])
+	look("bytes.*card", false)
+	p.visit(message)
+	p.see("Values need the permission queue:Peek")
+	p.audit()
+
+	p.click("button", "Sign in with another token")
+	p.signIn(tokens[1])
+	p.has("button", changes)
+	p.click("button", "Delete")
+	p.click("button", `Delete it for good\?`)
+	p.see("Nothing is here")
+	p.click("button", "Sign out")
+	p.has("button", "Sign in with a token")
+}
+
+// The server does not know the name queues.test, so only a session lets the browser in.
+func TestSignIn(t *testing.T) {
+	s, keys, tokens := guarded(t, everything, everything)
+	p := open(t, strings.Replace(s.console, "127.0.0.1", "queues.test", 1), "/q/jobs")
+	p.fill("textbox", "Token", "wrong")
+	p.click("button", "Sign in")
+	p.see("The token is not accepted")
+	p.audit()
+	p.signIn(tokens[0])
+	p.see("top-secret")
+	p.click("button", "Export")
+	p.click("link", "Save as JSON lines")
+	if file := p.saved(); !strings.Contains(file, "top-secret") {
+		t.Errorf("saved %q, want the message", file)
+	}
+	if kept := eval[string](p, `() => JSON.stringify([document.cookie, localStorage, sessionStorage])`); strings.Contains(kept, tokens[0].ID) {
+		t.Errorf("a script can read %s", kept)
+	}
+
+	// The stale cookie does not stand in the way of the next token.
+	check(t, keyring.SetDisabled(keys, tokens[0].ID, true))
+	p.until("the session to end", `async () => !(await fetch('/api/server')).ok`)
+	p.visit("/q/jobs")
+	p.signIn(tokens[1])
+	p.see("top-secret")
+}

@@ -1,0 +1,104 @@
+//go:build browser
+
+package console
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+
+	"queues/integration/request"
+)
+
+func TestBodyOfOneMiB(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("large")
+	body := `{"exact":12345678901234567890.10,"items":[` + strings.Repeat(`{"sku":40001,"count":2},`, 43600) + `"the end"]}`
+	body += strings.Repeat(" ", 1<<20-len(body))
+	s.send("large", body)
+	p := open(t, s.console, s.pathOf("large", "oldest"))
+	p.see("The first 64 KB of 1,048,576 bytes", `12345678901234567890\.10`)
+	p.click("button", "Show all")
+	p.see("All 1,048,576 bytes")
+	p.seeNo("the end")
+	p.click("group", "Body")
+	p.press(input.End)
+	p.see("the end")
+	if n := eval[int](p, `() => document.querySelectorAll('*').length`); n > 3000 {
+		t.Errorf("the page has %d elements, want only the lines in sight", n)
+	}
+	p.click("button", "Save")
+	if got := p.saved(); got != body {
+		t.Errorf("saved %d bytes that are not the body", len(got))
+	}
+}
+
+// Whatever a sender can write is text on every view that shows it.
+func TestBodyThatIsAScript(t *testing.T) {
+	const attack = `</textarea><script>window.hit=1</script><img/src=//evil.test/x onerror=window.hit=1>`
+	const shown = `<script>window\.hit=1</script>`
+	s := start(t, t.TempDir())
+	field := func(i int) string {
+		return fmt.Sprintf(`{%q:%[1]q,"__proto__":{"hit":1},"url":"javascript:hit=%d"}`, attack, i)
+	}
+	s.bury("jobs", field(1), field(2), field(3))
+	s.Name = "<script>hit=1"
+	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls", "/q/jobs?send=jobs"}
+	for _, body := range []string{field(0), base64.StdEncoding.EncodeToString([]byte(attack)), `<svg xmlns="http://www.w3.org/2000/svg" onload="hit=1"><script>hit=1</script></svg>`, attack} {
+		s.call("SendMessage", "jobs", request.Args{
+			"MessageBody": body, "MessageGroupId": "<script>hit=1</script>",
+			"MessageAttributes": request.Args{"note": request.Args{"DataType": "String", "StringValue": attack}},
+		})
+		paths = append(paths, s.pathOf("jobs", "newest"))
+	}
+	p := open(t, s.console, "/")
+	for _, path := range paths {
+		p.visit(path)
+		switch {
+		case path == "/calls":
+			p.see(s.Name)
+		case strings.Contains(path, "/m/"):
+			p.see("Attributes.*" + shown)
+		default:
+			p.see(shown)
+		}
+		if eval[bool](p, `() => !!(window.hit || document.querySelector('body :is(img, script:not([src]), [onload], [href^="javascript"])'))`) {
+			t.Errorf("%s: the text became part of the page", path)
+		}
+	}
+
+	// Opened by its URL, the body is saved and not shown.
+	eval[any](p, `url => { location = url }`, strings.NewReplacer("/q/", "/api/queues/", "/m/", "/messages/").Replace(paths[len(paths)-1])+"/body")
+	if got := p.saved(); got != attack {
+		t.Errorf("saved %q, want the body", got)
+	}
+	if kept := eval[string](p, `() => JSON.stringify([localStorage, sessionStorage])`); strings.Contains(kept, "hit") {
+		t.Errorf("the browser keeps a message: %s", kept)
+	}
+}
+
+// The policy stops what a fault in the console would let through, and the watch over
+// every page of these tests notices it.
+func TestContentSecurityPolicy(t *testing.T) {
+	p := open(t, start(t, t.TempDir()).console, "/")
+	for attempt, want := range map[string]string{
+		`document.body.innerHTML = '<b>markup</b>'`:         "TrustedHTML",
+		`document.body.setAttribute('style', 'color: red')`: "style-src",
+		`await fetch('http://evil.test/')`:                  "connect-src",
+	} {
+		eval[any](p, `async () => { try { `+attempt+` } catch {} }`)
+		eventually(t, func() error {
+			if !slices.ContainsFunc(p.take(&p.faults), func(f string) bool { return strings.Contains(f, want) }) {
+				return errors.New("no violation is reported for " + attempt)
+			}
+			return nil
+		})
+	}
+	p.visit("/") // one violation may have several reports
+	p.take(&p.faults)
+}

@@ -1,0 +1,96 @@
+//go:build browser
+
+package console
+
+import (
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+
+	"queues/integration/console/world"
+)
+
+func TestKeysAlone(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.bury("payments", world.Payment(1, "a"), world.Payment(2, "a"), world.Payment(3, "a"), world.Payment(4, "a"))
+	s.create("emails")
+	s.send("emails", "to anna", "to ben")
+	p := open(t, s.console, "/")
+
+	p.run("Pages", func(_ *testing.T, p *page) {
+		for _, to := range []struct {
+			key     input.Key
+			heading string
+		}{{'d', "4 dead letters"}, {'w', "Who sends.*"}, {'c', ".*calls.*"}, {'o', "Both queues keep up|No queue needs you"}} {
+			p.press('g', to.key)
+			p.hasFocus("heading", to.heading)
+		}
+		p.press('f', 'l', 's') // single keys do nothing while one types
+		p.seeNo("payments")
+		p.has("button", "Live")
+		p.press(input.ArrowDown, input.Enter)
+		p.hasFocus("heading", "emails")
+	})
+	p.run("Read", func(_ *testing.T, p *page) {
+		p.visit("/")
+		p.press('/')
+		p.hasFocus("textbox", "Go to")
+		p.press('e', 'm', input.Enter)
+		p.see("to ben")
+		p.press('j', input.Enter)
+		p.see("Body.*7 bytes")
+		p.press('j')
+		p.see("Body.*6 bytes")
+		p.press(input.Escape)
+		p.hasFocus("link", "to ben")
+	})
+	p.run("MakeAndSend", func(t *testing.T, p *page) {
+		p.visit("/")
+		p.tabTo("button", "New queue")
+		p.press(input.Enter)
+		p.hasFocus("textbox", "Name")
+		p.press(input.Escape)
+		p.hasFocus("button", "New queue")
+		p.press(input.Enter)
+		p.hasFocus("textbox", "Name")
+		p.press('j', 'o', 'b', 's', input.Enter)
+		p.hasFocus("heading", "jobs")
+		p.press('s')
+		p.hasFocus("textbox", "Body")
+		p.write("typed by hand")
+		p.see(`\b13 of `)
+		p.control(input.Enter)
+		p.has("link", "typed by hand")
+		p.tabTo("button", "Put on hold")
+		p.press(input.Space)
+		p.see("It is on hold")
+		if got := s.in(t).receive("jobs", 1, 0); len(got) > 0 {
+			t.Errorf("got %v from a queue on hold", got)
+		}
+	})
+	p.run("Resend", func(t *testing.T, p *page) {
+		p.visit("/q/payments-dlq")
+		p.see("A-58220")
+		p.press('j', 'x', 'j', 'j')
+		check(t, p.tab.KeyActions().Press(input.ShiftLeft).Type('X').Do())
+		p.see("3 chosen", "3 go back to payments")
+		p.press('r')
+		p.hasFocus("button", "Try one first")
+		p.tabTo("button", "Resend 3")
+		p.press(input.Enter)
+		s.in(t).awaitCount("payments", 3)
+		p.hasFocus("heading", "1 dead letter")
+	})
+	p.run("SwitchedOff", func(_ *testing.T, p *page) {
+		p.visit("/")
+		p.press('l')
+		p.has("button", "Still")
+		p.press('?')
+		p.tabTo("checkbox", "Single keys work.*")
+		p.press(input.Space, input.Escape)
+		p.visit("/")
+		p.press('l', 'g', 'd')
+		p.has("button", "Live")
+		p.until("the first page", `() => location.pathname === '/'`)
+	})
+}

@@ -1,0 +1,89 @@
+//go:build browser
+
+package console
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-rod/rod/lib/input"
+
+	"queues/integration/console/world"
+)
+
+// aws runs the AWS CLI against the server.
+func (c client) aws(args ...string) {
+	c.t.Helper()
+	cmd := exec.CommandContext(c.t.Context(), "aws", append([]string{"--endpoint-url", c.Endpoint, "sqs"}, args...)...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") })
+	cmd.Env = append(cmd.Env, "AWS_ACCESS_KEY_ID=laptop", "AWS_SECRET_ACCESS_KEY=any", "AWS_DEFAULT_REGION=us-east-1",
+		"AWS_CONFIG_FILE="+os.DevNull, "no_proxy=127.0.0.1")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		c.t.Fatalf("aws %q: %v: %s", args, err, out)
+	}
+}
+
+func TestSentByCLIShowsWithinASecond(t *testing.T) {
+	s := start(t, t.TempDir())
+	p := open(t, s.console, "/")
+	p.see("Send the first message", s.Endpoint[strings.LastIndex(s.Endpoint, ":"):])
+	p.audit()
+	s.create("jobs")
+	p.click("link", "jobs")
+	p.see("Nothing is here")
+
+	var took []time.Duration
+	for i := range 3 {
+		body := fmt.Sprint("resize image ", i)
+		eval[any](p, `text => { window.shown = new Promise(done => new MutationObserver(() => document.body.innerText.includes(text) && done(Date.now()))
+			.observe(document.body, { subtree: true, childList: true, characterData: true })) }`, body)
+		s.aws("send-message", "--queue-url", s.Endpoint+"/000000000000/jobs", "--message-body", body)
+		p.see(body)
+		var list struct{ Messages []struct{ Sent time.Time } }
+		s.admin("GET", "/queues/jobs/messages", "", &list)
+		took = append(took, time.UnixMilli(eval[int64](p, `() => shown`)).Sub(list.Messages[i].Sent))
+	}
+	t.Logf("from the send to the page: %v", took)
+	// The median, since a busy machine may hold up any one.
+	if slices.Sort(took); took[1] > time.Second {
+		t.Errorf("got %v, want a second at most", took)
+	}
+
+	// A consumer that is faster than the page hides nothing from it.
+	s.send("jobs", "gone at once")
+	check(t, s.Delete(t.Context(), "jobs", s.receive("jobs", 4, 60)))
+	p.see("All 0", "gone at once")
+}
+
+func TestLookingChangesNothing(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs-dlq")
+	s.create("jobs", "RedrivePolicy", world.Redrive("jobs-dlq", 1))
+	takeOne(s.client, "jobs")
+	bodies := []string{"first", "second", "third"}
+	s.send("jobs", bodies...)
+	path := s.pathOf("jobs", "oldest")
+	p := open(t, s.console, path)
+	p.see("is the next", "third")
+	for range 100 {
+		p.press(input.KeyJ)
+		p.see("1 is ahead of it")
+		p.press(input.KeyK)
+		p.see("is the next")
+	}
+	look := "GET /api/queues/jobs/messages/" + path[strings.LastIndex(path, "/")+1:]
+	if n := len(slices.DeleteFunc(p.take(&p.requests), func(r string) bool { return r != look })); n < 100 {
+		t.Fatalf("the page asked for the message %d times, want 100", n)
+	}
+	for _, want := range bodies {
+		if got := s.receive("jobs", 1, 600); len(got) != 1 || got[0].Body != want || got[0].Attributes.Receives != 1 {
+			t.Errorf("the next receiver got %+v, want the first receive of %q", got, want)
+		}
+	}
+	p.see("It is in flight", "Received, 1 of 1")
+}

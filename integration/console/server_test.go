@@ -1,0 +1,165 @@
+//go:build browser
+
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/integration/console/world"
+	"queues/integration/request"
+)
+
+const anyPort = "127.0.0.1:0"
+
+// client calls a server from outside the browser. An error fails the test.
+type client struct {
+	t *testing.T
+	world.Caller
+	console string
+}
+
+// inProcess starts an empty server whose clock runs, and can be moved.
+func inProcess(t *testing.T) (client, *world.Server) {
+	t.Helper()
+	s, err := world.Serve(app.Config{Listen: anyPort, Admin: anyPort}, time.Now())
+	check(t, err)
+	t.Cleanup(func() { check(t, s.Close()) })
+	s.RunClock()
+	return client{t, s.As("worker"), s.Console}, s
+}
+
+// process is the built server.
+type process struct {
+	client
+	data string
+	pid  int
+	kill func()
+}
+
+// start runs the built server over a data folder.
+func start(t *testing.T, data string, args ...string) *process {
+	t.Helper()
+	cmd := exec.Command(*binary, append([]string{"serve", "--log-format=json", "--data=" + data}, args...)...)
+	cmd.Env = []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}
+	line, kill, err := launch(cmd, `"msg":"serving"`)
+	t.Cleanup(kill)
+	check(t, err)
+	var at struct{ Listen, Admin string }
+	check(t, json.Unmarshal([]byte(line), &at))
+	return &process{client{t, world.Caller{Endpoint: "http://" + at.Listen, Name: "worker"}, "http://" + at.Admin}, data, cmd.Process.Pid, kill}
+}
+
+// restart kills the server, and starts it again with the same data and console.
+func (s *process) restart(args ...string) {
+	s.t.Helper()
+	s.kill()
+	*s = *start(s.t, s.data, append(args, "--admin="+strings.TrimPrefix(s.console, "http://"))...)
+}
+
+// in returns the client for a subtest.
+func (c client) in(t *testing.T) client { c.t = t; return c }
+
+func (c client) call(action, queue string, in request.Args) world.Answer {
+	c.t.Helper()
+	out, err := c.Call(c.t.Context(), action, queue, in)
+	check(c.t, err)
+	return out
+}
+
+// create makes a queue. Attributes are names and values in turn.
+func (c client) create(queue string, attributes ...string) {
+	c.t.Helper()
+	all := map[string]string{}
+	if strings.HasSuffix(queue, ".fifo") {
+		all["FifoQueue"], all["ContentBasedDeduplication"] = "true", "true"
+	}
+	for i := 0; i < len(attributes); i += 2 {
+		all[attributes[i]] = attributes[i+1]
+	}
+	c.call("CreateQueue", "", request.Args{"QueueName": queue, "Attributes": all})
+}
+
+func (c client) send(queue string, bodies ...string) {
+	c.t.Helper()
+	c.sendInGroup(queue, "", bodies...)
+}
+
+func (c client) sendInGroup(queue, group string, bodies ...string) {
+	c.t.Helper()
+	entries := make([]request.Args, len(bodies))
+	for i, body := range bodies {
+		if entries[i] = (request.Args{"MessageBody": body}); group != "" {
+			entries[i]["MessageGroupId"] = group
+		}
+	}
+	check(c.t, c.Batch(c.t.Context(), "SendMessageBatch", queue, entries))
+}
+
+// receive receives up to n messages, and hides them for so many seconds.
+func (c client) receive(queue string, n, seconds int) (all []world.Message) {
+	c.t.Helper()
+	for len(all) < n {
+		got, err := c.Receive(c.t.Context(), queue, min(10, n-len(all)), seconds)
+		if check(c.t, err); len(got) == 0 {
+			break
+		}
+		all = append(all, got...)
+	}
+	return all
+}
+
+// bury makes a queue, and dead letters of it in QUEUE-dlq.
+func (c client) bury(queue string, bodies ...string) {
+	c.t.Helper()
+	c.create(queue + "-dlq")
+	c.create(queue, "RedrivePolicy", world.Redrive(queue+"-dlq", 1))
+	c.send(queue, bodies...)
+	for c.count(queue) > 0 {
+		c.receive(queue, len(bodies), 0)
+	}
+}
+
+func (c client) admin(method, path, body string, out any) {
+	c.t.Helper()
+	check(c.t, world.Admin(c.t.Context(), method, c.console+"/api"+path, body, out))
+}
+
+// count returns how many messages wait or are in flight.
+func (c client) count(queue string) (sum int) {
+	c.t.Helper()
+	names := []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible"}
+	for _, value := range c.call("GetQueueAttributes", queue, request.Args{"AttributeNames": names}).Attributes {
+		n, err := strconv.Atoi(value)
+		check(c.t, err)
+		sum += n
+	}
+	return sum
+}
+
+// awaitCount waits until a queue has so many messages.
+func (c client) awaitCount(queue string, want int) {
+	c.t.Helper()
+	eventually(c.t, func() error {
+		if got := c.count(queue); got != want {
+			return fmt.Errorf("%s has %d messages, want %d", queue, got, want)
+		}
+		return nil
+	})
+}
+
+// pathOf returns the console's path of a queue's "oldest" or "newest" message.
+func (c client) pathOf(queue, order string) string {
+	c.t.Helper()
+	var list struct{ Messages []struct{ ID string } }
+	if c.admin("GET", "/queues/"+queue+"/messages?limit=1&order="+order, "", &list); len(list.Messages) == 0 {
+		c.t.Fatalf("%s has no messages", queue)
+	}
+	return "/q/" + queue + "/m/" + list.Messages[0].ID
+}

@@ -1,0 +1,102 @@
+//go:build browser
+
+package console
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"path/filepath"
+	"testing"
+
+	"queues/cmd/queues/app"
+	"queues/integration/console/world"
+)
+
+var screenshots = flag.Bool("screenshots", false, "write the README's screenshots into the repository")
+
+// TestShop has all that needs the made-up shop, which takes long to set up. The repairs
+// come last, since they change it.
+func TestShop(t *testing.T) {
+	w, err := world.New(t.Context(), app.Config{Listen: anyPort, Admin: anyPort})
+	check(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan error)
+	go func() { ended <- w.Live(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		check(t, errors.Join(<-ended, w.Close()))
+	})
+	c := client{t, w.As("test"), w.Console}
+	p := open(t, w.Console, "/")
+	p.run("Screenshots", takeScreenshots)
+	p.run("Views", auditViews)
+
+	// Each repair begins on the first page.
+	repair := func(name string, steps func(*page, client)) {
+		p.run("Repair/"+name, func(t *testing.T, p *page) {
+			p.visit("/")
+			steps(p, c.in(t))
+			if t.Logf("%d clicks", p.clicks); p.clicks > 6 {
+				t.Error("want 6 clicks at most")
+			}
+		})
+	}
+	repair("FailingConsumer", func(p *page, c client) {
+		p.see(`Messages fail: \d+ of the last \d+ receives ended by timeout`)
+		p.click("link", "Triage 412")
+		p.see("405 share provider stripe-eu")
+		p.click("checkbox", "stripe-eu 405")
+		p.see("payments still fails")
+		p.fill("textbox", "New value", "stripe-eu-2")
+		p.see("405 bodies change")
+		p.click("button", "Try one first")
+		p.see("It works")
+		p.click("button", "Resend the other 404")
+		p.see(`\d+ of 404 moved`)
+		c.awaitCount("payments-dlq", 7)
+	})
+	repair("BlockedGroup", func(p *page, c client) {
+		p.see("One group stands still: the first message of customer-8841")
+		p.click("link", "See message")
+		p.see(`"address": null`, "orders-worker", "and the group goes on")
+		p.click("button", "Move to dead letters")
+		p.see("Moved to orders-dlq.fifo")
+		c.awaitCount("orders-dlq.fifo", 4)
+		c.awaitCount("orders.fifo", 0)
+		p.seeNo("stands still")
+	})
+	repair("NobodyReceives", func(p *page, _ client) {
+		p.see("Nobody receives: the last receive was at")
+		p.click("link", "Open")
+		p.see(`Start resize-worker at 10\.0\.\d+\.\d+ again`, "expires in 3 d")
+		p.click("button", "Keep for 14 days")
+		p.click("button", "Save 1 change")
+		p.see("expires in 13 d")
+		w.Mend() // a console can name the program, but not start it
+		p.seeNo("Nobody receives")
+	})
+}
+
+func takeScreenshots(t *testing.T, p *page) {
+	folder := t.TempDir()
+	if *screenshots {
+		folder = "../../cmd/queues/guide/pictures"
+	}
+	defer p.resize(1440, 900, 1)
+	take := func(name string, width, height int) {
+		p.resize(width, height, 2)
+		eval[any](p, `async () => { document.activeElement.blur(); scrollTo(0, 0); await document.fonts.ready }`)
+		p.screenshot(filepath.Join(folder, name+".png"))
+	}
+	p.see("3 queues need you", "17 others are well")
+	take("queues", 1280, 568)
+	p.visit("/q/payments-dlq?where=provider%3Dstripe-eu")
+	p.fill("textbox", "New value", "stripe-eu-2")
+	p.see("405 bodies change", "share provider")
+	take("dead-letters", 1440, 688)
+	p.visit("/")
+	p.click("link", "See message")
+	p.see("What happened")
+	take("message", 1440, 800)
+}

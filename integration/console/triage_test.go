@@ -1,0 +1,107 @@
+//go:build browser
+
+package console
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+	"github.com/google/go-cmp/cmp"
+
+	"queues/integration/console/world"
+)
+
+func sortedBodies(messages []world.Message) (bodies []string) {
+	for _, m := range messages {
+		bodies = append(bodies, m.Body)
+	}
+	slices.Sort(bodies)
+	return bodies
+}
+
+// 405 of 412 dead letters are found by what they share. One is tried, the rest is resent,
+// and none is lost or doubled although the server is killed in the middle.
+func TestResendThroughAKill(t *testing.T) {
+	s := start(t, t.TempDir())
+	var letters, resent, kept []string
+	for i := range 412 {
+		if i%60 == 30 {
+			letters, kept = append(letters, world.Payment(i, "adyen")), append(kept, world.Payment(i, "adyen"))
+		} else {
+			letters, resent = append(letters, world.Payment(i, "stripe-eu")), append(resent, world.Payment(i, "stripe-eu-2"))
+		}
+	}
+	s.bury("payments", letters...)
+
+	p := open(t, s.console, "/dead")
+	p.click("link", "payments-dlq")
+	p.see("412 dead letters")
+	p.click("checkbox", "stripe-eu 405")
+	p.fill("textbox", "New value", "stripe-eu-2")
+	p.see("405 chosen", "405 go back to payments", `405 bodies change: ?− "provider": ?"stripe-eu" ?\+ "provider": ?"stripe-eu-2"`)
+	if n := s.count("payments"); n != 0 {
+		t.Fatalf("the dry run moved %d", n)
+	}
+
+	p.click("button", "Try one first")
+	p.see("One waits in payments")
+	got := s.receive("payments", 10, 600)
+	p.see("One is in flight in payments")
+	check(t, s.Delete(t.Context(), "payments", got))
+	p.see("It works")
+
+	p.click("button", "Resend the other 404")
+	moved := 0
+	eventually(t, func() error {
+		if moved = s.count("payments"); moved < 100 {
+			return errors.New("the task does not get on")
+		}
+		return nil
+	})
+	s.kill()
+	if t.Logf("killed after %d of 404", moved); moved == 404 {
+		t.Fatal("the kill came too late")
+	}
+	p.see("No answer since", `\d+ dead letters`)
+	s.restart()
+	p.see("404 of 404 moved", `\b7 dead letters`)
+	p.seeNo("No answer since")
+
+	if diff := cmp.Diff(slices.Sorted(slices.Values(resent)), sortedBodies(append(got, s.receive("payments", 1000, 600)...))); diff != "" {
+		t.Errorf("resent (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(slices.Sorted(slices.Values(kept)), sortedBodies(s.receive("payments-dlq", 1000, 600))); diff != "" {
+		t.Errorf("kept (-want +got):\n%s", diff)
+	}
+}
+
+func TestPurgeNeedsTheName(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	s.send("jobs", "one", "two", "three")
+	p := open(t, s.console, "/q/jobs")
+	p.click("button", "Purge")
+	p.fill("textbox", "Type jobs to confirm", "job")
+	p.ask("button", "Delete 3", `() => { if (!this.disabled) throw 'it is enabled' }`)
+	p.press(input.Enter)
+	p.control(input.Enter)
+	for _, body := range []string{``, `{}`, `{"confirm":""}`, `{"confirm":"job"}`, `{"confirm":"JOBS"}`} {
+		if got := p.fetch("POST", "/api/queues/jobs/purge", body); got != 400 {
+			t.Errorf("a purge with %q past the dialog: got %d, want 400", body, got)
+		}
+	}
+	if n := s.count("jobs"); n != 3 {
+		t.Fatalf("%d messages are left, want 3", n)
+	}
+
+	p.write("s")
+	p.click("button", "Delete 3")
+	p.see("Purged jobs", "Nothing is here")
+	s.awaitCount("jobs", 0)
+	if file := p.saved(); strings.Count(file, "\n") != 3 || !strings.Contains(file, `"three"`) {
+		t.Errorf("saved %q, want the three messages", file)
+	}
+}

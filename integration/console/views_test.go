@@ -1,0 +1,60 @@
+//go:build browser
+
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+)
+
+// views are the pages and dialogs of the shop. Those for signing in and the first run are
+// audited in their own tests.
+var views = []struct {
+	name, path string
+	// clicks lead from the path to the view, each as "role name".
+	clicks []string
+	// text shows that the view is complete.
+	text string
+}{
+	{"Queues", "/", nil, "3 queues need you"},
+	{"Queue", "/q/payments", nil, "have provider stripe-eu.*came back.*order A-.*payments-worker"},
+	{"QueueOnHold", "/q/newsletter?find=reader4001", nil, "It is on hold.*reader40019"},
+	{"NoQueue", "/q/nothing", nil, "There is no queue nothing"},
+	{"Message", "/", []string{"link See message"}, "What happened.*Received, 4 of 5"},
+	{"DeadLetters", "/dead", nil, "436 dead letters"},
+	{"Letter", "/q/webhooks-out-dlq", nil, "What they share.*came from.*Edit and resend"},
+	{"Resend", "/q/payments-dlq?where=provider%3Dadyen", nil, "came from.*This would happen"},
+	{"Wiring", "/wiring", nil, "Make returns-dlq.*payments-worker"},
+	{"Calls", "/calls?find=exports", nil, "signed for eu-west-1"},
+	{"Call", "/calls?show=errors", []string{"link GetQueueUrl"}, "Region eu-west-1"},
+	{"Send", "/dead?send=orders.fifo", []string{"button Add an attribute"}, "Deduplication id.*Attribute.*Copy as AWS CLI"},
+	{"NewQueue", "/dead?new=1", nil, "Also make"},
+	{"Settings", "/q/image-resize?state=delayed", []string{"button Keep for 14 days"}, "This would happen"},
+	{"Keys", "/dead", []string{"button Keys"}, "Single keys work"},
+	{"GoTo", "/dead", []string{"button Go to a queue or a message"}, "payments image-resize"},
+	{"Purge", "/q/jordan-test", []string{"button Purge"}, "to confirm"},
+	{"DeleteQueue", "/dead?settings=jordan-test", []string{"button Delete the queue"}, "to confirm"},
+	{"DeleteChosen", "/q/emails-dlq", []string{"checkbox Choose all 2", "button Delete"}, "Delete 2 dead letters"},
+	{"EditAndResend", "/q/emails-dlq", []string{"button Edit and resend"}, "when the new message is stored"},
+	{"Export", "/q/emails-dlq", []string{"button Export"}, "Save as CSV"},
+}
+
+func auditViews(_ *testing.T, p *page) {
+	for _, v := range views {
+		p.run(v.name, func(_ *testing.T, p *page) {
+			p.visit(v.path)
+			// Axe takes seconds, and misjudges rows that leave meanwhile.
+			if !strings.HasPrefix(v.path, "/dead") {
+				p.press(input.KeyL)
+			}
+			for _, click := range v.clicks {
+				role, name, _ := strings.Cut(click, " ")
+				p.click(role, name)
+			}
+			p.see(v.text)
+			p.audit()
+		})
+	}
+}

@@ -1,0 +1,118 @@
+//go:build browser
+
+package console
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"queues/integration/console/world"
+	"queues/integration/request"
+)
+
+// Each reason is brought about, and read. TestScale has the in-flight limit, which takes
+// 120,000 messages.
+func TestWhyIsItNotDelivered(t *testing.T) {
+	c, s := inProcess(t)
+	c.create("dead")
+	p := open(t, s.Console, "/")
+	for _, test := range []struct {
+		queue      string
+		attributes []string
+		group      string
+		// before runs before the message is sent, and after when it is there.
+		before, after func(c client, queue string)
+		want          string
+		// then goes on from the reason.
+		then func(p *page)
+	}{
+		{
+			queue: "Expired", attributes: []string{"MessageRetentionPeriod", "600"},
+			after: func(client, string) { s.Clock.Advance(11 * time.Minute) },
+			want:  "It is not in Expired any more.*expired",
+		},
+		{
+			queue: "Purged",
+			after: func(c client, q string) { c.call("PurgeQueue", q, request.Args{}) },
+			want:  "It is not in Purged any more.*purged",
+		},
+		{
+			queue: "OnHold", attributes: []string{"DelaySeconds", "900"}, // the first reason wins
+			after: func(c client, q string) { c.admin("PATCH", "/queues/"+q, `{"on_hold":true}`, nil) },
+			want:  "The queue is on hold",
+		},
+		{queue: "Delayed", attributes: []string{"DelaySeconds", "900"}, want: `It is delayed for 1\d min more, until .{0,12}\d\d:\d\d`},
+		{
+			queue: "InFlight", attributes: []string{"RedrivePolicy", world.Redrive("dead", 3)},
+			after: func(c client, q string) { c.receive(q, 1, 900) },
+			want:  `It is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
+			then:  func(p *page) { p.click("button", "Release now"); p.see("It can be received now") },
+		},
+		{
+			queue: "BehindItsGroup.fifo", group: "anna",
+			before: func(c client, q string) { c.sendInGroup(q, "anna", "head"); c.receive(q, 1, 900) },
+			want:   "Its group anna waits for an earlier message",
+			then:   func(p *page) { p.click("link", "See that message"); p.see("It is in flight") },
+		},
+		{
+			queue: "NextReceiveMovesIt", attributes: []string{"RedrivePolicy", world.Redrive("dead", 1)},
+			after: func(c client, q string) { c.receive(q, 1, 0) },
+			want:  "It was received once, as often as allowed: the next receive moves it to dead",
+		},
+		{queue: "NobodyEverAsked", want: "Nobody has .* yet"},
+		{
+			queue:  "NobodyAsks",
+			before: takeOne,
+			after:  func(client, string) { s.Clock.Advance(12 * time.Minute) },
+			want:   `Nobody .* at .*, 1\d min ago`,
+		},
+		{
+			queue: "AfterAllOthers", attributes: []string{"RedrivePolicy", world.Redrive("dead", 10)},
+			after: func(c client, q string) { c.receive(q, 3, 0) },
+			want:  "It can be received now, but after all others",
+		},
+		{
+			queue: "NoisyGroup", group: "loud",
+			before: func(c client, q string) {
+				c.sendInGroup(q, "loud", slices.Repeat([]string{"noise"}, 40)...)
+				c.receive(q, 40, 900)
+			},
+			want: "It can be received now, but after other groups: loud",
+		},
+		{queue: "Next", before: takeOne, want: "It can be received now, and is the next"},
+		{queue: "SomeAhead", before: ahead(7), want: "It can be received now. 7 are ahead"},
+		{queue: "ManyAhead", before: ahead(1001), want: "It can be received now. More than 1,000 are ahead"},
+	} {
+		p.run(test.queue, func(t *testing.T, p *page) {
+			c := c.in(t)
+			c.create(test.queue, test.attributes...)
+			if test.before != nil {
+				test.before(c, test.queue)
+			}
+			c.sendInGroup(test.queue, test.group, "the one")
+			path := c.pathOf(test.queue, "newest")
+			if test.after != nil {
+				test.after(c, test.queue)
+			}
+			p.visit(path)
+			p.see(`Why is it not delivered\? ` + test.want)
+			if test.then != nil {
+				test.then(p)
+			}
+		})
+	}
+}
+
+// takeOne gives a queue a receiver, and leaves it empty.
+func takeOne(c client, queue string) {
+	c.send(queue, "done")
+	check(c.t, c.Delete(c.t.Context(), queue, c.receive(queue, 1, 60)))
+}
+
+func ahead(n int) func(client, string) {
+	return func(c client, queue string) {
+		takeOne(c, queue)
+		c.send(queue, slices.Repeat([]string{"earlier"}, n)...)
+	}
+}
