@@ -27,6 +27,8 @@ type Filter struct {
 	Where map[string][]string `json:"where,omitempty"`
 	// Sequences are at most [engine.MaxPeek] messages by their numbers.
 	Sequences []uint64 `json:"sequences,omitempty"`
+	// Except are the numbers of messages that are never chosen.
+	Except []uint64 `json:"except,omitempty"`
 }
 
 // minID keeps a short text such as "42" from finding random ids.
@@ -53,7 +55,8 @@ func (f Filter) compile() matcher {
 }
 
 func (f *matcher) matches(m *engine.Peeked) bool {
-	return (len(f.From) == 0 || slices.Contains(f.From, m.Source.Name)) &&
+	return !slices.Contains(f.Except, m.Sequence) &&
+		(len(f.From) == 0 || slices.Contains(f.From, m.Source.Name)) &&
 		(f.Text == "" || f.hasText(m)) &&
 		(len(f.Where) == 0 || f.hasFields(m))
 }

@@ -21,6 +21,8 @@ type selection struct {
 	State string   `json:"state"`
 	From  []string `json:"from"`
 	Where []string `json:"where"`
+	// Except narrows a choice. Alone it makes none.
+	Except []string `json:"except"`
 }
 
 func (s *selection) empty() bool {
@@ -30,7 +32,7 @@ func (s *selection) empty() bool {
 // filter returns the filter in the query.
 func (r *request) filter() (search.Filter, error) {
 	q := r.query
-	return (&selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"]}).filter()
+	return (&selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]}).filter()
 }
 
 func (s *selection) filter() (search.Filter, error) {
@@ -41,6 +43,8 @@ func (s *selection) filter() (search.Filter, error) {
 		return f, invalid("The state must be waiting, in_flight or delayed.")
 	case s.IDs != nil && len(s.IDs) == 0, len(s.IDs) > engine.MaxPeek:
 		return f, invalid("Give 1 to %d ids, or choose by a filter.", engine.MaxPeek)
+	case len(s.Except) > engine.MaxPeek:
+		return f, invalid("At most %d messages can be left out by their ids.", engine.MaxPeek)
 	case len(s.Find) > maxFindBytes, len(s.From)+len(s.Where) > maxConditions:
 		return f, invalid("A filter takes %d bytes to find and %d conditions at most.", maxFindBytes, maxConditions)
 	}
@@ -51,12 +55,22 @@ func (s *selection) filter() (search.Filter, error) {
 		}
 		f.Where[path] = append(f.Where[path], value)
 	}
-	for _, id := range s.IDs {
+	var err error
+	if f.Sequences, err = parseSequences(s.IDs); err != nil {
+		return f, err
+	}
+	f.Except, err = parseSequences(s.Except)
+	return f, err
+}
+
+func parseSequences(ids []string) ([]uint64, error) {
+	var all []uint64
+	for _, id := range ids {
 		n, err := parseSequence(id)
 		if err != nil {
-			return f, err
+			return nil, err
 		}
-		f.Sequences = append(f.Sequences, n)
+		all = append(all, n)
 	}
-	return f, nil
+	return all, nil
 }

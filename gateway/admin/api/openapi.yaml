@@ -221,6 +221,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/where'
         - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
+        - {name: except, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
       responses:
         '200':
@@ -937,6 +938,7 @@ components:
       additionalProperties: false
       properties: &delete
         ids: {type: array, items: {$ref: '#/components/schemas/Sequence'}}
+        except: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: Ids that stay although they match.}
         find: {type: string}
         state: {$ref: '#/components/schemas/State'}
         from: {type: array, items: {type: string}}

@@ -81,6 +81,25 @@ func TestDeletingSeveralNeedsTheName(t *testing.T) {
 	e.wantLogged("deleteMessages", "2 messages")
 }
 
+func TestATaskLeavesTheExceptions(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.payments(120)
+		const path = "/api/queues/dlq/delete"
+		id := e.get("/api/queues/dlq/messages?order=newest").at("messages.0.id")
+		e.do("POST", path, `{"confirm":"dlq","except":["`+id+`"]}`).fails(400, "invalid")
+		allBut := `{"confirm":"dlq","all":true,"except":["` + id + `"`
+		e.do("POST", path, allBut+`,"x"]}`).fails(400, "invalid")
+		e.do("POST", path, allBut+strings.Repeat(`,"1"`, engine.MaxPeek)+`]}`).fails(400, "invalid")
+		e.do("POST", path, allBut+`],"dry_run":true}`).status(200).has("matched", 121)
+		task := e.do("POST", path, allBut+`]}`).status(200).at("task.id")
+		synctest.Wait()
+		e.get("/api/tasks/"+task).has("state", "done", "moved", 121)
+		e.get("/api/queues/dlq/messages").has("messages.*.id", []string{id})
+	})
+}
+
 func TestWrongResendsChangeNothing(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)

@@ -16,10 +16,10 @@ const KEYS = {
   r: 'resend the chosen, after Enter',
   l: 'live or still',
   '?': 'all keys',
-  'g o': 'queues',
-  'g d': 'dead letters',
-  'g w': 'wiring',
-  'g c': 'calls',
+  'g then o': 'queues',
+  'g then d': 'dead letters',
+  'g then w': 'wiring',
+  'g then c': 'calls',
 }
 
 export const Keys = ({ version }: { version?: string }) => (
@@ -28,7 +28,15 @@ export const Keys = ({ version }: { version?: string }) => (
       {Object.entries(KEYS).map(([key, does]) => (
         <div>
           <dt>
-            <kbd>{key}</kbd>
+            {key.split(' ').map(word =>
+              word === 'then' ? (
+                <span class="soft">then </span>
+              ) : (
+                <>
+                  <kbd>{word}</kbd>{' '}
+                </>
+              ),
+            )}
           </dt>
           <dd>{does}</dd>
         </div>

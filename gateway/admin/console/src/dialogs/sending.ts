@@ -6,6 +6,8 @@ import { encode } from '../body/binary'
 
 export type Draft = Schema['NewMessage']
 
+/** A list cuts a body at 1 KB, or a character before. */
+const START_BYTES = 1000
 const BATCH_MESSAGES = 10
 const BATCH_BYTES = 256 * 1024
 
@@ -29,13 +31,14 @@ export async function lastMessage(
     query: { order: 'newest', limit: 1 },
     signal,
   })
+  const [last] = messages
+  if (!last) return
   try {
-    return (
-      messages[0] &&
-      draftOf(await api('get', '/api/queues/{name}/messages/{id}', { name, id: messages[0].id, signal }))
-    )
+    return draftOf(await api('get', '/api/queues/{name}/messages/{id}', { name, id: last.id, signal }))
   } catch (error) {
     if (!isNotFound(error as Error)) throw error
+    // A receiver was faster. The list had the body, if it is short.
+    if (last.start && encode(last.start).length < START_BYTES) return { body: last.start, group: last.group }
   }
 }
 

@@ -1,7 +1,19 @@
 import { now } from '../state/live'
 import { href, queuePath } from '../state/route'
 import { useStore } from '../state/store'
-import { age, clock, count, day, exact, figure, isNear, splitTimes, utc, type Moment } from '../text/format'
+import {
+  age,
+  clock,
+  count,
+  day,
+  exact,
+  figure,
+  isNear,
+  keepUnits,
+  splitTimes,
+  utc,
+  type Moment,
+} from '../text/format'
 
 /** A zero is soft. */
 export const Figure = ({ n, tone }: { n: number; tone?: string }) => (
@@ -44,13 +56,18 @@ export const Sentence = ({ text }: { text: string }) => (
       i % 2 && Date.parse(part) ? (
         <Time at={part} precision={Date.parse(part) % 60_000 ? undefined : 'min'} />
       ) : (
-        part
+        keepUnits(part)
       ),
     )}
   </>
 )
 
 export const QueueLink = ({ name }: { name: string }) => <a href={href(queuePath(name))}>{name}</a>
+
+const LONG_NAME = 24
+
+/** The classes of a queue's name at the start of its row. */
+export const nameClass = (name: string) => `row-link name ${name.length > LONG_NAME ? 'long' : ''}`
 
 const MAX_BARS = 10
 

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict'
 import { test } from 'node:test'
-import { age, clock, count, figure, period, size, some, splitTimes, utc } from './format'
+import { age, clock, count, figure, keepUnits, period, size, some, splitTimes, utc } from './format'
 
 process.env.TZ = 'Asia/Kolkata'
 const each = (format: (n: number) => string, ...values: number[]) =>
@@ -21,6 +21,10 @@ test('ages have two units at most', () => {
     '5 h 7 min',
     '1 d 2 h',
   ])
+})
+
+test('a line never breaks between a number and its unit', () => {
+  equal(keepUnits('13 min ago, 2 senders'), '13\u00a0min ago, 2 senders')
 })
 
 test('settings are never rounded', () => {

@@ -63,6 +63,9 @@ export const isNear = (at: Moment, now: number) => Math.abs(new Date(at).getTime
 export const splitTimes = (sentence: string) =>
   sentence.split(/(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d))/)
 
+/** Keeps each number in a sentence on one line with its unit. */
+export const keepUnits = (sentence: string) => sentence.replace(/\d (s|min|h|d|days?)\b/g, unbroken)
+
 /** "checkout-api and 4 more". */
 export function some(names: string[], shown = 1, total = names.length): string {
   const first = names.slice(0, shown)

@@ -1,7 +1,7 @@
 import type { Schema } from '../../api/client'
 import { useChanges } from '../../api/useChanges'
 import { Search } from '../../parts/controls'
-import { Age, Figure, None } from '../../parts/figures'
+import { Age, Figure, nameClass, None } from '../../parts/figures'
 import { Head } from '../../parts/Head'
 import { Icon } from '../../parts/Icon'
 import { Pager } from '../../parts/Pager'
@@ -75,7 +75,7 @@ export function DeadLettersPage() {
 const Row = ({ queue }: { queue: Schema['DeadLetterQueue'] }) => (
   <tr>
     <td>
-      <a class="row-link name" href={href(queuePath(queue.name))}>
+      <a class={nameClass(queue.name)} href={href(queuePath(queue.name))}>
         {queue.name} {queue.notice && <Icon name="warning" tone="warn" label="needs you" />}
       </a>
     </td>

@@ -13,6 +13,11 @@ const FACTS = [
   ['md5', 'MD5 of the body', 'MD5OfBody'],
 ] as const
 
+function senderOf({ sender, events }: Partial<Schema['Message']>) {
+  const name = events?.find(event => event.what === 'sent')?.who
+  return name && name !== sender ? `${name} (${sender})` : sender
+}
+
 export const Attributes = ({ message }: { message: Partial<Schema['Message']> }) => (
   <>
     <h2 class="above-4">Attributes</h2>
@@ -41,7 +46,7 @@ export const Attributes = ({ message }: { message: Partial<Schema['Message']> })
               {label}
             </th>
             <td />
-            <td class="mono">{message[key]}</td>
+            <td class="mono">{key === 'sender' ? senderOf(message) : message[key]}</td>
           </tr>
         ))}
       </tbody>

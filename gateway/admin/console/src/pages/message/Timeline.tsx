@@ -3,7 +3,7 @@ import { Time } from '../../parts/figures'
 import { Icon, type IconName } from '../../parts/Icon'
 import { now } from '../../state/live'
 import { useStore } from '../../state/store'
-import { age, count } from '../../text/format'
+import { age, count, DAY, period } from '../../text/format'
 
 type Message = Schema['Message']
 type Event = Schema['Event']
@@ -48,12 +48,14 @@ function entryOf(event: Event, message: Message): Entry {
       return { icon: 'delayed', title: 'The delay ends' }
     case 'comes_back':
       return { icon: 'waiting', title: 'Comes back', detail: 'unless it is deleted' }
-    case 'expires':
+    case 'expires': {
+      const kept = Math.round((Date.parse(message.expires) - Date.parse(message.sent)) / 1000)
       return {
         icon: 'close',
         title: 'Expires',
-        detail: `${age((Date.parse(message.expires) - Date.parse(message.sent)) / 1000)} after the send`,
+        detail: `${kept % DAY ? age(kept) : period(kept)} after the send`,
       }
+    }
   }
 }
 

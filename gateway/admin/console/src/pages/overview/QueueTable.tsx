@@ -1,6 +1,6 @@
 import type { Schema } from '../../api/client'
 import { Chart, minuteAt, pointed } from '../../parts/Chart'
-import { Age, Figure, None, Sentence } from '../../parts/figures'
+import { Age, Figure, nameClass, None, Sentence } from '../../parts/figures'
 import { Icon } from '../../parts/Icon'
 import { Rows } from '../../parts/Rows'
 import { href, queuePath } from '../../state/route'
@@ -72,7 +72,7 @@ function Row({ queue }: { queue: Queue }) {
     <tbody class={notice && 'needs'}>
       <tr>
         <td>
-          <a class="row-link name" href={href(queuePath(name))}>
+          <a class={nameClass(name)} href={href(queuePath(name))}>
             {name}
           </a>
         </td>

@@ -34,13 +34,17 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
   const fields = useMemo(() => new Map(rows.map(row => [row.id, fieldsOf(row.start ?? '')])), [rows])
   const order = useMemo(() => rank([...fields.values()]), [source, rows.length > 2])
   const fieldsIn = (row: Row) => fields.get(row.id) ?? fieldsOf(row.start ?? '')
+  // A field that differed at first keeps its place, or the lines would shift as messages come and go.
+  const sharedAtFirst = useMemo(() => shared([...fields.values()]), [order])
+  const sameIn = (shown: Row[]): Fields =>
+    new Map([...shared(shown.map(fieldsIn))].filter(([path]) => sharedAtFirst.has(path)))
   useLayoutEffect(() => {
     if (props.hold)
       document.querySelector('.messages [aria-current=true]')?.scrollIntoView({ block: 'nearest' })
   }, [current, props.hold])
 
   function head(shown: Row[]) {
-    const same = [...shared(shown.map(fieldsIn))].map(field => field.join(' ')).join(', ')
+    const same = [...sameIn(shown)].map(field => field.join(' ')).join(', ')
     return (
       <>
         <th class="mark">
@@ -59,7 +63,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
     )
   }
   function body(shown: Row[]) {
-    const same = shared(shown.map(fieldsIn))
+    const same = sameIn(shown)
     return (
       <tbody>
         {shown.map(row => (

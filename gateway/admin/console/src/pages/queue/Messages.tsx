@@ -93,7 +93,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
             {exact(list.unseen)} new
           </button>
         ) : (
-          !open && <span class="soft desktop-only">Looking does not receive.</span>
+          !open && <span class="soft reassurance">Looking does not receive.</span>
         )}
         {queue.can.bodies && <Search label="Find in bodies and attributes" />}
         {!open && <Order order={order} from={sent_from} />}

@@ -64,9 +64,10 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
   const tryOne = () =>
     isReady &&
     run(async () => {
+      const at = Date.now()
       const { task } = await post({ first: true })
       if (!task) return 'None of them could be sent.'
-      trial.follow(task)
+      trial.follow(task, at)
     })
   const resend = () =>
     isReady &&

@@ -29,7 +29,7 @@ export function Triage({ queue }: { queue: Queue }) {
   const filter = { find: param('find'), from: params.getAll('from'), where: params.getAll('where') }
   const list = useMessages(queue, { ...filter, order: 'newest', after: param('after') })
   const shared = useShared(name, {}, queue)
-  const choice = useChoice(filter)
+  const choice = useChoice(filter, list.isWhole)
   const [planned, setPlanned] = useState<number>()
 
   const total = sizeOf(queue)
@@ -37,7 +37,7 @@ export function Triage({ queue }: { queue: Queue }) {
   const rows = list.data?.rows ?? []
   const chosen = can.edit ? choice.chosen : undefined
   const matching = isFilter(filter) ? (list.isWhole ? rows.length : planned) : total
-  const howMany = chosen?.ids?.length ?? matching
+  const howMany = chosen?.except ? planned : (chosen?.ids?.length ?? matching)
   const opened = param('letter')
   // A newer arrival must not replace the letter that is being read.
   const first = useRef<string>()
@@ -58,7 +58,8 @@ export function Triage({ queue }: { queue: Queue }) {
     go(filtered(NO_FILTER), 'replace')
     document.querySelector('h1')?.focus()
   }
-  const chosenText = howMany === undefined ? 'All that match are chosen' : `${exact(howMany)} chosen`
+  const which = chosen?.except ? `but ${exact(chosen.except.length)}` : 'that match'
+  const chosenText = howMany === undefined ? `All ${which} are chosen` : `${exact(howMany)} chosen`
   const showAll = (
     <a class="button link" href={filtered(NO_FILTER)}>
       Show all {exact(total)}
@@ -119,7 +120,7 @@ export function Triage({ queue }: { queue: Queue }) {
                     <input
                       type="checkbox"
                       checked={!!chosen}
-                      indeterminate={!!chosen?.ids}
+                      indeterminate={!!(chosen?.ids ?? chosen?.except)}
                       onChange={toggleAll}
                     />
                     <b>
@@ -170,7 +171,10 @@ export function Triage({ queue }: { queue: Queue }) {
               }
             />
           </section>
-          <aside class="panel" aria-label={letter ? `One ${noun}` : 'Resend'}>
+          <aside
+            class={opened || chosen ? 'panel' : 'panel unasked'}
+            aria-label={letter ? `One ${noun}` : 'Resend'}
+          >
             {letter && (
               <Letter
                 queue={queue}

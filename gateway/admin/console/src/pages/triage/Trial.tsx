@@ -6,26 +6,37 @@ import { useLoad } from '../../api/useLoad'
 import { QueueLink } from '../../parts/figures'
 import { Icon } from '../../parts/Icon'
 import { Point } from '../../parts/states'
+import { period } from '../../text/format'
 
-type Task = Schema['Task']
+/** A delete leaves no time behind. `within` is the seconds from the try until the page saw its outcome. */
+type Task = Schema['Task'] & { within?: number }
 
 const isOpen = (task?: Task) => task?.outcome === 'waiting' || task?.outcome === 'in_flight'
 
 /** Follows the message until it is deleted or comes back. A trial holds only for the request that it tried. */
 export function useTrial(request: string) {
-  const [begun, setBegun] = useState<{ request: string; task: Task }>()
+  const [begun, setBegun] = useState<{ request: string; task: Task; at: number }>()
   const first = begun?.request === request ? begun.task : undefined
   const { data, error } = useLoad<Task>(
     first?.id,
-    signal => api('get', '/api/tasks/{task}', { task: first!.id, signal }),
+    async signal => {
+      const task = await api('get', '/api/tasks/{task}', { task: first!.id, signal })
+      return { ...task, within: Math.ceil((Date.now() - begun!.at) / 1000) }
+    },
     { rest: () => 1000, unfinished: isOpen },
   )
   const task = first && data?.id === first.id ? data : first
-  return { task, error, isOpen: isOpen(task), follow: (task: Task) => setBegun({ request, task }) }
+  return {
+    task,
+    error,
+    isOpen: isOpen(task),
+    follow: (task: Task, at: number) => setBegun({ request, task, at }),
+  }
 }
 
 export function Trial({ task }: { task: Task }) {
   const queue = task.to ? <QueueLink name={task.to} /> : 'its queue'
+  const within = task.within ? ` within ${period(task.within)}` : ''
   switch (task.outcome) {
     case 'waiting':
     case 'in_flight':
@@ -41,13 +52,18 @@ export function Trial({ task }: { task: Task }) {
     case 'deleted':
       return (
         <Point>
-          <p>It works: a receiver of {queue} deleted it.</p>
+          <p>
+            It works: a receiver of {queue} deleted it{within}.
+          </p>
         </Point>
       )
     case 'came_back':
       return (
         <Point warning>
-          <p>It timed out again in {queue}. The others are still here, unchanged.</p>
+          <p>
+            It timed out again in {queue}
+            {within}. The others are still here, unchanged.
+          </p>
         </Point>
       )
     case 'died_again':

@@ -4,11 +4,12 @@ import type { Row } from '../queue/useMessages'
 import type { Chosen } from './usePlan'
 
 /** Which messages the reader has chosen. A new filter starts over, and what messages share chooses them all. */
-export function useChoice(filter: Chosen) {
+export function useChoice(filter: Chosen, allAreShown: boolean) {
   const key = JSON.stringify(filter)
   const start = {
     key,
     all: !!(filter.where?.length || filter.from?.length || param('all')),
+    /** The chosen or, with `all`, the exceptions. */
     ids: [] as string[],
   }
   const state = useRef(start)
@@ -17,27 +18,33 @@ export function useChoice(filter: Chosen) {
   if (state.current.key !== key) state.current = start
   const { all, ids } = state.current
   const set = (all: boolean, ids: string[] = []) => render((state.current = { key, all, ids }))
+  const has = (id: string) => all !== ids.includes(id)
 
   /** Chooses a row or lets it go. A range reaches from the row that was chosen last. */
   function toggle(id: string, shown: Row[], range = false) {
     const order = shown.filter(row => !row.gone).map(row => row.id)
-    const next = new Set(all ? order : ids)
+    const next = new Set(all && allAreShown ? order.filter(has) : ids)
+    const allBut = all && !allAreShown
     if (range) {
       const ends = [Math.max(0, order.indexOf(anchor.current ?? '')), order.indexOf(id)]
-      for (const each of order.slice(Math.min(...ends), Math.max(...ends) + 1)) next.add(each)
+      for (const each of order.slice(Math.min(...ends), Math.max(...ends) + 1)) {
+        if (allBut) next.delete(each)
+        else next.add(each)
+      }
     } else if (!next.delete(id)) {
       next.add(id)
     }
     anchor.current = id
-    set(false, [...next])
+    set(allBut, [...next])
   }
 
-  const chosen: Chosen | undefined = all ? filter : ids.length ? { ids } : undefined
+  const named = ids.length ? ids : undefined
+  const chosen: Chosen | undefined = all ? { ...filter, except: named } : named && { ids }
   return {
     chosen,
     all,
     toggle,
-    has: (id: string) => all || ids.includes(id),
+    has,
     setAll: (all: boolean) => set(all),
   }
 }

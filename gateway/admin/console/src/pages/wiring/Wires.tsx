@@ -2,6 +2,7 @@
 
 import type { Schema } from '../../api/client'
 import { None, Time } from '../../parts/figures'
+import { Icon } from '../../parts/Icon'
 import { Rows } from '../../parts/Rows'
 import { href, queuePath } from '../../state/route'
 import { exact, figure, some } from '../../text/format'
@@ -54,9 +55,9 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
               </td>
               <td>
                 <a class="node row-link" href={href(queuePath(queue.name))} title={queue.name}>
-                  <span class="cut">{queue.name}</span>{' '}
+                  <span class="cut grow">{queue.name}</span>{' '}
+                  {queue.notice && <Icon name="warning" tone="warn" label="needs you" />}
                   <span class={queue.notice ? 'warn' : 'soft'}>{figure(queue.waiting)}</span>
-                  {queue.notice && <span class="spoken">needs you</span>}
                 </a>
               </td>
               <td class="not-phone">
