@@ -29,3 +29,10 @@ func TestExitCodesOfRemoteCommands(t *testing.T) {
 	wantExit(t, 1, "queue_not_found", "show", "other", admin)
 	wantExit(t, 2, "--confirm jobs", "purge", "jobs", admin)
 }
+
+func TestRedriveRefusesAnEmptyFilter(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--find", "--from"} {
+		wantExit(t, 2, flag+" is empty", "redrive", "dead", "--yes", flag, "")
+	}
+}

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 )
 
 // Redrive is "queues redrive".
@@ -27,6 +30,18 @@ type Redrive struct {
 func (*Redrive) Help() string {
 	return "It says what would happen, and asks. Messages that arrive after that stay. The server does the work and goes on after a restart; Ctrl-C stops it.\n\n" +
 		"Example: queues redrive payments-dead --where provider=acme --first --yes"
+}
+
+// Validate refuses an empty filter. A script with an unset variable would resend every
+// message.
+func (c *Redrive) Validate(line *kong.Context) error {
+	empty := map[string]bool{"find": c.Find == "", "from": len(c.From) == 0}
+	for _, given := range line.Path {
+		if given.Flag != nil && empty[given.Flag.Name] {
+			return fmt.Errorf("--%s is empty: leave it out to resend all messages", given.Flag.Name)
+		}
+	}
+	return nil
 }
 
 // order is the request of a resend.
