@@ -43,6 +43,8 @@ type EditParams struct {
 	Edits []Edit
 	// InFlight also removes and moves messages that are in flight.
 	InFlight bool
+	// AccountLimit is the [ByteLimits].Account that larger Content must keep to.
+	AccountLimit int64
 	// Record, unless nil, is stored in the same commit, as by PutRecord.
 	Record *Record
 	// RecordValue, unless nil, makes the record's value from the results. It must be
@@ -57,6 +59,26 @@ func (p *EditParams) RecordAfter(results []Edited) Record {
 		r.Value = p.RecordValue(results)
 	}
 	return r
+}
+
+// CheckGrowth returns AccountFull if new Content makes an account grow past its limit.
+// The account holds so many bytes now. Growth returns by how much one message grows, and
+// zero if it is gone. One that shrinks makes no room, since its edit may be left out.
+func (p *EditParams) CheckGrowth(account int64, growth func(Edit) (int64, error)) error {
+	for _, e := range p.Edits {
+		if e.Content == nil || p.AccountLimit == 0 {
+			continue
+		}
+		n, err := growth(e)
+		if err == nil && n > 0 {
+			account += n
+			err = ByteLimits{Account: p.AccountLimit}.Check(0, account)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Edited is what became of one [Edit].
@@ -77,7 +99,7 @@ type EditResult struct {
 // Edit removes, releases and moves messages in one commit; see [Store]. Every queue
 // that an edit names as its target must be among targets, opened for ActionSend.
 // Content that its target does not take fails the call, as in [Grant.Send]. The
-// engine sets Queue.
+// engine sets Queue and AccountLimit.
 func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditResult, error) {
 	if err := g.permits(ActionEdit); err != nil {
 		return EditResult{}, err
@@ -85,7 +107,7 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	if len(p.Edits) > MaxEdits {
 		return EditResult{}, &Error{Code: Internal, Text: "an edit names too many messages"}
 	}
-	p.Queue = g.ID
+	p.Queue, p.AccountLimit = g.ID, g.engine.options.MaxBytes.Account
 	for _, e := range p.Edits {
 		if err := e.check(e.target(targets)); err != nil {
 			return EditResult{}, err

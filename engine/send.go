@@ -36,7 +36,8 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 }
 
 // ByteLimits bound the [QueueStats].Bytes that sends may fill; zero for no bound.
-// Dead letters and moves are never refused: they store nothing new.
+// Dead letters and moves are never refused: they store nothing new. An edit that makes
+// a message larger must keep to Account.
 type ByteLimits struct {
 	Queue int64
 	// Account bounds the queues of an account together, in all regions. Over several

@@ -182,7 +182,7 @@ type Store interface {
 	// A moved message is never dropped as a duplicate. References to a message that has
 	// left get MessageGone. The call returns RecordChanged, and does nothing, if the
 	// record has another version. On a full disk it still removes, releases and updates
-	// a record that exists.
+	// a record that exists. It does nothing either if [EditParams.CheckGrowth] fails.
 	Edit(ctx context.Context, p EditParams) (EditResult, error)
 
 	// ListSources gives one page of the queues whose redrive names the target,

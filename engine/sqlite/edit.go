@@ -56,6 +56,10 @@ func (t *tx) edit(p engine.EditParams) (res engine.EditResult, err error) {
 			return res, err
 		}
 	}
+	growth := func(e engine.Edit) (int64, error) { return q.growth(t, e) }
+	if err := p.CheckGrowth(t.w.accountBytes[q.snapshot.Name.Account], growth); err != nil {
+		return res, err
+	}
 	if err := q.settle(t); err != nil {
 		return res, err
 	}
@@ -79,6 +83,17 @@ func (t *tx) edit(p engine.EditParams) (res engine.EditResult, err error) {
 		res.Record, err = t.storeRecord(p.RecordAfter(res.Edits))
 	}
 	return res, err
+}
+
+// growth returns how many more bytes an edit's content takes than its message.
+func (q *queue) growth(t *tx, e engine.Edit) (int64, error) {
+	m, err := q.choose(t, idOf(e.Sequence))
+	if err != nil || !m.live {
+		return 0, err
+	}
+	n := int64(len(codec.EncodeMessage(&e.Content.Message)) + len(e.Content.Body))
+	err = t.run(t.w.size, func(r sqlitedb.Row) error { n -= r.Int(0); return nil }, m.id)
+	return n, err
 }
 
 // chosen is a message that an edit names.

@@ -10,7 +10,7 @@ import (
 
 func byteLimitTests() []test {
 	return append(forKinds([]kindTest{{"Queue", testQueueBytes}}),
-		test{"Account", testAccountBytes}, test{"AtOnce", testBytesAtOnce})
+		test{"Account", testAccountBytes}, test{"AtOnce", testBytesAtOnce}, test{"Edits", testEditedBytes})
 }
 
 // sendWithin sends under limits, and wants an outcome.
@@ -84,4 +84,30 @@ func testBytesAtOnce(t testing.TB, e *env) {
 	}
 	wg.Wait()
 	e.wantSizes(q, 5, 0, 0)
+}
+
+func testEditedBytes(t testing.TB, e *env) {
+	q, size := e.create("q"), storedSize(message("a").Message)
+	e.sendWithin(engine.ByteLimits{}, q, ok, message("a"), message("b"))
+	replaceAll := func(body string, limit int64) error {
+		all, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 2})
+		if err != nil {
+			return err
+		}
+		p := engine.EditParams{Queue: q.ID, AccountLimit: limit}
+		for _, m := range all.Messages {
+			p.Edits = append(p.Edits, engine.Edit{Sequence: m.Sequence, Op: engine.EditMove, Target: q.ID, Content: new(message(body))})
+		}
+		_, err = e.store.Edit(t.Context(), p)
+		return err
+	}
+	e.wantCode("Edit", replaceAll("cc", 2*size+1), engine.AccountFull)
+	e.wantTotals(q, engine.Totals{Sent: 2, SentBytes: 2 * size}, 2*size)
+	if err := replaceAll("cc", 2*size+2); err != nil {
+		t.Errorf("an edit that fits: %v", err)
+	}
+	if err := replaceAll("dd", 1); err != nil {
+		t.Errorf("an edit that adds nothing to a full account: %v", err)
+	}
+	e.expect(q, "dd dd")
 }

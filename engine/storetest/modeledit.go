@@ -20,6 +20,15 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 			return res, err
 		}
 	}
+	err = p.CheckGrowth(m.world.accountBytes(q), func(e engine.Edit) (int64, error) {
+		if i := q.numbered(e.Sequence); i >= 0 {
+			return storedSize(e.Content.Message) - storedSize(q.messages[i].Message), nil
+		}
+		return 0, nil
+	})
+	if err != nil {
+		return res, err
+	}
 	report := m.settled(q, now)
 	res.Edits = make([]engine.Edited, len(p.Edits))
 	for i, e := range p.Edits {

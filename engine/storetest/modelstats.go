@@ -68,16 +68,21 @@ func (w *world) room(q *modelQueue, p engine.SendParams) error {
 	if p.Limits == (engine.ByteLimits{}) {
 		return nil
 	}
-	var size, account int64
+	var size int64
 	for _, n := range p.Messages {
 		size += storedSize(n.Message)
 	}
+	return p.Limits.Check(q.stats.Bytes+size, w.accountBytes(q)+size)
+}
+
+// accountBytes returns what all queues of a queue's account hold.
+func (w *world) accountBytes(q *modelQueue) (account int64) {
 	for _, other := range w.queues {
 		if other.Name.Account == q.Name.Account {
 			account += other.stats.Bytes
 		}
 	}
-	return p.Limits.Check(q.stats.Bytes+size, account+size)
+	return account
 }
 
 // Stats returns the figures of queues.
