@@ -46,6 +46,13 @@ func (s *Server) readToken(x *Exchange) *Refusal {
 	return nil
 }
 
+// Reidentify reads the caller's token or session again, for a request that has lasted.
+// It reports false if that is no longer accepted.
+func (x *Exchange) Reidentify() bool {
+	before := x.Caller.proof
+	return before == nil || x.s.readToken(x) == nil && x.Caller.proof != before
+}
+
 // identify makes the owner of a token or a session the caller.
 func (x *Exchange) identify(id *Identity) {
 	x.Caller = Caller{Account: id.Account, Region: x.s.o.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}

@@ -53,11 +53,13 @@ type API struct {
 	stop    context.CancelFunc
 	// exports counts those that are running.
 	exports atomic.Int32
+	// Tasks have their own turns, since showing one may wait for the store's writer.
+	messageTurns, taskTurns turns
 }
 
 // New returns an API. It does nothing between requests.
 func New(o Options) *API {
-	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine)}
+	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine), messageTurns: make(turns, maxTurns), taskTurns: make(turns, maxTurns)}
 	a.serving, a.stop = context.WithCancel(context.Background())
 	return a
 }
@@ -72,11 +74,13 @@ func (a *API) Drain() { a.stop() }
 // trusted to be on this machine, if there are tokens.
 func (a *API) Serve(x *gateway.Exchange) {
 	r := &request{api: a, x: x, ctx: x.Request.Context(), status: http.StatusOK}
+	defer r.endTurn() // after a panic
 	answer, err := r.run()
 	var body []byte
 	if err == nil && answer != nil {
 		body, err = json.Marshal(answer)
 	}
+	r.endTurn()
 	switch {
 	case err != nil:
 		r.fail(err)

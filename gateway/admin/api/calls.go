@@ -121,7 +121,7 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 	case <-a.o.Calls.Changed(rev):
 	case <-over.Done():
 	}
-	return rev, nil
+	return rev, cmp.Or(r.reidentify(), r.operate())
 }
 
 // sum sets the figures of the last minute. Counts are of all calls, durations of those

@@ -139,6 +139,9 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 			cancel()
 			maxAge = sharedAge
 		}
+		if err := r.reidentify(); err != nil {
+			return nil, err
+		}
 		s, err := r.scene(maxAge)
 		if err != nil {
 			return nil, err

@@ -56,7 +56,9 @@ type env struct {
 
 // setup says how an env differs from the usual one.
 type setup struct {
-	keys   bool
+	keys bool
+	// tokens replaces ownerOf.
+	tokens func(string) (*gateway.Identity, error)
 	engine engine.Options
 	// store replaces or wraps the store in memory.
 	store func(model engine.Store, clock engine.Clock, wakeups *engine.Wakeups) engine.Store
@@ -75,7 +77,10 @@ func (s setup) start(t testing.TB) *env {
 	if s.keys {
 		authorizer := access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
-		port.Sessions = admin.Sessions{Find: ownerOf, Begin: func(token string, _ time.Duration) (string, error) { return token, nil }}
+		if s.tokens != nil {
+			port.Tokens = s.tokens
+		}
+		port.Sessions = admin.Sessions{Find: port.Tokens, Begin: func(token string, _ time.Duration) (string, error) { return token, nil }}
 		port.MayOperate = func(ctx context.Context, id *gateway.Identity, r engine.RequestInfo) error {
 			return authorizer.MayOperate(ctx, id.Principal.(*access.Identity), r)
 		}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -83,7 +84,7 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 		if err := e.flush(); err != nil || !more {
 			return err
 		}
-		if err := r.api.serving.Err(); err != nil {
+		if err := cmp.Or(r.api.serving.Err(), r.mayStillLook(g)); err != nil {
 			return err
 		}
 		progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, e.add)

@@ -38,7 +38,7 @@ func (a *API) getMessage(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.message(g, engine.WholeBody)
+	m, err := r.wholeMessage(g)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := r.message(g, engine.WholeBody)
+	m, err := r.wholeMessage(g)
 	if err != nil {
 		return nil, err
 	}
@@ -69,6 +69,14 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	}
 	_, err = io.WriteString(r.stream("application/octet-stream", m.ID.String()+".txt"), m.Body)
 	return nil, err
+}
+
+// wholeMessage returns the message in the path with its body, in the request's turn.
+func (r *request) wholeMessage(g engine.Grant) (*engine.Peeked, error) {
+	if err := r.takeTurn(r.api.messageTurns); err != nil {
+		return nil, err
+	}
+	return r.message(g, engine.WholeBody)
 }
 
 // message returns the message in the path, or MessageGone.

@@ -80,11 +80,27 @@ func (a *API) resendMessage(r *request) (any, error) {
 	if failure != nil {
 		return nil, failure
 	}
+	if content.Trace, err = r.messageTrace(g); err != nil {
+		return nil, err
+	}
 	sent, err := r.editOne(g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
 	return struct {
 		Queue string `json:"queue"`
 		sendResult
 	}{name.Name, resultOf(sent)}, err
+}
+
+// messageTrace returns the trace header of the message in the path. It is empty for a
+// caller who may not read it, and could do so in the target.
+func (r *request) messageTrace(edit engine.Grant) (string, error) {
+	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
+		return "", nil
+	}
+	m, err := r.messageHead()
+	if err != nil {
+		return "", err
+	}
+	return m.Trace, nil
 }
 
 // messageHead returns the message in the path without its body.

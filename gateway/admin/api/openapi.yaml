@@ -310,8 +310,8 @@ paths:
       operationId: resendMessage
       summary: Edit and resend one message
       description: >-
-        Stores the new message and removes the old one in one commit, unless that is in flight. Nothing of the old one is kept. On a FIFO queue
-        the new MessageId replaces `dedup`. Needs queue:Edit, and sqs:SendMessage on the target.
+        Stores the new message and removes the old one in one commit, unless that is in flight. Only its trace header is kept, if you have
+        queue:Peek. On a FIFO queue the new MessageId replaces `dedup`. Needs queue:Edit, and sqs:SendMessage on the target.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/EditedMessage'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Resent'}}}}

@@ -32,6 +32,8 @@ type request struct {
 	// status is that of a successful answer.
 	status    int
 	streaming bool
+	// turn is where the request has a turn; nil for nowhere.
+	turn turns
 }
 
 // run takes the request through the steps that all operations share.
@@ -147,6 +149,7 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 // stream begins an answer that is a file to save. The handler then returns no value.
 // If it returns an error, the connection is cut, so that nobody takes a part for the whole.
 func (r *request) stream(contentType, filename string) http.ResponseWriter {
+	r.endTurn()
 	r.streaming = true
 	protect(r.x)
 	r.x.SetHeader("Content-Type", contentType)

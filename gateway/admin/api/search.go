@@ -53,7 +53,7 @@ func (a *API) listMessages(r *request) (any, error) {
 		list.Next = formatSequence(progress.Next)
 	}
 	list.Of, err = r.messagesIn(g)
-	return list, err
+	return list, cmp.Or(err, r.takeTurn(a.messageTurns))
 }
 
 // messagesIn returns the size of a queue. Whoever may look at its messages can count them.

@@ -42,6 +42,11 @@ func (a *API) tailMessages(r *request) (any, error) {
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
+	if len(res.Messages) > 0 {
+		if err := cmp.Or(r.takeTurn(a.messageTurns), r.mayStillLook(g)); err != nil {
+			return nil, err
+		}
+	}
 	// A wait that was ended has found nothing, and keeps its cursor.
 	page := tailPage{Messages: make([]tailRow, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
 	for i := range res.Messages {

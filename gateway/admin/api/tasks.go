@@ -57,6 +57,9 @@ func (a *API) listTasks(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.takeTurn(a.taskTurns); err != nil {
+		return nil, err
+	}
 	tasks, err := a.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
 	list := taskList{Tasks: []taskAnswer{}, Can: r.can()}
 	for i := range tasks {
@@ -70,11 +73,17 @@ func (a *API) listTasks(r *request) (any, error) {
 }
 
 func (a *API) getTask(r *request) (any, error) {
+	if err := r.takeTurn(a.taskTurns); err != nil {
+		return nil, err
+	}
 	task, err := a.o.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
 	return a.taskOf(&task), err
 }
 
 func (a *API) cancelTask(r *request) (any, error) {
+	if err := r.takeTurn(a.taskTurns); err != nil {
+		return nil, err
+	}
 	task, err := a.o.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
 	if err != nil {
 		return nil, err

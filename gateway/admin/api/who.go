@@ -50,6 +50,28 @@ func (r *request) identify() error {
 	return nil
 }
 
+// reidentify is for a request that has waited. Its token may be gone by now, or have
+// other policies.
+func (r *request) reidentify() error {
+	if !r.x.Reidentify() {
+		return NewError(http.StatusUnauthorized, "The token or session is no longer accepted.")
+	}
+	return r.identify()
+}
+
+// mayStillLook refuses a caller who has lost a grant to look at messages.
+func (r *request) mayStillLook(g engine.Grant) error {
+	if err := r.reidentify(); err != nil || r.x.Caller.Identity() == nil {
+		return err
+	}
+	action := engine.ActionInspect
+	if g.SeesValues() {
+		action = engine.ActionPeek
+	}
+	_, err := r.open(action)
+	return err
+}
+
 // operate refuses a caller who may not operate the server.
 func (r *request) operate() error {
 	if !r.operator {

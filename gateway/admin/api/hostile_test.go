@@ -1,0 +1,145 @@
+package api_test
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/gateway"
+)
+
+// changingToken returns an env whose tokens all stand for the one in the value.
+func changingToken(t *testing.T) (*env, *atomic.Value) {
+	var token atomic.Value
+	token.Store("may+*+queue:Operate")
+	e := setup{keys: true, tokens: func(string) (*gateway.Identity, error) { return ownerOf(token.Load().(string)) }}.start(t)
+	e.create("q")
+	return e, &token
+}
+
+func TestWaitingRequestsEndWithTheirPermission(t *testing.T) {
+	t.Parallel()
+	const tail = "/api/queues/q/tail?full=true"
+	bearer, cookie := []string{"Authorization", "Bearer t"}, []string{"Cookie", "queues_session_9325=t", "Sec-Fetch-Site", "same-origin"}
+	for _, c := range []struct {
+		path, parameter, cursor string
+		header                  []string
+		then                    string
+		want                    int
+	}{
+		{tail, "after", "next", bearer, "removed", 401},
+		{tail, "after", "next", cookie, "removed", 401},
+		{tail, "after", "next", bearer, "may+sqs:*", 403},
+		{"/api/changes?view=queues", "since", "rev", bearer, "removed", 401},
+		{"/api/calls?limit=1", "after", "next", bearer, "may+*", 403},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			e, token := changingToken(t)
+			path, answered := c.path+"&wait=25&"+c.parameter+"="+e.get(c.path).at(c.cursor), make(chan answer)
+			go func() { answered <- e.do("GET", path, nil, c.header...) }()
+			synctest.Wait()
+			token.Store(c.then)
+			e.send("q", "secret")
+			e.clock.Advance(25 * time.Second)
+			(<-answered).status(c.want)
+		})
+	}
+}
+
+// watchedClient calls read whenever it gets a part of an answer.
+type watchedClient struct {
+	*httptest.ResponseRecorder
+	read func()
+}
+
+func (c watchedClient) Write(p []byte) (int, error) {
+	c.read()
+	return c.ResponseRecorder.Write(p)
+}
+
+func TestExportEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	e, token := changingToken(t)
+	large := strings.Repeat("x", 1<<20)
+	e.send("q", large, large, "secret")
+	client := watchedClient{httptest.NewRecorder(), func() { token.Store("removed") }}
+	defer func() {
+		if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {
+			t.Errorf("the export went on; it ended with %v", cut)
+		}
+	}()
+	e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/q/messages.jsonl", nil))
+}
+
+// heldReads counts the reads of messages and records, and keeps them waiting.
+type heldReads struct {
+	engine.Store
+	begun atomic.Int32
+	free  chan struct{}
+}
+
+func (s *heldReads) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
+	s.begun.Add(1)
+	<-s.free
+	return s.Store.Peek(ctx, p)
+}
+
+func (s *heldReads) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+	s.begun.Add(1)
+	<-s.free
+	return s.Store.Records(ctx, p)
+}
+
+func TestLargeAnswersTakeTurns(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{"MESSAGE", "MESSAGE/body", "/api/tasks"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &heldReads{free: make(chan struct{})}
+			e := setup{store: func(model engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store { s.Store = model; return s }}.start(t)
+			e.create("q")
+			path := strings.Replace(path, "MESSAGE", pathOf("q", e.send("q", "m")[0].Sequence), 1)
+			synctest.Wait()
+			s.begun.Store(0) // the runner of tasks has read too
+			var readers sync.WaitGroup
+			for range 20 {
+				readers.Go(func() { e.get(path) })
+			}
+			synctest.Wait()
+			if n := s.begun.Load(); n != 2 {
+				t.Errorf("%s: %d reads at once, want 2", path, n)
+			}
+			e.get("/api/queues")
+			close(s.free)
+			readers.Wait()
+		})
+	}
+}
+
+func TestEditsCannotPassTheAccountsLimit(t *testing.T) {
+	t.Parallel()
+	e := setup{engine: engine.Options{MaxBytes: engine.ByteLimits{Account: 1000}}}.start(t)
+	e.create("q")
+	path, large := pathOf("q", e.send("q", `{"a":1}`)[0].Sequence), strings.Repeat("x", 1000)
+	e.do("POST", path+"/resend", `{"to":"q","message":{"body":"`+large+`"}}`).fails(409, "account_full")
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"q","set":{"path":"a","value":"`+large+`"}}`).fails(409, "account_full")
+	e.get(path).has("body", `{"a":1}`)
+}
+
+func TestEditedMessageKeepsItsTraceForThoseWhoMayReadIt(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("q")
+	for permission, want := range map[string]any{"queue:Peek": "Root=1", "sqs:GetQueueAttributes": nil} {
+		sent, err := e.open("q", engine.ActionSend).Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: "a", Trace: "Root=1"}}})
+		e.must(err)
+		got := e.as("queue:Edit", "sqs:SendMessage", permission).do("POST", pathOf("q", sent[0].Sequence)+"/resend", `{"to":"q","message":{"body":"b"}}`)
+		e.get(pathOf("q", got.status(200).at("id"))).has("body", "b", "trace", want)
+	}
+}
