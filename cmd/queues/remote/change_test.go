@@ -182,7 +182,7 @@ func TestPurge(t *testing.T) {
 	w.bend.Store(nil)
 	w.wantWaiting("jobs", 1)
 
-	w.run(typed("\njobs\n"), "purge jobs").ends(0, "Saved 1 message to jobs-", "Purged jobs.")
+	w.run(typed("\njobs\n"), "purge jobs").ends(0, "purged unsaved", "Saved 1 message to jobs-", "Purged jobs.")
 	w.wantWaiting("jobs", 0)
 	w.send("jobs", "other")
 	files, _ := filepath.Glob("*")

@@ -83,6 +83,9 @@ func (c *Purge) confirm(s *session, q *queue) (err error) {
 			c.Save = c.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
 		}
 	}
+	if c.Save != "" {
+		s.story().say(warn, "Messages that arrive while the file is written are purged unsaved.")
+	}
 	if c.Confirm, err = s.ask("Type the queue's name to purge it, or Enter to keep them:"); c.Confirm != c.Name {
 		return cmp.Or(err, errors.New("nothing was purged"))
 	}

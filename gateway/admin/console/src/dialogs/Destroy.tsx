@@ -59,10 +59,8 @@ function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, ch
           Save them to a file first
         </Check>
       )}
-      {save && !chosen && queue.sent > 0 && (
-        <p class="note">
-          Messages still come in. Those sent while the file is saved are deleted too, and are not in it.
-        </p>
+      {save && !chosen && (
+        <p class="note">Messages that arrive while the file is saved are deleted too, and are not in it.</p>
       )}
       <Field
         label={

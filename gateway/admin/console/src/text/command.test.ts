@@ -1,7 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { sendCommand } from './command'
+import { quote, sendCommand } from './command'
 
 const queue = {
   url: 'http://127.0.0.1:9324/000000000000/jobs',
@@ -41,4 +41,10 @@ test('the CLI takes no body for a file or an option', () => {
     deepEqual([option, JSON.parse(value)], ['--cli-input-json', { MessageBody: body }])
     equal(/[^ -~]/.test(value), false)
   }
+})
+
+test('no backslash escapes a quote in fish', () => {
+  const body = String.raw`\'; echo x #\\n`
+  equal(quote(body), String.raw`''\\''\''; echo x #'\\'\n'`)
+  deepEqual(argumentsOf({ body }).slice(9), [body])
 })

@@ -2,9 +2,9 @@
 
 import type { Schema } from '../api/client'
 
-/** Quotes a word for a POSIX shell. */
+/** Quotes a word for a POSIX shell and for fish, where a backslash escapes within quotes too. */
 export const quote = (word: string) =>
-  /^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
+  /^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replace(/'|\\(?=['\\]|$)/g, `'\\$&'`)}'`
 
 /** The CLI takes these for an option or a file to read, or a terminal changes them. */
 const UNSAFE = /^-|^\w+:\/\/|[\0-\x09\x0b-\x1f\x7f-\x9f]/
