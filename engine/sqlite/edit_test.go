@@ -82,3 +82,29 @@ func TestEditWhileMuchIsDue(t *testing.T) {
 		t.Errorf("got %+v, want %d visible", c, n)
 	}
 }
+
+// TestRefusedEditAfterASend has the edit's first read write the rows of the send. That
+// must not count as a refusal after a write, which breaks the transaction.
+func TestRefusedEditAfterASend(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	f.send(q, 1)
+	larger := engine.Edit{Sequence: f.receive(q, 1)[0].Sequence, Op: engine.EditMove, Target: q.ID, Content: &messages(1, "larger than before")[0]}
+	for want, p := range map[engine.Code]engine.EditParams{
+		engine.RecordChanged: {Queue: q.ID, Record: &engine.Record{Kind: "task", Key: "k", Version: 7}},
+		engine.AccountFull:   {Queue: q.ID, InFlight: true, AccountLimit: 1, Edits: []engine.Edit{larger}},
+	} {
+		var err error
+		runs := 0
+		f.together(
+			func() { f.inWriter(func(*tx) error { runs++; return nil }) },
+			func() { f.waitFor(1); f.send(q, 1) },
+			func() { f.waitFor(2); _, err = f.Edit(t.Context(), p) },
+		)
+		if runs != 1 {
+			t.Errorf("another request of the transaction ran %d times", runs)
+		}
+		wantCode(t, "the edit", err, want)
+	}
+}

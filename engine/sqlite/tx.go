@@ -28,6 +28,8 @@ type tx struct {
 	begun bool
 	// writes counts what has been written, waiting rows included.
 	writes int
+	// flushed counts those writes that only stored rows which waited, perhaps another request's.
+	flushed int
 	// broken is the first failure of the database; nothing runs after it.
 	broken error
 
@@ -142,10 +144,13 @@ func (t *tx) runRows(m *sqlitedb.Multi, each func(sqlitedb.Row) error) error {
 
 // flush writes the rows that wait.
 func (t *tx) flush() error {
-	if err := t.runRows(t.w.insertMessages, nil); err != nil {
-		return err
+	before := t.writes
+	err := t.runRows(t.w.insertMessages, nil)
+	if err == nil {
+		err = t.runRows(t.w.removeMessages, nil)
 	}
-	return t.runRows(t.w.removeMessages, nil)
+	t.flushed += t.writes - before
+	return err
 }
 
 // remove removes a message before the next statement that could see it.
@@ -312,7 +317,7 @@ func (w *writer) newTx() *tx {
 // runRequest runs one request inside the transaction and keeps its outcome. A panic in
 // it, or a refusal after it has written, is its own fault and breaks the transaction.
 func (t *tx) runRequest(r *request) {
-	writes := t.writes
+	writes := t.writes - t.flushed
 	defer func() {
 		if p := recover(); p != nil {
 			_ = t.fail(r.name, &sqlitedb.RequestError{Err: fmt.Errorf("panic: %v\n%s", p, debug.Stack())})
@@ -321,7 +326,7 @@ func (t *tx) runRequest(r *request) {
 	if r.err = r.run(t); r.err == nil && len(t.groups) > 0 {
 		r.err = t.regroupDisturbed()
 	}
-	if r.err != nil && t.writes != writes {
+	if r.err != nil && t.writes-t.flushed != writes {
 		_ = t.fail(r.name, &sqlitedb.RequestError{Err: fmt.Errorf("refused after a write: %w", r.err)})
 	}
 }
