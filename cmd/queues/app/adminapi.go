@@ -1,6 +1,8 @@
 package app
 
 import (
+	"net/netip"
+
 	"queues/engine"
 	"queues/gateway/admin/api"
 )
@@ -26,5 +28,11 @@ func (a *App) consoleURL() string {
 	if a.adminListener == nil {
 		return ""
 	}
-	return a.scheme() + reachable(a.AdminAddr(), "localhost") + "/"
+	address := reachable(a.AdminAddr(), "localhost")
+	url := a.urlOf(address)
+	// The certificate's name does not lead to a port on loopback, which needs no TLS.
+	if at, err := netip.ParseAddrPort(a.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != a.scheme()+address {
+		url = "http://" + address
+	}
+	return url + "/"
 }

@@ -13,7 +13,11 @@ func (a *App) endpoint(host string) string {
 	if a.config.PublicURL != "" {
 		return strings.TrimSuffix(a.config.PublicURL, "/")
 	}
-	address := reachable(a.Addr(), host)
+	return a.urlOf(reachable(a.Addr(), host))
+}
+
+// urlOf returns the URL of an address, under a name that the certificate is valid for.
+func (a *App) urlOf(address string) string {
 	if name, port, err := net.SplitHostPort(address); err == nil && a.certificate != nil {
 		address = net.JoinHostPort(a.certificate.NameFor(name), port)
 	}

@@ -28,6 +28,14 @@ func TestServeTLS(t *testing.T) {
 	if got, want := elsewhere.endpoint(""), "https://localhost:1"; got != want {
 		t.Errorf("at an address that the certificate lacks: got %s, want its name, %s", got, want)
 	}
+	for address, want := range map[string]string{
+		"127.0.0.1:2": "https://127.0.0.1:2/", "10.0.0.7:2": "https://localhost:2/", "127.0.0.9:2": "http://127.0.0.9:2/",
+	} {
+		elsewhere.adminListener = portAt{address: address}
+		if got := elsewhere.consoleURL(); got != want {
+			t.Errorf("console at %s: got %s, want %s", address, got, want)
+		}
+	}
 	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 403, "InvalidSecurity") // in plain HTTP
 
 	config := gatewaytest.ClientTLS()
