@@ -12,6 +12,7 @@ type Code string
 // The kinds of notices, worst first.
 const (
 	Store          Code = "store"
+	Full           Code = "full"
 	Expiring       Code = "expiring"
 	Failing        Code = "failing"
 	DeadLetters    Code = "dead_letters"
@@ -33,7 +34,7 @@ type Notice struct {
 
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
-	order := []Code{Store, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
+	order := []Code{Store, Full, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
 	if n == nil {
 		return len(order)
 	}
@@ -48,6 +49,8 @@ type Queue struct {
 	Waiting, InFlight, Delayed int64
 	// InFlightLimit is the most that can be in flight.
 	InFlightLimit int64
+	// Bytes is the size of the messages, and MaxBytes its limit; zero for none.
+	Bytes, MaxBytes int64
 	// Oldest is when the oldest message was sent, zero for none.
 	Oldest    time.Time
 	Retention time.Duration
@@ -61,6 +64,8 @@ type Queue struct {
 	// if they all failed with the same receiver.
 	DeadSince   time.Time
 	OneReceiver bool
+	// DeadHandled is how many of them an operator has resent or removed since.
+	DeadHandled int64
 	// WaitingBefore is how many messages were waiting at times a minute apart. The last
 	// is a minute ago.
 	WaitingBefore []int64
@@ -118,10 +123,11 @@ func NextChange(q Queue, now time.Time) time.Time {
 func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
 
 // Judge returns the worst that is wrong with a queue at a time, nil for nothing.
-// A queue that is on hold, idle or that nobody has ever received from is not wrong.
+// A queue that is on hold, idle or that nobody has ever received from is not wrong,
+// unless it is full.
 func Judge(q Queue, now time.Time) *Notice {
-	if q.OnHold {
-		return nil
+	if n := full(q); n != nil || q.OnHold {
+		return n
 	}
 	for _, rule := range []func(Queue, time.Time) *Notice{
 		expiring, failing, deadLetters, nobodyReceives, groupBlocked, inFlightLimit, tooSlow,
@@ -140,6 +146,17 @@ func OfStore(diskFull bool) *Notice {
 		return &Notice{Code: Store, Text: "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room."}
 	}
 	return &Notice{Code: Store, Text: "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do."}
+}
+
+// full warns from 90 % of the limit on, or when a message of average size no longer fits.
+// Dead letters are never refused.
+func full(q Queue) *Notice {
+	messages := q.Waiting + q.InFlight + q.Delayed
+	if q.MaxBytes == 0 || messages == 0 || q.HasDeadLetters || q.MaxBytes-q.Bytes >= max(q.MaxBytes/10, q.Bytes/messages) {
+		return nil
+	}
+	return &Notice{Code: Full, Text: fmt.Sprintf(
+		"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
 }
 
 func expiring(q Queue, now time.Time) *Notice {
@@ -167,7 +184,7 @@ func failing(q Queue, _ time.Time) *Notice {
 }
 
 func deadLetters(q Queue, _ time.Time) *Notice {
-	if q.DeadHour < fewReceives {
+	if q.DeadHour-q.DeadHandled < fewReceives {
 		return nil
 	}
 	text := Number(q.DeadHour) + " messages became dead letters in the last hour"
@@ -200,7 +217,7 @@ func groupBlocked(q Queue, now time.Time) *Notice {
 		behind = "at least " + behind
 	}
 	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
-		"One group stands still: the first message of %s failed %s, and %s behind it.", g.Name, tries, behind)}
+		"One group stands still: the first message of %s was received %s, and %s behind it.", g.Name, tries, behind)}
 }
 
 func inFlightLimit(q Queue, _ time.Time) *Notice {

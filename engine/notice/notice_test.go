@@ -32,7 +32,13 @@ func TestJudge(t *testing.T) {
 		want   Code
 		text   string
 	}{
-		"nothing wrong": {func(*Queue) {}, "", ""},
+		"nothing wrong":             {func(*Queue) {}, "", ""},
+		"room for more":             {func(q *Queue) { q.Bytes, q.MaxBytes = 900, 1000 }, "", ""},
+		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.HasDeadLetters = 990, 1000, true }, "", ""},
+		"nearly full on hold": {
+			func(q *Queue) { q.Bytes, q.MaxBytes, q.OnHold = 901, 1000, true }, Full,
+			"The queue is 90 % full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.",
+		},
 		"messages are lost soon": {
 			func(q *Queue) { q.Oldest = ago(95*time.Hour + 2*time.Minute) }, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
@@ -80,11 +86,11 @@ func TestJudge(t *testing.T) {
 			func(q *Queue) {
 				q.FIFO, q.Blocked = true, &Group{Name: "customer-8841", Receives: 4, MaxReceives: 5, Behind: 63, Since: ago(9 * time.Minute)}
 			}, GroupBlocked,
-			"One group stands still: the first message of customer-8841 failed 4 of 5 times, and 63 wait behind it.",
+			"One group stands still: the first message of customer-8841 was received 4 of 5 times, and 63 wait behind it.",
 		},
 		"a blocked group without dead letters": {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 7, Behind: 1, Since: ago(5 * time.Minute)} }, GroupBlocked,
-			"One group stands still: the first message of a failed 7 times, and 1 waits behind it.",
+			"One group stands still: the first message of a was received 7 times, and 1 waits behind it.",
 		},
 		"a group whose first message was received once": {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 1, Behind: 1, Since: ago(time.Hour)} }, "", "",

@@ -19,6 +19,7 @@ const (
 	Returned
 	Died
 	Arrived
+	removed // by an operator
 	Waiting
 	InFlight
 	waitingBefore
@@ -53,6 +54,8 @@ func (h hour) merge(news []engine.Minute) hour {
 		for f, value := range [figures]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, Died: n.DeadLettered, Arrived: n.DeadArrived,
 			Waiting: n.Visible, InFlight: n.InFlight, waitingBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
+			// No total counts these: they are what the totals leave unexplained.
+			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
 		} {
 			m.of[f] = int32(min(value, math.MaxInt32))
 		}
@@ -84,6 +87,19 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 	return h[i].start()
 }
 
+// triage is what became of the dead letters that a queue got in the last hour.
+type triage struct{ handled, left int64 }
+
+// triage assumes that an operator resends or removes the newest dead letters first.
+func (h hour) triage() (t triage) {
+	for i := range h {
+		t.left += int64(h[i].of[Arrived])
+		n := min(t.left, int64(h[i].of[removed]))
+		t.handled, t.left = t.handled+n, t.left-n
+	}
+	return t
+}
+
 // Series fills into with a figure of consecutive minutes. The last is the running one.
 func (q *Queue) Series(f Figure, now time.Time, into []int64) {
 	quiet := [figures]int64{Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
@@ -103,7 +119,14 @@ func (q *Queue) Series(f Figure, now time.Time, into []int64) {
 func (q *Queue) lastMinute(f Figure, now time.Time) int64 {
 	var two [2]int64
 	q.Series(f, now, two[:])
-	return two[1] + (two[0]*(60-now.Unix()%60)+59)/60
+	// A new queue was there for only a part of the minute before.
+	seconds := min(max(now.Truncate(time.Minute).Unix()-q.Queue.Created.Unix(), 1), 60)
+	n := two[1] + (two[0]*min(60-now.Unix()%60, seconds)+seconds-1)/seconds
+	if f == Sent && now.Sub(q.Counts.Oldest) < time.Minute {
+		// The estimate must not contradict the messages that are there to see.
+		n = max(n, min(q.Messages(), two[0]+two[1]))
+	}
+	return n
 }
 
 // waitingBefore estimates how many messages waited 11 to 1 minutes before now.

@@ -23,6 +23,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, LastReceive: q.LastReceive,
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
+		Bytes: q.Bytes, MaxBytes: s.engine.MaxQueueBytes(),
 	}
 	q.ArrivedHour = 0
 	for i := range q.hour {
@@ -33,6 +34,8 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		f.DeadHour += int64(m.of[Died])
 		q.ArrivedHour += int64(m.of[Arrived])
 	}
+	// Other queues may share the dead-letter queue. Any that are left there may be this one's.
+	f.DeadHandled = min(q.triage.handled, max(0, f.DeadHour-q.triage.left))
 	if !q.mayBeBlocked(now) {
 		q.probed.blocked = nil
 	}

@@ -82,8 +82,9 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	var suspects []*Queue
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
-		if !q.due.After(v.Now) {
+		if !q.due.After(v.Now) || q.DeadHour > 0 && v.targetChanged(q) {
 			q = v.own(i)
+			q.triage = v.triageOf(q)
 			if s.judge(q, v.Now); q.needsProbe(v.Now) {
 				q.due, suspects = nextStep(v.Now), append(suspects, q)
 			}
@@ -96,6 +97,18 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 		return nil, err
 	}
 	return &v, nil
+}
+
+func (v *View) targetChanged(q *Queue) bool {
+	target := v.Target(q)
+	return target != nil && target.Version == v.Version
+}
+
+func (v *View) triageOf(q *Queue) triage {
+	if target := v.Target(q); target != nil {
+		return target.hour.trim(v.Now).triage()
+	}
+	return triage{}
 }
 
 // merge takes the store's news into a copy of the list. It reports whether queues or

@@ -44,6 +44,8 @@ type Queue struct {
 
 	hour   hour
 	probed probed
+	// triage is that of its dead-letter queue.
+	triage triage
 	// due is when it must be judged again, and owner the version of the view that made
 	// this copy.
 	due   time.Time

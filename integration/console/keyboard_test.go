@@ -21,7 +21,7 @@ func TestKeysAlone(t *testing.T) {
 		for _, to := range []struct {
 			key     input.Key
 			heading string
-		}{{'d', "4 dead letters"}, {'w', "Who sends.*"}, {'c', ".*calls.*"}, {'o', "Both queues keep up|No queue needs you"}} {
+		}{{'d', "4 dead letters"}, {'w', "Who sends.*"}, {'c', ".*calls.*"}, {'o', "No queue needs you"}} {
 			p.press('g', to.key)
 			p.hasFocus("heading", to.heading)
 		}

@@ -70,7 +70,9 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 		tested = append(tested, trouble.alerts...)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := start(t, func(c *app.Config) { c.MetricsQueues, c.InFlightLimit = 2, inFlightLimit })
+			s := start(t, func(c *app.Config) {
+				c.MetricsQueues, c.InFlightLimit, c.MaxQueueBytes = 2, inFlightLimit, trouble.maxBytes
+			})
 			s.create("orders")
 			before := s.scrape().values()
 			trouble.cause(s)

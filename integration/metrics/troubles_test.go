@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"queues/cmd/queues/app"
 	"queues/engine/sqlite"
 )
 
@@ -21,7 +22,8 @@ type trouble struct {
 	alerts []string
 	cause  func(*server)
 	// series replace those that a test cannot bring about.
-	series map[string]float64
+	series   map[string]float64
+	maxBytes app.Size
 }
 
 // intrude opens the data as another program would.
@@ -69,6 +71,9 @@ var troubles = map[string]trouble{
 	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *server) {
 		s.create("second")
 		s.create("third")
+	}},
+	"Full": {alerts: []string{"QueueFull"}, maxBytes: 1 << 20, cause: func(s *server) {
+		s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 	}},
 	"Expiring": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *server) {
 		s.abandon("orders")

@@ -72,6 +72,14 @@ groups:
   # notice at a time: the worst.
   - name: queues-notices
     rules:
+      - alert: QueueFull
+        expr: queues_notice{code="full"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.queue }} is full, or nearly."
+          description: "Sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes."
+
       - alert: QueueMessagesExpiring
         expr: queues_notice{code="expiring"}
         for: 1m

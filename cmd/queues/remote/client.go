@@ -166,7 +166,7 @@ func (c *client) advice(ctx context.Context, err error) string {
 	switch e, ok := errors.AsType[*refusedError](err); {
 	case !ok:
 	case c.token == "" && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden):
-		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token" makes.`
+		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
 	case strings.Contains(e.Text, "MessageGroupId"), strings.Contains(e.Text, "MessageDeduplicationId"):
 		return "MessageGroupId is --group here, and MessageDeduplicationId is --dedup."
 	case e.Code == "queue_not_found":

@@ -108,10 +108,8 @@ func (l *queueList) heading() string {
 		return count(n.NeedYou, "queue needs you", "queues need you")
 	case n.All == 0:
 		return "No queues yet"
-	case n.All == 1:
-		return "The queue keeps up"
 	default:
-		return "All " + number(n.All) + " queues keep up"
+		return "No queue needs you"
 	}
 }
 

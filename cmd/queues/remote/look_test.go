@@ -64,7 +64,7 @@ func TestListForPrograms(t *testing.T) {
 	if w.run(typed(""), "ls q0007 --json").ends(0).decode(&q); q.Name != "q0007" || q.Kind != "standard" {
 		t.Errorf("got %+v, want q0007 with all fields of the API", q)
 	}
-	w.run(typed(""), "ls").ends(0, "queues keep up", fmt.Sprint(n-40, " more"))
+	w.run(typed(""), "ls").ends(0, "No queue needs you", fmt.Sprint(n-40, " more"))
 	w.run(piped(""), "ls --table --only need-you").ends(0, "No queue matches.")
 }
 

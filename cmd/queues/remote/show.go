@@ -127,7 +127,7 @@ func (s *session) printQueue(q *queue) {
 		s.out.say(warn, "%s a minute came back.", number(q.Returned))
 	}
 	if q.Died > 0 {
-		s.out.say(dead, "%s a minute failed %s.", number(q.Died), count(to.MaxReceives, "time", "times"))
+		s.out.say(dead, "%s a minute became dead letters.", number(q.Died))
 	}
 	target := ""
 	if to.Missing {

@@ -70,7 +70,7 @@ var translations = map[engine.Code]Error{
 	engine.TooManyQueues:        {409, "too_many_queues", ""},
 	engine.QueueFull:            {409, "queue_full", ""},
 	engine.AccountFull:          {409, "account_full", ""},
-	engine.PurgeInProgress:      {409, "purged_recently", ""},
+	engine.PurgeInProgress:      {409, "purged_recently", "Nothing was purged: a queue can be purged only once in 60 seconds."},
 	engine.AccessDenied:         {403, "forbidden", ""},
 	engine.MessageGone:          {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
 	engine.MessageInFlight:      {409, "in_flight", ""},

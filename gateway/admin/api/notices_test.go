@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,6 +66,15 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 	t.Parallel()
 	const q = "/api/queues/q"
 	for name, test := range map[string]func(*env){
+		"Full": func(e *env) {
+			for range 2 {
+				e.get(q).has("notice", nil)
+				e.send("q", strings.Repeat("m", 40_000))
+			}
+			e.get(q).has("notice.code", "full", "notice.link", "/q/q")
+			e.consume("q", 1)
+			e.get(q).has("notice", nil)
+		},
 		"Expiring": func(e *env) {
 			e.letDie("q", 1)
 			e.send("q", "m")
@@ -84,6 +94,17 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "died_hour", 19)
 			e.clock.Advance(59 * time.Minute)
 			e.get(q).has("notice", nil, "died_hour", 0, "dead_letters.count", 19)
+		},
+		"DeadLettersUntilHandled": func(e *env) {
+			e.letDie("q", 12)
+			e.elapse(2 * time.Minute)
+			e.get(q).has("notice.code", "dead_letters")
+			e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq"}`).status(200)
+			e.get(q).has("notice", nil, "died_hour", 12)
+			e.letDie("q", 10)
+			e.elapse(2 * time.Minute)
+			e.consume("dlq", 10) // a receiver of dead letters must not hide them
+			e.get(q).has("notice.code", "dead_letters")
 		},
 		"NobodyReceives": func(e *env) {
 			e.sendMany("q", 4)
@@ -105,7 +126,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 				e.elapse(time.Minute)
 			}
 			e.get(q+".fifo").has("notice.link", fmt.Sprint("/q/q.fifo/m/", head),
-				"notice.text", "One group stands still: the first message of g failed 5 times, and 3 wait behind it.")
+				"notice.text", "One group stands still: the first message of g was received 5 times, and 3 wait behind it.")
 			e.consume("q.fifo", 1)
 			e.get(q+".fifo").has("notice", nil)
 		},
@@ -134,7 +155,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := setup{engine: engine.Options{InFlightLimit: 20}}.stored(t).start(t)
+			e := setup{engine: engine.Options{InFlightLimit: 20, MaxBytes: engine.ByteLimits{Queue: 100_000}}}.stored(t).start(t)
 			e.create("dlq")
 			e.create("q", redrive("dlq", 1))
 			test(e)
@@ -172,4 +193,20 @@ func TestTheLastMinute(t *testing.T) {
 		e.clock.Advance(10 * time.Second)
 	}
 	e.get("/api/queues/one").has("sent", 0, "history.sent.57", 1, "history.sent.59", 0, "history.waiting.56", 0, "history.waiting.58", 1)
+}
+
+func TestTheLastMinuteHasAllOfAFirstBurst(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("old")
+	e.clock.Advance(time.Hour + 50*time.Second)
+	e.create("new")
+	e.sendMany("old", 5)
+	e.sendMany("new", 5)
+	e.consume("new", 5)
+	e.clock.Advance(41 * time.Second)
+	e.get("/api/queues/old").has("sent", 5)
+	e.get("/api/queues/new").has("sent", 5, "deleted", 5)
+	e.clock.Advance(30 * time.Second)
+	e.get("/api/queues").has("queues.0.sent", 0, "queues.1.sent", 0)
 }

@@ -502,7 +502,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
+        code: {type: string, enum: [store, full, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME or /q/NAME/m/ID, without `in`."}

@@ -32,12 +32,7 @@ function answer({ main, need_you, on_hold }: Schema['Summary']) {
       about: others > 0 && `${count(others, 'other is', 'others are')} well.`,
     }
   }
-  if (on_hold) return { title: 'No queue needs you', about: `${count(on_hold, 'is', 'are')} on hold.` }
-  return {
-    title:
-      ['No queue needs you', 'The queue keeps up', 'Both queues keep up'][main] ??
-      `All ${exact(main)} queues keep up`,
-  }
+  return { title: 'No queue needs you', about: on_hold > 0 && `${count(on_hold, 'is', 'are')} on hold.` }
 }
 
 export function OverviewPage({ server }: { server?: Schema['Server'] }) {

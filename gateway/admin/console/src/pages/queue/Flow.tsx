@@ -30,7 +30,7 @@ export function Flow({ queue }: { queue: Queue }) {
         )}
       </Stage>
       <Stage queue={queue} name="in_flight">
-        held for {period(queue.settings.visibility_timeout ?? 0)}
+        timeout {period(queue.settings.visibility_timeout ?? 0)}
       </Stage>
       <Stage queue={queue} name="deleted">
         a minute
@@ -55,8 +55,7 @@ export function Flow({ queue }: { queue: Queue }) {
       {died > 0 && target && (
         <p class="way-back died">
           <span>
-            <b>{figure(died)}</b> a minute failed{' '}
-            {target.max_receives === 1 ? 'once' : `${target.max_receives} times`}
+            <b>{figure(died)}</b> a minute became dead letters
           </span>
         </p>
       )}
