@@ -51,7 +51,7 @@ func TestResendThroughAKill(t *testing.T) {
 	got := s.receive("payments", 10, 600)
 	p.see("One is in flight in payments")
 	check(t, s.Delete(t.Context(), "payments", got))
-	p.see("It works")
+	p.see(`It works: a receiver of payments deleted it within \d+ `)
 
 	p.click("button", "Resend the other 404")
 	moved := 0
@@ -76,6 +76,20 @@ func TestResendThroughAKill(t *testing.T) {
 	if diff := cmp.Diff(slices.Sorted(slices.Values(kept)), sortedBodies(s.receive("payments-dlq", 1000, 600))); diff != "" {
 		t.Errorf("kept (-want +got):\n%s", diff)
 	}
+}
+
+func TestUntickingOneKeepsOtherPagesChosen(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.bury("jobs", slices.Repeat([]string{"job"}, 120)...)
+	p := open(t, s.console, "/q/jobs-dlq")
+	p.see("Edit and resend")
+	p.click("checkbox", "Choose all 120")
+	p.see("120 go back")
+	p.press(input.KeyJ)
+	p.press(input.KeyX)
+	p.see("119 chosen", "119 go back")
+	p.click("button", "Resend 119")
+	p.see("119 of 119 moved", `\b1 dead letter in`)
 }
 
 func TestPurgeNeedsTheName(t *testing.T) {
