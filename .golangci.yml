@@ -152,7 +152,7 @@ linters:
         remote:
           files: ["${base-path}/cmd/queues/remote/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine/notice$, golang.org/x/sys/unix, golang.org/x/text/width]
+          allow: [$gostd, queues/engine/notice$, github.com/alecthomas/kong, golang.org/x/sys/unix, golang.org/x/text/width]
         load:
           files: ["${base-path}/cmd/queues/load/*.go", "${base-path}/cmd/queues/bench/*.go", "!$test"]
           list-mode: strict

@@ -57,7 +57,8 @@ func startBrowser() (stop func(), err error) {
 	line, kill, err := launch(cmd, "DevTools listening on ")
 	stop = func() { kill(); os.RemoveAll(profile) }
 	if err == nil {
-		browser = rod.New().NoDefaultDevice().ControlURL(line[strings.Index(line, "ws://"):])
+		_, url, _ := strings.Cut(line, "ws://")
+		browser = rod.New().NoDefaultDevice().ControlURL("ws://" + url)
 		err = browser.Connect()
 	}
 	if err != nil {

@@ -149,7 +149,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 		if c == nil || s.view.Version != drawn || (r.api.trouble() == nil) != (c.Trouble == nil) {
 			c, drawn = s.draw(p), s.view.Version
 		}
-		now, stopping := clock.Now(), r.api.serving.Err() != nil
+		now, stopping := clock.Now(), r.api.stopping()
 		if c.rev.whole != since.whole || !now.Before(end) || stopping {
 			return c, nil
 		}
@@ -175,3 +175,6 @@ func earliest(a, b time.Time) time.Time {
 	}
 	return a
 }
+
+// stopping reports whether the server has begun to shut down.
+func (a *API) stopping() bool { return a.serving.Err() != nil }
