@@ -157,7 +157,6 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 		b.results["stopped"]++
 	default:
 		b.checkRecovery(s)
-		b.results["went on"]++
 	}
 	return b.check(ctx, s.name)
 }
@@ -224,6 +223,12 @@ func (b *breaker) checkEnd(s scenario) {
 func (b *breaker) checkRecovery(s scenario) {
 	before := b.changes.Load()
 	b.await(20*time.Second, func() bool { return b.changes.Load() >= before+20 })
+	if s.may && b.ended(false) { // it was still shutting down at the first look
+		b.checkEnd(s)
+		b.results["stopped"]++
+		return
+	}
+	b.results["went on"]++
 	if got := b.changes.Load() - before; got < 20 {
 		b.violated("faults: %s: the server took %d changes in 20s after the fault was over\n%s", s.name, got, b.server.text())
 	}
