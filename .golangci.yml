@@ -202,7 +202,7 @@ linters:
   exclusions:
     rules:
       # Wall time is right where people, files and sockets wait rather than messages.
-      - path: (_test\.go|^gateway/|^cmd/|^integration/|engine/systemclock\.go|engine/secretfile/watcher\.go)
+      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/postgres/pgtest/|engine/systemclock\.go|engine/secretfile/watcher\.go)
         linters: [forbidigo]
         text: engine\.Clock
       - path: (_test\.go|^integration/|^cmd/)

@@ -1,0 +1,188 @@
+//go:build linux
+
+package pgtest
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Proxy is a network between clients and one TCP server that its owner may break.
+type Proxy struct {
+	listener net.Listener
+	work     sync.WaitGroup
+
+	mu     sync.Mutex
+	target string
+	delay  time.Duration
+	// wire ends with the next Cut, and all connections with it.
+	wire context.Context
+	cut  context.CancelFunc
+	// held has a channel for each direction in which nothing passes. Heal closes it.
+	held map[direction]chan struct{}
+}
+
+type direction int
+
+const (
+	toServer direction = iota
+	toClient
+)
+
+// NewProxy listens on a free port of loopback and forwards to a host and port.
+func NewProxy(target string) (*Proxy, error) {
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	p := &Proxy{listener: listener, target: target, held: make(map[direction]chan struct{})}
+	p.wire, p.cut = context.WithCancel(context.Background())
+	p.work.Go(func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			p.work.Go(func() { p.serve(client) })
+		}
+	})
+	return p, nil
+}
+
+// Addr is the host and port for clients.
+func (p *Proxy) Addr() string { return p.listener.Addr().String() }
+
+// Retarget sends new connections to another server.
+func (p *Proxy) Retarget(target string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.target = target
+}
+
+// Delay lets all bytes take so much longer in each direction.
+func (p *Proxy) Delay(oneWay time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.delay = oneWay
+}
+
+// Cut closes all connections, and new ones until Heal. What was under way is lost.
+func (p *Proxy) Cut() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cut()
+}
+
+// Blackhole lets nothing pass, not even the end of a connection, and tells
+// nobody. After Heal all arrives late, as it would by TCP; after Cut, never.
+func (p *Proxy) Blackhole() { p.hold(toServer, toClient) }
+
+// HoldAnswers is a Blackhole only for what the server sends.
+func (p *Proxy) HoldAnswers() { p.hold(toClient) }
+
+func (p *Proxy) hold(directions ...direction) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, d := range directions {
+		if p.held[d] == nil {
+			p.held[d] = make(chan struct{})
+		}
+	}
+}
+
+// Heal ends Cut, Blackhole and HoldAnswers.
+func (p *Proxy) Heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.wire.Err() != nil {
+		p.wire, p.cut = context.WithCancel(context.Background())
+	}
+	for _, healed := range p.held {
+		close(healed)
+	}
+	clear(p.held)
+}
+
+// Close ends the proxy and its connections.
+func (p *Proxy) Close() error {
+	err := p.listener.Close()
+	p.Cut()
+	p.work.Wait()
+	return err
+}
+
+// serve forwards one connection until a side ends it or the wire is cut.
+func (p *Proxy) serve(client net.Conn) {
+	defer func() { _ = client.Close() }() // nobody is left to tell
+	p.mu.Lock()
+	wire, target := p.wire, p.target
+	p.mu.Unlock()
+	ctx, end := context.WithCancel(wire)
+	defer end()
+	if !p.pass(ctx, toServer, time.Time{}) {
+		return
+	}
+	server, err := new(net.Dialer).DialContext(ctx, "tcp", target)
+	if err != nil {
+		return
+	}
+	defer func() { _ = server.Close() }()
+	p.work.Go(func() { p.forward(ctx, toServer, client, server); end() })
+	p.work.Go(func() { p.forward(ctx, toClient, server, client); end() })
+	<-ctx.Done()
+}
+
+// packet is what one read gave. An empty one lets the connection's end wait too.
+type packet struct {
+	data []byte
+	sent time.Time
+}
+
+// forward reads ahead of what it writes, so that delays do not add up.
+func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn) {
+	packets := make(chan packet, 64)
+	p.work.Go(func() {
+		defer close(packets)
+		buffer := make([]byte, 64<<10)
+		for last := false; !last; {
+			n, err := from.Read(buffer)
+			last = err != nil
+			select {
+			case packets <- packet{data: bytes.Clone(buffer[:n]), sent: time.Now()}:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	for next := range packets {
+		if !p.pass(ctx, d, next.sent) {
+			return
+		}
+		if _, err := to.Write(next.data); err != nil {
+			return
+		}
+	}
+}
+
+// pass waits until what was sent then may arrive. It is false if it never will.
+func (p *Proxy) pass(ctx context.Context, d direction, sent time.Time) bool {
+	p.mu.Lock()
+	healed, arrival := p.held[d], sent.Add(p.delay)
+	p.mu.Unlock()
+	if healed != nil {
+		select {
+		case <-healed:
+		case <-ctx.Done():
+		}
+	}
+	for left := time.Until(arrival); left > 0 && ctx.Err() == nil; left = time.Until(arrival) {
+		// Go's timers would round up to a millisecond.
+		nap := syscall.NsecToTimespec(int64(min(left, 20*time.Millisecond)))
+		_ = syscall.Nanosleep(&nap, nil) // the loop makes up for an interruption
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,76 @@
+//go:build linux && postgres
+
+package pgtest
+
+import (
+	"context"
+	"errors"
+	"os"
+	"testing"
+	"time"
+)
+
+func succeed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestServer takes one server through all faults, because making one is slow.
+func TestServer(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	primary, err := NewServer(ctx, ServerOptions{Settings: []string{"fsync = off"}})
+	succeed(t, err)
+	defer primary.Close()
+	succeed(t, primary.Exec(ctx, "create table kept ()"))
+	for _, end := range []func() error{primary.Kill, primary.Stop} {
+		succeed(t, end())
+		if primary.Exec(ctx) == nil {
+			t.Fatal("a server that has ended answers")
+		}
+		succeed(t, primary.Start(ctx))
+	}
+
+	link, err := NewProxy(primary.Addr())
+	succeed(t, err)
+	defer link.Close()
+	standby, err := primary.NewStandby(ctx, StandbyOptions{Via: link.Addr()})
+	succeed(t, err)
+	defer standby.Close()
+	const delay = 30 * time.Millisecond
+	link.Delay(delay)
+	begun := time.Now()
+	succeed(t, primary.Exec(ctx, "create table slow ()"))
+	if took := time.Since(begun); took < 2*delay {
+		t.Errorf("a commit took %v, less than the way to the standby and back", took)
+	}
+	link.HoldAnswers()
+	answer := stuck(ctx, t, primary, "create table late ()")
+	link.Heal()
+	succeed(t, <-answer)
+
+	link.Blackhole()
+	answer = stuck(ctx, t, primary, "create table lost ()")
+	succeed(t, primary.Close())
+	if <-answer == nil {
+		t.Error("a commit was answered without the standby")
+	}
+	if _, err := os.Stat(primary.Dir()); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the data folder is left: %v", err)
+	}
+	link.Cut()
+	link.Heal()
+	succeed(t, standby.Promote(ctx))
+	succeed(t, standby.Exec(ctx, "select from kept, slow, late", "create table lost ()"))
+}
+
+// stuck returns when a statement waits for the standby.
+func stuck(ctx context.Context, t *testing.T, s *Server, sql string) <-chan error {
+	t.Helper()
+	answer := make(chan error, 1)
+	go func() { answer <- s.Exec(ctx, sql) }()
+	succeed(t, s.Await(ctx, "select true from pg_stat_activity where wait_event = 'SyncRep' and query = '"+sql+"'"))
+	return answer
+}

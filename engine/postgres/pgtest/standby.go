@@ -1,0 +1,64 @@
+//go:build linux
+
+package pgtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+)
+
+// StandbyOptions describe a new standby.
+type StandbyOptions struct {
+	// Via is where the standby reaches its primary, such as a Proxy's address. The
+	// default is the primary's own.
+	Via string
+	// Async lets the primary commit without waiting for the standby.
+	Async bool
+}
+
+// NewStandby copies the server and starts the copy as its only standby. When it
+// returns, a synchronous standby has every commit that was or will be answered.
+func (s *Server) NewStandby(ctx context.Context, o StandbyOptions) (*Server, error) {
+	// A standby that was cut off must find the log that it lacks.
+	if err := s.Set(ctx, "wal_keep_size", "1GB"); err != nil {
+		return nil, err
+	}
+	settings := []string{fmt.Sprintf("primary_conninfo = '%s'", URLOf(cmp.Or(o.Via, s.Addr())))}
+	standby, err := makeServer(ctx, s.options, settings,
+		"pg_basebackup", "--dbname="+s.URL(), "--checkpoint=fast", "--no-manifest", "--write-recovery-conf")
+	if err != nil {
+		return nil, err
+	}
+	err = s.Await(ctx, "select true from pg_stat_replication where state = 'streaming'")
+	if err == nil && !o.Async {
+		err = s.synchronize(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, standby.Close())
+	}
+	return standby, nil
+}
+
+// synchronize makes commits wait for the standby.
+func (s *Server) synchronize(ctx context.Context) error {
+	if err := s.Set(ctx, "synchronous_standby_names", "*"); err != nil {
+		return err
+	}
+	if err := s.Await(ctx, "select true from pg_stat_replication where sync_state = 'sync'"); err != nil {
+		return err
+	}
+	// Commits wait only once the checkpointer has seen the setting. One commit
+	// that waits then takes all earlier ones to the standby.
+	return s.Exec(ctx, "checkpoint", "select pg_logical_emit_message(true, 'pgtest', '')")
+}
+
+// Promote makes a standby a primary and waits until it accepts writes. It
+// commits alone until NewStandby gives it a standby.
+func (s *Server) Promote(ctx context.Context) error {
+	if err := s.Exec(ctx, "select pg_promote(wait => false)"); err != nil {
+		return err
+	}
+	return s.Await(ctx, "select not pg_is_in_recovery()")
+}
