@@ -1,0 +1,122 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	insertPulseSQL = `insert into pulse values ($1)`
+	deletePulseSQL = `delete from pulse where id = $1`
+)
+
+// conn is a connection to the primary that has the store's settings.
+type conn struct {
+	*pgx.Conn
+	// pooler is true behind a pooler such as pgbouncer: nothing outlasts a transaction there.
+	pooler bool
+	// unconfirmed is the database's warning that it has stopped waiting for its standby.
+	unconfirmed error
+	// onCommit tells the registry of the change of a queue that the open transaction has made.
+	onCommit func()
+	// used is when the connection last came back to its pool.
+	used time.Time
+}
+
+func (c *conn) notice(_ *pgconn.PgConn, n *pgconn.Notice) {
+	// The warning has no code of its own, and its text depends on the server's language.
+	if n.File == "syncrep.c" {
+		c.unconfirmed = errors.New(n.Message)
+	}
+}
+
+// commit sends a batch that commits: by itself, or with "commit" as its last statement. It
+// returns nil only if the commit is durable, and OutcomeUnknown if it may have happened.
+// After any other error nothing has happened.
+func (c *conn) commit(ctx context.Context, b *pgx.Batch) error {
+	then := c.onCommit
+	c.unconfirmed, c.onCommit = nil, nil
+	switch status := c.PgConn().TxStatus(); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case status == 'E':
+		return internal("a commit of a transaction that has failed")
+	case c.IsClosed(), status == 'T' && c.hungUp():
+		return pgconn.ErrConnClosed
+	}
+	err := c.SendBatch(ctx, b).Close()
+	switch {
+	case c.unconfirmed != nil:
+		return outcomeUnknown("the database has committed, but its standby has not confirmed that", c.unconfirmed)
+	case err != nil && rolledBack(err):
+		return err
+	case err != nil:
+		return outcomeUnknown("the database has not answered a commit; it may have happened", err)
+	case c.PgConn().TxStatus() != 'I':
+		return internal("a batch has left its transaction open")
+	case then != nil:
+		then()
+	}
+	return nil
+}
+
+// rolledBack reports whether the error of a batch proves that it has not committed.
+func rolledBack(err error) bool {
+	if _, unsent := errors.AsType[pgx.ErrPreprocessingBatch](err); unsent {
+		return true
+	}
+	// A fatal error may follow the commit, and one of class 08 may be a pooler's.
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (e.Code == stateIdleTooLong || e.SeverityUnlocalized == "ERROR" && sqlClass(err) != "08")
+}
+
+// confirm makes a batch write, so that its commit waits until all that it has seen is on the
+// standby. A call needs that if it answers "done already": what it has found may be from a
+// commit whose wait for the standby was cancelled.
+func confirm(b *pgx.Batch) {
+	id := rand.Int64()
+	b.Queue(insertPulseSQL, id)
+	b.Queue(deletePulseSQL, id)
+}
+
+func (c *conn) socket() net.Conn {
+	if secured, ok := c.PgConn().Conn().(*tls.Conn); ok {
+		return secured.NetConn()
+	}
+	return c.PgConn().Conn()
+}
+
+// hungUp reports whether the server has closed the connection or said its last words. It
+// costs no trip. No answer must be outstanding.
+func (c *conn) hungUp() bool {
+	socket, ok := c.socket().(syscall.Conn)
+	if !ok {
+		return false
+	}
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return true
+	}
+	var peeked error
+	err = raw.Control(func(fd uintptr) {
+		var b [1]byte
+		_, _, peeked = syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK)
+	})
+	return err != nil || !errors.Is(peeked, syscall.EAGAIN)
+}
+
+// close ends the connection without waiting for the server.
+func (c *conn) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+	defer cancel()
+	// There is nothing left to lose. The driver would keep a failed socket for a while.
+	_, _ = c.Close(ctx), c.socket().Close()
+}

@@ -1,0 +1,190 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// dialer makes connections.
+type dialer struct {
+	config *pgx.ConnConfig
+	schema string
+	// first is the host to try first: the one that was the primary last.
+	first atomic.Int64
+	// unnamed is true behind a pooler that cannot keep prepared statements.
+	unnamed atomic.Bool
+}
+
+func newDialer(o Options) (*dialer, error) {
+	config, err := pgx.ParseConfig(o.URL)
+	if file, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, unusable("a file that the database's URL names cannot be read", file)
+	}
+	if err != nil {
+		// The driver's error quotes the URL, and cannot find the password in one that is malformed.
+		return nil, unusable("the database's URL or a PG… variable is not valid; the form is postgres://user@host:5432/database?sslmode=verify-full", nil)
+	}
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 3*time.Second)
+	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "queues")
+	config.RuntimeParams["client_encoding"] = "UTF8"
+	config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	config.DialFunc = (&net.Dialer{
+		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 3},
+	}).DialContext
+	return &dialer{config: config, schema: o.Schema}, nil
+}
+
+// dial returns a connection that has the store's settings.
+func (d *dialer) dial(ctx context.Context) (*conn, error) {
+	c, err := d.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.configure(ctx, d.schema); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// connect returns a connection to the primary, with the settings that it comes with.
+func (d *dialer) connect(ctx context.Context) (*conn, error) {
+	c, config := &conn{}, d.config.Copy()
+	config.OnNotice = c.notice
+	if d.unnamed.Load() {
+		config.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	}
+	if err := d.reach(ctx, c, config); err != nil {
+		return nil, err
+	}
+	// A pooler makes up the process id that it tells its client.
+	var pid uint32
+	err := c.QueryRow(ctx, "select pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
+	c.pooler = pid != c.PgConn().PID()
+	fit := true
+	if err == nil && c.pooler && config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
+		fit, err = c.poolerPrepares(ctx)
+	}
+	if err == nil && fit {
+		return c, nil
+	}
+	c.close()
+	if err != nil {
+		return nil, err
+	}
+	d.unnamed.Store(true)
+	return d.connect(ctx)
+}
+
+// reach tries the hosts in turn. The driver would begin with the first each time, and wait
+// for it as long as it is dead.
+func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) error {
+	// A host has two entries when TLS is optional.
+	hosts := [][]*pgconn.FallbackConfig{{{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}}}
+	for _, f := range config.Fallbacks {
+		if last := &hosts[len(hosts)-1]; (*last)[0].Host == f.Host && (*last)[0].Port == f.Port {
+			*last = append(*last, f)
+		} else {
+			hosts = append(hosts, []*pgconn.FallbackConfig{f})
+		}
+	}
+	var failures []error
+	first := int(d.first.Load())
+	for i := range hosts {
+		at := (first + i) % len(hosts)
+		h := hosts[at]
+		config.Host, config.Port, config.TLSConfig, config.Fallbacks = h[0].Host, h[0].Port, h[0].TLSConfig, h[1:]
+		var err error
+		if c.Conn, err = pgx.ConnectConfig(ctx, config); err == nil {
+			d.first.Store(int64(at))
+			return nil
+		}
+		failures = append(failures, err)
+	}
+	// The time may have run out before the last host had its turn.
+	d.first.Store(int64((first + 1) % len(hosts)))
+	return errors.Join(failures...)
+}
+
+// poolerPrepares reports whether the pooler keeps track of prepared statements. One that
+// does gives them names of its own.
+func (c *conn) poolerPrepares(ctx context.Context) (prepares bool, err error) {
+	const name = "queues_probe"
+	err = pgx.BeginFunc(ctx, c, func(tx pgx.Tx) error {
+		if _, err := tx.Prepare(ctx, name, "select not exists (select from pg_prepared_statements where name = $1)"); err != nil {
+			return err
+		}
+		return errors.Join(tx.QueryRow(ctx, name, name).Scan(&prepares), c.Deallocate(ctx, name))
+	})
+	return prepares, err
+}
+
+// setting is a parameter of a session, with the values that will do. The first is the one to set.
+type setting struct {
+	name   string
+	values []string
+}
+
+func sessionSettings(schema string) []setting {
+	off := []string{"off"}
+	return []setting{
+		{"search_path", []string{schema, `"` + schema + `"`}},
+		// A queue's tables look empty to the planner, so it gets no choice.
+		{"plan_cache_mode", []string{"force_generic_plan"}},
+		{"enable_seqscan", off},
+		{"enable_bitmapscan", off},
+		{"enable_sort", off},
+		{"enable_hashjoin", off},
+		{"enable_mergejoin", off},
+		{"jit", off},
+		{"max_parallel_workers_per_gather", []string{"0"}},
+		// A statement must see what was committed before it got its locks.
+		{"default_transaction_isolation", []string{"read committed"}},
+		{"idle_in_transaction_session_timeout", []string{"2s"}},
+		{"lock_timeout", []string{"5s"}},
+		{"synchronous_commit", []string{"on", "remote_apply", "remote_write"}},
+		// Only a warning tells that a commit has not reached the standby.
+		{"client_min_messages", []string{"notice", "warning"}},
+	}
+}
+
+// configure gives the session the store's settings. Behind a pooler they would pass to other
+// clients and not stay with this one, so there the role must have them.
+func (c *conn) configure(ctx context.Context, schema string) error {
+	settings := sessionSettings(schema)
+	var names, have, changes []string
+	for _, s := range settings {
+		names = append(names, s.name)
+	}
+	var role string
+	err := c.QueryRow(ctx, `select array(select current_setting(unnest($1::text[]))), format('%I in database %I', session_user, current_database())`,
+		pgx.QueryExecModeExec, names).Scan(&have, &role)
+	if err != nil {
+		return err
+	}
+	for i, s := range settings {
+		if !slices.Contains(s.values, have[i]) {
+			changes = append(changes, fmt.Sprintf("set %s = '%s';", s.name, s.values[0]))
+		}
+	}
+	if !c.pooler {
+		// The server, too, must notice when the other end is gone.
+		_, err = c.Exec(ctx, strings.Join(changes, "")+"set tcp_keepalives_idle = 10; set tcp_keepalives_interval = 2; set tcp_keepalives_count = 3")
+	} else if len(changes) > 0 {
+		alter := "\nalter role " + role + " "
+		err = unusable("behind a connection pooler the store's settings must be those of its role. "+
+			"Use a role that nothing else uses, run this, and make the pooler reconnect:"+alter+strings.Join(changes, alter), nil)
+	}
+	return err
+}

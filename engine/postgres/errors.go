@@ -1,0 +1,104 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"queues/engine"
+)
+
+// The SQLSTATE codes that the store tells apart.
+const (
+	stateReadOnly    = "25006"
+	stateIdleTooLong = "25P03"
+	stateNoRight     = "42501"
+	stateNoTable     = "42P01"
+	stateDiskFull    = "53100"
+	stateLockTimeout = "55P03"
+)
+
+// sqlState returns the code of an error that the database has sent, else "".
+func sqlState(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
+// sqlClass returns the first two characters of [sqlState].
+func sqlClass(err error) string {
+	state := sqlState(err)
+	return state[:min(2, len(state))]
+}
+
+// broken reports whether the connection has failed, rather than a statement.
+func broken(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, pgconn.ErrConnClosed)
+}
+
+// retryable reports whether nothing happened, and a new try on a new connection may work.
+// It takes errors from within [Store.with] and from it. What has waited in vain is not tried again.
+func retryable(err error) bool {
+	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code != engine.Unavailable {
+		return false
+	}
+	if errors.Is(err, errNoConnection) || errors.Is(err, context.DeadlineExceeded) {
+		return false
+	}
+	switch sqlClass(err) {
+	case "08", "40", "57": // connection, deadlock, shutdown
+		return true
+	}
+	return broken(err) || sqlState(err) == stateReadOnly || sqlState(err) == stateIdleTooLong
+}
+
+// classify gives an error its code. The error must be one after which nothing has happened.
+func classify(err error) error {
+	if _, ok := errors.AsType[*engine.Error](err); ok || err == nil {
+		return err
+	}
+	switch sqlState(err) {
+	case stateDiskFull:
+		return fmt.Errorf("%w; nothing was done, free some space for the database: %w", engine.ErrDiskFull, err)
+	case stateReadOnly, stateIdleTooLong, stateNoRight, stateNoTable:
+		return unavailable(err)
+	}
+	switch sqlClass(err) {
+	case "08", "28", "3D", "40", "53", "55", "57", "58", "XX":
+		return unavailable(err)
+	}
+	if broken(err) || errors.Is(err, context.Canceled) {
+		return unavailable(err)
+	}
+	return &engine.Error{Code: engine.Internal, Text: "the store has failed", Err: err}
+}
+
+func unavailable(err error) error {
+	return &engine.Error{Code: engine.Unavailable, Text: "the database cannot do it just now; nothing was done, try again", Err: err}
+}
+
+func outcomeUnknown(text string, err error) error {
+	return &engine.Error{Code: engine.OutcomeUnknown, Text: text, Err: err}
+}
+
+func unusable(text string, err error) error {
+	return &engine.Error{Code: engine.DataUnusable, Text: text, Err: err}
+}
+
+func errClosed() error {
+	return &engine.Error{Code: engine.Closed, Text: "the store is closed"}
+}
+
+func errQueueNotFound() error {
+	return &engine.Error{Code: engine.QueueNotFound, Text: "the queue does not exist"}
+}
+
+func internal(format string, args ...any) error {
+	return &engine.Error{Code: engine.Internal, Text: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,211 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	// connectionWait is how long a call waits for a connection, and workTime how long it may use it.
+	connectionWait = 2 * time.Second
+	workTime       = 15 * time.Second
+	// redialPause is the time between two tries to connect.
+	redialPause = 100 * time.Millisecond
+	// A connection must answer before it is used if it was idle for longer than idleDoubt.
+	idleDoubt = 3 * time.Second
+	// sharedConnections is how many connections all but the lanes use at a time.
+	sharedConnections = 4
+)
+
+var errNoConnection = errors.New("no connection to the database")
+
+// pool keeps the connections of a node. It makes one at a time, in the background, and a call
+// takes the first that is free. So a database that admits no more clients only slows the node
+// down, and one that comes back meets no storm. The driver's pool fails the call instead.
+type pool struct {
+	dial    func(context.Context) (*conn, error)
+	most    int
+	ctx     context.Context
+	stop    context.CancelFunc
+	dialers sync.WaitGroup
+
+	mu      sync.Mutex
+	all     map[*conn]struct{}
+	idle    []*conn
+	dialing bool
+	failure error         // of the last dial
+	changed chan struct{} // nil while nobody waits
+}
+
+func newPool(most int, dial func(context.Context) (*conn, error)) *pool {
+	p := &pool{dial: dial, most: most, all: make(map[*conn]struct{})}
+	p.ctx, p.stop = context.WithCancel(context.Background())
+	return p
+}
+
+// take waits for a connection that seems to be alive, until the context ends.
+func (p *pool) take(ctx context.Context) (*conn, error) {
+	for ctx.Err() == nil {
+		c, changed := p.pop()
+		switch {
+		case c == nil:
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+		case c.hungUp(), time.Since(c.used) > idleDoubt && c.Ping(ctx) != nil:
+			p.discard(c)
+		default:
+			return c, nil
+		}
+	}
+	return nil, p.lack()
+}
+
+// lack returns the error of a call that got no connection.
+func (p *pool) lack() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure == nil {
+		return unavailable(errNoConnection)
+	}
+	return unavailable(fmt.Errorf("%w: %w", errNoConnection, p.failure))
+}
+
+// pop returns the connection that was used last, or a channel that tells when to ask again.
+func (p *pool) pop() (*conn, <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if last := len(p.idle) - 1; last >= 0 {
+		c := p.idle[last]
+		p.idle = p.idle[:last]
+		return c, nil
+	}
+	if !p.dialing && len(p.all) < p.most && p.ctx.Err() == nil {
+		p.dialing = true
+		p.dialers.Go(p.grow)
+	}
+	if p.changed == nil {
+		p.changed = make(chan struct{})
+	}
+	return nil, p.changed
+}
+
+func (p *pool) grow() {
+	ctx, cancel := context.WithTimeout(p.ctx, workTime)
+	defer cancel()
+	c, err := p.dial(ctx)
+	if err == nil {
+		p.put(c)
+	} else {
+		select {
+		case <-time.After(redialPause):
+		case <-p.ctx.Done():
+		}
+	}
+	p.change(func() { p.dialing, p.failure = false, err })
+}
+
+// change runs fn under the lock, and wakes those who wait.
+func (p *pool) change(fn func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	fn()
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
+}
+
+func (p *pool) put(c *conn) {
+	c.used, c.onCommit = time.Now(), nil
+	p.change(func() { p.all[c], p.idle = struct{}{}, append(p.idle, c) })
+}
+
+func (p *pool) discard(c *conn) {
+	c.close()
+	p.change(func() { delete(p.all, c) })
+}
+
+// release takes a connection back after work that ended with err.
+func (p *pool) release(ctx context.Context, c *conn, err error) {
+	fit := !c.IsClosed() && !c.PgConn().IsBusy() && sqlState(err) != stateReadOnly
+	if fit && c.PgConn().TxStatus() != 'I' {
+		_, err := c.Exec(ctx, "rollback")
+		fit = err == nil
+	}
+	if fit {
+		p.put(c)
+	} else {
+		p.discard(c)
+	}
+}
+
+// close ends all connections. None may be in use.
+func (p *pool) close() {
+	p.change(p.stop)
+	p.dialers.Wait()
+	for c, _ := p.pop(); c != nil; c, _ = p.pop() {
+		p.discard(c)
+	}
+}
+
+// with runs fn with a connection, and rolls back what fn leaves open. The caller's context
+// ends only the wait for the connection: a commit that is cancelled has no known outcome.
+// Every error but that of the context has a code.
+func (s *Store) with(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
+	wait, cancel := context.WithTimeout(ctx, connectionWait)
+	defer cancel()
+	select {
+	case s.shared <- struct{}{}:
+		defer func() { <-s.shared }()
+	case <-wait.Done():
+	}
+	return s.work(ctx, wait, fn)
+}
+
+// withLane is [Store.with] for a lane, which has a connection set aside.
+func (s *Store) withLane(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
+	wait, cancel := context.WithTimeout(ctx, connectionWait)
+	defer cancel()
+	return s.work(ctx, wait, fn)
+}
+
+func (s *Store) work(ctx, wait context.Context, fn func(ctx context.Context, c *conn) error) (err error) {
+	c, err := s.pool.take(wait)
+	if err != nil {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), workTime)
+	defer cancel()
+	defer func() { s.pool.release(ctx, c, err) }()
+	return classify(fn(ctx, c))
+}
+
+// ask is a whole call that needs one connection. It runs fn again if the connection fails
+// before anything has happened.
+func ask[T any](ctx context.Context, s *Store, fn func(ctx context.Context, c *conn) (T, error)) (T, error) {
+	var result, none T
+	if err := s.enter(ctx); err != nil {
+		return none, err
+	}
+	defer s.calls.Done()
+	try := func(ctx context.Context, c *conn) (err error) {
+		result, err = fn(ctx, c)
+		return err
+	}
+	err := s.with(ctx, try)
+	if retryable(err) {
+		err = s.with(ctx, try)
+	}
+	if err != nil {
+		return none, err
+	}
+	return result, nil
+}

@@ -1,0 +1,55 @@
+-- The migrations that were applied, each with the oldest version that can work after it.
+create table migration (number int primary key, oldest int not null);
+
+-- What all nodes share. It has one row, which seldom changes.
+create table meta (
+  one     boolean primary key default true check (one),
+  secret  bytea not null,
+  horizon bigint not null default 0, -- who knows only earlier revisions must read all queues anew
+  renewed bigint not null default 0, -- when the database was last found to be set back
+  ahead   bigint not null default 0, -- the store's time less the database's
+  doubted bigint not null default 0); -- nothing expires before this time
+insert into meta (secret) values (sha256(uuid_send(gen_random_uuid()) || uuid_send(gen_random_uuid()) || uuid_send(gen_random_uuid())));
+
+-- The witness tells that the database has forgotten nothing. Every recovery empties an
+-- unlogged table, and a restored dump writes the row in another transaction than it names.
+create unlogged table witness (
+  one    boolean primary key default true check (one),
+  writer xid not null default pg_current_xact_id()::xid);
+insert into witness default values;
+
+-- Revisions come from the sequence under one lock, so they commit in their order.
+create table queue (
+  number          bigint primary key,
+  revision        bigint not null,
+  id              uuid not null,
+  slug            text not null,
+  account         text collate "C" not null,
+  region          text collate "C" not null,
+  name            text collate "C" not null,
+  kind            smallint not null, -- 0 standard, 1 FIFO
+  dedup_per_group boolean not null,
+  settings        bytea not null,    -- JSON
+  tags            bytea not null,    -- JSON
+  created         bigint not null,
+  modified        bigint not null,
+  target          text collate "C"); -- the name of its dead-letter queue, if that is in its namespace
+create unique index queue_name on queue (name, account, region) where name <> '';
+create index queue_list     on queue (account, region, name) where kind >= 0;
+create index queue_revision on queue (revision) where revision > 0;
+create index queue_sources  on queue (target, account, region, name) where target is not null;
+
+-- Deleted queues: for the cooldown of their names, and for nodes that still know them.
+create table dropped (
+  revision bigint primary key,
+  number   bigint not null,
+  name     bytea, -- with account and region
+  deleted  bigint not null);
+create index dropped_name on dropped (name, revision) where name is not null;
+
+create table record (kind bytea, key bytea, version bigint not null, value bytea not null, primary key (kind, key));
+
+create table lease (name bytea primary key, holder bytea not null, until bigint not null);
+
+-- Always empty. A transaction writes here when it must wait for the disk and the standby.
+create table pulse (id bigint primary key);

@@ -1,0 +1,12 @@
+-- A queue's tables are small and change fast: vacuum goes by the number of dead rows, not by
+-- their share. It must not shorten a table either, for which it locks everybody out.
+do $$
+declare
+  hot text;
+begin
+  foreach hot in array array['state', 'message', 'delivery', 'grp', 'memo', 'alarm'] loop
+    execute format('alter table %I set (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 50000,
+      autovacuum_vacuum_cost_delay = 0, vacuum_truncate = off, vacuum_index_cleanup = on,
+      toast.vacuum_truncate = off, toast.vacuum_index_cleanup = on)', hot);
+  end loop;
+end $$;

@@ -1,0 +1,50 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"sync"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/postgres/pgtest"
+	"queues/engine/storetest"
+)
+
+func TestSuite(t *testing.T) { storetest.Run(t, harness(1, Options{})) }
+
+func TestSuiteTwoNodes(t *testing.T) { storetest.Run(t, harness(2, Options{})) }
+
+func TestSuiteWindowOfOne(t *testing.T) { storetest.Run(t, harness(1, Options{WindowRows: 1})) }
+
+func TestSuiteWindowOfThree(t *testing.T) { storetest.Run(t, harness(1, Options{WindowRows: 3})) }
+
+func TestSuiteNoCache(t *testing.T) { storetest.Run(t, harness(1, Options{NoCache: true})) }
+
+// harness gives each case of the suite a schema of its own.
+func harness(nodes int, base Options) storetest.Harness {
+	var schemas sync.Map
+	options := func(t testing.TB, data string) Options {
+		name, ok := schemas.Load(data)
+		if !ok {
+			name = pgtest.Schema(t)
+			schemas.Store(data, name)
+		}
+		o := base
+		o.URL, o.Schema = pgtest.URL(t), name.(string)
+		return o
+	}
+	return storetest.Harness{
+		Open: func(t testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
+			t.Helper()
+			o := options(t, data)
+			o.Clock, o.Report = clock, report
+			s, err := Open(t.Context(), o)
+			if err != nil {
+				t.Fatalf("Open: %v", err)
+			}
+			return s
+		},
+		Features: storetest.Features{Persistent: true, Nodes: nodes},
+	}
+}
