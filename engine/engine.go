@@ -28,6 +28,8 @@ type Options struct {
 	Log   *slog.Logger
 	// Wakeups is what the store was told to report to.
 	Wakeups *Wakeups
+	// Nodes counts the nodes that serve the store; nil for an embedded store.
+	Nodes NodeCount
 	// InFlightLimit bounds the messages of one queue in flight. Zero means
 	// 120,000.
 	InFlightLimit int64
@@ -66,8 +68,9 @@ func New(store Store, o Options) *Engine {
 		clock:   o.Clock,
 		wakeups: o.Wakeups,
 		sealer:  newSealer(store.Secret()),
-		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups),
-		mover:   newSweeper(store.Move, o.Clock, o.Log, nil),
+		lanes:   Limiter[lane]{Nodes: o.Nodes},
+		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.prompts[Sweeping]),
+		mover:   newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.prompts[Moving]),
 		parked:  make(chan struct{}, o.MaxParked),
 		tails:   &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
 	}

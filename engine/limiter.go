@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -28,6 +29,9 @@ type Rate struct {
 // its memory follows the keys in use, and it needs no timer. The zero value is
 // ready and safe for concurrent use.
 type Limiter[K comparable] struct {
+	// Nodes share each rate equally: this limiter gives the part of one.
+	Nodes NodeCount
+
 	mu      sync.Mutex
 	buckets map[K]bucket
 	// kept is how many buckets the last pruning left.
@@ -35,7 +39,8 @@ type Limiter[K comparable] struct {
 }
 
 type bucket struct {
-	rate Rate
+	rate  Rate
+	nodes int
 	// full is when the bucket has all its tokens again.
 	full time.Time
 	// retry is when the last caller who was refused should come back.
@@ -43,7 +48,7 @@ type bucket struct {
 }
 
 // Take spends a token and returns zero, or spends nothing and returns how long the
-// caller should wait. A key whose rate has changed starts with a full bucket.
+// caller should wait. A key whose rate or share has changed starts with a full bucket.
 func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
 	if rate.PerSecond <= 0 {
 		return 0
@@ -57,18 +62,26 @@ func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
 		maps.DeleteFunc(l.buckets, func(_ K, b bucket) bool { return !b.full.After(now) })
 		l.kept = len(l.buckets)
 	}
-	b := l.buckets[key]
-	if b.rate != rate || !b.full.After(now) {
-		b = bucket{rate: rate, full: now}
+	b, nodes := l.buckets[key], l.Nodes.get()
+	if b.rate != rate || b.nodes != nodes || !b.full.After(now) {
+		b = bucket{rate: rate, nodes: nodes, full: now}
 	}
 	wait := b.take(now)
 	l.buckets[key] = b
 	return wait
 }
 
+// Sharing returns what a refusal says after the rate: nothing on a lone node.
+func (l *Limiter[K]) Sharing() string {
+	if nodes := l.Nodes.get(); nodes > 1 {
+		return fmt.Sprintf(", which %d nodes share equally", nodes)
+	}
+	return ""
+}
+
 func (b *bucket) take(now time.Time) time.Duration {
-	interval := time.Second / time.Duration(b.rate.PerSecond)
-	next := b.full.Add(-interval * time.Duration(cmp.Or(b.rate.Burst, b.rate.PerSecond)-1))
+	interval := time.Second * time.Duration(b.nodes) / time.Duration(b.rate.PerSecond)
+	next := b.full.Add(-interval * time.Duration((cmp.Or(b.rate.Burst, b.rate.PerSecond)-1)/b.nodes))
 	if !next.After(now) {
 		b.full = b.full.Add(interval)
 		return 0

@@ -29,6 +29,9 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	return res, err
 }
 
+// lookAgain is how long waiting receives leave a store alone that is unavailable.
+const lookAgain = time.Second
+
 func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if p.Wait <= 0 || !e.park() {
 		return e.receiveNow(ctx, p)
@@ -40,11 +43,15 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 	defer func() { e.wakeups.leave(x, more) }()
 	over := e.clock.NewTimer(e.clock.Now().Add(p.Wait))
 	defer over.Stop()
-	for {
+	for waited := false; ; waited = true {
 		if !e.wakeups.look(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
 		}
 		res, err := e.claim(ctx, p)
+		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
+			// The database may be back before the wait is over. If not, the last look says so.
+			res.NextDue, err = e.clock.Now().Add(lookAgain), nil
+		}
 		if err != nil || len(res.Messages) > 0 {
 			// A look that failed has used up its wake, so it passes it on.
 			more = res.More || err != nil

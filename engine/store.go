@@ -258,6 +258,9 @@ type Report struct {
 	Due time.Time
 	// Deleted is true when the commit deleted the queue.
 	Deleted bool
+	// Remote is true for a report that comes after its call has returned, as those of
+	// other nodes do. It may repeat an earlier one.
+	Remote bool
 }
 
 // ReportFunc receives the reports of a commit.

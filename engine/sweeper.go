@@ -31,11 +31,11 @@ type sweeper struct {
 
 // newSweeper makes a sweeper that also looks after the commits that are reported;
 // nil for one that needs to be kicked.
-func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups) *sweeper {
+func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups, kicked chan struct{}) *sweeper {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &sweeper{
 		step: step, clock: clock, log: log, commits: commits,
-		kicked: make(chan struct{}, 1), ctx: ctx, cancel: cancel, done: make(chan struct{}),
+		kicked: kicked, ctx: ctx, cancel: cancel, done: make(chan struct{}),
 	}
 }
 
@@ -50,12 +50,7 @@ func (s *sweeper) stop() {
 }
 
 // kick asks for a step soon.
-func (s *sweeper) kick() {
-	select {
-	case s.kicked <- struct{}{}:
-	default:
-	}
-}
+func (s *sweeper) kick() { signal(s.kicked) }
 
 func (s *sweeper) run() {
 	defer close(s.done)

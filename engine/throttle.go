@@ -8,7 +8,7 @@ import (
 
 // QueueRates bound how many sends a second one queue takes, and how many receives,
 // by its kind; zero for no bound. A batch counts once, and so does a receive that
-// waits. Each node counts by itself, so several nodes each need their share.
+// waits. Each living node allows an equal part.
 type QueueRates struct{ Standard, FIFO int }
 
 // lane is the sends or the receives of one queue.
@@ -30,7 +30,8 @@ func (g Grant) throttle() error {
 	if wait == 0 {
 		return nil
 	}
-	return &Error{Code: Throttled, Text: fmt.Sprintf("the queue is over its limit of %d %ss a second", limit, g.action), RetryAfter: wait}
+	text := fmt.Sprintf("the queue is over its limit of %d %ss a second%s", limit, g.action, g.engine.lanes.Sharing())
+	return &Error{Code: Throttled, Text: text, RetryAfter: wait}
 }
 
 // RetryAfter returns how long the caller should wait after err; zero if that is

@@ -28,6 +28,9 @@ type Wakeups struct {
 	// zero for none. sooner holds a token after it has moved.
 	due    time.Time
 	sooner chan struct{}
+	// joined holds a token after a line was made, and prompts one for each work that is asked for.
+	joined  chan struct{}
+	prompts [workKinds]chan struct{}
 }
 
 // line is the receives that wait on one queue.
@@ -55,27 +58,25 @@ type waiter struct {
 
 // NewWakeups gives empty lines on the clock.
 func NewWakeups(clock Clock) *Wakeups {
-	return &Wakeups{
-		clock: clock, lines: map[QueueID]*line{},
+	w := &Wakeups{
+		clock: clock, lines: map[QueueID]*line{}, joined: make(chan struct{}, 1),
 		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
 	}
+	for i := range w.prompts {
+		w.prompts[i] = make(chan struct{}, 1)
+	}
+	return w
 }
 
 // Report takes what a commit did; it is the [ReportFunc] for a store.
 func (w *Wakeups) Report(reports []Report) {
-	select {
-	case w.activity <- struct{}{}:
-	default:
-	}
+	signal(w.activity)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, r := range reports {
 		if isSooner(r.Due, w.due) {
 			w.due = r.Due
-			select {
-			case w.sooner <- struct{}{}:
-			default:
-			}
+			signal(w.sooner)
 		}
 		l := w.lines[r.Queue]
 		if l == nil {
@@ -118,6 +119,7 @@ func (w *Wakeups) join(queue QueueID, max int) *waiter {
 	if l == nil {
 		l = &line{waiters: list.New()}
 		w.lines[queue] = l
+		signal(w.joined)
 	}
 	x := &waiter{queue: queue, line: l, max: max, wake: make(chan struct{}, 1)}
 	x.element = l.waiters.PushBack(x)
@@ -193,12 +195,7 @@ func (l *line) wakeNext() {
 }
 
 // rouse leaves the waiter a token.
-func (x *waiter) rouse() {
-	select {
-	case x.wake <- struct{}{}:
-	default:
-	}
-}
+func (x *waiter) rouse() { signal(x.wake) }
 
 // arm makes the line's timer fire at due, if that is earlier than what it is
 // set to. A zero due is none.

@@ -107,7 +107,7 @@ func (s *Server) throttle(key string, rate engine.Rate) *Refusal {
 		return nil
 	}
 	if wait := s.keyRates.Take(key, rate, time.Now()); wait > 0 {
-		return overRate(key, rate.PerSecond, wait)
+		return overRate(key, rate.PerSecond, s.keyRates.Sharing(), wait)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func longURL(limit int) *Refusal {
 }
 
 // overRate refuses a request of a key that has made too many.
-func overRate(key string, limit int, wait time.Duration) *Refusal {
+func overRate(key string, limit int, sharing string, wait time.Duration) *Refusal {
 	return &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
-		"The access key %s is over its limit of %d requests a second. Wait a short while and then retry the operation.", key, limit)}
+		"The access key %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", key, limit, sharing)}
 }

@@ -66,6 +66,8 @@ type Options struct {
 	// because too much waits; it must not block. Large bodies are then refused
 	// unread. Nil for never.
 	Busy func(bytes int64) bool
+	// Nodes share the rate of each access key equally.
+	Nodes engine.NodeCount
 }
 
 // Server is the front of one port. Make one with [New].
@@ -110,6 +112,7 @@ func New(o Options) *Server {
 	for _, origin := range o.AllowOrigins {
 		s.origins[strings.ToLower(strings.TrimRight(origin, "/"))] = true
 	}
+	s.keyRates.Nodes = o.Nodes
 	s.memory.limit = s.limits.MaxMemory
 	s.conns = newConnections(s.limits)
 	s.http = &http.Server{

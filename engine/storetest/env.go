@@ -75,7 +75,12 @@ type reportLog struct {
 func (l *reportLog) add(reports []engine.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.reports = append(l.reports, reports...)
+	for _, r := range reports {
+		// All nodes share the log, so it has each commit from its own node already.
+		if !r.Remote {
+			l.reports = append(l.reports, r)
+		}
+	}
 }
 
 // take gives the reports since the last take, in one for each queue.

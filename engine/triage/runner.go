@@ -75,6 +75,7 @@ func (s *Service) wait(at time.Time) bool {
 	case <-due:
 		return true
 	case <-s.kicked:
+	case <-s.engine.Orphans():
 	case <-s.ctx.Done():
 	}
 	return false

@@ -75,6 +75,18 @@ func TestNodeTakesOverATaskThatItIsAskedAbout(t *testing.T) {
 	})
 }
 
+func TestNodeTakesOverTheTaskOfANodeThatHasGone(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.kill("work", "a", "b", "c")
+		_, other := w.node()
+		w.after(0, w.start(resend(1)))
+		w.Close()
+		other.wakeups.Prompt(engine.Resuming)
+		time.Sleep(time.Minute)
+		w.equal("resent", []string{"a", "b", "c"}, w.bodies("work"))
+	})
+}
+
 func TestTaskRetriesWhenTheStoreFails(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.kill("work", numbered("%d", 250)...)

@@ -6,6 +6,7 @@
 //   - What fits in one commit is done at once. More is a task: a record that commits
 //     with each step's messages, so its cursor and counters are exact after any kill.
 //   - The record changes by version. Any node may try a step, and only one takes it.
+//     When a node has gone, the others read the tasks again.
 //   - Permissions are checked at the start. A task keeps the ids of the queues that its
 //     starter may send to, and sends to no other.
 //   - Without a running task there is no timer and no read.

@@ -40,6 +40,7 @@ type world struct {
 // probe counts and disturbs the calls of a store.
 type probe struct {
 	engine.Store
+	wakeups      *engine.Wakeups
 	reads, edits atomic.Int64
 	// slow makes every peek take a second, and full refuses records as a full disk does.
 	slow, full atomic.Bool
@@ -94,7 +95,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 func (w *world) node() (*Service, *probe) {
 	clock, log := engine.NewSystemClock(), slog.New(slog.DiscardHandler)
 	wakeups := engine.NewWakeups(clock)
-	store := &probe{Store: w.model.Node(clock, wakeups.Report)}
+	store := &probe{Store: w.model.Node(clock, wakeups.Report), wakeups: wakeups}
 	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, Authorizer: w})
 	s := New(e, log)
 	s.Start()

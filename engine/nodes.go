@@ -1,0 +1,58 @@
+package engine
+
+import (
+	"maps"
+	"slices"
+)
+
+// Work is a kind of background work that any node may do.
+type Work uint8
+
+// The kinds of work.
+const (
+	// Sweeping is [Store].Sweep, and Moving is [Store].Move.
+	Sweeping Work = iota
+	Moving
+	// Resuming is going on with the tasks that another node has left in records.
+	Resuming
+	workKinds
+)
+
+// Prompt asks for work that no commit of this node has announced. It does not block.
+func (w *Wakeups) Prompt(work Work) { signal(w.prompts[work]) }
+
+// Waiting returns the queues that receives wait on. A store that may miss the commits
+// of other nodes looks at these.
+func (w *Wakeups) Waiting() []QueueID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Collect(maps.Keys(w.lines))
+}
+
+// Joined holds a token after a queue has got its first waiting receive.
+func (w *Wakeups) Joined() <-chan struct{} { return w.joined }
+
+// Orphans holds a token after another node may have left tasks behind. It is for one
+// reader.
+func (e *Engine) Orphans() <-chan struct{} { return e.wakeups.prompts[Resuming] }
+
+// NodeCount tells how many nodes are alive. It must not block. Nil stands for one.
+type NodeCount func() int
+
+func (n NodeCount) get() int {
+	if n == nil {
+		return 1
+	}
+	return max(1, n())
+}
+
+// Nodes returns how many nodes serve the store, this one included.
+func (e *Engine) Nodes() int { return e.options.Nodes.get() }
+
+// signal leaves a token in a channel that has room for one.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,68 @@
+package engine_test
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// However many nodes there are, together they allow the rate, even one below their number.
+func TestNodesShareARate(t *testing.T) {
+	t.Parallel()
+	nodes, now := 0, time.Unix(0, 0)
+	l := engine.Limiter[int]{Nodes: func() int { return nodes }}
+	for _, c := range []struct{ rate, nodes, burst, minute int }{{12, 1, 12, 720}, {12, 3, 4, 240}, {12, 2, 6, 360}, {1, 4, 1, 15}} {
+		take := func() (taken int) {
+			for l.Take(0, engine.Rate{PerSecond: c.rate}, now) == 0 {
+				taken++
+			}
+			return taken
+		}
+		nodes = c.nodes
+		burst, minute := take(), 0
+		for range 600 {
+			now = now.Add(100 * time.Millisecond)
+			minute += take()
+		}
+		if burst != c.burst || minute != c.minute {
+			t.Errorf("%+v: one node allowed %d at once and %d in a minute", c, burst, minute)
+		}
+	}
+}
+
+func twoNodes() int { return 2 }
+
+func TestQueueRateNamesItsShare(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{Nodes: twoNodes, QueueRates: engine.QueueRates{Standard: 2}}, func(t *testing.T, b *bubble) {
+		b.send(0, "a")
+		_, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: "b"}}})
+		if err == nil || !strings.Contains(err.Error(), "2 sends a second, which 2 nodes share") {
+			t.Errorf("the second send got %v", err)
+		}
+	})
+}
+
+func TestWaitingReceiveStaysWhileTheDatabaseIsAway(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{Nodes: twoNodes}, func(t *testing.T, b *bubble) {
+		b.send(time.Second, "m")
+		long, short := b.poll(t.Context(), 1, 20*time.Second), b.poll(t.Context(), 1, 5*time.Second)
+		var looks atomic.Int64
+		b.store.onReceive(func(context.Context, engine.ReceiveParams) (engine.ReceiveResult, error) {
+			looks.Add(1)
+			return engine.ReceiveResult{}, &engine.Error{Code: engine.Unavailable}
+		})
+		wantCode(t, "a new receive", (<-b.poll(t.Context(), 1, time.Minute)).err, engine.Unavailable)
+		time.Sleep(9500 * time.Millisecond)
+		b.store.receive.Store(nil)
+		wantCode(t, "a wait that ended meanwhile", (<-short).err, engine.Unavailable)
+		if a := <-long; a.err != nil || len(a.bodies) != 1 || a.took > 11*time.Second || looks.Load() > 20 {
+			t.Errorf("got %q, %v after %v and %d looks", a.bodies, a.err, a.took, looks.Load())
+		}
+	})
+}
