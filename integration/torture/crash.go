@@ -24,9 +24,9 @@ type crasher struct {
 	load      *load.Load
 	server    *server
 	// kills counts them by their moment.
-	kills  map[string]int
-	total  int
-	checks int
+	kills         map[string]int
+	total, wanted int
+	checks        int
 	// checked is how many kills there were at the last check.
 	checked int
 	stored  int
@@ -40,6 +40,8 @@ var moments = []string{"at any time", "after an answer", "after a purge or delet
 // crash is the part of that name.
 func crash(ctx context.Context, t *torture) error {
 	c := &crasher{torture: t, dir: filepath.Join(t.dir, "crash"), kills: make(map[string]int), load: load.New(wire.New(), t.Seed)}
+	c.wanted = t.Kills
+	set(&c.wanted, 220, 40, t.Short)
 	c.data = filepath.Join(c.dir, "data")
 	if err := c.start(); err != nil {
 		return err
@@ -52,14 +54,14 @@ func crash(ctx context.Context, t *torture) error {
 	defer c.load.Wait()
 	defer stop()
 	c.load.Start(working)
-	for c.total < c.Kills && ctx.Err() == nil {
+	for c.total < c.wanted && ctx.Err() == nil {
 		c.load.Open()
 		c.killOnce()
 		if err := c.start(); err != nil {
 			t.violated("crash: after %d kills: %v", c.total, err)
 			break
 		}
-		if c.total-c.checked >= quietEvery || c.total >= c.Kills {
+		if c.total-c.checked >= quietEvery || c.total >= c.wanted {
 			if err := c.check(ctx); err != nil {
 				return err
 			}
@@ -191,7 +193,7 @@ func (c *crasher) check(ctx context.Context) error {
 	}
 	spent := time.Since(c.begun).Seconds()
 	c.say("crash: %d of %d kills (%.1f a minute), %d calls, %d events, %d checks, %d violations",
-		c.total, c.Kills, float64(c.total)/spent*60, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
+		c.total, c.wanted, float64(c.total)/spent*60, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
 	return c.start()
 }
 

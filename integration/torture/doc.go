@@ -27,6 +27,12 @@
 //     idle connections take all files. The server is killed, stopped and started
 //     again in the middle of it. Nothing may be lost, removals go on, and readiness
 //     shows each outage, and its end, within five seconds.
+//   - postgres: the clients of crash give each call to any of several nodes over
+//     one PostgreSQL. Nodes are killed, frozen and cut off. The database is killed
+//     and started again, then killed and replaced by its synchronous standby. After
+//     each fault every node must do real work again. At the end an asynchronous
+//     standby is promoted, and the check must find the loss. It runs only when
+//     asked for, with PostgreSQL's programs from QUEUES_TEST_POSTGRES_BIN.
 //   - soak: the clients of crash, and some that come and go, for hours on one
 //     server. Nothing may grow. It runs only when asked for.
 //

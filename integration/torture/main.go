@@ -29,18 +29,19 @@ const (
 
 // settings are the command line.
 type settings struct {
-	Short    bool          `help:"Every part in its short form, in some minutes."`
-	Part     []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
-	Seed     uint64        `placeholder:"N" help:"Repeat the choices of a run; 0 for new ones."`
-	Kills    int           `placeholder:"N" help:"Kills in the part crash (220; short: 40)."`
-	Cuts     int           `placeholder:"N" help:"Power cuts in the part power (400; short: 80); in the part backup half, short a quarter."`
-	Copies   int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
-	Rounds   int           `placeholder:"N" help:"Rounds in the part surroundings (100; short: 8)."`
-	Duration time.Duration `placeholder:"TIME" help:"Length of the part soak (3h; short: 20s)."`
-	Fault    string        `placeholder:"TEXT" help:"In the parts faults and surroundings only what has this in its name, such as \"wal sync\"."`
-	Attack   string        `placeholder:"TEXT" help:"In the part overload only what has this in its name, such as \"largest\"."`
-	Server   string        `placeholder:"FILE" help:"Torture this binary instead of building ./cmd/queues."`
-	Dir      string        `placeholder:"DIR" help:"Work in this folder instead of a temporary one."`
+	Short     bool          `help:"Every part in its short form, in some minutes."`
+	Part      []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
+	Seed      uint64        `placeholder:"N" help:"Repeat the choices of a run; 0 for new ones."`
+	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), and of nodes in the part postgres (100; short: 10)."`
+	Failovers int           `placeholder:"N" help:"Failovers in the part postgres (15; short: 2)."`
+	Cuts      int           `placeholder:"N" help:"Power cuts in the part power (400; short: 80); in the part backup half, short a quarter."`
+	Copies    int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
+	Rounds    int           `placeholder:"N" help:"Rounds in the part surroundings (100; short: 8)."`
+	Duration  time.Duration `placeholder:"TIME" help:"Length of the part soak (3h; short: 20s)."`
+	Fault     string        `placeholder:"TEXT" help:"In the parts faults, surroundings and postgres only what has this in its name, such as \"wal sync\"."`
+	Attack    string        `placeholder:"TEXT" help:"In the part overload only what has this in its name, such as \"largest\"."`
+	Server    string        `placeholder:"FILE" help:"Torture this binary instead of building ./cmd/queues."`
+	Dir       string        `placeholder:"DIR" help:"Work in this folder instead of a temporary one."`
 }
 
 // part is one kind of torture.
@@ -60,6 +61,7 @@ var parts = []part{
 	{name: "backup", run: backups},
 	{name: "overload", run: overloading},
 	{name: "surroundings", run: surroundings},
+	{name: "postgres", run: overPostgres, asked: true},
 	{name: "soak", run: soak, asked: true},
 }
 
@@ -139,7 +141,7 @@ func run(ctx context.Context, s settings, out io.Writer) (broken bool, err error
 		s.Seed = rand.Uint64()>>1 + 1
 	}
 	again := s.again()
-	set(&s.Kills, 220, 40, s.Short)
+	set(&s.Failovers, 15, 2, s.Short)
 	set(&s.Cuts, 400, 80, s.Short)
 	set(&s.Copies, 60, 12, s.Short)
 	set(&s.Rounds, 100, 8, s.Short)
@@ -192,7 +194,7 @@ func (s *settings) again() string {
 	for _, count := range []struct {
 		name  string
 		value int
-	}{{"kills", s.Kills}, {"cuts", s.Cuts}, {"copies", s.Copies}, {"rounds", s.Rounds}} {
+	}{{"kills", s.Kills}, {"failovers", s.Failovers}, {"cuts", s.Cuts}, {"copies", s.Copies}, {"rounds", s.Rounds}} {
 		if count.value > 0 {
 			flags = append(flags, fmt.Sprintf("-%s=%d", count.name, count.value))
 		}

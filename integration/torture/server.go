@@ -39,7 +39,8 @@ type server struct {
 	log   strings.Builder
 }
 
-// startServer starts the binary on a data folder. It does not wait for it.
+// startServer starts the binary on a data folder, or on none if args name a
+// database. It does not wait for it.
 func startServer(binary, data string, env []string, args ...string) (*server, error) {
 	s := newServer(binary, data, env, args...)
 	output, err := s.cmd.StderrPipe()
@@ -51,7 +52,10 @@ func startServer(binary, data string, env []string, args ...string) (*server, er
 
 // newServer makes a server that start starts.
 func newServer(binary, data string, env []string, args ...string) *server {
-	args = append([]string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--cooldowns=off", "--log-level=warn", "--data=" + data}, args...)
+	args = append([]string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--cooldowns=off", "--log-level=warn"}, args...)
+	if data != "" {
+		args = append(args, "--data="+data)
+	}
 	s := &server{cmd: exec.CommandContext(context.Background(), binary, args...), ready: make(chan struct{}), ended: make(chan struct{})}
 	s.cmd.Env = append(withoutSettings(os.Environ()), env...)
 	// It must not survive us, however we end.

@@ -26,8 +26,7 @@ func (s *Server) NewStandby(ctx context.Context, o StandbyOptions) (*Server, err
 		return nil, err
 	}
 	settings := []string{fmt.Sprintf("primary_conninfo = '%s'", URLOf(cmp.Or(o.Via, s.Addr())))}
-	standby, err := makeServer(ctx, s.options, settings,
-		"pg_basebackup", "--dbname="+s.URL(), "--checkpoint=fast", "--no-manifest", "--write-recovery-conf")
+	standby, err := s.backUp(ctx, settings, "--write-recovery-conf")
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +38,13 @@ func (s *Server) NewStandby(ctx context.Context, o StandbyOptions) (*Server, err
 		return nil, errors.Join(err, standby.Close())
 	}
 	return standby, nil
+}
+
+// Copy starts an independent server from a backup of this one.
+func (s *Server) Copy(ctx context.Context) (*Server, error) { return s.backUp(ctx, nil) }
+
+func (s *Server) backUp(ctx context.Context, settings []string, args ...string) (*Server, error) {
+	return makeServer(ctx, s.options, settings, "pg_basebackup", append(args, "--dbname="+s.URL(), "--checkpoint=fast", "--no-manifest")...)
 }
 
 // synchronize makes commits wait for the standby.

@@ -1,4 +1,5 @@
-// Package contents finds out what a data folder holds, without its server.
+// Package contents finds out what a data folder or a database holds, without its
+// server.
 //
 // It looks by the store's own means, since only what they find can ever reach
 // anybody: it opens a copy of the folder under a clock that is hours ahead, so
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/postgres"
 	"queues/engine/sqlite"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
@@ -56,7 +58,19 @@ func Of(ctx context.Context, dir string) (Found, error) {
 	return found, err
 }
 
-func (f *Found) read(ctx context.Context, s *sqlite.Store) error {
+// OfDatabase looks into a schema that no node has open. The schema is used up.
+func OfDatabase(ctx context.Context, url, schema string) (Found, error) {
+	found := Found{Messages: make(map[string][]history.Stored)}
+	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond).Add(ahead)}
+	s, err := postgres.Open(ctx, postgres.Options{URL: url, Schema: schema, Clock: clock, NoListen: true})
+	if err != nil {
+		return found, fmt.Errorf("the database cannot be opened: %w", err)
+	}
+	err = errors.Join(found.read(ctx, s), s.Close())
+	return found, err
+}
+
+func (f *Found) read(ctx context.Context, s engine.Store) error {
 	list, err := s.ListQueues(ctx, engine.ListQueuesParams{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Limit: 1000})
 	if err != nil {
 		return err
@@ -77,7 +91,7 @@ func (f *Found) read(ctx context.Context, s *sqlite.Store) error {
 	return nil
 }
 
-func (f *Found) readQueue(ctx context.Context, s *sqlite.Store, q *engine.Queue) error {
+func (f *Found) readQueue(ctx context.Context, s engine.Store, q *engine.Queue) error {
 	hidden := time.Hour
 	for {
 		got, err := s.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 100, Visibility: &hidden})

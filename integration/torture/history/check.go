@@ -96,7 +96,9 @@ func (x *index) checkMessage(f *findings, m *message) {
 			if before.Attempt != "" && before.Attempt == d.Attempt && before.Handle == d.Handle {
 				continue // the same receive again
 			}
-			if until := x.heldUntil(m, before, d.End); before.End <= d.Start && until > d.End+margin {
+			// Of two receives at the same time either may have been the first.
+			first := before.End <= d.Start || x.heldUntil(m, d, before.End) > before.End+margin
+			if until := x.heldUntil(m, before, d.End); first && until > d.End+margin {
 				f.add(HeldTwice, "%s was delivered at %v and again by %v, held until %v", m.key, before.Start, d.End, until)
 			}
 		}

@@ -34,6 +34,12 @@ func TestBroken(t *testing.T) {
 			s.state(nil)
 			s.delete("q", "a", h, Done)
 		}},
+		"GivenToTwoAtOnce": {HeldTwice, func(s *script) {
+			s.send("q", "a", Done)
+			s.deliver("q", "a", hour)
+			s.at -= second
+			s.deliver("q", "a", hour)
+		}},
 		"DeletedIsStored": {BackAgain, func(s *script) {
 			s.send("q", "a", Done)
 			s.delete("q", "a", s.deliver("q", "a", hour), Done)
@@ -298,6 +304,12 @@ func TestWhole(t *testing.T) {
 			s.attempt("a", 1)
 			s.at += hour
 			s.attempt("a", 2)
+		},
+		"GivenToTwoAtOnceAndNotHiddenByOne": func(s *script) {
+			s.send("q", "a", Done)
+			s.deliver("q", "a", hour)
+			s.at -= second
+			s.deliver("q", "a", 0)
 		},
 		"ExpiredOrNot": func(s *script) {
 			s.send("brief", "a", Done)

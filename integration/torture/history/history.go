@@ -210,6 +210,19 @@ func (h *History) Len() int {
 	return len(h.events)
 }
 
+// Delivered counts the deliveries of each queue since a time.
+func (h *History) Delivered(since time.Duration) map[string]int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	counts := make(map[string]int)
+	for i := range h.events {
+		if e := &h.events[i]; e.Op == Deliver && e.Start >= since {
+			counts[e.Queue]++
+		}
+	}
+	return counts
+}
+
 // Tally says in words how many events there are of each kind, and how many of
 // them had no answer.
 func (h *History) Tally() string {

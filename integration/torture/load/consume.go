@@ -151,13 +151,17 @@ func (w *worker) settle(messages []holding, op history.Op, action string, hidden
 				}
 			}
 		}
-		w.settleSome(messages[:n], op, action, hidden)
+		open := w.settleSome(messages[:n], op, action, hidden)
+		for w.Cluster && op == history.Delete && len(open) > 0 {
+			open = w.settleSome(open, op, action, hidden)
+		}
 		messages = messages[n:]
 	}
 }
 
-// settleSome settles messages of one queue in one call.
-func (w *worker) settleSome(messages []holding, op history.Op, action string, hidden time.Duration) {
+// settleSome settles messages of one queue in one call. It gives those that
+// are worth another try.
+func (w *worker) settleSome(messages []holding, op history.Op, action string, hidden time.Duration) (open []holding) {
 	entries := make([]wire.Args, len(messages))
 	for i, m := range messages {
 		entries[i] = wire.Args{"Id": strconv.Itoa(i), "ReceiptHandle": m.handle}
@@ -176,7 +180,7 @@ func (w *worker) settleSome(messages []holding, op history.Op, action string, hi
 	}
 	a, start, end, ok := w.call(action, in)
 	if !ok {
-		return
+		return nil
 	}
 	if len(messages) == 1 {
 		a.Successful = []wire.Entry{{Id: "0"}}
@@ -188,7 +192,11 @@ func (w *worker) settleSome(messages []holding, op history.Op, action string, hi
 		if op == history.Delete && e.Outcome == history.Done {
 			w.live[queue].Add(-1)
 		}
+		if e.Outcome != history.Done && e.Error == "" {
+			open = append(open, m)
+		}
 		events[i] = e
 	}
 	w.History.Add(events...)
+	return open
 }

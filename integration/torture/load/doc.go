@@ -8,5 +8,6 @@
 //     in one way. Lanes do not touch each other's queues.
 //   - Clients do not mind that the server goes away and comes back: what was not
 //     answered is written down as such. Only sends to FIFO queues are repeated,
-//     with the same deduplication id, until they are answered.
+//     with the same deduplication id, until they are answered; in a cluster,
+//     deletes too.
 package load

@@ -64,6 +64,10 @@ func queues() map[string]history.Queue {
 // Tasked are the queues that move tasks take messages from.
 var Tasked = []string{dead(round), drain}
 
+// Telling are queues whose deliveries show that standard queues, FIFO queues,
+// dead letters and move tasks are at work.
+var Telling = []string{plain, fair, orders, attempts, dead(letters), dead(failures), drained}
+
 // clients are the clients of all lanes.
 func clients() []func(*worker) {
 	return []func(*worker){
@@ -174,7 +178,7 @@ func setter(queue string) func(*worker) {
 				return
 			}
 			e.Outcome, e.Error = a.Outcome, a.Code
-			w.History.Add(e)
+			w.addSetting(e)
 		}
 	}
 }
@@ -202,9 +206,39 @@ func tagger(queue string) func(*worker) {
 			if e.Op == history.Read {
 				e.Value, _ = strconv.Atoi(a.Tags["value"]) // none is zero
 			}
-			w.History.Add(e)
+			w.addSetting(e)
 		}
 	}
+}
+
+func (w *worker) addSetting(e history.Event) {
+	if e.Op == history.Set || !w.Cluster {
+		w.History.Add(e)
+	}
+}
+
+// ReadSettings asks each node for what the clients have set. It reports whether
+// all say the same, and then adds that to the history. Shut the load first.
+func (l *Load) ReadSettings(ctx context.Context, nodes []string) bool {
+	defer l.Client.Use(nodes...)
+	values := make(map[string]int)
+	for i, node := range nodes {
+		l.Client.Use(node)
+		a := l.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(settings), "AttributeNames": []string{"VisibilityTimeout"}})
+		b := l.Client.Call(ctx, "ListQueueTags", wire.Args{"QueueUrl": wire.QueueURL(tagged)})
+		for queue, text := range map[string]string{settings: a.Attributes["VisibilityTimeout"], tagged: b.Tags["value"]} {
+			value, _ := strconv.Atoi(text) // none is zero
+			if a.Outcome != history.Done || b.Outcome != history.Done || i > 0 && value != values[queue] {
+				return false
+			}
+			values[queue] = value
+		}
+	}
+	now := l.History.Now()
+	for queue, value := range values {
+		l.History.Add(history.Event{Op: history.Read, Queue: queue, Start: now, End: now, Outcome: history.Done, Value: value})
+	}
+	return true
 }
 
 // trickle sends a message now and then to a queue from which only time removes
@@ -268,7 +302,8 @@ func drainer(from, to string) func(*worker) {
 				return // its end was not seen
 			}
 			w.History.AddTask(task)
-			for task.Status == "" && w.rest(10*w.Pace) {
+			// A failover may take back a task whose start was seen but not answered.
+			for (task.Status == "" || w.Cluster && !task.Acknowledged) && w.rest(10*w.Pace) {
 				// Nothing was started; try again before more is sent, so that
 				// the numbers stay known.
 				a, _, _, _ := w.call("StartMessageMoveTask", wire.Args{"SourceArn": wire.QueueARN(from), "DestinationArn": wire.QueueARN(to)})

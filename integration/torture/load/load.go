@@ -29,6 +29,10 @@ type Load struct {
 	// Pace is the longest rest of a client between two calls, and Patience its
 	// longest after one that did not succeed.
 	Pace, Patience time.Duration
+	// Cluster is for several nodes that fail while the load stays open. Clients
+	// repeat a delete until it is answered, or soon all FIFO groups would be
+	// blocked. A node may show a setting late, so only [Load.ReadSettings] counts.
+	Cluster bool
 
 	gate    *gate
 	seed    uint64

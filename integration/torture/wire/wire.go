@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"strings"
@@ -26,11 +27,11 @@ const account = "000000000000"
 // callTimeout bounds one call, far beyond what any may take.
 const callTimeout = 60 * time.Second
 
-// Client makes calls of one server, which may be replaced by another. It is
-// safe for concurrent use.
+// Client makes calls of one server or several, which may be replaced by others.
+// It is safe for concurrent use.
 type Client struct {
 	http  http.Client
-	base  atomic.Pointer[string]
+	bases atomic.Pointer[[]string]
 	count atomic.Uint64
 }
 
@@ -44,10 +45,11 @@ func New() *Client {
 	return c
 }
 
-// Use makes the client call the server at this URL from now on.
-func (c *Client) Use(base string) {
+// Use makes the client give each call from now on to any of the servers at these
+// URLs.
+func (c *Client) Use(bases ...string) {
 	c.http.CloseIdleConnections()
-	c.base.Store(&base)
+	c.bases.Store(&bases)
 }
 
 // Calls is how many calls were made so far.
@@ -65,6 +67,8 @@ type Args = request.Args
 // Answer is what came back.
 type Answer struct {
 	Outcome history.Outcome
+	// Server is the URL that was called.
+	Server string
 	// Status is zero when there was no answer.
 	Status int
 	// Code and Message are of an error answer; Message is the transport's when
@@ -113,7 +117,15 @@ func encode(action string, in Args, query bool) []byte {
 }
 
 func (c *Client) send(ctx context.Context, action string, body []byte, query bool) Answer {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, *c.base.Load()+"/", bytes.NewReader(body))
+	bases := *c.bases.Load()
+	base := bases[rand.IntN(len(bases))]
+	a := c.post(ctx, base, action, body, query)
+	a.Server = base
+	return a
+}
+
+func (c *Client) post(ctx context.Context, base, action string, body []byte, query bool) Answer {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+"/", bytes.NewReader(body))
 	if err != nil {
 		return Answer{Outcome: history.Refused, Message: err.Error()}
 	}

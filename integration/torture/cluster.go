@@ -1,0 +1,169 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"queues/engine/postgres/pgtest"
+)
+
+// clusterSchema is where the nodes keep their tables.
+const clusterSchema = "torture"
+
+// cluster is several nodes over one PostgreSQL, with a proxy on every wire.
+type cluster struct {
+	binary string
+	nodes  []*node
+	// There are two database hosts. The primary is on one, and the standby, if
+	// there is any, on the other.
+	primary, standby *pgtest.Server
+	primaryHost      int
+	replication      *pgtest.Proxy
+	// logs has those of processes that are gone.
+	logs strings.Builder
+}
+
+// node is a server with its wires to the two database hosts.
+type node struct {
+	*server
+	wires []*pgtest.Proxy
+}
+
+// open starts a lone database and its nodes. Close the cluster even if it fails.
+func (c *cluster) open(ctx context.Context, nodes int) (err error) {
+	// A killed process leaves its writes with the system, so fsync would add nothing.
+	// A small log makes checkpoints come under load, and recovery short.
+	settings := []string{"fsync = off", "shared_buffers = 32MB", "max_wal_size = 64MB", "min_wal_size = 32MB", "max_connections = 200"}
+	if c.primary, err = pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: settings}); err != nil {
+		return err
+	}
+	if c.replication, err = pgtest.NewProxy(""); err != nil {
+		return err
+	}
+	for range nodes {
+		n := &node{}
+		c.nodes = append(c.nodes, n)
+		for _, target := range []string{c.primary.Addr(), ""} {
+			proxy, err := pgtest.NewProxy(target)
+			if err != nil {
+				return err
+			}
+			n.wires = append(n.wires, proxy)
+		}
+		if err := c.startNode(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startNode starts a node that is new or dead, and waits until it serves.
+func (c *cluster) startNode(n *node) error {
+	s, err := startServer(c.binary, "", nil, "--store="+pgtest.URLOf(n.wires[0].Addr(), n.wires[1].Addr()), "--store-schema="+clusterSchema)
+	if err != nil {
+		return err
+	}
+	if n.server != nil {
+		c.logs.WriteString(n.text())
+	}
+	n.server = s
+	return n.await()
+}
+
+// urls are those of all nodes but one, which may be nil.
+func (c *cluster) urls(but *node) (urls []string) {
+	for _, n := range c.nodes {
+		if n != but {
+			urls = append(urls, n.url)
+		}
+	}
+	return urls
+}
+
+// onWires does something to the wires between all nodes and a database host.
+func (c *cluster) onWires(host int, do func(*pgtest.Proxy)) {
+	for _, n := range c.nodes {
+		do(n.wires[host])
+	}
+}
+
+// addStandby puts a new synchronous standby on the free host.
+func (c *cluster) addStandby(ctx context.Context) (err error) {
+	c.replication.Cut()
+	c.replication.Retarget(c.primary.Addr())
+	c.replication.Heal()
+	if c.standby, err = c.primary.NewStandby(ctx, pgtest.StandbyOptions{Via: c.replication.Addr()}); err != nil {
+		return err
+	}
+	c.onWires(1-c.primaryHost, func(p *pgtest.Proxy) {
+		p.Retarget(c.standby.Addr())
+		p.Heal()
+	})
+	return nil
+}
+
+// failOver kills the primary and promotes the standby.
+func (c *cluster) failOver(ctx context.Context) error {
+	if err := errors.Join(c.primary.Kill(), c.standby.Promote(ctx)); err != nil {
+		return err
+	}
+	return c.dropPrimary()
+}
+
+// dropPrimary kills and removes a primary whose standby was promoted.
+func (c *cluster) dropPrimary() error {
+	old := c.primary
+	c.primary, c.standby, c.primaryHost = c.standby, nil, 1-c.primaryHost
+	c.logs.WriteString(old.Log())
+	return old.Close()
+}
+
+// keep writes the logs and the primary's data into a folder. It ends the primary.
+func (c *cluster) keep(dir string) error {
+	for _, n := range c.nodes {
+		c.logs.WriteString(n.text())
+	}
+	c.logs.WriteString(c.primary.Log())
+	return errors.Join(c.primary.Kill(), os.CopyFS(filepath.Join(dir, "data"), os.DirFS(c.primary.Dir())),
+		os.WriteFile(filepath.Join(dir, "log"), []byte(c.logs.String()), 0o600))
+}
+
+// alive fails if a node has ended, unless it is this one.
+func (c *cluster) alive(but *node) error {
+	for _, n := range c.nodes {
+		select {
+		case <-n.ended:
+			if n != but {
+				return fmt.Errorf("a node ended by itself: %w\n%s", n.err, n.text())
+			}
+		default:
+		}
+	}
+	return nil
+}
+
+func (c *cluster) close() (err error) {
+	for _, n := range c.nodes {
+		if n.server != nil {
+			n.kill()
+		}
+		for _, proxy := range n.wires {
+			err = errors.Join(err, proxy.Close())
+		}
+	}
+	for _, database := range []*pgtest.Server{c.primary, c.standby} {
+		if database != nil {
+			err = errors.Join(err, database.Close())
+		}
+	}
+	if c.replication != nil {
+		err = errors.Join(err, c.replication.Close())
+	}
+	return err
+}

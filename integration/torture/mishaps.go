@@ -1,0 +1,197 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"queues/engine/postgres/pgtest"
+	"queues/integration/torture/wire"
+)
+
+// longOutage outlasts the store's timeouts.
+const longOutage = 15 * time.Second
+
+// mishap is one kind of fault in a cluster.
+type mishap struct {
+	name string
+	// cause returns when the cluster has all that it needs to work again.
+	cause func(*wrecker, context.Context) error
+	// lone is true if it needs a database without a standby.
+	lone bool
+}
+
+// plan gives the faults of a run: those of a lone database, then all others in
+// random order.
+func (w *wrecker) plan() (plan []mishap) {
+	add := func(n int, kinds ...mishap) {
+		kinds = slices.DeleteFunc(kinds, func(m mishap) bool { return !strings.Contains(m.name, w.Fault) })
+		for i := 0; i < n && len(kinds) > 0; i++ {
+			plan = append(plan, kinds[i%len(kinds)])
+		}
+	}
+	kills := w.Kills
+	set(&kills, 100, 10, w.Short)
+	crashes, outages := kills, kills/4
+	if w.Short {
+		crashes, outages = kills/10, kills/2
+	}
+	add(crashes, mishap{name: "lone database killed", cause: (*wrecker).killDatabase, lone: true})
+	lone := len(plan)
+	add(kills, mishap{name: "node killed", cause: (*wrecker).killNode})
+	add(outages,
+		mishap{name: "node frozen", cause: (*wrecker).freezeNode},
+		mishap{name: "node's network silent", cause: (*wrecker).silenceNode},
+		mishap{name: "database's answers lost", cause: (*wrecker).loseAnswers},
+		mishap{name: "database's network silent", cause: (*wrecker).silenceDatabase},
+		mishap{name: "standby cut off", cause: (*wrecker).cutStandby})
+	add(w.Failovers,
+		mishap{name: "failover: primary killed", cause: (*wrecker).killPrimary},
+		mishap{name: "failover: waits for the standby cancelled first", cause: (*wrecker).cancelWaits},
+		mishap{name: "failover: standby cut off first", cause: (*wrecker).isolatePrimary},
+		mishap{name: "failover: two primaries for a while", cause: (*wrecker).splitBrain},
+		mishap{name: "failover: primary vanished without a word", cause: (*wrecker).vanishPrimary})
+	rest := plan[lone:]
+	w.random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+	return plan
+}
+
+// moment waits for an answer of a random kind, and gives the node that gave it.
+func (w *wrecker) moment(ctx context.Context) *node {
+	actions := []string{"SendMessage", "SendMessageBatch", "ReceiveMessage", "DeleteMessage", "StartMessageMoveTask"}
+	wanted, chosen := actions[w.random.IntN(len(actions))], w.random.IntN(len(w.nodes))
+	w.watch(ctx, 2*time.Second, func(action string, a *wire.Answer) bool {
+		if i := slices.Index(w.urls(nil), a.Server); i >= 0 {
+			chosen = i
+		}
+		return action == wanted
+	})
+	return w.nodes[chosen]
+}
+
+// endure lets a fault last: mostly a moment, in the long form sometimes long.
+func (w *wrecker) endure() {
+	length := time.Duration(500+w.random.IntN(2500)) * time.Millisecond
+	if !w.Short && w.random.IntN(4) == 0 {
+		length = longOutage
+	}
+	time.Sleep(length)
+}
+
+func (w *wrecker) killDatabase(ctx context.Context) error {
+	w.moment(ctx)
+	return errors.Join(w.primary.Kill(), w.primary.Start(ctx))
+}
+
+// killNode also demands that the other nodes go on without the dead one.
+func (w *wrecker) killNode(ctx context.Context) error {
+	n := w.moment(ctx)
+	n.kill()
+	if err := w.work(ctx, n); err != nil {
+		return err
+	}
+	return w.startNode(n)
+}
+
+// freezeNode sends new calls elsewhere, so the node wakes up in a changed world.
+func (w *wrecker) freezeNode(ctx context.Context) error {
+	n := w.moment(ctx)
+	if err := n.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	w.load.Client.Use(w.urls(n)...)
+	w.endure()
+	return n.cmd.Process.Signal(syscall.SIGCONT)
+}
+
+// silenceNode lets a node's statements arrive after the others have gone on.
+func (w *wrecker) silenceNode(ctx context.Context) error {
+	n := w.moment(ctx)
+	n.wires[w.primaryHost].Blackhole()
+	time.Sleep(w.load.Pace) // some calls run into it
+	w.load.Client.Use(w.urls(n)...)
+	w.endure()
+	n.wires[w.primaryHost].Heal()
+	return nil
+}
+
+// loseAnswers lets commits happen of which no node ever hears.
+func (w *wrecker) loseAnswers(context.Context) error {
+	w.onWires(w.primaryHost, (*pgtest.Proxy).HoldAnswers)
+	time.Sleep(5 * w.load.Pace)
+	w.onWires(w.primaryHost, (*pgtest.Proxy).Cut)
+	w.endure()
+	w.onWires(w.primaryHost, (*pgtest.Proxy).Heal)
+	return nil
+}
+
+func (w *wrecker) silenceDatabase(context.Context) error {
+	w.onWires(w.primaryHost, (*pgtest.Proxy).Blackhole)
+	w.endure()
+	w.onWires(w.primaryHost, (*pgtest.Proxy).Heal)
+	return nil
+}
+
+func (w *wrecker) cutStandby(context.Context) error {
+	w.replication.Cut()
+	w.endure()
+	w.replication.Heal()
+	return nil
+}
+
+func (w *wrecker) killPrimary(ctx context.Context) error {
+	w.moment(ctx)
+	return w.failOver(ctx)
+}
+
+// cancelWaits makes commits visible that the standby never gets. Clients repeat
+// their calls, and a node that finds the work done must still not acknowledge it.
+func (w *wrecker) cancelWaits(ctx context.Context) error {
+	w.replication.Blackhole()
+	err := w.primary.Exec(ctx, `do $$ begin for i in 1..200 loop
+		perform pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep';
+		perform pg_stat_clear_snapshot(), pg_sleep(0.01);
+		end loop; end $$`)
+	return errors.Join(err, w.failOver(ctx))
+}
+
+// isolatePrimary lets the nodes themselves give up on their commits.
+func (w *wrecker) isolatePrimary(ctx context.Context) error {
+	w.replication.Blackhole()
+	time.Sleep(longOutage)
+	return w.failOver(ctx)
+}
+
+// splitBrain moves one node to the new primary while the others use the old one.
+func (w *wrecker) splitBrain(ctx context.Context) error {
+	n := w.moment(ctx)
+	w.replication.Blackhole()
+	n.wires[w.primaryHost].Cut()
+	if err := w.standby.Promote(ctx); err != nil {
+		return err
+	}
+	time.Sleep(longOutage)
+	return w.dropPrimary()
+}
+
+// vanishPrimary leaves it to the nodes' timeouts to find the new primary.
+func (w *wrecker) vanishPrimary(ctx context.Context) error {
+	w.onWires(w.primaryHost, (*pgtest.Proxy).Blackhole)
+	w.replication.Blackhole()
+	return w.failOver(ctx)
+}
+
+// leaveStandbyBehind lets the primary answer for what the standby does not have.
+func (w *wrecker) leaveStandbyBehind(ctx context.Context) error {
+	w.replication.Cut()
+	err := w.primary.Set(ctx, "synchronous_standby_names", "")
+	for i := 0; i < 3 && err == nil; i++ {
+		err = w.work(ctx, nil)
+	}
+	return err
+}

@@ -1,0 +1,276 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"queues/integration/torture/contents"
+	"queues/integration/torture/history"
+	"queues/integration/torture/load"
+	"queues/integration/torture/wire"
+)
+
+const (
+	// faultsPerCheck is after how many faults everything is checked.
+	faultsPerCheck = 25
+	// leastWork is how many sends, receives with messages and deletes each node
+	// must answer between two faults, and recoveryLimit how long that may take.
+	leastWork     = 8
+	recoveryLimit = 90 * time.Second
+)
+
+// wrecker breaks the pieces of a cluster while clients use it.
+type wrecker struct {
+	*torture
+	cluster
+	load *load.Load
+	// onAnswer, when set, sees each call that succeeded.
+	onAnswer atomic.Pointer[func(action string, a *wire.Answer)]
+	// recoveries has, for each kind of fault, the times from its end until all
+	// nodes had done their work.
+	recoveries map[string][]time.Duration
+	// checked is the history's time of the last check.
+	checked                time.Duration
+	faults, checks, stored int
+}
+
+// overPostgres is the part postgres.
+func overPostgres(ctx context.Context, t *torture) (err error) {
+	w := &wrecker{torture: t, cluster: cluster{binary: t.server}, load: load.New(wire.New(), t.Seed), recoveries: make(map[string][]time.Duration)}
+	w.load.Cluster, w.load.Pace, w.load.Patience = true, 40*time.Millisecond, 200*time.Millisecond
+	w.load.Look = func(action string, a *wire.Answer) {
+		if see := w.onAnswer.Load(); see != nil && a.Outcome == history.Done {
+			(*see)(action, a)
+		}
+	}
+	defer func() { err = errors.Join(err, w.close()) }()
+	nodes := 3
+	if t.Short {
+		nodes = 2
+	}
+	if err := w.open(ctx, nodes); err != nil {
+		return err
+	}
+	w.load.Client.Use(w.urls(nil)...)
+	if err := load.Create(ctx, w.load.Client); err != nil {
+		return err
+	}
+	working, stop := context.WithCancel(ctx)
+	w.load.Start(working)
+	w.load.Open()
+	if err := w.wreck(ctx); err != nil && ctx.Err() == nil {
+		t.violated("postgres: after %d faults: %v", w.faults, err)
+	}
+	stop()
+	w.load.Wait()
+	if t.broken() {
+		dir := filepath.Join(t.dir, "postgres")
+		return errors.Join(w.keep(dir), keepHistory(w.load.History, dir))
+	}
+	return ctx.Err()
+}
+
+// wreck goes through all faults, up to the first check that fails.
+func (w *wrecker) wreck(ctx context.Context) error {
+	if err := w.work(ctx, nil); err != nil {
+		return err
+	}
+	plan := w.plan()
+	for _, m := range plan {
+		if err := w.suffer(ctx, m); err != nil {
+			return fmt.Errorf("%s: %w", m.name, err)
+		}
+		if w.faults++; w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
+			if err := w.check(ctx); err != nil || w.broken() {
+				return err
+			}
+			w.say("postgres: %d of %d faults, %d calls, %d events", w.faults, len(plan), w.load.Client.Calls(), w.load.History.Len())
+		}
+	}
+	w.summary()
+	return w.loseOnPurpose(ctx)
+}
+
+// suffer causes one fault and waits until the cluster is over it.
+func (w *wrecker) suffer(ctx context.Context, m mishap) error {
+	if w.standby == nil && !m.lone {
+		if err := w.addStandby(ctx); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(&w.logs, "FAULT at %v (%s): %s\n", w.load.History.Now(), time.Now().UTC().Format(time.StampMilli), m.name)
+	if err := m.cause(w, ctx); err != nil {
+		return err
+	}
+	ended := time.Now()
+	err := w.work(ctx, nil)
+	w.recoveries[m.name] = append(w.recoveries[m.name], time.Since(ended))
+	return err
+}
+
+// work gives the load to all nodes but one, which may be nil, and waits until
+// each has done the least work.
+func (w *wrecker) work(ctx context.Context, but *node) error {
+	w.load.Client.Use(w.urls(but)...)
+	owed := make(map[string]int)
+	for _, url := range w.urls(but) {
+		for _, action := range []string{"SendMessage", "ReceiveMessage", "DeleteMessage"} {
+			owed[url+" "+action] = leastWork
+		}
+	}
+	if w.watch(ctx, recoveryLimit, func(action string, a *wire.Answer) bool {
+		if key := a.Server + " " + action; action != "ReceiveMessage" || len(a.Messages) > 0 {
+			if owed[key]--; owed[key] <= 0 {
+				delete(owed, key)
+			}
+		}
+		return len(owed) == 0
+	}) {
+		return nil
+	}
+	return errors.Join(fmt.Errorf("after %v these answers are missing: %v", recoveryLimit, owed), w.alive(but))
+}
+
+// watch shows successes to enough until it says so, and reports whether it did
+// in time.
+func (w *wrecker) watch(ctx context.Context, limit time.Duration, enough func(action string, a *wire.Answer) bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	type success struct {
+		action string
+		answer wire.Answer
+	}
+	successes := make(chan success)
+	see := func(action string, a *wire.Answer) {
+		select {
+		case successes <- success{action, *a}:
+		case <-ctx.Done():
+		}
+	}
+	w.onAnswer.Store(&see)
+	defer w.onAnswer.Store(nil)
+	for {
+		select {
+		case s := <-successes:
+			if enough(s.action, &s.answer) {
+				return true
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// check compares the history with the database. Every kind of queue must have
+// been at work since the last check: nothing is lost where nothing happens.
+func (w *wrecker) check(ctx context.Context) error {
+	for _, queue := range load.Telling {
+		if !inTime(ctx, func() bool { return w.load.History.Delivered(w.checked)[queue] >= leastWork }) {
+			w.violated("postgres: %s has stood still since %v", queue, w.checked)
+		}
+	}
+	w.load.Shut()
+	defer w.load.Open()
+	w.load.Settle()
+	if !inTime(ctx, func() bool { return w.load.ReadSettings(ctx, w.urls(nil)) }) {
+		w.violated("postgres: the nodes do not agree on the settings within %v", recoveryLimit)
+	}
+	violations, err := w.judge(ctx)
+	for _, found := range violations {
+		w.violated("postgres: %v", found)
+	}
+	for _, text := range w.load.Failed() {
+		w.violated("postgres: %s", text)
+	}
+	w.checks++
+	w.checked = w.load.History.Now()
+	return err
+}
+
+// judge runs "queues check", receives all messages from a copy of the database,
+// and checks the history. No call may be under way.
+func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
+	var state *history.State
+	var err error
+	// A node may still have a connection that a fault has broken.
+	if !inTime(ctx, func() bool { state, err = quiet(ctx, w.load); return err == nil }) {
+		return nil, err
+	}
+	check := exec.CommandContext(ctx, w.binary, "check", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)
+	check.Env = withoutSettings(os.Environ())
+	if out, err := check.CombinedOutput(); err != nil {
+		w.violated("postgres: queues check: %v\n%s", err, out)
+	}
+	copied, err := w.primary.Copy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, err := contents.OfDatabase(ctx, copied.URL(), clusterSchema)
+	if err := errors.Join(err, copied.Close()); err != nil {
+		return nil, err
+	}
+	w.stored += found.Total
+	state.Contents = found.Messages
+	w.load.History.AddState(*state)
+	return w.load.History.Check(), nil
+}
+
+// loseOnPurpose shows that this part can fail. It promotes a standby that was
+// cut off and that no commit waited for.
+func (w *wrecker) loseOnPurpose(ctx context.Context) error {
+	if err := w.suffer(ctx, mishap{name: "asynchronous standby cut off", cause: (*wrecker).leaveStandbyBehind}); err != nil {
+		return err
+	}
+	w.load.Shut()
+	w.load.Settle()
+	if err := w.failOver(ctx); err != nil {
+		return err
+	}
+	violations, err := w.judge(ctx)
+	if err != nil {
+		return err
+	}
+	lost := slices.IndexFunc(violations, func(v history.Violation) bool { return v.Rule == history.Lost })
+	if lost < 0 {
+		return errors.New("the check found no loss after the promotion of an asynchronous standby that was cut off")
+	}
+	w.say("postgres: with an asynchronous standby the check fails, as it must: %d findings, such as %q", len(violations), violations[lost])
+	return nil
+}
+
+// summary says what the part has done.
+func (w *wrecker) summary() {
+	for _, name := range slices.Sorted(maps.Keys(w.recoveries)) {
+		times := w.recoveries[name]
+		w.say("postgres: %3d × %s; all nodes had worked again after %v to %v", len(times), name, minOf(times), maxOf(times))
+	}
+	w.say("postgres: %s", w.load.History.Tally())
+	var words []string
+	delivered := w.load.History.Delivered(0)
+	for _, queue := range load.Telling {
+		words = append(words, fmt.Sprintf("%d from %s", delivered[queue], queue))
+	}
+	w.say("postgres: deliveries: %s", strings.Join(words, ", "))
+	w.say("postgres: %d checks of the whole, %d messages found stored in them", w.checks, w.stored)
+}
+
+// inTime reports whether something comes to hold within the recovery limit.
+func inTime(ctx context.Context, holds func() bool) bool {
+	for end := time.Now().Add(recoveryLimit); !holds(); time.Sleep(100 * time.Millisecond) {
+		if ctx.Err() != nil || time.Now().After(end) {
+			return false
+		}
+	}
+	return true
+}
