@@ -1,0 +1,133 @@
+package window
+
+import (
+	"math/rand/v2"
+
+	"queues/engine"
+	"queues/engine/codec"
+)
+
+// Changes is what a transaction must write for one window.
+type Changes struct {
+	// Before is the state that the rules began with. They decided rightly only if it is still
+	// the newest, and no memo counts for a key in Assumed.
+	Before  *State
+	Assumed []Key
+	// Write is false if nothing has changed. Else the window has the new state.
+	Write    bool
+	Messages []*Message
+	// Groups have the Version of the row that they replace.
+	Groups []Group
+	Memos  []Memo
+	// Minute is one that has ended; its Number is zero for none.
+	Minute codec.Minute
+	Report engine.Report
+}
+
+// RowChange is what happens to a row.
+type RowChange uint8
+
+// The changes.
+const (
+	Keep RowChange = iota
+	Insert
+	Update
+	Delete
+)
+
+// Rows tells what happens to the two rows of a message in [Changes].
+func (m *Message) Rows() (message, delivery RowChange) {
+	return rowChange(!m.isNew, !m.gone, false), rowChange(m.stored.Place != Fresh, !m.gone && m.Place != Fresh, m.stored != m.Delivery)
+}
+
+func rowChange(was, is, differs bool) RowChange {
+	switch {
+	case is && !was:
+		return Insert
+	case was && !is:
+		return Delete
+	case is && differs:
+		return Update
+	}
+	return Keep
+}
+
+// Changes ends the deciding. If the write succeeds, [Window.Committed] must follow.
+func (w *Window) Changes() Changes {
+	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Report: w.tx.report}
+	c.Report.Queue = w.Queue.ID
+	for _, g := range w.tx.groups {
+		g.run.storeFloor()
+		c.Groups = append(c.Groups, g.Group)
+	}
+	for key := range w.tx.newMemos {
+		c.Memos = append(c.Memos, w.tx.memos[key])
+	}
+	for i := range w.lists {
+		w.lists[i].storeFloor()
+	}
+	w.Alarm = min(w.Alarm, w.nextSweep())
+	if ended, keep := w.Ledger.Record(w.Now, w.tx.totals, w.Counts().Level()); keep {
+		c.Minute, w.Ledger.Closed = ended, ended.Number
+	}
+	if c.Write = w.tx.confirm || len(c.Messages) > 0 || w.State != w.stored; c.Write {
+		w.Version, w.Token, w.Latest = w.Version+1, rand.Int64(), w.Now
+	}
+	return c
+}
+
+func (l *list) storeFloor() {
+	if l.Size > 0 {
+		l.Floor = l.floor()
+	}
+}
+
+// Committed makes the window ready for another transaction, with a [Window.Weight] of about
+// so many bytes at most.
+func (w *Window) Committed(weight int) {
+	for _, m := range w.tx.messages {
+		if m.gone || m.Place.Hidden() || m.Size > inlineBytes {
+			w.dropContent(m)
+		}
+		if m.gone {
+			delete(w.messages, m.ID)
+		}
+		m.stored, m.isNew, m.dirty = m.Delivery, false, false
+	}
+	for _, g := range w.tx.groups {
+		g.Version, g.dirty = w.Version, false
+	}
+	w.stored, w.db, w.tx = w.State, nil, transaction{}
+	w.commits++
+	if w.Weight() > weight {
+		w.shrink(weight * 3 / 4)
+	}
+}
+
+func (w *Window) dropContent(m *Message) {
+	w.contentBytes -= len(m.Meta) + len(m.Body)
+	m.Meta, m.Body = nil, ""
+}
+
+// Weight returns about how many bytes of memory the window holds.
+func (w *Window) Weight() int {
+	const own, row = 2500, 320
+	return own + row*(len(w.messages)+len(w.groups)) + w.contentBytes
+}
+
+// shrink forgets the newest messages, which are needed last. If that is not enough, or
+// mostly groups are left, it forgets all.
+func (w *Window) shrink(weight int) {
+	for all := &w.lists[AllList]; len(all.entries) > 0 && w.Weight() > weight; {
+		m := all.entries[len(all.entries)-1].message
+		if m.Place == InFlight {
+			break
+		}
+		w.allLists(m, (*list).forget)
+		w.dropContent(m)
+		delete(w.messages, m.ID)
+	}
+	if w.Weight() > weight || len(w.groups) > 2*len(w.messages) {
+		w.empty()
+	}
+}

@@ -1,0 +1,85 @@
+package window
+
+import (
+	"time"
+
+	"queues/engine"
+)
+
+// Measure returns the sizes of the queue, with Oldest.
+func (w *Window) Measure() engine.Counts {
+	w.findOldest()
+	counts := w.Counts()
+	counts.Oldest = toTime(w.Oldest)
+	return counts
+}
+
+// Configure applies new settings.
+func (w *Window) Configure(q *engine.Queue, revision int64) {
+	old := w.Queue
+	w.Queue, w.Settings = q, revision
+	if w.fifo() && q.Delay != old.Delay && w.Lists[AllList].Size > 0 {
+		w.RelayID, w.RelaySpan = w.LastID+1, max(w.RelaySpan, millis(old.Delay), millis(q.Delay))
+		w.relay()
+	}
+	// A hold may have ended, or a shorter retention may free a group.
+	if old.OnHold && !q.OnHold || w.fifo() || w.behind() {
+		w.tx.report.Ready += int(w.Counts().Visible)
+		w.tx.report.Due = toTime(w.lists[DueList].floor())
+	}
+}
+
+// Purge empties the queue by giving it a new epoch. The caller puts the old one into garbage.
+func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
+	if w.Purged != 0 && w.Now-w.Purged < millis(cooldown) {
+		return refuse(engine.PurgeInProgress, "the last purge of the queue is too recent")
+	}
+	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
+	w.State = State{
+		Version: w.Version, Token: w.Token, Epoch: epoch, Settings: w.Settings, Latest: w.Latest, Purged: w.Now,
+		LastID: w.LastID, Oldest: Never, Alarm: w.Alarm, Ledger: w.Ledger,
+	}
+	w.empty()
+	return nil
+}
+
+// Renew marks the queue of a database that was set back in time. New ids leap over all
+// that the lost history can have given out: 16 million for each second since 1970.
+func (w *Window) Renew() {
+	w.LastID = max(w.LastID, w.Now<<14)
+	w.Renewed = w.LastID + 1
+}
+
+// Sweep moves dead letters that receives have left, and sets the alarm. It reports whether
+// another sweep has something to do at once.
+func (w *Window) Sweep() (more bool) {
+	if w.Spent != 0 && !w.behind() {
+		w.sweepDeadLetters()
+	}
+	// These move the floors of their lists on, for those who only read.
+	w.findOldest()
+	w.at(&w.lists[DueList], 0)
+	w.Alarm = w.nextSweep()
+	return w.Alarm <= w.Now
+}
+
+// sweepDeadLetters looks at a bounded number of messages. Receives find what lies behind.
+func (w *Window) sweepDeadLetters() {
+	dead, looked := deadLetters{from: w}, 0
+	w.Spent = 0
+	w.offer(func(m *Message) verdict {
+		switch looked++; {
+		case looked > 2*maxStep:
+			return stop
+		case !dead.is(m):
+			if w.fifo() || m.Place == Fresh || looked > maxStep {
+				return skipList
+			}
+		case !dead.add(m):
+			w.Spent = 1
+			return stop
+		}
+		return goOn
+	})
+	dead.move()
+}

@@ -1,0 +1,211 @@
+package window
+
+import (
+	"encoding/binary"
+	"math/rand/v2"
+
+	"queues/engine"
+	"queues/engine/codec"
+)
+
+// maxPassed bounds the dead letters that a receive passes by, one at a time.
+const maxPassed = 1000
+
+// claim is a delivery that waits for its content.
+type claim struct {
+	message  *Message
+	delivery *engine.Delivery
+}
+
+// Receive claims messages; see [engine.Store]. Their contents are there after [Fill].
+func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
+	if w.Queue.OnHold {
+		return res, nil
+	}
+	if w.behind() {
+		w.tx.report.Ready++
+		return engine.ReceiveResult{More: true, Sweep: true}, nil
+	}
+	taken := w.repeated(p.AttemptID)
+	repeated, room := taken != nil, w.room(&p)
+	if !repeated && room > 0 {
+		taken = w.choose(room)
+	}
+	if !fits(p.Receiver, taken) {
+		return res, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
+	}
+	timeout := millis(w.Queue.VisibilityTimeout)
+	if p.Visibility != nil {
+		timeout = millis(*p.Visibility)
+	}
+	res.Limited = room == 0 && w.offers()
+	res.Messages = w.deliver(taken, timeout, repeated)
+	if !repeated {
+		w.rememberAttempt(p.AttemptID, taken)
+	}
+	due := w.lists[DueList].floor()
+	res.More = w.room(&p) > 0 && w.offers() || due <= w.Now
+	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && due > w.Now {
+		res.More = false // the same messages again are not more
+	}
+	res.Sweep = w.Spent != 0
+	if len(taken) < p.Max {
+		res.NextDue = toTime(max(due, w.Now+1))
+	}
+	if res.More && len(taken) == 0 {
+		w.tx.report.Ready++
+	}
+	return res, nil
+}
+
+// room returns how many messages a receive may take.
+func (w *Window) room(p *engine.ReceiveParams) int {
+	if p.InFlightLimit > 0 {
+		return int(max(0, min(int64(p.Max), p.InFlightLimit-w.Count[InFlight])))
+	}
+	return p.Max
+}
+
+// offers reports whether a receive would find a message.
+func (w *Window) offers() bool {
+	if w.fifo() {
+		return w.Lists[LineList].Size > 0
+	}
+	return w.Counts().Visible > 0
+}
+
+// fits takes the memory for messages from their receiver.
+func fits(r engine.Receiver, messages []*Message) bool {
+	var size int64
+	for _, m := range messages {
+		size += m.Size
+	}
+	return r == nil || size == 0 || r.Take(size)
+}
+
+// choose returns up to n messages to deliver, and moves the dead letters that it meets.
+func (w *Window) choose(n int) (taken []*Message) {
+	dead, passed := deadLetters{from: w}, 0
+	w.offer(func(m *Message) verdict {
+		if !dead.is(m) {
+			if taken = append(taken, m); len(taken) == n {
+				return stop
+			}
+			return goOn
+		}
+		if dead.add(m) {
+			return goOn
+		}
+		w.Spent = 1
+		switch passed++; {
+		case passed > 2*maxPassed:
+			return stop
+		case passed > maxPassed || w.fifo():
+			return skipList
+		}
+		return goOn
+	})
+	dead.move()
+	return taken
+}
+
+// deliver hides messages for their receiver.
+func (w *Window) deliver(messages []*Message, timeout int64, repeated bool) []engine.Delivery {
+	if len(messages) == 0 {
+		return nil
+	}
+	w.loadGroups(messages)
+	deliveries := make([]engine.Delivery, len(messages))
+	for i, m := range messages {
+		if !repeated {
+			if m.Receives++; m.Receives == 1 {
+				m.First = w.Now
+			}
+			m.Stamp, m.Previous, m.Received, m.Touched = rand.Int64(), m.Received, w.Now, false
+			w.tx.totals.Received++
+		}
+		if timeout > 0 {
+			w.place(m, InFlight, w.Now+timeout)
+		} else {
+			w.tx.totals.Returned++
+			w.reveal(m)
+			w.toEndOfLine(m)
+		}
+		all := m.history()
+		deliveries[i] = engine.Delivery{
+			Ref:      codec.Ref{Queue: w.Number, Epoch: w.Epoch, Message: m.ID, Stamp: m.Stamp}.Encode(),
+			Sequence: uint64(m.ID), Sent: toTime(m.Sent), Deadline: toTime(w.Now + timeout),
+			FirstReceived: toTime(all.First), Receives: int(all.Receives), Source: all.Source,
+		}
+		w.tx.claims = append(w.tx.claims, claim{m, &deliveries[i]})
+	}
+	w.reline()
+	return deliveries
+}
+
+// toEndOfLine takes the FIFO group of a message that has just changed out of line. The next
+// reline puts it at the end.
+func (w *Window) toEndOfLine(m *Message) {
+	if w.fifo() {
+		w.setTurn(w.group(m.Group), 0)
+	}
+}
+
+// history returns the origin of a message with its receives in this queue added.
+func (m *Message) history() (all Origin) {
+	if m.Origin != nil {
+		all = *m.Origin
+	}
+	if all.Receives == 0 {
+		all.First = m.First
+	}
+	all.Receives += m.Receives
+	return all
+}
+
+// Fill puts the contents into the deliveries of all receives, in one trip at most.
+func Fill(windows []*Window) {
+	var as asks
+	for _, w := range windows {
+		for _, c := range w.tx.claims {
+			as.content(w, c.message)
+		}
+	}
+	as.read()
+	for _, w := range windows {
+		for _, c := range w.tx.claims {
+			c.delivery.Message = w.content(c.message)
+		}
+	}
+}
+
+// repeated returns the messages of an earlier receive with this attempt id, if all are still
+// in flight and untouched.
+func (w *Window) repeated(attempt string) (messages []*Message) {
+	if attempt == "" || !w.fifo() {
+		return nil
+	}
+	for memo := w.recall(AttemptKey(attempt)); len(memo) > 0; {
+		var id, stamp int64
+		id, memo = number(memo)
+		stamp, memo = number(memo)
+		m := w.find(id)
+		if m == nil || !w.held(m) || m.Stamp != stamp || m.Touched {
+			return nil
+		}
+		messages = append(messages, m)
+	}
+	w.tx.confirm = w.tx.confirm || messages != nil
+	return messages
+}
+
+func (w *Window) rememberAttempt(attempt string, messages []*Message) {
+	if attempt == "" || !w.fifo() || len(messages) == 0 {
+		return
+	}
+	var memo []byte
+	for _, m := range messages {
+		memo = binary.AppendUvarint(binary.AppendUvarint(memo, uint64(m.ID)), uint64(m.Stamp))
+	}
+	w.remember(AttemptKey(attempt), memo)
+}

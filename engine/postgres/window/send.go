@@ -1,0 +1,80 @@
+package window
+
+import (
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/codec"
+)
+
+// Send stores messages; see [engine.Store]. The other queues of the account hold so many
+// bytes.
+func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Sent, error) {
+	if p.Limits != (engine.ByteLimits{}) {
+		size := w.Bytes
+		for i := range p.Messages {
+			size += storedSize(&p.Messages[i].Message)
+		}
+		if err := p.Limits.Check(size, otherAccountBytes+size); err != nil {
+			return nil, err
+		}
+	}
+	sent := make([]engine.Sent, len(p.Messages))
+	for i, n := range p.Messages {
+		if w.fifo() {
+			sent[i] = w.storeOnce(n)
+		} else {
+			sent[i] = w.store(n)
+		}
+	}
+	w.reline()
+	w.tx.confirm = true
+	return sent, nil
+}
+
+func storedSize(m *engine.Message) int64 { return int64(len(codec.EncodeMessage(m)) + len(m.Body)) }
+
+func (w *Window) dedupKey(m *engine.Message) Key {
+	if w.Queue.DedupPerGroup {
+		return DedupKey(m.Group, m.Dedup)
+	}
+	return DedupKey("", m.Dedup)
+}
+
+// storeOnce stores a message unless it is a duplicate.
+func (w *Window) storeOnce(n engine.NewMessage) engine.Sent {
+	key := w.dedupKey(&n.Message)
+	if memo := w.recall(key); len(memo) > len(n.ID) {
+		sequence, _ := number(memo[len(n.ID):])
+		return engine.Sent{ID: engine.MessageID(memo), Sequence: uint64(sequence), Duplicate: true}
+	}
+	sent := w.store(n)
+	w.remember(key, SentMemo(sent.ID, int64(sent.Sequence)))
+	return sent
+}
+
+func (w *Window) store(n engine.NewMessage) engine.Sent {
+	if n.ID == (engine.MessageID{}) {
+		n.ID = engine.MessageID(uuid.New())
+	}
+	delay := w.Queue.Delay
+	if n.Delay != nil && !w.fifo() {
+		delay = *n.Delay
+	}
+	m := &Message{Sent: w.Now, Group: GroupKey(n.Group), Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
+	if w.fifo() && n.Group == "" {
+		m.Group = hash("") // the engine refuses it, but no message may be left out of line
+	}
+	w.insert(m, delay)
+	w.tx.totals.Sent++
+	w.tx.totals.SentBytes += m.Size
+	return engine.Sent{ID: n.ID, Sequence: uint64(m.ID)}
+}
+
+// content returns what the sender of a message gave.
+func (w *Window) content(m *Message) engine.Message {
+	w.loadContents(m)
+	content, err := m.Content(w.Queue.Kind)
+	check(err)
+	return content
+}

@@ -1,0 +1,129 @@
+package window
+
+// maxStep bounds the messages that one transaction expires, promotes or delays anew.
+const maxStep = 2000
+
+// Settle lets time pass in the queue, by a bounded amount of work.
+func (w *Window) Settle() {
+	w.expire()
+	w.relay()
+	w.promote()
+}
+
+// behind reports that the lists still offer messages which must not be received.
+func (w *Window) behind() bool { return w.CutID != 0 || w.RelayID != 0 }
+
+// lastExpired returns the latest send time of a message whose retention is over.
+func (w *Window) lastExpired() int64 {
+	if !w.tx.mayExpire {
+		return 0
+	}
+	return w.Now - millis(w.Queue.Retention)
+}
+
+func (w *Window) expired(m *Message) bool {
+	return m.Sent <= w.lastExpired() || m.ID <= w.CutID && m.Sent <= w.CutSent
+}
+
+func (w *Window) expire() {
+	if w.Oldest > w.lastExpired() && w.CutID == 0 {
+		return
+	}
+	left := maxStep
+	for _, kind := range [...]ListKind{AgedList, AllList} {
+		over := w.leading(&w.lists[kind], left, w.expired)
+		w.loadGroups(over)
+		for _, m := range over {
+			w.remove(m)
+		}
+		w.tx.totals.Expired += int64(len(over))
+		left -= len(over)
+	}
+	w.reline()
+	switch {
+	case left > 0:
+		w.CutID, w.CutSent = 0, 0
+		w.findOldest()
+	case w.lastExpired() >= w.CutSent:
+		// A longer retention must not bring the rest back.
+		w.CutID, w.CutSent = w.LastID, w.lastExpired()
+	}
+}
+
+// findOldest makes Oldest exact.
+func (w *Window) findOldest() {
+	w.Oldest = Never
+	for _, kind := range [...]ListKind{AgedList, AllList} {
+		if e, ok := w.at(&w.lists[kind], 0); ok {
+			w.Oldest = min(w.Oldest, e.message.Sent)
+		}
+	}
+}
+
+// promote makes visible what has fallen due.
+func (w *Window) promote() {
+	l := &w.lists[DueList]
+	if l.floor() > w.Now {
+		return
+	}
+	due := w.leading(l, maxStep, func(m *Message) bool { return m.Due <= w.Now })
+	w.loadRuns(due)
+	for _, m := range due {
+		if w.giveBack(m); w.fifo() {
+			w.reline() // groups line up in the order in which their heads fell due
+		}
+	}
+	w.reline()
+}
+
+// relay gives the messages of a FIFO queue its new delay, the newest first.
+func (w *Window) relay() {
+	for left := maxStep; left > 0 && w.RelayID != 0; {
+		page := w.page(NewestList, w.RelayID-1, left)
+		w.loadGroups(page)
+		for _, m := range page {
+			w.RelayID = m.ID
+			w.applyDelay(m)
+		}
+		if len(page) == 0 || page[len(page)-1].Arrived+w.RelaySpan <= w.Now {
+			w.RelayID, w.RelaySpan = 0, 0
+		}
+		left -= len(page)
+	}
+	w.reline()
+}
+
+// applyDelay gives a message the current delay of its FIFO queue, if nobody received it.
+func (w *Window) applyDelay(m *Message) {
+	switch due := m.Sent + millis(w.Queue.Delay); {
+	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:
+	case due > w.Now:
+		w.place(m, Delayed, due)
+	case m.Place == Delayed:
+		w.reveal(m)
+	}
+}
+
+// nextSweep returns when the queue needs a sweep; Never for no time.
+func (w *Window) nextSweep() int64 {
+	const (
+		// Calls do not wait for a sweep to expire messages, so it can take many together.
+		expiryPause = 1000
+		doubtPause  = 60_000
+	)
+	if w.behind() || w.Spent != 0 {
+		return w.Now
+	}
+	next := max(w.Now, w.lists[DueList].floor())
+	if w.Oldest == Never {
+		return next
+	}
+	end := w.Oldest + millis(w.Queue.Retention)
+	switch {
+	case !w.tx.mayExpire:
+		end = max(end, w.Now+doubtPause)
+	case w.tx.totals.Expired > 0:
+		end = max(end, w.Now+expiryPause)
+	}
+	return min(next, max(end, w.Now))
+}
