@@ -90,7 +90,7 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/fsnotify/fsnotify]
         codec:
-          files: ["${base-path}/engine/codec/*.go", "!$test"]
+          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/inbox/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$]
           deny:
@@ -99,7 +99,7 @@ linters:
         sqlite:
           files: ["${base-path}/engine/sqlite/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, github.com/google/uuid, github.com/mattn/go-sqlite3]
+          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, github.com/google/uuid, github.com/mattn/go-sqlite3]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         datafile:

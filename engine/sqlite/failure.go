@@ -20,7 +20,7 @@ func (w *writer) fail(err error) {
 		Err:  err,
 	}
 	w.store.failed.Store(&refusal)
-	w.inbox.close(refusal)
+	w.inbox.Close(refusal)
 	w.log.Error("the disk failed to make a write durable; the store refuses everything, check the disk and start again",
 		slog.Any("error", err))
 	if onFatal := w.store.o.OnFatal; onFatal != nil {

@@ -347,9 +347,7 @@ func (f *fixture) waitFor(n int) {
 	f.t.Helper()
 	b := f.writer.inbox
 	for deadline := time.Now().Add(patience); ; {
-		b.mu.Lock()
-		waiting := b.rest()
-		b.mu.Unlock()
+		waiting, _ := b.Len()
 		if waiting >= n {
 			return
 		}

@@ -40,7 +40,7 @@ func (s *Store) closeAll() error {
 	s.closing = true
 	s.mu.Unlock()
 	s.calls.Wait()
-	s.writer.inbox.close(errClosed())
+	s.writer.inbox.Close(errClosed())
 	<-s.writer.stopped
 	err := errors.Join(s.writer.copier.stop(), s.readers.close())
 	s.writer.collectRound()

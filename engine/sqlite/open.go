@@ -109,7 +109,7 @@ func (s *Store) openData(folder *datafile.Folder) (err error) {
 	}
 	s.writer = w
 	go w.loop()
-	go w.copier.loop(w.inbox.nudge)
+	go w.copier.loop(w.inbox.Nudge)
 	return nil
 }
 

@@ -89,10 +89,9 @@ func (c *claim) giveBack(w *writer, id engine.QueueID, failure error) error {
 		name: "a receive undone",
 		run:  func(t *tx) error { return c.undo(t, id) },
 	}
-	err := w.inbox.put(r, true)
+	err := w.inbox.Put(r, 0, true)
 	if err == nil {
-		<-r.done
-		err = r.err
+		err = r.Await(context.Background(), r.name, true)
 	}
 	if err != nil {
 		return outcomeUnknown("messages were received and could be neither read nor given back", errors.Join(failure, err))

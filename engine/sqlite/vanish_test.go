@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -106,15 +105,7 @@ func (f *fixture) waitForGone(n int) {
 	f.t.Helper()
 	b := f.writer.inbox
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
-		b.mu.Lock()
-		left := 0
-		for _, r := range slices.Concat(b.small.queue, b.large.queue) {
-			if r.phase.Load() == gone {
-				left++
-			}
-		}
-		b.mu.Unlock()
-		if left >= n {
+		if _, left := b.Len(); left >= n {
 			return
 		}
 		runtime.Gosched()

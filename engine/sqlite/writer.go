@@ -5,9 +5,11 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"queues/engine"
+	"queues/engine/inbox"
 	"queues/engine/sqlite/sqlitedb"
 )
 
@@ -16,7 +18,9 @@ import (
 type writer struct {
 	store *Store
 	conn  *sqlitedb.Conn
-	inbox *inbox
+	inbox *inbox.Inbox[*request]
+	// callers counts the calls that wait for the writer or are the writer.
+	callers atomic.Int32
 	// turn is held over a transaction and what is tended after it. Only the
 	// goroutine ever waits for it.
 	turn  sync.Mutex
@@ -80,7 +84,7 @@ type writer struct {
 // newWriter prepares the statements and loads the queues. It starts nothing.
 func newWriter(c *sqlitedb.Conn, s *Store) (*writer, error) {
 	w := &writer{
-		store: s, conn: c, inbox: newInbox(), fault: s.o.Fault, log: s.log,
+		store: s, conn: c, inbox: inbox.New[*request](), fault: s.o.Fault, log: s.log,
 		stopped: make(chan struct{}),
 		byID:    make(map[engine.QueueID]*queue),
 		byName:  make(map[engine.QueueName]*queue),
@@ -109,9 +113,9 @@ const manyAnswered = 8
 func (w *writer) loop() {
 	defer close(w.stopped)
 	var batch []*request
-	for w.inbox.wait() {
+	for w.inbox.Wait() {
 		w.turn.Lock()
-		batch = w.inbox.take(batch[:0])
+		batch = w.inbox.Take(batch[:0])
 		w.work(batch)
 		if w.tending() {
 			w.tend()
@@ -135,7 +139,7 @@ func (w *writer) loop() {
 //
 // The caller sees the request through, whatever becomes of its context.
 func (w *writer) alone(r *request) bool {
-	if w.inbox.callers.Load() > 1 || !w.turn.TryLock() {
+	if w.callers.Load() > 1 || !w.turn.TryLock() {
 		return false
 	}
 	// A panic that gets here has left the transaction in the middle.
@@ -146,14 +150,14 @@ func (w *writer) alone(r *request) bool {
 		}
 		w.turn.Unlock()
 	}()
-	if !w.inbox.idle() {
+	if !w.inbox.Idle() {
 		whole = true
 		return false
 	}
-	r.phase.Store(taken)
+	r.Begin()
 	w.work([]*request{r})
 	if whole = true; w.tending() {
-		w.inbox.nudge() // it may take long, and the caller has its answer
+		w.inbox.Nudge() // it may take long, and the caller has its answer
 	}
 	return true
 }
@@ -263,12 +267,8 @@ func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err e
 // answer hands a request its outcome. When the caller has left, what was done
 // for it is undone.
 func (w *writer) answer(r *request, err error) {
-	r.err = err
-	if !r.phase.CompareAndSwap(taken, answered) && err == nil && r.vanished != nil {
+	if !r.Answer(err) && err == nil && r.vanished != nil {
 		w.undoing = append(w.undoing, &request{name: r.name + " undone", run: r.vanished})
-	}
-	if r.done != nil {
-		close(r.done)
 	}
 }
 

@@ -91,7 +91,9 @@ func (l *list) add(e entry) {
 }
 
 func (l *list) remove(e entry) {
-	l.cut(e.Position)
+	if l.cut(e.Position); e.Position == l.unread {
+		l.unread = e.next()
+	}
 	l.Size--
 }
 

@@ -1,4 +1,4 @@
-package sqlite
+package inbox
 
 import (
 	"testing"
@@ -9,18 +9,18 @@ import (
 )
 
 // stuff puts n requests of a size into an inbox.
-func stuff(t *testing.T, b *inbox, n, bytes int) {
+func stuff(t *testing.T, b *Inbox[*Ticket], n, bytes int) {
 	t.Helper()
 	for range n {
-		if err := b.put(&request{bytes: bytes}, false); err != nil {
+		if err := b.Put(&Ticket{}, bytes, false); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // sizes returns the sizes of the next batch.
-func sizes(b *inbox) []int {
-	batch := b.take(nil)
+func sizes(b *Inbox[*Ticket]) []int {
+	batch := b.Take(nil)
 	got := make([]int, len(batch))
 	for i, r := range batch {
 		got[i] = r.bytes
@@ -51,13 +51,12 @@ func TestOverload(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newInbox()
+			b := New[*Ticket]()
 			stuff(t, b, tc.waiting, tc.each)
-			s := &Store{writer: &writer{inbox: b}}
-			if got := s.Busy(int64(tc.next)); !tc.urgent && got != (tc.want != 0) {
+			if got := b.Busy(int64(tc.next)); !tc.urgent && got != (tc.want != 0) {
 				t.Errorf("busy: %v, want %v", got, !got)
 			}
-			err := b.put(&request{bytes: tc.next}, tc.urgent)
+			err := b.Put(&Ticket{}, tc.next, tc.urgent)
 			if tc.want == 0 {
 				if err != nil {
 					t.Errorf("it was refused: %v", err)
@@ -74,7 +73,7 @@ func TestOverload(t *testing.T) {
 func TestSmallOvertake(t *testing.T) {
 	t.Parallel()
 	const large = 1 << 20
-	b := newInbox()
+	b := New[*Ticket]()
 	stuff(t, b, 12, large)
 	stuff(t, b, 2, 100)
 	if d := cmp.Diff([]int{100, 100, large}, sizes(b)); d != "" {
@@ -88,7 +87,7 @@ func TestSmallOvertake(t *testing.T) {
 	if len(got) != maxBatch || got[maxBatch-1] != large {
 		t.Errorf("of many small ones and a large one a batch has %d, the last of %d bytes, want %d and the large one", len(got), got[len(got)-1], maxBatch)
 	}
-	b = newInbox()
+	b = New[*Ticket]()
 	stuff(t, b, 2, 2*maxBatchBytes)
 	stuff(t, b, 1, 100)
 	if d := cmp.Diff([]int{100, 2 * maxBatchBytes}, sizes(b)); d != "" {
@@ -99,8 +98,15 @@ func TestSmallOvertake(t *testing.T) {
 // TestOverloadOfBoth holds that small and large requests share the room.
 func TestOverloadOfBoth(t *testing.T) {
 	t.Parallel()
-	b := newInbox()
+	b := New[*Ticket]()
 	stuff(t, b, maxLargeWaitingBytes>>20, 1<<20)
 	stuff(t, b, (maxWaitingBytes-maxLargeWaitingBytes)/smallBytes, smallBytes)
-	wantCode(t, "one more", b.put(&request{bytes: 1}, false), engine.Overloaded)
+	wantCode(t, "one more", b.Put(&Ticket{}, 1, false), engine.Overloaded)
+}
+
+func wantCode(t *testing.T, what string, err error, want engine.Code) {
+	t.Helper()
+	if err == nil || engine.ErrorCode(err) != want {
+		t.Errorf("%s: got %v, want code %d", what, err, want)
+	}
 }
