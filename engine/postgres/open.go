@@ -27,6 +27,9 @@ type Store struct {
 	pool   *pool
 	// shared has an element for each connection that others than the lanes use.
 	shared chan struct{}
+	lanes  []*lane
+	// writeTexts has the result of writeStatement for each set of parts.
+	writeTexts sync.Map
 
 	clock    clock
 	registry *registry

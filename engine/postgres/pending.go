@@ -3,18 +3,11 @@ package postgres
 import (
 	"context"
 
-	"github.com/jackc/pgx/v5"
-
 	"queues/engine"
-	"queues/engine/postgres/window"
 )
 
 // pending stands in for what is not built yet. A method of Store hides the one here.
 type pending struct{ engine.Store }
-
-func (pending) startLanes() {}
-
-func (pending) stopLanes() {}
 
 func (pending) startNode(context.Context) error { return nil }
 
@@ -36,8 +29,4 @@ func (s *Store) committed(_ []int64, reports []engine.Report) {
 	if s.o.Report != nil && len(reports) > 0 {
 		s.o.Report(reports)
 	}
-}
-
-func insertState(b *pgx.Batch, number int64, st window.State) {
-	b.Queue(`insert into state values ($1, $2, $3, $4, $5, $6, $7)`, number, st.Version, st.Token, st.Epoch, st.Latest, st.Bytes, st.Encode())
 }

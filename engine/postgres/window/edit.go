@@ -3,8 +3,8 @@ package window
 import "queues/engine"
 
 // Edit removes, releases and moves chosen messages; see [engine.Store]. The record is the
-// caller's to store.
-func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64) ([]engine.Edited, error) {
+// caller's to store. A target that has no window here does not exist.
+func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64, targets []*Window) ([]engine.Edited, error) {
 	w.loadEdited(p.Edits)
 	err := p.CheckGrowth(otherAccountBytes+w.Bytes, func(e engine.Edit) (int64, error) {
 		if m := w.find(int64(e.Sequence)); m != nil {
@@ -17,7 +17,13 @@ func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64) ([]engine.Ed
 	}
 	results := make([]engine.Edited, len(p.Edits))
 	for i, e := range p.Edits {
-		results[i].Sent, results[i].Err = w.edit(e, p.InFlight)
+		var to *Window
+		for _, target := range targets {
+			if target.Queue.ID == e.Target {
+				to = target
+			}
+		}
+		results[i].Sent, results[i].Err = w.edit(e, to, p.InFlight)
 		w.reline()
 	}
 	w.tx.confirm = true
@@ -45,7 +51,7 @@ func (w *Window) loadEdited(edits []engine.Edit) {
 	w.loadContents(moving...)
 }
 
-func (w *Window) edit(e engine.Edit, evenHeld bool) (none engine.Sent, err error) {
+func (w *Window) edit(e engine.Edit, to *Window, evenHeld bool) (none engine.Sent, err error) {
 	switch m := w.find(int64(e.Sequence)); {
 	case m == nil:
 		err = refuse(engine.MessageGone, "the message is gone")
@@ -61,14 +67,13 @@ func (w *Window) edit(e engine.Edit, evenHeld bool) (none engine.Sent, err error
 	case w.fifo() && !evenHeld && w.held(w.head(w.group(m.Group))):
 		err = refuse(engine.MessageInFlight, "the first message of its group is in flight")
 	default:
-		return w.editMove(e, m)
+		return w.editMove(e, m, to)
 	}
 	return none, err
 }
 
-func (w *Window) editMove(e engine.Edit, m *Message) (none engine.Sent, err error) {
-	to, err := w.db.Identified(e.Target)
-	switch check(err); {
+func (w *Window) editMove(e engine.Edit, m *Message, to *Window) (none engine.Sent, err error) {
+	switch {
 	case to == nil || to == w && e.Op == engine.EditDeadLetter:
 		return none, refuse(engine.NoTarget, "there is no other queue with the target's id")
 	case e.Content != nil:

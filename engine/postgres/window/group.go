@@ -101,7 +101,7 @@ func (w *Window) available(g *group) bool {
 func (w *Window) head(g *group) *Message {
 	e, ok := w.at(&g.run, 0)
 	if !ok {
-		check(ErrMissing)
+		Check(ErrMissing)
 	}
 	return e.message
 }

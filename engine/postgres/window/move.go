@@ -23,7 +23,7 @@ func (w *Window) mayMove(m *Message) bool {
 // target returns the queue of a name if it is of this queue's kind, else nil.
 func (w *Window) target(name engine.QueueName) *Window {
 	to, err := w.db.Named(name)
-	if check(err); to == nil || to.Queue.Kind != w.Queue.Kind {
+	if Check(err); to == nil || to.Queue.Kind != w.Queue.Kind {
 		return nil
 	}
 	return to

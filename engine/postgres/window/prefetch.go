@@ -100,9 +100,8 @@ func (w *Window) askOffered(as *asks) {
 	if want == 0 {
 		return
 	}
-	// A queue that stays with this node will use what is read ahead.
 	ahead := want
-	if w.commits > 2 {
+	if w.Lasting() {
 		ahead = max(want, min(8*want, 256))
 	}
 	for _, kind := range [...]ListKind{FreshList, ReadyList, LateList, LineList} {

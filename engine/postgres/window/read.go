@@ -2,6 +2,8 @@ package window
 
 import (
 	"errors"
+	"fmt"
+	"runtime/debug"
 
 	"queues/engine"
 )
@@ -10,10 +12,9 @@ import (
 type Database interface {
 	// Read answers the asks in one trip, from what was committed.
 	Read(asks []*Ask) error
-	// Named and Identified add another queue to the transaction and return its settled
+	// Named adds another queue to the transaction and returns its settled
 	// window; nil if there is no such queue.
 	Named(engine.QueueName) (*Window, error)
-	Identified(engine.QueueID) (*Window, error)
 }
 
 // What an ask may want beside the rows of a list.
@@ -35,6 +36,7 @@ type Ask struct {
 	// Key names a group, a memo, or a list in the table delivery.
 	Key Key
 	// From is the first position wanted. The answer for FreshList is that for AllList.
+	// NewestList goes down from From.Key to From.ID.
 	From  Position
 	Limit int64
 	// Inline: messages up to this size come with their content.
@@ -62,14 +64,15 @@ var ErrMissing = errors.New("a stored message is missing")
 // failure carries an error of the database through the rules, which can do nothing about it.
 type failure struct{ err error }
 
-func check(err error) {
+// Check ends the function of [Decide] with an error, unless that is nil.
+func Check(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
 // Decide runs a function that uses windows. It returns the function's error, or that of
-// the first read that failed. Windows must not be used outside of it.
+// the first read that failed. A panic becomes an error too, since it harms only the windows.
 func Decide(rules func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -77,7 +80,7 @@ func Decide(rules func() error) (err error) {
 		case failure:
 			err = p.err
 		default:
-			panic(p)
+			err = fmt.Errorf("the rules have panicked: %v\n%s", p, debug.Stack())
 		}
 	}()
 	return rules()
@@ -116,7 +119,7 @@ func (as *asks) message(w *Window, id int64) {
 
 func (as *asks) content(w *Window, m *Message) {
 	if m.Meta == nil {
-		as.add(w, Ask{Kind: OneContent, From: Position{Key: m.ID}})
+		as.add(w, Ask{Kind: OneContent, From: Position{Key: m.ID}, Inline: Never})
 	}
 }
 
@@ -141,7 +144,7 @@ func (as asks) read() {
 	if len(as) == 0 {
 		return
 	}
-	check(as[0].window.db.Read(as))
+	Check(as[0].window.db.Read(as))
 	for _, a := range as {
 		a.window.take(a)
 	}
@@ -171,7 +174,7 @@ func (w *Window) take(a *Ask) {
 	case a.Kind == OneMessage:
 		put(&w.tx.absent, a.From.Key, true)
 	case a.Kind == OneContent:
-		check(ErrMissing)
+		Check(ErrMissing)
 	}
 }
 
@@ -246,7 +249,7 @@ func (w *Window) leading(l *list, n int, pass func(*Message) bool) (found []*Mes
 // queue since. It is empty at the end.
 func (w *Window) page(kind ListKind, from int64, n int) []*Message {
 	var as asks
-	as.add(w, Ask{Kind: kind, From: Position{Key: from}, Limit: int64(min(n, w.readLimit()))})
+	as.add(w, Ask{Kind: kind, From: Position{from, w.lists[AllList].floor()}, Limit: int64(min(n, w.readLimit()))})
 	as.read()
 	return as[0].Messages
 }

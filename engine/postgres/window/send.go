@@ -75,6 +75,6 @@ func (w *Window) store(n engine.NewMessage) engine.Sent {
 func (w *Window) content(m *Message) engine.Message {
 	w.loadContents(m)
 	content, err := m.Content(w.Queue.Kind)
-	check(err)
+	Check(err)
 	return content
 }

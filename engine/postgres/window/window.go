@@ -71,6 +71,10 @@ func (w *Window) Begin(db Database, now int64, mayExpire bool) {
 	w.db, w.Now, w.tx.mayExpire = db, max(now, w.Latest), mayExpire
 }
 
+// Lasting reports that the window has lived through several commits. Then other nodes seldom
+// write its queue, and it is worth reading ahead.
+func (w *Window) Lasting() bool { return w.commits > 2 }
+
 func (w *Window) fifo() bool { return w.Queue.Kind == engine.FIFO }
 
 // allLists visits every list that has a message.

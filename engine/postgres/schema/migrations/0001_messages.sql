@@ -19,7 +19,6 @@ create table message (
   id      bigint,
   arrived bigint not null,
   sent    bigint,           -- of a dead letter that is older than its arrival
-  fresh   boolean not null, -- it arrived without a row in delivery
   grp     uuid,             -- on a FIFO queue: the hash of its group
   origin  bytea,            -- of a dead letter: window.Origin
   meta    bytea not null,

@@ -1,0 +1,196 @@
+package postgres
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/postgres/window"
+)
+
+const insertStateSQL = `insert into state (queue, version, token, epoch, latest, bytes, data) values ($1, $2, $3, $4, $5, $6, $7)`
+
+// insertState stores the first state of a queue.
+func insertState(b *pgx.Batch, number int64, st window.State) {
+	b.Queue(insertStateSQL, number, st.Version, st.Token, st.Epoch, st.Latest, st.Bytes, st.Encode())
+}
+
+// writePart is a part of the one statement that writes an exchange. A statement has only
+// the parts that it has rows for, since each costs the database time even without any.
+type writePart int
+
+// The conditions come first. If one of them fails, nothing is written.
+const (
+	ifState writePart = iota
+	ifNoMemo
+	newState
+	oldState
+	newMessage
+	oldMessage
+	newDelivery
+	changedDelivery
+	oldDelivery
+	newGroup
+	oldGroup
+	newMemo
+	newAlarm
+	oldAlarm
+	newMinute
+	writeParts
+)
+
+// text returns the SQL of a part. Each of #, % and & is a parameter: an array of bigint,
+// uuid and bytea.
+func (p writePart) text() string {
+	const (
+		ok             = ` where (select yes from ok)`
+		insertDelivery = `insert into delivery (epoch, id, due, stamp, first, received, previous, receives, place, touched, grp, list)
+			select epoch, id, nullif(due, 0), stamp, first, received, previous, receives, place, touched = 1, grp, list
+			from unnest(#, #, #, #, #, #, #, #, #, #, %, %) a(epoch, id, due, stamp, first, received, previous, receives, place, touched, grp, list)` + ok
+	)
+	// A row is found by its key, and deleted by its address.
+	remove := func(table, arrays, key string) string {
+		return `delete from ` + table + ` where ctid = any (array(select r.ctid from unnest(` + arrays + `) a(` + key + `)
+			cross join lateral (select ctid from ` + table + ` where (` + key + `) = row(a.*) limit 1) r` + ok + `))`
+	}
+	return [...]string{
+		// After a long wait for the locks the deadlines would be too early.
+		ifState: `clock_timestamp() < transaction_timestamp() + interval '250 ms' and not exists (
+			select from unnest(#, #, #) a(queue, version, token)
+			where a.token is distinct from (select token from state where queue = a.queue and version = a.version))`,
+		ifNoMemo: `not exists (select from unnest(#, #, %) a(epoch, start, key) cross join lateral ` + newestMemo + `)`,
+		newState: `insert into state (queue, version, token, epoch, latest, bytes, data) select * from unnest(#, #, #, #, #, #, &)` + ok,
+		oldState: remove("state", "#, #", "queue, version"),
+		newMessage: `insert into message (epoch, id, arrived, sent, grp, origin, meta, body)
+			select epoch, id, arrived, nullif(sent, arrived), grp, origin, meta, body
+			from unnest(#, #, #, #, %, &, &, &) a(epoch, id, arrived, sent, grp, origin, meta, body)` + ok,
+		oldMessage:  remove("message", "#, #", "epoch, id"),
+		newDelivery: insertDelivery,
+		changedDelivery: insertDelivery + ` on conflict (epoch, id) do update
+			set (due, stamp, first, received, previous, receives, place, touched, list) = (excluded.due, excluded.stamp, excluded.first,
+				excluded.received, excluded.previous, excluded.receives, excluded.place, excluded.touched, excluded.list)`,
+		oldDelivery: remove("delivery", "#, #", "epoch, id"),
+		newGroup: `insert into grp (epoch, grp, version, head, members, hidden, turn, emptied)
+			select epoch, grp, version, head, members, hidden, nullif(turn, 0), case when members + hidden = 0 then now end
+			from unnest(#, %, #, #, #, #, #, #) a(epoch, grp, version, head, members, hidden, turn, now)` + ok,
+		oldGroup:  remove("grp", "#, %, #", "epoch, grp, version"),
+		newMemo:   `insert into memo (generation, epoch, version, at, key, value) select * from unnest(#, #, #, #, %, &)` + ok,
+		newAlarm:  `insert into alarm (at, queue) select * from unnest(#, #)` + ok,
+		oldAlarm:  remove("alarm", "#, #", "at, queue"),
+		newMinute: `insert into minute (queue, minute, figures) select * from unnest(#, #, &)` + ok,
+	}[p]
+}
+
+// writeStatement puts the parts together whose bits are set. It returns one boolean: whether
+// the conditions hold.
+func writeStatement(parts uint) string {
+	conditions, changes := "true", ""
+	for p := range writeParts {
+		switch {
+		case parts&(1<<p) == 0:
+		case p < newState:
+			conditions += " and " + p.text()
+		default:
+			changes += fmt.Sprintf(",\np%d as (%s)", p, p.text())
+		}
+	}
+	var sql strings.Builder
+	n := 0
+	for _, r := range "with ok as materialized (select " + conditions + " as yes)" + changes + "\nselect yes from ok" {
+		if i := strings.IndexRune("#%&", r); i >= 0 {
+			n++
+			fmt.Fprintf(&sql, "$%d::%s[]", n, [...]string{"bigint", "uuid", "bytea"}[i])
+		} else {
+			sql.WriteRune(r)
+		}
+	}
+	return sql.String()
+}
+
+// write has the rows for each part.
+type write [writeParts]arrays
+
+// add takes the changes of a window. With verify they hold only if its state was the newest.
+func (t *write) add(w *window.Window, c *window.Changes, verify bool) {
+	if verify {
+		t[ifState].row().ints(w.Number, c.Before.Version, c.Before.Token)
+	}
+	for _, key := range c.Assumed {
+		t[ifNoMemo].row().ints(w.Epoch, w.Now).keys(key)
+	}
+	if !c.Write {
+		return
+	}
+	t[newState].row().ints(w.Number, w.Version, w.Token, w.Epoch, w.Latest, w.Bytes).bytes(w.Encode())
+	t[oldState].row().ints(w.Number, c.Before.Version)
+	for _, m := range c.Messages {
+		t.addMessage(w, m)
+	}
+	for _, g := range c.Groups {
+		t[newGroup].row().ints(w.Epoch).keys(g.Key).ints(w.Version, g.Members.Floor, g.Members.Size, g.Hidden, g.Turn, w.Now)
+		t[oldGroup].row().ints(w.Epoch).keys(g.Key).ints(g.Version)
+	}
+	for _, m := range c.Memos {
+		t[newMemo].row().ints(m.At/window.MemoSpan, w.Epoch, w.Version, m.At).keys(m.Key).bytes(m.Value)
+	}
+	if w.Alarm != c.Before.Alarm {
+		if t[oldAlarm].row().ints(c.Before.Alarm, w.Number); w.Alarm != window.Never {
+			t[newAlarm].row().ints(w.Alarm, w.Number)
+		}
+	}
+	if c.Minute.Number != 0 {
+		t[newMinute].row().ints(w.Number, c.Minute.Number).bytes(c.Minute.Append(nil))
+	}
+}
+
+func (t *write) addMessage(w *window.Window, m *window.Message) {
+	run, fair, list := window.Key{}, m.Group, m.List()
+	if w.Queue.Kind == engine.FIFO {
+		run, fair, list = m.Group, window.Key{}, window.Key{}
+	}
+	message, delivery := m.Rows()
+	switch message {
+	case window.Insert:
+		t[newMessage].row().ints(w.Epoch, m.ID, m.Arrived, m.Sent).keys(run).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
+	case window.Delete:
+		t[oldMessage].row().ints(w.Epoch, m.ID)
+	}
+	part, touched := newDelivery, int64(0)
+	switch delivery {
+	case window.Keep:
+		return
+	case window.Delete:
+		t[oldDelivery].row().ints(w.Epoch, m.ID)
+		return
+	case window.Update:
+		part = changedDelivery
+	}
+	if m.Touched {
+		touched = 1
+	}
+	t[part].row().ints(w.Epoch, m.ID, m.Due, m.Stamp, m.First, m.Received, m.Previous, m.Receives, int64(m.Place), touched).keys(fair, list)
+}
+
+// queue adds the statement to a batch, unless it has no parts. It sets holds to false if a
+// condition fails.
+func (t *write) queue(b *pgx.Batch, texts *sync.Map, holds *bool) {
+	var parts uint
+	var args []any
+	for p := range t {
+		if len(t[p].columns) > 0 {
+			parts, args = parts|1<<p, t[p].args(args)
+		}
+	}
+	if parts == 0 {
+		return
+	}
+	sql, known := texts.Load(parts)
+	if !known {
+		sql = writeStatement(parts)
+		texts.Store(parts, sql)
+	}
+	b.Queue(sql.(string), args...).QueryRow(func(row pgx.Row) error { return row.Scan(holds) })
+}
