@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"queues/engine"
@@ -14,6 +16,10 @@ const (
 	leapDoubt = 10 * time.Minute
 	// Between answers the clock loses one part in clockLag, more than two machines drift apart.
 	clockLag = 2000
+	// clockSlack is the smallest step of the database's clock that the nodes make up for, in milliseconds.
+	clockSlack = 1000
+
+	lastCommitSQL = `select coalesce(max((select latest from state where queue = number order by version desc limit 1)), 0) from queue where number > 0`
 )
 
 // databaseNow is the database's time as an SQL expression.
@@ -28,6 +34,9 @@ type clock struct {
 	base, seen time.Time
 	// ahead and doubted are as in meta.
 	ahead, doubted int64
+	// shared is what this node has last agreed ahead to be.
+	shared int64
+	warned atomic.Bool
 }
 
 func (c *clock) read() time.Time {
@@ -42,26 +51,52 @@ func (c *clock) Now() time.Time {
 	return c.read().Truncate(time.Millisecond)
 }
 
-// saw takes the database's time from an answer.
-func (c *clock) saw(databaseMS int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	at := time.UnixMilli(databaseMS + c.ahead).UTC()
-	step := at.Sub(c.read())
-	if step > clockDoubt && !c.seen.IsZero() {
-		c.doubted = max(c.doubted, at.Add(leapDoubt).UnixMilli())
-	}
-	if step > 0 {
+// advance moves the clock on to a time, unless it is past it.
+func (c *clock) advance(ms int64) {
+	if at := time.UnixMilli(ms).UTC(); at.After(c.read()) {
 		c.base, c.seen = at, time.Now()
 	}
 }
 
-// learn takes what meta says, and returns until when this node has doubts.
-func (c *clock) learn(ahead, doubted int64) int64 {
+// saw takes the database's time from an answer.
+func (c *clock) saw(databaseMS int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ahead, c.doubted = ahead, max(c.doubted, doubted)
-	return c.doubted
+	c.follow(databaseMS)
+}
+
+func (c *clock) follow(databaseMS int64) {
+	now := c.read().UnixMilli()
+	if databaseMS+c.ahead > now+clockSlack {
+		c.ahead = max(0, now-databaseMS) // a clock that was set back is set right again
+	}
+	if databaseMS-now > clockDoubt.Milliseconds() {
+		c.doubted = max(c.doubted, databaseMS+leapDoubt.Milliseconds())
+	}
+	c.advance(databaseMS + c.ahead)
+}
+
+// learn takes what meta says and returns what it should say. The clock showed asked before
+// meta was read: a later reading would take a slow answer for a clock that was set back.
+func (c *clock) learn(m meta, asked int64) (ahead, doubted int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.seen.IsZero() || m.ahead > c.shared {
+		c.advance(m.now + m.ahead)
+	}
+	c.ahead, c.doubted = m.ahead, max(c.doubted, m.doubted)
+	if asked > m.now+m.ahead+clockSlack {
+		c.ahead = asked - m.now
+	}
+	c.follow(m.now)
+	c.shared = c.ahead
+	return c.ahead, c.doubted
+}
+
+// newlyDoubtful reports whether the clock has lost its trust since the last call.
+func (c *clock) newlyDoubtful() bool {
+	doubtful := !c.Trusted()
+	return !c.warned.Swap(doubtful) && doubtful
 }
 
 func (c *clock) doubts(now int64) bool {
@@ -92,6 +127,22 @@ type clockTimer struct {
 func (t *clockTimer) C() <-chan struct{} { return t.fired }
 
 func (t *clockTimer) Stop() { t.timer.Stop() }
+
+// startClock compares the time with that of the last commit.
+func (s *Store) startClock(ctx context.Context, c *conn) error {
+	var latest int64
+	if err := c.QueryRow(ctx, lastCommitSQL).Scan(&latest); err != nil || latest == 0 {
+		return err
+	}
+	now := s.now()
+	s.clock.mu.Lock()
+	defer s.clock.mu.Unlock()
+	if now-latest > clockDoubt.Milliseconds() && s.o.ExpiryGrace > 0 {
+		s.clock.doubted = max(s.clock.doubted, now+s.o.ExpiryGrace.Milliseconds())
+	}
+	s.clock.advance(latest)
+	return nil
+}
 
 // Clock returns the store's clock, which the engine must use too.
 func (s *Store) Clock() engine.Clock {

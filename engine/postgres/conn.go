@@ -113,6 +113,13 @@ func (c *conn) hungUp() bool {
 	return err != nil || !errors.Is(peeked, syscall.EAGAIN)
 }
 
+// answers asks the server whether it is still there. It leaves a call the time to connect anew.
+func (c *conn) answers() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), connectionWait/2)
+	defer cancel()
+	return c.Ping(ctx) == nil
+}
+
 // close ends the connection without waiting for the server.
 func (c *conn) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)

@@ -177,6 +177,9 @@ func (x *exchange) add(number int64, st *window.State) (err error) {
 
 func (x *exchange) use(w *window.Window) {
 	w.Begin(x, x.now, x.s.mayExpire())
+	if mark := x.s.history.renewed.Load(); mark != 0 {
+		w.Renew(mark)
+	}
 	x.byNumber[w.Number], x.windows = w, append(x.windows, w)
 }
 

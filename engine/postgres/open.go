@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"log/slog"
 	"sync"
@@ -10,8 +11,6 @@ import (
 	"queues/engine"
 	"queues/engine/postgres/schema"
 )
-
-const identitySQL = `select secret, (select oid::bigint from pg_namespace where nspname = $1), ` + databaseNow + ` from meta where one`
 
 // Store is one node of an [engine.Store] in PostgreSQL.
 type Store struct {
@@ -30,6 +29,10 @@ type Store struct {
 	lanes  []*lane
 	// writeTexts has the result of writeStatement for each set of parts.
 	writeTexts sync.Map
+
+	watchdog  watchdog
+	condition condition
+	history   history
 
 	clock    clock
 	registry *registry
@@ -52,7 +55,7 @@ func newStore(o Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{o: o, log: o.Log, dialer: d, shared: make(chan struct{}, sharedConnections)}
-	s.pool = newPool(o.Lanes+sharedConnections, d.dial)
+	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)
 	return s, nil
 }
@@ -68,10 +71,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	if err != nil {
 		return nil, openingError(err)
 	}
-	if err = schema.Migrate(ctx, c.Conn, s.o.Schema, Roles{}); err == nil {
-		err = s.attach(ctx, c)
-	}
-	if err != nil {
+	if err := s.start(ctx, c); err != nil {
 		c.close()
 		return nil, openingError(err)
 	}
@@ -85,38 +85,58 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// attach reads what a node keeps in memory.
-func (s *Store) attach(ctx context.Context, c *conn) error {
-	var secret []byte
-	var oid, now int64
-	if err := c.QueryRow(ctx, identitySQL, s.o.Schema).Scan(&secret, &oid, &now); err != nil {
+// start readies the schema and the node over the first connection.
+func (s *Store) start(ctx context.Context, c *conn) error {
+	if err := schema.Migrate(ctx, c.Conn, s.o.Schema, Roles{}); err != nil {
 		return err
 	}
-	copy(s.secret[:], secret)
-	s.lockBase.Store(oid << 32)
-	s.sawTime(now)
-	return s.registry.refresh(ctx, c)
+	for _, step := range []func(context.Context, *conn) error{s.attach, s.startClock, s.follow, s.measure} {
+		if err := step(ctx, c); err != nil {
+			return err
+		}
+	}
+	if s.dialer.unnamed.Load() {
+		s.log.Warn("the connection pooler keeps no prepared statements, so the database plans each anew; use pgbouncer 1.21 or later with max_prepared_statements")
+	}
+	s.pool.dial = s.join
+	return nil
 }
 
 // Migrate makes the schema or brings it up to date, and grants the roles their rights. The
 // role of the URL owns what it makes.
 func Migrate(ctx context.Context, o Options, roles Roles) error {
+	return alone(ctx, o, (*dialer).connect, func(s *Store, c *conn) error { return schema.Migrate(ctx, c.Conn, s.o.Schema, roles) })
+}
+
+// Probe returns the error that [Open] would, and changes nothing.
+func Probe(ctx context.Context, o Options) error {
+	return alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) error { return schema.Probe(ctx, c.Conn, s.o.Schema) })
+}
+
+// alone runs fn with a store that is no node, and one connection.
+func alone(ctx context.Context, o Options, dial func(*dialer, context.Context) (*conn, error), fn func(*Store, *conn) error) error {
 	s, err := newStore(o)
 	if err != nil {
 		return err
 	}
-	c, err := s.dialer.connect(ctx)
+	c, err := dial(s.dialer, ctx)
 	if err != nil {
 		return openingError(err)
 	}
 	defer c.close()
-	return openingError(schema.Migrate(ctx, c.Conn, s.o.Schema, roles))
+	return openingError(fn(s, c))
 }
 
 // openingError tells a database that is away from one that will not do.
 func openingError(err error) error {
-	if _, ok := errors.AsType[*engine.Error](err); ok || err == nil {
+	if e, ok := errors.AsType[*engine.Error](err); err == nil || ok && e.Code != engine.OutcomeUnknown {
 		return err
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return unusable("the database's certificate is not what sslmode and sslrootcert ask for", err)
+	}
+	if sqlState(err) == stateNoTable {
+		return unusable("the schema holds no store", err)
 	}
 	switch sqlClass(err) {
 	case "", "08", "40", "53", "55", "57":
@@ -131,6 +151,9 @@ func (s *Store) enter(ctx context.Context) error {
 	defer s.mu.RUnlock()
 	if s.closing {
 		return errClosed()
+	}
+	if err := s.condition.failed.Load(); err != nil {
+		return *err
 	}
 	if err := ctx.Err(); err != nil {
 		return err

@@ -15,14 +15,6 @@ func (pending) stopNode() {}
 
 func (pending) queuesChanged() {}
 
-// Renew is not built yet.
-func Renew(context.Context, Options) error { return internal("not built yet") }
-
-// Probe is not built yet.
-func Probe(context.Context, Options) error { return internal("not built yet") }
-
-func (pending) Status() engine.StoreStatus { return engine.StoreStatus{} }
-
 func (pending) accountBytes(context.Context, *entry, int64) (int64, error) { return 0, nil }
 
 func (s *Store) committed(_ []int64, reports []engine.Report) {

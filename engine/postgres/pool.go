@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 )
@@ -26,11 +28,11 @@ var errNoConnection = errors.New("no connection to the database")
 // takes the first that is free. So a database that admits no more clients only slows the node
 // down, and one that comes back meets no storm. The driver's pool fails the call instead.
 type pool struct {
-	dial    func(context.Context) (*conn, error)
-	most    int
-	ctx     context.Context
-	stop    context.CancelFunc
-	dialers sync.WaitGroup
+	dial  func(context.Context) (*conn, error)
+	most  int
+	ctx   context.Context
+	stop  context.CancelFunc
+	tasks sync.WaitGroup
 
 	mu      sync.Mutex
 	all     map[*conn]struct{}
@@ -56,8 +58,11 @@ func (p *pool) take(ctx context.Context) (*conn, error) {
 			case <-changed:
 			case <-ctx.Done():
 			}
-		case c.hungUp(), time.Since(c.used) > idleDoubt && c.Ping(ctx) != nil:
+		case c.hungUp():
 			p.discard(c)
+		case time.Since(c.used) > idleDoubt && !c.answers():
+			p.discard(c)
+			p.discardIdle() // they were idle for longer still
 		default:
 			return c, nil
 		}
@@ -86,7 +91,7 @@ func (p *pool) pop() (*conn, <-chan struct{}) {
 	}
 	if !p.dialing && len(p.all) < p.most && p.ctx.Err() == nil {
 		p.dialing = true
-		p.dialers.Go(p.grow)
+		p.tasks.Go(p.grow)
 	}
 	if p.changed == nil {
 		p.changed = make(chan struct{})
@@ -101,10 +106,7 @@ func (p *pool) grow() {
 	if err == nil {
 		p.put(c)
 	} else {
-		select {
-		case <-time.After(redialPause):
-		case <-p.ctx.Done():
-		}
+		pause(p.ctx, redialPause)
 	}
 	p.change(func() { p.dialing, p.failure = false, err })
 }
@@ -130,6 +132,34 @@ func (p *pool) discard(c *conn) {
 	p.change(func() { delete(p.all, c) })
 }
 
+func (p *pool) discardIdle() {
+	var idle []*conn
+	p.change(func() { idle, p.idle = p.idle, nil })
+	for _, c := range idle {
+		p.discard(c)
+	}
+}
+
+// cut breaks all connections but one, also those in use.
+func (p *pool) cut(but *conn) {
+	var all []*conn
+	p.change(func() { all = slices.Collect(maps.Keys(p.all)) })
+	for _, c := range all {
+		if c != but {
+			_ = c.socket().Close() // fails only if it is closed already
+		}
+	}
+}
+
+// background runs a task unless the pool is closed. close ends its context and waits for it.
+func (p *pool) background(task func(context.Context)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ctx.Err() == nil {
+		p.tasks.Go(func() { task(p.ctx) })
+	}
+}
+
 // release takes a connection back after work that ended with err.
 func (p *pool) release(ctx context.Context, c *conn, err error) {
 	fit := !c.IsClosed() && !c.PgConn().IsBusy() && sqlState(err) != stateReadOnly
@@ -139,18 +169,19 @@ func (p *pool) release(ctx context.Context, c *conn, err error) {
 	}
 	if fit {
 		p.put(c)
-	} else {
-		p.discard(c)
+		return
+	}
+	p.discard(c)
+	if sqlState(err) == stateReadOnly {
+		p.discardIdle() // their server is no longer the primary
 	}
 }
 
 // close ends all connections. None may be in use.
 func (p *pool) close() {
 	p.change(p.stop)
-	p.dialers.Wait()
-	for c, _ := p.pop(); c != nil; c, _ = p.pop() {
-		p.discard(c)
-	}
+	p.tasks.Wait()
+	p.discardIdle()
 }
 
 // with runs fn with a connection, and rolls back what fn leaves open. The caller's context
@@ -180,12 +211,16 @@ func (s *Store) work(ctx, wait context.Context, fn func(ctx context.Context, c *
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		s.note(err)
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), workTime)
 	defer cancel()
+	defer time.AfterFunc(slowWork, func() { s.watch(ctx) }).Stop()
 	defer func() { s.pool.release(ctx, c, err) }()
-	return classify(fn(ctx, c))
+	err = classify(fn(ctx, c))
+	s.note(err)
+	return err
 }
 
 // ask is a whole call that needs one connection. It runs fn again if the connection fails

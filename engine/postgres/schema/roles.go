@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
-
-	"queues/engine"
 )
 
 // Roles name existing roles beside the owner, who migrates. An empty name stands for none.
@@ -33,7 +31,7 @@ func grant(ctx context.Context, tx pgx.Tx, name string, roles Roles) error {
 		return err
 	}
 	if !owner && roles != (Roles{}) {
-		return &engine.Error{Code: engine.DataUnusable, Text: "only the owner of the schema " + quote(name) + " can grant rights in it"}
+		return refuse(nil, "only the owner of the schema %s can grant rights in it", name)
 	}
 	sql := "revoke all on all functions in schema " + quote(name) + " from public;"
 	if roles.Serve != "" {

@@ -34,8 +34,10 @@ const (
 	beginSQL = `set local lock_timeout = '5min'; set local idle_in_transaction_session_timeout = '30s';
 		select pg_advisory_xact_lock(1903519093, %d);
 		set local lock_timeout = '1s'; set local search_path = %s, pg_temp`
-	findSQL = `select exists (select from pg_namespace where nspname = $1),
-		exists (select from pg_class where relname = 'migration' and relnamespace = (select oid from pg_namespace where nspname = $1))`
+	findSQL = `select id is not null, exists (select from pg_class where relname = 'witness' and relnamespace = id),
+		exists (select from pg_depend where refclassid = 'pg_namespace'::regclass and refobjid = id and classid in ('pg_class'::regclass, 'pg_proc'::regclass)),
+		coalesce(has_schema_privilege(id, 'create'), has_database_privilege(current_database(), 'create'))
+		from (select (select oid from pg_namespace where nspname = $1) as id) schema`
 	olderNodesSQL = `select exists (select from node where schema < $1 and expires > clock_timestamp())`
 )
 
@@ -73,7 +75,27 @@ func Migrate(ctx context.Context, c *pgx.Conn, name string, roles Roles) error {
 	return migrate(ctx, c, files, name, roles)
 }
 
+// Probe returns why [Migrate] would refuse, and changes nothing.
+func Probe(ctx context.Context, c *pgx.Conn, name string) error {
+	return withPlan(ctx, c, files, name, func(pgx.Tx, []migration) error { return nil })
+}
+
 func migrate(ctx context.Context, c *pgx.Conn, from fs.FS, name string, roles Roles) error {
+	return withPlan(ctx, c, from, name, func(tx pgx.Tx, pending []migration) error {
+		if len(pending) == 0 && roles == (Roles{}) {
+			return nil
+		}
+		for _, m := range pending {
+			if _, err := tx.Exec(ctx, fmt.Sprintf("%s; insert into migration values (%d, %d)", m.sql, m.number, m.oldest)); err != nil {
+				return fmt.Errorf("migration %d: %w", m.number, err)
+			}
+		}
+		return grant(ctx, tx, name, roles)
+	})
+}
+
+// withPlan runs fn under the schema's lock, with the migrations to apply now.
+func withPlan(ctx context.Context, c *pgx.Conn, from fs.FS, name string, fn func(pgx.Tx, []migration) error) error {
 	all, err := readMigrations(from)
 	if err != nil {
 		return err
@@ -82,85 +104,69 @@ func migrate(ctx context.Context, c *pgx.Conn, from fs.FS, name string, roles Ro
 		if _, err := tx.Exec(ctx, fmt.Sprintf(beginSQL, crc32.ChecksumIEEE([]byte(name))>>1, quote(name))); err != nil {
 			return err
 		}
-		pending, err := findPending(ctx, tx, name, all)
-		if err != nil || len(pending) == 0 && roles == (Roles{}) {
+		pending, err := plan(ctx, tx, name, all)
+		if err != nil {
 			return err
 		}
-		if err := apply(ctx, tx, pending); err != nil {
-			return err
-		}
-		return grant(ctx, tx, name, roles)
+		return fn(tx, pending)
 	})
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "42501" {
-		return &engine.Error{Code: engine.DataUnusable, Err: err, Text: fmt.Sprintf(
-			"the schema %s needs a migration, or the role %s lacks its rights there; run `queues migrate` as the schema's owner, and name the role that serves",
-			quote(name), quote(c.Config().User))}
+		return refuse(err, "the role %s lacks rights in the schema %s; run `queues migrate` as the schema's owner, and name the role that serves", c.Config().User, name)
 	}
 	return err
 }
 
-// findPending returns the migrations to apply. It makes the schema if there is none.
-func findPending(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migration, error) {
-	var exists, filled, owner bool
-	if err := tx.QueryRow(ctx, findSQL, name).Scan(&exists, &filled); err != nil {
+func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migration, error) {
+	var exists, ours, used, mayCreate bool
+	if err := tx.QueryRow(ctx, findSQL, name).Scan(&exists, &ours, &used, &mayCreate); err != nil {
 		return nil, err
-	}
-	if !exists {
-		_, err := tx.Exec(ctx, "create schema "+quote(name))
-		return all, err
-	}
-	if !filled {
-		return all, checkEmpty(ctx, tx, name)
 	}
 	var version, oldest int
-	err := tx.QueryRow(ctx, "select max(number), max(oldest), has_schema_privilege($1::text, 'create') from "+quote(name)+".migration", name).
-		Scan(&version, &oldest, &owner)
-	if err != nil {
-		return nil, err
+	switch {
+	case ours:
+		if err := tx.QueryRow(ctx, "select max(number), max(oldest) from "+quote(name)+".migration").Scan(&version, &oldest); err != nil {
+			return nil, err
+		}
+	case used: // grants go to all that is in the schema
+		return nil, refuse(nil, "the schema %s has other tables or functions; give queues a schema of its own", name)
+	case !exists:
+		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	}
-	if oldest > len(all) {
+	switch pending := all[min(version, len(all)):]; {
+	case oldest > len(all):
 		return nil, ErrNewer
+	case mayCreate && ours:
+		return spareOlderNodes(ctx, tx, pending)
+	case mayCreate:
+		return pending, nil
+	case slices.ContainsFunc(pending, migration.adds):
+		return nil, refuse(nil, "the schema %s needs a migration from version %d to %d, which the role %s may not make; "+
+			"run `queues migrate` with a role that owns the schema or may create it", name, version, len(all), tx.Conn().Config().User)
 	}
-	pending := all[min(version, len(all)):]
-	if !owner && !slices.ContainsFunc(pending, migration.adds) {
-		return nil, nil
+	return nil, nil
+}
+
+// spareOlderNodes puts off the removals that a living node would not survive.
+func spareOlderNodes(ctx context.Context, tx pgx.Tx, pending []migration) ([]migration, error) {
+	for i, m := range pending {
+		var older bool
+		switch err := tx.QueryRow(ctx, olderNodesSQL, m.oldest).Scan(&older); {
+		case err != nil:
+			return nil, err
+		case older && slices.ContainsFunc(pending[i:], migration.adds):
+			return nil, &engine.Error{Code: engine.DataInUse, Text: fmt.Sprintf("nodes with a schema version below %d are running; upgrade or stop them first", m.oldest)}
+		case older:
+			return pending[:i], nil
+		}
 	}
 	return pending, nil
 }
 
+func refuse(cause error, format string, args ...any) error {
+	return &engine.Error{Code: engine.DataUnusable, Text: fmt.Sprintf(format, args...), Err: cause}
+}
+
 // ErrNewer is the error of a schema that no longer admits this version.
 var ErrNewer error = &engine.Error{Code: engine.DataNewer, Text: "a newer version of queues has migrated the schema; upgrade this node"}
-
-// checkEmpty refuses a schema that somebody else uses: grants go to all that is in it.
-func checkEmpty(ctx context.Context, tx pgx.Tx, name string) error {
-	var used bool
-	err := tx.QueryRow(ctx, `select exists (select from pg_depend where refclassid = 'pg_namespace'::regclass
-		and refobjid = $1::text::regnamespace and classid in ('pg_class'::regclass, 'pg_proc'::regclass))`, quote(name)).Scan(&used)
-	if err != nil || !used {
-		return err
-	}
-	return &engine.Error{Code: engine.DataUnusable, Text: "the schema " + quote(name) + " has other tables or functions; give queues a schema of its own"}
-}
-
-func apply(ctx context.Context, tx pgx.Tx, pending []migration) error {
-	for i, m := range pending {
-		var older bool
-		if !m.adds() {
-			if err := tx.QueryRow(ctx, olderNodesSQL, m.oldest).Scan(&older); err != nil {
-				return err
-			}
-		}
-		if older && slices.ContainsFunc(pending[i:], migration.adds) {
-			return &engine.Error{Code: engine.DataInUse, Text: fmt.Sprintf("nodes with a schema version below %d are running; upgrade or stop them first", m.oldest)}
-		}
-		if older {
-			return nil
-		}
-		if _, err := tx.Exec(ctx, fmt.Sprintf("%s; insert into migration values (%d, %d)", m.sql, m.number, m.oldest)); err != nil {
-			return fmt.Errorf("migration %d: %w", m.number, err)
-		}
-	}
-	return nil
-}
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -43,11 +43,14 @@ func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
 	return nil
 }
 
-// Renew marks the queue of a database that was set back in time. New ids leap over all
-// that the lost history can have given out: 16 million for each second since 1970.
-func (w *Window) Renew() {
-	w.LastID = max(w.LastID, w.Now<<14)
-	w.Renewed = w.LastID + 1
+// Renew marks the queue of a database that was found set back at a time, unless it has the
+// mark. New ids leap over all that the lost history can have given out: 16 million for
+// each second since 1970.
+func (w *Window) Renew(at int64) {
+	if w.Renewed <= at<<14 {
+		w.LastID = max(w.LastID, at<<14)
+		w.Renewed = w.LastID + 1
+	}
 }
 
 // Sweep moves dead letters that receives have left, and sets the alarm. It reports whether

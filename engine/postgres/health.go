@@ -1,0 +1,111 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+)
+
+const (
+	// fullDiskMemory is how long the disk counts as full after the database has said so. It does
+	// not tell its free space, and a small write finds room where a message does not.
+	fullDiskMemory = 10 * time.Second
+	// sizeAge is how old the size of the data may get.
+	sizeAge = 10 * time.Second
+
+	sizeSQL = `select coalesce(sum(pg_total_relation_size(objid)), 0)::bigint from pg_depend
+		where refclassid = 'pg_namespace'::regclass and refobjid = (select oid from pg_namespace where nspname = $1) and classid = 'pg_class'::regclass`
+)
+
+// condition is what a node has seen of its database.
+type condition struct {
+	// failed is for good, trouble until some work succeeds.
+	failed, trouble atomic.Pointer[error]
+	full, measured  atomic.Pointer[time.Time]
+	bytes           atomic.Int64
+}
+
+func within(span time.Duration, since *time.Time) bool {
+	return since != nil && time.Since(*since) < span
+}
+
+// note takes the result of some work, and logs when trouble begins and ends.
+func (s *Store) note(err error) {
+	c := &s.condition
+	switch {
+	case err == nil:
+		s.watchdog.answers.Add(1)
+		if c.trouble.Swap(nil) != nil {
+			s.log.Info("the database is available again")
+		}
+	case sqlState(err) == stateDiskFull:
+		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
+			s.log.Error("the database's disk is full", slog.Any("error", err))
+		}
+	case engine.ErrorCode(err) == engine.OutcomeUnknown, engine.ErrorCode(err) == engine.Unavailable && !retryable(err):
+		if c.trouble.Swap(new(err)) == nil {
+			s.log.Error("the database is not available", slog.Any("error", err))
+		}
+	}
+}
+
+// fail makes the store refuse everything from now on, and returns the error that calls get.
+func (s *Store) fail(cause error) error {
+	err := unavailable(cause)
+	if s.condition.failed.CompareAndSwap(nil, &err) && s.o.OnFatal != nil {
+		go s.o.OnFatal(cause)
+	}
+	return err
+}
+
+// Health is nil when a write succeeds and reaches the synchronous standby: it makes one.
+func (s *Store) Health(ctx context.Context) error {
+	_, err := ask(ctx, s, func(ctx context.Context, c *conn) (any, error) {
+		ctx, cancel := context.WithTimeout(ctx, silence)
+		defer cancel()
+		var b pgx.Batch
+		confirm(&b)
+		return nil, c.commit(ctx, &b)
+	})
+	if err == nil && within(fullDiskMemory, s.condition.full.Load()) {
+		return engine.ErrDiskFull
+	}
+	return err
+}
+
+// Status returns the size of the schema and known trouble. It never waits for the database:
+// if the size is old, the next call gets a new one.
+func (s *Store) Status() engine.StoreStatus {
+	c := &s.condition
+	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
+	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
+		status.Trouble = *err
+	} else if within(fullDiskMemory, c.full.Load()) {
+		status.Trouble = engine.ErrDiskFull
+	}
+	if last := c.measured.Load(); !within(sizeAge, last) && c.measured.CompareAndSwap(last, new(time.Now())) {
+		s.pool.background(func(ctx context.Context) {
+			if err := s.with(ctx, s.measure); err != nil && !errors.Is(err, context.Canceled) {
+				c.bytes.Store(-1)
+			}
+		})
+	}
+	return status
+}
+
+func (s *Store) measure(ctx context.Context, c *conn) error {
+	var bytes int64
+	if err := c.QueryRow(ctx, sizeSQL, s.o.Schema).Scan(&bytes); err != nil {
+		return err
+	}
+	s.condition.bytes.Store(bytes)
+	s.condition.measured.Store(new(time.Now()))
+	return nil
+}

@@ -1,0 +1,101 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"reflect"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/postgres/window"
+)
+
+const (
+	// droppedMemory is how long a deleted queue is remembered at least, and so the longest cooldown.
+	droppedMemory = 7 * 24 * time.Hour
+
+	deleteQueueSQL   = `delete from queue where number = $1`
+	insertDroppedSQL = `insert into dropped values ($1, $2, $3, $4)`
+	trimDroppedSQL   = `with trimmed as (
+			delete from dropped where deleted < $1 and revision = any (array(
+				select revision from dropped where revision > 0 order by revision limit 10))
+			returning revision)
+		update meta set horizon = (select max(revision) from trimmed) where one and horizon < (select max(revision) from trimmed)`
+)
+
+// UpdateQueue changes settings and tags.
+func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*engine.Queue, error) {
+	var updated *engine.Queue
+	var refusal error
+	err := s.changeQueue(ctx, p.Queue, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+		edited := *w.Queue
+		edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+		// The error is the caller's own, and must not be taken for one of the database.
+		if refusal = p.Change(&edited); refusal != nil {
+			return nil, nil //nolint:nilerr // it is returned below
+		}
+		updated = new(*w.Queue)
+		updated.Settings, updated.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
+		if p.Touch {
+			updated.Modified = time.UnixMilli(w.Now).UTC()
+		}
+		if reflect.DeepEqual(updated, w.Queue) {
+			confirm(&x.last)
+			return nil, nil
+		}
+		w.Configure(updated, revision)
+		e := &entry{Queue: updated, number: w.Number, revision: revision}
+		return e, putQueue(&x.last, e)
+	})
+	if err = cmp.Or(refusal, err); err != nil {
+		return nil, err
+	}
+	return updated, nil
+}
+
+// DeleteQueue removes the queue and all its messages.
+func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
+	return s.changeQueue(ctx, p.Queue, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+		x.drop(w.Number)
+		x.last.Queue(deleteQueueSQL, w.Number)
+		x.last.Queue(trimDroppedSQL, w.Now-droppedMemory.Milliseconds())
+		x.last.Queue(insertDroppedSQL, revision, w.Number, droppedName(w.Queue.Name), w.Now)
+		return &entry{number: w.Number, revision: revision}, nil
+	})
+}
+
+// changeQueue runs change under the locks of the queue and the catalog. The entry that it
+// returns, if any, goes into the registry with the commit.
+func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, change func(x *exchange, w *window.Window, revision int64) (*entry, error)) error {
+	if err := s.enter(ctx); err != nil {
+		return err
+	}
+	defer s.calls.Done()
+	old, err := s.registry.byID(ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.transact(ctx, []int64{old.number}, func(x *exchange) error {
+		var b pgx.Batch
+		var revision int64
+		s.lockCatalog(&b, &revision)
+		if err := x.send(&b); err != nil {
+			return err
+		}
+		w := x.window(old.number)
+		if w == nil {
+			return errQueueNotFound()
+		}
+		e, err := change(x, w, revision)
+		if e != nil {
+			x.conn.onCommit = func() {
+				s.registry.apply(e)
+				s.queuesChanged()
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,90 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const (
+	// The watchdog looks at work that takes longer than slowWork, once in each watchPause.
+	slowWork   = time.Second
+	watchPause = 100 * time.Millisecond
+	// silence is how long a database may answer nothing at all, while asked, before it counts as gone.
+	silence = 3 * time.Second
+
+	// evictSQL ends the sessions of our role that hold a lock which a node waits for, and wait
+	// for their client. idle_in_transaction_session_timeout misses one whose node has stopped
+	// in the middle of a batch, or no longer reads. $1 and $2 are the first and last key of the
+	// schema's locks.
+	evictSQL = `with stalled as materialized (
+			select pid from pg_stat_get_activity(null)
+			where usesysid = (select oid from pg_roles where rolname = session_user) and xact_start is not null
+				and wait_event in ('ClientRead', 'ClientWrite') and state_change < clock_timestamp() - interval '2s'
+				and pid = any (array(select unnest(pg_blocking_pids(pid)) from pg_locks
+					where locktype = 'advisory' and not granted and (classid::bigint << 32 | objid::bigint) between $1 and $2)))
+		select pid from stalled where pg_terminate_backend(pid)`
+)
+
+var errSilent = unavailable(errors.New("the database does not answer"))
+
+// watchdog finds out why work is slow, and mends two causes: a frozen node that holds a lock,
+// and a database that has vanished without closing its connections. It runs only while some
+// work is slow, and has a connection set aside.
+type watchdog struct {
+	looking atomic.Bool
+	// answers counts the work that has succeeded.
+	answers atomic.Int64
+}
+
+// watch runs until the context of some slow work ends.
+func (s *Store) watch(work context.Context) {
+	for work.Err() == nil {
+		if s.watchdog.looking.CompareAndSwap(false, true) {
+			s.pool.background(s.examine)
+		}
+		pause(work, watchPause)
+	}
+}
+
+func (s *Store) examine(ctx context.Context) {
+	defer s.watchdog.looking.Store(false)
+	ctx, cancel := context.WithTimeout(ctx, silence)
+	defer cancel()
+	answers := s.watchdog.answers.Load()
+	c, err := s.pool.take(ctx)
+	if err == nil {
+		err = s.evict(ctx, c)
+		s.pool.release(ctx, c, err)
+	}
+	switch {
+	case err == nil:
+	case sqlState(err) != "":
+		s.log.Warn("cannot find out why the database is slow", slog.Any("error", err))
+		<-ctx.Done()
+	case errors.Is(ctx.Err(), context.DeadlineExceeded) && answers == s.watchdog.answers.Load():
+		s.note(errSilent)
+		s.pool.cut(nil)
+	}
+}
+
+func (s *Store) evict(ctx context.Context, c *conn) error {
+	_, revision := s.registry.extent()
+	rows, _ := c.Query(ctx, evictSQL, s.lockKey(0), s.lockKey(revision)) // the rows have the error too
+	ended, err := pgx.CollectRows(rows, pgx.RowTo[int])
+	for _, pid := range ended {
+		s.log.Warn("ended the database session of a node that has stalled while it held a lock", slog.Int("pid", pid))
+	}
+	return err
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
