@@ -36,6 +36,7 @@ type Store struct {
 
 	clock    clock
 	registry *registry
+	node     *node
 
 	mu      sync.RWMutex
 	closing bool
@@ -57,6 +58,7 @@ func newStore(o Options) (*Store, error) {
 	s := &Store{o: o, log: o.Log, dialer: d, shared: make(chan struct{}, sharedConnections)}
 	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)
+	s.node = newNode(s)
 	return s, nil
 }
 

@@ -24,6 +24,11 @@ type Options struct {
 	Clock engine.Clock
 	// Report is told of every commit; nil for nobody.
 	Report engine.ReportFunc
+	// Wakeups tells which queues have waiting receives, and is prompted for the work that
+	// other nodes leave; nil for a store without an engine.
+	Wakeups *engine.Wakeups
+	// Version is the program's, for the other nodes to see.
+	Version string
 	// OnCommit is told the size and duration of every commit; nil for nobody.
 	OnCommit engine.CommitFunc
 	// Log takes warnings; nil for nowhere.
@@ -57,6 +62,9 @@ func (o *Options) complete() error {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.Lanes = cmp.Or(max(o.Lanes, 0), 2)
 	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
+	if o.Report == nil {
+		o.Report = func([]engine.Report) {}
+	}
 	if !schemaName.MatchString(o.Schema) {
 		return unusable("the name of a schema has 1 to 63 of a-z, 0-9 and _, and begins with no digit", nil)
 	}

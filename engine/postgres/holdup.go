@@ -1,0 +1,106 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+)
+
+// holdersSQL lists what keeps vacuum from removing rows in this database, the oldest
+// first. A transaction that has written does so in every database. It also ages everybody's
+// snapshots, so it comes before them. Any role sees these columns, but for the start
+// and the address of another role's session.
+const holdersSQL = `select kind, who, remedy, xid::text, hidden,
+		coalesce(extract(epoch from clock_timestamp() - began) * 1000, 0)::bigint from (
+	select case when datid is null then 'standby' else 'transaction' end,
+		concat_ws(', ', 'process ' || pid, 'role ' || usename, 'database ' || datname,
+			'application ' || nullif(application_name, ''), 'address ' || host(client_addr)),
+		case when datid is null then 'End the long query on that standby, or turn its hot_standby_feedback off'
+			else format('Let it end, or end it with select pg_terminate_backend(%s)', pid) end,
+		x.xid, x.rank, xact_start, backend_type is null and datid is not null
+	from pg_stat_activity cross join lateral (values (backend_xid, 0), (backend_xmin, 1)) x(xid, rank)
+	where (x.rank = 0 or datid is null or datname = current_database()) and usesysid is not null
+		and pid <> pg_backend_pid() and pid not in (select pid from pg_stat_progress_vacuum)
+	union all
+	select 'prepared transaction', format('%L, role %s, database %s', gid, owner, database),
+		format('End it with commit prepared %1$L or rollback prepared %1$L', gid), transaction, 0, prepared, false
+	from pg_prepared_xacts
+	union all
+	select 'replication slot', slot_name::text,
+		case when active then 'End the long query on its standby, or turn hot_standby_feedback off there'
+			else format('Start its standby, or drop it with select pg_drop_replication_slot(%L)', slot_name) end, xmin, 2, null, false
+	from pg_replication_slots
+	) h(kind, who, remedy, xid, rank, began, hidden)
+	where xid is not null order by age(xid) desc, rank, began limit 20`
+
+// In milliseconds.
+const (
+	// holdupAge is when a holder is warned of, and holdupPause how often the node looks.
+	holdupAge   = 60_000
+	holdupPause = 15_000
+	// holdupRepeat is how often the log repeats its warning.
+	holdupRepeat = 600_000
+)
+
+// holdups finds what keeps the database from reusing the space of deleted messages.
+type holdups struct {
+	current atomic.Pointer[engine.Holdup]
+	// since has when each holder was first seen with its transaction id. That is the only
+	// age of a slot, a standby or a session that this role may not look at.
+	since          map[string]int64
+	looked, warned int64
+}
+
+// look reads the holders, and logs what has changed.
+func (h *holdups) look(ctx context.Context, c *conn, now int64, log *slog.Logger) error {
+	h.looked = now
+	found, err := h.find(ctx, c, now)
+	if err != nil {
+		return err
+	}
+	switch last := h.current.Swap(found); {
+	case found == nil && last != nil:
+		log.Info("the database can reuse the space of deleted messages again")
+	case found != nil && (last == nil || last.Who != found.Who || elapsed(h.warned, now, holdupRepeat)):
+		h.warned = now
+		log.Warn("the database cannot reuse the space of deleted messages", slog.String("held_by", found.Kind),
+			slog.String("who", found.Who), slog.Duration("age", found.Age.Truncate(time.Second)), slog.String("remedy", found.Remedy))
+	}
+	return nil
+}
+
+func (h *holdups) find(ctx context.Context, c *conn, now int64) (found *engine.Holdup, err error) {
+	rows, err := c.Query(ctx, holdersSQL)
+	if err != nil {
+		return nil, err
+	}
+	var (
+		holder engine.Holdup
+		xid    string
+		hidden bool
+		age    int64
+	)
+	since := map[string]int64{}
+	_, err = pgx.ForEachRow(rows, []any{&holder.Kind, &holder.Who, &holder.Remedy, &xid, &hidden, &age}, func() error {
+		key := xid + " " + holder.Who
+		if first, seen := h.since[key]; seen {
+			age = max(age, now-first)
+		}
+		if since[key] = now - age; found == nil && age >= holdupAge {
+			if holder.Age = time.Duration(age) * time.Millisecond; hidden {
+				holder.Remedy += ". To see its true age and its address here, grant pg_read_all_stats to the role that serves"
+			}
+			found = new(holder)
+		}
+		return nil
+	})
+	if err == nil {
+		h.since = since
+	}
+	return found, err
+}

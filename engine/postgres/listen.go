@@ -1,0 +1,140 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+)
+
+const (
+	// echoWait is how long the node's own notification may take to come back.
+	echoWait = 3 * time.Second
+	// quietWait is how long the connection may be silent before it is tested.
+	quietWait = 15 * time.Second
+	// longestRelisten bounds the pause between two tries where LISTEN does not deliver.
+	longestRelisten = 30 * time.Minute
+)
+
+var errDeaf = errors.New("LISTEN needs a connection to the database without a pooler in between")
+
+// listener takes the news of other nodes from a connection of its own.
+type listener struct {
+	*node
+	// conn is nil while there is none, and err then says why.
+	conn *conn
+	err  error
+	// deaf counts the connections in a row that delivered nothing.
+	deaf int
+}
+
+func (l *listener) open(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, quietWait)
+	defer cancel()
+	if l.conn, l.err = l.store.dialer.connect(ctx); l.err != nil {
+		return
+	}
+	if l.conn.pooler {
+		// Not even a try: the pooler would hand the listening session to its other clients.
+		l.err = errDeaf
+	} else {
+		l.err = l.exec(ctx, "listen "+l.channel)
+	}
+	if l.err != nil {
+		l.close()
+		return
+	}
+	l.listens.Store(l.deaf == 0)
+}
+
+func (l *listener) close() {
+	l.listens.Store(false)
+	if l.conn != nil {
+		l.conn.close()
+		l.conn = nil
+	}
+}
+
+// run listens until the context ends.
+func (l *listener) run(ctx context.Context) {
+	for {
+		if l.conn != nil {
+			l.err = l.listen(ctx)
+			l.close()
+		}
+		pause := beatPause
+		if errors.Is(l.err, errDeaf) {
+			if l.deaf++; l.deaf == 1 {
+				l.store.log.Warn("waiting receives notice sends on other nodes only once a second", slog.Any("reason", l.err))
+			}
+			pause = min(quietWait<<min(l.deaf-1, 10), longestRelisten)
+		}
+		if rest(ctx, pause); ctx.Err() != nil {
+			return
+		}
+		l.store.log.Debug("listening for other nodes again", slog.Any("reason", l.err))
+		l.open(ctx)
+	}
+}
+
+// listen first proves that the connection delivers, by a notification over another one.
+func (l *listener) listen(ctx context.Context) error {
+	if err := l.tell(ctx, bulletin{}); err != nil {
+		return err
+	}
+	if heard, err := l.next(ctx, echoWait); err != nil {
+		return err
+	} else if !heard {
+		return errDeaf
+	}
+	if l.deaf > 0 {
+		l.store.log.Info("waiting receives notice sends on other nodes at once again")
+	}
+	l.deaf = 0
+	l.listens.Store(true)
+	l.revisions.setSuspect(true)
+	l.hurry.ring()
+	for {
+		if _, err := l.next(ctx, quietWait); err != nil {
+			return err
+		}
+	}
+}
+
+// next takes one notification. If none comes in time it tests the connection.
+func (l *listener) next(ctx context.Context, wait time.Duration) (heard bool, err error) {
+	waiting, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	n, err := l.conn.WaitForNotification(waiting)
+	switch {
+	case n != nil:
+		l.hear(n.Payload)
+		return true, nil
+	case waiting.Err() != nil:
+		return false, l.exec(ctx, "-- listening")
+	}
+	return false, err
+}
+
+func (l *listener) exec(ctx context.Context, sql string) error {
+	ctx, cancel := context.WithTimeout(ctx, echoWait)
+	defer cancel()
+	_, err := l.conn.Exec(ctx, sql)
+	return err
+}
+
+func (l *listener) hear(payload string) {
+	b, ok := decodeBulletin(l.store.Secret(), payload)
+	if !ok || b.from == l.id {
+		return
+	}
+	if len(b.reports) > 0 {
+		l.store.o.Report(b.reports)
+	}
+	if b.about&aboutCommits != 0 {
+		l.revisions.setSuspect(true)
+	}
+	if b.about&(aboutQueues|aboutNodes) != 0 || l.revisions.wantScan(l.store.now()) {
+		l.hurry.ring()
+	}
+}
