@@ -66,3 +66,14 @@ func TestWaitingReceiveStaysWhileTheDatabaseIsAway(t *testing.T) {
 		}
 	})
 }
+
+func TestTailWaitsAfterACursorOfAnotherNode(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{Nodes: twoNodes}, func(t *testing.T, b *bubble) {
+		time.AfterFunc(time.Second, func() { b.send(0, "m") })
+		res, err := b.to(engine.ActionPeek).Tail(t.Context(), engine.TailParams{After: "other-1", Wait: time.Minute, Limit: 1})
+		if err != nil || !res.Gap || len(res.Messages) != 1 {
+			t.Errorf("got %+v, %v; want the gap and the message", res, err)
+		}
+	})
+}

@@ -61,7 +61,8 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 	}
 	defer e.tails.leave(t)
 	res, sent := t.read(p.After, p.Limit)
-	if len(res.Messages) == 0 && !res.Gap && p.Wait > 0 {
+	// Behind a load balancer every cursor may be another node's. The caller must not spin.
+	if gap := res.Gap; len(res.Messages) == 0 && (!gap || e.Nodes() > 1) && p.Wait > 0 {
 		over := e.clock.NewTimer(e.clock.Now().Add(p.Wait))
 		defer over.Stop()
 		select {
@@ -72,6 +73,7 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 		case <-e.wakeups.drained:
 		}
 		res, _ = t.read(res.Next, p.Limit)
+		res.Gap = gap
 	}
 	g.redact(res.Messages)
 	return res, nil

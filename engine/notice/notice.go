@@ -12,6 +12,7 @@ type Code string
 // The kinds of notices, worst first.
 const (
 	Store          Code = "store"
+	Holdup         Code = "holdup"
 	Full           Code = "full"
 	Expiring       Code = "expiring"
 	Failing        Code = "failing"
@@ -34,7 +35,7 @@ type Notice struct {
 
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
-	order := []Code{Store, Full, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
+	order := []Code{Store, Holdup, Full, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
 	if n == nil {
 		return len(order)
 	}
@@ -146,6 +147,20 @@ func OfStore(diskFull bool) *Notice {
 		return &Notice{Code: Store, Text: "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room."}
 	}
 	return &Notice{Code: Store, Text: "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do."}
+}
+
+// OfDatabase is [OfStore] for a store in a database.
+func OfDatabase(diskFull bool) *Notice {
+	if diskFull {
+		return &Notice{Code: Store, Text: "Nothing new can be stored: the database's disk is full. Make room there."}
+	}
+	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is away, or takes no writes. This node's log says why."}
+}
+
+// OfHoldup returns the notice of something that keeps a database from reusing space.
+func OfHoldup(kind, who, remedy string) *Notice {
+	return &Notice{Code: Holdup, Text: "The database cannot reuse the space of deleted messages. A " + kind +
+		" has held it for over a minute: " + who + ". " + remedy + "."}
 }
 
 // full warns from 90 % of the limit on, or when a message of average size no longer fits.

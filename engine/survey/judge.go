@@ -105,7 +105,9 @@ func (q *Queue) needsProbe(now time.Time) bool {
 func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, rested time.Duration) error {
 	slices.SortFunc(suspects, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
 	for _, q := range suspects[:min(len(suspects), int(min(max(rested/probeEvery, leastProbes), maxProbes)))] {
-		q.probed = probed{at: now, oneReceiver: q.hasDeadLetterNotice() && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
+		// The witness does not know the receivers of other nodes.
+		known := s.engine.Nodes() == 1
+		q.probed = probed{at: now, oneReceiver: known && q.hasDeadLetterNotice() && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
 		var err error
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)

@@ -68,6 +68,9 @@ var troubles = map[string]trouble{
 			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 		}
 	}},
+	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*server) {}, series: map[string]float64{
+		`queues_store_holdup_seconds{kind="transaction",who="process 7"}`: 90,
+	}},
 	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *server) {
 		s.create("second")
 		s.create("third")

@@ -13,7 +13,7 @@ func (a *App) adminAPI() *api.API {
 		Engine:     a.engine,
 		Calls:      a.calls,
 		Survey:     a.survey,
-		Trouble:    func() error { return a.store.Status().Trouble },
+		Store:      a.store.Status,
 		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
 		Triage:     a.triage,
 		Version:    Version(),

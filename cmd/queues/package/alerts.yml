@@ -16,7 +16,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot do its work."
-          description: "/health/ready on the admin port says why. On a full disk, receiving, deleting and purging still work."
+          description: "/health/ready on the admin port says why. On a full disk of the embedded store, receiving, deleting and purging still work."
 
       - alert: QueuesStoreUnreadable
         expr: queues_store_readable == 0
@@ -50,7 +50,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A commit takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."
-          description: "Every send, receive and delete waits that long. Check what else uses the disk."
+          description: "Every send, receive and delete waits that long. Check what else uses the disk and, over PostgreSQL, the network and the standby."
 
       - alert: QueuesWALLarge
         expr: queues_store_wal_bytes > 128 * 2^20
@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: "The write-ahead log of {{ $labels.instance }} has {{ $value | humanize1024 }}B."
           description: "A backup or another program has been reading the data for long. The log grows until that ends."
+
+      - alert: QueuesDatabaseHeldUp
+        expr: max without (instance) (queues_store_holdup_seconds) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.kind }} has kept the database from reusing space for {{ $value | humanizeDuration }}: {{ $labels.who }}."
+          description: "The database grows with every message until that ends. The console and the server's log say how to end it."
 
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0

@@ -17,7 +17,8 @@ type Tail struct {
 // Help is told below the usage.
 func (*Tail) Help() string {
 	return "It shows each send from now on, even if a consumer deletes the message at once, with up to 64 KiB of its body. " +
-		"Dead letters and moved messages are not sends. When the server restarts it goes on, and says that it may have missed some."
+		"Dead letters and moved messages are not sends. When the server restarts it goes on, and says that it may have missed some. " +
+		"Of several nodes it shows only the one that --admin names."
 }
 
 type tailPage struct {
@@ -25,6 +26,7 @@ type tailPage struct {
 	Missed   int64
 	Gap      bool
 	Next     string
+	Others   int `json:"other_nodes"`
 }
 
 func (c *Tail) run(ctx context.Context, s *session) error {
@@ -34,7 +36,11 @@ func (c *Tail) run(ctx context.Context, s *session) error {
 		return err
 	}
 	s.talk.say(soft, "Watching what is sent to %s. Ctrl-C stops.", c.Name)
-	for seen := uint(0); s.out.err == nil; {
+	for seen, warned := uint(0), false; s.out.err == nil; {
+		if page.Others > 0 && !warned {
+			warned = true
+			s.talk.say(warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.Others+1)
+		}
 		query := url.Values{"after": {page.Next}, "wait": {"25"}, "full": {strconv.FormatBool(full)}}
 		page = tailPage{}
 		if err := s.getAgain(ctx, path, query, &page); ctx.Err() != nil && c.Count == 0 {

@@ -25,8 +25,8 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Survey *survey.Survey
-	// Trouble returns why the store takes nothing new, or nil. It must not block.
-	Trouble func() error
+	// Store tells of the store's trouble. It must not block.
+	Store func() engine.StoreStatus
 	// Calls is the log of the API port.
 	Calls *calls.Log
 	// Home is the namespace of requests that name none.

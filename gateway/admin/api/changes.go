@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -37,7 +38,7 @@ type Changes struct {
 type page func(*scene, *Changes)
 
 func (s *scene) draw(p page) *Changes {
-	c := &Changes{Summary: s.summary(), Trouble: s.api.trouble(), Can: s.can()}
+	c := &Changes{Summary: s.summary(), Trouble: s.trouble(), Can: s.can()}
 	p(s, c)
 	for i := range c.Queues {
 		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
@@ -146,7 +147,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 		if err != nil {
 			return nil, err
 		}
-		if c == nil || s.view.Version != drawn || (r.api.trouble() == nil) != (c.Trouble == nil) {
+		if c == nil || s.view.Version != drawn || !reflect.DeepEqual(r.trouble(), c.Trouble) {
 			c, drawn = s.draw(p), s.view.Version
 		}
 		now, stopping := clock.Now(), r.api.stopping()

@@ -87,7 +87,9 @@ func TestChangesWithoutACommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
 		e := setup{api: func(o *api.Options) {
-			o.Trouble = func() error { return map[bool]error{true: engine.ErrDiskFull}[full.Load()] }
+			o.Store = func() engine.StoreStatus {
+				return engine.StoreStatus{Trouble: map[bool]error{true: engine.ErrDiskFull}[full.Load()]}
+			}
 		}}.start(t)
 		e.create("q")
 		e.clock.Advance(20 * time.Second)

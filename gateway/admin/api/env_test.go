@@ -90,7 +90,7 @@ func (s setup) start(t testing.TB) *env {
 	t.Cleanup(e.engine.Drain)
 	e.calls = calls.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
-	o.Trouble = func() error { return nil }
+	o.Store = func() engine.StoreStatus { return engine.StoreStatus{} }
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()
 	t.Cleanup(o.Triage.Close)

@@ -166,7 +166,9 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 	t.Parallel()
 	var trouble error
-	e := setup{api: func(o *api.Options) { o.Trouble = func() error { return trouble } }}.start(t)
+	e := setup{api: func(o *api.Options) {
+		o.Store = func() engine.StoreStatus { return engine.StoreStatus{Trouble: trouble} }
+	}}.start(t)
 	for _, path := range []string{"/api/server", "/api/queues", "/api/changes?view=wiring"} {
 		trouble = nil
 		e.get(path).has("trouble", nil)
@@ -175,6 +177,25 @@ func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 		trouble = errors.New("/data/queues.db is gone")
 		e.get(path).has("trouble.text", "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do.")
 	}
+}
+
+func TestTroubleOfADatabase(t *testing.T) {
+	t.Parallel()
+	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, Holdup: &engine.Holdup{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
+	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
+	operator, user := e.as("sqs:*", "queue:Operate"), e.as("sqs:*")
+	operator.get("/api/server").has("trouble.text",
+		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
+	user.get("/api/server").has("trouble", nil)
+	status.Trouble = errors.New("db.internal is read-only")
+	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is away, or takes no writes. This node's log says why.")
+}
+
+func TestTailTellsOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)
+	e.create("q")
+	e.get("/api/queues/q/tail").has("other_nodes", 2)
 }
 
 func TestTheLastMinute(t *testing.T) {

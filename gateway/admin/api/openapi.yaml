@@ -488,7 +488,7 @@ components:
         keys: {type: boolean, description: The server has access keys.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
-        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: The store takes nothing new.}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "The store takes nothing new or, for operators only, its database cannot reuse space."}
     Namespace:
       type: object
       additionalProperties: false
@@ -502,7 +502,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, full, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
+        code: {type: string, enum: [store, holdup, full, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME or /q/NAME/m/ID, without `in`."}
@@ -798,7 +798,8 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         missed: {type: integer, description: Sends that came too fast to keep.}
-        gap: {type: boolean, description: "The cursor was too old or from before a restart, so an unknown number was missed."}
+        gap: {type: boolean, description: "The cursor was too old, another node's or from before a restart, so an unknown number was missed."}
+        other_nodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Attribute:

@@ -98,10 +98,18 @@ func (s *scene) noticeOf(q *survey.Queue) *Notice {
 }
 
 // trouble returns the notice that stands over every page, or nil.
-func (a *API) trouble() *Notice {
-	if err := a.o.Trouble(); err != nil {
-		n := notice.OfStore(errors.Is(err, engine.ErrDiskFull))
-		return &Notice{Code: n.Code, Text: n.Text}
+func (r *request) trouble() *Notice {
+	var n *notice.Notice
+	status := r.api.o.Store()
+	switch full, h := errors.Is(status.Trouble, engine.ErrDiskFull), status.Holdup; {
+	case status.Trouble != nil && status.Nodes != nil:
+		n = notice.OfDatabase(full)
+	case status.Trouble != nil:
+		n = notice.OfStore(full)
+	case h != nil && r.operator:
+		n = notice.OfHoldup(h.Kind, h.Who, h.Remedy)
+	default:
+		return nil
 	}
-	return nil
+	return &Notice{Code: n.Code, Text: n.Text}
 }

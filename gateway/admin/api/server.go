@@ -30,7 +30,7 @@ func (a *API) getServer(r *request) (any, error) {
 	}
 	out := Server{
 		Version: a.o.Version, Now: stamp(s.view.Now), Endpoint: a.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: []Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: a.trouble(),
+		Namespaces: []Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: r.trouble(),
 	}
 	if id := r.x.Caller.Identity(); id != nil {
 		out.Who = id.ARN

@@ -9,11 +9,12 @@ import (
 
 // tailPage has the sends since a cursor.
 type tailPage struct {
-	Messages []tailRow `json:"messages"`
-	Missed   uint64    `json:"missed"`
-	Gap      bool      `json:"gap,omitempty"`
-	Next     string    `json:"next"`
-	Can      Can       `json:"can"`
+	Messages   []tailRow `json:"messages"`
+	Missed     uint64    `json:"missed"`
+	Gap        bool      `json:"gap,omitempty"`
+	OtherNodes int       `json:"other_nodes,omitempty"`
+	Next       string    `json:"next"`
+	Can        Can       `json:"can"`
 }
 
 type tailRow struct {
@@ -49,6 +50,7 @@ func (a *API) tailMessages(r *request) (any, error) {
 	}
 	// A wait that was ended has found nothing, and keeps its cursor.
 	page := tailPage{Messages: make([]tailRow, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
+	page.OtherNodes = a.engine.Nodes() - 1
 	for i := range res.Messages {
 		m, row := &res.Messages[i], &page.Messages[i]
 		if row.messageRow = rowOf(m); full {

@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"runtime"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -13,7 +14,7 @@ import (
 func (o *Options) server(s sink) {
 	status := o.Store()
 	ready := status.Trouble == nil && !o.Front.Draining() && o.Front.Stuck() == nil
-	s.gauge("queues_ready", "0 while the store is full or damaged, requests are stuck, or the server stops.")(oneIf(ready))
+	s.gauge("queues_ready", "0 while the store is full, damaged or away, requests are stuck, or the server stops.")(oneIf(ready))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
 	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Front.Connections()))
 	s.gauge("queues_requests_running", "Requests under way, waiting receives included.")(float64(o.Front.Running()))
@@ -23,9 +24,19 @@ func (o *Options) server(s sink) {
 			s.gauge(name, help)(float64(bytes))
 		}
 	}
-	size("queues_store_data_bytes", "Size of the data file.", status.DataBytes)
+	size("queues_store_data_bytes", "Size of the data file, or of the tables in a database.", status.DataBytes)
 	size("queues_store_wal_bytes", "Size of the write-ahead log.", status.WALBytes)
 	size("queues_store_disk_free_bytes", "Free space on the disk of the data.", status.FreeBytes)
+	if status.Nodes == nil {
+		status.Nodes = map[string]int{o.Version: 1}
+	}
+	nodes := s.gauge("queues_nodes", "Living nodes of the store, this one included.", "version")
+	for version, n := range status.Nodes {
+		nodes(float64(n), version)
+	}
+	h := cmp.Or(status.Holdup, &engine.Holdup{})
+	holdup := s.gauge("queues_store_holdup_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
+	holdup(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))
 }
 
 // requests collects the totals of the log of calls.

@@ -17,7 +17,7 @@ export function Alarms() {
     <div class="alarms">
       {down && <NoAnswer {...down} />}
       {trouble && (
-        <p class="note bad" role="alert">
+        <p class={trouble.code === 'holdup' ? 'note' : 'note bad'} role="alert">
           <b>
             <Sentence text={headline} />
           </b>{' '}

@@ -142,6 +142,12 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           </>
         )}
       />
+      {!!sends.others && !open && (
+        <p class="soft">
+          This is one of {sends.others + 1} nodes. A message that is sent through another and deleted at once
+          does not show here.
+        </p>
+      )}
     </section>
   )
 }

@@ -16,6 +16,8 @@ interface Sends {
   /** The latest, oldest first. `seen` is the page's own time. */
   rows: (Schema['MessageRow'] & { seen: number })[]
   total: number
+  /** How many nodes serve whose sends are not among them. */
+  others?: number
 }
 
 const NONE: Sends = { rows: [], total: 0 }
@@ -32,14 +34,19 @@ export function useTail({ name, arn, can, sent }: Queue): Sends {
       query: { after, wait, full: sent <= BUSY },
       signal,
     })
-    const { rows, total } = sends.get()
+    const { rows, total, others } = sends.get()
     const added = tail.messages.map(row => ({
       ...row,
       body: row.cut ? undefined : row.body,
       seen: performance.now(),
     }))
-    if (added.length || tail.missed)
-      sends.set({ arn, rows: [...rows, ...added].slice(-PAGE), total: total + added.length + tail.missed })
+    if (added.length || tail.missed || tail.other_nodes !== others)
+      sends.set({
+        arn,
+        rows: [...rows, ...added].slice(-PAGE),
+        total: total + added.length + tail.missed,
+        others: tail.other_nodes,
+      })
     return tail.next
   })
   return useStore(sends)
