@@ -37,6 +37,7 @@ type Store struct {
 	clock    clock
 	registry *registry
 	node     *node
+	accounts accounts
 
 	mu      sync.RWMutex
 	closing bool

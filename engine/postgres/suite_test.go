@@ -45,6 +45,12 @@ func harness(nodes int, base Options) storetest.Harness {
 			}
 			return s
 		},
+		Check: func(t testing.TB, data string) {
+			t.Helper()
+			if err := Check(t.Context(), options(t, data)); err != nil {
+				t.Errorf("Check: %v", err)
+			}
+		},
 		Features: storetest.Features{Persistent: true, Nodes: nodes},
 	}
 }
