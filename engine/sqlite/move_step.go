@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"fmt"
-	"math/bits"
 
 	"github.com/google/uuid"
 
@@ -21,16 +20,12 @@ const (
 	putMoveSQL  = `UPDATE moves SET status = ?2, failure = ?3, moved = ?4, paced = ?5, due = ?6, turn = ?7 WHERE number = ?1`
 )
 
-// lateMoves is how late a step may come, in milliseconds, before the task counts as
-// kept waiting.
-const lateMoves = 20
-
 // nextMove returns the active task whose turn is next, nil for none.
 func nextMove(t *tx) (*moveTask, error) {
 	var next *moveTask
 	err := t.run(t.w.nextMove, func(r sqlitedb.Row) error {
 		m, err := readMove(r)
-		m.due, m.turn = r.Int(14), r.Int(15)
+		m.pace.Due, m.turn = r.Int(14), r.Int(15)
 		next = &m
 		return err
 	}, int64(1))
@@ -53,17 +48,12 @@ func (m *moveTask) step(t *tx) error {
 	if err := q.settle(t); err != nil {
 		return err
 	}
-	// A task that was kept waiting does not make up for it.
-	if late := t.now - m.due; late > lateMoves {
-		m.paced += late - lateMoves
-	}
-	n, _ := m.allowance(t.now)
-	if n > 0 {
+	if n := m.pace.Begin(t.now, m.Rate, m.Moved, taskMoves); n > 0 {
 		if err := q.kind().moveSome(t, m, n); err != nil {
 			return err
 		}
 	}
-	_, m.due = m.allowance(t.now)
+	m.pace.End(t.now, m.Rate, m.Moved)
 	m.turn = t.w.nextID
 	return m.put(t)
 }
@@ -75,26 +65,6 @@ func (m *moveTask) sourceQueue(t *tx) (*queue, error) {
 		return nil, err
 	}
 	return t.queue(id)
-}
-
-// allowance returns how many messages a task may move now, and when it may move
-// the next: now, while that is any. The first may go at once, each further one
-// as the rate has it.
-func (m *moveTask) allowance(now int64) (n, next int64) {
-	if m.Rate <= 0 {
-		return taskMoves, now
-	}
-	// The k-th message may go at paced + ceil(k seconds / rate), from k = 0.
-	const second = 1000
-	high, low := bits.Mul64(uint64(max(0, now-m.paced)), uint64(m.Rate))
-	if high > 0 || low>>62 > 0 {
-		return taskMoves, now
-	}
-	if n = 1 + int64(low)/second - m.Moved; n > 0 {
-		return min(n, taskMoves), now
-	}
-	rate := int64(m.Rate)
-	return 0, m.paced + m.Moved/rate*second + (m.Moved%rate*second+rate-1)/rate
 }
 
 func (q standard) moveSome(t *tx, m *moveTask, n int64) error {
@@ -214,14 +184,13 @@ type moveTask struct {
 	number   int64
 	source   int64 // number of the queue
 	boundary int64
-	paced    int64
-	due      int64
+	pace     codec.Pace
 	turn     int64
 }
 
 // readMove reads the columns of a task. Its source has no name yet.
 func readMove(r sqlitedb.Row) (moveTask, error) {
-	m := moveTask{number: r.Int(0), source: r.Int(2), boundary: r.Int(11), paced: r.Int(13)}
+	m := moveTask{number: r.Int(0), source: r.Int(2), boundary: r.Int(11), pace: codec.Pace{From: r.Int(13)}}
 	if copy(m.ID[:], r.Blob(1)) != len(m.ID) {
 		return m, fmt.Errorf("move task %d has no id", m.number)
 	}
@@ -241,5 +210,5 @@ func (m *moveTask) active() bool {
 
 // put stores the fields of a task that change.
 func (m *moveTask) put(t *tx) error {
-	return t.run(t.w.putMove, nil, m.number, int64(m.Status), int64(m.Failure), m.Moved, m.paced, m.due, m.turn)
+	return t.run(t.w.putMove, nil, m.number, int64(m.Status), int64(m.Failure), m.Moved, m.pace.From, m.pace.Due, m.turn)
 }

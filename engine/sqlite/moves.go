@@ -106,7 +106,7 @@ func (s *Store) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 		case m.Status != engine.MoveRunning:
 			return &engine.Error{Code: engine.MoveEnded, Text: "the move task is not running"}
 		}
-		m.Status, m.Source, m.due = engine.MoveCancelling, q.snapshot.Name, t.now
+		m.Status, m.Source, m.pace.Due = engine.MoveCancelling, q.snapshot.Name, t.now
 		task = m.MoveTask
 		return m.put(t)
 	}})
@@ -174,7 +174,7 @@ func moveStep(t *tx, r *engine.SweepResult) error {
 	if err != nil || m == nil {
 		return err
 	}
-	if m.due <= t.now {
+	if m.pace.Due <= t.now {
 		if err := m.step(t); err != nil {
 			return err
 		}
@@ -182,8 +182,8 @@ func moveStep(t *tx, r *engine.SweepResult) error {
 			return err
 		}
 	}
-	if r.More = m.due <= t.now; !r.More {
-		r.Next = fromMS(m.due)
+	if r.More = m.pace.Due <= t.now; !r.More {
+		r.Next = fromMS(m.pace.Due)
 	}
 	return nil
 }

@@ -76,9 +76,15 @@ create table alarm (at bigint, queue bigint, primary key (at, queue));
 
 -- The closed minutes of the last hour: codec.Minute.
 create table minute (queue bigint, minute bigint, figures bytea not null, primary key (queue, minute));
+create index minute_old on minute (minute, queue) where minute > 0;
 
 -- Epochs whose rows wait to be deleted.
-create table garbage (epoch bigint primary key);
+create table garbage (
+  epoch   bigint,
+  at      bigint default extract(epoch from clock_timestamp()) * 1000, -- its last step, by the database's clock
+  next_id bigint not null default 0, -- where the next step begins
+  next_grp uuid not null default '00000000-0000-0000-0000-000000000000',
+  primary key (at, epoch));
 
 -- Queue numbers and epochs.
 create sequence number;
