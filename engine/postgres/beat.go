@@ -16,7 +16,7 @@ import (
 // beatSQL is all that a node asks while nothing happens. The snapshot changes whenever a
 // transaction that wrote has ended.
 const beatSQL = `select ` + databaseNow + `, pg_current_snapshot()::text,
-		array_agg(id), array_agg(name), array_agg(version), coalesce(bool_or(listens), false)
+		array_agg(id), array_agg(name), array_agg(version), coalesce(bool_or(listens), false), ` + overdueColumns + `
 	from node where id > 0 and id <> $1 and expires > clock_timestamp()`
 
 // beatPause is the time between two beats.
@@ -90,10 +90,14 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 		heard           bool
 	)
 	mark := h.news.mark()
-	if err := c.QueryRow(ctx, beatSQL, h.id).Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard); err != nil {
+	work := h.store.newOverdue()
+	err := c.QueryRow(ctx, beatSQL, h.id, work.now, work.alarmsFrom, work.garbageFrom).
+		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard, &work.alarm, &work.garbage, &work.task, &work.arrivals)
+	if err != nil {
 		return err
 	}
 	h.store.sawTime(h.now)
+	work.wake(h.store, h.now, h.snapshot != h.caughtUp)
 	h.news.setHeard(heard, mark)
 	h.meet(ids, names, versions)
 	listens := h.listens.Load()

@@ -263,6 +263,8 @@ func (x *exchange) drop(number int64) {
 	x.last.Queue(dropStateSQL, number, w.Version)
 	x.last.Queue(dropAlarmSQL, w.Alarm, number)
 	x.last.Queue(putGarbageSQL, w.Epoch)
+	x.last.Queue(dropTasksSQL, number)
+	x.last.Queue(clearArrivalsSQL, number, w.Now)
 	x.byNumber[number], x.windows = nil, slices.DeleteFunc(x.windows, func(other *window.Window) bool { return other == w })
 	x.written, x.reports = append(x.written, number), append(x.reports, engine.Report{Queue: w.Queue.ID, Deleted: true})
 }

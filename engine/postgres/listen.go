@@ -124,6 +124,10 @@ func (l *listener) exec(ctx context.Context, sql string) error {
 }
 
 func (l *listener) hear(payload string) {
+	if payload == arrivalNews {
+		l.store.intake.bell.ring()
+		return
+	}
 	b, ok := decodeBulletin(l.store.Secret(), payload)
 	if !ok || b.from == l.id {
 		return

@@ -143,6 +143,7 @@ func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 				return err
 			}
 			x.last.Queue(putGarbageSQL, w.Epoch)
+			x.last.Queue(clearArrivalsSQL, e.number, w.Now)
 			return w.Purge(epoch, p.Cooldown)
 		})
 	})

@@ -14,8 +14,6 @@ import (
 
 // Store is one node of an [engine.Store] in PostgreSQL.
 type Store struct {
-	pending
-
 	o      Options
 	log    *slog.Logger
 	secret [32]byte
@@ -38,6 +36,8 @@ type Store struct {
 	registry *registry
 	node     *node
 	accounts accounts
+	sweeps   sweeps
+	intake   *intake
 
 	mu      sync.RWMutex
 	closing bool
@@ -60,6 +60,7 @@ func newStore(o Options) (*Store, error) {
 	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)
 	s.node = newNode(s)
+	s.intake = newIntake(s)
 	return s, nil
 }
 
@@ -85,6 +86,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		s.pool.close()
 		return nil, openingError(err)
 	}
+	s.intake.start()
 	return s, nil
 }
 
@@ -173,6 +175,7 @@ func (s *Store) Close() error {
 		s.mu.Unlock()
 		s.calls.Wait()
 		s.stopLanes()
+		s.intake.stop()
 		s.stopNode()
 		s.pool.close()
 	})

@@ -1,0 +1,45 @@
+package postgres
+
+import "queues/engine"
+
+// overdueAfter is how long work may wait, in milliseconds, before every node tries it.
+const overdueAfter = 1000
+
+// overdueColumns are a part of [beatSQL]: the times of the first alarm, garbage and step
+// of a move task, and whether anybody has ever sent in SQL.
+const overdueColumns = `least((select at from alarm where at >= $3 and at < $2 order by at, queue limit 1), $2),
+	least((select at from garbage where at >= $4 order by at, epoch limit 1), ` + databaseNow + `),
+	least((select min(greatest(m.due, m.stepped)) from ` + activeTasks + `), $2),
+	pg_sequence_last_value('arrival_number') is not null`
+
+// overdue is a heartbeat's look for background work that no node does: the one that knew
+// of it has died, or news was lost.
+type overdue struct {
+	now, alarmsFrom, garbageFrom int64
+	alarm, garbage, task         int64
+	arrivals                     bool
+}
+
+func (s *Store) newOverdue() overdue {
+	now := s.now()
+	return overdue{now: now, alarmsFrom: s.sweeps.alarms.from(now), garbageFrom: s.sweeps.garbage.from(now)}
+}
+
+// wake wakes those who have work. Written tells that transactions have ended since the
+// last look.
+func (o overdue) wake(s *Store, databaseTime int64, written bool) {
+	s.sweeps.alarms.found(o.alarmsFrom, o.alarm, o.now)
+	s.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)
+	if o.arrivals && written {
+		s.intake.glance.ring()
+	}
+	if s.o.Wakeups == nil {
+		return
+	}
+	if o.alarm < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(s.sweeps.litter.ended.Load(), o.now, fullLook) {
+		s.o.Wakeups.Prompt(engine.Sweeping)
+	}
+	if o.task < o.now-overdueAfter {
+		s.o.Wakeups.Prompt(engine.Moving)
+	}
+}
