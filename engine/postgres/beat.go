@@ -109,6 +109,8 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 		if h.renewed, h.listened = h.now, listens; greet {
 			h.revisions.setSuspect(true) // the others may not have sent news until now
 		}
+		// While the row was expired, a migration may have locked this version out.
+		return h.store.follow(ctx, c)
 	}
 	return nil
 }

@@ -85,6 +85,7 @@ func (s *Store) Health(ctx context.Context) error {
 func (s *Store) Status() engine.StoreStatus {
 	c := &s.condition
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
+	status.Nodes, status.Holdup = s.node.living.Load().versions, s.node.holdups.current.Load()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
 		status.Trouble = *err
 	} else if within(fullDiskMemory, c.full.Load()) {

@@ -223,13 +223,13 @@ func TestIntakeBellRingsSeldom(t *testing.T) {
 	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t)})
 	b.intake.stop()
 	b.create("q")
-	ear := b.session().do("listen " + b.node.channel)
+	ear := b.session().do("listen " + b.node.channel())
 	start := time.Now()
 	for range 200 {
 		b.sql.do("select send('q', 'a')")
 	}
 	rings, most := 0, 2+int(time.Since(start)/(20*time.Millisecond))
-	b.sql.do("select pg_notify($1, 'end')", b.node.channel)
+	b.sql.do("select pg_notify($1, 'end')", b.node.channel())
 	for {
 		n, err := ear.WaitForNotification(t.Context())
 		if b.ok(err); n.Payload == "end" {

@@ -24,6 +24,8 @@ type listener struct {
 	// conn is nil while there is none, and err then says why.
 	conn *conn
 	err  error
+	// on is the channel that it listens on.
+	on string
 	// deaf counts the connections in a row that delivered nothing.
 	deaf int
 }
@@ -38,7 +40,8 @@ func (l *listener) open(ctx context.Context) {
 		// Not even a try: the pooler would hand the listening session to its other clients.
 		l.err = errDeaf
 	} else {
-		l.err = l.exec(ctx, "listen "+l.channel)
+		l.on = l.channel()
+		l.err = l.exec(ctx, "listen "+l.on)
 	}
 	if l.err != nil {
 		l.close()
@@ -94,11 +97,12 @@ func (l *listener) listen(ctx context.Context) error {
 	l.listens.Store(true)
 	l.revisions.setSuspect(true)
 	l.hurry.ring()
-	for {
+	for l.on == l.channel() {
 		if _, err := l.next(ctx, quietWait); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 // next takes one notification. If none comes in time it tests the connection.

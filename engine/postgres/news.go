@@ -145,5 +145,5 @@ func (n *node) tell(ctx context.Context, what bulletin) error {
 
 func (n *node) notify(b *pgx.Batch, what bulletin) {
 	what.from = n.id
-	b.Queue(notifySQL, n.channel, what.encode(n.store.Secret()))
+	b.Queue(notifySQL, n.channel(), what.encode(n.store.Secret()))
 }

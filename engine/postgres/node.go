@@ -37,8 +37,6 @@ const (
 type node struct {
 	store *Store
 	id    int64
-	// channel is what the nodes of one schema notify each other on.
-	channel string
 	// listens is true while news of other nodes can arrive.
 	listens atomic.Bool
 	living  atomic.Pointer[members]
@@ -68,13 +66,16 @@ func newNode(s *Store) *node {
 	return n
 }
 
+// channel is what the nodes of one schema notify each other on. It changes when the schema
+// is restored from a dump.
+func (n *node) channel() string { return fmt.Sprintf("queues_%d", uint64(n.store.lockKey(0))>>32) }
+
 // Nodes returns how many nodes were alive at the last beat, this one included.
 func (s *Store) Nodes() int { return s.node.living.Load().count }
 
 // startNode joins the other nodes. It listens before it tells them, so it misses nothing.
 func (s *Store) startNode(ctx context.Context) error {
 	n := s.node
-	n.channel = fmt.Sprintf("queues_%d", uint64(s.lockKey(0))>>32)
 	l, h := &listener{node: n}, &heart{node: n}
 	if !s.o.NoListen {
 		l.open(ctx)

@@ -238,7 +238,7 @@ paths:
       summary: Wait for sends
       description: >-
         Reports each send through this node, even if a consumer deletes it at once. Without `after` it returns a cursor at once. The cursor
-        lasts for a minute after the last call. Dead letters and moved messages are not sends. Values need queue:Peek.
+        lasts for a minute after the last call. Dead letters, moved messages and those of queues.send in SQL are not sends. Values need queue:Peek.
       parameters:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/wait'
