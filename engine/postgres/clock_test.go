@@ -1,0 +1,77 @@
+package postgres
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// clockRig is a database whose clock is off, and a node's clock that follows it.
+type clockRig struct {
+	clock
+	off  time.Duration
+	meta meta
+}
+
+func (r *clockRig) database() time.Time { return time.Now().Add(r.off) }
+
+func (r *clockRig) beat(c *clock) {
+	r.meta.now = r.database().UnixMilli()
+	r.meta.ahead, r.meta.doubted = c.learn(r.meta, c.Now().UnixMilli())
+}
+
+func withClock(t *testing.T, off time.Duration, test func(*testing.T, *clockRig)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &clockRig{off: off}
+		r.beat(&r.clock)
+		test(t, r)
+	})
+}
+
+func TestClockIsNeverAheadAndNeverGoesBack(t *testing.T) {
+	withClock(t, -time.Minute, func(t *testing.T, r *clockRig) {
+		for i := range 1000 {
+			time.Sleep(time.Second)
+			r.off -= 200 * time.Microsecond
+			last := r.Now()
+			r.saw(r.database().UnixMilli() - int64(i%5*900)) // most answers are late
+			if behind := r.database().Sub(r.Now()); r.Now().Before(last) || behind < 0 || behind > 5*time.Millisecond || !r.Trusted() {
+				t.Fatalf("went from %v to %v, %v behind", last, r.Now(), behind)
+			}
+		}
+		at := r.Now().Add(12 * time.Hour)
+		if <-r.NewTimer(at).C(); r.Now().Before(at) {
+			t.Errorf("the timer fired %v early", at.Sub(r.Now()))
+		}
+	})
+}
+
+func TestClockGoesOnWhileTheDatabaseIsSetBack(t *testing.T) {
+	withClock(t, 0, func(t *testing.T, r *clockRig) {
+		for _, r.off = range []time.Duration{-48 * time.Hour, -48 * time.Hour, 0, 0} {
+			time.Sleep(time.Second)
+			for _, c := range []*clock{&r.clock, {}} {
+				if r.beat(c); time.Since(c.Now()).Abs() > 5*time.Millisecond || !c.Trusted() {
+					t.Fatalf("with the database off by %v a node is off by %v", r.off, time.Until(c.Now()))
+				}
+			}
+		}
+	})
+}
+
+func TestClockDoubts(t *testing.T) {
+	withClock(t, -2*time.Hour, func(t *testing.T, r *clockRig) {
+		if r.Trusted() {
+			t.Error("trusted while node and database disagree")
+		}
+		var joining clock
+		r.off = 0
+		r.beat(&r.clock)
+		if r.beat(&joining); r.Trusted() || joining.Trusted() {
+			t.Error("trusted after a leap")
+		}
+		if time.Sleep(leapDoubt + time.Second); !r.Trusted() || !joining.Trusted() {
+			t.Error("not trusted again")
+		}
+	})
+}
