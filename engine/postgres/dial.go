@@ -18,20 +18,21 @@ import (
 
 // dialer makes connections.
 type dialer struct {
-	config *pgx.ConnConfig
-	schema string
+	url, schema string
 	// first is the host to try first: the one that was the primary last.
 	first atomic.Int64
 	// unnamed is true behind a pooler that cannot keep prepared statements.
 	unnamed atomic.Bool
 }
 
-func newDialer(o Options) (*dialer, error) {
-	config, err := pgx.ParseConfig(o.URL)
+// config reads the password file and the certificates anew, so they can change while the node runs.
+func (d *dialer) config() (*pgx.ConnConfig, error) {
+	config, err := pgx.ParseConfig(d.url)
 	if file, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, unusable("a file that the database's URL names cannot be read", file)
 	}
-	if err != nil {
+	// An @ in the host or the database is from a password that was not escaped.
+	if err != nil || strings.Contains(config.Host+config.Database, "@") {
 		// The driver's error quotes the URL, and cannot find the password in one that is malformed.
 		return nil, unusable("the database's URL or a PG… variable is not valid; the form is postgres://user@host:5432/database?sslmode=verify-full", nil)
 	}
@@ -42,7 +43,7 @@ func newDialer(o Options) (*dialer, error) {
 	config.DialFunc = (&net.Dialer{
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 3},
 	}).DialContext
-	return &dialer{config: config, schema: o.Schema}, nil
+	return config, nil
 }
 
 // dial returns a connection that has the store's settings.
@@ -60,7 +61,11 @@ func (d *dialer) dial(ctx context.Context) (*conn, error) {
 
 // connect returns a connection to the primary, with the settings that it comes with.
 func (d *dialer) connect(ctx context.Context) (*conn, error) {
-	c, config := &conn{}, d.config.Copy()
+	config, err := d.config()
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{}
 	config.OnNotice = c.notice
 	if d.unnamed.Load() {
 		config.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
@@ -70,7 +75,7 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	}
 	// A pooler makes up the process id that it tells its client.
 	var pid uint32
-	err := c.QueryRow(ctx, "select pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
+	err = c.QueryRow(ctx, "select pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
 	c.pooler = pid != c.PgConn().PID()
 	fit := true
 	if err == nil && c.pooler && config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {

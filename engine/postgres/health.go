@@ -26,9 +26,10 @@ const (
 
 // condition is what a node has seen of its database.
 type condition struct {
-	// failed is for good, trouble until some work succeeds.
+	// failed is for good, trouble until a health check succeeds.
 	failed, trouble atomic.Pointer[error]
 	full, measured  atomic.Pointer[time.Time]
+	checking        atomic.Bool
 	bytes           atomic.Int64
 }
 
@@ -36,14 +37,18 @@ func within(span time.Duration, since *time.Time) bool {
 	return since != nil && time.Since(*since) < span
 }
 
-// note takes the result of some work, and logs when trouble begins and ends.
+// note takes the result of some work.
 func (s *Store) note(err error) {
 	c := &s.condition
 	switch {
 	case err == nil:
 		s.watchdog.answers.Add(1)
-		if c.trouble.Swap(nil) != nil {
-			s.log.Info("the database is available again")
+		// Reads succeed also while no commit reaches the standby.
+		if c.trouble.Load() != nil && c.checking.CompareAndSwap(false, true) {
+			s.pool.background(func(ctx context.Context) {
+				defer c.checking.Store(false)
+				_ = s.Health(ctx) // it notes what it finds
+			})
 		}
 	case sqlState(err) == stateDiskFull:
 		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
@@ -74,6 +79,9 @@ func (s *Store) Health(ctx context.Context) error {
 		confirm(&b)
 		return nil, c.commit(ctx, &b)
 	})
+	if err == nil && s.condition.trouble.Swap(nil) != nil {
+		s.log.Info("the database is available again")
+	}
 	if err == nil && within(fullDiskMemory, s.condition.full.Load()) {
 		return engine.ErrDiskFull
 	}

@@ -52,10 +52,7 @@ func newStore(o Options) (*Store, error) {
 	if err := o.complete(); err != nil {
 		return nil, err
 	}
-	d, err := newDialer(o)
-	if err != nil {
-		return nil, err
-	}
+	d := &dialer{url: o.URL, schema: o.Schema}
 	s := &Store{o: o, log: o.Log, dialer: d, shared: make(chan struct{}, sharedConnections)}
 	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)

@@ -158,13 +158,13 @@ func TestOpenWithTLSAndPassword(t *testing.T) {
 	at := "@" + server.Addr() + "/postgres?sslmode="
 	verified := at + "verify-full&sslrootcert=" + secure(t, server, password)
 	for rest, text := range map[string]string{
-		at + "disable":        "no encryption",
-		at + "verify-full":    "certificate",
-		at + "nonsense":       "not valid",
-		verified + ".missing": "cannot be read",
-		"-wrong" + verified:   "password authentication failed",
-		"%zz" + verified:      "not valid",
-		"/x" + verified:       "not valid",
+		at + "disable":            "no encryption",
+		at + "verify-full":        "certificate",
+		at + "nonsense":           "not valid",
+		verified + ".missing":     "cannot be read",
+		"-wrong" + verified:       "password authentication failed",
+		"%zz" + verified:          "not valid",
+		"/x" + verified:           "not valid",
 		"@" + password + verified: "not valid",
 	} {
 		err := openError(t, Options{URL: "postgres://app:" + password + rest})

@@ -106,7 +106,7 @@ func (p *pool) grow() {
 	if err == nil {
 		p.put(c)
 	} else {
-		pause(p.ctx, redialPause)
+		rest(p.ctx, redialPause)
 	}
 	p.change(func() { p.dialing, p.failure = false, err })
 }

@@ -21,10 +21,13 @@ func TestSuiteWindowOfThree(t *testing.T) { storetest.Run(t, harness(1, Options{
 
 func TestSuiteNoCache(t *testing.T) { storetest.Run(t, harness(1, Options{NoCache: true})) }
 
-// harness gives each case of the suite a schema of its own.
+// harness gives each case of the suite a schema of its own, unless the options name a database.
 func harness(nodes int, base Options) storetest.Harness {
 	var schemas sync.Map
 	options := func(t testing.TB, data string) Options {
+		if base.URL != "" {
+			return base
+		}
 		name, ok := schemas.Load(data)
 		if !ok {
 			name = pgtest.Schema(t)

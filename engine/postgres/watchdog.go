@@ -47,7 +47,7 @@ func (s *Store) watch(work context.Context) {
 		if s.watchdog.looking.CompareAndSwap(false, true) {
 			s.pool.background(s.examine)
 		}
-		pause(work, watchPause)
+		rest(work, watchPause)
 	}
 }
 
@@ -80,11 +80,4 @@ func (s *Store) evict(ctx context.Context, c *conn) error {
 		s.log.Warn("ended the database session of a node that has stalled while it held a lock", slog.Int("pid", pid))
 	}
 	return err
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

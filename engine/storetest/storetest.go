@@ -118,17 +118,22 @@ func Run(t *testing.T, h Harness) {
 	}
 	t.Run("Walk", func(t *testing.T) {
 		t.Parallel()
-		steps := *walkSteps
-		if testing.Short() {
-			steps /= 3
-		}
 		for _, seed := range walkSeeds() {
 			t.Run(fmt.Sprintf("Seed%d", seed), func(t *testing.T) {
 				t.Parallel()
-				runWalk(t, h, seed, steps)
+				Walk(t, h, seed)
 			})
 		}
 	})
+}
+
+// Walk runs only the walk of one seed: random calls, whose answers it compares with a model's.
+func Walk(t *testing.T, h Harness, seed uint64) {
+	steps := *walkSteps
+	if testing.Short() {
+		steps /= 3
+	}
+	runWalk(t, h, seed, steps)
 }
 
 // runTest runs one test from the opening of its store to the check.
