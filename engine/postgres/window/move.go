@@ -8,7 +8,7 @@ import (
 )
 
 // One transaction moves so much out of a queue by redrive or task, and one message more.
-const maxMoved, maxMovedBytes = 200, 8 << 20
+const maxMoved, maxMovedBytes = 100, 8 << 20
 
 // mayMove counts a message against these bounds.
 func (w *Window) mayMove(m *Message) bool {

@@ -1,6 +1,9 @@
 package window
 
-import "slices"
+import (
+	"slices"
+	"sort"
+)
 
 // verdict is how a walk over the offered messages goes on.
 type verdict uint8
@@ -21,17 +24,76 @@ const (
 )
 
 // offer shows the messages that can be received, in their order. The judge changes nothing.
-// The result is false if the walk did not come to the end.
+// It reports whether it came to the end.
 func (w *Window) offer(judge func(*Message) verdict) bool {
 	if w.fifo() {
 		return w.offerRuns(judge)
 	}
-	quiet := merge{w: w, line: true, cursors: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
-	if !quiet.run(judge) {
+	if w.CutID != 0 {
+		w.offerBehindExpired(judge)
 		return false
 	}
-	noisy, late := merge{w: w, cursors: quiet.noisy}, merge{w: w, cursors: []cursor{{list: &w.lists[LateList]}}}
-	return noisy.run(judge) && late.run(judge)
+	quiet := merge{w: w, line: true, cursors: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
+	return quiet.run(judge) && w.offerLate(false, judge) && (&merge{w: w, cursors: quiet.noisy}).run(judge) && w.offerLate(true, judge)
+}
+
+// offerLate shows the late messages of the noisy groups, or of the others. Far back in the
+// list all count as noisy, which bounds the search. It returns false when told to stop.
+func (w *Window) offerLate(noisy bool, judge func(*Message) verdict) bool {
+	l := &w.lists[LateList]
+	for i := 0; noisy || i < maxStep; i++ {
+		e, ok := w.at(l, i)
+		if !ok {
+			break
+		}
+		if noisy != (i >= maxStep || w.noisy(l.known()[i:])) {
+			continue
+		}
+		if v := judge(e.message); v != goOn {
+			return v != stop
+		}
+	}
+	return true
+}
+
+// noisy reports whether the first of some messages has a noisy group. If that must be read,
+// so are the groups of the others.
+func (w *Window) noisy(entries []entry) bool {
+	key := entries[0].message.Group
+	if key == (Key{}) || w.Count[InFlight] < noisyHeld {
+		return false
+	}
+	if !w.groupSlot(key).loaded {
+		var as asks
+		for _, e := range entries {
+			as.group(w, e.message.Group)
+		}
+		as.read()
+	}
+	return w.Noisy(w.group(key).Hidden)
+}
+
+// offerBehindExpired keeps a standard queue going while its lists begin with more expired
+// messages than a transaction removes. It goes by id alone.
+func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
+	if w.tx.alive == 0 {
+		floor := w.lists[AllList].floor()
+		w.tx.alive = floor + int64(sort.Search(int(max(0, w.CutID+1-floor)), func(i int) bool {
+			page := w.page(AllList, floor+int64(i), 1)
+			return len(page) == 0 || page[0].Arrived > w.CutSent
+		}))
+	}
+	for from, looked := w.tx.alive, 0; looked < maxStep; {
+		page := w.page(AllList, from, 16+3*looked)
+		for _, m := range page {
+			if from = m.ID + 1; !m.gone && !m.Place.Hidden() && !w.expired(m) && judge(m) != goOn {
+				return
+			}
+		}
+		if looked += len(page); len(page) == 0 {
+			return
+		}
+	}
 }
 
 // offerRuns shows the visible messages of each group in line, up to its first hidden one.
@@ -118,7 +180,7 @@ func (m *merge) join(before int64) bool {
 	if !ok || e.Key > before {
 		return false
 	}
-	if held := e.group.Hidden; held >= noisyHeld && held*noisyShare > m.w.Count[InFlight] {
+	if m.w.Noisy(e.group.Hidden) {
 		m.noisy = append(m.noisy, cursor{list: &e.group.run})
 	} else {
 		m.cursors = append(m.cursors, cursor{list: m.w.runInLine(m.joined)})

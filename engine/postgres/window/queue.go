@@ -19,7 +19,7 @@ func (w *Window) Configure(q *engine.Queue, revision int64) {
 	old := w.Queue
 	w.Queue, w.Settings = q, revision
 	if w.fifo() && q.Delay != old.Delay && w.Lists[AllList].Size > 0 {
-		w.RelayID, w.RelaySpan = w.LastID+1, max(w.RelaySpan, millis(old.Delay), millis(q.Delay))
+		w.RelayID, w.RelaySpan = w.LastID+1, max(w.RelaySpan, Millis(old.Delay), Millis(q.Delay))
 		w.relay()
 	}
 	// A hold may have ended, or a shorter retention may free a group.
@@ -31,13 +31,13 @@ func (w *Window) Configure(q *engine.Queue, revision int64) {
 
 // Purge empties the queue by giving it a new epoch. The caller puts the old one into garbage.
 func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
-	if w.Purged != 0 && w.Now-w.Purged < millis(cooldown) {
+	if w.Purged != 0 && w.Now-w.Purged < Millis(cooldown) {
 		return refuse(engine.PurgeInProgress, "the last purge of the queue is too recent")
 	}
 	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
 	w.State = State{
 		Version: w.Version, Token: w.Token, Epoch: epoch, Settings: w.Settings, Latest: w.Latest, Purged: w.Now,
-		LastID: w.LastID, Oldest: Never, Alarm: w.Alarm, Ledger: w.Ledger,
+		LastID: w.LastID, Oldest: Never, Alarm: Never, Ledger: w.Ledger,
 	}
 	w.empty()
 	return nil

@@ -60,13 +60,13 @@ func (w *Window) ChangeVisibility(p engine.ChangeVisibilityParams) []error {
 	results := make([]error, len(p.Changes))
 	for i, c := range p.Changes {
 		m, err := w.resolve(c.Ref, p.Stale, p.RefuseExpired)
-		switch due := w.Now + millis(c.Timeout); {
+		switch due := w.Now + Millis(c.Timeout); {
 		case m == nil:
 			results[i] = err
 		case c.Timeout <= 0:
 			m.Touched = true
 			w.giveBack(m)
-		case p.MaxTotal > 0 && due > m.Received+millis(p.MaxTotal):
+		case p.MaxTotal > 0 && due > m.Received+Millis(p.MaxTotal):
 			results[i] = refuse(engine.VisibilityLimit, "the message would be hidden for too long")
 		default:
 			m.Touched = true

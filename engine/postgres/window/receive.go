@@ -22,21 +22,21 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 	if w.Queue.OnHold {
 		return res, nil
 	}
-	if w.behind() {
+	if w.behind() && w.fifo() {
 		w.tx.report.Ready++
 		return engine.ReceiveResult{More: true, Sweep: true}, nil
 	}
 	taken := w.repeated(p.AttemptID)
-	repeated, room := taken != nil, w.room(&p)
+	repeated, room, all := taken != nil, w.room(&p), false
 	if !repeated && room > 0 {
-		taken = w.choose(room)
+		taken, all = w.choose(room)
 	}
 	if !fits(p.Receiver, taken) {
 		return res, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
 	}
-	timeout := millis(w.Queue.VisibilityTimeout)
+	timeout := Millis(w.Queue.VisibilityTimeout)
 	if p.Visibility != nil {
-		timeout = millis(*p.Visibility)
+		timeout = Millis(*p.Visibility)
 	}
 	res.Limited = room == 0 && w.offers()
 	res.Messages = w.deliver(taken, timeout, repeated)
@@ -44,11 +44,11 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 		w.rememberAttempt(p.AttemptID, taken)
 	}
 	due := w.lists[DueList].floor()
-	res.More = w.room(&p) > 0 && w.offers() || due <= w.Now
+	res.More = !all && w.room(&p) > 0 && w.offers() || due <= w.Now
 	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && due > w.Now {
 		res.More = false // the same messages again are not more
 	}
-	res.Sweep = w.Spent != 0
+	res.Sweep = w.Spent != 0 || w.behind()
 	if len(taken) < p.Max {
 		res.NextDue = toTime(max(due, w.Now+1))
 	}
@@ -83,10 +83,11 @@ func fits(r engine.Receiver, messages []*Message) bool {
 	return r == nil || size == 0 || r.Take(size)
 }
 
-// choose returns up to n messages to deliver, and moves the dead letters that it meets.
-func (w *Window) choose(n int) (taken []*Message) {
+// choose returns up to n messages to deliver, and moves the dead letters that it meets. It
+// reports whether they are all that can be received.
+func (w *Window) choose(n int) (taken []*Message, all bool) {
 	dead, passed := deadLetters{from: w}, 0
-	w.offer(func(m *Message) verdict {
+	all = w.offer(func(m *Message) verdict {
 		if !dead.is(m) {
 			if taken = append(taken, m); len(taken) == n {
 				return stop
@@ -106,7 +107,7 @@ func (w *Window) choose(n int) (taken []*Message) {
 		return goOn
 	})
 	dead.move()
-	return taken
+	return taken, all && passed <= maxPassed && dead.to != w
 }
 
 // deliver hides messages for their receiver.

@@ -61,10 +61,7 @@ func (w *Window) store(n engine.NewMessage) engine.Sent {
 	if n.Delay != nil && !w.fifo() {
 		delay = *n.Delay
 	}
-	m := &Message{Sent: w.Now, Group: GroupKey(n.Group), Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
-	if w.fifo() && n.Group == "" {
-		m.Group = hash("") // the engine refuses it, but no message may be left out of line
-	}
+	m := &Message{Sent: w.Now, Group: GroupOf(w.Queue.Kind, n.Group), Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
 	w.insert(m, delay)
 	w.tx.totals.Sent++
 	w.tx.totals.SentBytes += m.Size

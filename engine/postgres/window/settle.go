@@ -18,7 +18,7 @@ func (w *Window) lastExpired() int64 {
 	if !w.tx.mayExpire {
 		return 0
 	}
-	return w.Now - millis(w.Queue.Retention)
+	return w.Now - Millis(w.Queue.Retention)
 }
 
 func (w *Window) expired(m *Message) bool {
@@ -95,7 +95,7 @@ func (w *Window) relay() {
 
 // applyDelay gives a message the current delay of its FIFO queue, if nobody received it.
 func (w *Window) applyDelay(m *Message) {
-	switch due := m.Sent + millis(w.Queue.Delay); {
+	switch due := m.Sent + Millis(w.Queue.Delay); {
 	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:
 	case due > w.Now:
 		w.place(m, Delayed, due)
@@ -118,7 +118,7 @@ func (w *Window) nextSweep() int64 {
 	if w.Oldest == Never {
 		return next
 	}
-	end := w.Oldest + millis(w.Queue.Retention)
+	end := w.Oldest + Millis(w.Queue.Retention)
 	switch {
 	case !w.tx.mayExpire:
 		end = max(end, w.Now+doubtPause)

@@ -1,8 +1,6 @@
 package window
 
 import (
-	"time"
-
 	"queues/engine"
 )
 
@@ -56,6 +54,3 @@ func GroupOf(kind engine.Kind, name string) Key {
 func (s *State) Noisy(held int64) bool {
 	return held >= noisyHeld && held*noisyShare > s.Count[InFlight]
 }
-
-// Millis returns a span as the rules count it.
-func Millis(d time.Duration) int64 { return millis(d) }

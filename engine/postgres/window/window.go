@@ -42,6 +42,8 @@ type transaction struct {
 	newMemos          map[Key]bool
 	assumed           []Key
 	claims            []claim
+	// alive is the first id behind the expired messages; zero until it is needed.
+	alive int64
 	// moved and movedBytes count what has left for other queues.
 	moved, movedBytes int64
 	// confirm writes the state even if it has not changed. An answer such as "a duplicate"
@@ -140,7 +142,7 @@ func (w *Window) insert(m *Message, delay time.Duration) {
 	m.ID, m.Arrived, m.Size, m.isNew = w.LastID, w.Now, int64(len(m.Meta)+len(m.Body)), true
 	switch {
 	case delay > 0:
-		m.Place, m.Due = Delayed, w.Now+millis(delay)
+		m.Place, m.Due = Delayed, w.Now+Millis(delay)
 	case m.Group != Key{} && !w.fifo():
 		m.Place = Ready
 	}
@@ -177,13 +179,7 @@ func (w *Window) place(m *Message, p Place, due int64) {
 }
 
 // reveal makes a message visible.
-func (w *Window) reveal(m *Message) {
-	if m.Receives > keptReturns && !w.fifo() {
-		w.place(m, Late, 0)
-	} else {
-		w.place(m, Ready, 0)
-	}
-}
+func (w *Window) reveal(m *Message) { w.place(m, VisiblePlace(w.Queue.Kind, m.Receives), 0) }
 
 // giveBack makes a message visible, and counts the end of its flight.
 func (w *Window) giveBack(m *Message) {
@@ -193,8 +189,8 @@ func (w *Window) giveBack(m *Message) {
 	w.reveal(m)
 }
 
-// millis rounds a span up, so that no message is visible too early.
-func millis(d time.Duration) int64 {
+// Millis rounds a span up, so that no message is visible too early.
+func Millis(d time.Duration) int64 {
 	if d <= 0 {
 		return 0
 	}
