@@ -17,7 +17,8 @@ import (
 
 const (
 	markIntakeSQL   = `select pg_try_advisory_xact_lock('arrival'::regclass::int, 0)`
-	readArrivalsSQL = `select a.number, a.queue, a.id, a.name, a.sender, coalesce(a.trace_header, ''), a.body,
+	readArrivalsSQL = `select a.number, a.queue, greatest(0, date_part('epoch', now() - a.sent) * 1000)::bigint,
+			a.id, a.name, a.sender, coalesce(a.trace_header, ''), a.body,
 			a.group_id, a.deduplication_id, a.delay_seconds, coalesce(a.attributes, '{}'),
 			coalesce((select a.number <= last_number and pg_visible_in_snapshot(a.xid, seen) from cleared where queue = a.queue), false)
 		from unnest($1::bigint[]) n cross join lateral (select * from arrival where number = n and queue = any($2) limit 1) a`
@@ -33,7 +34,7 @@ const (
 
 // arrival is a message that was sent in SQL.
 type arrival struct {
-	Number, Queue             int64
+	Number, Queue, WaitedMS   int64
 	ID                        [16]byte
 	Name, Sender, Trace, Body string
 	Group, Dedup              *string
@@ -86,7 +87,7 @@ type refusals struct {
 // one transaction.
 func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error {
 	var refused refusals
-	err := s.transact(ctx, queues, func(x *exchange) (err error) {
+	err := s.transact(ctx, queues, func(x *exchange) error {
 		var all []arrival
 		b := &pgx.Batch{}
 		b.Queue(markIntakeSQL)
@@ -97,8 +98,8 @@ func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error
 		if err := x.send(b); err != nil {
 			return err
 		}
-		refused, err = deliver(x, all)
-		return err
+		refused = deliver(x, all)
+		return nil
 	})
 	// A warning too many is better than none, so an unknown outcome gets one.
 	if len(refused.numbers) > 0 && (err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown) {
@@ -110,9 +111,9 @@ func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error
 
 // deliver sends arrivals and deletes their rows. As for dead letters, no byte limit
 // applies: the database has them already.
-func deliver(x *exchange, all []arrival) (r refusals, err error) {
+func deliver(x *exchange, all []arrival) (r refusals) {
 	var numbers []int64
-	messages := map[*window.Window][]engine.NewMessage{}
+	messages, waited := map[*window.Window][]engine.NewMessage{}, map[*window.Window][]int64{}
 	for _, a := range all {
 		if numbers = append(numbers, a.Number); a.Cleared {
 			continue
@@ -121,7 +122,7 @@ func deliver(x *exchange, all []arrival) (r refusals, err error) {
 		if m, err := a.message(w); err != nil {
 			r = refusals{append(r.numbers, a.Number), append(r.names, a.Name), append(r.reasons, err.Error())}
 		} else {
-			messages[w] = append(messages[w], m)
+			messages[w], waited[w] = append(messages[w], m), append(waited[w], a.WaitedMS)
 		}
 	}
 	for w, list := range messages {
@@ -129,10 +130,8 @@ func deliver(x *exchange, all []arrival) (r refusals, err error) {
 	}
 	window.Prefetch(x.windows, false)
 	for w, list := range messages {
-		if _, err := w.Send(engine.SendParams{Queue: w.Queue.ID, Messages: list}, 0); err != nil {
-			return r, err
-		}
+		w.Admit(list, waited[w])
 	}
 	x.last.Queue(removeArrivalsSQL, numbers, r.numbers, r.reasons)
-	return r, nil
+	return r
 }

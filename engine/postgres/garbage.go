@@ -37,7 +37,7 @@ const collectGarbageSQL = `with
 // there were any.
 func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, err error) {
 	var first, now int64
-	from := s.sweeps.garbage.from(s.now())
+	from := s.sweeps.garbage.from(s)
 	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows).Scan(&found, &first, &now); err != nil {
 		return false, err
 	}

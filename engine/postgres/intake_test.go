@@ -77,6 +77,34 @@ func TestIntakeKeepsOrder(t *testing.T) {
 	b.wantArrived(q, oneUpTo(2*intakeRows+1)+" last")
 }
 
+func TestIntakeDeduplicatesByTheTimeOfTheCall(t *testing.T) {
+	b := newBackstage(t)
+	q := b.create("q.fifo")
+	for _, minutes := range [][2]string{{"{20,17,14}", "20 14"}, {"{11,2,0}", "2"}} {
+		b.sql.do("select send('q.fifo', ago, 'g', 'same') from unnest($1::text::text[]) ago", minutes[0])
+		b.sql.do("update arrival set sent = sent - body::int * interval '1 minute'")
+		b.wantArrived(q, minutes[1])
+	}
+}
+
+func TestIntakeOfAPreparedTransactionOverACrash(t *testing.T) {
+	t.Parallel()
+	server, err := pgtest.NewServer(t.Context(), pgtest.ServerOptions{Settings: []string{"fsync = off", "max_prepared_transactions = 1"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	b := openBackstage(t, Options{URL: server.URL(), Schema: "queues"})
+	q := b.create("q")
+	b.sql.do("begin; select send('q', 'prepared'); prepare transaction 'p'").do("select send('q', 'first')")
+	b.awaitRows(0, "arrival")
+	b.ok(server.Kill())
+	b.ok(server.Start(t.Context()))
+	b.sql = b.session().do("commit prepared 'p'").do("select send('q', 'last')")
+	b.awaitRows(0, "arrival")
+	b.wantBodies(q, "first prepared last")
+}
+
 func TestIntakeBoundsBytes(t *testing.T) {
 	b := newBackstage(t)
 	b.create("q")

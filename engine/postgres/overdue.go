@@ -21,8 +21,7 @@ type overdue struct {
 }
 
 func (s *Store) newOverdue() overdue {
-	now := s.now()
-	return overdue{now: now, alarmsFrom: s.sweeps.alarms.from(now), garbageFrom: s.sweeps.garbage.from(now)}
+	return overdue{now: s.now(), alarmsFrom: s.sweeps.alarms.from(s), garbageFrom: s.sweeps.garbage.from(s)}
 }
 
 // wake wakes those who have work. Written tells that transactions have ended since the

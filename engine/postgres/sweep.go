@@ -41,16 +41,17 @@ type sweeps struct {
 // beginning is where a scan in the order of time starts. Before it are only deleted rows,
 // which stay in the index for as long as any transaction is open.
 type beginning struct {
-	mu          sync.Mutex
-	at, started int64
+	mu                   sync.Mutex
+	at, started, renewed int64
 }
 
-// from returns the beginning of a scan.
-func (b *beginning) from(now int64) int64 {
+// from returns the beginning of a scan. A database that was set back may have old rows again.
+func (b *beginning) from(s *Store) int64 {
+	now, renewed := s.now(), s.history.renewed.Load()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if elapsed(b.started, now, fullLook) {
-		b.at, b.started = 0, now
+	if elapsed(b.started, now, fullLook) || renewed != b.renewed {
+		b.at, b.started, b.renewed = 0, now, renewed
 	}
 	return b.at
 }
@@ -105,7 +106,7 @@ func sweepAt(next int64) engine.SweepResult {
 // sweepQueues serves the first queues whose alarm is due.
 func (s *Store) sweepQueues(ctx context.Context) (engine.SweepResult, error) {
 	now := s.now()
-	from := min(s.sweeps.alarms.from(now), now-lateCommit)
+	from := min(s.sweeps.alarms.from(s), now-lateCommit)
 	alarms, err := queryAll[alarm](ctx, s, nextAlarmsSQL, from, now, stepQueues)
 	if err != nil {
 		return engine.SweepResult{}, err
@@ -137,7 +138,7 @@ func (s *Store) sweepQueues(ctx context.Context) (engine.SweepResult, error) {
 
 // isDamage reports whether an error may come from the data of one queue.
 func isDamage(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && engine.ErrorCode(err) == engine.Internal
+	return err != nil && ctx.Err() == nil && (engine.ErrorCode(err) == engine.Internal || sqlClass(err) == "XX")
 }
 
 // answerAlarms sweeps queues in one transaction. A queue with more to do stays due.

@@ -185,7 +185,8 @@ type Memo struct {
 // deduplicates within groups. It is a hash of that text, so a group cannot run into an id.
 func DedupKey(group, id string) Key { return hash("d" + group + "\x00" + id) }
 
-// SentMemo returns the value of the memo of a send.
+// SentMemo returns the value of the memo of a send. How long the message has waited may
+// follow: see [Window.Admit].
 func SentMemo(id engine.MessageID, sequence int64) []byte {
 	return binary.AppendUvarint(id[:], uint64(sequence))
 }

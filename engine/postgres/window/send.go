@@ -1,6 +1,8 @@
 package window
 
 import (
+	"encoding/binary"
+
 	"github.com/google/uuid"
 
 	"queues/engine"
@@ -21,15 +23,21 @@ func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Se
 	}
 	sent := make([]engine.Sent, len(p.Messages))
 	for i, n := range p.Messages {
-		if w.fifo() {
-			sent[i] = w.storeOnce(n)
-		} else {
-			sent[i] = w.store(n)
-		}
+		sent[i] = w.storeOnce(n, 0)
 	}
 	w.reline()
 	w.tx.confirm = true
 	return sent, nil
+}
+
+// Admit stores messages whose senders were answered so many milliseconds ago. No limit
+// refuses them. Deduplication counts from then: messages that were sent far apart must
+// not become one because they have waited together.
+func (w *Window) Admit(messages []engine.NewMessage, waited []int64) {
+	for i, n := range messages {
+		w.storeOnce(n, waited[i])
+	}
+	w.reline()
 }
 
 func storedSize(m *engine.Message) int64 { return int64(len(codec.EncodeMessage(m)) + len(m.Body)) }
@@ -42,14 +50,20 @@ func (w *Window) dedupKey(m *engine.Message) Key {
 }
 
 // storeOnce stores a message unless it is a duplicate.
-func (w *Window) storeOnce(n engine.NewMessage) engine.Sent {
+func (w *Window) storeOnce(n engine.NewMessage, waited int64) engine.Sent {
+	if !w.fifo() {
+		return w.store(n)
+	}
 	key := w.dedupKey(&n.Message)
 	if memo := w.recall(key); len(memo) > len(n.ID) {
-		sequence, _ := number(memo[len(n.ID):])
-		return engine.Sent{ID: engine.MessageID(memo), Sequence: uint64(sequence), Duplicate: true}
+		sequence, rest := number(memo[len(n.ID):])
+		firstWaited, _ := number(rest) // zero if it is left out
+		if apart := (w.Now - waited) - (w.tx.memos[key].At - firstWaited); max(apart, -apart) < MemoSpan {
+			return engine.Sent{ID: engine.MessageID(memo), Sequence: uint64(sequence), Duplicate: true}
+		}
 	}
 	sent := w.store(n)
-	w.remember(key, SentMemo(sent.ID, int64(sent.Sequence)))
+	w.remember(key, binary.AppendUvarint(SentMemo(sent.ID, int64(sent.Sequence)), uint64(waited)))
 	return sent
 }
 

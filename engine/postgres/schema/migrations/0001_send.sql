@@ -7,6 +7,7 @@ create table arrival (
   number  bigint primary key default nextval('arrival_number'),
   xid     xid8 default pg_current_xact_id(), -- finds a row that commits after higher numbers
   queue   bigint not null,
+  sent    timestamptz default clock_timestamp(),
   id      uuid not null,
   size    int not null,
   delay_seconds int,
