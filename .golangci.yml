@@ -102,6 +102,12 @@ linters:
           allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, github.com/google/uuid, github.com/mattn/go-sqlite3]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
+        postgres:
+          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/schema/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/postgres/, github.com/google/uuid, github.com/jackc/pgx/v5]
+          deny:
+            - { pkg: net/http, desc: only the gateway speaks HTTP }
         datafile:
           files: ["${base-path}/engine/sqlite/datafile/*.go", "!$test"]
           list-mode: strict
@@ -203,6 +209,9 @@ linters:
     rules:
       # Wall time is right where people, files and sockets wait rather than messages.
       - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/postgres/pgtest/|engine/systemclock\.go|engine/secretfile/watcher\.go)
+        linters: [forbidigo]
+        text: engine\.Clock
+      - path: ^engine/postgres/(clock|health|meta|pool)\.go
         linters: [forbidigo]
         text: engine\.Clock
       - path: (_test\.go|^integration/|^cmd/)

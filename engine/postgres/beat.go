@@ -27,8 +27,9 @@ type heart struct {
 	*node
 	// now is the database's time at the last beat, and renewed that of the node's row.
 	now, renewed int64
-	// listened is what that row says.
+	// listened and knows are what that row says.
 	listened bool
+	knows    int64
 	// snapshot is that of the last beat, and caughtUp the last one that was followed up.
 	snapshot, caughtUp string
 	// peers has the names of the other nodes.
@@ -154,7 +155,7 @@ func (h *heart) catchUp(ctx context.Context) error {
 		if len(h.peers) > 0 && !h.listened {
 			h.revisions.setSuspect(true)
 		}
-		if err := s.with(ctx, s.registry.refresh); err != nil {
+		if err := s.with(ctx, h.followCatalog); err != nil {
 			return err
 		}
 		if err := h.wakeWaiting(ctx); err != nil {

@@ -36,6 +36,8 @@ type clock struct {
 	ahead, doubted int64
 	// shared is what this node has last agreed ahead to be.
 	shared int64
+	// opened is the time of the last commit before the opening.
+	opened int64
 	warned atomic.Bool
 }
 
@@ -140,6 +142,7 @@ func (s *Store) startClock(ctx context.Context, c *conn) error {
 	if now-latest > clockDoubt.Milliseconds() && s.o.ExpiryGrace > 0 {
 		s.clock.doubted = max(s.clock.doubted, now+s.o.ExpiryGrace.Milliseconds())
 	}
+	s.clock.opened = latest
 	s.clock.advance(latest)
 	return nil
 }

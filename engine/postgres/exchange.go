@@ -161,7 +161,7 @@ func isNewest(w *window.Window, st *window.State) bool {
 // add makes a window with the state of a queue, which is nil if the queue is gone.
 func (x *exchange) add(number int64, st *window.State) (err error) {
 	if x.byNumber[number] = nil; st == nil {
-		return nil
+		return x.s.registry.refresh(x.ctx, x.conn) // its name may have a new owner
 	}
 	e := x.s.registry.known(number)
 	if e == nil || e.revision != st.Settings {

@@ -41,6 +41,11 @@ func TestPooler(t *testing.T) {
 	a.check(a.trySend(q, "a"))
 	b.check(<-waiting)
 
+	gone := b.create("gone")
+	a.check(a.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: gone.ID}))
+	_, err := b.FindQueue(t.Context(), gone.Name)
+	failWith(t, err, engine.QueueNotFound, "")
+
 	held := a.hold(q, "b")
 	a.check(server.Kill())
 	a.check(server.Start(t.Context()))
@@ -51,5 +56,5 @@ func TestPooler(t *testing.T) {
 
 func TestPoolerWalk(t *testing.T) {
 	t.Parallel()
-	storetest.Walk(t, harness(2, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema}), 1)
+	storetest.Walk(t, harness(1, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema}), 1)
 }

@@ -78,7 +78,8 @@ func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, change func(
 	if err != nil {
 		return err
 	}
-	return s.transact(ctx, []int64{old.number}, func(x *exchange) error {
+	var changed int64
+	err = s.transact(ctx, []int64{old.number}, func(x *exchange) error {
 		var b pgx.Batch
 		var revision int64
 		s.lockCatalog(&b, &revision)
@@ -92,10 +93,15 @@ func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, change func(
 		e, err := change(x, w, revision)
 		if e != nil {
 			x.conn.onCommit = func() {
+				changed = revision
 				s.registry.apply(e)
 				s.queuesChanged()
 			}
 		}
 		return err
 	})
+	if changed != 0 {
+		s.awaitSpread(ctx, changed)
+	}
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -72,7 +73,7 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 			confirm(&write)
 			return engine.CreateQueueResult{Queue: e.Queue}, c.commit(ctx, &write)
 		}
-		now := s.Clock().Now()
+		now := time.UnixMilli(max(s.now(), s.clock.opened)).UTC()
 		if dropped != nil && max(0, now.UnixMilli()-*dropped) < p.Cooldown.Milliseconds() {
 			return r, &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago"}
 		}

@@ -40,8 +40,11 @@ func (n *nodes) Release(ctx context.Context, queue engine.QueueID, refs []engine
 	return n.next().Release(ctx, queue, refs)
 }
 
+// Namespaces is for a caller who has just looked in the wrong namespace, on the same node.
 func (n *nodes) Namespaces(ctx context.Context, name string, limit int) ([]engine.Namespace, error) {
-	return n.next().Namespaces(ctx, name, limit)
+	node := n.next()
+	_, _ = node.FindQueue(ctx, engine.QueueName{Name: name}) // finds nothing
+	return node.Namespaces(ctx, name, limit)
 }
 
 func (n *nodes) Move(ctx context.Context) (engine.SweepResult, error) { return n.next().Move(ctx) }

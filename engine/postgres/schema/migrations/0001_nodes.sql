@@ -5,4 +5,5 @@ create table node (
   version text not null,      -- of the program
   schema  int not null,       -- the newest migration that the program knows
   listens boolean not null,   -- NOTIFY reaches it
+  revision bigint not null default 0, -- it knows the queues as of this revision
   expires timestamptz not null);

@@ -1,0 +1,62 @@
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const (
+	// spreadWait is longer than a beat, so that it is enough for a node that gets no news.
+	spreadWait = 2 * beatPause
+
+	knowRevisionSQL = `update node set revision = $2 where id = $1`
+	nodeLagsSQL     = `select exists (select from node where id > 0 and id <> $1 and revision < $2 and expires > clock_timestamp())`
+)
+
+// awaitSpread waits a little until the other nodes know a revision of the catalog. Then a
+// client that has changed or deleted a queue sees that, whichever node it asks next. The
+// change is durable already, so a failure here is none of the call.
+func (s *Store) awaitSpread(ctx context.Context, revision int64) {
+	if s.o.NoListen {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, spreadWait)
+	defer cancel()
+	for pause := 2 * time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
+		var lags bool
+		err := s.with(ctx, func(ctx context.Context, c *conn) error {
+			return c.QueryRow(ctx, nodeLagsSQL, s.node.id, revision).Scan(&lags)
+		})
+		if err != nil || !lags {
+			return
+		}
+		rest(ctx, pause)
+	}
+}
+
+// followCatalog brings the registry up to date, and says so in the node's row.
+func (h *heart) followCatalog(ctx context.Context, c *conn) error {
+	// Behind a pooler another server may have taken over without a new connection.
+	if c.pooler {
+		if err := h.store.follow(ctx, c); err != nil {
+			return err
+		}
+	}
+	if err := h.store.registry.refresh(ctx, c); err != nil {
+		return err
+	}
+	_, revision := h.store.registry.extent()
+	if revision == h.knows || len(h.peers) == 0 {
+		return nil
+	}
+	var b pgx.Batch
+	b.Queue(knowRevisionSQL, h.id, revision)
+	b.Queue(hastySQL)
+	if err := c.SendBatch(ctx, &b).Close(); err != nil {
+		return err
+	}
+	h.knows = revision
+	return nil
+}
