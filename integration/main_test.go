@@ -46,7 +46,13 @@ func run(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	binaryDir = dir
-	code := m.Run()
+	var code int
+	if *storeURL == "" {
+		code = m.Run()
+	} else if code, err = runOverStore(m); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		code = 1
+	}
 	if err := shared.stop(); err != nil {
 		fmt.Fprintln(os.Stderr, "stopping the shared server:", err)
 		code = max(code, 1)

@@ -186,6 +186,9 @@ var shared sharedProcess
 // get gives the shared server.
 func (s *sharedProcess) get(t *testing.T) *server {
 	t.Helper()
+	if *storeURL != "" {
+		return serverAt(t, *targetURL)
+	}
 	s.once.Do(func() { s.process, s.err = start("dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0") })
 	if s.err != nil {
 		t.Fatal(s.err)

@@ -15,7 +15,19 @@ import (
 
 // serveArgs are the arguments of a server that keeps what it acknowledged.
 func serveArgs(data string) []string {
-	return []string{"serve", "--sync=full", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--data", data}
+	args := []string{"serve", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0"}
+	if *storeURL != "" {
+		return append(args, databaseArgs(data)...)
+	}
+	return append(args, "--sync=full", "--data", data)
+}
+
+// checkArgs are the arguments that check the data of such a server.
+func checkArgs(data string) []string {
+	if *storeURL != "" {
+		return append([]string{"check"}, databaseArgs(data)...)
+	}
+	return []string{"check", data}
 }
 
 // newSeed gives the seed of a randomised test, and prints it.

@@ -93,7 +93,7 @@ func startInProcess(t *testing.T) *server {
 // runApp runs a server in this process until stop, or until the test ends.
 func runApp(t *testing.T, c app.Config) (stop func()) {
 	t.Helper()
-	a, err := app.New(c)
+	a, err := app.New(overStore(t, c))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func TestStormOfAllActions(t *testing.T) { //nolint:paralleltest // it looks for
 		t.Errorf("the server complains:\n%s", text)
 	}
 	var out bytes.Buffer
-	if code := app.Execute(t.Context(), []string{"check", data}, &out, &out); code != 0 {
+	if code := app.Execute(t.Context(), checkArgs(data), &out, &out); code != 0 {
 		t.Errorf("the data is not whole: %s", out.String())
 	}
 }

@@ -95,6 +95,10 @@ func (d *door) refuseBackup(w http.ResponseWriter, r *http.Request, err error) {
 	if errors.Is(err, context.Canceled) {
 		return // the client is gone
 	}
+	if errors.Is(err, errors.ErrUnsupported) { // trying again will not help
+		reply(http.StatusNotImplemented, status{"unsupported", err.Error()}).ServeHTTP(w, r)
+		return
+	}
 	d.o.Log.Warn("a backup failed", slog.Any("error", err))
 	reply(http.StatusServiceUnavailable, status{"unavailable", err.Error()}).ServeHTTP(w, r)
 }

@@ -154,7 +154,7 @@ func (p *program) serve(ctx context.Context, c client, home string, keys bool, r
 		r.fail(err.Error())
 		return
 	}
-	s, err := startServer(ctx, p.server, work, keysFile)
+	s, err := p.startNodes(ctx, work, keysFile)
 	if err != nil {
 		r.fail(err.Error())
 		return
@@ -164,7 +164,7 @@ func (p *program) serve(ctx context.Context, c client, home string, keys bool, r
 	defer cancel()
 	said, chatter, exit := p.script(limited, c, home, work, s.url)
 	stopped := s.stop()
-	why := judge(said, exit, s.log.String())
+	why := judge(said, exit, s.log())
 	if stopped != nil {
 		why = append(why, stopped.Error())
 	}

@@ -22,6 +22,8 @@ type program struct {
 	// installations are kept, work where what must not outlive the run is.
 	server, scripts, cache, work string
 	debian                       *debian
+	// store is the URL of a database; empty for data folders.
+	store string
 	// lock is the cache's.
 	lock *os.File
 }
@@ -47,6 +49,7 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags.StringVar(&p.server, "server", "bin/queues", "the built server")
 	flags.StringVar(&p.scripts, "scripts", "integration/clients", "the folder of the scripts")
 	flags.StringVar(&p.cache, "cache", "", "the folder of installations (queues-clients in the user's cache)")
+	flags.StringVar(&p.store, "store", "", "run two nodes over this PostgreSQL database, in which their schemas stay")
 	flags.StringVar(&only, "only", "", "run these clients alone, by name, with commas between")
 	flags.StringVar(&out, "out", "", "a file for the results, as JSON")
 	flags.BoolVar(&list, "list", false, "show the clients and stop")

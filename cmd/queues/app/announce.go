@@ -25,6 +25,9 @@ func newLog(c Config, to io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
+// commandLog makes the log of a command that is no server.
+func commandLog(to io.Writer) *slog.Logger { return newLog(Config{LogLevel: "info"}, to) }
+
 // newAudit makes the log of changes to queues, which no level hides.
 func newAudit(c Config, to io.Writer) *slog.Logger {
 	c.LogLevel = "info"
@@ -57,7 +60,7 @@ func (a *App) announce() {
 	if c.LogFormat == "json" {
 		a.log.Info("serving",
 			slog.String("endpoint", endpoint), slog.String("listen", a.Addr()), slog.String("admin", a.AdminAddr()), slog.String("console", a.consoleURL()),
-			slog.String("data", a.dataFolder()), slog.Bool("temporary", a.temporary != ""), slog.String("sync", c.Sync),
+			slog.String("data", a.place()), slog.Bool("temporary", a.temporary != ""), slog.String("sync", c.Sync),
 			slog.Bool("access_keys", a.keys != nil), slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
 			slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
 			slog.Int64("memory_found", here().memory), slog.Bool("container", here().contained), slog.Int("open_files", here().files))
@@ -69,7 +72,11 @@ func (a *App) announce() {
 	if a.temporary != "" {
 		kept = ", removed at the end"
 	}
-	fmt.Fprintf(&b, "  data    %s (sync=%s: %s%s)\n", a.dataFolder(), c.Sync, promises[c.Sync], kept)
+	promise := fmt.Sprintf("sync=%s: %s%s", c.Sync, promises[c.Sync], kept)
+	if c.Database.given() {
+		promise = "committed before every answer"
+	}
+	fmt.Fprintf(&b, "  data    %s (%s)\n", a.place(), promise)
 	fmt.Fprintf(&b, "  limits  %s of requests and answers, %d connections (%s, %d open files)\n", c.MaxMemory, c.MaxConnections, here(), here().files)
 	if a.adminListener != nil {
 		moved := ""

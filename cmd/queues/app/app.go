@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/keyring"
-	"queues/engine/sqlite"
 	"queues/engine/survey"
 	"queues/engine/triage"
 	"queues/gateway"
@@ -30,10 +28,6 @@ import (
 	"queues/gateway/sts"
 )
 
-// expiryGrace is how long nothing expires after a start that finds the stored
-// clock far behind: the clock may be what is wrong.
-const expiryGrace = 10 * time.Minute
-
 // adminStop bounds how long the admin port may take to stop.
 const adminStop = time.Second
 
@@ -44,12 +38,14 @@ type App struct {
 	log    *slog.Logger
 	// temporary is the data folder to remove at the end; empty for none.
 	temporary  string
-	store      *sqlite.Store
+	store      store
 	engine     *engine.Engine
 	survey     *survey.Survey
 	keys       *keyring.Keyring
 	triage     *triage.Service
 	authorizer *access.Authorizer
+	// nodes counts the servers that share the store; nil for the embedded one.
+	nodes engine.NodeCount
 	// calls and commits are nil without an admin port, where nobody could read them.
 	calls   *calls.Log
 	commits *metrics.Commits
@@ -68,7 +64,10 @@ type App struct {
 
 // New opens the data and the ports. Nothing is served before [App.Run]. Its
 // errors say what to do; those of the store are [engine.Error].
-func New(c Config) (*App, error) {
+func New(c Config) (*App, error) { return newUntil(context.Background(), c) }
+
+// newUntil is New, and stops waiting for a database when ctx ends.
+func newUntil(ctx context.Context, c Config) (*App, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -78,7 +77,7 @@ func New(c Config) (*App, error) {
 	a.log = newLog(c, a.output)
 	a.config.fit(here(), a.log)
 	a.close = sync.OnceValue(a.release)
-	if err := a.open(); err != nil {
+	if err := a.open(ctx); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
 	return a, nil
@@ -86,7 +85,7 @@ func New(c Config) (*App, error) {
 
 // open opens everything, in order; what it has opened when it fails is closed
 // by Close.
-func (a *App) open() error {
+func (a *App) open(ctx context.Context) error {
 	c := &a.config
 	if err := a.openKeys(); err != nil {
 		return err
@@ -97,34 +96,16 @@ func (a *App) open() error {
 	if err := a.openCertificate(); err != nil {
 		return err
 	}
-	if c.Data == "" {
-		removeLeftovers(os.TempDir(), time.Now())
-		dir, err := os.MkdirTemp("", temporaryPrefix)
-		if err != nil {
-			return fmt.Errorf("no temporary folder can be made: give one with --data: %w", err)
-		}
-		a.temporary, c.Data = dir, dir
-	}
 	proxies, err := c.trustedProxies()
 	if err != nil {
 		return err
 	}
-	wakeups := engine.NewWakeups(c.Clock)
-	a.store, err = sqlite.Open(context.Background(), sqlite.Options{
-		Dir: c.Data, Clock: c.Clock, Report: wakeups.Report, OnCommit: a.onCommit(), Log: a.log,
-		Sync: syncModes[c.Sync], ExpiryGrace: expiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
-		OnFatal: func(err error) {
-			select {
-			case a.fatal <- err:
-			default:
-			}
-		},
-	})
+	wakeups, err := a.openStore(ctx)
 	if err != nil {
 		return err
 	}
 	rules := engine.Options{Clock: c.Clock, Log: a.log, Wakeups: wakeups, MaxParked: c.MaxWaiting, MaxQueues: c.MaxQueues}
-	rules.InFlightLimit = c.InFlightLimit
+	rules.InFlightLimit, rules.Nodes = c.InFlightLimit, a.nodes
 	if a.authorizer != nil {
 		rules.Authorizer = a.authorizer
 	}
@@ -141,7 +122,7 @@ func (a *App) open() error {
 	a.gateway = gateway.New(gateway.Options{
 		Door: a.apiDoor(), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
 		Signatures: a.signatures(), PublicURL: c.PublicURL, TrustedProxies: proxies, AllowOrigins: c.AllowOrigin, Drain: a.drain, Busy: a.store.Busy,
-		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls,
+		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls, Nodes: a.nodes,
 		Limits: gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	})
 	if c.PortsStay {
@@ -173,22 +154,6 @@ func (a *App) apiDoor() gateway.Door {
 		}
 		return api
 	})
-}
-
-// drain is called when the server begins to stop: nothing waits for messages, or
-// for a program that has locked the data, from here on.
-func (a *App) drain() {
-	a.store.Hurry()
-	a.engine.Drain()
-}
-
-// backup makes a copy of the store for the admin port.
-func (a *App) backup(ctx context.Context) (admin.Copy, error) {
-	c, err := a.store.Backup(ctx)
-	if err != nil {
-		return admin.Copy{}, err
-	}
-	return admin.Copy{ReadCloser: c, Size: c.Size}, nil
 }
 
 // openPorts takes the ports, before the data: a port that is taken leaves no
@@ -288,7 +253,7 @@ func (a *App) Run(ctx context.Context) error {
 		running--
 	case fatal := <-a.fatal:
 		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: what was answered is kept; "+
-			"mend what the error names and start again: %w", a.dataFolder(), fatal)
+			"mend what the error names and start again: %w", a.place(), fatal)
 	}
 	stopped := a.gateway.Shutdown(context.WithoutCancel(ctx))
 	if stopped != nil {
@@ -336,12 +301,4 @@ func (a *App) release() error {
 	}
 	a.output.close()
 	return errors.Join(errs...)
-}
-
-// dataFolder is where the data is, for people.
-func (a *App) dataFolder() string {
-	if path, err := filepath.Abs(a.config.Data); err == nil {
-		return path
-	}
-	return a.config.Data
 }

@@ -104,7 +104,7 @@ func TestDev(t *testing.T) {
 	c := onFreePorts(t)
 	c.Dev, c.Data, c.Admin = true, "", "off"
 	dev := run(t, c)
-	folder := dev.dataFolder()
+	folder := dev.place()
 	if _, err := os.Stat(folder); err != nil {
 		t.Errorf("no data folder: %v", err)
 	}

@@ -27,12 +27,17 @@ const backupStall = time.Minute
 type backupCommand struct {
 	Admin string `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
 	To    string `arg:"" name:"file" help:"File to make, or a folder, where it gets a name with the time; a folder that is not there is made if its name ends in a slash. What is there is never overwritten."`
+	// Store is only there to be refused in helpful words.
+	Store string `hidden:""`
 }
 
 // Help is told below the usage.
 func (backupCommand) Help() string { return tokenHelp }
 
 func (c backupCommand) validate() error {
+	if c.Store != "" || isDatabaseURL(c.To) {
+		return errNoCopies
+	}
 	if c.Admin == off {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,12 +30,14 @@ const (
 
 // commands are what the program can do.
 type commands struct {
-	Serve serveCommand `cmd:"" help:"Serve SQS, durably: data in ./data, on disk before every answer."`
+	Serve serveCommand `cmd:"" help:"Serve SQS, durably: data in ./data or in PostgreSQL, on disk before every answer."`
 	Dev   devCommand   `cmd:"" help:"Serve SQS for development and tests: temporary data, no fsync, no 60-second rules."`
 	remote.Commands
 	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server, while it serves, into a file."`
-	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, or in the data of a server that is stopped."`
+	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
+	Migrate migrateCommand `cmd:"" help:"Make or upgrade the schema in PostgreSQL, and give roles their rights."`
+	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database that was set back in time."`
 	Keys    keysCommand    `cmd:"" help:"Make, list, disable and remove access keys and tokens."`
 	Policy  policyCommand  `cmd:"" help:"Tell who may do what, and why."`
 	Bench   benchCommand   `cmd:"" help:"Put load on a server that speaks SQS and measure how fast it answers."`
@@ -92,14 +95,14 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func (c serveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	c.Output = stderr
 	if c.DryRun {
-		return c.dryRun(stdout)
+		return c.dryRun(ctx, stdout)
 	}
 	ports, err := handover.Receive()
 	if err := errors.Join(err, c.take(ports)); err != nil {
 		return err
 	}
 	Tune(c.MaxMemory)
-	a, err := New(c.Config)
+	a, err := newUntil(ctx, c.Config)
 	if err != nil {
 		return err
 	}
@@ -150,10 +153,13 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	case helped:
 		return nil, nil
 	case err != nil:
-		return nil, withUsage(err)
+		return nil, cmp.Or(refusePasswords(args), withUsage(err)) // the parser quotes arguments
 	}
 	if chosen, ok := parsed.Selected().Target.Addr().Interface().(remote.Command); ok {
 		return remoteCommand{chosen}, nil
+	}
+	if err := refusePasswords(args); err != nil {
+		return nil, err
 	}
 	name, _, _ := strings.Cut(parsed.Command(), " ") // its arguments follow
 	switch name {
@@ -163,6 +169,10 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Check, c.Check.validate()
 	case "restore":
 		return c.Restore, c.Restore.validate()
+	case "migrate":
+		return c.Migrate, c.Migrate.Database.validate("--store")
+	case "renew":
+		return c.Renew, c.Renew.Database.validate("--store")
 	case "keys":
 		chosen, _ := parsed.Selected().Target.Interface().(command)
 		return chosen, c.Keys.validate(chosen)

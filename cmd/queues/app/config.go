@@ -25,9 +25,10 @@ type Config struct {
 	AdminHost      []string `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Names by which callers without a token may speak of the admin port, beside addresses and localhost."`
 	Keys           string   `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
 	Insecure       bool     `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
-	DryRun         bool     `help:"Check the settings, the keys and the certificate, and exit. Neither ports nor data are opened."`
+	DryRun         bool     `help:"Check the settings, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
 	Data           string   `env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
 	Sync           string   `env:"QUEUES_SYNC" placeholder:"MODE" help:"What an answer promises: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
+	Database       Database `embed:""`
 	Cooldowns      string   `env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second rules, by which the name of a deleted queue is blocked and a queue is purged only once: \"on\" or \"off\" (serve: on; dev: off)."`
 	Region         string   `env:"QUEUES_REGION" default:"us-east-1" placeholder:"NAME" help:"Region of requests that name none (${default})."`
 	Account        string   `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of requests that name none: without access keys, all whose key is not 12 digits (${default})."`
@@ -61,7 +62,7 @@ type Config struct {
 	// KeyInEnvironment is true when variables of the environment have an access key;
 	// see [keyring.Variables].
 	KeyInEnvironment bool `kong:"-"`
-	// Clock is the time of messages; nil for the machine's.
+	// Clock is the time of messages; nil for the machine's, or the database's.
 	Clock engine.Clock `kong:"-"`
 	// Listener and AdminListener are used in place of Listen and Admin unless
 	// nil.
@@ -75,6 +76,8 @@ type Config struct {
 	Output io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`
+	// NoListen is for tests; see postgres.Options.
+	NoListen bool `kong:"-"`
 	// Fault is for tests; see sqlite.Options.
 	Fault func(point string) error `kong:"-"`
 }
@@ -97,15 +100,20 @@ func (c Config) withDefaults() Config {
 	if c.Output == nil {
 		c.Output = io.Discard
 	}
+	if c.Dev {
+		set(&c.Cooldowns, off)
+	}
+	set(&c.Cooldowns, "on")
+	if c.Database.given() {
+		return c
+	}
 	if c.Clock == nil {
 		c.Clock = engine.NewSystemClock()
 	}
 	if c.Dev {
 		set(&c.Sync, "off")
-		set(&c.Cooldowns, off)
 	} else {
 		set(&c.Sync, "full")
-		set(&c.Cooldowns, "on")
 		set(&c.Data, "data")
 	}
 	return c

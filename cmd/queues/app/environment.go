@@ -46,7 +46,8 @@ func dropEmpty(names []string) error {
 func warnOfUnknown(known []string, w io.Writer) {
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
-		if strings.HasPrefix(name, "QUEUES_") && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
+		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
+		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
 			// There is nobody else to tell.
 			_, _ = fmt.Fprintf(w, "queues: %s is not a setting and is ignored: \"queues serve --help\" lists them\n", name)
 		}

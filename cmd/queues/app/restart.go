@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"queues/cmd/queues/handover"
+	"queues/engine/postgres"
 )
 
 // take uses ports that are open already in place of those of --listen and --admin.
@@ -32,13 +33,20 @@ func (c *Config) take(ports handover.Ports) error {
 
 // dryRun does all of a start that can be done beside a running server. The command
 // line is checked by then.
-func (c Config) dryRun(stdout io.Writer) error {
+func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
 	c = c.withDefaults()
 	a := &App{config: c, log: newLog(c, c.Output)}
 	if err := errors.Join(a.openKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(stdout, "nothing is wrong with the settings, the keys or the certificate")
+	checked := "the settings, the keys or the certificate"
+	if c.Database.given() {
+		if err := postgres.Probe(ctx, c.Database.options(a.log)); err != nil {
+			return fmt.Errorf("%s: %w", c.Database, err)
+		}
+		checked = "the database, " + checked
+	}
+	_, err := fmt.Fprintln(stdout, "nothing is wrong with", checked)
 	return err
 }
 

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 
 	"queues/engine"
+	"queues/engine/postgres"
 	"queues/engine/sqlite"
 )
 
 // checkCommand looks for damage.
 type checkCommand struct {
-	Path string `arg:"" name:"file-or-folder" help:"A copy, or the data folder of a server that is stopped."`
+	Path     string   `arg:"" optional:"" name:"file-or-folder" help:"A copy, or the data folder of a server that is stopped. Without it the database of --store is checked, whose servers may run."`
+	Database Database `embed:""`
 }
 
 // Help is told below the usage.
@@ -25,10 +27,18 @@ func (checkCommand) Help() string {
 }
 
 func (c checkCommand) validate() error {
-	return require(c.Path != "", "the name of the file or folder is empty: give one")
+	if c.Path == "" && c.Database.given() {
+		return c.Database.validate("--store")
+	}
+	return errors.Join(
+		require(c.Path != "", "the name of the file or folder is empty: give one, or a database with --store"),
+		require(!isDatabaseURL(c.Path), "that is a database and no file: name it with --store"))
 }
 
-func (c checkCommand) run(ctx context.Context, stdout, _ io.Writer) error {
+func (c checkCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if c.Path == "" {
+		return c.checkDatabase(ctx, stdout, stderr)
+	}
 	info, err := os.Stat(c.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -49,6 +59,18 @@ func (c checkCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 	}
 	_, err = fmt.Fprintf(stdout, "%s: nothing wrong was found\n", c.Path)
 	return err
+}
+
+func (c checkCommand) checkDatabase(ctx context.Context, stdout, stderr io.Writer) error {
+	err := postgres.Check(ctx, c.Database.options(commandLog(stderr)))
+	if err == nil {
+		_, err = fmt.Fprintf(stdout, "%s: nothing wrong was found\n", c.Database)
+		return err
+	}
+	if _, coded := errors.AsType[*engine.Error](err); coded || ctx.Err() != nil { // findings have no code
+		return notLooked(fmt.Errorf("%s could not be looked at: %w", c.Database, err))
+	}
+	return withFindings(c.Database.String()+" is damaged: restore a backup of the database, and run \"queues renew\"", err)
 }
 
 // untouched reports whether a folder has nothing that a server leaves in it.
@@ -80,17 +102,21 @@ func dataFolderOf(path string, info fs.FileInfo) (dir string, ok bool) {
 type restoreCommand struct {
 	File string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it."`
 	Data string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
+	// Store is only there to be refused in helpful words.
+	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
 func (c restoreCommand) validate() error {
+	if c.Store != "" || isDatabaseURL(c.Data) {
+		return fmt.Errorf("%w\nto take a copy of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", errNoCopies)
+	}
 	return errors.Join(
 		require(c.File != "", "the name of the copy is empty: give one"),
 		require(c.Data != "", "--data: the name of the folder is empty: give one, or leave the flag out for ./data"))
 }
 
 func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	log := newLog(Config{LogLevel: "info", LogFormat: "text"}, stderr)
-	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: log}
+	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(stderr)}
 	if err := sqlite.Restore(ctx, c.File, o); err != nil {
 		return err
 	}

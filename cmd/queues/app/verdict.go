@@ -51,11 +51,16 @@ func verdict(path string, folder bool, err error) error {
 	default:
 		head = "is no whole copy: do not use it; take another"
 	}
+	return withFindings(path+" "+head, err)
+}
+
+// withFindings puts the first findings of a check below its verdict.
+func withFindings(head string, err error) error {
 	lines := details(err)
 	if more := len(lines) - maxDetails; more > 0 {
 		lines = append(lines[:maxDetails], fmt.Sprintf("and %d more", more))
 	}
-	return fmt.Errorf("%s %s\n  %s", path, head, strings.Join(lines, "\n  "))
+	return fmt.Errorf("%s\n  %s", head, strings.Join(lines, "\n  "))
 }
 
 // unseen reports whether a failure is of the looking, not of what was seen.

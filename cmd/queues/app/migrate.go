@@ -1,0 +1,48 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"queues/engine/postgres"
+)
+
+// migrateCommand makes or upgrades the schema.
+type migrateCommand struct {
+	Database  Database `embed:""`
+	ServeRole string   `env:"QUEUES_SERVE_ROLE" placeholder:"ROLE" help:"Role that the servers connect as: it may read and write the tables, but not change them."`
+	SendRole  string   `env:"QUEUES_SEND_ROLE" placeholder:"ROLE" help:"Role of applications: it may only call the function send."`
+}
+
+// Help is told below the usage.
+func (migrateCommand) Help() string {
+	return "Connect as the role that owns the schema. The other roles must exist. It is safe to run again, and while servers run."
+}
+
+func (c migrateCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if err := postgres.Migrate(ctx, c.Database.options(commandLog(stderr)), postgres.Roles{Serve: c.ServeRole, Send: c.SendRole}); err != nil {
+		return fmt.Errorf("%s: %w", c.Database, err)
+	}
+	_, err := fmt.Fprintf(stdout, "%s: up to date\n", c.Database)
+	return err
+}
+
+// renewCommand marks a database that was set back in time.
+type renewCommand struct {
+	Database Database `embed:""`
+}
+
+// Help is told below the usage.
+func (renewCommand) Help() string {
+	return "Run it after you restored the database, before the servers start. Then sequence numbers that were given out since the backup " +
+		"are not given out again, and receipt handles from that time touch no other message."
+}
+
+func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if err := postgres.Renew(ctx, c.Database.options(commandLog(stderr))); err != nil {
+		return fmt.Errorf("%s: %w", c.Database, err)
+	}
+	_, err := fmt.Fprintf(stdout, "%s: marked as restored\n", c.Database)
+	return err
+}

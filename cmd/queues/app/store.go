@@ -1,0 +1,148 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"queues/engine"
+	"queues/engine/postgres"
+	"queues/engine/sqlite"
+	"queues/gateway/admin"
+)
+
+// expiryGrace is how long nothing expires after a start that finds the stored
+// clock far behind: the clock may be what is wrong.
+const expiryGrace = 10 * time.Minute
+
+// databaseWait is how long a start waits for a database that is away: it may be
+// starting too, or failing over.
+const databaseWait = time.Minute
+
+// store is what the server needs of either store.
+type store interface {
+	engine.Store
+	Status() engine.StoreStatus
+	// Busy reports that a call with so many bytes of bodies would be refused now.
+	Busy(bytes int64) bool
+}
+
+// validateStore checks where the data is to be.
+func (c Config) validateStore() error {
+	if !c.Database.given() {
+		return errors.Join(
+			require(has(syncModes, c.Sync), "--sync: %q is not a mode: use full, normal or off", c.Sync),
+			require(!isDatabaseURL(c.Data), "--data: that is a database and no folder: name it with --store"),
+			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"))
+	}
+	return errors.Join(c.Database.validate("--store"),
+		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues move\" takes a folder there"),
+		require(c.Sync == "", "--sync: with --store the database says what an answer promises, by synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
+}
+
+// openStore opens the data, and returns where its commits are reported. From then on
+// the configuration has the store's clock.
+func (a *App) openStore(ctx context.Context) (*engine.Wakeups, error) {
+	if !a.config.Database.given() {
+		wakeups := engine.NewWakeups(a.config.Clock)
+		return wakeups, a.openFolder(wakeups.Report)
+	}
+	// The store needs the wakeups, and they need its clock, but only once a receive waits.
+	var later struct{ engine.Clock }
+	wakeups := engine.NewWakeups(&later)
+	s, err := a.openDatabase(ctx, wakeups)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", a.config.Database, err)
+	}
+	a.store, a.nodes = s, s.Nodes
+	a.config.Clock, later.Clock = s.Clock(), s.Clock()
+	return wakeups, nil
+}
+
+func (a *App) openFolder(report engine.ReportFunc) error {
+	c := &a.config
+	if c.Data == "" {
+		removeLeftovers(os.TempDir(), time.Now())
+		dir, err := os.MkdirTemp("", temporaryPrefix)
+		if err != nil {
+			return fmt.Errorf("no temporary folder can be made: give one with --data: %w", err)
+		}
+		a.temporary, c.Data = dir, dir
+	}
+	s, err := sqlite.Open(context.Background(), sqlite.Options{
+		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: a.onCommit(), Log: a.log, OnFatal: a.onFatal,
+		Sync: syncModes[c.Sync], ExpiryGrace: expiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
+	})
+	if err != nil {
+		return err
+	}
+	a.store = s
+	return nil
+}
+
+func (a *App) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*postgres.Store, error) {
+	o := a.config.Database.options(a.log)
+	o.Clock, o.NoListen, o.ExpiryGrace = a.config.Clock, a.config.NoListen, expiryGrace
+	o.Wakeups, o.Version = wakeups, Version()
+	o.Report, o.OnCommit, o.OnFatal = wakeups.Report, a.onCommit(), a.onFatal
+	o.CacheBytes = 2 * here().pages() // what SQLite would have
+	for begun, told := time.Now(), false; ; told = true {
+		s, err := postgres.Open(ctx, o)
+		if err == nil || engine.ErrorCode(err) != engine.Unavailable || time.Since(begun) > databaseWait {
+			return s, err
+		}
+		if !told {
+			a.log.LogAttrs(ctx, slog.LevelWarn, "waiting for the database", slog.String("store", a.place()),
+				slog.String("at_most", databaseWait.String()), slog.Any("error", err))
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
+}
+
+func (a *App) onFatal(err error) {
+	select {
+	case a.fatal <- err:
+	default:
+	}
+}
+
+// drain is called when the server begins to stop: nothing waits for messages, or
+// for a program that has locked the data, from here on.
+func (a *App) drain() {
+	if embedded, ok := a.store.(*sqlite.Store); ok {
+		embedded.Hurry()
+	}
+	a.engine.Drain()
+}
+
+// backup makes a copy of the store for the admin port.
+func (a *App) backup(ctx context.Context) (admin.Copy, error) {
+	embedded, ok := a.store.(*sqlite.Store)
+	if !ok {
+		return admin.Copy{}, errNoCopies
+	}
+	c, err := embedded.Backup(ctx)
+	if err != nil {
+		return admin.Copy{}, err
+	}
+	return admin.Copy{ReadCloser: c, Size: c.Size}, nil
+}
+
+// place is where the data is, for people.
+func (a *App) place() string {
+	if a.config.Database.given() {
+		return a.config.Database.String()
+	}
+	if path, err := filepath.Abs(a.config.Data); err == nil {
+		return path
+	}
+	return a.config.Data
+}

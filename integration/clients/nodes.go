@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"queues/integration/dealer"
+)
+
+// nodes serve one client: a server over a folder, or two over a database that take its
+// requests in turns.
+type nodes struct {
+	url     string
+	servers []*server
+	dealer  *dealer.Dealer
+}
+
+// startNodes starts them with their data below dir, or in a new schema. The keys file
+// is empty for none.
+func (p *program) startNodes(ctx context.Context, dir, keys string) (_ *nodes, err error) {
+	if p.store == "" {
+		s, err := startServer(ctx, p.server, keys, "--data="+filepath.Join(dir, "data"))
+		if err != nil {
+			return nil, err
+		}
+		return &nodes{url: s.url, servers: []*server{s}}, nil
+	}
+	n, schema := &nodes{}, "client_"+strings.ToLower(rand.Text())
+	var addresses []string
+	for range 2 {
+		s, err := startServer(ctx, p.server, keys, "--store="+p.store, "--store-schema="+schema)
+		if err != nil {
+			return nil, errors.Join(err, n.stop())
+		}
+		n.servers, addresses = append(n.servers, s), append(addresses, strings.TrimPrefix(s.url, "http://"))
+	}
+	if n.dealer, err = dealer.New(addresses...); err != nil {
+		return nil, errors.Join(err, n.stop())
+	}
+	n.url = n.dealer.URL()
+	return n, nil
+}
+
+func (n *nodes) stop() (err error) {
+	if n.dealer != nil {
+		err = n.dealer.Close()
+	}
+	for _, s := range n.servers {
+		err = errors.Join(err, s.stop())
+	}
+	return err
+}
+
+// log is the logs of the servers, one after the other.
+func (n *nodes) log() string {
+	var all strings.Builder
+	for _, s := range n.servers {
+		all.WriteString(s.log.String())
+	}
+	return all.String()
+}
+
+// tail is the end of each log.
+func (n *nodes) tail() (lines []string) {
+	for _, s := range n.servers {
+		lines = append(lines, lastLines(s.log.String(), 6)...)
+	}
+	return lines
+}

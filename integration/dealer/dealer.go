@@ -1,0 +1,117 @@
+// Package dealer is the hardest load balancer for nodes that share a store: it gives
+// each request to another node than the one before, even on one connection. It
+// changes no byte, so malformed requests and hang-ups reach the nodes as they are.
+package dealer
+
+import (
+	"context"
+	"io"
+	"net"
+	"regexp"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// spread is how long a node may take to show what another did to a queue's settings.
+// The dealer holds the answer to such a change for so long.
+const spread = time.Second
+
+var (
+	requestLine = regexp.MustCompile(`^(GET|POST) /`)
+	change      = regexp.MustCompile(`(Action=|AmazonSQS\.)(SetQueueAttributes|TagQueue|UntagQueue|AddPermission|RemovePermission|DeleteQueue)`)
+)
+
+// Dealer listens on loopback.
+type Dealer struct {
+	listener net.Listener
+	nodes    []string
+	stop     context.CancelFunc
+	running  sync.WaitGroup
+}
+
+// New deals requests out to the nodes at these addresses.
+func New(nodes ...string) (*Dealer, error) {
+	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	d := &Dealer{listener: l, nodes: nodes, stop: stop}
+	d.running.Go(func() {
+		for n := 0; ; n++ {
+			client, err := l.Accept()
+			if err != nil {
+				return
+			}
+			d.running.Go(func() { d.deal(ctx, &caller{conn: client}, n%len(nodes)) })
+		}
+	})
+	return d, nil
+}
+
+// URL is the endpoint for clients.
+func (d *Dealer) URL() string { return "http://" + d.listener.Addr().String() }
+
+// Close ends all connections.
+func (d *Dealer) Close() error {
+	defer d.running.Wait()
+	d.stop()
+	return d.listener.Close()
+}
+
+// caller is a client's connection, with what is known of its last request.
+type caller struct {
+	conn              net.Conn
+	answered, changes atomic.Bool
+}
+
+// Write passes a part of an answer on.
+func (c *caller) Write(p []byte) (int, error) {
+	if c.changes.Swap(false) {
+		time.Sleep(spread)
+	}
+	c.answered.Store(true)
+	return c.conn.Write(p)
+}
+
+// deal serves a caller until it hangs up. A failure ends the connection, which the
+// caller notices.
+func (d *Dealer) deal(ctx context.Context, c *caller, turn int) {
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
+	context.AfterFunc(ctx, func() { _ = c.conn.Close() })
+	nodes := make([]net.Conn, len(d.nodes))
+	for buffer := make([]byte, 64<<10); ; {
+		n, err := c.conn.Read(buffer)
+		if err != nil {
+			return
+		}
+		if requestLine.Match(buffer[:n]) && c.answered.Swap(false) {
+			turn = (turn + 1) % len(nodes)
+		}
+		if change.Match(buffer[:min(n, 4096)]) {
+			c.changes.Store(true)
+		}
+		if nodes[turn] == nil {
+			if nodes[turn], err = d.connect(ctx, c, turn); err != nil {
+				return
+			}
+		}
+		_, _ = nodes[turn].Write(buffer[:n]) // a node that stops reading may have answered
+	}
+}
+
+// connect opens a connection to a node, whose answers and whose end go to the caller.
+func (d *Dealer) connect(ctx context.Context, c *caller, turn int) (net.Conn, error) {
+	node, err := (&net.Dialer{}).DialContext(ctx, "tcp", d.nodes[turn])
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _ = node.Close() })
+	d.running.Go(func() {
+		_, _ = io.Copy(c, node)
+		_ = c.conn.(*net.TCPConn).CloseWrite()
+	})
+	return node, nil
+}
