@@ -29,12 +29,12 @@ var aboutFolders = []string{
 	"TestReports/Kind22",
 }
 
-// schemas has the names of all schemas of this run as its keys.
-var schemas sync.Map
+// usedSchemas has the names of all schemas of this run as its keys.
+var usedSchemas sync.Map
 
 func schemaOf(folder string) string {
 	name := fmt.Sprintf("test_%.8x", sha256.Sum256([]byte(folder)))
-	schemas.Store(name, nil)
+	usedSchemas.Store(name, nil)
 	return name
 }
 
@@ -93,7 +93,7 @@ func dropSchemas(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close(ctx)
-	for name := range schemas.Range {
+	for name := range usedSchemas.Range {
 		if _, err := conn.Exec(ctx, fmt.Sprintf("drop schema if exists %s cascade", name)); err != nil {
 			return err
 		}

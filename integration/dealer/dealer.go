@@ -10,17 +10,9 @@ import (
 	"regexp"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
-// spread is how long a node may take to show what another did to a queue's settings.
-// The dealer holds the answer to such a change for so long.
-const spread = time.Second
-
-var (
-	requestLine = regexp.MustCompile(`^(GET|POST) /`)
-	change      = regexp.MustCompile(`(Action=|AmazonSQS\.)(SetQueueAttributes|TagQueue|UntagQueue|AddPermission|RemovePermission|DeleteQueue)`)
-)
+var requestLine = regexp.MustCompile(`^(GET|POST) /`)
 
 // Dealer listens on loopback.
 type Dealer struct {
@@ -60,17 +52,14 @@ func (d *Dealer) Close() error {
 	return d.listener.Close()
 }
 
-// caller is a client's connection, with what is known of its last request.
+// caller is a client's connection, and whether its last request has an answer.
 type caller struct {
-	conn              net.Conn
-	answered, changes atomic.Bool
+	conn     net.Conn
+	answered atomic.Bool
 }
 
 // Write passes a part of an answer on.
 func (c *caller) Write(p []byte) (int, error) {
-	if c.changes.Swap(false) {
-		time.Sleep(spread)
-	}
 	c.answered.Store(true)
 	return c.conn.Write(p)
 }
@@ -89,9 +78,6 @@ func (d *Dealer) deal(ctx context.Context, c *caller, turn int) {
 		}
 		if requestLine.Match(buffer[:n]) && c.answered.Swap(false) {
 			turn = (turn + 1) % len(nodes)
-		}
-		if change.Match(buffer[:min(n, 4096)]) {
-			c.changes.Store(true)
 		}
 		if nodes[turn] == nil {
 			if nodes[turn], err = d.connect(ctx, c, turn); err != nil {

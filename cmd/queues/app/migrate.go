@@ -35,8 +35,8 @@ type renewCommand struct {
 
 // Help is told below the usage.
 func (renewCommand) Help() string {
-	return "Run it after you restored the database, before the servers start. Then sequence numbers that were given out since the backup " +
-		"are not given out again, and receipt handles from that time touch no other message."
+	return "Then no sequence number is given out twice, and receipt handles from the lost time touch no other message. Servers notice most " +
+		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It never does harm."
 }
 
 func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
