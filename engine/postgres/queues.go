@@ -19,7 +19,8 @@ const (
 	nextRevisionSQL = `select nextval('number'), ` + databaseNow
 	putQueueSQL     = `insert into queue (` + queueColumns + `, target) values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
 		on conflict (number) do update set revision = $2, settings = $10, tags = $11, modified = $13, target = $14`
-	lastDroppedSQL = `select (select deleted from dropped where name = $1 order by revision desc limit 1)`
+	// With "name = $1" the primary key could give the order too.
+	lastDroppedSQL = `select (select deleted from dropped where name between $1 and $1 order by name desc, revision desc limit 1)`
 )
 
 // lockCatalog adds to a batch what every change of a queue begins with: it takes the catalog's

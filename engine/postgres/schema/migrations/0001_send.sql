@@ -114,7 +114,7 @@ begin
 end $$;
 
 -- Finds the one queue that has a name or an ARN.
-create function send_queue(address text, account text, region text) returns queue language plpgsql stable as $$
+create function send_queue(address text, account text, region text) returns queue language plpgsql stable set enable_seqscan = off as $$
 #variable_conflict use_variable
 declare
   arn text[]; match queue; other queue;

@@ -1,0 +1,44 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"fmt"
+	"testing"
+)
+
+// A plan does not tell whether a condition positions and ends a scan or only tests each entry.
+// For comparisons of rows that depends on the version. These reads begin at the end of a long
+// run of equal keys.
+func TestPlansSeek(t *testing.T) {
+	t.Parallel()
+	const rows, key, most = 10_000, "00000000-0000-0000-0000-000000000001", 20
+	b := newBackstage(t)
+	ids := fmt.Sprintf(" from generate_series(1, %d) i, lateral (select 1 + i / %d k) k, lateral (select lpad(k::text, 32, '0')::uuid g) g", 2*rows, rows)
+	b.sql.do("insert into message select 1, i, 9, k, g, null, '', ''" + ids).do("insert into delivery select 1, i, k, 0, 0, 0, 0, 0, 2, false, g, g" + ids)
+	last := fmt.Sprintf("{%d}", rows-1)
+	inGroup, atTime := []any{"{1}", "{" + key + "}", last, "{0}", "{2}", "{0}"}, []any{"{1}", "{" + key + "}", "{1}", last, "{2}", "{0}"}
+	for sql, args := range map[string][]any{
+		readRunSQL: inGroup, readListSQL: inGroup, readDueSQL: atTime, readAgedSQL: atTime, viewMembersSQL: {1, 2, key, rows - 1},
+	} {
+		if got := b.pages(sql, args...); got > most {
+			t.Errorf("%d pages, want at most %d, for %s", got, most, sql)
+		}
+	}
+}
+
+// The function send runs under the application's settings, and EXPLAIN does not look into it.
+func TestPlanOfSend(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	b.create("q")
+	b.ok(b.Close())
+	sends := "select send('q', 'body') from generate_series(1, 10)" // after five the plan may be kept
+	b.sql.do("analyze queue").do(sends)
+	b.sql.do("insert into queue select -i, 0, id, slug, account, region, i, kind, false, settings, tags, 0, 0 from queue, generate_series(1, 1000) i")
+	const read = "pg_stat_xact_user_tables, generate_series(1, seq_tup_read + idx_tup_fetch) where relid = 'queue'::regclass"
+	before := b.sql.do("begin").count(read)
+	if got := b.sql.do(sends).count(read) - before; got != 10 {
+		t.Errorf("10 sends have read %d queues", got)
+	}
+}
