@@ -66,7 +66,7 @@ func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
 		return nil, err
 	}
 	a := &audit{byNumber: map[int64]*queue{}, byEpoch: map[int64]*queue{}, garbage: map[int64]bool{}, broken: map[string]int{}}
-	for _, step := range []func(){a.queues, a.states, a.alarms, a.messages, a.groups, a.memos, a.minutes} {
+	for _, step := range []func(){a.queues, a.states, a.alarms, a.messages, a.groups, a.memos, a.minutes, a.tasks} {
 		step()
 	}
 	if err := c.SendBatch(ctx, &a.batch).Close(); err != nil {

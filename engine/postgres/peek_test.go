@@ -1,0 +1,78 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// peekAll returns all pages of the messages in a state.
+func (b *backstage) peekAll(q *entry, state engine.State) (all []engine.Peeked) {
+	for p := (engine.PeekParams{Queue: q.ID, State: state, Limit: engine.MaxPeek, BodyBytes: 9}); ; {
+		page, err := b.Peek(b.t.Context(), p)
+		b.ok(err)
+		if all, p.After = append(all, page.Messages...), page.Next; p.After == 0 {
+			return all
+		}
+	}
+}
+
+func TestPeekShowsDamageAndWaitsForNoLock(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	b.fill(q, 1, nil)
+	b.sql.do(`update message set meta = 'x', origin = '\xff'`).do("select pg_advisory_lock($1)", b.lockKey(q.number))
+	if got := b.peekAll(q, engine.AnyState); len(got) != 1 || got[0].Body != "0" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// One transaction delays or expires only a part of a deep queue.
+func TestPeekIsAheadOfTheRows(t *testing.T) {
+	t.Parallel()
+	const n = 2500
+	b := newBackstage(t)
+	update := func(q *entry, change func(*engine.Queue)) {
+		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }})
+		b.ok(err)
+	}
+	q := b.create("q.fifo")
+	b.fill(q, n, nil)
+	update(q, func(q *engine.Queue) { q.Delay = time.Minute })
+	if got, rows := len(b.peekAll(q, engine.StateDelayed)), b.sql.count("delivery"); got != n || rows == n {
+		t.Errorf("%d are delayed, %d by their rows; want %d and fewer", got, rows, n)
+	}
+	b.time.Advance(q.Retention)
+	update(q, func(q *engine.Queue) { q.Retention *= 2 })
+	if got, rows := len(b.peekAll(q, engine.AnyState)), b.sql.count("message"); got != 0 || rows == 0 {
+		t.Errorf("%d messages of %d rows, want none of some", got, rows)
+	}
+}
+
+func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
+	t.Parallel()
+	const near, far = ampleRoom, 2 * ampleRoom
+	b := newBackstage(t)
+	q, other := b.create("q"), b.create("other")
+	others := func(limit int64) int64 {
+		n, err := b.accountBytes(t.Context(), q, limit)
+		b.ok(err)
+		return n
+	}
+	b.fill(q, 5, nil)
+	b.fill(other, 1, nil)
+	one := others(far)
+	b.fill(other, 1, nil)
+	if old, exact := others(far), others(near); one == 0 || old != one || exact != 2*one {
+		t.Errorf("got %d far from the limit and %d near it, want %d and twice that", old, exact, one)
+	}
+	b.fill(other, 1, nil)
+	b.time.Advance(time.Second)
+	if got := others(far); got != 3*one {
+		t.Errorf("got %d a second later, want %d", got, 3*one)
+	}
+}
