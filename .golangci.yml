@@ -96,16 +96,20 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
+        transfer:
+          files: ["${base-path}/engine/transfer/*.go", "!$test"]
+          list-mode: strict
+          allow: [queues/engine$, queues/engine/codec$]
         sqlite:
           files: ["${base-path}/engine/sqlite/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, github.com/google/uuid, github.com/mattn/go-sqlite3]
+          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, queues/engine/transfer$, github.com/google/uuid, github.com/mattn/go-sqlite3]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         postgres:
-          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/schema/*.go", "!$test"]
+          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/audit/*.go", "${base-path}/engine/postgres/schema/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/postgres/, github.com/google/uuid, github.com/jackc/pgx/v5]
+          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/postgres/, queues/engine/transfer$, github.com/google/uuid, github.com/jackc/pgx/v5]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         datafile:

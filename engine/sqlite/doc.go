@@ -49,7 +49,7 @@
 //
 // To open, copy and close a store:
 //
-//   - backup.go, open.go, check.go, fifo_check.go, fair_check.go, health.go
+//   - backup.go, export.go, open.go, check.go, fifo_check.go, fair_check.go, health.go
 //
 // The calls of the contract. What only a standard queue does for a call is beside it:
 //

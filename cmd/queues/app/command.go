@@ -37,6 +37,7 @@ type commands struct {
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
 	Migrate migrateCommand `cmd:"" help:"Make or upgrade the schema in PostgreSQL, and give roles their rights."`
+	Move    moveCommand    `cmd:"" help:"Take the queues and messages of a data folder into PostgreSQL."`
 	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database that was set back in time."`
 	Keys    keysCommand    `cmd:"" help:"Make, list, disable and remove access keys and tokens."`
 	Policy  policyCommand  `cmd:"" help:"Tell who may do what, and why."`
@@ -171,6 +172,8 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Restore, c.Restore.validate()
 	case "migrate":
 		return c.Migrate, c.Migrate.Database.validate("--store")
+	case "move":
+		return c.Move, c.Move.validate()
 	case "renew":
 		return c.Renew, c.Renew.Database.validate("--store")
 	case "keys":

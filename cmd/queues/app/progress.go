@@ -46,12 +46,17 @@ func isTerminal(w io.Writer) bool {
 
 // Write counts what was transferred.
 func (p *progress) Write(b []byte) (int, error) {
-	p.done += int64(len(b))
+	p.reach(p.done + int64(len(b)))
+	return len(b), nil
+}
+
+// reach notes how much was transferred in all.
+func (p *progress) reach(done int64) {
+	p.done = done
 	if now := time.Now(); !now.Before(p.next) {
 		p.next = now.Add(p.pace)
 		p.show(now)
 	}
-	return len(b), nil
 }
 
 // show writes where the transfer stands. Nothing can be done about a terminal

@@ -1,0 +1,151 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/postgres/audit"
+	"queues/engine/postgres/schema"
+	"queues/engine/transfer"
+)
+
+const (
+	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
+		exists (select from queue) or exists (select from record) or exists (select from arrival), nextval('number')`
+	// What deleted queues have left has numbers that the new ones may have too.
+	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
+		delete from minute; delete from dropped; delete from cleared`
+	importSecretSQL = `update meta set secret = $1 where one`
+	importNumberSQL = `select setval('number', $1)`
+)
+
+// Imported is how much an import has taken.
+type Imported struct{ Queues, Messages, Bytes int64 }
+
+// Import takes all that another store has into a schema, which it makes if need be. The
+// receipt handles of that store then hold here. It writes and checks everything in one
+// transaction. After any error but OutcomeUnknown the schema has none of it.
+//
+// It returns DataInUse if the schema has queues, records or living nodes. It calls progress
+// now and then.
+func Import(ctx context.Context, o Options, from transfer.Source, progress func(Imported)) (Imported, error) {
+	s, err := newStore(o)
+	if err != nil {
+		return Imported{}, err
+	}
+	c, err := s.dialer.dial(ctx)
+	if err != nil {
+		return Imported{}, openingError(err)
+	}
+	defer c.close()
+	if err := schema.Migrate(ctx, c.Conn, s.o.Schema, Roles{}); err != nil {
+		return Imported{}, openingError(err)
+	}
+	im := &importer{ctx: ctx, conn: c, from: from, store: from.Store(), progress: progress, rows: map[table][][]any{}}
+	for _, step := range []func() error{
+		im.refuseUsed, // the lock would stop nodes that serve
+		func() error { return im.exec("begin" + patient + "; lock table meta, node, queue") },
+		im.refuseUsed,
+		func() error { return im.exec(importClearSQL) },
+		func() error { return from.Queues(im.queue) },
+		func() error { return from.Sends(im.send) },
+		func() error { return from.Attempts(im.attempt) },
+		func() error { return from.Records(im.record) },
+		func() error { return from.DeletedNames(im.deletedName) },
+		im.commit,
+	} {
+		if err := step(); err != nil {
+			return Imported{}, err
+		}
+	}
+	return im.done, nil
+}
+
+// importer is one import. It holds a few megabytes of rows at a time.
+type importer struct {
+	ctx      context.Context
+	conn     *conn
+	from     transfer.Source
+	store    transfer.Store
+	progress func(Imported)
+	done     Imported
+	// number is the last one that either store has used.
+	number int64
+
+	// These wait for a flush, and have about so many bytes.
+	rows    map[table][][]any
+	batch   pgx.Batch
+	waiting int
+}
+
+func (im *importer) exec(sql string) error {
+	_, err := im.conn.Exec(im.ctx, sql)
+	return err
+}
+
+func (im *importer) refuseUsed() error {
+	var served, filled bool
+	switch err := im.conn.QueryRow(im.ctx, importTargetSQL).Scan(&served, &filled, &im.number); {
+	case err != nil:
+		return err
+	case filled:
+		return &engine.Error{Code: engine.DataInUse, Text: "the schema already has queues or other data; name a new schema, or drop this one"}
+	case served:
+		return &engine.Error{Code: engine.DataInUse, Text: "nodes are running on the schema; stop them first. One that was killed counts for some seconds more"}
+	}
+	im.number = max(im.number, im.store.LastNumber)
+	return nil
+}
+
+// table names a table and, with spaces between them, the columns that an import fills.
+type table struct{ name, columns string }
+
+// add takes a row with so many bytes in its long columns.
+func (im *importer) add(to table, bytes int, row ...any) error {
+	im.rows[to] = append(im.rows[to], row)
+	return im.grow(bytes)
+}
+
+func (im *importer) grow(bytes int) error {
+	const rowBytes, flushBytes = 400, 4 << 20
+	if im.waiting += rowBytes + bytes; im.waiting < flushBytes {
+		return nil
+	}
+	return im.flush()
+}
+
+func (im *importer) flush() error {
+	for to, rows := range im.rows {
+		if _, err := im.conn.CopyFrom(im.ctx, pgx.Identifier{to.name}, strings.Fields(to.columns), pgx.CopyFromRows(rows)); err != nil {
+			return err
+		}
+	}
+	if err := im.conn.SendBatch(im.ctx, &im.batch).Close(); err != nil {
+		return err
+	}
+	clear(im.rows)
+	im.batch, im.waiting = pgx.Batch{}, 0
+	im.progress(im.done)
+	return nil
+}
+
+func (im *importer) commit() error {
+	im.batch.Queue(importSecretSQL, im.store.Secret[:])
+	im.batch.Queue(importNumberSQL, im.number)
+	if err := im.flush(); err != nil {
+		return err
+	}
+	findings, err := audit.Run(im.ctx, im.conn.Conn)
+	if err != nil {
+		return err
+	}
+	if len(findings) > 0 {
+		return &engine.Error{Code: engine.Internal, Text: "the copy did not pass its check", Err: errors.Join(findings...)}
+	}
+	im.batch.Queue("commit")
+	return im.conn.commit(im.ctx, &im.batch)
+}

@@ -1,0 +1,55 @@
+//go:build postgres
+
+package integration
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine/postgres/pgtest"
+)
+
+// The folder of a killed server moves into PostgreSQL, and its clients go on with their handles.
+func TestMoveToPostgreSQL(t *testing.T) {
+	t.Parallel()
+	data, store, schema := t.TempDir(), pgtest.URL(t), "--store-schema="+pgtest.Schema(t)
+	serve := []string{"serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}
+	move := []string{"move", "--from", data, "--to", store, schema}
+	refused := func(want string) {
+		t.Helper()
+		path, _ := builtBinary()
+		if out, err := exec.CommandContext(t.Context(), path, move...).CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
+			t.Fatalf("queues move: %v, %q, want %q", err, out, want)
+		}
+	}
+	refused("there is no data")
+
+	p := startBinary(t, append(serve, "--data", data)...)
+	e := newEnv(t, p.server(), wireJSON)
+	url := e.createNamed(t, "q", attrs{"VisibilityTimeout": "3600"})
+	e.send(t, url, "held")
+	held := e.receiveOne(t, url)
+	e.send(t, url, "delayed", delayed(900))
+	before := e.attributes(t, url, "All")
+	refused("in use")
+	p.kill()
+	queues(t, move...)
+	refused("already has queues")
+	queues(t, "check", data)
+
+	node := startBinary(t, append(serve, "--store", store, schema)...)
+	e, url = newEnv(t, node.server(), wireJSON), strings.Replace(url, p.url, node.url, 1)
+	if d := cmp.Diff(before, e.attributes(t, url, "All")); d != "" {
+		t.Errorf("attributes (-before +after):\n%s", d)
+	}
+	e.changeVisibility(t, url, held, 0)
+	if got := e.receiveOne(t, url); *got.MessageId != *held.MessageId || got.Attributes["ApproximateReceiveCount"] != "2" {
+		t.Errorf("got %s with %v, want the second receive of %s", *got.MessageId, got.Attributes, *held.MessageId)
+	}
+	if err := node.stop(); err != nil {
+		t.Error(err)
+	}
+}
