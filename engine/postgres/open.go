@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -126,7 +127,8 @@ func alone(ctx context.Context, o Options, dial func(*dialer, context.Context) (
 		return openingError(err)
 	}
 	defer c.close()
-	return openingError(fn(s, c))
+	err = fn(s, c)
+	return openingError(cmp.Or(err, c.unconfirmed))
 }
 
 // openingError tells a database that is away from one that will not do.

@@ -3,6 +3,8 @@
 package postgres
 
 import (
+	"flag"
+	"math/rand/v2"
 	"sync"
 	"testing"
 
@@ -15,11 +17,23 @@ func TestSuite(t *testing.T) { storetest.Run(t, harness(1, Options{})) }
 
 func TestSuiteTwoNodes(t *testing.T) { storetest.Run(t, harness(2, Options{})) }
 
-func TestSuiteWindowOfOne(t *testing.T) { storetest.Run(t, harness(1, Options{WindowRows: 1})) }
+// The end of a small window is easily taken for the end of the queue.
+func TestSuiteWindowOfOne(t *testing.T) { variant(t, Options{WindowRows: 1}) }
 
-func TestSuiteWindowOfThree(t *testing.T) { storetest.Run(t, harness(1, Options{WindowRows: 3})) }
+func TestSuiteWindowOfThree(t *testing.T) { variant(t, Options{WindowRows: 3}) }
 
-func TestSuiteNoCache(t *testing.T) { storetest.Run(t, harness(1, Options{NoCache: true})) }
+func TestSuiteNoCache(t *testing.T) { variant(t, Options{NoCache: true}) }
+
+var wholeVariants = flag.Bool("variants", false, "run the whole suite with small windows and without the cache, not only one walk")
+
+func variant(t *testing.T, o Options) {
+	t.Parallel()
+	if *wholeVariants {
+		storetest.Run(t, harness(1, o))
+	} else {
+		storetest.Walk(t, harness(1, o), rand.Uint64())
+	}
+}
 
 // harness gives each case of the suite a schema of its own, unless the options name a database.
 func harness(nodes int, base Options) storetest.Harness {

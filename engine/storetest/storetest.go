@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
@@ -128,12 +129,13 @@ func Run(t *testing.T, h Harness) {
 }
 
 // Walk runs only the walk of one seed: random calls, whose answers it compares with a model's.
+// The flag that names a seed overrides it.
 func Walk(t *testing.T, h Harness, seed uint64) {
 	steps := *walkSteps
 	if testing.Short() {
 		steps /= 3
 	}
-	runWalk(t, h, seed, steps)
+	runWalk(t, h, cmp.Or(*walkSeed, seed), steps)
 }
 
 // runTest runs one test from the opening of its store to the check.
