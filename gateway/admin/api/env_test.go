@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -19,6 +20,8 @@ import (
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/policy"
+	"queues/engine/postgres"
+	"queues/engine/postgres/pgtest"
 	"queues/engine/storetest"
 	"queues/engine/survey"
 	"queues/engine/triage"
@@ -65,12 +68,29 @@ type setup struct {
 	api   func(*api.Options)
 }
 
+var overPostgres = flag.Bool("postgres", false, "run over the database in QUEUES_TEST_POSTGRES")
+
+// usualStore is in memory, unless the command line asks for PostgreSQL.
+func usualStore(t testing.TB, clock engine.Clock, w *engine.Wakeups) engine.Store {
+	if !*overPostgres {
+		return storetest.NewModel(clock, w.Report)
+	}
+	store, err := postgres.Open(t.Context(), postgres.Options{
+		URL: pgtest.URL(t), Schema: pgtest.Schema(t), Clock: clock, Report: w.Report, Wakeups: w, NoListen: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { store.Close() })
+	return store
+}
+
 func newEnv(t testing.TB) *env { return setup{}.start(t) }
 
 func (s setup) start(t testing.TB) *env {
 	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}}
 	log, wakeups := slog.New(slog.NewTextHandler(e.log, nil)), engine.NewWakeups(e.clock)
-	if e.store = storetest.NewModel(e.clock, wakeups.Report); s.store != nil {
+	if e.store = usualStore(t, e.clock, wakeups); s.store != nil {
 		e.store = s.store(e.store, e.clock, wakeups)
 	}
 	port := admin.Options{Log: log, Health: e.store.Health, Endpoint: func(string) string { return "http://localhost:9324" }}

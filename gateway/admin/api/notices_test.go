@@ -49,6 +49,9 @@ func (e *env) letDie(name string, n int) {
 
 // stored returns the setup with the real store.
 func (s setup) stored(t testing.TB) setup {
+	if *overPostgres {
+		return s
+	}
 	s.store = func(_ engine.Store, clock engine.Clock, w *engine.Wakeups) engine.Store {
 		store, err := sqlite.Open(t.Context(), sqlite.Options{
 			Dir: t.TempDir(), Clock: clock, Report: w.Report, Log: slog.New(slog.DiscardHandler), Sync: sqlite.Off,
