@@ -50,6 +50,7 @@ func (s *Store) note(err error) {
 				_ = s.Health(ctx) // it notes what it finds
 			})
 		}
+	case errors.Is(err, errAgain): // another writer was first; the database is well
 	case sqlState(err) == stateDiskFull:
 		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
 			s.log.Error("the database's disk is full", slog.Any("error", err))
