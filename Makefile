@@ -58,7 +58,7 @@ race: ## run all tests in full under the race detector
 lint: ## check formatting, module files and the rules in .golangci.yml
 	@test -z "$$(gofmt -l .)" || { gofmt -d .; exit 1; }
 	$(GO) mod tidy -diff
-	$(GO) vet ./...
+	$(GO) vet -tags postgres ./...
 	$(LINT) run --allow-serial-runners
 
 fmt: ## format the code
@@ -94,6 +94,13 @@ metrics-test: ## test metrics, alert rules and dashboard with promtool (unpacks 
 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)
+
+.PHONY: postgres-test postgres-all
+postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
+	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
+
+postgres-all: build ## the same in full, and real clients, pgbouncer and the cluster example too; needs root and Debian's packages
+	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test full $(ARGS)
 
 .PHONY: console console-check console-test console-demo
 console: ## serve the console's sources over a running server, and reload when they change (ADMIN=http://127.0.0.1:9325)

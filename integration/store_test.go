@@ -26,7 +26,9 @@ var storeURL = flag.String("store", "", "run over the PostgreSQL database at thi
 var aboutFolders = []string{
 	"TestBackup", "TestHandlesFromBeforeARestore", "TestNeighbourFillsDisk", "TestUpgradeOnFullDisk", "TestReadinessOfAHungStore",
 	"TestSecondServerOnTheSameDataIsRefused", "TestTooMuchWaitsForTheDisk", "TestClockJumps", "TestWrongClockDeletesNothing",
-	"TestReports/Kind22",
+	"TestReports/Kind22/(B185|B187|B188|B191)",
+	// These would only run once more, and take long.
+	"TestSmallContainer", "TestFewDescriptors", "TestLogThatHangs", "TestStormChecker", "TestStormJudges", "Fuzz",
 }
 
 // usedSchemas has the names of all schemas of this run as its keys.
