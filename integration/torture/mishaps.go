@@ -15,7 +15,7 @@ import (
 )
 
 // longOutage outlasts the store's timeouts.
-const longOutage = 15 * time.Second
+const longOutage = 18 * time.Second
 
 // mishap is one kind of fault in a cluster.
 type mishap struct {
