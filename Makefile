@@ -52,8 +52,8 @@ test: ## run all tests, the long ones in a short form (PKG=./engine/... for some
 test-long: ## run all tests in full
 	$(TEST) -shuffle=on -timeout=20m $(PKG)
 
-race: ## run all tests in full under the race detector
-	GORACE=halt_on_error=1 $(TEST) -race -shuffle=on -count=1 -timeout=30m $(PKG)
+race: ## run all tests in full under the race detector (ARGS=-short)
+	GORACE="halt_on_error=1 atexit_sleep_ms=0" $(TEST) -race -shuffle=on -count=1 -timeout=30m $(PKG) $(ARGS)
 
 lint: ## check formatting, module files and the rules in .golangci.yml
 	@test -z "$$(gofmt -l .)" || { gofmt -d .; exit 1; }

@@ -1,10 +1,12 @@
 // Command noskips is go test for CI: it takes the same arguments and prints the
 // same summary, and a skipped test fails unless .ci/skips has it with a reason.
 // CI has everything that tests need, so a test that it skips is one that nobody
-// runs. It works in the root of the repository.
+// runs. It works in the root of the repository. If NOSKIPS_EVENTS names a file, that
+// gets the output of go test -json.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +26,7 @@ func main() {
 }
 
 // run runs go test with these arguments.
-func run(ctx context.Context, args []string, out, errOut io.Writer) error {
+func run(ctx context.Context, args []string, out, errOut io.Writer) (err error) {
 	text, err := os.ReadFile(skipsFile)
 	if err != nil {
 		return err
@@ -33,6 +35,11 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) error {
 	if err != nil {
 		return err
 	}
+	kept, err := os.Create(cmp.Or(os.Getenv("NOSKIPS_EVENTS"), os.DevNull))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, kept.Close()) }()
 	test := exec.CommandContext(ctx, "go", append([]string{"test", "-json"}, args...)...)
 	test.Stderr = errOut
 	events, err := test.StdoutPipe()
@@ -42,7 +49,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) error {
 	if err := test.Start(); err != nil {
 		return err
 	}
-	err = summarize(events, allowed, out)
+	err = summarize(io.TeeReader(events, kept), allowed, out)
 	if err != nil {
 		_, _ = io.Copy(io.Discard, events) // or go test could not end
 	}
