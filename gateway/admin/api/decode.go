@@ -73,6 +73,10 @@ func (s *scanner) value(depth int) error {
 			if err != nil {
 				return err
 			}
+			// The decoder takes "EXCEPT" for "except". Deeper keys may be tags, whose case counts.
+			if name, ok := key.(string); ok && depth == 0 {
+				key = strings.ToLower(strings.ToUpper(name))
+			}
 			if seen[key] {
 				return errors.New("a field is given twice")
 			}

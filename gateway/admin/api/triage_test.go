@@ -100,6 +100,32 @@ func TestATaskLeavesTheExceptions(t *testing.T) {
 	})
 }
 
+func TestExceptionsAreNeverDroppedAndGrantNothing(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("q")
+	id := fmt.Sprint(e.send("q", "spared", "other")[0].Sequence)
+	const path, export = "/api/queues/q/delete", "/api/queues/q/messages.jsonl?except="
+	editor, except := e.as("sqs:*", "queue:Edit"), `"except":["`+id+`"]`
+	for _, wrong := range []string{
+		except + `,"except":[]`, except + `,"EXCEPT":[]`, `"except":[null]`, `"except":["-1"]`, `"except":["1,2"]`, `"except":["18446744073709551616"]`,
+	} {
+		editor.do("POST", path, `{"all":true,"confirm":"q",`+wrong+`}`).fails(400, "invalid")
+	}
+	editor.do("POST", path+"?except="+id, `{"all":true,"confirm":"q"}`).fails(400, "invalid")
+	editor.do("POST", path, `{"all":true,`+except+`}`).fails(400, "not_confirmed")
+	editor.do("POST", path, `{"ids":["`+id+`"],`+except+`}`).status(200).has("count", 0)
+	editor.do("POST", path, `{"find":"other","dry_run":true,`+except+`}`).fails(403, "forbidden")
+	editor.do("GET", export+id, nil).fails(403, "forbidden")
+	e.get("/api/queues/q").has("waiting", 2)
+
+	most := export + id + strings.Repeat("&except=0", engine.MaxPeek-1)
+	e.do("GET", most+"&except=0", nil).fails(400, "invalid")
+	if file := e.get(most).Body.String(); strings.Contains(file, "spared") || !strings.Contains(file, "other") {
+		t.Errorf("exported %q, want only the other", file)
+	}
+}
+
 func TestWrongResendsChangeNothing(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
