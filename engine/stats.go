@@ -169,5 +169,5 @@ func (e *Engine) AwaitChange(ctx context.Context, since Revision) error {
 // InFlightLimit returns the most messages that one queue may have in flight.
 func (e *Engine) InFlightLimit() int64 { return e.options.InFlightLimit }
 
-// MaxQueueBytes returns the most bytes that sends may fill a queue with; zero for no limit.
-func (e *Engine) MaxQueueBytes() int64 { return e.options.MaxBytes.Queue }
+// MaxBytes returns the most bytes that sends may fill a queue and an account with.
+func (e *Engine) MaxBytes() ByteLimits { return e.options.MaxBytes }

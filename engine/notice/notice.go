@@ -52,9 +52,12 @@ type Queue struct {
 	InFlightLimit int64
 	// Bytes is the size of the messages, and MaxBytes its limit; zero for none.
 	Bytes, MaxBytes int64
-	// Oldest is when the oldest message was sent, zero for none.
-	Oldest    time.Time
-	Retention time.Duration
+	// Account is what the account's queues hold together. It is zero for all but the
+	// largest queue of each region, so that one cause makes one notice.
+	Account Usage
+	// Oldest is when the oldest message was sent, zero for none. It may be delayed.
+	Oldest           time.Time
+	Retention, Delay time.Duration
 	// LastReceive is when a message was last received, zero for never.
 	LastReceive time.Time
 	// Minute is what happened in the last minute, and DeadHour how many messages
@@ -67,6 +70,9 @@ type Queue struct {
 	OneReceiver bool
 	// DeadHandled is how many of them an operator has resent or removed since.
 	DeadHandled int64
+	// ReturnedBeforeResend is how many came back in the last minute in which the queue
+	// failed, if resent dead letters can explain its better figures since; else zero.
+	ReturnedBeforeResend int64
 	// WaitingBefore is how many messages were waiting at times a minute apart. The last
 	// is a minute ago.
 	WaitingBefore []int64
@@ -76,6 +82,17 @@ type Queue struct {
 
 // Activity counts what happened to messages.
 type Activity struct{ Sent, Received, Deleted, Returned, Dead int64 }
+
+// Fails reports whether enough was received to tell, and most of it came back.
+func (a Activity) Fails() bool { return a.Received >= Few && a.Returned > a.Deleted }
+
+// Usage is what counts towards a limit of bytes. MaxBytes is zero for no limit.
+type Usage struct{ Messages, Bytes, MaxBytes int64 }
+
+// full holds from 90 % of the limit on, or when a message of average size no longer fits.
+func (u Usage) full() bool {
+	return u.MaxBytes > 0 && u.Messages > 0 && u.MaxBytes-u.Bytes < max(u.MaxBytes/10, u.Bytes/u.Messages)
+}
 
 // Group is a message group of a FIFO queue whose first message fails.
 type Group struct {
@@ -93,12 +110,14 @@ type Group struct {
 
 // From when on something is worth a notice.
 const (
-	fewReceives = 10 // and fewer dead letters
-	soon        = time.Hour
-	recent      = 24 * time.Hour
-	growing     = 10 // minutes
-	fewTries    = 2
+	soon     = time.Hour
+	recent   = 24 * time.Hour
+	growing  = 10 // minutes
+	fewTries = 2
 )
+
+// Few is the least number of receives or dead letters that is worth a notice.
+const Few = 10
 
 // Long is how long messages wait before that is worth a notice.
 const Long = 5 * time.Minute
@@ -111,7 +130,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 	if q.Blocked != nil {
 		blocked = q.Blocked.Since.Add(Long)
 	}
-	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked} {
+	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked} {
 		if t.After(now) && t.Before(next) {
 			next = t
 		}
@@ -163,15 +182,20 @@ func OfHoldup(kind, who, remedy string) *Notice {
 		" has held it for over a minute: " + who + ". " + remedy + "."}
 }
 
-// full warns from 90 % of the limit on, or when a message of average size no longer fits.
-// Dead letters are never refused.
+// full spares a dead-letter queue its own limit: dead letters are never refused. But they
+// take room from the account.
 func full(q Queue) *Notice {
-	messages := q.Waiting + q.InFlight + q.Delayed
-	if q.MaxBytes == 0 || messages == 0 || q.HasDeadLetters || q.MaxBytes-q.Bytes >= max(q.MaxBytes/10, q.Bytes/messages) {
-		return nil
+	own := Usage{Messages: q.Waiting + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
+	switch all := q.Account; {
+	case all.full():
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The account is %d %% full, and this queue holds %d %% of that: sends that do not fit get OverLimit, in all its queues. "+
+				"Make room, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
+	case own.full() && !q.HasDeadLetters:
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
 	}
-	return &Notice{Code: Full, Text: fmt.Sprintf(
-		"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
+	return nil
 }
 
 func expiring(q Queue, now time.Time) *Notice {
@@ -186,8 +210,13 @@ func expiring(q Queue, now time.Time) *Notice {
 		"Messages are lost from %s on: the oldest has been here for %s.", clock(ends), Age(now.Sub(q.Oldest)))}
 }
 
+// fails also holds while the deletes of resent dead letters outnumber failures that go on.
+func fails(q Queue) bool {
+	return q.Minute.Fails() || q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(Few, q.ReturnedBeforeResend/2)
+}
+
 func failing(q Queue, _ time.Time) *Notice {
-	if q.Minute.Received < fewReceives || q.Minute.Returned <= q.Minute.Deleted {
+	if !fails(q) {
 		return nil
 	}
 	ended := q.Minute.Returned + q.Minute.Deleted
@@ -199,7 +228,7 @@ func failing(q Queue, _ time.Time) *Notice {
 }
 
 func deadLetters(q Queue, _ time.Time) *Notice {
-	if q.DeadHour-q.DeadHandled < fewReceives {
+	if q.DeadHour-q.DeadHandled < Few {
 		return nil
 	}
 	text := Number(q.DeadHour) + " messages became dead letters in the last hour"
@@ -211,7 +240,7 @@ func deadLetters(q Queue, _ time.Time) *Notice {
 
 func nobodyReceives(q Queue, now time.Time) *Notice {
 	idle := now.Sub(q.LastReceive)
-	if q.Waiting == 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < Long {
+	if q.Waiting == 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < q.Delay+Long {
 		return nil
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
@@ -249,7 +278,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.WaitingBefore)
-	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < Long || n <= growing {
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing {
 		return nil
 	}
 	before := q.WaitingBefore[n-growing-1:]

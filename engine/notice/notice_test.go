@@ -77,6 +77,7 @@ func TestJudge(t *testing.T) {
 			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
 		},
 		"a message that has just come":   {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
+		"a delay that has just ended":    {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = Long, ago(Long), ago(time.Hour) }, "", ""},
 		"nobody has ever received":       {func(q *Queue) { q.Oldest, q.LastReceive = ago(time.Hour), time.Time{} }, "", ""},
 		"nobody received since two days": {func(q *Queue) { q.Oldest, q.LastReceive = ago(time.Hour), ago(48*time.Hour) }, "", ""},
 		"nobody receives on hold": {
@@ -148,6 +149,12 @@ func TestPace(t *testing.T) {
 		"idle":     {func(q *Queue) { q.Minute = Activity{} }, Pace{State: Idle}},
 		"behind":   {func(q *Queue) { q.Waiting, q.WaitingBefore = 790, []int64{0, 665, 690, 715, 740, 765} }, Pace{State: Behind, Growth: 25}},
 		"emptying": {func(q *Queue) { q.Waiting, q.WaitingBefore = 900, []int64{1400, 1300} }, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
+		"fails":    {func(q *Queue) { q.Minute.Returned = 100 }, Pace{State: Fails}},
+		"empties because messages die": {
+			func(q *Queue) { q.Waiting, q.WaitingBefore, q.Minute.Returned = 900, []int64{1400}, 100 }, Pace{State: Fails},
+		},
+		"fails and grows":             {func(q *Queue) { q.Waiting, q.Minute.Returned = 500, 100 }, Pace{State: Behind, Growth: 100}},
+		"a trickle that nobody takes": {func(q *Queue) { q.Waiting, q.Minute = 3, Activity{Sent: 1} }, Pace{State: Behind, Growth: 1}},
 		"a new queue with much": {
 			func(q *Queue) { q.Waiting, q.WaitingBefore = 900, nil }, Pace{State: KeepsUp},
 		},
@@ -169,6 +176,11 @@ func TestWords(t *testing.T) {
 	for n, want := range map[int64]string{0: "0", 999: "999", 2641: "2,641", 120_000: "120,000", 1_001: "1,001", 1_240_000: "1.24 M", 12_000_000: "12 M", -5000: "-5,000"} {
 		if got := Number(n); got != want {
 			t.Errorf("%d is written %q, want %q", n, got, want)
+		}
+	}
+	for seconds, want := range map[int]string{0: "0 s", 601: "601 s", 5400: "90 min", 86_400: "1 day", 90_000: "25 h", 345_600: "4 days"} {
+		if got := Period(time.Duration(seconds) * time.Second); got != want {
+			t.Errorf("a setting of %d s is written %q, want %q", seconds, got, want)
 		}
 	}
 	for d, want := range map[time.Duration]string{

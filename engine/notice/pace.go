@@ -12,6 +12,7 @@ type State string
 const (
 	KeepsUp  State = "keeps_up"
 	Behind   State = "behind"
+	Fails    State = "fails"
 	Emptying State = "emptying"
 	OnHold   State = "on_hold"
 	Idle     State = "idle"
@@ -49,16 +50,26 @@ func PaceOf(q Queue) Pace {
 	case q.Minute == Activity{}:
 		return Pace{State: Idle}
 	}
-	minutes := int64(min(paceMinutes, len(q.WaitingBefore)))
-	if minutes == 0 || q.Waiting <= q.Minute.Deleted { // less than a minute's work
-		return Pace{State: KeepsUp}
-	}
-	growth := (q.Waiting - q.WaitingBefore[int64(len(q.WaitingBefore))-minutes]) / minutes
-	switch {
+	switch growth := growthOf(q); {
 	case growth > 0:
 		return Pace{State: Behind, Growth: growth}
+	case fails(q): // few wait because they are in flight or die, not because they get done
+		return Pace{State: Fails}
 	case growth < 0:
 		return Pace{State: Emptying, EmptyIn: time.Duration(q.Waiting) * time.Minute / time.Duration(-growth)}
 	}
 	return Pace{State: KeepsUp}
+}
+
+// growthOf returns how many more messages wait each minute.
+func growthOf(q Queue) int64 {
+	minutes := min(paceMinutes, len(q.WaitingBefore))
+	if minutes == 0 || q.Waiting <= q.Minute.Deleted { // less than a minute's work
+		return 0
+	}
+	more := q.Waiting - q.WaitingBefore[len(q.WaitingBefore)-minutes]
+	if more > 0 && q.Minute.Deleted == 0 && q.Waiting > q.Minute.Sent { // a trickle piles up too
+		return max(1, more/int64(minutes))
+	}
+	return more / int64(minutes)
 }

@@ -42,6 +42,22 @@ func Age(d time.Duration) string {
 	return "" // not reached: the last unit takes every span
 }
 
+// Period writes a setting in the largest unit that tells it exactly: 4 days, 90 s.
+func Period(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d == 0 || d%time.Minute != 0:
+		return Number(int64(d/time.Second)) + " s"
+	case d%time.Hour != 0:
+		return Number(int64(d/time.Minute)) + " min"
+	case d%day != 0:
+		return Number(int64(d/time.Hour)) + " h"
+	case d == day:
+		return "1 day"
+	}
+	return Number(int64(d/day)) + " days"
+}
+
 // clock writes a time for a text.
 func clock(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 

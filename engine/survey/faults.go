@@ -55,5 +55,5 @@ func (v *View) Explain(q *Queue, fault FaultCode) (about, text string) {
 		return name, fmt.Sprintf("%s gets its own dead letters back by way of %s, so a message that fails is never set aside.", name, target)
 	}
 	return target, fmt.Sprintf("%s keeps messages for %s, no longer than %s does. A dead letter keeps its age, so it can expire right after it arrives.",
-		target, notice.Age(v.Target(q).Queue.Retention), name)
+		target, notice.Period(v.Target(q).Queue.Retention), name)
 }

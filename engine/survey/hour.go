@@ -87,19 +87,6 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 	return h[i].start()
 }
 
-// triage is what became of the dead letters that a queue got in the last hour.
-type triage struct{ handled, left int64 }
-
-// triage assumes that an operator resends or removes the newest dead letters first.
-func (h hour) triage() (t triage) {
-	for i := range h {
-		t.left += int64(h[i].of[Arrived])
-		n := min(t.left, int64(h[i].of[removed]))
-		t.handled, t.left = t.handled+n, t.left-n
-	}
-	return t
-}
-
 // Series fills into with a figure of consecutive minutes. The last is the running one.
 func (q *Queue) Series(f Figure, now time.Time, into []int64) {
 	quiet := [figures]int64{Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]

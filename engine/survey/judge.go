@@ -21,9 +21,9 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 	f := notice.Queue{
 		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, HasDeadLetters: len(q.Sources) > 0,
 		Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
-		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, LastReceive: q.LastReceive,
+		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.Queue.Delay, LastReceive: q.LastReceive,
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
-		Bytes: q.Bytes, MaxBytes: s.engine.MaxQueueBytes(),
+		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 	}
 	q.ArrivedHour = 0
 	for i := range q.hour {
@@ -34,8 +34,8 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		f.DeadHour += int64(m.of[Died])
 		q.ArrivedHour += int64(m.of[Arrived])
 	}
-	// Other queues may share the dead-letter queue. Any that are left there may be this one's.
-	f.DeadHandled = min(q.triage.handled, max(0, f.DeadHour-q.triage.left))
+	q.DeadHour = f.DeadHour
+	f.DeadHandled, f.ReturnedBeforeResend = q.deadHandled(now), q.returnedBeforeResend(now)
 	if !q.mayBeBlocked(now) {
 		q.probed.blocked = nil
 	}
@@ -46,7 +46,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 			f.LastReceive = asked
 		}
 	}
-	q.DeadHour, q.Notice, q.Pace = f.DeadHour, notice.Judge(f, now), notice.PaceOf(f)
+	q.Notice, q.Pace = notice.Judge(f, now), notice.PaceOf(f)
 	q.dateNotice(f.InFlightLimit)
 	switch q.due = notice.NextChange(f, now); {
 	case q.Minute != notice.Activity{}:
@@ -76,10 +76,11 @@ func (q *Queue) dateNotice(inFlightLimit int64) {
 // probed is what a closer look found that a queue's figures cannot tell.
 type probed struct {
 	at time.Time
-	// version is the queue's at that time.
+	// version is [Queue.probeVersion] at that time.
 	version     uint64
 	blocked     *notice.Group
 	oneReceiver bool
+	stillThere  time.Time
 }
 
 // A probe costs as much as judging a thousand queues. A look makes one for each
@@ -97,8 +98,16 @@ func (q *Queue) hasDeadLetterNotice() bool {
 	return q.Notice != nil && q.Notice.Code == notice.DeadLetters
 }
 
+// probeVersion changes when a probe may find something else.
+func (q *Queue) probeVersion() uint64 {
+	if q.mayBeHandled() {
+		return max(q.Version, q.triage.version)
+	}
+	return q.Version
+}
+
 func (q *Queue) needsProbe(now time.Time) bool {
-	return q.probed.version != q.Version && (q.mayBeBlocked(now) || q.hasDeadLetterNotice())
+	return q.probed.version != q.probeVersion() && (q.mayBeBlocked(now) || q.mayBeHandled() || q.hasDeadLetterNotice())
 }
 
 // probe looks closer at the queues that have waited longest for it.
@@ -107,27 +116,34 @@ func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, re
 	for _, q := range suspects[:min(len(suspects), int(min(max(rested/probeEvery, leastProbes), maxProbes)))] {
 		// The witness does not know the receivers of other nodes.
 		known := s.engine.Nodes() == 1
-		q.probed = probed{at: now, oneReceiver: known && q.hasDeadLetterNotice() && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
+		q.probed = probed{at: now, oneReceiver: known && q.DeadHour >= notice.Few && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
 		var err error
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
 		}
+		if err == nil && q.mayBeHandled() {
+			q.probed.stillThere, err = s.stillThere(ctx, q)
+		}
 		switch {
 		case err == nil:
-			q.probed.version = q.Version
+			q.probed.version = q.probeVersion()
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
-			s.log.Warn("cannot look for blocked groups", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
+			s.log.Warn("cannot look at the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
 		}
 		s.judge(q, now)
 	}
 	return nil
 }
 
+func (s *Survey) open(ctx context.Context, name engine.QueueName) (engine.Grant, error) {
+	return s.engine.Open(ctx, engine.Principal{Identity: access.Reader{}}, engine.ActionInspect, name)
+}
+
 // blockedGroup returns the group that has waited longest, of those with the oldest heads.
 func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*notice.Group, error) {
-	grant, err := s.engine.Open(ctx, engine.Principal{Identity: access.Reader{}}, engine.ActionInspect, q.Name)
+	grant, err := s.open(ctx, q.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -7,12 +7,14 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
 	"time"
 
 	"queues/engine"
+	"queues/engine/notice"
 )
 
 // Step is how often time alone may change a queue's figures.
@@ -79,10 +81,13 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	if v.merge(res) {
 		v.rewire()
 	}
+	if limit := s.engine.MaxBytes().Account; limit > 0 {
+		v.weighAccounts(limit)
+	}
 	var suspects []*Queue
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
-		if !q.due.After(v.Now) || q.DeadHour > 0 && v.targetChanged(q) {
+		if !q.due.After(v.Now) || q.DeadHour+q.Minute.Returned > 0 && v.targetChanged(q) {
 			q = v.own(i)
 			q.triage = v.triageOf(q)
 			if s.judge(q, v.Now); q.needsProbe(v.Now) {
@@ -97,18 +102,6 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 		return nil, err
 	}
 	return &v, nil
-}
-
-func (v *View) targetChanged(q *Queue) bool {
-	target := v.Target(q)
-	return target != nil && target.Version == v.Version
-}
-
-func (v *View) triageOf(q *Queue) triage {
-	if target := v.Target(q); target != nil {
-		return target.hour.trim(v.Now).triage()
-	}
-	return triage{}
 }
 
 // merge takes the store's news into a copy of the list. It reports whether queues or
@@ -172,6 +165,29 @@ func (v *View) rewire() {
 		if names := sources[q.Queue.Name]; !slices.Equal(names, q.Sources) {
 			q = v.own(i)
 			q.Sources, q.due = names, time.Time{}
+		}
+	}
+}
+
+// weighAccounts tells the largest queue of each namespace how full its account is.
+func (v *View) weighAccounts(limit int64) {
+	accounts, largest := map[string]notice.Usage{}, map[*Queue]bool{}
+	for space := range v.Namespaces() {
+		queues, sum := v.In(space), accounts[space.Account]
+		for _, q := range queues {
+			sum = notice.Usage{Messages: sum.Messages + q.Messages(), Bytes: sum.Bytes + q.Bytes, MaxBytes: limit}
+		}
+		accounts[space.Account] = sum
+		largest[slices.MaxFunc(queues, func(a, b *Queue) int { return cmp.Compare(a.Bytes, b.Bytes) })] = true
+	}
+	for i, q := range v.Queues {
+		var usage notice.Usage
+		if largest[q] {
+			usage = accounts[q.Queue.Name.Account]
+		}
+		if usage != q.account {
+			q = v.own(i)
+			q.account, q.due = usage, time.Time{}
 		}
 	}
 }

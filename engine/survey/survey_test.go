@@ -38,7 +38,7 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	clock := storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC))
 	wakeups := engine.NewWakeups(clock)
 	store := storetest.NewModel(clock, wakeups.Report)
-	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups})
+	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, MaxBytes: engine.ByteLimits{Account: 1000}})
 	look := func(s *survey.Survey) *survey.View {
 		v, err := s.Look(ctx)
 		if err != nil {

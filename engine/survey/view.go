@@ -42,14 +42,27 @@ type Queue struct {
 	// Version is that of the first view with the queue's latest commit.
 	Version uint64
 
-	hour   hour
-	probed probed
+	hour    hour
+	probed  probed
+	account notice.Usage
 	// triage is that of its dead-letter queue.
 	triage triage
 	// due is when it must be judged again, and owner the version of the view that made
 	// this copy.
 	due   time.Time
 	owner uint64
+}
+
+// WaitsSince returns when the oldest message was sent or, in a queue with a delay, when
+// that ended. It is zero if none waits or is in flight. A message's own delay is not known.
+func (q *Queue) WaitsSince(now time.Time) time.Time {
+	if q.Counts.Visible+q.Counts.InFlight == 0 || q.Counts.Oldest.IsZero() {
+		return time.Time{}
+	}
+	if ended := q.Counts.Oldest.Add(q.Queue.Delay); !ended.After(now) {
+		return ended
+	}
+	return q.Counts.Oldest
 }
 
 // FirstExpires returns when the oldest message expires; zero for none.

@@ -85,8 +85,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.queue }} is full, or nearly."
-          description: "Sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes."
+          summary: "{{ $labels.queue }} or its account is full, or nearly."
+          description: "Sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes or --max-account-bytes."
 
       - alert: QueueMessagesExpiring
         expr: queues_notice{code="expiring"}

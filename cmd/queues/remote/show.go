@@ -138,7 +138,7 @@ func (s *session) printQueue(q *queue) {
 	s.out.gap()
 	s.out.facts(
 		cells("URL", q.URL),
-		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", seconds(q.Settings.Visibility), seconds(q.Settings.Retention), seconds(q.Settings.Delay))),
+		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
 		cells("Dead letters to", target),
 		cells("Dead letters from", strings.Join(q.Sources, ", ")),
 		cells("First expires", s.clock(q.FirstExpires)),

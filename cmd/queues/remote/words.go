@@ -25,6 +25,8 @@ func messages(n int64) string { return count(n, "message", "messages") }
 
 func seconds(n int64) string { return notice.Age(time.Duration(n) * time.Second) }
 
+func period(seconds int64) string { return notice.Period(time.Duration(seconds) * time.Second) }
+
 // words write times for the user.
 type words struct {
 	zone *time.Location

@@ -26,7 +26,7 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {
-		add(from != to, field, "%s %s instead of %s.", text, notice.Age(to), notice.Age(from))
+		add(from != to, field, "%s %s instead of %s.", text, notice.Period(to), notice.Period(from))
 	}
 	span("retention", "Messages are kept for", was.Retention, is.Retention)
 	if age := now.Sub(holds.Oldest); is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {

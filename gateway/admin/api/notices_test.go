@@ -166,6 +166,79 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 	}
 }
 
+func TestOnlyNewDeadLettersCountAsHandled(t *testing.T) {
+	t.Parallel()
+	for order, want := range map[string]any{"oldest": "dead_letters", "newest": nil} {
+		e := newEnv(t)
+		e.create("dlq")
+		e.create("q", redrive("dlq", 1))
+		for _, rest := range []time.Duration{2 * time.Hour, 2 * time.Minute} {
+			e.letDie("q", 12)
+			e.elapse(rest)
+		}
+		e.get("/api/queues/q").has("notice.code", "dead_letters")
+		for range 12 {
+			id := e.get("/api/queues/dlq/messages?order=" + order).at("messages.0.id")
+			e.do("POST", "/api/queues/dlq/delete", `{"ids":["`+id+`"]}`).status(200)
+		}
+		e.get("/api/queues/q").has("notice.code", want)
+	}
+}
+
+func TestAResendDoesNotHideThatMessagesFail(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 100))
+	e.sendMany("dlq", 90)
+	e.sendMany("q", 12)
+	// In each half minute the same 12 fail, and n others get done.
+	work := func(n int, arrive func()) answer {
+		e.receive("q", 12)
+		arrive()
+		e.consume("q", n)
+		e.elapse(30 * time.Second)
+		return e.get("/api/queues/q")
+	}
+	for range 4 {
+		work(0, func() {}).has("notice.code", "failing")
+	}
+	work(90, func() { e.do("POST", "/api/queues/dlq/resend", `{"all":true,"to":"q"}`).status(200) }).has("deleted", 90, "notice.code", "failing")
+	for range 5 {
+		work(0, func() {}).has("notice.code", "failing")
+	}
+	work(200, func() { e.sendMany("q", 200) }).has("notice", nil) // no resend explains so many
+}
+
+func TestAFullAccountShowsOnItsLargestQueue(t *testing.T) {
+	t.Parallel()
+	e := setup{engine: engine.Options{MaxBytes: engine.ByteLimits{Account: 100_000}}}.start(t)
+	e.create("large")
+	e.create("small")
+	bodies := slices.Repeat([]string{strings.Repeat("m", 10_100)}, 6)
+	e.send("large", bodies...)
+	e.get("/api/queues").has("summary.need_you", 0)
+	e.send("small", bodies[:3]...)
+	e.get("/api/queues").has("summary.need_you", 1, "queues.0.name", "large", "queues.0.notice.code", "full", "queues.0.notice.text",
+		"The account is 91 % full, and this queue holds 66 % of that: sends that do not fit get OverLimit, in all its queues. Make room, or raise --max-account-bytes.")
+	e.consume("small", 1)
+	e.get("/api/queues").has("summary.need_you", 0)
+}
+
+func TestADelayIsNotWaiting(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("delayed")
+	e.create("plain")
+	e.do("PATCH", "/api/queues/delayed", `{"settings":{"delay":900}}`).status(200)
+	e.send("delayed", "m")
+	e.elapse(10 * time.Minute)
+	e.send("plain", "m")
+	e.get("/api/queues/delayed").has("delayed", 1, "oldest", nil, "first_expires", "2026-03-08T03:00:00.000Z")
+	e.elapse(6 * time.Minute)
+	e.get("/api/queues?order=oldest").has("queues.*.name", "[plain delayed]", "queues.1.oldest", "2026-03-04T03:15:00.000Z")
+}
+
 func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 	t.Parallel()
 	var trouble error

@@ -215,6 +215,7 @@ paths:
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
         `Accept: text/csv` gives CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
         If the export fails, the connection is cut: the file is whole only if the transfer ends without an error. Needs queue:Peek.
+        `ids` and `except` take up to 1,000 ids each, as far as the URL and the headers fit in 16 KiB.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -511,7 +512,7 @@ components:
       additionalProperties: false
       required: [state, text]
       properties:
-        state: {type: string, enum: [keeps_up, behind, emptying, on_hold, idle]}
+        state: {type: string, enum: [keeps_up, behind, fails, emptying, on_hold, idle]}
         text: {type: string}
         growth: {type: integer, description: Messages a minute.}
         empty_in: {type: integer}
@@ -541,7 +542,7 @@ components:
         waiting: {type: integer}
         delayed: {type: integer}
         in_flight: {type: integer}
-        oldest: {type: string, format: date-time}
+        oldest: {type: string, format: date-time, description: "When the oldest message was sent, plus the queue's delay. Absent if none waits or is in flight."}
         sent: {type: integer}
         received: {type: integer}
         deleted: {type: integer}
@@ -939,7 +940,7 @@ components:
       additionalProperties: false
       properties: &delete
         ids: {type: array, items: {$ref: '#/components/schemas/Sequence'}}
-        except: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: Ids that stay although they match.}
+        except: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: "Up to 1,000 ids that stay although they match."}
         find: {type: string}
         state: {$ref: '#/components/schemas/State'}
         from: {type: array, items: {type: string}}

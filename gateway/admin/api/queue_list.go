@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"queues/engine"
 	"queues/engine/notice"
@@ -59,10 +60,10 @@ func (s *scene) summary() Summary {
 }
 
 // orderKeys returns what a queue is sorted by before its name.
-func orderKeys(q *survey.Queue, order string) (first, second int64) {
+func orderKeys(q *survey.Queue, order string, now time.Time) (first, second int64) {
 	oldest := int64(math.MaxInt64)
-	if !q.Counts.Oldest.IsZero() {
-		oldest = q.Counts.Oldest.UnixMilli()
+	if since := q.WaitsSince(now); !since.IsZero() {
+		oldest = since.UnixMilli()
 	}
 	switch order {
 	case "worst":
@@ -93,7 +94,7 @@ func (r *request) queuesPage() (page, error) {
 		p, tab := empty, slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
 			if shownBy(q)[tab] {
-				first, second := orderKeys(q, order)
+				first, second := orderKeys(q, order, s.view.Now)
 				p.offer(q, first, second)
 			}
 		}

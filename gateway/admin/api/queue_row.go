@@ -62,7 +62,7 @@ var kindNames = [...]string{engine.Standard: "standard", engine.FIFO: "fifo"}
 func (s *scene) row(q *survey.Queue) Queue {
 	return Queue{
 		Name: q.Queue.Name.Name, Kind: kindNames[q.Queue.Kind], OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
-		Waiting: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.Counts.Oldest),
+		Waiting: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Deleted: q.Minute.Deleted, Returned: q.Minute.Returned, Died: q.Minute.Dead,
 		DiedHour: q.DeadHour, History: History{Waiting: s.series(q, survey.Waiting)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),
 		Pace: Pace{q.Pace.State, q.Pace.String(), q.Pace.Growth, int64(q.Pace.EmptyIn / time.Second)},

@@ -41,7 +41,7 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	before := e.get("/api/queues/q").Body.String()
 	dry := e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, true)).status(200).has(
 		"effects.*.field", "[retention visibility_timeout receive_wait max_message_bytes dead_letter_queue on_hold tags]", "effects.0.warning", true,
-		"effects.0.text", "Messages are kept for 1 min instead of 4 d. Older ones are deleted at once, and the oldest has been here for 1 h.")
+		"effects.0.text", "Messages are kept for 1 min instead of 4 days. Older ones are deleted at once, and the oldest has been here for 1 h.")
 	if got := e.get("/api/queues/q").Body.String(); got != before || e.log.String() != "" {
 		t.Errorf("a dry run left traces: %s\n%s", got, e.log)
 	}
