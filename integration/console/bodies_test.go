@@ -38,6 +38,27 @@ func TestBodyOfOneMiB(t *testing.T) {
 	}
 }
 
+func TestBodiesInXMLAndBase64(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	p := open(t, s.console, "/")
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	for _, b := range []struct{ name, body, want string }{
+		{
+			"xml", `<?xml version="1.0"?><label id="7"><to><city>Malmö</city><note><![CDATA[Ring <twice>]]></note>` +
+				`<way>` + strings.Repeat("Up the stairs, then left. ", 5) + `</way></to><fragile/></label>`,
+			` <label id="7"><to>.*XML, \d+ bytes.*<to> <city>Malmö</city> <note><!\[CDATA\[Ring <twice>]]></note> `,
+		},
+		{"text", encode(`{"task":"resize","args":[17]}`), `JSON in base64.*"task": "resize".*It is shown decoded`},
+		{"file", encode("\x89PNG\r\n\x1a\n" + strings.Repeat("\x00\xfeIHDR", 20)), `89 50 4e 47.*PNG image, 128 bytes`},
+	} {
+		s.send("jobs", b.body)
+		p.visit(s.pathOf("jobs", "newest"))
+		p.see(b.want)
+		p.report(b.name, `() => [...document.querySelectorAll('pre')].filter(e => e.scrollWidth > e.clientWidth).map(() => 'the body scrolls sideways')`)
+	}
+}
+
 // Whatever a sender can write is text on every view that shows it.
 func TestBodyThatIsAScript(t *testing.T) {
 	const attack = `</textarea><script>window.hit=1</script><img/src=//evil.test/x onerror=window.hit=1>`

@@ -19,13 +19,28 @@ import (
 // aws runs the AWS CLI against the server.
 func (c client) aws(args ...string) {
 	c.t.Helper()
-	cmd := exec.CommandContext(c.t.Context(), "aws", append([]string{"--endpoint-url", c.Endpoint, "sqs"}, args...)...)
+	c.command("aws", append([]string{"--endpoint-url", c.Endpoint, "sqs"}, args...)...)
+}
+
+// command runs a program without the machine's AWS settings.
+func (c client) command(name string, args ...string) {
+	c.t.Helper()
+	cmd := exec.CommandContext(c.t.Context(), name, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") })
 	cmd.Env = append(cmd.Env, "AWS_ACCESS_KEY_ID=laptop", "AWS_SECRET_ACCESS_KEY=any", "AWS_DEFAULT_REGION=us-east-1",
 		"AWS_CONFIG_FILE="+os.DevNull, "no_proxy=127.0.0.1")
 	if out, err := cmd.CombinedOutput(); err != nil {
-		c.t.Fatalf("aws %q: %v: %s", args, err, out)
+		c.t.Fatalf("%s %q: %v: %s", name, args, err, out)
 	}
+}
+
+func TestFirstLinesWorkAsTheyStand(t *testing.T) {
+	s := start(t, t.TempDir())
+	p := open(t, s.console, "/")
+	p.see("create-queue")
+	s.command("sh", "-ec", eval[string](p, `() => document.querySelector('pre').innerText`))
+	p.click("link", "jobs")
+	p.see("All 1", "resize image 17")
 }
 
 func TestSentByCLIShowsWithinASecond(t *testing.T) {

@@ -43,7 +43,7 @@ func TestShop(t *testing.T) {
 		})
 	}
 	repair("FailingConsumer", func(p *page, c client) {
-		p.see(`Messages fail: \d+ of the last \d+ receives ended by timeout`)
+		p.see(`(fails|a min) \d+ \d+ 405 Messages fail: \d+ of the last \d+ receives ended by timeout`)
 		p.click("link", "Triage 412")
 		p.see("405 share provider stripe-eu")
 		p.click("checkbox", "stripe-eu 405")
@@ -51,7 +51,8 @@ func TestShop(t *testing.T) {
 		p.fill("textbox", "New value", "stripe-eu-2")
 		p.see("405 bodies change")
 		p.click("button", "Try one first")
-		p.see("It works")
+		p.see("Other messages failed in payments.*It works")
+		p.seeNo("still fails")
 		p.click("button", "Resend the other 404")
 		p.see(`\d+ of 404 moved`)
 		c.awaitCount("payments-dlq", 7)

@@ -43,7 +43,7 @@ export function hexLines(bytes: Bytes): Line[] {
   for (let at = 0; at < bytes.length; at += 16) {
     const row = [...bytes.subarray(at, at + 16)]
     lines.push([
-      { text: at.toString(16).padStart(8, '0'), tone: 'soft' },
+      { text: at.toString(16).padStart(5, '0'), tone: 'soft' },
       { text: `  ${hex(row.slice(0, 8))}  ${hex(row.slice(8))}  ` },
       { text: String.fromCharCode(...row).replace(/[^ -~]/g, '.'), tone: 'soft' },
     ])

@@ -42,7 +42,7 @@ test('XML is indented, and its entities stay', () => {
 test('base64 is decoded when it is text, else shown as hex with its type', () => {
   deepEqual(shown(Buffer.from('["é"]').toString('base64')), ['[', '  "é"', ']'])
   equal(pretty('iVBORw0KGgo=').note, 'PNG image, 8 bytes, sent as base64.')
-  match(shown('iVBORw0KGgo=')[0]!, /^00000000 {2}89 50 4e 47 0d 0a 1a 0a +\.PNG\.{4}$/)
+  match(shown('iVBORw0KGgo=')[0]!, /^00000 {2}89 50 4e 47 0d 0a 1a 0a +\.PNG\.{4}$/)
 })
 
 test('everything else stays as it is', () => {

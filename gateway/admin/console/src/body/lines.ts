@@ -11,6 +11,9 @@ const MAX_INDENT = 40
 
 export const indent = (depth: number): Span => ({ text: '  '.repeat(Math.min(depth, MAX_INDENT)) })
 
+/** How far the rest of a wrapped line is indented: as its start, but it keeps room on a phone. */
+export const hangOf = (line: Line) => /^ {0,12}/.exec(line[0]?.text ?? '')![0].length
+
 export const plainLines = (text: string): Line[] => text.split('\n').map(line => [{ text: line }])
 
 export const textOf = (lines: Line[]) => lines.map(line => line.map(span => span.text).join('')).join('\n')

@@ -4,15 +4,27 @@ import { indent, plainLines, type Line } from './lines'
 
 const TOKEN = /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<(?!!--|!\[)(?:"[^"]*"|'[^']*'|[^"'<>])+>|[^<]+/gy
 
-const isText = (token = '<') => !token.startsWith('<')
+const CDATA = '<![CDATA['
+
+const isText = (token = '<') => !token.startsWith('<') || token.startsWith(CDATA)
 const isStart = (token = '') => /^<[^/!?]/.test(token) && !token.endsWith('/>')
 const isEnd = (token = '') => token.startsWith('</')
 const nameOf = (tag: string) => /[^\s<>/]+/.exec(tag)?.[0]
 
 function spans(token: string): Line {
+  if (token.startsWith(CDATA)) {
+    return [
+      { text: CDATA, tone: 'soft' },
+      { text: token.slice(CDATA.length, -3) },
+      { text: ']]>', tone: 'soft' },
+    ]
+  }
   if (isText(token)) return [{ text: token }]
   return token.split(/("[^"]*")/).map((text, i) => ({ text, tone: i % 2 ? undefined : 'soft' }))
 }
+
+/** For lists, where the declaration would make all rows look the same. */
+export const withoutProlog = (start: string) => start.replace(/^<\?xml[^>]*>\s*(?=<)/, '')
 
 /** Indents XML. Returns nothing unless the tags are balanced. */
 export function xmlLines(body: string): Line[] | undefined {

@@ -3,6 +3,7 @@ import { api, type Schema } from '../api/client'
 import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
 import { MAX_RECEIVES, SETTINGS, type Queue } from '../pages/queue/queue'
+import { Amount } from '../parts/Amount'
 import { Check, Field, Input, TYPING_MS } from '../parts/controls'
 import { Sentence } from '../parts/figures'
 import { QueuePicker } from '../parts/QueuePicker'
@@ -62,27 +63,18 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
       closeDialog()
       return `Changed the settings of ${name}.`
     })
-  const number = (key: keyof Values) => (
-    <Input
-      type="number"
-      class="grow"
-      required
-      min={0}
-      value={Number.isNaN(values[key]) ? '' : Number(values[key])}
-      set={text => set({ [key]: parseFloat(text) })}
-    />
-  )
 
   return (
     <Dialog title={`Settings of ${name}`} class="high" onSubmit={save}>
       <div class="columns">
-        {SETTINGS.map(({ key, label, aws, unit, show }) => (
-          <Field label={`${label}, in ${unit}`} hint={aws}>
-            <span class="line">
-              {number(key)}
-              <span class="soft reading">{show(values[key] || 0)}</span>
-            </span>
-          </Field>
+        {SETTINGS.map(({ key, label, aws, units }) => (
+          <Amount
+            label={label}
+            hint={aws}
+            units={units}
+            initial={values[key] ?? 0}
+            set={value => set({ [key]: value })}
+          />
         ))}
       </div>
       <div class="columns">
@@ -97,8 +89,15 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         {values.dead_letter_queue && (
           <Field label="After how many receives" hint="maxReceiveCount">
             <span class="line">
-              {number('max_receives')}
-              <span class="reading" />
+              <Input
+                type="number"
+                class="grow"
+                required
+                min={1}
+                value={Number.isNaN(values.max_receives) ? '' : values.max_receives}
+                set={text => set({ max_receives: parseFloat(text) })}
+              />
+              <span class="unit" />
             </span>
           </Field>
         )}

@@ -58,7 +58,13 @@ function Forms({ name, body }: { name: string; body: string }) {
         <Switch value={form} options={FORMS} set={setForm} />
         <Copy label="Copy the body" text={() => body} />
       </div>
-      <Code key={form} label="Body" lines={lines} wrap={form === 'As sent' || (form === 'Pretty' && !file)} />
+      <Code
+        key={form}
+        label="Body"
+        lines={lines}
+        wrap
+        hex={form === 'Hex' || (form === 'Pretty' && !!file)}
+      />
       {form === 'Pretty' && best.note && (
         <p class="soft above-1">
           {best.note}{' '}

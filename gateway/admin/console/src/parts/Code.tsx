@@ -1,12 +1,20 @@
 import { useMemo, useState } from 'preact/hooks'
-import { rowsOf, type Line } from '../body/lines'
+import { hangOf, rowsOf, type Line } from '../body/lines'
 
 const LINE_REM = 1.25
 const DRAWN = 200
 const STEP = 50
 
+interface Props {
+  lines: Line[]
+  label: string
+  wrap?: boolean
+  /** The lines begin with their offset, and need no number. */
+  hex?: boolean
+}
+
 /** Numbered lines. Of many lines only those around the visible ones are drawn, and they do not wrap. */
-export function Code({ lines, label, wrap }: { lines: Line[]; label: string; wrap?: boolean }) {
+export function Code({ lines, label, wrap, hex }: Props) {
   const rows = useMemo(() => rowsOf(lines), [lines])
   const [top, setTop] = useState(0)
   const first = Math.max(0, Math.min(top, rows.length - DRAWN))
@@ -21,7 +29,7 @@ export function Code({ lines, label, wrap }: { lines: Line[]; label: string; wra
 
   return (
     <pre
-      class={`code above-1 ${wrap && rows.length <= DRAWN ? 'wrapped' : ''}`}
+      class={`code above-1 ${hex ? 'hex' : wrap && rows.length <= DRAWN ? 'wrapped' : ''}`}
       tabIndex={0}
       role="group"
       aria-label={label}
@@ -34,7 +42,7 @@ export function Code({ lines, label, wrap }: { lines: Line[]; label: string; wra
         }}
       >
         {drawn.map(({ number, spans }, i) => (
-          <span key={first + i} data-line={number ?? ''}>
+          <span key={first + i} data-line={number ?? ''} style={{ '--hang': hangOf(spans) }}>
             {spans.map(({ text, tone }) => (tone ? <span class={tone}>{text}</span> : text))}
           </span>
         ))}

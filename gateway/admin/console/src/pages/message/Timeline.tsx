@@ -75,7 +75,9 @@ export function Timeline({ message }: { message: Message }) {
   }
   return (
     <section>
-      <h2 title="Who received it is from this node's memory.">What happened</h2>
+      <h2 class="beside-tabs" title="Who received it is from this node's memory.">
+        What happened
+      </h2>
       <ol class="timeline above-2">
         {message.events.filter(event => !isFuture(event)).map(item)}
         <li class="now">

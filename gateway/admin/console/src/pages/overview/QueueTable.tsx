@@ -10,7 +10,14 @@ import { AWS, causeOf } from '../queue/queue'
 
 type Queue = Schema['Queue']
 
-const PACE_TONES = { keeps_up: 'soft', idle: 'soft', behind: 'warn', emptying: '', on_hold: '' }
+const PACE_TONES = {
+  keeps_up: 'soft',
+  idle: 'soft',
+  behind: 'warn',
+  fails: 'warn',
+  emptying: '',
+  on_hold: '',
+}
 
 export const QueueTable = ({ queues, ...props }: { queues: Queue[]; source: unknown; caption: string }) => (
   <Rows

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo } from 'preact/hooks'
 import { arrange, fieldsOf, rank, shared, type Fields } from '../../body/fields'
+import { withoutProlog } from '../../body/xml'
 import { Pager } from '../../parts/Pager'
 import { Rows } from '../../parts/Rows'
 import { Searching } from '../../parts/states'
@@ -110,7 +111,7 @@ function Brief({ row, fields, order, same }: { row: Row; fields: Fields; order: 
         {count(row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
       </>
     )
-  if (!fields.size) return <bdi>{row.start.trim().slice(0, MAX_TEXT)}</bdi>
+  if (!fields.size) return <bdi>{withoutProlog(row.start.trim()).slice(0, MAX_TEXT)}</bdi>
   return (
     <>
       {arrange(fields, order, same)

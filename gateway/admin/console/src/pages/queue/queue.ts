@@ -3,6 +3,7 @@
 import type { Schema } from '../../api/client'
 import { queuePath } from '../../state/route'
 import { DAY, figure, period, size } from '../../text/format'
+import { SIZE_UNITS, TIME_UNITS } from '../../text/units'
 
 export type Queue = Schema['QueueDetail']
 
@@ -28,23 +29,23 @@ export const SETTINGS = [
     key: 'visibility_timeout',
     label: 'Hidden after a receive',
     aws: 'VisibilityTimeout',
-    unit: 'seconds',
+    units: TIME_UNITS.slice(0, 3),
     show: period,
   },
-  { key: 'retention', label: 'Kept for', aws: 'MessageRetentionPeriod', unit: 'seconds', show: period },
-  { key: 'delay', label: 'Delay', aws: 'DelaySeconds', unit: 'seconds', show: periodOrNone },
+  { key: 'retention', label: 'Kept for', aws: 'MessageRetentionPeriod', units: TIME_UNITS, show: period },
+  { key: 'delay', label: 'Delay', aws: 'DelaySeconds', units: TIME_UNITS.slice(0, 2), show: periodOrNone },
   {
     key: 'receive_wait',
     label: 'Wait of a receive',
     aws: 'ReceiveMessageWaitTimeSeconds',
-    unit: 'seconds',
+    units: TIME_UNITS.slice(0, 1),
     show: periodOrNone,
   },
   {
     key: 'max_message_bytes',
     label: 'Largest message',
     aws: 'MaximumMessageSize',
-    unit: 'bytes',
+    units: SIZE_UNITS,
     show: size,
   },
 ] as const

@@ -8,15 +8,15 @@ interface Props {
   /** Each goes to where it came from. */
   back: boolean
   tried: boolean
-  /** The one that was tried was deleted by a receiver. */
-  works: boolean
+  /** The queue whose receiver deleted the one that was tried. */
+  worksIn?: string
 }
 
 /** The first sentence of a notice, without its lead. */
 const figuresOf = (notice: string) => /: (.*?\.)( |$)/.exec(notice)?.[1] ?? notice
 
 /** What a resend would do. */
-export const DryRun = ({ plan, back, tried, works }: Props) => (
+export const DryRun = ({ plan, back, tried, worksIn }: Props) => (
   <div class="explanation above-4">
     <h3>{tried ? 'The others are still here.' : 'Nothing is sent yet.'} This would happen:</h3>
     <ul>
@@ -36,17 +36,18 @@ export const DryRun = ({ plan, back, tried, works }: Props) => (
       )}
       <LeftOut plan={plan} />
       {plan.targets.map(({ queue, notice }) => {
-        const fails = notice?.code === 'failing'
+        if (!notice) return null
+        const fails = notice.code === 'failing'
+        const worked = queue === worksIn
+        const lead = worked ? `Other messages failed in ${queue}:` : `${queue} still fails:`
         return (
-          notice && (
-            <Point warning>
-              {queue} {fails ? 'still fails:' : 'needs you.'}{' '}
-              <Sentence text={fails ? figuresOf(notice.text) : notice.text} />
-              {fails &&
-                !works &&
-                ` Unless ${plan.changed ? 'the change helps' : 'the cause is gone'}, they will be back here.`}
-            </Point>
-          )
+          <Point warning>
+            {fails ? lead : `${queue} needs you.`}{' '}
+            <Sentence text={fails ? figuresOf(notice.text) : notice.text} />
+            {fails &&
+              !worked &&
+              ` Unless ${plan.changed ? 'the change helps' : 'the cause is gone'}, they will be back here.`}
+          </Point>
         )
       })}
     </ul>

@@ -141,7 +141,7 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
       </Field>
       {hasTarget && <Searching search={dryRun} found={dryRun.data?.matched} />}
       {plan && (plan.matched > 0 || !trial.task) && (
-        <DryRun plan={plan} back={!to} tried={!!trial.task} works={works} />
+        <DryRun plan={plan} back={!to} tried={!!trial.task} worksIn={works ? trial.task?.to : undefined} />
       )}
       <ul aria-live="polite">{trial.task && <Trial task={trial.task} />}</ul>
       <Failure error={error ?? trial.error} />

@@ -33,6 +33,12 @@ function byTarget(queues: Wire[]): [string, Wire[]][] {
   return [...groups].sort((a, b) => isLast(a) - isLast(b))
 }
 
+const LETTERS_A_LINE = 28
+
+/** The curves need rows of one height, so each row of a group has room for its longest name. */
+const linesOf = (group: Wire[]) =>
+  Math.ceil(Math.max(...group.map(queue => queue.name.length)) / LETTERS_A_LINE)
+
 export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) => (
   <Rows
     class="wires"
@@ -44,7 +50,7 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
   >
     {rows =>
       byTarget(rows).map(([target, group]) => (
-        <tbody key={target}>
+        <tbody key={target} style={{ '--lines': linesOf(group) }}>
           {group.map((queue, i) => (
             <tr key={queue.name}>
               <td class="not-phone">
@@ -54,8 +60,8 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
                 </div>
               </td>
               <td>
-                <a class="node row-link" href={href(queuePath(queue.name))} title={queue.name}>
-                  <span class="cut grow">{queue.name}</span>{' '}
+                <a class="node row-link" href={href(queuePath(queue.name))}>
+                  <span class="label grow">{queue.name}</span>{' '}
                   {queue.notice && <Icon name="warning" tone="warn" label="needs you" />}
                   <span class={queue.notice ? 'warn' : 'soft'}>{figure(queue.waiting)}</span>
                 </a>
@@ -82,7 +88,7 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
 )
 
 const Names = ({ names, rate }: { names: string[]; rate: number }) => (
-  <span class={`cut ${names.length ? '' : 'soft'}`} title={names.join(', ')}>
+  <span class={`label ${names.length ? '' : 'soft'}`} title={names.join(', ')}>
     {some(names) || (rate ? 'somebody' : 'nobody')}
   </span>
 )
@@ -114,7 +120,7 @@ function Receivers({ queue }: { queue: Wire }) {
   return (
     <div class="line warn">
       <Rail tone="warn" />
-      <span class="cut">
+      <span class="label">
         {on_hold ? (
           'on hold'
         ) : (
@@ -140,7 +146,7 @@ function Target({ target, group }: { target: Schema['Target']; group: Wire[] }) 
     .sort((a, b) => a.died - b.died)
   return (
     <>
-      <td class="failures" rowSpan={rows} style={{ '--rows': rows }}>
+      <td class="failures" rowSpan={rows}>
         <svg
           viewBox={`0 0 2 ${rows}`}
           preserveAspectRatio="none"
@@ -156,9 +162,8 @@ function Target({ target, group }: { target: Schema['Target']; group: Wire[] }) 
         <a
           class={`node ${target.missing ? 'missing' : died ? 'hot' : ''}`}
           href={href(queuePath(target.queue))}
-          title={target.queue}
         >
-          <span class="cut">{target.queue}</span>{' '}
+          <span class="label">{target.queue}</span>{' '}
           <span class={died ? 'dead' : 'soft'}>{target.missing ? 'missing' : figure(target.count)}</span>
         </a>
       </td>

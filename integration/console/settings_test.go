@@ -1,0 +1,47 @@
+//go:build browser
+
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/go-rod/rod/lib/input"
+
+	"queues/integration/console/world"
+	"queues/integration/request"
+)
+
+func TestSettingsHaveUnits(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	p := open(t, s.console, "/?settings=jobs")
+	p.fill("spinbutton", "Kept for", "")
+	p.press(input.Digit1, input.Period, input.Digit5)
+	p.see("kept for 36 h instead of 4 days")
+	p.press(input.Tab, input.ArrowUp)
+	p.see("kept for 90 min instead of 4 days")
+	p.picture("typed")
+	p.click("button", "Save 1 change")
+	p.see("Changed the settings")
+	const name = "MessageRetentionPeriod"
+	if got := s.call("GetQueueAttributes", "jobs", request.Args{"AttributeNames": []string{name}}).Attributes[name]; got != "5400" {
+		t.Errorf("the retention is %s s, want 5400", got)
+	}
+}
+
+// Names that a tool has made differ at their end.
+func TestWiringCutsNoName(t *testing.T) {
+	s := start(t, t.TempDir())
+	long := "production-checkout-OrderFulfilmentStack-PaymentEventsQueue" + strings.Repeat("4F", 8)
+	s.bury(long, "m")
+	s.create("jobs", "RedrivePolicy", world.Redrive(long+"-dlq", 1))
+	p := open(t, s.console, "/wiring")
+	p.see("as this node saw it", "keeps messages for 4 days.*Keep for 14 days")
+	for name, width := range map[string]int{"wide": 1440, "narrow": 320} {
+		p.resize(width, 900, 1)
+		p.report(name, clipped)
+		p.report(name, `() => [...document.querySelectorAll('.wires td :is(a, span)')]
+			.filter(e => e.innerText && (e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 2)).map(e => 'cut: ' + e.innerText)`)
+	}
+}
