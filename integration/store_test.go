@@ -49,7 +49,7 @@ func databaseArgs(folder string) []string {
 // run in a bubble, where a connection that listens would stop time.
 func overStore(t *testing.T, c app.Config) app.Config {
 	t.Helper()
-	if *storeURL == "" {
+	if *storeURL == "" || c.Database.Store != "" {
 		return c
 	}
 	c.Database = app.Database{Store: *storeURL, StoreSchema: schemaOf(c.Data)}

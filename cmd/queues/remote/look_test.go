@@ -2,6 +2,7 @@ package remote_test
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -128,6 +129,23 @@ func TestTailSurvivesARestart(t *testing.T) {
 		t.Errorf("want each message once, got\n%s", got)
 	}
 	w.wantWaiting("jobs", 2)
+}
+
+func TestTailTellsOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, app.Config{}, "jobs")
+	w.bend.Store(new(func(r *http.Response) {
+		if strings.HasSuffix(r.Request.URL.Path, "/tail") && !r.Request.URL.Query().Has("after") {
+			r.Body.Close()
+			r.Header.Del("Content-Length")
+			r.Header.Del("Content-Encoding")
+			r.Body = io.NopCloser(strings.NewReader(`{"other_nodes":2}`))
+		}
+	}))
+	p := w.run(typed(""), "tail jobs")
+	p.err.Wait(t, "This is one of 3 nodes.")
+	p.interrupt()
+	p.ends(0)
 }
 
 func TestErrorsSayWhatToDo(t *testing.T) {

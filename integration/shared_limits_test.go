@@ -1,0 +1,67 @@
+//go:build postgres
+
+package integration
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/engine/postgres/pgtest"
+	"queues/engine/storetest"
+	"queues/gateway/gatewaytest"
+)
+
+// TestPostgresNodesKnowEachOther asks the second of two servers for all that depends on their number.
+func TestPostgresNodesKnowEachOther(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	listen := func() net.Listener {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		check(err)
+		return l
+	}
+	g := &guarded{keys: filepath.Join(t.TempDir(), "keys.yaml"), log: &gatewaytest.Log{}}
+	check(os.WriteFile(g.keys, []byte(keysFile(everybody)), 0o600))
+	c := app.Config{Keys: g.keys, Output: g.log, KeyRate: 1, KeyBurst: 20, StandardRate: 1, Admin: "127.0.0.1:0"}
+	c.Database = app.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	c.Clock = storetest.NewManualClock(time.Now())
+	for range 2 {
+		c.Listener, c.AdminListener = listen(), listen()
+		runApp(t, c)
+	}
+	g.server = &server{url: "http://" + c.Listener.Addr().String(), host: c.Listener.Addr().String()}
+	send := args{"QueueUrl": g.as(t, wireJSON, root).create(t, nil), "MessageBody": "b"}
+	var said strings.Builder
+	for i := range 20 {
+		got := g.do(t, g.sign(t, wireJSON, root, time.Now(), "SendMessage", send))
+		if wait := got.Header.Get("x-amz-retry-after"); i == 1 && wait != "2000" {
+			t.Errorf("the second send must wait %q ms, want 2000: half of the queue's rate", wait)
+		}
+		fmt.Fprintf(&said, "%s\n", got.Body)
+	}
+	resp, err := http.Get("http://" + c.AdminListener.Addr().String() + "/metrics")
+	check(err)
+	defer resp.Body.Close()
+	io.Copy(&said, resp.Body)
+	for _, want := range []string{
+		"requests a second, which 2 nodes share",
+		`queues_nodes{version="` + app.Version() + `"} 2`, "\nqueues_queues 1", "\nqueues_ready 1", "\nqueues_store_data_bytes ",
+	} {
+		if !strings.Contains(said.String(), want) {
+			t.Fatalf("%q is missing in\n%s", want, &said)
+		}
+	}
+}
