@@ -1,0 +1,100 @@
+//go:build linux
+
+// Postgresbench measures the PostgreSQL store against its targets, on a server of its own with
+// full durability. Each figure compares two sides that take turns, and is the median of the
+// turns' ratios. Store and callers run in this process, without HTTP.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"regexp"
+	"runtime/pprof"
+	"syscall"
+	"time"
+
+	"queues/engine/postgres/pgtest"
+)
+
+// settings size a run.
+type settings struct {
+	turn, idle          time.Duration
+	rounds, deep, lanes int
+	only, profile       string
+	reportOnly          bool
+}
+
+func main() {
+	var s settings
+	flag.DurationVar(&s.turn, "turn", time.Second, "length of one turn")
+	flag.DurationVar(&s.idle, "idle", 10*time.Minute, "time under load beside an idle transaction")
+	flag.IntVar(&s.rounds, "rounds", 7, "turns of each side")
+	flag.IntVar(&s.deep, "deep", 1_000_000, "messages in the deep queue")
+	flag.IntVar(&s.lanes, "lanes", 0, "lanes of each node; 0 for the default")
+	flag.StringVar(&s.only, "run", "", "only the trials whose name matches this `regexp`")
+	flag.StringVar(&s.profile, "cpuprofile", "", "write a profile of this process to a `file`")
+	flag.BoolVar(&s.reportOnly, "report-only", false, "succeed although targets are missed")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, s, os.Stdout)
+	if stop(); err != nil {
+		fmt.Fprintln(os.Stderr, "postgresbench:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, s settings, out io.Writer) (err error) {
+	only, err := regexp.Compile(s.only)
+	if err != nil {
+		return err
+	}
+	if s.profile != "" {
+		f, err := os.Create(s.profile)
+		if err != nil {
+			return err
+		}
+		if err := pprof.StartCPUProfile(f); err != nil {
+			return err
+		}
+		defer pprof.StopCPUProfile()
+	}
+	_, _ = fmt.Fprint(out, "| What | Target | Seen | Range | First side | Second side |\n|---|---:|---:|---:|---|---|\n")
+	var missed []error
+	for _, t := range trials() {
+		if !only.MatchString(t.name) {
+			continue
+		}
+		rows, err := t.run(ctx, s)
+		if err != nil {
+			return fmt.Errorf("%s: %w", t.name, err)
+		}
+		for _, r := range rows {
+			if _, _ = fmt.Fprintln(out, r); !r.met() && !s.reportOnly {
+				missed = append(missed, fmt.Errorf("missed: %s", r.what))
+			}
+		}
+	}
+	return errors.Join(missed...)
+}
+
+// run gives the trial a new server, so that no vacuum of an earlier one counts.
+func (t trial) run(ctx context.Context, s settings) (_ []row, err error) {
+	server, err := pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: []string{"shared_buffers = 1GB", "max_wal_size = 8GB", "max_connections = 200"}})
+	if err != nil {
+		return nil, err
+	}
+	b := &bench{settings: s, server: server}
+	b.ctx, b.fail = context.WithCancelCause(ctx)
+	defer b.fail(nil)
+	rows := t.measure(b)
+	err = context.Cause(b.ctx)
+	for _, end := range b.ends {
+		err = errors.Join(err, end())
+	}
+	return rows, errors.Join(err, server.Close())
+}

@@ -1,0 +1,172 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"queues/engine/postgres/pgtest"
+)
+
+// bench is one trial under way. The first error ends its context, and all else with it.
+type bench struct {
+	settings
+	server  *pgtest.Server
+	ctx     context.Context
+	fail    context.CancelCauseFunc
+	ends    []func() error
+	schemas int
+}
+
+// ok notes an error, and reports whether there has been none.
+func (b *bench) ok(err error) bool {
+	if err != nil {
+		b.fail(err)
+	}
+	return b.ctx.Err() == nil
+}
+
+// work is what each caller does again and again.
+type work func(caller int) error
+
+// sample is one turn. All but the rate are microseconds for one piece of work.
+type sample struct{ rate, database, node, p50 float64 }
+
+func rate(s sample) float64     { return s.rate }
+func cpu(s sample) float64      { return s.database + s.node }
+func database(s sample) float64 { return s.database }
+func p50(s sample) float64      { return s.p50 }
+
+// turns lets the sides take turns, after one each to warm up.
+func (b *bench) turns(callers int, sides ...work) [][]sample {
+	all := make([][]sample, len(sides))
+	for round := range b.rounds + 1 {
+		for i, side := range sides {
+			if s := b.once(callers, side); round > 0 {
+				all[i] = append(all[i], s)
+			}
+		}
+	}
+	return all
+}
+
+func (b *bench) once(callers int, do work) sample {
+	times := make([][]float64, callers)
+	var running sync.WaitGroup
+	database, node, start := b.databaseCPU(), b.ownCPU(), time.Now()
+	for caller := range callers {
+		running.Go(func() {
+			for at := start; at.Sub(start) < b.turn && b.ok(nil) && b.ok(do(caller)); {
+				now := time.Now()
+				times[caller], at = append(times[caller], float64(now.Sub(at).Microseconds())), now
+			}
+		})
+	}
+	running.Wait()
+	took, database, node := time.Since(start), b.databaseCPU()-database, b.ownCPU()-node
+	all := slices.Concat(times...)
+	n := float64(len(all))
+	return sample{n / took.Seconds(), database / n, node / n, median(all)}
+}
+
+func (b *bench) ownCPU() float64 {
+	var u syscall.Rusage
+	b.ok(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e3
+}
+
+// databaseCPU returns the microseconds of all the server's processes, also of those that have ended.
+func (b *bench) databaseCPU() (sum float64) {
+	fields := func(pid, file string) []string {
+		text, _ := os.ReadFile("/proc/" + pid + "/" + file) // a process may end at any time
+		return strings.Fields(string(text))
+	}
+	add := func(field string, unit float64) {
+		n, err := strconv.ParseFloat(field, 64)
+		b.ok(err)
+		sum += n * unit
+	}
+	all, err := os.ReadDir("/proc")
+	b.ok(err)
+	parent := strconv.Itoa(b.server.PID())
+	for _, process := range all {
+		switch stat := fields(process.Name(), "stat"); {
+		case len(stat) < 17:
+		case stat[0] == parent:
+			for _, ticks := range stat[13:17] {
+				add(ticks, 1e4)
+			}
+		case stat[3] == parent:
+			if times := fields(stat[0], "schedstat"); len(times) > 0 {
+				add(times[0], 1e-3)
+			}
+		}
+	}
+	return sum
+}
+
+func median(values []float64) float64 {
+	if len(values) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(values))[len(values)/2]
+}
+
+func figures(samples []sample, figure func(sample) float64) (values []float64) {
+	for _, s := range samples {
+		values = append(values, figure(s))
+	}
+	return values
+}
+
+// row is one figure of the first side, divided by that of the second if there is one.
+type row struct {
+	what   string
+	figure func(sample) float64
+	// A target is a least or a most value; zero for none.
+	least, most   float64
+	first, second []sample
+}
+
+func (r row) values() []float64 {
+	values := figures(r.first, r.figure)
+	for i, s := range r.second {
+		values[i] /= r.figure(s)
+	}
+	return values
+}
+
+func (r row) met() bool {
+	seen := median(r.values())
+	return seen >= r.least && (r.most == 0 || seen <= r.most)
+}
+
+func (r row) String() string {
+	values, target, verdict := r.values(), "", ""
+	if r.least > 0 {
+		target = fmt.Sprint("≥ ", r.least)
+	} else if r.most > 0 {
+		target = fmt.Sprint("≤ ", r.most)
+	}
+	if !r.met() {
+		verdict = ", missed"
+	}
+	return fmt.Sprintf("| %s | %s | %.2f%s | %.2f to %.2f | %s | %s |",
+		r.what, target, median(values), verdict, slices.Min(values), slices.Max(values), describe(r.first), describe(r.second))
+}
+
+func describe(side []sample) string {
+	if side == nil {
+		return ""
+	}
+	node := func(s sample) float64 { return s.node }
+	return fmt.Sprintf("%.0f/s, %.0f + %.0f µs", median(figures(side, rate)), median(figures(side, database)), median(figures(side, node)))
+}

@@ -1,0 +1,174 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/postgres"
+	"queues/engine/sqlite"
+)
+
+const callers, groups = 64, 1000
+
+var body = strings.Repeat("x", 1024)
+
+// setup describes a store under test. The zero value is one node with one standard queue.
+type setup struct {
+	nodes, queues     int
+	kind              engine.Kind
+	url               string
+	embedded, noCache bool
+}
+
+// side is a store with its queues.
+type side struct {
+	b      *bench
+	nodes  []engine.Store
+	queues []*engine.Queue
+}
+
+func (b *bench) store(o setup) *side {
+	s := &side{b: b}
+	b.schemas++
+	for range max(o.nodes, 1) {
+		node, err := b.open(o)
+		if !b.ok(err) {
+			return s
+		}
+		s.nodes, b.ends = append(s.nodes, node), append([]func() error{node.Close}, b.ends...)
+	}
+	for i := range max(o.queues, 1) {
+		res, err := s.nodes[0].CreateQueue(b.ctx, engine.CreateQueueParams{
+			Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: fmt.Sprint("q", i)},
+			Kind: o.kind, Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: 30 * time.Second},
+		})
+		b.ok(err)
+		s.queues = append(s.queues, res.Queue)
+	}
+	return s
+}
+
+func (b *bench) open(o setup) (engine.Store, error) {
+	if !o.embedded {
+		return postgres.Open(b.ctx, postgres.Options{
+			URL: cmp.Or(o.url, b.server.URL()), Schema: fmt.Sprint("s", b.schemas), Lanes: b.lanes, NoCache: o.noCache,
+		})
+	}
+	dir, err := os.MkdirTemp("", "postgresbench")
+	if err != nil {
+		return nil, err
+	}
+	b.ends = append(b.ends, func() error { return os.RemoveAll(dir) })
+	return sqlite.Open(b.ctx, sqlite.Options{Dir: dir, Clock: engine.NewSystemClock()})
+}
+
+func (s *side) sendTo(node engine.Store, q *engine.Queue, n int) error {
+	messages := make([]engine.NewMessage, n)
+	for i := range messages {
+		m := &messages[i]
+		if m.ID, m.Body = engine.MessageID(uuid.New()), body; q.Kind == engine.FIFO {
+			m.Group, m.Dedup = strconv.Itoa(rand.N(groups)), m.ID.String()
+		}
+	}
+	_, err := node.Send(s.b.ctx, engine.SendParams{Queue: q.ID, Messages: messages})
+	return err
+}
+
+func (s *side) send(int) error { return s.sendTo(s.nodes[0], s.queues[0], 1) }
+
+func (s *side) receive(int) error {
+	_, err := s.nodes[0].Receive(s.b.ctx, engine.ReceiveParams{Queue: s.queues[0].ID, Max: 1})
+	return err
+}
+
+// cycle sends, receives and deletes one message.
+func (s *side) cycle(caller int) error {
+	node, q := s.nodes[caller%len(s.nodes)], s.queues[rand.N(len(s.queues))]
+	err := s.sendTo(node, q, 1)
+	var res engine.ReceiveResult
+	for err == nil && len(res.Messages) == 0 { // another caller may hold the group
+		res, err = node.Receive(s.b.ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
+	}
+	if err != nil {
+		return err
+	}
+	if res.Messages[0].Body != body {
+		return errors.New("a body has changed")
+	}
+	results, err := node.Acknowledge(s.b.ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{res.Messages[0].Ref}})
+	return errors.Join(append(results, err)...)
+}
+
+// plain is the usual queue in PostgreSQL, as pgmq has it: a table for each queue, a transaction
+// for each call, and SKIP LOCKED.
+type plain struct {
+	b      *bench
+	conns  []*pgx.Conn
+	queues int
+}
+
+func (b *bench) connect(url string) *pgx.Conn {
+	c, err := pgx.Connect(b.ctx, url)
+	if b.ok(err) {
+		b.ends = append(b.ends, func() error { return c.Close(b.ctx) })
+	}
+	return c
+}
+
+func (b *bench) plain(queues int) *plain {
+	p := &plain{b: b, queues: queues}
+	for range callers {
+		p.conns = append(p.conns, b.connect(b.server.URL()))
+	}
+	var tables []string
+	for i := range queues {
+		tables = append(tables, fmt.Sprintf(`create table q%d (id bigint primary key generated always as identity,
+			receives int not null default 0, visible timestamptz not null default now(), body bytea); create index on q%[1]d (visible)`, i))
+	}
+	b.ok(b.server.Exec(b.ctx, append(tables, `create table single (id bigint primary key generated always as identity, body bytea)`)...))
+	// No turn pays for preparing statements.
+	for caller := range callers {
+		for i := 0; i < queues && b.ok(nil); i++ {
+			b.ok(p.cycleOn(caller, i))
+		}
+	}
+	return p
+}
+
+func (p *plain) insert(caller int) error {
+	_, err := p.conns[caller].Exec(p.b.ctx, `insert into single (body) values ($1)`, []byte(body))
+	return err
+}
+
+func (p *plain) cycle(caller int) error { return p.cycleOn(caller, rand.N(p.queues)) }
+
+func (p *plain) cycleOn(caller, queue int) error {
+	ctx, c, table := p.b.ctx, p.conns[caller], "q"+strconv.Itoa(queue)
+	if _, err := c.Exec(ctx, `insert into `+table+` (body) values ($1)`, []byte(body)); err != nil {
+		return err
+	}
+	var id int64
+	var got []byte
+	err := error(pgx.ErrNoRows)
+	for errors.Is(err, pgx.ErrNoRows) {
+		err = c.QueryRow(ctx, `update `+table+` set visible = clock_timestamp() + interval '30 s', receives = receives + 1
+			where id = (select id from `+table+` where visible <= clock_timestamp() order by id limit 1 for update skip locked)
+			returning id, body`).Scan(&id, &got)
+	}
+	if err == nil {
+		_, err = c.Exec(ctx, `delete from `+table+` where id = $1`, id)
+	}
+	return err
+}
