@@ -85,6 +85,9 @@ func (w *Window) bury(m *Message, to *Window) engine.Sent {
 	letter := &Message{Sent: min(m.Sent, to.Now), Group: m.Group, Origin: &origin, Meta: m.Meta, Body: m.Body}
 	if to.fifo() {
 		letter.Sent = to.Now
+		if to.LastID+1 == m.ID { // each queue counts for itself, and the sequence number must change
+			to.LastID++
+		}
 	}
 	w.remove(m)
 	to.insert(letter, 0)
