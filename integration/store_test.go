@@ -2,7 +2,7 @@ package integration
 
 import (
 	"context"
-	"crypto/sha256"
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -14,6 +14,7 @@ import (
 
 	"queues/cmd/queues/app"
 	"queues/engine"
+	"queues/engine/postgres/pgtest"
 	"queues/integration/dealer"
 )
 
@@ -31,13 +32,37 @@ var aboutFolders = []string{
 	"TestSmallContainer", "TestFewDescriptors", "TestLogThatHangs", "TestStormChecker", "TestStormJudges", "Fuzz",
 }
 
-// usedSchemas has the names of all schemas of this run as its keys.
-var usedSchemas sync.Map
+var (
+	// usedSchemas has the schema of each folder.
+	usedSchemas sync.Map
+	// spareSchemas are empty. To make a schema costs more than most tests do.
+	spareSchemas = make(chan string, 1024)
+)
+
+// emptySQL leaves a schema as it was made.
+const emptySQL = `set search_path = %s; update meta set horizon = 0, ahead = 0, doubted = 0;
+	do $$ begin execute (select string_agg(format('delete from %%I', relname), ';') from pg_class
+		where relnamespace = '%[1]s'::regnamespace and relkind = 'r' and relname not in ('migration', 'meta', 'witness')); end $$`
 
 func schemaOf(folder string) string {
-	name := fmt.Sprintf("test_%.8x", sha256.Sum256([]byte(folder)))
-	usedSchemas.Store(name, nil)
-	return name
+	name, _ := usedSchemas.LoadOrStore(folder, "test_"+strings.ToLower(rand.Text()))
+	return name.(string)
+}
+
+// borrowSchema is schemaOf for the length of a test.
+func borrowSchema(t *testing.T, folder string) string {
+	if _, has := usedSchemas.Load(folder); !has {
+		select {
+		case name := <-spareSchemas:
+			usedSchemas.Store(folder, name)
+		default:
+		}
+		t.Cleanup(func() {
+			pgtest.Exec(t, *storeURL, fmt.Sprintf(emptySQL, schemaOf(folder)))
+			spareSchemas <- schemaOf(folder)
+		})
+	}
+	return schemaOf(folder)
 }
 
 // databaseArgs are the arguments that stand for a data folder.
@@ -52,7 +77,7 @@ func overStore(t *testing.T, c app.Config) app.Config {
 	if *storeURL == "" || c.Database.Store != "" {
 		return c
 	}
-	c.Database = app.Database{Store: *storeURL, StoreSchema: schemaOf(c.Data)}
+	c.Database = app.Database{Store: *storeURL, StoreSchema: borrowSchema(t, c.Data)}
 	c.Data, c.Sync, c.NoListen = "", "", true
 	if c.Clock == nil {
 		c.Clock = engine.NewSystemClock()
@@ -95,7 +120,7 @@ func dropSchemas(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close(ctx)
-	for name := range usedSchemas.Range {
+	for _, name := range usedSchemas.Range {
 		if _, err := conn.Exec(ctx, fmt.Sprintf("drop schema if exists %s cascade", name)); err != nil {
 			return err
 		}
