@@ -95,12 +95,15 @@ metrics-test: ## test metrics, alert rules and dashboard with promtool (unpacks 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)
 
-.PHONY: postgres-test postgres-all cluster-example
+.PHONY: postgres-test postgres-all postgres-bench cluster-example
 postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
 
 postgres-all: build ## the same in full, and real clients, pgbouncer and the cluster example too; needs root and Debian's packages
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test full $(ARGS)
+
+postgres-bench: ## measure the PostgreSQL store against its targets, in a quarter of an hour (ARGS="-run cycle")
+	.ci/postgres newest $(GO) run ./integration/postgresbench $(ARGS)
 
 cluster-example: build ## fail over two nodes behind HAProxy, over Patroni and etcd; installs Debian's packages as root
 	cmd/queues/package/cluster/install

@@ -71,7 +71,7 @@ func (b *bench) once(callers int, do work) sample {
 		})
 	}
 	running.Wait()
-	took, database, node := time.Since(start), b.databaseCPU()-database, b.ownCPU()-node
+	took, node, database := time.Since(start), b.ownCPU()-node, b.databaseCPU()-database
 	all := slices.Concat(times...)
 	n := float64(len(all))
 	return sample{n / took.Seconds(), database / n, node / n, median(all)}

@@ -55,7 +55,9 @@ func rowChange(was, is, differs bool) RowChange {
 // Changes ends the deciding. If the write succeeds, [Window.Committed] must follow.
 func (w *Window) Changes() Changes {
 	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Report: w.tx.report}
-	c.Report.Queue = w.Queue.ID
+	if c.Report.Queue = w.Queue.ID; !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
+		c.Report.Ready = 0 // a receive that woke would find nothing
+	}
 	for _, g := range w.tx.groups {
 		g.run.storeFloor()
 		c.Groups = append(c.Groups, g.Group)

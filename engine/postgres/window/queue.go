@@ -37,7 +37,7 @@ func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
 	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
 	w.State = State{
 		Version: w.Version, Token: w.Token, Epoch: epoch, Settings: w.Settings, Latest: w.Latest, Purged: w.Now,
-		LastID: w.LastID, Oldest: Never, Alarm: Never, Ledger: w.Ledger,
+		LastID: w.LastID, Oldest: Never, Alarm: Never, Ledger: w.Ledger, Newer: w.Newer,
 	}
 	w.empty()
 	return nil

@@ -48,6 +48,8 @@ type State struct {
 	// Alarm is the time in the queue's alarm row; Never for none.
 	Alarm  int64
 	Ledger codec.Ledger
+	// Newer is for what later versions add. This one keeps it, so that both can serve together.
+	Newer string
 }
 
 // Extent says where a list begins, so that no read walks deleted rows twice.
@@ -88,12 +90,18 @@ func (s *State) each(visit func(*int64)) {
 func (s *State) Encode() []byte {
 	b := make([]byte, 0, 256)
 	s.each(func(n *int64) { b = binary.AppendUvarint(b, uint64(*n)) })
+	b = append(binary.AppendUvarint(b, uint64(len(s.Newer))), s.Newer...)
 	return s.Ledger.Append(b)
 }
 
 // DecodeState reads what [State.Encode] wrote.
 func DecodeState(b []byte) (s State, err error) {
 	s.each(func(n *int64) { *n, b = number(b) })
+	size, b := number(b)
+	if uint64(size) > uint64(len(b)) {
+		return State{}, ErrState
+	}
+	s.Newer, b = string(b[:size]), b[size:]
 	if s.Ledger, err = codec.DecodeLedger(b); err != nil || len(b) == 0 {
 		return State{}, ErrState
 	}
