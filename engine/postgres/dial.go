@@ -115,6 +115,10 @@ func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) err
 			d.first.Store(int64(at))
 			return nil
 		}
+		if sqlState(err) == stateBadPassword && config.Password == "" {
+			// The driver passes over a password file that it cannot read, and tries an empty password.
+			err = fmt.Errorf("%w; no password was found: this user must be able to read PGPASSFILE or ~/.pgpass, and a line there must match", err)
+		}
 		failures = append(failures, err)
 	}
 	// The time may have run out before the last host had its turn.

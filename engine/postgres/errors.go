@@ -16,11 +16,14 @@ import (
 const (
 	stateReadOnly    = "25006"
 	stateIdleTooLong = "25P03"
+	stateBadPassword = "28P01"
 	stateNoRight     = "42501"
 	stateNoTable     = "42P01"
 	stateDiskFull    = "53100"
 	stateLockTimeout = "55P03"
 )
+
+const lacksRight = "this node's role lacks a right in the database; its log says which"
 
 // sqlState returns the code of an error that the database has sent, else "".
 func sqlState(err error) string {
@@ -79,8 +82,18 @@ func classify(err error) error {
 	return &engine.Error{Code: engine.Internal, Text: "the store has failed", Err: err}
 }
 
+// unavailable has a text that anybody may read. Hosts and roles are only in the cause.
 func unavailable(err error) error {
-	return &engine.Error{Code: engine.Unavailable, Text: "the database cannot do it just now; nothing was done, try again", Err: err}
+	text := "the database cannot do it just now; nothing was done, try again"
+	switch {
+	case sqlClass(err) == "28":
+		text = "the database refuses this node's login; check its password and pg_hba.conf"
+	case sqlState(err) == stateNoRight:
+		text = lacksRight
+	case errors.Is(err, errNoConnection):
+		text = "this node gets no connection to the database; its log says why"
+	}
+	return &engine.Error{Code: engine.Unavailable, Text: text, Err: err}
 }
 
 func outcomeUnknown(text string, err error) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/postgres/schema"
 )
 
 const (
@@ -31,6 +32,8 @@ type condition struct {
 	full, measured  atomic.Pointer[time.Time]
 	checking        atomic.Bool
 	bytes           atomic.Int64
+	// denied is true from a "permission denied" until the role has all its rights.
+	denied atomic.Bool
 }
 
 func within(span time.Duration, since *time.Time) bool {
@@ -56,6 +59,9 @@ func (s *Store) note(err error) {
 			s.log.Error("the database's disk is full", slog.Any("error", err))
 		}
 	case engine.ErrorCode(err) == engine.OutcomeUnknown, engine.ErrorCode(err) == engine.Unavailable && !retryable(err):
+		if sqlState(err) == stateNoRight {
+			c.denied.Store(true)
+		}
 		if c.trouble.Swap(new(err)) == nil {
 			s.log.Error("the database is not available", slog.Any("error", err))
 		}
@@ -76,6 +82,9 @@ func (s *Store) Health(ctx context.Context) error {
 	_, err := ask(ctx, s, func(ctx context.Context, c *conn) (any, error) {
 		ctx, cancel := context.WithTimeout(ctx, silence)
 		defer cancel()
+		if err := s.recheckRights(ctx, c); err != nil {
+			return nil, err
+		}
 		var b pgx.Batch
 		confirm(&b)
 		return nil, c.commit(ctx, &b)
@@ -85,6 +94,20 @@ func (s *Store) Health(ctx context.Context) error {
 	}
 	if err == nil && within(fullDiskMemory, s.condition.full.Load()) {
 		return engine.ErrDiskFull
+	}
+	return err
+}
+
+// recheckRights fails while a right is still missing. The write of a health check needs only one table.
+func (s *Store) recheckRights(ctx context.Context, c *conn) error {
+	if !s.condition.denied.Load() {
+		return nil
+	}
+	err := schema.CheckRights(ctx, c.Conn, s.o.Schema)
+	if err == nil {
+		s.condition.denied.Store(false)
+	} else if engine.ErrorCode(err) == engine.DataUnusable {
+		return &engine.Error{Code: engine.Unavailable, Text: lacksRight, Err: err}
 	}
 	return err
 }

@@ -128,6 +128,28 @@ func TestOpenWithThreeRoles(t *testing.T) {
 	}
 }
 
+func TestOpenAndHealthNoticeAMissingRight(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	owner, node := Options{URL: server.URL()}, Options{URL: server.URL() + "&user=server"}
+	succeed(t, server.Exec(t.Context(), "create user server", "create user colleague superuser"))
+	succeed(t, Migrate(t.Context(), owner, Roles{Serve: "server"}))
+	pgtest.Exec(t, server.URL()+"&user=colleague", "create table queues.spare ()")
+	p := startPeer(t, node)
+	q := p.create("q")
+
+	p.check(server.Exec(t.Context(), "revoke usage on queues.number from server"))
+	failWith(t, Probe(t.Context(), node), engine.DataUnusable, "usage on number")
+	p.check(server.Exec(t.Context(), "revoke insert on queues.message from server"))
+	failWith(t, openError(t, node), engine.DataUnusable, "--serve-role server")
+	failWith(t, p.trySend(q, "refused"), engine.Unavailable, "lacks a right")
+	failWith(t, p.Health(t.Context()), engine.Unavailable, "insert on message")
+
+	p.check(Migrate(t.Context(), owner, Roles{Serve: "server"}))
+	p.until("the node is ready without a call", func() bool { return p.Status().Trouble == nil })
+	p.hold(q, "a")
+}
+
 // secure makes a server admit the role app only by TLS and password. It returns the certificate's file.
 func secure(t *testing.T, server *pgtest.Server, password string) string {
 	t.Helper()
@@ -173,7 +195,17 @@ func TestOpenWithTLSAndPassword(t *testing.T) {
 		}
 	}
 	passwords := filepath.Join(t.TempDir(), "pgpass")
+	o := Options{URL: "postgres://app" + verified + "&passfile=" + passwords}
+	failWith(t, openError(t, o), engine.DataUnusable, "no password was found")
 	succeed(t, os.WriteFile(passwords, []byte(server.Addr()+":*:app:"+password), 0o600))
-	p := startPeer(t, Options{URL: "postgres://app" + verified + "&passfile=" + passwords})
+	p := startPeer(t, o)
 	p.hold(p.create("q"), "a")
+
+	p.check(server.Exec(t.Context(), "alter user app password 'new'"))
+	p.until("the node says that its login is refused", func() bool {
+		p.pool.cut(nil)
+		return strings.Contains(fmt.Sprint(p.Health(t.Context())), "refuses this node's login")
+	})
+	p.check(os.WriteFile(passwords, []byte("*:*:*:app:new"), 0o600))
+	p.awaitReady()
 }

@@ -30,6 +30,8 @@ import (
 type Options struct {
 	// Health is nil while changes can be stored; engine.Engine's.
 	Health func(context.Context) error
+	// Store tells what the store knows of itself, without waiting. It may be nil.
+	Store func() engine.StoreStatus
 	// Stuck is nil while requests get on; gateway.Server's. Nil for never.
 	Stuck func() error
 	// Draining is true once the API port has begun to stop; nil for never.

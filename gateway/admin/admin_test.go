@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"queues/engine"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -69,6 +71,20 @@ func TestHealth(t *testing.T) {
 				t.Errorf("got %d %+v, want %d %+v", code, body, test.code, test.want)
 			}
 		})
+	}
+}
+
+func TestReadinessTellsTheTroubleOfADatabaseButNotItsHost(t *testing.T) {
+	t.Parallel()
+	trouble := &engine.Error{Code: engine.Unavailable, Text: "the login is refused", Err: errors.New("db.internal")}
+	o := options()
+	o.Store = func() engine.StoreStatus { return engine.StoreStatus{Nodes: map[string]int{"1": 1}, Trouble: trouble} }
+	if code, body := get(t, o, "GET", readyPath, "localhost"); code != 200 {
+		t.Errorf("after a check that succeeded: %d %+v", code, body)
+	}
+	o.Health = func(context.Context) error { return context.DeadlineExceeded }
+	if code, body := get(t, o, "GET", readyPath, "localhost"); code != 503 || body != (status{"unavailable", trouble.Text}) {
+		t.Errorf("got %d %+v, want 503 and only %q", code, body, trouble.Text)
 	}
 }
 

@@ -1,12 +1,16 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
 	"time"
+
+	"queues/engine"
 )
 
 // checkTimeout is how long a health check may take before the answer is that it
@@ -20,6 +24,14 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := d.health.ask(r.Context())
+	var database bool
+	if err != nil && d.o.Store != nil {
+		// A check waits longer for a database than its caller does, but an earlier one knows why.
+		store := d.o.Store()
+		if database = store.Nodes != nil; database {
+			err = cmp.Or(store.Trouble, err)
+		}
+	}
 	if err == nil && d.o.Stuck != nil {
 		err = d.o.Stuck()
 	}
@@ -27,7 +39,11 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 		d.note(err)
 	}
 	if err != nil {
-		reply(http.StatusServiceUnavailable, status{"unavailable", err.Error()}).ServeHTTP(w, r)
+		reason := err.Error()
+		if e, ok := errors.AsType[*engine.Error](err); ok && database {
+			reason = e.Text // anybody may ask, and the cause names hosts and roles
+		}
+		reply(http.StatusServiceUnavailable, status{"unavailable", reason}).ServeHTTP(w, r)
 		return
 	}
 	reply(http.StatusOK, status{Status: "ok"}).ServeHTTP(w, r)

@@ -134,7 +134,7 @@ func (a *App) open(ctx context.Context) error {
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,
 			API: a.adminAPI(), Audit: newAudit(*c, auditWriter{a.output}), Connections: here().adminConnections(),
-			Console: console.New(), IsConsole: console.Owns, Metrics: a.metrics(),
+			Console: console.New(), IsConsole: console.Owns, Metrics: a.metrics(), Store: a.store.Status,
 			Certificate: a.shown(), RequireTLS: c.RequireTLS, TrustedProxies: proxies,
 		})
 	}

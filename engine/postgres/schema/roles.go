@@ -22,7 +22,29 @@ const (
 		alter default privileges in schema %[1]s grant select, insert, update, delete on tables to %[2]s;
 		alter default privileges in schema %[1]s grant usage, update on sequences to %[2]s;`
 	senderSQL = `grant usage on schema %[1]s to %[2]s; grant execute on function send to %[2]s;`
+	// missingSQL finds the first right of serverSQL that the session lacks. It passes over
+	// what others have put into the schema, such as a copy of a table.
+	missingSQL = `select coalesce(min(case when not has_schema_privilege(n.oid, 'usage') then 'usage of the schema'
+			when not case c.relkind when 'S' then has_sequence_privilege(c.oid, need) else has_table_privilege(c.oid, need) end
+			then need || ' on ' || c.relname end), '')
+		from pg_namespace n join pg_class ours on ours.relnamespace = n.oid and ours.relname = 'witness'
+		join pg_class c on c.relnamespace = n.oid and c.relowner = ours.relowner,
+		unnest(case c.relkind when 'S' then array['usage', 'update'] when 'r' then array['select', 'insert', 'update', 'delete'] end) need
+		where n.nspname = $1`
 )
+
+// CheckRights returns DataUnusable if the connection's role lacks a right that a node needs.
+func CheckRights(ctx context.Context, c *pgx.Conn, name string) error {
+	var missing string
+	if err := c.QueryRow(ctx, missingSQL, name).Scan(&missing); err != nil || missing == "" {
+		return err
+	}
+	return lacksRights(c, name, fmt.Errorf("it needs %s", missing))
+}
+
+func lacksRights(c *pgx.Conn, name string, cause error) error {
+	return refuse(cause, "the role %[1]s lacks rights in the schema %[2]s; if it is to serve, run `queues migrate --serve-role %[1]s` as the schema's owner", c.Config().User, name)
+}
 
 func grant(ctx context.Context, tx pgx.Tx, name string, roles Roles) error {
 	// PostgreSQL only warns of a grant that grants nothing.

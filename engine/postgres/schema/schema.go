@@ -69,7 +69,7 @@ func readMigrations(from fs.FS) ([]migration, error) {
 }
 
 // Migrate makes the schema or brings it up to date, and grants the roles their rights, all
-// in one transaction. Any role that may read the schema can call it while there is nothing
+// in one transaction. The role that serves can call it while there is nothing
 // to do. It returns DataNewer for a schema that no longer admits this version.
 func Migrate(ctx context.Context, c *pgx.Conn, name string, roles Roles) error {
 	return migrate(ctx, c, files, name, roles)
@@ -108,10 +108,13 @@ func withPlan(ctx context.Context, c *pgx.Conn, from fs.FS, name string, fn func
 		if err != nil {
 			return err
 		}
-		return fn(tx, pending)
+		if err := fn(tx, pending); err != nil {
+			return err
+		}
+		return CheckRights(ctx, c, name)
 	})
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "42501" {
-		return refuse(err, "the role %s lacks rights in the schema %s; run `queues migrate` as the schema's owner, and name the role that serves", c.Config().User, name)
+		return lacksRights(c, name, err)
 	}
 	return err
 }
