@@ -41,6 +41,7 @@ type exchange struct {
 	byNumber map[int64]*window.Window
 	byName   map[engine.QueueName]*window.Window
 	now      int64
+	work     window.Work
 	// last has statements that go with the commit, and written and reports what it has done.
 	last    pgx.Batch
 	written []int64
@@ -54,6 +55,7 @@ type connector func(context.Context, func(context.Context, *conn) error) error
 func (s *Store) exchange(ctx context.Context, with connector, numbers []int64, try func(*exchange) error) error {
 	const maxTries = 10
 	numbers = slices.Compact(slices.Sorted(slices.Values(numbers)))
+	named := len(numbers)
 	for tries, broken := 1, 0; ; tries++ {
 		x := &exchange{s: s, numbers: numbers, byNumber: make(map[int64]*window.Window, len(numbers))}
 		err := with(ctx, func(ctx context.Context, c *conn) error {
@@ -64,7 +66,7 @@ func (s *Store) exchange(ctx context.Context, with connector, numbers []int64, t
 		case err == nil && len(x.written) > 0:
 			s.committed(x.written, x.reports)
 			return nil
-		case errors.Is(err, errAgain) && tries < maxTries:
+		case errors.Is(err, errAgain) && tries < maxTries+len(x.numbers)-named: // each queue that joins may cost a try
 			numbers = x.numbers
 		case err != nil && retryable(err) && broken < 2:
 			broken++
@@ -176,7 +178,7 @@ func (x *exchange) add(number int64, st *window.State) (err error) {
 }
 
 func (x *exchange) use(w *window.Window) {
-	w.Begin(x, x.now, x.s.mayExpire())
+	w.Begin(x, &x.work, x.now, x.s.mayExpire())
 	if mark := x.s.history.renewed.Load(); mark != 0 {
 		w.Renew(mark)
 	}

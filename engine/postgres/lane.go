@@ -107,7 +107,7 @@ func (l *lane) serve(calls []*call) error {
 	l.calls = calls
 	err := l.s.exchange(context.Background(), l.s.withLane, numbers, l.try)
 	calls, l.calls = l.calls, nil
-	if err != nil && engine.ErrorCode(err) == engine.Internal && len(calls) > 1 {
+	if isDamage(context.Background(), err) && len(calls) > 1 {
 		// One damaged row must not fail the calls that do not need it.
 		_, _ = l.serve(slices.Clone(calls[:len(calls)/2])), l.serve(calls[len(calls)/2:])
 		return nil

@@ -100,7 +100,7 @@ func takeMessages(rows pgx.Rows, asks []*window.Ask) error {
 	_, err := pgx.ForEachRow(rows, []any{
 		&n, &row.ID, &row.Arrived, &sent, &row.Size, &group, &origin, &row.Meta, &body,
 		&place, &due, &stamp, &first, &received, &previous, &receives, &touched,
-	}, func() (err error) {
+	}, func() error {
 		m := row
 		if m.Sent, m.Group, m.Body = m.Arrived, group.Bytes, string(body); sent.Valid {
 			m.Sent = sent.Int64
@@ -109,9 +109,9 @@ func takeMessages(rows pgx.Rows, asks []*window.Ask) error {
 			Place: window.Place(place.Int64), Due: due.Int64, Stamp: stamp.Int64, First: first.Int64,
 			Received: received.Int64, Previous: previous.Int64, Receives: receives.Int64, Touched: touched.Bool,
 		}
-		m.Origin, err = window.DecodeOrigin(origin)
+		m.Origin, m.Damage = window.DecodeOrigin(origin)
 		asks[n-1].Messages = append(asks[n-1].Messages, &m)
-		return err
+		return nil
 	})
 	return err
 }

@@ -136,9 +136,13 @@ func (s *Store) sweepQueues(ctx context.Context) (engine.SweepResult, error) {
 	return r, err
 }
 
-// isDamage reports whether an error may come from the data of one queue.
+// isDamage reports whether an error may come from the data of one queue, and nothing has happened.
 func isDamage(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && (engine.ErrorCode(err) == engine.Internal || sqlClass(err) == "XX")
+	if err == nil || ctx.Err() != nil {
+		return false
+	}
+	code := engine.ErrorCode(err)
+	return code == engine.Internal || code == engine.Unavailable && sqlClass(err) == "XX"
 }
 
 // answerAlarms sweeps queues in one transaction. A queue with more to do stays due.

@@ -99,7 +99,7 @@ func (w *Window) Committed(weight int) {
 	for _, g := range w.tx.groups {
 		g.Version, g.dirty = w.Version, false
 	}
-	w.stored, w.db, w.tx = w.State, nil, transaction{}
+	w.stored, w.db, w.work, w.tx = w.State, nil, nil, transaction{}
 	w.commits++
 	if w.Weight() > weight {
 		w.shrink(weight * 3 / 4)

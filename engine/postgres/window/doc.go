@@ -13,7 +13,7 @@
 //   - state.go, rows.go: what is stored
 //   - list.go, read.go, prefetch.go: how rows come into a window
 //   - window.go, group.go: how rows change
-//   - settle.go: what time does
+//   - settle.go, work.go: what time does, and how much at once
 //   - send.go, offer.go, receive.go, receipt.go, move.go, edit.go, queue.go: the calls
 //   - changes.go: how rows leave a window
 package window

@@ -1,22 +1,21 @@
 package window
 
 import (
+	"cmp"
+
 	"github.com/google/uuid"
 
 	"queues/engine"
 	"queues/engine/codec"
 )
 
-// One transaction moves so much out of a queue by redrive or task, and one message more.
-const maxMoved, maxMovedBytes = 100, 8 << 20
-
-// mayMove counts a message against these bounds.
+// mayMove counts a message against the bounds of its transaction.
 func (w *Window) mayMove(m *Message) bool {
-	if w.tx.moved >= maxMoved || w.tx.movedBytes >= maxMovedBytes {
+	if w.tx.moved >= maxMoved || w.work.movedBytes >= maxMovedBytes {
 		return false
 	}
 	w.tx.moved++
-	w.tx.movedBytes += m.Size
+	w.work.movedBytes += max(m.Size, minMovedBytes)
 	return true
 }
 
@@ -102,7 +101,7 @@ func (m *Message) Content(kind engine.Kind) (engine.Message, error) {
 	if content.Body = m.Body; kind == engine.FIFO && m.Origin != nil {
 		content.Dedup = content.ID.String()
 	}
-	return content, err
+	return content, cmp.Or(m.Damage, err)
 }
 
 // resend replaces a message by a new one in some queue.

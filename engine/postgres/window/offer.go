@@ -15,13 +15,9 @@ const (
 	stop
 )
 
-const (
-	// A noisy group has noisyHeld messages in flight or more, and more than one in
-	// noisyShare of its queue's.
-	noisyHeld, noisyShare = 30, 10
-	// maxGap bounds the rows that a receive reads on its way to the next fresh message.
-	maxGap = 10_000
-)
+// A noisy group has noisyHeld messages in flight or more, and more than one in noisyShare
+// of its queue's.
+const noisyHeld, noisyShare = 30, 10
 
 // offer shows the messages that can be received, in their order. The judge changes nothing.
 // It reports whether it came to the end.
@@ -83,12 +79,17 @@ func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
 			return len(page) == 0 || page[0].Arrived > w.CutSent
 		}))
 	}
-	for from, looked := w.tx.alive, 0; looked < maxStep; {
+	for from, looked := w.tx.alive, 0; looked == 0 || looked < maxStep && w.work.searched < maxGap; {
 		page := w.page(AllList, from, 16+3*looked)
+		w.work.searched += len(page)
 		for _, m := range page {
-			if from = m.ID + 1; !m.gone && !m.Place.Hidden() && !w.expired(m) && judge(m) != goOn {
+			switch offered := !m.gone && !m.Place.Hidden() && !w.expired(m); {
+			case !offered && from == w.tx.alive:
+				w.tx.alive = m.ID + 1
+			case offered && judge(m) != goOn:
 				return
 			}
+			from = m.ID + 1
 		}
 		if looked += len(page); len(page) == 0 {
 			return
@@ -132,8 +133,9 @@ func (w *Window) runInLine(i int) *list {
 
 // merge walks several lists of a standard queue together, the lowest id first.
 type merge struct {
-	w       *Window
-	cursors []cursor
+	w *Window
+	// cursors have not looked at their next message yet. The sorted have, the lowest id first.
+	cursors, sorted []cursor
 	// line: the quiet groups join when their turn comes. So many groups were looked at, and
 	// the noisy ones put aside.
 	line   bool
@@ -144,34 +146,47 @@ type merge struct {
 type cursor struct {
 	list *list
 	next int
+	head *Message
 }
 
 func (m *merge) run(judge func(*Message) verdict) bool {
-	for {
-		first, at := entry{Position: Position{Key: Never}}, -1
-		for i, c := range m.cursors {
-			if !m.w.reach(c.list, c.next, maxGap) {
-				return false
-			}
-			if e, ok := m.w.at(c.list, c.next); ok && e.Key < first.Key {
-				first, at = e, i
-			}
+	for m.sort() {
+		id := int64(Never)
+		if len(m.sorted) > 0 {
+			id = m.sorted[0].head.ID
 		}
-		if m.line && m.join(first.Key) {
+		if m.line && m.join(id) {
 			continue
 		}
-		if at < 0 {
+		if id == Never {
 			return true
 		}
-		c := &m.cursors[at]
-		c.next++
-		switch v := judge(first.message); {
-		case v == stop:
+		c := m.sorted[0]
+		m.sorted = slices.Delete(m.sorted, 0, 1)
+		switch judge(c.head) {
+		case stop:
 			return false
-		case v == skipList || int64(c.next) == c.list.Size:
-			m.cursors = slices.Delete(m.cursors, at, at+1)
+		case goOn:
+			m.cursors = append(m.cursors, cursor{list: c.list, next: c.next + 1})
 		}
 	}
+	return false
+}
+
+// sort puts the cursors among the sorted. It returns false if a search gives up.
+func (m *merge) sort() bool {
+	for _, c := range m.cursors {
+		if !m.w.reach(c.list, c.next, true) {
+			return false
+		}
+		if known := c.list.known(); c.next < len(known) {
+			c.head = known[c.next].message
+			i := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].head.ID > c.head.ID })
+			m.sorted = slices.Insert(m.sorted, i, c)
+		}
+	}
+	m.cursors = m.cursors[:0]
+	return true
 }
 
 // join takes in the next group of the line if it has a message before an id.

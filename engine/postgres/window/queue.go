@@ -75,6 +75,7 @@ func (w *Window) sweepDeadLetters() {
 		case looked > 2*maxStep:
 			return stop
 		case !dead.is(m):
+			w.tx.report.Ready++ // receives may have passed it by while it had a target
 			if w.fifo() || m.Place == Fresh || looked > maxStep {
 				return skipList
 			}

@@ -211,24 +211,25 @@ func (w *Window) readLimit() int {
 
 // at returns entry i of a list; false only if the list is shorter.
 func (w *Window) at(l *list, i int) (entry, bool) {
-	w.reach(l, i, Never)
+	w.reach(l, i, false)
 	if known := l.known(); i < len(known) {
 		return known[i], true
 	}
 	return entry{}, false
 }
 
-// reach reads until entry i of a list or its end is known. It returns false if that takes
-// more than so many rows.
-func (w *Window) reach(l *list, i int, rows int64) bool {
-	for n := 4 + 3*i; i >= len(l.known()) && !l.complete(); n = min(4*n, maxRead) {
-		if rows <= 0 {
+// reach reads until entry i of a list or its end is known. A bounded search returns false
+// when it gives up: see maxGap.
+func (w *Window) reach(l *list, i int, bounded bool) bool {
+	for n, counts := 4+3*i, false; i >= len(l.known()) && !l.complete(); n, counts = min(4*n, maxRead), bounded {
+		if counts && w.work.searched >= maxGap {
 			return false
 		}
 		var as asks
 		as.more(w, l, n, 0)
-		as.read()
-		rows -= as[0].Limit
+		if as.read(); counts {
+			w.work.searched += len(as[0].Messages)
+		}
 	}
 	return true
 }

@@ -8,9 +8,6 @@ import (
 	"queues/engine/codec"
 )
 
-// maxPassed bounds the dead letters that a receive passes by, one at a time.
-const maxPassed = 1000
-
 // claim is a delivery that waits for its content.
 type claim struct {
 	message  *Message
@@ -54,6 +51,7 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 	}
 	if res.More && len(taken) == 0 {
 		w.tx.report.Ready++
+		w.tx.confirm = true // only a write is reported
 	}
 	return res, nil
 }
@@ -86,8 +84,11 @@ func fits(r engine.Receiver, messages []*Message) bool {
 // choose returns up to n messages to deliver, and moves the dead letters that it meets. It
 // reports whether they are all that can be received.
 func (w *Window) choose(n int) (taken []*Message, all bool) {
-	dead, passed := deadLetters{from: w}, 0
+	dead, passed, most := deadLetters{from: w}, 0, w.work.passes()
 	all = w.offer(func(m *Message) verdict {
+		if w.expired(m) { // a dead letter that has arrived in this transaction
+			return goOn
+		}
 		if !dead.is(m) {
 			if taken = append(taken, m); len(taken) == n {
 				return stop
@@ -99,15 +100,16 @@ func (w *Window) choose(n int) (taken []*Message, all bool) {
 		}
 		w.Spent = 1
 		switch passed++; {
-		case passed > 2*maxPassed:
+		case passed > 2*most:
 			return stop
-		case passed > maxPassed || w.fifo():
+		case passed > most || w.fifo():
 			return skipList
 		}
 		return goOn
 	})
 	dead.move()
-	return taken, all && passed <= maxPassed && dead.to != w
+	w.work.passed += passed
+	return taken, all && passed <= most && dead.to != w
 }
 
 // deliver hides messages for their receiver.

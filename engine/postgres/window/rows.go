@@ -82,6 +82,8 @@ type Message struct {
 	Size   int64
 	Group  Key
 	Origin *Origin
+	// Damage tells why Origin could not be read. It fails only those who need the content.
+	Damage error
 	// Meta is nil until it is read, together with Body.
 	Meta []byte
 	Body string

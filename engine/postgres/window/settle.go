@@ -1,8 +1,5 @@
 package window
 
-// maxStep bounds the messages that one transaction expires, promotes or delays anew.
-const maxStep = 2000
-
 // Settle lets time pass in the queue, by a bounded amount of work.
 func (w *Window) Settle() {
 	w.expire()
@@ -29,15 +26,25 @@ func (w *Window) expire() {
 	if w.Oldest > w.lastExpired() && w.CutID == 0 {
 		return
 	}
-	left := maxStep
+	left := w.work.step()
+	goes := func(m *Message) bool {
+		if left == 0 || !w.expired(m) {
+			return false
+		}
+		left--
+		if w.work.expiredBytes += m.Size; w.work.expiredBytes >= maxExpiredBytes {
+			left = 0
+		}
+		return true
+	}
 	for _, kind := range [...]ListKind{AgedList, AllList} {
-		over := w.leading(&w.lists[kind], left, w.expired)
+		over := w.leading(&w.lists[kind], left, goes)
 		w.loadGroups(over)
 		for _, m := range over {
 			w.remove(m)
 		}
 		w.tx.totals.Expired += int64(len(over))
-		left -= len(over)
+		w.work.settled += len(over)
 	}
 	w.reline()
 	switch {
@@ -66,7 +73,8 @@ func (w *Window) promote() {
 	if l.floor() > w.Now {
 		return
 	}
-	due := w.leading(l, maxStep, func(m *Message) bool { return m.Due <= w.Now })
+	due := w.leading(l, w.work.step(), func(m *Message) bool { return m.Due <= w.Now })
+	w.work.settled += len(due)
 	w.loadRuns(due)
 	for _, m := range due {
 		if w.giveBack(m); w.fifo() {
@@ -78,7 +86,7 @@ func (w *Window) promote() {
 
 // relay gives the messages of a FIFO queue its new delay, the newest first.
 func (w *Window) relay() {
-	for left := maxStep; left > 0 && w.RelayID != 0; {
+	for left := w.work.step(); left > 0 && w.RelayID != 0; {
 		page := w.page(NewestList, w.RelayID-1, left)
 		w.loadGroups(page)
 		for _, m := range page {
@@ -89,6 +97,7 @@ func (w *Window) relay() {
 			w.RelayID, w.RelaySpan = 0, 0
 		}
 		left -= len(page)
+		w.work.settled += len(page)
 	}
 	w.reline()
 }

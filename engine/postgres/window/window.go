@@ -20,6 +20,7 @@ type Window struct {
 	MaxRead int
 
 	db           Database
+	work         *Work
 	stored       State
 	messages     map[int64]*Message
 	groups       map[Key]*group
@@ -42,10 +43,10 @@ type transaction struct {
 	newMemos          map[Key]bool
 	assumed           []Key
 	claims            []claim
-	// alive is the first id behind the expired messages; zero until it is needed.
+	// alive: all messages before this id are expired or hidden. Zero until it is needed.
 	alive int64
-	// moved and movedBytes count what has left for other queues.
-	moved, movedBytes int64
+	// moved counts what has left for other queues.
+	moved int64
 	// confirm writes the state even if it has not changed. An answer such as "a duplicate"
 	// rests on an earlier commit, which a standby may lack. Only a new commit waits for it.
 	confirm bool
@@ -68,9 +69,9 @@ func (w *Window) empty() {
 	}
 }
 
-// Begin starts a transaction. [Window.Settle] must follow before any call.
-func (w *Window) Begin(db Database, now int64, mayExpire bool) {
-	w.db, w.Now, w.tx.mayExpire = db, max(now, w.Latest), mayExpire
+// Begin starts a transaction, whose windows share one Work. [Window.Settle] must follow before any call.
+func (w *Window) Begin(db Database, work *Work, now int64, mayExpire bool) {
+	w.db, w.work, w.Now, w.tx.mayExpire = db, work, max(now, w.Latest), mayExpire
 }
 
 // Lasting reports that the window has lived through several commits. Then other nodes seldom

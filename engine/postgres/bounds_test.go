@@ -1,0 +1,187 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// The bounds of package window: on what time does in one transaction, and on the rows
+// between two fresh messages.
+const settleStep, freshGap = 2000, 10_000
+
+func (b *backstage) configure(q *entry, change func(*engine.Queue)) {
+	b.t.Helper()
+	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }})
+	b.ok(err)
+}
+
+// wantDrained receives and deletes until the store says that there is no more.
+func (b *backstage) wantDrained(q *entry, want int) {
+	b.t.Helper()
+	got, last := 0, map[string]uint64{}
+	for range 100 {
+		r := b.receive(q, 1000, time.Hour)
+		if got += len(r.Messages); len(r.Messages) == 0 && !r.More {
+			if b.ok(Check(b.t.Context(), b.o)); got != want {
+				b.t.Fatalf("received %d messages, want %d", got, want)
+			}
+			return
+		}
+		p := engine.AcknowledgeParams{Queue: q.ID}
+		for _, d := range r.Messages {
+			if d.Sequence <= last[d.Group] {
+				b.t.Fatalf("message %d comes after %d", d.Sequence, last[d.Group])
+			}
+			last[d.Group], p.Refs = d.Sequence, append(p.Refs, d.Ref)
+		}
+		if len(p.Refs) > 0 {
+			_, err := b.Acknowledge(b.t.Context(), p)
+			b.ok(err)
+		}
+	}
+	b.t.Fatal("the receives do not get through")
+}
+
+func TestBoundsLeaveWorkForLater(t *testing.T) {
+	// A change of settings and a receive do one step each.
+	const many = 2*settleStep + 100
+	delay := func(d time.Duration) func(*engine.Queue) { return func(q *engine.Queue) { q.Delay = d } }
+	fill := func(b *backstage, q *entry) {
+		b.fill(q, 100, nil)
+		b.repeat(q, many-100, engine.Message{Body: "m", Group: "g"}, nil)
+	}
+	expired := func(b *backstage, q *entry) {
+		fill(b, q)
+		b.time.Advance(time.Minute)
+		b.repeat(q, 3, engine.Message{Body: "young", Group: "g"}, nil)
+		b.time.Advance(q.Retention - time.Minute)
+		b.configure(q, func(q *engine.Queue) { q.Retention *= 2 }) // brings nothing back
+		b.wantDrained(q, 3)
+	}
+	due := func(b *backstage, q *entry) {
+		b.configure(q, delay(time.Minute))
+		fill(b, q)
+		b.time.Advance(time.Minute)
+		b.wantDrained(q, many)
+	}
+	delayed := func(b *backstage, q *entry) {
+		fill(b, q)
+		b.configure(q, delay(time.Minute))
+		b.wantDrained(q, 0)
+		b.configure(q, delay(0))
+		b.wantDrained(q, many)
+	}
+	for name, test := range map[string]func(*backstage, *entry){
+		"expired": expired, "expired.fifo": expired, "due": due, "due.fifo": due, "delayed.fifo": delayed,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newBackstage(t)
+			test(b, b.create(name))
+		})
+	}
+}
+
+func TestBoundsOfAGapHoldForAllReceivesTogether(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q, m := b.create("q"), engine.Message{Body: "m"}
+	b.repeat(q, 1, m, nil)
+	b.repeat(q, freshGap+2500, m, new(time.Minute))
+	b.repeat(q, 1, m, nil)
+	for i, r := range b.receiveTogether(q, q, q, q) {
+		if (len(r.Messages) == 1) != (i == 0) || !r.More {
+			t.Fatalf("receive %d: %d messages, more: %t", i, len(r.Messages), r.More)
+		}
+	}
+	b.wantDrained(q, 1)
+}
+
+func TestBoundsBehindExpiredMessagesHoldForAllReceivesTogether(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q, m := b.create("q", keepFor(time.Minute)), engine.Message{Body: "m"}
+	b.repeat(q, settleStep+1, m, nil)
+	b.time.Advance(time.Second)
+	b.repeat(q, 500, m, new(time.Hour))
+	b.repeat(q, 30, m, nil)
+	b.time.Advance(time.Minute - time.Second)
+	if _, rows := b.traffic(func() { b.receiveTogether(slices.Repeat([]*entry{q}, 30)...) }); rows > 3*settleStep {
+		t.Errorf("the exchange has read %d rows", rows)
+	}
+	b.wantRows(30, "delivery where receives = 1")
+}
+
+// A transaction that is too large for its timeout would fail again and again.
+func TestBoundsHoldForAllQueuesTogether(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	var queues []*entry
+	for i := range 4 {
+		queues = append(queues, b.create(fmt.Sprint(i), keepFor(time.Minute)))
+		b.repeat(queues[i], settleStep, engine.Message{Body: "m"}, nil)
+	}
+	b.time.Advance(time.Minute)
+	for _, r := range b.receiveTogether(queues...) {
+		if len(r.Messages) > 0 {
+			t.Error("an expired message was received")
+		}
+	}
+	if left := b.sql.count("message"); left < settleStep {
+		t.Errorf("one exchange has left only %d messages", left)
+	}
+	b.sweepAll()
+	b.wantRows(0, "message")
+}
+
+func TestBoundsCountBytes(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	dead := b.create("dead")
+	queues := []*entry{b.create("a", redriveTo(dead, 1)), b.create("b", redriveTo(dead, 1))}
+	large := engine.Message{Body: strings.Repeat("m", 1<<20)}
+	for _, q := range queues {
+		b.repeat(q, 5, large, nil)
+		b.receive(q, 5, 0)
+	}
+	b.receiveTogether(queues...)
+	if moved := b.sql.count("message where origin is not null"); moved != 8 {
+		t.Errorf("one exchange has moved %d MiB", moved)
+	}
+	b.sweepAll()
+	b.wantRows(10, "message where origin is not null")
+
+	b.repeat(dead, 8, large, nil)
+	b.time.Advance(dead.Retention)
+	if r := b.receive(dead, 1, 0); len(r.Messages) > 0 {
+		t.Error("an expired message was received")
+	}
+	b.wantRows(2, "message")
+	b.sweepAll()
+	b.wantRows(0, "message")
+}
+
+func TestBoundsOfDeadLettersHoldForAllReceivesTogether(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q", redriveTo(b.create("dead"), 1))
+	p := engine.SendParams{Queue: q.ID}
+	for i := range 1000 {
+		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "m", Group: fmt.Sprint(i % 500)}})
+	}
+	_, err := b.Send(t.Context(), p)
+	b.ok(err)
+	b.receive(q, 1000, 0)
+	if r := b.receiveTogether(slices.Repeat([]*entry{q}, 250)...); r[0].More || !r[249].More {
+		t.Errorf("the first receive must look at all and the last give up; got %+v and %+v", r[0], r[249])
+	}
+	b.sweepAll()
+	b.wantRows(1000, "message where origin is not null")
+}

@@ -1,0 +1,234 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+var crowdSeed = flag.Uint64("crowd.seed", 0, "the seed of TestCrowd; 0 for a random one")
+
+// crowdReceives is enough for a message to become late before it is a dead letter.
+const crowdReceives = 4
+
+// crowd makes random calls on a queue and its dead-letter queue, which may be the same.
+type crowd struct {
+	*backstage
+	random       *rand.Rand
+	source, dead *entry
+	// alive has the messages that must still be there, in the order of their sends.
+	alive []*tracked
+	sent  int
+}
+
+// tracked is what the callers know of a message.
+type tracked struct {
+	engine.Message
+	sent, due time.Time
+	receives  int
+	// ref is from its last receive, in queue.
+	ref   engine.Ref
+	queue *entry
+}
+
+// move is a call, and what judges its result after the exchange.
+type move struct {
+	call  func(*Store) error
+	judge func()
+}
+
+// The suite makes one call per exchange. Here many change the same rows in one, on two nodes
+// whose windows are too small.
+func TestCrowd(t *testing.T) {
+	for _, names := range [][2]string{{"q", "dead"}, {"q.fifo", "dead.fifo"}, {"self", "self"}, {"self.fifo", "self.fifo"}} {
+		t.Run(names[0], func(t *testing.T) {
+			t.Parallel()
+			seed := cmp.Or(*crowdSeed, rand.Uint64())
+			t.Logf("-crowd.seed=%d", seed)
+			c := &crowd{backstage: newBackstage(t), random: rand.New(rand.NewPCG(seed, 0))}
+			c.dead, c.source = c.create(names[1]), c.create(names[0])
+			c.configure(c.source, func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: c.dead.Name, MaxReceives: crowdReceives} })
+			c.run()
+		})
+	}
+}
+
+func (c *crowd) run() {
+	var lanes [2]*handLane
+	for i := range lanes {
+		o := c.o
+		o.WindowRows, o.CacheBytes = 1+c.random.IntN(3+20*i), 8000+c.random.Int64N(60_000)
+		lanes[i] = openBackstage(c.t, o).handLane()
+	}
+	for round := range 120 {
+		if c.random.IntN(8) == 0 { // seldom, so that windows are kept and trusted
+			lanes[0], lanes[1] = lanes[1], lanes[0]
+		}
+		c.play(lanes[0], round/15%2 == 0)
+		c.time.Advance(c.span() / 4)
+		if round%40 == 39 {
+			c.time.Advance(keptGroups * 2 * time.Millisecond)
+			c.play(lanes[0], false)
+			c.sweepAll() // takes empty groups away under the kept windows
+			c.ok(Check(c.t.Context(), c.o))
+		}
+	}
+	c.wantRows(len(c.alive), "message")
+	c.time.Advance(time.Hour)
+	c.configure(c.source, func(q *engine.Queue) { q.Redrive = nil })
+	for _, m := range append(c.consume(c.source), c.consume(c.dead)...) {
+		c.forget(c.find(m))
+	}
+	if len(c.alive) > 0 {
+		c.t.Errorf("%d messages are stuck", len(c.alive))
+	}
+}
+
+// play makes one exchange. The queue grows, or else it drains.
+func (c *crowd) play(l *handLane, grow bool) {
+	var moves []move
+	for range c.random.IntN(6) {
+		if grow || c.random.IntN(6) == 0 {
+			moves = append(moves, c.send())
+		}
+	}
+	for _, m := range c.alive {
+		for m.queue != nil && len(moves) < 200 && c.random.IntN(3) == 0 {
+			moves = append(moves, c.answer(m))
+		}
+	}
+	c.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
+	for range 1 + c.random.IntN(8) {
+		moves = append(moves, c.take([]*entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
+	}
+	calls, errs := make([]func(), len(moves)), make([]error, len(moves))
+	for i, m := range moves {
+		calls[i] = func() { errs[i] = m.call(l.s) }
+	}
+	l.together(calls...)
+	for i, m := range moves {
+		c.ok(errs[i])
+		m.judge()
+	}
+}
+
+func (c *crowd) span() time.Duration { return time.Duration(c.random.IntN(4)) * time.Second }
+
+func (c *crowd) find(content engine.Message) *tracked {
+	i := slices.IndexFunc(c.alive, func(m *tracked) bool { return m.Body == content.Body && m.Group == content.Group })
+	if i < 0 {
+		c.t.Fatalf("message %.8q was deleted or never sent", content.Body)
+	}
+	return c.alive[i]
+}
+
+func (c *crowd) forget(m *tracked) {
+	c.alive = slices.DeleteFunc(c.alive, func(other *tracked) bool { return other == m })
+}
+
+// spent reports that a message may have become a dead letter since its last receive.
+func (c *crowd) spent(m *tracked) bool {
+	return m.queue == c.source && m.receives > 0 && m.receives%crowdReceives == 0
+}
+
+func (c *crowd) send() move {
+	p, now := engine.SendParams{Queue: c.source.ID}, c.time.Now()
+	var added []*tracked
+	for i := range 1 + c.random.IntN(4) {
+		c.sent++
+		m := engine.NewMessage{Message: engine.Message{Body: fmt.Sprint(c.sent), Group: fmt.Sprint(c.random.IntN(1 + c.random.IntN(30)))}, Delay: new(time.Duration)}
+		switch {
+		case c.source.Kind == engine.FIFO:
+			m.Dedup = m.Body
+		case c.random.IntN(2) == 0:
+			m.Group = ""
+		}
+		if c.source.Kind != engine.FIFO && c.random.IntN(3) == 0 {
+			*m.Delay = c.span()
+		}
+		if i == 3 { // too large to be kept, or to be read ahead
+			m.Body += strings.Repeat(" ", 9000)
+		}
+		p.Messages, added = append(p.Messages, m), append(added, &tracked{Message: m.Message, sent: now, due: now.Add(*m.Delay)})
+	}
+	if last := len(c.alive) - 1; last >= 0 && c.source.Kind == engine.FIFO && now.Sub(c.alive[last].sent) < time.Minute && c.random.IntN(20) == 0 {
+		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "duplicate", Group: "0", Dedup: c.alive[last].Dedup}})
+	}
+	return move{
+		func(s *Store) error { _, err := s.Send(c.t.Context(), p); return err },
+		func() { c.alive = append(c.alive, added...) },
+	}
+}
+
+// answer deletes a message that was received, or changes its deadline.
+func (c *crowd) answer(m *tracked) move {
+	var results []error
+	remove, timeout := c.random.IntN(2) == 0, c.span()
+	return move{func(s *Store) (err error) {
+		if remove {
+			results, err = s.Acknowledge(c.t.Context(), engine.AcknowledgeParams{Queue: m.queue.ID, Refs: []engine.Ref{m.ref}})
+		} else {
+			results, err = s.ChangeVisibility(c.t.Context(), engine.ChangeVisibilityParams{Queue: m.queue.ID, Changes: []engine.Change{{Ref: m.ref, Timeout: timeout}}})
+		}
+		return err
+	}, func() {
+		switch done, alive := results[0] == nil, slices.Contains(c.alive, m); {
+		case !done && (!alive || c.spent(m) && !m.due.After(c.time.Now())):
+		case done != alive:
+			c.t.Fatalf("message %.8q, alive: %t, got %v", m.Body, alive, results[0])
+		case remove:
+			c.forget(m)
+		default:
+			m.due = c.time.Now().Add(timeout)
+		}
+	}}
+}
+
+func (c *crowd) take(q *entry) move {
+	var r engine.ReceiveResult
+	p := engine.ReceiveParams{Queue: q.ID, Max: 1 + c.random.IntN(8), Visibility: new(c.span())}
+	return move{func(s *Store) (err error) { r, err = s.Receive(c.t.Context(), p); return err }, func() {
+		var got []*tracked
+		for _, d := range r.Messages {
+			m := c.find(d.Message)
+			if m.due.After(c.time.Now()) || slices.Contains(got, m) || d.Receives != m.receives+1 || (d.Source == c.source.Name) != (d.Receives > crowdReceives) {
+				c.t.Fatalf("message %.8q is hidden until %v after %d receives; got receive %d at %v", m.Body, m.due, m.receives, d.Receives, c.time.Now())
+			}
+			if before := c.ahead(m, got); q.Kind == engine.FIFO && m.receives < crowdReceives && before != nil && before.receives < crowdReceives {
+				c.t.Fatalf("message %.8q has overtaken %.8q", m.Body, before.Body)
+			}
+			m.due, m.receives, m.ref, m.queue, got = d.Deadline, d.Receives, d.Ref, q, append(got, m)
+		}
+		if q == c.source && !r.More {
+			c.wantNoMore(got)
+		}
+	}}
+}
+
+// ahead returns the message before m in its group, leaving some out; nil for none.
+func (c *crowd) ahead(m *tracked, but []*tracked) *tracked {
+	for _, other := range slices.Backward(c.alive[:slices.Index(c.alive, m)]) {
+		if other.Group == m.Group && !slices.Contains(but, other) {
+			return other
+		}
+	}
+	return nil
+}
+
+func (c *crowd) wantNoMore(got []*tracked) {
+	for _, m := range c.alive {
+		free := c.source.Kind != engine.FIFO || c.ahead(m, nil) == nil
+		if free && m.receives < crowdReceives && !m.due.After(c.time.Now()) && !slices.Contains(got, m) {
+			c.t.Fatalf("a receive has overlooked message %.8q", m.Body)
+		}
+	}
+}
