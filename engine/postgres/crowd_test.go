@@ -73,7 +73,7 @@ func (c *crowd) run() {
 		if c.random.IntN(8) == 0 { // seldom, so that windows are kept and trusted
 			lanes[0], lanes[1] = lanes[1], lanes[0]
 		}
-		c.play(lanes[0], round/15%2 == 0)
+		c.play(lanes[0], round%40 < 12)
 		c.time.Advance(c.span() / 4)
 		if round%40 == 39 {
 			c.time.Advance(keptGroups * 2 * time.Millisecond)
@@ -96,10 +96,12 @@ func (c *crowd) run() {
 // play makes one exchange. The queue grows, or else it drains.
 func (c *crowd) play(l *handLane, grow bool) {
 	var moves []move
-	for range c.random.IntN(6) {
-		if grow || c.random.IntN(6) == 0 {
-			moves = append(moves, c.send())
-		}
+	sends, receives := 2, 14
+	if grow { // only a backlog makes a window forget some rows and keep others
+		sends, receives = 10, 2
+	}
+	for range c.random.IntN(sends) {
+		moves = append(moves, c.send())
 	}
 	for _, m := range c.alive {
 		for m.queue != nil && len(moves) < 200 && c.random.IntN(3) == 0 {
@@ -107,7 +109,7 @@ func (c *crowd) play(l *handLane, grow bool) {
 		}
 	}
 	c.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
-	for range 1 + c.random.IntN(8) {
+	for range 1 + c.random.IntN(receives) {
 		moves = append(moves, c.take([]*entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
 	}
 	calls, errs := make([]func(), len(moves)), make([]error, len(moves))
