@@ -46,8 +46,7 @@ func TestSmallContainer(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			group := memoryGroup(t, test.memory)
-			p := startBinaryAfter(t, `echo $$ > "`+group+`/cgroup.procs"`,
-				"serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data="+t.TempDir())
+			p := startBinaryAfter(t, `echo $$ > "`+group+`/cgroup.procs"`, serveArgs(t.TempDir())...)
 			test.load.server = p.url
 			sent, received, wrong := test.load.run(t)
 			if text := readFile(t, filepath.Join(group, "memory.oom_control"), filepath.Join(group, "memory.events")); !strings.Contains(text, "oom_kill 0") {

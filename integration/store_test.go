@@ -29,7 +29,7 @@ var aboutFolders = []string{
 	"TestSecondServerOnTheSameDataIsRefused", "TestTooMuchWaitsForTheDisk", "TestClockJumps", "TestWrongClockDeletesNothing",
 	"TestReports/Kind22/(B185|B187|B188|B191)",
 	// These would only run once more, and take long.
-	"TestSmallContainer", "TestFewDescriptors", "TestLogThatHangs", "TestStormChecker", "TestStormJudges", "Fuzz",
+	"TestFewDescriptors", "TestLogThatHangs", "TestStormChecker", "TestStormJudges", "Fuzz",
 }
 
 var (
