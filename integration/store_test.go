@@ -88,9 +88,13 @@ func overStore(t *testing.T, c app.Config) app.Config {
 // runOverStore runs the tests beside two nodes, and drops all schemas afterwards.
 func runOverStore(m *testing.M) (code int, err error) {
 	defer func() { err = errors.Join(err, dropSchemas(context.Background())) }()
-	var nodes []string
-	for range 2 {
-		p, failed := start(append([]string{"dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}, databaseArgs(binaryDir)...)...)
+	d, err := dealer.New()
+	if err != nil {
+		return 1, err
+	}
+	defer d.Close()
+	for _, address := range d.Nodes() {
+		p, failed := start(append([]string{"dev", "--listen=" + address, "--admin=127.0.0.1:0"}, databaseArgs(binaryDir)...)...)
 		if failed != nil {
 			return 1, failed
 		}
@@ -99,13 +103,7 @@ func runOverStore(m *testing.M) (code int, err error) {
 				err = errors.Join(err, fmt.Errorf("a node logged an error:\n%s", p.text))
 			}
 		}()
-		nodes = append(nodes, p.server().host)
 	}
-	d, err := dealer.New(nodes...)
-	if err != nil {
-		return 1, err
-	}
-	defer d.Close()
 	*targetURL = d.URL()
 	skip := flag.Lookup("test.skip").Value
 	if err := skip.Set(strings.TrimSuffix(strings.Join(append(aboutFolders, skip.String()), "|"), "|")); err != nil {

@@ -20,27 +20,26 @@ type nodes struct {
 
 // startNodes starts them with their data below dir, or in a new schema. The keys file
 // is empty for none.
-func (p *program) startNodes(ctx context.Context, dir, keys string) (_ *nodes, err error) {
+func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, error) {
 	if p.store == "" {
-		s, err := startServer(ctx, p.server, keys, "--data="+filepath.Join(dir, "data"))
+		s, err := startServer(ctx, p.server, keys, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
 		if err != nil {
 			return nil, err
 		}
 		return &nodes{url: s.url, servers: []*server{s}}, nil
 	}
-	n, schema := &nodes{}, "client_"+strings.ToLower(rand.Text())
-	var addresses []string
-	for range 2 {
-		s, err := startServer(ctx, p.server, keys, "--store="+p.store, "--store-schema="+schema)
+	d, err := dealer.New()
+	if err != nil {
+		return nil, err
+	}
+	n, schema := &nodes{url: d.URL(), dealer: d}, "client_"+strings.ToLower(rand.Text())
+	for _, address := range d.Nodes() {
+		s, err := startServer(ctx, p.server, keys, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
 		if err != nil {
 			return nil, errors.Join(err, n.stop())
 		}
-		n.servers, addresses = append(n.servers, s), append(addresses, strings.TrimPrefix(s.url, "http://"))
+		n.servers = append(n.servers, s)
 	}
-	if n.dealer, err = dealer.New(addresses...); err != nil {
-		return nil, errors.Join(err, n.stop())
-	}
-	n.url = n.dealer.URL()
 	return n, nil
 }
 

@@ -64,13 +64,13 @@ func (l *serverLog) String() string {
 	return l.text.String()
 }
 
-// startServer starts the server with the flags that say where its data is, as a user would, and
+// startServer starts the server with flags for its address and its data, as a user would, and
 // waits until it says where it listens. The keys file is empty for none.
-func startServer(ctx context.Context, binary, keys string, data ...string) (*server, error) {
+func startServer(ctx context.Context, binary, keys string, flags ...string) (*server, error) {
 	s := &server{log: &serverLog{ready: make(chan string, 1)}, gone: make(chan struct{})}
 	// The end of the context is not its end: stop gives it time to end well.
-	s.cmd = exec.CommandContext(context.WithoutCancel(ctx), binary, "serve", "--listen=127.0.0.1:0", "--admin=off", "--log-format=json")
-	s.cmd.Args = append(s.cmd.Args, data...)
+	s.cmd = exec.CommandContext(context.WithoutCancel(ctx), binary, "serve", "--admin=off", "--log-format=json")
+	s.cmd.Args = append(s.cmd.Args, flags...)
 	if keys != "" {
 		s.cmd.Args = append(s.cmd.Args, "--keys="+keys, "--log-level=debug")
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"strconv"
 	"sync"
 	"sync/atomic"
 )
@@ -22,12 +23,15 @@ type Dealer struct {
 	running  sync.WaitGroup
 }
 
-// New deals requests out to the nodes at these addresses.
-func New(nodes ...string) (*Dealer, error) {
+// New deals requests out to two nodes, which the caller starts at [Dealer.Nodes].
+func New() (*Dealer, error) {
 	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
+	// The nodes have the dealer's port, since a Host without a port gets the node's in queue URLs.
+	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+	nodes := []string{"127.0.0.2:" + port, "127.0.0.3:" + port}
 	ctx, stop := context.WithCancel(context.Background())
 	d := &Dealer{listener: l, nodes: nodes, stop: stop}
 	d.running.Go(func() {
@@ -41,6 +45,9 @@ func New(nodes ...string) (*Dealer, error) {
 	})
 	return d, nil
 }
+
+// Nodes returns the addresses at which the nodes must listen.
+func (d *Dealer) Nodes() []string { return d.nodes }
 
 // URL is the endpoint for clients.
 func (d *Dealer) URL() string { return "http://" + d.listener.Addr().String() }

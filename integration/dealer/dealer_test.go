@@ -1,25 +1,29 @@
+//go:build linux
+
 package dealer
 
 import (
 	"io"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 )
 
 func TestRequestsOfOneConnectionTakeTurns(t *testing.T) {
-	var nodes []string
-	for _, name := range []string{"a", "b"} {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, name) }))
-		defer s.Close()
-		nodes = append(nodes, s.Listener.Addr().String())
-	}
-	d, err := New(nodes...)
+	d, err := New()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
+	for i, name := range []string{"a", "b"} {
+		l, err := net.Listen("tcp", d.Nodes()[i])
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, name) }))
+	}
 	client := &http.Client{Transport: &http.Transport{MaxConnsPerHost: 1}}
 	var got strings.Builder
 	for range 4 {
