@@ -8,8 +8,8 @@ import (
 
 // arrays are rows as a statement takes them: one array for each column.
 type arrays struct {
-	columns []array
-	next    int
+	columns    []array
+	rows, next int
 }
 
 // array is one column. Only one of its slices is used.
@@ -21,7 +21,10 @@ type array struct {
 
 // row begins a row. The calls that follow add its columns.
 func (t *arrays) row() *arrays {
-	t.next = 0
+	if t.columns == nil {
+		t.columns = make([]array, 0, 8)
+	}
+	t.rows, t.next = t.rows+1, 0
 	return t
 }
 
@@ -68,6 +71,21 @@ func (t *arrays) args(args []any) []any {
 			args = append(args, c.keys)
 		default:
 			args = append(args, c.bytes)
+		}
+	}
+	return args
+}
+
+// firstRow appends the values of the first row instead.
+func (t *arrays) firstRow(args []any) []any {
+	for _, c := range t.columns {
+		switch {
+		case c.ints != nil:
+			args = append(args, c.ints[0])
+		case c.keys != nil:
+			args = append(args, c.keys[0])
+		default:
+			args = append(args, c.bytes[0])
 		}
 	}
 	return args

@@ -16,6 +16,7 @@ const (
 	// The locks are a statement of their own, so that the next one sees what their last holder
 	// has committed. They are taken in ascending order.
 	lockQueuesSQL   = `select count(pg_advisory_xact_lock(key)) from unnest($1::bigint[]) key`
+	lockQueueSQL    = `select pg_advisory_xact_lock($1)`
 	tryLockQueueSQL = `select pg_try_advisory_xact_lock($1)`
 	readStatesSQL   = `select a.queue, s.data, ` + databaseNow + ` from unnest($1::bigint[]) a(queue)
 		cross join lateral (select data from state where queue = a.queue order by version desc limit 1) s`
@@ -102,6 +103,10 @@ func (s *Store) transact(ctx context.Context, numbers []int64, fn func(x *exchan
 }
 
 func (x *exchange) queueLocks(b *pgx.Batch) {
+	if len(x.numbers) == 1 {
+		b.Queue(lockQueueSQL, x.s.lockKey(x.numbers[0]))
+		return
+	}
 	keys := make([]int64, len(x.numbers))
 	for i, number := range x.numbers {
 		keys[i] = x.s.lockKey(number)

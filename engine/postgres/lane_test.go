@@ -4,6 +4,7 @@ package postgres
 
 import (
 	"bytes"
+	"context"
 	"runtime"
 	"sync"
 	"testing"
@@ -224,4 +225,34 @@ func TestExchangeOutlastsManyBusyTargets(t *testing.T) {
 		}
 		return nil
 	}))
+}
+
+// leavingReceiver makes its caller leave in the middle of the exchange.
+type leavingReceiver func()
+
+func (leave leavingReceiver) Take(int64) bool { leave(); return true }
+
+func (leavingReceiver) Waiting(bool) {}
+
+func TestLaneUndoesAReceiveButNotItsRepetition(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q.fifo")
+	b.repeat(q, 1, engine.Message{Body: "m", Group: "g"}, nil)
+	p := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "a", Visibility: new(time.Hour)}
+	for want := range int64(2) {
+		ctx, cancel := context.WithCancel(t.Context())
+		left, abandoned := make(chan struct{}), p
+		abandoned.Receiver = leavingReceiver(func() { cancel(); <-left })
+		if _, err := b.Receive(ctx, abandoned); err == nil {
+			t.Error("a receive whose caller has left has succeeded")
+		}
+		close(left)
+		counts, err := b.Counts(t.Context(), q.ID)
+		if b.ok(err); counts.InFlight != want {
+			t.Errorf("got %d in flight, want %d", counts.InFlight, want)
+		}
+		_, err = b.Receive(t.Context(), p)
+		b.ok(err)
+	}
 }

@@ -59,10 +59,18 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		p.Receiver = &takeOnce{Receiver: p.Receiver}
 	}
 	return onQueue(ctx, s, p.Queue, func(e *entry, res *engine.ReceiveResult) error {
+		var repeated bool
 		return s.submit(ctx, e, "a receive", 0, &call{
 			expect: func(w *window.Window) { w.ExpectReceive(&p) },
-			run:    func(w *window.Window) (err error) { *res, err = w.Receive(p); return err },
+			run: func(w *window.Window) (err error) {
+				repeated = w.Repeats(p.AttemptID)
+				*res, err = w.Receive(p)
+				return err
+			},
 			undo: func(w *window.Window) error {
+				if repeated {
+					return nil // the first receiver may have the messages
+				}
 				refs := make([]engine.Ref, len(res.Messages))
 				for i := range refs {
 					refs[i] = res.Messages[i].Ref

@@ -24,6 +24,7 @@ func allStatements(t *testing.T) map[string]string {
 	all := map[string]string{"write, all parts": writeStatement(1<<writeParts - 1)}
 	for p := range writeParts {
 		all[fmt.Sprintf("write, part %d", p)] = writeStatement(1 << p)
+		all[fmt.Sprintf("write, one row of part %d", p)] = writeStatement(1<<p | oneRowEach)
 	}
 	composes := map[string]bool{"writeStatement": true, "text": true}
 

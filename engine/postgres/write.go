@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -42,31 +43,31 @@ const (
 	writeParts
 )
 
-// text returns the SQL of a part. Each of #, % and & is a parameter: an array of bigint,
+// text returns the SQL of a part. Each of #, % and & is a parameter: a column of bigint,
 // uuid and bytea.
 func (p writePart) text() string {
 	const (
 		ok             = ` where (select yes from ok)`
 		insertDelivery = `insert into delivery (epoch, id, due, stamp, first, received, previous, receives, place, touched, grp, list)
 			select epoch, id, nullif(due, 0), stamp, first, received, previous, receives, place, touched = 1, grp, list
-			from unnest(#, #, #, #, #, #, #, #, #, #, %, %) a(epoch, id, due, stamp, first, received, previous, receives, place, touched, grp, list)` + ok
+			from (select #, #, #, #, #, #, #, #, #, #, %, %) a(epoch, id, due, stamp, first, received, previous, receives, place, touched, grp, list)` + ok
 	)
 	// A row is found by its key, and deleted by its address.
 	remove := func(table, arrays, key string) string {
-		return `delete from ` + table + ` where ctid = any (array(select r.ctid from unnest(` + arrays + `) a(` + key + `)
+		return `delete from ` + table + ` where ctid = any (array(select r.ctid from (select ` + arrays + `) a(` + key + `)
 			cross join lateral (select ctid from ` + table + ` where (` + key + `) = row(a.*) limit 1) r` + ok + `))`
 	}
 	return [...]string{
 		// After a long wait for the locks the deadlines would be too early.
 		ifState: `clock_timestamp() < transaction_timestamp() + interval '250 ms' and not exists (
-			select from unnest(#, #, #) a(queue, version, token)
+			select from (select #, #, #) a(queue, version, token)
 			where a.token is distinct from (select token from state where queue = a.queue and version = a.version))`,
-		ifNoMemo: `not exists (select from unnest(#, #, %) a(epoch, start, key) cross join lateral ` + newestMemo + `)`,
-		newState: `insert into state (queue, version, token, epoch, latest, bytes, data) select * from unnest(#, #, #, #, #, #, &)` + ok,
+		ifNoMemo: `not exists (select from (select #, #, %) a(epoch, start, key) cross join lateral ` + newestMemo + `)`,
+		newState: `insert into state (queue, version, token, epoch, latest, bytes, data) select * from (select #, #, #, #, #, #, &) a` + ok,
 		oldState: remove("state", "#, #", "queue, version"),
 		newMessage: `insert into message (epoch, id, arrived, sent, grp, origin, meta, body)
 			select epoch, id, arrived, nullif(sent, arrived), grp, origin, meta, body
-			from unnest(#, #, #, #, %, &, &, &) a(epoch, id, arrived, sent, grp, origin, meta, body)` + ok,
+			from (select #, #, #, #, %, &, &, &) a(epoch, id, arrived, sent, grp, origin, meta, body)` + ok,
 		oldMessage:  remove("message", "#, #", "epoch, id"),
 		newDelivery: insertDelivery,
 		changedDelivery: insertDelivery + ` on conflict (epoch, id) do update
@@ -75,14 +76,18 @@ func (p writePart) text() string {
 		oldDelivery: remove("delivery", "#, #", "epoch, id"),
 		newGroup: `insert into grp (epoch, grp, version, head, members, hidden, turn, emptied)
 			select epoch, grp, version, head, members, hidden, nullif(turn, 0), case when members + hidden = 0 then now end
-			from unnest(#, %, #, #, #, #, #, #) a(epoch, grp, version, head, members, hidden, turn, now)` + ok,
+			from (select #, %, #, #, #, #, #, #) a(epoch, grp, version, head, members, hidden, turn, now)` + ok,
 		oldGroup:  remove("grp", "#, %, #", "epoch, grp, version"),
-		newMemo:   `insert into memo (generation, epoch, version, at, key, value) select * from unnest(#, #, #, #, %, &)` + ok,
-		newAlarm:  `insert into alarm (at, queue) select * from unnest(#, #)` + ok,
+		newMemo:   `insert into memo (generation, epoch, version, at, key, value) select * from (select #, #, #, #, %, &) a` + ok,
+		newAlarm:  `insert into alarm (at, queue) select * from (select #, #) a` + ok,
 		oldAlarm:  remove("alarm", "#, #", "at, queue"),
-		newMinute: `insert into minute (queue, minute, figures) select * from unnest(#, #, &)` + ok,
+		newMinute: `insert into minute (queue, minute, figures) select * from (select #, #, &) a` + ok,
 	}[p]
 }
+
+// oneRowEach is set with the bits of the parts if none has more than one row. The statement
+// then takes plain values, which the database sets up much faster than arrays.
+const oneRowEach = 1 << writeParts
 
 // writeStatement puts the parts together whose bits are set. It returns one boolean: whether
 // the conditions hold.
@@ -98,11 +103,14 @@ func writeStatement(parts uint) string {
 		}
 	}
 	var sql strings.Builder
-	n := 0
+	n, column := 0, "unnest($%d::%s[])"
+	if parts&oneRowEach != 0 {
+		column = "$%d::%s"
+	}
 	for _, r := range "with ok as materialized (select " + conditions + " as yes)" + changes + "\nselect yes from ok" {
 		if i := strings.IndexRune("#%&", r); i >= 0 {
 			n++
-			fmt.Fprintf(&sql, "$%d::%s[]", n, [...]string{"bigint", "uuid", "bytea"}[i])
+			fmt.Fprintf(&sql, column, n, [...]string{"bigint", "uuid", "bytea"}[i])
 		} else {
 			sql.WriteRune(r)
 		}
@@ -177,14 +185,17 @@ func (t *write) addMessage(w *window.Window, m *window.Message) {
 // queue adds the statement to a batch, unless it has no parts. It sets holds to false if a
 // condition fails.
 func (t *write) queue(b *pgx.Batch, texts *sync.Map, holds *bool) {
-	var parts uint
-	var args []any
+	parts, add := uint(oneRowEach), (*arrays).firstRow
+	if slices.ContainsFunc(t[:], func(a arrays) bool { return a.rows > 1 }) {
+		parts, add = 0, (*arrays).args
+	}
+	args := make([]any, 0, 32)
 	for p := range t {
-		if len(t[p].columns) > 0 {
-			parts, args = parts|1<<p, t[p].args(args)
+		if t[p].rows > 0 {
+			parts, args = parts|1<<p, add(&t[p], args)
 		}
 	}
-	if parts == 0 {
+	if len(args) == 0 {
 		return
 	}
 	sql, known := texts.Load(parts)

@@ -182,6 +182,9 @@ func Fill(windows []*Window) {
 	}
 }
 
+// Repeats reports whether a receive with this attempt id would repeat an earlier one.
+func (w *Window) Repeats(attempt string) bool { return w.repeated(attempt) != nil }
+
 // repeated returns the messages of an earlier receive with this attempt id, if all are still
 // in flight and untouched.
 func (w *Window) repeated(attempt string) (messages []*Message) {
