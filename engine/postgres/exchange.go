@@ -294,10 +294,10 @@ func (x *exchange) commit(calls int, more bool) error {
 		b.Queue("commit")
 	}
 	var err error
-	if start := time.Now(); len(x.written) == 0 && !more {
+	if start := time.Now(); len(x.written) == 0 && !more { //nolint:forbidigo // the database takes real time
 		err = x.send(b)
 	} else if err = x.conn.commit(x.ctx, b); holds && len(x.written) > 0 && x.s.o.OnCommit != nil {
-		x.s.o.OnCommit(engine.Commit{Requests: calls, Sync: time.Since(start), Failed: err != nil})
+		x.s.o.OnCommit(engine.Commit{Requests: calls, Sync: time.Since(start), Failed: err != nil}) //nolint:forbidigo // the database takes real time
 	}
 	if err == nil && !holds {
 		return errAgain

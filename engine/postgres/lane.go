@@ -66,7 +66,7 @@ func (s *Store) Busy(bytes int64) bool {
 
 // submit hands a call to the lane of its queue and waits for the outcome.
 func (s *Store) submit(ctx context.Context, e *entry, name string, bytes int, c *call) error {
-	c.queue, c.since = e.number, time.Now()
+	c.queue, c.since = e.number, time.Now() //nolint:forbidigo // the database takes real time
 	if err := s.lanes[e.number%int64(len(s.lanes))].inbox.Put(c, bytes, false); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (l *lane) loop() {
 		if away != nil {
 			// These have waited for the database as long as those before them.
 			calls = slices.DeleteFunc(calls, func(c *call) bool {
-				late := !c.since.IsZero() && time.Since(c.since) > connectionWait
+				late := !c.since.IsZero() && time.Since(c.since) > connectionWait //nolint:forbidigo // the database takes real time
 				if late {
 					c.Answer(away)
 				}

@@ -161,7 +161,7 @@ func (p *plain) cycleOn(caller, queue int) error {
 	}
 	var id int64
 	var got []byte
-	err := error(pgx.ErrNoRows)
+	err := pgx.ErrNoRows
 	for errors.Is(err, pgx.ErrNoRows) {
 		err = c.QueryRow(ctx, `update `+table+` set visible = clock_timestamp() + interval '30 s', receives = receives + 1
 			where id = (select id from `+table+` where visible <= clock_timestamp() order by id limit 1 for update skip locked)

@@ -19,8 +19,14 @@ type trial struct {
 
 func trials() []trial {
 	return []trial{
-		{"cycle", cycles}, {"queues", manyQueues}, {"send", sends}, {"nodes", twoNodes}, {"far", far},
-		{"empty", emptyReceives}, {"deep", deep}, {"idle", besideIdle},
+		{"cycle", cycles},
+		{"queues", manyQueues},
+		{"send", sends},
+		{"nodes", twoNodes},
+		{"far", far},
+		{"empty", emptyReceives},
+		{"deep", deep},
+		{"idle", besideIdle},
 	}
 }
 
@@ -69,7 +75,7 @@ func far(b *bench) []row {
 	if !b.ok(err) {
 		return nil
 	}
-	b.ends = append(b.ends, func() error { proxy.Close(); return nil })
+	b.ends = append(b.ends, proxy.Close)
 	proxy.Delay(time.Millisecond)
 	url := pgtest.URLOf(proxy.Addr())
 	s := b.turns(callers, b.store(setup{nodes: 2, url: url}).cycle, b.store(setup{url: url}).cycle)
