@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"reflect"
 	"time"
@@ -24,13 +25,16 @@ const (
 				select revision from dropped where revision > 0 order by revision limit 10))
 			returning revision)
 		update meta set horizon = (select max(revision) from trimmed) where one and horizon < (select max(revision) from trimmed)`
+
+	stateKeysSQL     = `select version, epoch, latest from state where queue = $1 order by version desc limit 1`
+	dropLostAlarmSQL = `delete from alarm where at > 0 and queue = $1`
 )
 
 // UpdateQueue changes settings and tags.
 func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*engine.Queue, error) {
 	var updated *engine.Queue
 	var refusal error
-	err := s.changeQueue(ctx, p.Queue, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+	err := s.changeQueue(ctx, p.Queue, s.transact, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
 		edited := *w.Queue
 		edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
 		// The error is the caller's own, and must not be taken for one of the database.
@@ -58,18 +62,52 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 
 // DeleteQueue removes the queue and all its messages.
 func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
-	return s.changeQueue(ctx, p.Queue, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+	drop := func(x *exchange, w *window.Window, revision int64) (*entry, error) {
 		x.drop(w.Number)
 		x.last.Queue(deleteQueueSQL, w.Number)
 		x.last.Queue(trimDroppedSQL, w.Now-droppedMemory.Milliseconds())
 		x.last.Queue(insertDroppedSQL, revision, w.Number, droppedName(w.Queue.Name), w.Now)
 		return &entry{number: w.Number, revision: revision}, nil
+	}
+	err := s.changeQueue(ctx, p.Queue, s.transact, drop)
+	if errors.Is(err, window.ErrState) {
+		return s.changeQueue(ctx, p.Queue, s.transactDamaged, drop)
+	}
+	return err
+}
+
+// transactor is [Store.transact] or [Store.transactDamaged].
+type transactor func(context.Context, []int64, func(*exchange) error) error
+
+// transactDamaged is [Store.transact] for one queue whose state cannot be decoded. The window
+// has only what the row's other columns say, so fn must drop it.
+func (s *Store) transactDamaged(ctx context.Context, numbers []int64, fn func(*exchange) error) error {
+	return s.exchange(ctx, s.with, numbers, func(x *exchange) error {
+		var b pgx.Batch
+		var st window.State
+		b.Queue("begin")
+		x.queueLocks(&b)
+		b.Queue(dropLostAlarmSQL, numbers[0])
+		b.Queue(stateKeysSQL, numbers[0]).QueryRow(func(row pgx.Row) error { return row.Scan(&st.Version, &st.Epoch, &st.Latest) })
+		if err := x.send(&b); errors.Is(err, pgx.ErrNoRows) {
+			return errQueueNotFound()
+		} else if err != nil {
+			return err
+		}
+		x.locked, x.now = true, s.now()
+		if err := x.add(numbers[0], &st); err != nil {
+			return err
+		}
+		if err := fn(x); err != nil {
+			return err
+		}
+		return x.commit(1, true)
 	})
 }
 
 // changeQueue runs change under the locks of the queue and the catalog. The entry that it
 // returns, if any, goes into the registry with the commit.
-func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, change func(x *exchange, w *window.Window, revision int64) (*entry, error)) error {
+func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, transact transactor, change func(x *exchange, w *window.Window, revision int64) (*entry, error)) error {
 	if err := s.enter(ctx); err != nil {
 		return err
 	}
@@ -79,7 +117,7 @@ func (s *Store) changeQueue(ctx context.Context, id engine.QueueID, change func(
 		return err
 	}
 	var changed int64
-	err = s.transact(ctx, []int64{old.number}, func(x *exchange) error {
+	err = transact(ctx, []int64{old.number}, func(x *exchange) error {
 		var b pgx.Batch
 		var revision int64
 		s.lockCatalog(&b, &revision)

@@ -65,6 +65,18 @@ func TestSweepPassesADamagedQueue(t *testing.T) {
 	b.wantRows(1, "delivery where due is not null")
 }
 
+func TestDamagedQueueCanBeDeleted(t *testing.T) {
+	b := newBackstage(t)
+	bad, good := b.create("bad"), b.create("good")
+	b.fill(bad, 3, new(time.Second))
+	b.fill(good, 1, new(time.Second))
+	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: bad.ID}))
+	b.ok(Check(t.Context(), b.o))
+	b.sweepAll()
+	b.wantRows(1, "queue", "state", "alarm", "message", "delivery")
+}
+
 func TestSweepWalksDeletedRowsOnce(t *testing.T) {
 	b := newBackstage(t)
 	b.session().do("begin; select pg_current_xact_id()")
