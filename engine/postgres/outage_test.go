@@ -66,7 +66,13 @@ func TestOutageBlackhole(t *testing.T) {
 	network := networkTo(t, peerServer(t))
 	p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
 	q := p.create("q")
-	p.silence() // the next call gets the connection of the last
+	// The next call must get the connection of the last, which has its statements prepared.
+	p.silence()
+	p.intake.stop()
+	p.until("no connection is being made", func() (done bool) {
+		p.pool.change(func() { done = !p.pool.dialing })
+		return done
+	})
 	lease := func() error {
 		_, err := p.Lease(t.Context(), engine.LeaseParams{Name: "l", Holder: "h", For: time.Hour})
 		return err
