@@ -107,7 +107,7 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         postgres:
-          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/audit/*.go", "${base-path}/engine/postgres/schema/*.go", "!$test"]
+          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/audit/*.go", "${base-path}/engine/postgres/schema/*.go", "${base-path}/engine/postgres/window/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/postgres/, queues/engine/transfer$, github.com/google/uuid, github.com/jackc/pgx/v5]
           deny:
