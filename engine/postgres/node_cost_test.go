@@ -40,7 +40,7 @@ func millisecondsOf(server *pgtest.Server) (sum float64) {
 // idleCost returns what one of two idle nodes costs a second, with receives waiting on so
 // many queues at each.
 func idleCost(t testing.TB, queues int, span time.Duration) (statements, wal, cpu float64) {
-	server := peerServer(t, logStatements)
+	server := peerServer(t, logStatements, "full_page_writes = off") // one page would outweigh all else
 	a, b := startPeer(t, Options{URL: server.URL()}), startPeer(t, Options{URL: server.URL()})
 	for i := range queues {
 		q := a.create(i)
