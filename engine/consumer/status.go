@@ -1,0 +1,127 @@
+package consumer
+
+import (
+	"time"
+
+	"queues/engine"
+)
+
+// State is what a consumer is doing.
+type State string
+
+// The states.
+const (
+	// Active delivers what comes, on this node or another.
+	Active State = "active"
+	// Failing claims only to probe the other side.
+	Failing State = "failing"
+	// Paused claims nothing until it is resumed.
+	Paused State = "paused"
+	// Standby cannot work on this node; the reason says why.
+	Standby State = "standby"
+)
+
+// The reasons for a state.
+const (
+	ReasonManual          = "manual"
+	ReasonEndpointGone    = "endpoint_gone"
+	ReasonEndpointFailing = "endpoint_failing"
+	ReasonNoWorkers       = "no_workers"
+	ReasonNoQueue         = "no_queue"
+	ReasonOtherNode       = "other_node"
+	ReasonStoreFailing    = "store_failing"
+)
+
+// Status is a snapshot of one consumer.
+type Status struct {
+	ID            string
+	Kind          Kind
+	Name, Address string
+	Queue         engine.QueueName
+	// QueueID is zero while the queue was never found.
+	QueueID  engine.QueueID
+	Settings Settings
+	Target   Target
+
+	State  State
+	Reason string
+	// Since is when it last became active, failing or paused.
+	Since time.Time
+	// LastError is the last failure in words. Other nodes than the one that runs the
+	// consumer have that of the last change of state.
+	LastError           string
+	LastErrorAt         time.Time
+	ConsecutiveFailures int
+	// StoppedGroups are the first 100 that have stopped.
+	StoppedGroups []StoppedGroup
+
+	// Here is true when this node runs the consumer. All that follows is this node's
+	// memory, since its start.
+	Here bool
+	// Window is how many batches may be out at once, Busy how many are.
+	Window, Busy int
+	// Workers counts those of a [Staffed] target.
+	Workers                   int
+	LastDelivery, LastSuccess time.Time
+	// NextAttempt is the end of the wait after a failure; zero for none.
+	NextAttempt time.Time
+	Totals      Totals
+	// Recent are the last 20 deliveries, newest first.
+	Recent []Record
+}
+
+// StoppedGroup is a FIFO group that waits for an operator.
+type StoppedGroup struct {
+	Group string `json:"group"`
+	// MessageID and Sequence name its first message, whose retries have ended.
+	MessageID string    `json:"message_id"`
+	Sequence  uint64    `json:"sequence"`
+	Since     time.Time `json:"since"`
+}
+
+// Tally counts what became of messages.
+type Tally struct {
+	Acked, Retried, DeadLettered, Deferred int64
+	// Undone were given back at the cost of no receive. Stopped have stopped their group.
+	Undone, Stopped int64
+}
+
+func (t *Tally) add(o Tally) {
+	t.Acked += o.Acked
+	t.Retried += o.Retried
+	t.DeadLettered += o.DeadLettered
+	t.Deferred += o.Deferred
+	t.Undone += o.Undone
+	t.Stopped += o.Stopped
+}
+
+// Totals only grow. Test deliveries do not count.
+type Totals struct {
+	// Batches counts deliveries by their result. Partial counts the Answered ones with a
+	// message to retry or a dead letter.
+	Batches map[ResultKind]int64
+	Partial int64
+	Tally
+	// Filtered counts the messages that the filter refused. They are in no other total.
+	Filtered int64
+	// Duration sums the time of all deliveries.
+	Duration time.Duration
+	// LagSeconds sums the time from send to acknowledgement of all that Acked counts.
+	LagSeconds float64
+}
+
+// Record is what is kept of one delivery. It has no bodies or handles.
+type Record struct {
+	BatchID  string
+	At       time.Time
+	Duration time.Duration
+	Messages int
+	Kind     ResultKind
+	Status   int
+	Text     string
+	Tally
+	// RetryIn is when the first retry comes, if there is one.
+	RetryIn time.Duration
+	// Probe marks a delivery of a failing consumer, Test one of a made-up message.
+	Probe, Test bool
+}
