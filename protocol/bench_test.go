@@ -40,7 +40,7 @@ func benchmarkJSON(action string, entries, members [][2]string) *Request {
 			if _, err := strconv.Atoi(m[1]); err == nil {
 				b = append(b, m[1]...)
 			} else {
-				b = appendJSONString(b, m[1])
+				b = AppendJSONString(b, m[1])
 			}
 			b = append(b, ',')
 		}

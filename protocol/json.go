@@ -71,7 +71,7 @@ func (jsonCodec) EncodeError(err *Error, _ string) Response {
 	if message == "" {
 		message = k.Message
 	}
-	b = append(appendJSONString(b, message), '}')
+	b = append(AppendJSONString(b, message), '}')
 	return Response{Status: k.Status, ContentType: jsonType, QueryError: k.QueryCode + ";" + string(k.Fault), Body: b}
 }
 

@@ -60,12 +60,12 @@ func appendJSONValue(b []byte, s *shape, v reflect.Value) []byte {
 				b = append(b, ',')
 			}
 			first = false
-			b = append(appendJSONString(b, key), ':')
+			b = append(AppendJSONString(b, key), ':')
 			b = appendJSONValue(b, s.elem, elem)
 		})
 		return append(b, '}')
 	case kindString:
-		return appendJSONString(b, reflect.Indirect(v).String())
+		return AppendJSONString(b, reflect.Indirect(v).String())
 	case kindBlob:
 		b = append(b, '"')
 		b = base64.StdEncoding.AppendEncode(b, v.Bytes())
@@ -109,9 +109,9 @@ func visitSorted[V any](m map[string]V, visit func(key string, elem reflect.Valu
 	}
 }
 
-// appendJSONString writes a quoted string. Only what must be escaped is; bytes
+// AppendJSONString writes a quoted string. Only what must be escaped is; bytes
 // that are not UTF-8 become U+FFFD.
-func appendJSONString(b []byte, s string) []byte {
+func AppendJSONString(b []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	b = append(b, '"')
 	start := 0

@@ -30,7 +30,7 @@ func (queryJSONCodec) EncodeOutput(op Operation, output any, requestID string) R
 			b = append(appendWrapped(b, s.output, v), ',')
 		}
 		b = append(b, `"ResponseMetadata":{"RequestId":`...)
-		b = appendJSONString(b, requestID)
+		b = AppendJSONString(b, requestID)
 		return append(b, "}}}"...)
 	})
 	return Response{Status: 200, ContentType: "application/json", Body: body}
@@ -41,13 +41,13 @@ func (queryJSONCodec) EncodeError(err *Error, requestID string) Response {
 		return Query.EncodeError(err, requestID)
 	}
 	b := append([]byte(nil), `{"Error":{"Code":`...)
-	b = appendJSONString(b, err.Kind.QueryCode)
+	b = AppendJSONString(b, err.Kind.QueryCode)
 	b = append(b, `,"Message":`...)
-	b = appendJSONString(b, queryMessage(err))
+	b = AppendJSONString(b, queryMessage(err))
 	b = append(b, `,"Type":`...)
-	b = appendJSONString(b, string(err.Kind.Fault))
+	b = AppendJSONString(b, string(err.Kind.Fault))
 	b = append(b, `},"RequestId":`...)
-	b = append(appendJSONString(b, requestID), '}')
+	b = append(AppendJSONString(b, requestID), '}')
 	return Response{Status: err.Kind.Status, ContentType: "application/json", Body: b}
 }
 
@@ -97,7 +97,7 @@ func appendWrappedValue(b []byte, f *field, s *shape, v reflect.Value) []byte {
 				b = append(b, ',')
 			}
 			b = append(append(b, `{"`...), f.key...)
-			b = append(appendJSONString(append(b, `":`...), key), `,"`...)
+			b = append(AppendJSONString(append(b, `":`...), key), `,"`...)
 			b = append(append(b, f.value...), `":`...)
 			b = append(appendWrappedValue(b, f, s.elem, elem), '}')
 		})

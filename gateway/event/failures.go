@@ -1,0 +1,59 @@
+package event
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"queues/engine"
+)
+
+// Failures gives the messages that an answer lists in batchItemFailures, each
+// once. An error means that the list cannot be trusted, so the whole batch has
+// failed. It names the mistake and repeats nothing of the answer.
+func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
+	// Keys match in any case, so a struct without JSON tags loses no failure.
+	var top struct{ BatchItemFailures json.RawMessage }
+	if err := json.Unmarshal(answer, &top); err != nil {
+		// Python's NaN, or an answer that was encoded twice.
+		if bytes.Contains(bytes.ToLower(answer), []byte("batchitemfailures")) {
+			return nil, errors.New("the answer mentions batchItemFailures but is not a JSON object")
+		}
+	}
+	if top.BatchItemFailures == nil {
+		return nil, nil
+	}
+	var items []struct{ ItemIdentifier string }
+	if json.Unmarshal(top.BatchItemFailures, &items) != nil {
+		return nil, errors.New(`batchItemFailures must be a list like [{"itemIdentifier":"MESSAGE ID"}]`)
+	}
+	if len(items) == 0 {
+		return nil, nil
+	}
+	ids := IDs(batch)
+	seen := make(map[engine.MessageID]bool)
+	var failed []engine.MessageID
+	for i, item := range items {
+		id, known := ids[item.ItemIdentifier]
+		switch {
+		case item.ItemIdentifier == "":
+			return nil, fmt.Errorf("batchItemFailures[%d] has no itemIdentifier: it is empty or misspelled", i)
+		case !known:
+			return nil, fmt.Errorf("batchItemFailures[%d].itemIdentifier is no messageId of this batch", i)
+		case !seen[id]:
+			seen[id] = true
+			failed = append(failed, id)
+		}
+	}
+	return failed, nil
+}
+
+// IDs gives the ids of a batch by the text that an answer has for them.
+func IDs(batch []engine.Delivery) map[string]engine.MessageID {
+	ids := make(map[string]engine.MessageID, len(batch))
+	for i := range batch {
+		ids[batch[i].ID.String()] = batch[i].ID
+	}
+	return ids
+}
