@@ -67,6 +67,12 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
+        subscription:
+          files: ["${base-path}/engine/subscription/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/consumer$, github.com/google/uuid]
+          deny:
+            - { pkg: net/http, desc: only the gateway speaks HTTP }
         survey:
           files: ["${base-path}/engine/survey/*.go", "!$test"]
           list-mode: strict

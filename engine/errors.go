@@ -74,6 +74,14 @@ const (
 	MessageInFlight
 	// MessageNotInFlight: no receiver holds the message.
 	MessageNotInFlight
+	// SubscriptionNotFound: the queue has no subscription.
+	SubscriptionNotFound
+	// SubscriptionExists: the queue has a subscription already.
+	SubscriptionExists
+	// InvalidSubscription: a setting of a subscription is wrong. The text is for the caller.
+	InvalidSubscription
+	// InvalidEndpoint: the server will not push to that address. The text is for the caller.
+	InvalidEndpoint
 	// Overloaded: too much work is waiting; nothing was done, try again.
 	Overloaded
 	// Throttled: the queue is over its rate; nothing was done, try again after

@@ -87,6 +87,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 			}
 			return nil
 		}})
+		g.engine.wakeups.tellAfter(err, QueueChanges)
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have ended many messages
 		}

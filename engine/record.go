@@ -46,7 +46,9 @@ func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, er
 
 // PutRecord stores or removes a feature's record; see [Store].
 func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
-	return e.store.PutRecord(ctx, r)
+	stored, err := e.store.PutRecord(ctx, r)
+	e.wakeups.tellAfter(err, RecordsOf(r.Kind))
+	return stored, err
 }
 
 // Reopen returns a grant again for background work that was allowed when it started,

@@ -31,6 +31,7 @@ type Wakeups struct {
 	// joined holds a token after a line was made, and prompts one for each work that is asked for.
 	joined  chan struct{}
 	prompts [workKinds]chan struct{}
+	news    news
 }
 
 // line is the receives that wait on one queue.
@@ -77,6 +78,9 @@ func (w *Wakeups) Report(reports []Report) {
 		if isSooner(r.Due, w.due) {
 			w.due = r.Due
 			signal(w.sooner)
+		}
+		if r.Deleted {
+			w.Tell(QueueChanges)
 		}
 		l := w.lines[r.Queue]
 		if l == nil {

@@ -36,7 +36,9 @@ type heart struct {
 	peers map[int64]string
 	// tokens has what the last look saw of the queues that receives wait on.
 	tokens map[int64]int64
-	away   bool
+	// digests has what the last look saw of each watched kind of records.
+	digests map[string]string
+	away    bool
 }
 
 // run beats until the context ends.
@@ -139,11 +141,13 @@ func (h *heart) meet(ids []int64, names, versions []string) {
 // takeOver looks at everything again, after a node has gone or the database was away.
 func (h *heart) takeOver() {
 	h.tokens, h.caughtUp = nil, ""
+	clear(h.digests)
 	h.revisions.setSuspect(true)
 	if w := h.store.o.Wakeups; w != nil {
 		w.Prompt(engine.Sweeping)
 		w.Prompt(engine.Moving)
 		w.Prompt(engine.Resuming)
+		w.Tell(engine.Vacancies)
 	}
 }
 
@@ -159,6 +163,9 @@ func (h *heart) catchUp(ctx context.Context) error {
 			return err
 		}
 		if err := h.wakeWaiting(ctx); err != nil {
+			return err
+		}
+		if err := h.followRecords(ctx); err != nil {
 			return err
 		}
 		h.caughtUp = h.snapshot

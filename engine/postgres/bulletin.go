@@ -21,6 +21,10 @@ const (
 	aboutQueues
 	// aboutNodes: the sender has come, has gone, or listens again.
 	aboutNodes
+	// aboutRecords: a record was stored or removed.
+	aboutRecords
+	// aboutLeases: a lease was given back.
+	aboutLeases
 )
 
 // bulletin is the payload of one NOTIFY. It is signed, since any role may notify.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"time"
+
+	"queues/engine"
 )
 
 const (
@@ -142,7 +144,10 @@ func (l *listener) hear(payload string) {
 	if b.about&aboutCommits != 0 {
 		l.revisions.setSuspect(true)
 	}
-	if b.about&(aboutQueues|aboutNodes) != 0 || l.revisions.wantScan(l.store.now()) {
+	if b.about&aboutLeases != 0 {
+		l.store.tellEngine(engine.Vacancies)
+	}
+	if b.about&(aboutQueues|aboutNodes|aboutRecords) != 0 || l.revisions.wantScan(l.store.now()) {
 		l.hurry.ring()
 	}
 }

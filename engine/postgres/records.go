@@ -50,6 +50,7 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 		}
 		var b pgx.Batch
 		b.Queue("commit")
+		defer s.node.news.add(aboutRecords, nil)
 		return stored, c.commit(ctx, &b)
 	})
 }
@@ -78,6 +79,7 @@ func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 		var b pgx.Batch
 		if p.For <= 0 {
 			b.Queue(returnLeaseSQL, []byte(p.Name), []byte(p.Holder))
+			defer s.node.news.add(aboutLeases, nil)
 			return false, c.commit(ctx, &b)
 		}
 		var now *int64

@@ -184,6 +184,7 @@ func (r *registry) apply(changes ...*entry) {
 		return // somebody has looked later
 	}
 	r.revision = revision
+	r.store.tellEngine(engine.QueueChanges) // who hears it waits for the lock
 	if whole {
 		clear(r.numbers)
 		clear(r.ids)

@@ -1,0 +1,115 @@
+package subscription
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+)
+
+// Subscription is a queue's order to push its messages to an endpoint. Copies share
+// what they point to, so nobody may change that. Its JSON is the stored form and holds
+// secrets: it is not for answers.
+type Subscription struct {
+	// ID is a UUID, and Slug is "qsb_" and 12 characters.
+	ID        string           `json:"id"`
+	Slug      string           `json:"slug"`
+	Queue     engine.QueueID   `json:"-"`
+	QueueName engine.QueueName `json:"queue"`
+	Endpoint  string           `json:"endpoint"`
+	Format    Format           `json:"format"`
+	// Headers go with every request. Their values are secrets.
+	Headers map[string]string `json:"headers,omitempty"`
+	// Secrets sign the requests, the newest first; see [Subscription.SecretsAt].
+	Secrets []Secret `json:"secrets"`
+	// Trusted is true if an operator chose endpoint, headers and format. Only then may the
+	// endpoint be any private address.
+	Trusted bool `json:"trusted,omitempty"`
+	Settings
+	Created  time.Time `json:"created"`
+	Modified time.Time `json:"modified"`
+}
+
+// Settings say how messages are batched and retried. They hold no secret, and have the
+// names and units of the APIs.
+type Settings struct {
+	BatchSize           int `json:"batchSize"`
+	BatchTimeoutSeconds int `json:"batchTimeoutSeconds"`
+	MaxConcurrency      int `json:"maxConcurrency"`
+	// MaxRetries is nil where the queue's redrive alone ends the retries.
+	MaxRetries            *int       `json:"maxRetries"`
+	RetryDelaySeconds     int        `json:"retryDelaySeconds"`
+	RetryBackoff          Backoff    `json:"retryBackoff"`
+	MaxRetryDelaySeconds  int        `json:"maxRetryDelaySeconds"`
+	RequestTimeoutSeconds int        `json:"requestTimeoutSeconds"`
+	OnExhausted           Exhaustion `json:"onExhausted"`
+}
+
+// Format is what the requests look like.
+type Format string
+
+// The formats: our batch, the SQS event as Lambda gets it, and one request for each
+// message as Elastic Beanstalk's worker daemon makes it.
+const (
+	FormatQueues Format = "queues"
+	FormatLambda Format = "lambda"
+	FormatSQSD   Format = "sqsd"
+)
+
+// Backoff says whether the delay grows from retry to retry.
+type Backoff string
+
+// The kinds of backoff.
+const (
+	BackoffNone        Backoff = "none"
+	BackoffExponential Backoff = "exponential"
+)
+
+// Exhaustion is what happens to a message after its last retry.
+type Exhaustion string
+
+// A message moves to the dead-letter queue, or stays and stops its FIFO group.
+const (
+	DeadLetter Exhaustion = "deadLetter"
+	StopGroup  Exhaustion = "stopGroup"
+)
+
+// Default returns a subscription with every setting at its default, and nothing else.
+func Default() Subscription {
+	return Subscription{Format: FormatQueues, Settings: Settings{
+		BatchSize: 10, BatchTimeoutSeconds: 5, MaxConcurrency: 10, RetryBackoff: BackoffNone,
+		MaxRetryDelaySeconds: 3600, RequestTimeoutSeconds: 30, OnExhausted: DeadLetter,
+	}}
+}
+
+// Secret is a signing key of Standard Webhooks.
+type Secret struct {
+	// Value is "whsec_" and base64.
+	Value string `json:"value"`
+	// Until is when it stops signing; zero for never.
+	Until time.Time `json:"until,omitzero"`
+}
+
+const secretPrefix = "whsec_"
+
+// NewSecret makes a secret of 32 random bytes.
+func NewSecret() Secret {
+	var key [32]byte
+	_, _ = rand.Read(key[:]) // never fails
+	return Secret{Value: secretPrefix + base64.StdEncoding.EncodeToString(key[:])}
+}
+
+// SecretsAt returns the values of the secrets that sign at a time of the engine's clock.
+func (s Subscription) SecretsAt(now time.Time) (values []string) {
+	for _, secret := range s.Secrets {
+		if secret.Until.IsZero() || now.Before(secret.Until) {
+			values = append(values, secret.Value)
+		}
+	}
+	return values
+}
+
+// LogValue keeps the secrets out of logs.
+func (s Subscription) LogValue() slog.Value { return slog.StringValue(s.Slug) }

@@ -1,0 +1,134 @@
+package subscription
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"queues/engine"
+)
+
+const (
+	maxEndpointBytes = 2048
+	maxHeaders       = 20
+	maxHeaderBytes   = 8 << 10 // of all together
+	// maxDelaySeconds is how long a message can be in flight, which it is while it waits.
+	maxDelaySeconds = 12 * 60 * 60
+)
+
+func invalid(format string, args ...any) error {
+	return &engine.Error{Code: engine.InvalidSubscription, Text: fmt.Sprintf(format, args...)}
+}
+
+// Validate checks all that depends on neither the queue nor the server. It returns
+// InvalidSubscription or InvalidEndpoint.
+func (s Subscription) Validate() error {
+	if len(s.Endpoint) > maxEndpointBytes || origin(s.Endpoint) == "" {
+		return &engine.Error{Code: engine.InvalidEndpoint, Text: "endpoint must be a URL of at most 2,048 bytes, such as https://example.com/jobs"}
+	}
+	if s.Format == FormatSQSD && s.BatchSize != 1 {
+		return invalid("batchSize must be 1 with the format sqsd, which makes one request for each message")
+	}
+	return cmp.Or(
+		oneOf("format", s.Format, FormatQueues, FormatLambda, FormatSQSD),
+		within("batchSize", s.BatchSize, 1, 100),
+		within("batchTimeoutSeconds", s.BatchTimeoutSeconds, 0, 60),
+		within("maxConcurrency", s.MaxConcurrency, 1, 250),
+		within("maxRetries", *cmp.Or(s.MaxRetries, new(0)), 0, 100),
+		within("retryDelaySeconds", s.RetryDelaySeconds, 0, maxDelaySeconds),
+		oneOf("retryBackoff", s.RetryBackoff, BackoffNone, BackoffExponential),
+		within("maxRetryDelaySeconds", s.MaxRetryDelaySeconds, 1, maxDelaySeconds),
+		within("requestTimeoutSeconds", s.RequestTimeoutSeconds, 1, 900),
+		oneOf("onExhausted", s.OnExhausted, DeadLetter, StopGroup),
+		checkHeaders(s.Headers), checkSecrets(s.Secrets))
+}
+
+// fits checks that the queue can do what is to happen after the last retry.
+func (s Settings) fits(q *engine.Queue) error {
+	switch {
+	case s.OnExhausted == StopGroup && q.Kind != engine.FIFO:
+		return invalid("onExhausted can be stopGroup only on a FIFO queue")
+	case s.OnExhausted == StopGroup && s.MaxRetries == nil && q.Redrive == nil:
+		return invalid("onExhausted stopGroup needs maxRetries, which says when the retries end")
+	case s.OnExhausted == DeadLetter && s.MaxRetries != nil && q.Redrive == nil:
+		return invalid("maxRetries needs a dead-letter queue: give the queue a redrive, or set maxRetries to null")
+	}
+	return nil
+}
+
+// origin returns scheme, host and port of a URL; empty if it has none.
+func origin(endpoint string) string {
+	u, err := url.Parse(endpoint)
+	if err != nil || u.Scheme == "" || u.Host == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
+
+func within(field string, value, least, most int) error {
+	if value < least || value > most {
+		return invalid("%s must be from %d to %d", field, least, most)
+	}
+	return nil
+}
+
+func oneOf[T ~string](field string, value T, allowed ...T) error {
+	if !slices.Contains(allowed, value) {
+		return invalid("%s must be one of %q", field, allowed)
+	}
+	return nil
+}
+
+func checkSecrets(secrets []Secret) error {
+	for _, s := range secrets {
+		text, ok := strings.CutPrefix(s.Value, secretPrefix)
+		key, err := base64.StdEncoding.DecodeString(text)
+		if !ok || err != nil || len(key) < 24 || len(key) > 64 || strings.ContainsAny(text, "\r\n") {
+			return invalid("signingSecret must be whsec_ and 24 to 64 bytes in padded base64")
+		}
+	}
+	return nil
+}
+
+func checkHeaders(headers map[string]string) error {
+	size, seen := 0, map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(headers)) {
+		value, lower := headers[name], strings.ToLower(name)
+		switch size += len(name) + len(value); {
+		case len(headers) > maxHeaders || size > maxHeaderBytes:
+			return invalid("headers may be at most %d, with %d bytes in all", maxHeaders, maxHeaderBytes)
+		case name == "" || strings.ContainsFunc(name, isSeparator):
+			// Not quoted: it may be a whole line with its value.
+			return invalid("headers has a name that HTTP does not allow")
+		case isReserved(lower):
+			return invalid("headers cannot have %s, which is the server's to set", name)
+		case seen[lower]:
+			return invalid("headers has %s twice", name)
+		case value == Hidden:
+			return invalid("headers needs the value of %s: hidden values are kept only while the endpoint's host stays", name)
+		case strings.ContainsFunc(value, isUnprintable):
+			return invalid("headers has a value for %s that is not printable ASCII", name)
+		}
+		seen[lower] = true
+	}
+	return nil
+}
+
+func isUnprintable(r rune) bool { return r < ' ' || r > '~' }
+
+func isSeparator(r rune) bool {
+	return isUnprintable(r) || strings.ContainsRune(` "(),/:;<=>?@[\]{}`, r)
+}
+
+func isReserved(name string) bool {
+	switch name {
+	case "host", "connection", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade", "expect", "accept-encoding":
+		return true
+	}
+	return slices.ContainsFunc([]string{"webhook-", "queues-", "content-", "proxy-", "x-aws-sqsd-"},
+		func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
