@@ -27,6 +27,7 @@ type QueueDetail struct {
 	Sources      []string          `json:"sources"`
 	ArrivedHour  int64             `json:"arrived_hour"`
 	Callers      []Caller          `json:"callers"`
+	Consumers    []ConsumerDetail  `json:"consumers,omitempty"`
 	Rev          string            `json:"rev"`
 	Can          Can               `json:"can"`
 }

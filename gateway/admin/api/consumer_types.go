@@ -1,0 +1,118 @@
+package api
+
+// Consumer is a subscription, a function, or a command that listens for a while.
+type Consumer struct {
+	Queue string `json:"queue"`
+	// Name is unique among the consumers of the queue.
+	Name string `json:"name"`
+	Kind string `json:"kind"`
+	// Target is the endpoint without its query, or the address of a function's port.
+	Target string `json:"target,omitempty"`
+	State  string `json:"state"`
+	Reason string `json:"reason,omitempty"`
+	Since  string `json:"since,omitempty"`
+	// Elsewhere is true if another node runs it. Workers, totals and deliveries are then
+	// only what this node saw.
+	Elsewhere   bool           `json:"elsewhere,omitempty"`
+	Workers     int            `json:"workers"`
+	Busy        int            `json:"busy"`
+	Concurrency int            `json:"concurrency"`
+	Waiting     int64          `json:"waiting"`
+	Oldest      string         `json:"oldest,omitempty"`
+	Totals      ConsumerTotals `json:"totals"`
+	LastError   string         `json:"last_error,omitempty"`
+	LastErrorAt string         `json:"last_error_at,omitempty"`
+	Notice      *Notice        `json:"notice,omitempty"`
+}
+
+// ConsumerTotals count batches and messages since the consumer began on this node.
+type ConsumerTotals struct {
+	Batches       int64 `json:"batches"`
+	FailedBatches int64 `json:"failed_batches"`
+	Outcomes
+	Filtered int64 `json:"filtered"`
+}
+
+// Outcomes count what became of delivered messages.
+type Outcomes struct {
+	Acked        int64 `json:"acked"`
+	Retried      int64 `json:"retried"`
+	DeadLettered int64 `json:"dead_lettered"`
+	Deferred     int64 `json:"deferred"`
+}
+
+// ConsumerDetail is all that is shown of one consumer.
+type ConsumerDetail struct {
+	Consumer
+	Settings      ConsumerSettings `json:"settings"`
+	HeaderNames   []string         `json:"header_names,omitempty"`
+	Connected     []ConsumerWorker `json:"connected"`
+	Deliveries    []Delivery       `json:"deliveries"`
+	StoppedGroups []StoppedGroup   `json:"stopped_groups"`
+	// Run is the command that starts a function's image as a worker.
+	Run string `json:"run,omitempty"`
+	// CanManage is true if the caller may pause, resume, test and change it.
+	CanManage bool `json:"can_manage"`
+	// Secret signs the requests. Only the answer of the call that made it has it.
+	Secret string `json:"secret,omitempty"`
+}
+
+// ConsumerSettings are those of a consumer, or what to set of a subscription. Durations
+// are seconds.
+type ConsumerSettings struct {
+	Endpoint       *string `json:"endpoint,omitempty"`
+	Format         *string `json:"format,omitempty"`
+	BatchSize      *int    `json:"batch_size,omitempty"`
+	BatchWindow    *int    `json:"batch_window,omitempty"`
+	MaxConcurrency *int    `json:"max_concurrency,omitempty"`
+	Timeout        *int    `json:"timeout,omitempty"`
+	// MaxRetries is -1 to leave it to the queue's redrive policy.
+	MaxRetries    *int  `json:"max_retries,omitempty"`
+	RetryDelay    *int  `json:"retry_delay,omitempty"`
+	Backoff       *bool `json:"backoff,omitempty"`
+	MaxRetryDelay *int  `json:"max_retry_delay,omitempty"`
+	StopGroup     *bool `json:"stop_group,omitempty"`
+	// Headers replace all custom headers. No answer has them.
+	Headers map[string]string `json:"headers,omitzero"`
+}
+
+// ConsumerWorker is a process that takes batches from this node.
+type ConsumerWorker struct {
+	Client  string `json:"client"`
+	Address string `json:"address"`
+	Busy    bool   `json:"busy"`
+	Since   string `json:"since,omitempty"`
+}
+
+// Delivery is one batch and what came of it.
+type Delivery struct {
+	ID       string `json:"id"`
+	At       string `json:"at"`
+	Messages int    `json:"messages"`
+	Result   string `json:"result"`
+	Status   int    `json:"status,omitempty"`
+	TookMS   int64  `json:"took_ms"`
+	Text     string `json:"text,omitempty"`
+	Test     bool   `json:"test,omitempty"`
+	Outcomes
+}
+
+// StoppedGroup is a message group whose first message has used up its retries.
+type StoppedGroup struct {
+	Group string `json:"group"`
+	Head  string `json:"head"`
+	Since string `json:"since,omitempty"`
+}
+
+// ConsumerList is a page of consumers. Total counts those that match; the other counts
+// ignore the filter.
+type ConsumerList struct {
+	Consumers []Consumer `json:"consumers"`
+	Total     int        `json:"total"`
+	All       int        `json:"all"`
+	NeedYou   int        `json:"need_you"`
+	Paused    int        `json:"paused"`
+	Next      string     `json:"next,omitempty"`
+	Rev       string     `json:"rev"`
+	Can       Can        `json:"can"`
+}
