@@ -111,8 +111,11 @@ type Error struct {
 	Text string
 	// Err is the cause, nil for none.
 	Err error
-	// RetryAfter is how long to wait after Throttled.
+	// RetryAfter is how long to wait after Throttled, QueueDeletedRecently and
+	// PurgeInProgress.
 	RetryAfter time.Duration
+	// MaxTimeout is the longest timeout that would not have met VisibilityLimit.
+	MaxTimeout time.Duration
 }
 
 // Error gives the text and the cause.

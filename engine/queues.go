@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -110,6 +111,21 @@ func (g Grant) Delete(ctx context.Context) error {
 	err := g.engine.store.DeleteQueue(ctx, DeleteQueueParams{Queue: g.ID})
 	g.engine.sweeper.kick()
 	return err
+}
+
+// DeleteUnused is [Grant.Delete], unless the redrive of another queue names this one.
+// Then it deletes nothing and returns such queues, 100 at most. A redrive that is set at
+// the same moment may still lose its target; its messages then stay where they are.
+func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
+	if err := g.permits(ActionDelete); err != nil {
+		return nil, err
+	}
+	page, err := g.engine.store.ListSources(ctx, ListSourcesParams{Target: g.Name, Limit: 100})
+	sources = slices.DeleteFunc(page.Queues, func(q *Queue) bool { return q.ID == g.ID })
+	if err != nil || len(sources) > 0 {
+		return sources, err
+	}
+	return nil, g.Delete(ctx)
 }
 
 // Purge removes all messages of the queue; errors as for [Store].

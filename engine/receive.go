@@ -34,7 +34,9 @@ const lookAgain = time.Second
 
 func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if p.Wait <= 0 || !e.park() {
-		return e.receiveNow(ctx, p)
+		res, err := e.receiveNow(ctx, p)
+		res.Short = p.Wait > 0
+		return res, err
 	}
 	defer func() { <-e.parked }()
 

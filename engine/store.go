@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"iter"
 	"time"
 )
 
@@ -48,6 +49,8 @@ type Store interface {
 	// they did to settings and tags; a queue that they made is found, and one that
 	// they deleted fails the calls that follow, at once.
 	FindQueue(ctx context.Context, name QueueName) (*Queue, error)
+	// LookupQueue is FindQueue by id, slug or reference.
+	LookupQueue(ctx context.Context, key QueueKey) (*Queue, error)
 	// Namespaces gives the namespaces that have a queue of that name, at most
 	// limit of them and in no order: it helps a caller who looked in the wrong
 	// one. It sees what FindQueue sees, and costs no disk access either.
@@ -280,6 +283,33 @@ type CreateQueueParams struct {
 	// MaxQueues refuses a new queue with TooManyQueues while there are so many,
 	// in all namespaces together. Zero for no bound.
 	MaxQueues int
+	// MaxInNamespace is the same for the queue's namespace alone.
+	MaxInNamespace int
+	// Rival is another name in the namespace, empty for none. A queue that has it is
+	// found as if it had Name.
+	Rival string
+}
+
+// RivalName returns the full name of the Rival.
+func (p *CreateQueueParams) RivalName() QueueName { return QueueName{p.Name.Namespace, p.Rival} }
+
+// CheckRoom returns TooManyQueues if the queues that exist leave no room for the new
+// one. It reads their names only when their count does not decide.
+func (p *CreateQueueParams) CheckRoom(count int, names iter.Seq[QueueName]) error {
+	if p.MaxQueues > 0 && count >= p.MaxQueues {
+		return &Error{Code: TooManyQueues, Text: "there are as many queues as there may be; delete some"}
+	}
+	if room := p.MaxInNamespace; room > 0 && count >= room {
+		for name := range names {
+			if name.Namespace == p.Name.Namespace {
+				room--
+			}
+		}
+		if room <= 0 {
+			return &Error{Code: TooManyQueues, Text: "the account has as many queues in this region as it may; delete some"}
+		}
+	}
+	return nil
 }
 
 // CreateQueueResult is the queue that has the name now.
@@ -386,6 +416,9 @@ type ReceiveResult struct {
 	// Limited is true when messages were there but the in-flight limit left no
 	// room for any.
 	Limited bool
+	// Short is true when the receive could not wait, because too many do. The engine
+	// sets it.
+	Short bool
 	// Sweep is true when the receive has left work that a Sweep could do at once.
 	Sweep bool
 	// NextDue is a lower bound of when the next delayed or in-flight message of

@@ -30,6 +30,19 @@ func (s *Store) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Q
 	return e.Queue, nil
 }
 
+// LookupQueue returns the queue that has the key.
+func (s *Store) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
+	if err := s.enter(ctx); err != nil {
+		return nil, err
+	}
+	defer s.calls.Done()
+	e, err := s.registry.find(ctx, func() *entry { return s.registry.knownKey(key) })
+	if err != nil {
+		return nil, err
+	}
+	return e.Queue, nil
+}
+
 // Namespaces returns the namespaces that have a queue of the name.
 func (s *Store) Namespaces(ctx context.Context, name string, limit int) ([]engine.Namespace, error) {
 	if err := s.enter(ctx); err != nil {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -69,17 +70,19 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		if err := c.SendBatch(ctx, &look).Close(); err != nil {
 			return r, err
 		}
-		if e := s.registry.knownName(p.Name); e != nil {
+		if e := cmp.Or(s.registry.knownName(p.Name), s.registry.knownName(p.RivalName())); e != nil {
 			write.Queue("rollback")
 			confirm(&write)
 			return engine.CreateQueueResult{Queue: e.Queue}, c.commit(ctx, &write)
 		}
 		now := time.UnixMilli(max(s.now(), s.clock.opened)).UTC()
 		if dropped != nil && max(0, now.UnixMilli()-*dropped) < p.Cooldown.Milliseconds() {
-			return r, &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago"}
+			left := p.Cooldown - now.Sub(time.UnixMilli(*dropped))
+			return r, &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago", RetryAfter: left}
 		}
-		if queues, _ := s.registry.extent(); p.MaxQueues > 0 && queues >= p.MaxQueues {
-			return r, &engine.Error{Code: engine.TooManyQueues, Text: "there are as many queues as there may be; delete some"}
+		queues, _ := s.registry.extent()
+		if err := p.CheckRoom(queues, s.registry.eachName); err != nil {
+			return r, err
 		}
 		e := &entry{number: number, revision: number, Queue: &engine.Queue{
 			ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: p.Name, Kind: p.Kind, DedupPerGroup: p.Kind == engine.FIFO && p.DedupPerGroup,

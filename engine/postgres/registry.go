@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -42,11 +43,15 @@ type registry struct {
 	revision int64
 	numbers  map[int64]*entry
 	ids      map[engine.QueueID]*entry
+	slugs    map[string]*entry
 	names    map[string]map[engine.Namespace]*entry
 }
 
 func newRegistry(s *Store) *registry {
-	return &registry{store: s, numbers: map[int64]*entry{}, ids: map[engine.QueueID]*entry{}, names: map[string]map[engine.Namespace]*entry{}}
+	return &registry{
+		store: s, numbers: map[int64]*entry{}, ids: map[engine.QueueID]*entry{},
+		slugs: map[string]*entry{}, names: map[string]map[engine.Namespace]*entry{},
+	}
 }
 
 // known returns the queue of a number from memory; nil for none.
@@ -68,6 +73,25 @@ func (r *registry) knownName(name engine.QueueName) *entry {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.names[name.Name][name.Namespace]
+}
+
+// knownKey is [registry.known] by a key.
+func (r *registry) knownKey(key engine.QueueKey) *entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if ref, ok := codec.DecodeRef(key.Ref); ok {
+		return r.numbers[ref.Queue]
+	}
+	return cmp.Or(r.ids[key.ID], r.slugs[key.Slug])
+}
+
+// eachName yields the names of the queues in memory.
+func (r *registry) eachName(yield func(engine.QueueName) bool) {
+	for _, e := range r.all() {
+		if !yield(e.Name) {
+			return
+		}
+	}
 }
 
 // all returns the queues in memory, in no order.
@@ -188,6 +212,7 @@ func (r *registry) apply(changes ...*entry) {
 	if whole {
 		clear(r.numbers)
 		clear(r.ids)
+		clear(r.slugs)
 		clear(r.names)
 	}
 	// A name may have passed from one queue to another, so all leave before any comes.
@@ -195,6 +220,7 @@ func (r *registry) apply(changes ...*entry) {
 		if old := r.numbers[e.number]; old != nil {
 			delete(r.numbers, old.number)
 			delete(r.ids, old.ID)
+			delete(r.slugs, old.Slug)
 			if delete(r.names[old.Name.Name], old.Name.Namespace); len(r.names[old.Name.Name]) == 0 {
 				delete(r.names, old.Name.Name)
 			}
@@ -207,6 +233,6 @@ func (r *registry) apply(changes ...*entry) {
 		if r.names[e.Name.Name] == nil {
 			r.names[e.Name.Name] = map[engine.Namespace]*entry{}
 		}
-		r.numbers[e.number], r.ids[e.ID], r.names[e.Name.Name][e.Name.Namespace] = e, e, e
+		r.numbers[e.number], r.ids[e.ID], r.slugs[e.Slug], r.names[e.Name.Name][e.Name.Namespace] = e, e, e, e
 	}
 }

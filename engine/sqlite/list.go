@@ -91,6 +91,19 @@ func (s *Store) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Q
 	return q, nil
 }
 
+// LookupQueue returns the queue that has the key.
+func (s *Store) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
+	if err := s.enter(ctx); err != nil {
+		return nil, err
+	}
+	defer s.calls.Done()
+	q := s.registry.lookup(key)
+	if q == nil {
+		return nil, &engine.Error{Code: engine.QueueNotFound, Text: "there is no such queue"}
+	}
+	return q, nil
+}
+
 // Namespaces returns the namespaces that have a queue of the name.
 func (s *Store) Namespaces(ctx context.Context, name string, limit int) ([]engine.Namespace, error) {
 	if err := s.enter(ctx); err != nil {

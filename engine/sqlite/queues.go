@@ -1,8 +1,10 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -39,7 +41,7 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	}
 	var r engine.CreateQueueResult
 	err = s.do(ctx, &request{name: "the creation of a queue", run: func(t *tx) error {
-		if q := t.w.byName[p.Name]; q != nil {
+		if q := cmp.Or(t.w.byName[p.Name], t.w.byName[p.RivalName()]); q != nil {
 			r = engine.CreateQueueResult{Queue: q.snapshot}
 			return nil
 		}
@@ -47,7 +49,7 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		snapshot := *made
 		snapshot.Created, snapshot.Modified = fromMS(t.now), fromMS(t.now)
 		r = engine.CreateQueueResult{Queue: &snapshot, Created: true}
-		return createQueue(t, &snapshot, spanMS(p.Cooldown), p.MaxQueues)
+		return createQueue(t, &snapshot, &p)
 	}})
 	if err != nil {
 		return engine.CreateQueueResult{}, err
@@ -55,7 +57,7 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	return r, nil
 }
 
-func createQueue(t *tx, snapshot *engine.Queue, cooldown int64, limit int) error {
+func createQueue(t *tx, snapshot *engine.Queue, p *engine.CreateQueueParams) error {
 	w, name := t.w, snapshot.Name
 	if err := t.room(); err != nil {
 		return err
@@ -65,11 +67,11 @@ func createQueue(t *tx, snapshot *engine.Queue, cooldown int64, limit int) error
 	if err != nil {
 		return err
 	}
-	if dropped >= 0 && t.now-dropped < cooldown {
-		return &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago"}
+	if left := dropped + spanMS(p.Cooldown) - t.now; dropped >= 0 && left > 0 {
+		return &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago", RetryAfter: time.Duration(left) * time.Millisecond}
 	}
-	if limit > 0 && len(w.byID) >= limit {
-		return &engine.Error{Code: engine.TooManyQueues, Text: "there are as many queues as there may be; delete some"}
+	if err := p.CheckRoom(len(w.byID), maps.Keys(w.byName)); err != nil {
+		return err
 	}
 	q := newQueue(w.nextNumber, snapshot)
 	w.nextNumber++
@@ -99,7 +101,7 @@ func createQueue(t *tx, snapshot *engine.Queue, cooldown int64, limit int) error
 		return err
 	}
 	w.byID[snapshot.ID], w.byName[name] = q, q
-	t.publish = append(t.publish, func() { w.store.registry.put(snapshot) })
+	t.publish = append(t.publish, func() { w.store.registry.put(q.number, snapshot) })
 	return nil
 }
 
@@ -149,7 +151,7 @@ func (q *queue) delete(t *tx) error {
 		q.deleted = false
 		w.byID[q.snapshot.ID], w.byName[name] = q, q
 	})
-	t.publish = append(t.publish, func() { w.store.registry.remove(name) })
+	t.publish = append(t.publish, func() { w.store.registry.remove(q.number) })
 	return nil
 }
 
@@ -178,8 +180,8 @@ func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 		if err != nil {
 			return err
 		}
-		if q.purged > 0 && t.now-q.purged < spanMS(p.Cooldown) {
-			return &engine.Error{Code: engine.PurgeInProgress, Text: "the queue was purged a moment ago"}
+		if left := q.purged + spanMS(p.Cooldown) - t.now; q.purged > 0 && left > 0 {
+			return &engine.Error{Code: engine.PurgeInProgress, Text: "the queue was purged a moment ago", RetryAfter: time.Duration(left) * time.Millisecond}
 		}
 		return q.purge(t)
 	}})

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -19,11 +20,14 @@ const (
 	queueColumns = `number, id, slug, account, region, name, kind, created, modified, purged, settings, tags, dedup_per_group`
 )
 
-// registry is the queues by name, as everybody but the writer sees them: it
+// registry is the queues by name, id, slug and number, as everybody but the writer sees them: it
 // changes after a commit and before the answers.
 type registry struct {
-	mu     sync.RWMutex
-	queues map[string]namesakes
+	mu      sync.RWMutex
+	queues  map[string]namesakes
+	ids     map[engine.QueueID]*engine.Queue
+	slugs   map[string]*engine.Queue
+	numbers map[int64]*engine.Queue
 }
 
 // namesakes are the queues that share a name, each in a namespace of its own.
@@ -34,12 +38,16 @@ type namesakes struct {
 }
 
 func newRegistry() *registry {
-	return &registry{queues: make(map[string]namesakes)}
+	return &registry{
+		queues: map[string]namesakes{}, ids: map[engine.QueueID]*engine.Queue{},
+		slugs: map[string]*engine.Queue{}, numbers: map[int64]*engine.Queue{},
+	}
 }
 
-func (r *registry) put(q *engine.Queue) {
+func (r *registry) put(number int64, q *engine.Queue) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.ids[q.ID], r.slugs[q.Slug], r.numbers[number] = q, q, q
 	n := r.queues[q.Name.Name]
 	if n.first == nil || n.first.Name == q.Name {
 		n.first = q
@@ -52,9 +60,14 @@ func (r *registry) put(q *engine.Queue) {
 	r.queues[q.Name.Name] = n
 }
 
-func (r *registry) remove(name engine.QueueName) {
+func (r *registry) remove(number int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	q := r.numbers[number]
+	delete(r.ids, q.ID)
+	delete(r.slugs, q.Slug)
+	delete(r.numbers, number)
+	name := q.Name
 	n := r.queues[name.Name]
 	if n.first == nil || n.first.Name != name {
 		delete(n.others, name.Namespace)
@@ -77,6 +90,15 @@ func (r *registry) find(name engine.QueueName) *engine.Queue {
 		return n.first
 	}
 	return n.others[name.Namespace]
+}
+
+func (r *registry) lookup(key engine.QueueKey) *engine.Queue {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if ref, ok := codec.DecodeRef(key.Ref); ok {
+		return r.numbers[ref.Queue]
+	}
+	return cmp.Or(r.ids[key.ID], r.slugs[key.Slug])
 }
 
 // namespaces returns at most limit of the namespaces that have a queue of the name.
@@ -150,7 +172,7 @@ func (w *writer) loadAll() error {
 		}
 		q.forget()
 		w.byID[snapshot.ID], w.byName[snapshot.Name] = q, q
-		w.store.registry.put(snapshot)
+		w.store.registry.put(q.number, snapshot)
 		w.agenda.update(q)
 		return nil
 	})

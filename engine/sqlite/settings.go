@@ -69,7 +69,7 @@ func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error)
 	if q.rows() > 0 && updated.Retention != before.Retention {
 		q.nextExpiry = 0
 	}
-	t.publish = append(t.publish, func() { t.w.store.registry.put(&updated) })
+	t.publish = append(t.publish, func() { t.w.store.registry.put(q.number, &updated) })
 	if q.fifo != nil {
 		if err := q.fifo.settingsChanged(t, before); err != nil {
 			return nil, err

@@ -3,6 +3,7 @@ package sqlite
 import (
 	"context"
 	"slices"
+	"time"
 
 	"queues/engine"
 )
@@ -53,7 +54,8 @@ func (q *queue) changeVisibility(t *tx, change engine.Change, p engine.ChangeVis
 	}
 	span := spanMS(change.Timeout)
 	if p.MaxTotal > 0 && span > 0 && t.now+span > d.received+spanMS(p.MaxTotal) {
-		return &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long since its receive"}, nil
+		left := max(0, p.MaxTotal-time.Duration(t.now-d.received)*time.Millisecond)
+		return &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long since its receive", MaxTimeout: left}, nil
 	}
 	to, due := q.returned(d.receives), any(nil)
 	if span > 0 {

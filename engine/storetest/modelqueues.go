@@ -20,14 +20,21 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	if err != nil {
 		return engine.CreateQueueResult{}, err
 	}
-	if q := m.named(p.Name); q != nil {
+	if q := cmp.Or(m.named(p.Name), m.named(p.RivalName())); q != nil {
 		return engine.CreateQueueResult{Queue: copyQueue(q.Queue)}, nil
 	}
 	if at, ok := m.world.deleted[p.Name]; ok && now.Sub(at) < p.Cooldown {
-		return engine.CreateQueueResult{}, fail(engine.QueueDeletedRecently, "the name is blocked")
+		return engine.CreateQueueResult{}, &engine.Error{Code: engine.QueueDeletedRecently, Text: "the name is blocked", RetryAfter: p.Cooldown - now.Sub(at)}
 	}
-	if p.MaxQueues > 0 && len(m.world.queues) >= p.MaxQueues {
-		return engine.CreateQueueResult{}, fail(engine.TooManyQueues, "there are as many queues as there may be")
+	names := func(yield func(engine.QueueName) bool) {
+		for _, q := range m.world.queues {
+			if !yield(q.Name) {
+				return
+			}
+		}
+	}
+	if err := p.CheckRoom(len(m.world.queues), names); err != nil {
+		return engine.CreateQueueResult{}, err
 	}
 	q := &engine.Queue{
 		ID:            engine.QueueID(uuid.New()),
@@ -72,6 +79,24 @@ func (m *Model) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Q
 		return nil, fail(engine.QueueNotFound, "no queue has that name")
 	}
 	return copyQueue(q.Queue), nil
+}
+
+// LookupQueue gives the queue that has the key.
+func (m *Model) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	if _, err := m.begin(ctx); err != nil {
+		return nil, err
+	}
+	if ref, ok := m.world.refs[key.Ref]; ok {
+		key.ID = ref.queue
+	}
+	for _, q := range m.world.queues {
+		if q.ID == key.ID || q.Slug == key.Slug {
+			return copyQueue(q.Queue), nil
+		}
+	}
+	return nil, fail(engine.QueueNotFound, "no queue has that key")
 }
 
 // Namespaces gives the namespaces that have a queue of the name.
@@ -163,7 +188,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 		return err
 	}
 	if !q.purged.IsZero() && now.Sub(q.purged) < p.Cooldown {
-		return fail(engine.PurgeInProgress, "the last purge is too recent")
+		return &engine.Error{Code: engine.PurgeInProgress, Text: "the last purge is too recent", RetryAfter: p.Cooldown - now.Sub(q.purged)}
 	}
 	held := 0
 	for _, msg := range q.messages {

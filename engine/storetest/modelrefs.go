@@ -120,7 +120,7 @@ func (m *Model) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 		}
 		deadline := now.Add(change.Timeout)
 		if p.MaxTotal > 0 && change.Timeout > 0 && deadline.After(msg.last.Add(p.MaxTotal)) {
-			results[i] = fail(engine.VisibilityLimit, "the message would be hidden too long")
+			results[i] = &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden too long", MaxTimeout: max(0, p.MaxTotal-now.Sub(msg.last))}
 			continue
 		}
 		if msg.place == inFlight && change.Timeout <= 0 {

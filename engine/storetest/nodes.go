@@ -59,6 +59,10 @@ func (n *nodes) FindQueue(ctx context.Context, p engine.QueueName) (*engine.Queu
 	return n.next().FindQueue(ctx, p)
 }
 
+func (n *nodes) LookupQueue(ctx context.Context, p engine.QueueKey) (*engine.Queue, error) {
+	return n.next().LookupQueue(ctx, p)
+}
+
 func (n *nodes) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
 	return n.next().ListQueues(ctx, p)
 }

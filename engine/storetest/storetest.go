@@ -53,6 +53,7 @@ type test struct {
 func areas(f Features) []area {
 	all := []area{
 		{"Queues", queueTests()},
+		{"Lookup", lookupTests()},
 		{"Lists", listTests()},
 		{"Update", updateTests()},
 		{"Send", sendTests()},

@@ -31,8 +31,8 @@ func (w *Window) Configure(q *engine.Queue, revision int64) {
 
 // Purge empties the queue by giving it a new epoch. The caller puts the old one into garbage.
 func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
-	if w.Purged != 0 && w.Now-w.Purged < Millis(cooldown) {
-		return refuse(engine.PurgeInProgress, "the last purge of the queue is too recent")
+	if left := w.Purged + Millis(cooldown) - w.Now; w.Purged != 0 && left > 0 {
+		return &engine.Error{Code: engine.PurgeInProgress, Text: "the last purge of the queue is too recent", RetryAfter: time.Duration(left) * time.Millisecond}
 	}
 	w.tx = transaction{mayExpire: w.tx.mayExpire, totals: w.tx.totals, report: engine.Report{Ready: int(w.Count[InFlight])}}
 	w.State = State{

@@ -2,6 +2,7 @@ package window
 
 import (
 	"math/rand/v2"
+	"time"
 
 	"queues/engine"
 	"queues/engine/codec"
@@ -67,7 +68,8 @@ func (w *Window) ChangeVisibility(p engine.ChangeVisibilityParams) []error {
 			m.Touched = true
 			w.giveBack(m)
 		case p.MaxTotal > 0 && due > m.Received+Millis(p.MaxTotal):
-			results[i] = refuse(engine.VisibilityLimit, "the message would be hidden for too long")
+			left := max(0, p.MaxTotal-time.Duration(w.Now-m.Received)*time.Millisecond)
+			results[i] = &engine.Error{Code: engine.VisibilityLimit, Text: "the message would be hidden for too long", MaxTimeout: left}
 		default:
 			m.Touched = true
 			w.place(m, InFlight, due)

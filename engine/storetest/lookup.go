@@ -1,0 +1,84 @@
+package storetest
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func lookupTests() []test {
+	return []test{
+		{"ByEachKey", testLookup},
+		{"Rival", testRival},
+		{"NamespaceLimit", testNamespaceLimit},
+		{"TimeLeft", testTimeLeft},
+	}
+}
+
+func testLookup(t testing.TB, e *env) {
+	e.create("other")
+	q := e.create("q")
+	e.send(q, "a")
+	keys := []engine.QueueKey{{ID: q.ID}, {Slug: q.Slug}, {Ref: e.expectOne(q, "a").Ref}}
+	e.purge(q)
+	e.update(q, func(q *engine.Queue) { q.Delay = time.Minute })
+	found := func() {
+		for _, key := range keys {
+			if got, err := e.store.LookupQueue(t.Context(), key); err != nil || got.ID != q.ID || got.Delay != time.Minute {
+				t.Errorf("LookupQueue(%+v) = %+v, %v", key, got, err)
+			}
+		}
+	}
+	if found(); e.h.Features.Persistent {
+		e.reopen()
+		found()
+	}
+	e.delete(q)
+	e.create("q")
+	for _, key := range append(keys, engine.QueueKey{}, engine.QueueKey{Ref: "x"}, engine.QueueKey{Slug: "\x00"}) {
+		_, err := e.store.LookupQueue(t.Context(), key)
+		e.wantCode("LookupQueue", err, engine.QueueNotFound)
+	}
+}
+
+func testRival(t testing.TB, e *env) {
+	q := e.create("a", func(p *engine.CreateQueueParams) { p.Rival = "b" })
+	r, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("b"), Rival: "a", Settings: defaults()})
+	if err != nil || r.Created || r.Queue.ID != q.ID {
+		t.Errorf("CreateQueue beside its rival = %+v, %v", r, err)
+	}
+}
+
+func testNamespaceLimit(t testing.TB, e *env) {
+	one := func(p *engine.CreateQueueParams) { p.MaxInNamespace = 1 }
+	e.create("a", one, func(p *engine.CreateQueueParams) { p.Name.Region = "elsewhere" })
+	q := e.create("a", one)
+	_, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("b"), MaxInNamespace: 1, Settings: defaults()})
+	e.wantCode("CreateQueue", err, engine.TooManyQueues)
+	e.delete(q)
+	e.create("b", one)
+}
+
+// Refusals say how much is left of a cooldown, and of the time that a message may be held.
+func testTimeLeft(t testing.TB, e *env) {
+	q := e.create("q")
+	e.delete(e.create("gone"))
+	e.purge(q)
+	e.send(q, "a")
+	changes := []engine.Change{{Ref: e.expectOne(q, "a").Ref, Timeout: time.Minute}}
+	e.clock.Advance(10 * time.Second)
+	const left = 50 * time.Second
+	_, create := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("gone"), Cooldown: time.Minute})
+	purge := e.store.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID, Cooldown: time.Minute})
+	for _, err := range []error{create, purge} {
+		if got := engine.RetryAfter(err); got != left {
+			t.Errorf("%v: retry after %v, want %v", err, got, left)
+		}
+	}
+	results, err := e.store.ChangeVisibility(t.Context(), engine.ChangeVisibilityParams{Queue: q.ID, Changes: changes, MaxTotal: time.Minute})
+	if refused, ok := errors.AsType[*engine.Error](errors.Join(results...)); !ok || refused.MaxTimeout != left {
+		t.Errorf("ChangeVisibility = %#v, %v; want a MaxTimeout of %v", refused, err, left)
+	}
+}

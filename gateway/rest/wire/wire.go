@@ -1,0 +1,92 @@
+// Package wire is how the Queues API writes messages, names and times. Receives and
+// pushes share it, so a consumer can change from one to the other.
+package wire
+
+import (
+	"encoding/base64"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/protocol"
+)
+
+// FIFOSuffix ends the stored name of a FIFO queue. The API leaves it out.
+const FIFOSuffix = ".fifo"
+
+// PlainType is the type of an attribute that names none.
+const PlainType = "String"
+
+const timeLayout = "2006-01-02T15:04:05.000Z"
+
+// Name returns the name of a queue without [FIFOSuffix].
+func Name(q *engine.Queue) string { return strings.TrimSuffix(q.Name.Name, FIFOSuffix) }
+
+// Type returns "standard" or "fifo".
+func Type(q *engine.Queue) string {
+	if q.Kind == engine.FIFO {
+		return "fifo"
+	}
+	return "standard"
+}
+
+// Time returns a time in RFC 3339, in UTC, with milliseconds.
+func Time(t time.Time) string { return t.UTC().Format(timeLayout) }
+
+// IsBinary reports whether attributes of the type are written in base64.
+func IsBinary(attributeType string) bool { return strings.HasPrefix(attributeType, "Binary") }
+
+// AppendMessage appends a delivery as a JSON object. source is the queue that d.Source
+// names; nil if there is none.
+func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
+	b = appendField(b, `{"messageId":`, d.ID.String())
+	b = appendField(b, `,"receiptHandle":`, d.Handle)
+	b = protocol.AppendJSONString(append(b, `,"body":`...), d.Body)
+	b = appendAttributes(append(b, `,"attributes":`...), d.Attributes, valueOf)
+	if slices.ContainsFunc(d.Attributes, func(a engine.Attribute) bool { return a.Type != PlainType }) {
+		b = appendAttributes(append(b, `,"attributeTypes":`...), d.Attributes, func(a engine.Attribute) string { return a.Type })
+	}
+	b = appendField(b, `,"groupId":`, d.Group)
+	b = appendField(b, `,"dedupId":`, d.Dedup)
+	b = appendField(b, `,"traceHeader":`, d.Trace)
+	b = appendField(b, `,"sender":`, d.Sender)
+	b = strconv.AppendUint(append(b, `,"sequence":"`...), d.Sequence, 10)
+	b = d.Sent.UTC().AppendFormat(append(b, `","sentAt":"`...), timeLayout)
+	b = d.FirstReceived.UTC().AppendFormat(append(b, `","firstReceivedAt":"`...), timeLayout)
+	b = d.Deadline.UTC().AppendFormat(append(b, `","visibleAt":"`...), timeLayout)
+	b = strconv.AppendInt(append(b, `","receiveCount":`...), int64(d.Receives), 10)
+	b = appendField(b, `,"deadLetterSourceName":`, strings.TrimSuffix(d.Source.Name, FIFOSuffix))
+	if source == nil {
+		return append(b, `,"deadLetterSource":null}`...)
+	}
+	return append(appendField(b, `,"deadLetterSource":`, source.ID.String()), '}')
+}
+
+// appendField leaves out a field that is empty.
+func appendField(b []byte, head, value string) []byte {
+	if value == "" {
+		return b
+	}
+	return protocol.AppendJSONString(append(b, head...), value)
+}
+
+func appendAttributes(b []byte, attributes []engine.Attribute, text func(engine.Attribute) string) []byte {
+	b = append(b, '{')
+	for i, a := range attributes {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(protocol.AppendJSONString(b, a.Name), ':')
+		b = protocol.AppendJSONString(b, text(a))
+	}
+	return append(b, '}')
+}
+
+func valueOf(a engine.Attribute) string {
+	if IsBinary(a.Type) {
+		return base64.StdEncoding.EncodeToString(a.Value)
+	}
+	return string(a.Value)
+}

@@ -1,0 +1,125 @@
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+)
+
+// apiClient speaks the Queues API, in the account of its env.
+type apiClient struct {
+	*env
+	// token is empty for none.
+	token string
+}
+
+func (e *env) api() apiClient { return apiClient{e, "any"} }
+
+// queues is the path of the project's queues.
+func (c apiClient) queues() string { return "/v1/projects/" + c.account + "/queues" }
+
+type apiAnswer struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+// try makes a call. A string is sent as it is, and any other body as JSON.
+func (c apiClient) try(ctx context.Context, method, path string, body any) (apiAnswer, error) {
+	text, ok := body.(string)
+	if !ok && body != nil {
+		encoded, err := json.Marshal(body)
+		if err != nil {
+			return apiAnswer{}, err
+		}
+		text = string(encoded)
+	}
+	req, err := http.NewRequestWithContext(ctx, method, c.server.url+path, strings.NewReader(text))
+	if err != nil {
+		return apiAnswer{}, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	if c.token != "" && !strings.HasPrefix(path, "/live/") {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return apiAnswer{}, err
+	}
+	defer resp.Body.Close()
+	read, err := io.ReadAll(resp.Body)
+	return apiAnswer{resp.StatusCode, resp.Header, read}, err
+}
+
+func (c apiClient) call(t *testing.T, method, path string, body any) apiAnswer {
+	t.Helper()
+	a, err := c.try(t.Context(), method, path, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// want checks the status and decodes the body, unless into is nil.
+func (a apiAnswer) want(t *testing.T, status int, into any) {
+	t.Helper()
+	if a.status != status {
+		t.Fatalf("got %d %s, want %d", a.status, a.body, status)
+	}
+	if into != nil {
+		if err := json.Unmarshal(a.body, into); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (a apiAnswer) fails(t *testing.T, status int, code string) {
+	t.Helper()
+	var got struct{ Error struct{ Code string } }
+	if a.want(t, status, &got); got.Error.Code != code {
+		t.Fatalf("got %s, want %s", a.body, code)
+	}
+}
+
+type apiQueue struct {
+	ID, Slug string
+	SQS      struct{ URL, ARN string }
+	path     string
+}
+
+func (c apiClient) create(t *testing.T, body any) (q apiQueue) {
+	t.Helper()
+	c.call(t, "POST", c.queues()+"?region="+c.region, body).want(t, 201, &q)
+	q.path = c.queues() + "/" + q.Slug
+	return q
+}
+
+// send sends messages, each a JSON object.
+func (c apiClient) send(t *testing.T, q apiQueue, messages ...string) {
+	t.Helper()
+	c.call(t, "POST", q.path+"/messages", `{"messages":[`+strings.Join(messages, ",")+`]}`).want(t, 200, nil)
+}
+
+type apiMessage struct {
+	MessageID, ReceiptHandle, Body, GroupID, DedupID, Sequence string
+	Sender, TraceHeader, DeadLetterSource                      string
+	Attributes, AttributeTypes                                 map[string]string
+	SentAt, FirstReceivedAt, VisibleAt                         time.Time
+	ReceiveCount                                               int
+}
+
+func (c apiClient) receive(t *testing.T, q apiQueue, body any) []apiMessage {
+	t.Helper()
+	var got struct{ Messages []apiMessage }
+	c.call(t, "POST", q.path+"/messages/receive", body).want(t, 200, &got)
+	return got.Messages
+}
+
+func (c apiClient) acknowledge(t *testing.T, m apiMessage) apiAnswer {
+	t.Helper()
+	return c.call(t, "POST", "/live/v1/acknowledge", map[string]string{"receiptHandle": m.ReceiptHandle})
+}
