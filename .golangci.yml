@@ -61,7 +61,7 @@ linters:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         triage:
-          files: ["${base-path}/engine/jsonfield/*.go", "${base-path}/engine/search/*.go", "${base-path}/engine/triage/*.go", "!$test"]
+          files: ["${base-path}/engine/filter/*.go", "${base-path}/engine/jsonfield/*.go", "${base-path}/engine/search/*.go", "${base-path}/engine/triage/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$, queues/engine/jsonfield$, queues/engine/search$, github.com/google/uuid]
           deny:

@@ -53,6 +53,8 @@ type countedConn struct {
 	// cancel ends the contexts of the connection's requests. Closing it does so too:
 	// nobody may be reading who would notice.
 	cancel context.CancelFunc
+	// life is the context that cancel ends.
+	life context.Context
 
 	// noteFirst is told how the first read went; nil for nobody.
 	noteFirst func(remote string, read []byte, err error)
@@ -189,8 +191,8 @@ type connKey struct{}
 // connContext hands a connection to its requests.
 func connContext(ctx context.Context, c net.Conn) context.Context {
 	if counted, ok := c.(*countedConn); ok {
-		ctx, counted.cancel = context.WithCancel(ctx)
-		return context.WithValue(ctx, connKey{}, counted)
+		counted.life, counted.cancel = context.WithCancel(ctx)
+		return context.WithValue(counted.life, connKey{}, counted)
 	}
 	return ctx
 }
@@ -297,4 +299,13 @@ func (c *countedConn) hungUp() bool {
 		return conn.hungUp()
 	}
 	return false
+}
+
+// Connection returns a context that ends when the request's connection is closed. It is
+// the same for all requests on that connection, and may be kept.
+func (x *Exchange) Connection() context.Context {
+	if x.conn == nil {
+		return x.Request.Context()
+	}
+	return x.conn.life
 }

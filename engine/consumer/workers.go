@@ -219,6 +219,9 @@ func (c *Call) Answer(r Result) bool {
 	return c.end(r)
 }
 
+// Overdue returns how long ago the answer was due; negative before that.
+func (c *Call) Overdue() time.Duration { return c.worker.pool.clock.Now().Sub(c.Deadline) }
+
 // Done is closed when the call has ended.
 func (c *Call) Done() <-chan struct{} { return c.ended }
 

@@ -1,0 +1,181 @@
+// Package filter matches JSON documents against the patterns of Lambda's filter
+// criteria, which are those of EventBridge.
+//
+// A pattern has the shape of the document, with a list of allowed values in place of
+// each value. All its fields must match, each by one entry of its list. As on AWS, a
+// field is known by its path: {"a":{"b":…}} and {"a.b":…} are the same, and arrays on
+// the way are looked through. So two fields may match in different elements of one
+// array. Where AWS's behavior is in doubt we match, since what does not match is
+// deleted.
+package filter
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// MaxLength bounds the text of a pattern, in bytes.
+const MaxLength = 4096
+
+// Pattern is a parsed pattern. It may be used on many goroutines at once.
+type Pattern struct {
+	fields []field
+	// choices has the patterns of each "$or".
+	choices [][]*Pattern
+}
+
+// field is what a pattern allows at one path.
+type field struct {
+	path  string
+	tests []test
+	// mayLack is true if the document need not have the field.
+	mayLack bool
+}
+
+// Parse reads a pattern. Its error names the mistake.
+func Parse(text string) (*Pattern, error) {
+	if len(text) > MaxLength {
+		return nil, fmt.Errorf("a pattern has at most %d characters", MaxLength)
+	}
+	p := &Pattern{}
+	if err := p.add("", Decode(text)); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// Decode makes a document of a JSON object or array. Any other text is returned as it is.
+func Decode(text string) any {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	var document any
+	if d.Decode(&document) != nil || strings.TrimSpace(text[d.InputOffset():]) != "" || isLeaf(document) {
+		return text
+	}
+	return document
+}
+
+// add adds the fields of an object, with a prefix before their names.
+func (p *Pattern) add(prefix string, value any) error {
+	object, _ := value.(map[string]any)
+	if len(object) == 0 {
+		if prefix == "" {
+			return errors.New("a pattern is a JSON object with at least one field")
+		}
+		return fmt.Errorf("%s: write a list of values, or an object with fields", strings.TrimSuffix(prefix, "."))
+	}
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		var err error
+		switch list, isList := object[key].([]any); {
+		case key == "$or":
+			err = p.addChoice(prefix, list)
+		case isList:
+			err = p.addField(prefix+key, list)
+		default:
+			err = p.add(prefix+key+".", object[key])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Pattern) addChoice(prefix string, list []any) error {
+	if len(list) < 2 {
+		return fmt.Errorf("%s$or: write a list of at least two objects", prefix)
+	}
+	choice := make([]*Pattern, len(list))
+	for i, value := range list {
+		choice[i] = &Pattern{}
+		if err := choice[i].add(prefix, value); err != nil {
+			return err
+		}
+	}
+	p.choices = append(p.choices, choice)
+	return nil
+}
+
+func (p *Pattern) addField(path string, list []any) error {
+	if len(list) == 0 {
+		return fmt.Errorf("%s: the list is empty", path)
+	}
+	f := field{path: path}
+	for _, entry := range list {
+		if name, operand := operator(entry); name == "exists" && operand == false {
+			f.mayLack = true
+			continue
+		}
+		t, err := newTest(entry)
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		f.tests = append(f.tests, t)
+	}
+	p.fields = append(p.fields, f)
+	return nil
+}
+
+// Paths returns the paths of all fields that the pattern names, such as "body.type".
+func (p *Pattern) Paths() []string {
+	var paths []string
+	for _, f := range p.fields {
+		paths = append(paths, f.path)
+	}
+	for _, other := range slices.Concat(p.choices...) {
+		paths = append(paths, other.Paths()...)
+	}
+	return paths
+}
+
+// Match reports whether a document fits the pattern. Its values are those of [Decode].
+func (p *Pattern) Match(document any) bool {
+	for _, f := range p.fields {
+		found := false
+		passed := anyAt(document, "."+f.path, func(leaf any) bool {
+			found = true
+			return passesOne(f.tests, leaf)
+		})
+		if !passed && (found || !f.mayLack) {
+			return false
+		}
+	}
+	for _, choice := range p.choices {
+		if !slices.ContainsFunc(choice, func(other *Pattern) bool { return other.Match(document) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// anyAt reports whether a leaf at the path passes the test. The path has a dot before
+// each name.
+func anyAt(value any, path string, t test) bool {
+	switch v := value.(type) {
+	case []any:
+		return slices.ContainsFunc(v, func(element any) bool { return anyAt(element, path, t) })
+	case map[string]any:
+		for key, child := range v {
+			if path == "" {
+				break
+			}
+			if rest, ok := strings.CutPrefix(path[1:], key); ok && (rest == "" || rest[0] == '.') && anyAt(child, rest, t) {
+				return true
+			}
+		}
+		return false
+	}
+	return path == "" && t(value)
+}
+
+func isLeaf(value any) bool {
+	switch value.(type) {
+	case []any, map[string]any:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,73 @@
+package lambda
+
+import (
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// guardedListener closes connections from other networks before they cost anything:
+// strangers must not crowd out the silent connections of busy workers.
+type guardedListener struct {
+	net.Listener
+	access Access
+	log    *slog.Logger
+	warned time.Time
+}
+
+func (l *guardedListener) Accept() (net.Conn, error) {
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil || l.access.hears(c.RemoteAddr()) {
+			return c, err
+		}
+		if time.Since(l.warned) >= time.Minute {
+			l.warned = time.Now()
+			l.log.Warn("a connection to a function's port was refused: if it is a worker's, list its network in --lambda-from",
+				slog.String("remote", c.RemoteAddr().String()))
+		}
+		_ = c.Close() // it was told nothing
+	}
+}
+
+func (a Access) hears(peer net.Addr) bool {
+	from, err := netip.ParseAddrPort(peer.String())
+	if err != nil {
+		return false
+	}
+	addr := from.Addr().Unmap().WithZone("")
+	if len(a.From) == 0 {
+		return addr.IsLoopback()
+	}
+	return slices.ContainsFunc(a.From, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+// objection says why a request may be that of a web page; empty if it is not.
+func (a Access) objection(r *http.Request) string {
+	h := r.Header
+	if h["Origin"] != nil || h["Referer"] != nil || h["Sec-Fetch-Site"] != nil || strings.HasPrefix(r.UserAgent(), "Mozilla/") {
+		return "This port serves Lambda functions, not browsers."
+	}
+	if !a.knows(r.Host) {
+		return "The Host is a public name, which a web page could point at this port. List it in the server's --lambda-host."
+	}
+	return ""
+}
+
+// knows reports whether a Host is listed, or is one that no stranger can own.
+func (a Access) knows(host string) bool {
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	host = strings.TrimSuffix(strings.ToLower(host), ".")
+	dot := strings.LastIndexByte(host, '.')
+	return dot < 0 || slices.Contains([]string{".localhost", ".internal", ".local", ".svc"}, host[dot:]) ||
+		slices.ContainsFunc(a.Hosts, func(name string) bool { return strings.EqualFold(name, host) })
+}

@@ -1,0 +1,66 @@
+package lambda
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/filter"
+	"queues/gateway/event"
+)
+
+// criteria are the filters of one function.
+type criteria struct {
+	queue engine.Queue
+	// forText are the patterns that do not look into the body. Only they can match a body
+	// that is no JSON.
+	all, forText []*filter.Pattern
+	// wholeRecord is true if a pattern names more than the body.
+	wholeRecord bool
+}
+
+func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
+	c := &criteria{queue: engine.Queue{Name: queue}}
+	if strings.HasSuffix(queue.Name, ".fifo") {
+		c.queue.Kind = engine.FIFO
+	}
+	for _, text := range patterns {
+		p, err := filter.Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		needsJSON := false
+		for _, path := range p.Paths() {
+			switch key, _, nested := strings.Cut(path, "."); key {
+			case "body":
+				needsJSON = needsJSON || nested
+			case "messageId", "attributes", "messageAttributes", "eventSource", "eventSourceARN", "awsRegion":
+				c.wholeRecord = true
+			default: // it would match nothing, and so empty the queue
+				return nil, fmt.Errorf(`cannot filter by %q: fields of the body belong under "body"`, key)
+			}
+		}
+		c.all = append(c.all, p)
+		if !needsJSON {
+			c.forText = append(c.forText, p)
+		}
+	}
+	return c, nil
+}
+
+func (c *criteria) match(d *engine.Delivery) bool {
+	record := map[string]any{}
+	if c.wholeRecord {
+		rest := *d
+		rest.Body = ""
+		whole := filter.Decode(string(event.Append(nil, &c.queue, []engine.Delivery{rest})))
+		record = whole.(map[string]any)["Records"].([]any)[0].(map[string]any)
+	}
+	record["body"] = filter.Decode(d.Body)
+	patterns := c.all
+	if _, isText := record["body"].(string); isText {
+		patterns = c.forText
+	}
+	return slices.ContainsFunc(patterns, func(p *filter.Pattern) bool { return p.Match(record) })
+}

@@ -1,0 +1,139 @@
+package lambda
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/gateway"
+	"queues/gateway/event"
+	"queues/protocol"
+)
+
+const (
+	runtimePath    = "/2018-06-01/runtime/"
+	invocationPath = runtimePath + "invocation/"
+	jsonType       = "application/json"
+	// maxSkipped bounds what is read of a result that is too large.
+	maxSkipped = 256 << 20
+)
+
+// door is the Runtime API behind the front.
+type door struct {
+	name    string
+	pool    *consumer.Workers
+	log     *slog.Logger
+	access  Access
+	roster  *roster
+	answers atomic.Pointer[Answers]
+}
+
+// Serve answers one request of a worker.
+func (d *door) Serve(x *gateway.Exchange) {
+	r := x.Request
+	if objection := d.access.objection(r); objection != "" {
+		fail(x, http.StatusForbidden, "AccessDenied", objection)
+		return
+	}
+	rest, isCall := strings.CutPrefix(r.URL.Path, invocationPath)
+	id, verb, _ := strings.Cut(rest, "/")
+	switch post := r.Method == http.MethodPost; {
+	case r.Method == http.MethodGet && isCall && rest == "next":
+		d.next(x)
+	case post && isCall && (verb == "response" || verb == "error"):
+		d.answer(x, id, verb == "error")
+	case post && r.URL.Path == runtimePath+"init/error":
+		body, _ := x.Body() // without it the line only says less
+		d.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
+		accept(x)
+	default:
+		x.Skip(maxResult)
+		fail(x, http.StatusNotFound, "NotFound", "This is the Lambda Runtime API of the function "+d.name+
+			". Start the function with this host and port in AWS_LAMBDA_RUNTIME_API. Extensions are not supported.")
+	}
+}
+
+// Refuse answers what the front refuses.
+func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+	fail(x, r.Status, strings.ReplaceAll(http.StatusText(r.Status), " ", ""), r.Text)
+}
+
+// next waits for a batch and sends its event.
+func (d *door) next(x *gateway.Exchange) {
+	if _, refusal := x.Body(); refusal != nil {
+		d.Refuse(x, refusal)
+		return
+	}
+	x.Waiting(true)
+	call, due, err := d.roster.next(x)
+	if err != nil { // the worker has gone, or the server stops
+		x.Entry.Unlogged = true
+		panic(http.ErrAbortHandler)
+	}
+	x.Entry.Action = "NextInvocation"
+	body := event.Append(nil, call.Queue, call.Messages)
+	// Before Undo is set there is always room. The consumer's budget has bounded the
+	// batch, and a refusal would end the worker.
+	x.HoldAnswer(len(body))
+	x.Undo = func(context.Context) {
+		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
+	}
+	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
+	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
+	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(due.UnixMilli(), 10))
+	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:aws:lambda:"+queue.Region+":"+queue.Account+":function:"+d.name)
+	// X-Ray's libraries fail in a function that has no trace.
+	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
+	x.Write(gateway.Answer{Status: http.StatusOK, ContentType: jsonType, Body: body})
+}
+
+// answer takes the result or the error of a call.
+func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
+	x.Entry.Action = "InvocationResult"
+	log := d.log.With(slog.String("batch", brief(id)))
+	body, refusal := x.Body()
+	call := d.pool.Find(id)
+	result := consumer.Result{Kind: consumer.Failed}
+	switch r := x.Request; {
+	case call == nil:
+	case refusal != nil:
+		result.Text = "the function's answer was not read: " + refusal.Text
+	case isError:
+		result.Text = errorText(body, r.Header)
+	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
+		result.Text = streamErrorText(r.Trailer)
+	default:
+		result = d.answers.Load().judge(body, call.Batch, log)
+	}
+	late := call != nil && call.Overdue() > 0
+	if late && result.Kind == consumer.Failed {
+		result.Kind = consumer.TimedOut
+	}
+	switch {
+	case call == nil || !call.Answer(result):
+		log.Warn("a function answered for a batch that is unknown or was given back: the answer has no effect")
+	case late:
+		log.Warn("a function answered after its timeout: the answer counts, but AWS would have stopped the function",
+			slog.Duration("late", call.Overdue().Round(time.Millisecond)))
+	}
+	accept(x)
+}
+
+func accept(x *gateway.Exchange) {
+	x.Skip(maxSkipped)
+	x.Write(gateway.Answer{Status: http.StatusAccepted, ContentType: jsonType, Body: []byte(`{"status":"OK"}`)})
+}
+
+func fail(x *gateway.Exchange, status int, code, text string) {
+	x.Entry.Code, x.Entry.Cause = code, errors.New(text) // clients do not show the text
+	body := protocol.AppendJSONString([]byte(`{"errorMessage":`), text)
+	body = protocol.AppendJSONString(append(body, `,"errorType":`...), code)
+	x.Write(gateway.Answer{Status: status, ContentType: jsonType, Body: append(body, '}')})
+}

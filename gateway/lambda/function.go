@@ -1,0 +1,116 @@
+package lambda
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/gateway/event"
+)
+
+// The limits are those of AWS.
+const (
+	// MaxTimeout is the longest time that a function may have for a batch.
+	MaxTimeout     = 15 * time.Minute
+	maxWindow      = 5 * time.Minute
+	maxConcurrency = 1000
+	maxFilters     = 10
+	// plainBatch is the default size, and the largest without a window or on a FIFO queue.
+	plainBatch = 10
+	// defaultTimeout is a queue's default visibility timeout, so the longest timeout that
+	// AWS allows on such a queue.
+	defaultTimeout = 30 * time.Second
+)
+
+// Function is a function with its event source mapping. Zero settings take defaults.
+type Function struct {
+	Name string
+	// Queue need not exist.
+	Queue engine.QueueName
+	// Listen is the HOST:PORT of its Runtime API.
+	Listen string
+
+	BatchSize, MaxConcurrency int
+	Window, Timeout           time.Duration
+	// Filters are patterns, of which a message must match one. Filtered says what becomes
+	// of other messages.
+	Filters  []string
+	Filtered consumer.Filtered
+	// Backoff doubles the wait for a retry with each receive.
+	Backoff bool
+	// StopGroupAfter stops a FIFO group whose first message has failed so often.
+	StopGroupAfter int
+	Answers        Answers
+}
+
+// Validate reports the first mistake, in AWS's words where AWS refuses the same.
+func (f Function) Validate() error {
+	_, port, err := net.SplitHostPort(f.Listen)
+	if err == nil {
+		_, err = strconv.ParseUint(port, 10, 16)
+	}
+	base, fifo := strings.CutSuffix(f.Queue.Name, ".fifo")
+	for _, rule := range []struct {
+		broken bool
+		text   string
+	}{
+		{!isName(f.Name) || len(f.Name) > 64, "the name of a function has 1 to 64 letters, digits, hyphens and underscores"},
+		{!isName(base) || len(f.Queue.Name) > 80, fmt.Sprintf("%q is neither the name nor the ARN of a queue", f.Queue.Name)},
+		{err != nil, fmt.Sprintf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)},
+		{f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize, "batch-size: use 1 to 10000"},
+		{f.Window < 0 || f.Window > maxWindow, "window: use 0 to 300 seconds"},
+		{f.Timeout != 0 && f.Timeout < time.Second || f.Timeout > MaxTimeout, "timeout: use 1 to 900 seconds"},
+		{f.MaxConcurrency < 0 || f.MaxConcurrency > maxConcurrency, "max-concurrency: use 1 to 1000"},
+		{fifo && f.Window > 0, "window: Batching window is not supported for FIFO queues"},
+		{fifo && f.BatchSize > plainBatch, "batch-size: use 1 to 10 for a FIFO queue"},
+		{f.BatchSize > plainBatch && f.Window == 0, "window: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
+		{f.StopGroupAfter < 0 || f.StopGroupAfter > 0 && !fifo, "stop-group-after: use 1 or more, on a FIFO queue"},
+		{len(f.Filters) > maxFilters, "filter: use at most 10"},
+	} {
+		if rule.broken {
+			return errors.New(rule.text)
+		}
+	}
+	_, err = f.settings()
+	return err
+}
+
+func isName(text string) bool {
+	return text != "" && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") == ""
+}
+
+// DefaultSettings returns those of a function that was told nothing else.
+func DefaultSettings() consumer.Settings {
+	// No record is larger than one of this queue.
+	long := strings.Repeat("x", 80)
+	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
+	return consumer.Settings{
+		BatchSize: plainBatch, BatchBytes: event.MaxBytes, Size: func(d *engine.Delivery) int { return event.Size(largest, d) },
+		MaxConcurrency: maxConcurrency, FixedConcurrency: true,
+		Timeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
+	}
+}
+
+func (f Function) settings() (consumer.Settings, error) {
+	s := DefaultSettings()
+	s.BatchSize, s.MaxConcurrency = cmp.Or(f.BatchSize, s.BatchSize), cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
+	s.Window, s.Timeout = f.Window, cmp.Or(f.Timeout, s.Timeout)
+	s.Backoff, s.Filtered = f.Backoff, f.Filtered
+	if f.StopGroupAfter > 0 {
+		s.MaxRetries, s.Exhausted = new(f.StopGroupAfter-1), consumer.ExhaustedStopGroup
+	}
+	if len(f.Filters) > 0 {
+		c, err := newCriteria(f.Queue, f.Filters)
+		if err != nil {
+			return s, fmt.Errorf("filter: Invalid filter pattern definition. (%w)", err)
+		}
+		s.Filter = c.match
+	}
+	return s, nil
+}

@@ -1,0 +1,138 @@
+package lambda
+
+import (
+	"errors"
+	"log/slog"
+	"net"
+	"reflect"
+	"slices"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// Node is what [Functions] needs of the server. All but Access is required.
+type Node struct {
+	Consumers *consumer.Registry
+	Clock     engine.Clock
+	Log       *slog.Logger
+	Access    Access
+	// Listen opens the port of a function.
+	Listen func(f Function) (net.Listener, error)
+}
+
+// Functions runs the functions of one node: for each a port, its workers and a consumer.
+type Functions struct {
+	node    Node
+	serving sync.WaitGroup
+
+	// mu lets changes take turns. No request waits for it.
+	mu     sync.Mutex
+	ports  []Port
+	closed bool
+}
+
+// Port is a function that is being served.
+type Port struct {
+	Function
+	Listener net.Listener
+	server   *Server
+}
+
+// NewFunctions returns an empty set.
+func NewFunctions(n Node) *Functions { return &Functions{node: n} }
+
+// ConsumerID returns the id of a function's consumer.
+func ConsumerID(name string) string { return "function/" + name }
+
+// Apply makes the list the functions of this node. One that keeps its name and address
+// keeps its workers. Batches that are out at one that ends come again. An invalid list
+// changes nothing. A function whose port cannot be opened is left out and reported.
+func (s *Functions) Apply(functions []Function) error {
+	if err := validateAll(functions); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return net.ErrClosed
+	}
+	var errs []error
+	kept := map[string]Port{}
+	for _, p := range s.ports {
+		if slices.ContainsFunc(functions, func(f Function) bool { return f.Name == p.Name && f.Listen == p.Listen }) {
+			kept[p.Name] = p
+			continue
+		}
+		s.node.Consumers.Remove(ConsumerID(p.Name))
+		errs = append(errs, p.close())
+	}
+	s.ports = nil
+	for _, f := range functions {
+		errs = append(errs, s.put(f, kept[f.Name]))
+	}
+	return errors.Join(errs...)
+}
+
+// put serves a function at its port, or at a new one if that is zero.
+func (s *Functions) put(f Function, p Port) error {
+	settings, err := f.settings()
+	if err == nil && p.server == nil {
+		p, err = s.open(f)
+	}
+	if err != nil {
+		return err
+	}
+	if !reflect.DeepEqual(p.Function, f) {
+		p.Function = f
+		p.server.door.answers.Store(&f.Answers)
+		s.node.Consumers.Put(consumer.Spec{
+			ID: ConsumerID(f.Name), Kind: consumer.KindFunction, Name: f.Name, Address: p.Listener.Addr().String(),
+			Queue: f.Queue, Settings: settings, Target: p.server.door.pool,
+		})
+	}
+	s.ports = append(s.ports, p)
+	return nil
+}
+
+func (s *Functions) open(f Function) (Port, error) {
+	l, err := s.node.Listen(f)
+	if err != nil {
+		return Port{}, err
+	}
+	access := s.node.Access
+	host, _, _ := net.SplitHostPort(f.Listen) // it is validated
+	access.Hosts = append([]string{host}, access.Hosts...)
+	server := New(Options{Name: f.Name, Workers: consumer.NewWorkers(s.node.Clock), Log: s.node.Log, Access: access})
+	s.serving.Go(func() {
+		if err := server.Serve(l); err != nil {
+			server.door.log.Error("the port of a function takes no more workers", slog.Any("error", err))
+		}
+	})
+	return Port{Listener: l, server: server}, nil
+}
+
+// close frees the address, also if Serve has not begun yet.
+func (p Port) close() error { return errors.Join(unlessClosed(p.Listener.Close()), p.server.Close()) }
+
+// Ports returns the functions that are being served.
+func (s *Functions) Ports() []Port {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.ports)
+}
+
+// Close closes all ports. Stop the consumers first, so that workers can still answer.
+func (s *Functions) Close() error {
+	s.mu.Lock()
+	ports := s.ports
+	s.ports, s.closed = nil, true
+	s.mu.Unlock()
+	errs := make([]error, len(ports))
+	for i, p := range ports {
+		s.serving.Go(func() { errs[i] = p.close() })
+	}
+	s.serving.Wait()
+	return errors.Join(errs...)
+}

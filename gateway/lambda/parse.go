@@ -1,0 +1,139 @@
+package lambda
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// Parse reads and validates functions, each written NAME=QUEUE@HOST:PORT[,SETTING=VALUE]…,
+// with semicolons between them. A queue that is not given by its ARN is in home.
+func Parse(text string, home engine.Namespace) ([]Function, error) {
+	var functions []Function
+	for _, one := range split(text, ';') {
+		if one == "" {
+			continue
+		}
+		parts := split(one, ',')
+		name, rest, _ := strings.Cut(parts[0], "=")
+		queue, listen, ok := strings.Cut(rest, "@")
+		if !ok {
+			return nil, fmt.Errorf("%q: write NAME=QUEUE@HOST:PORT, such as worker=orders@127.0.0.1:9401", parts[0])
+		}
+		f := Function{Name: name, Listen: listen}
+		if f.Queue, ok = compat.QueueNamed(queue); !ok {
+			f.Queue = engine.QueueName{Namespace: home, Name: queue}
+		}
+		for _, part := range parts[1:] {
+			key, value, _ := strings.Cut(part, "=")
+			if err := f.set(key, value); err != nil {
+				return nil, fmt.Errorf("%s: %s: %w", name, part, err)
+			}
+		}
+		functions = append(functions, f)
+	}
+	return functions, validateAll(functions)
+}
+
+func validateAll(functions []Function) error {
+	for i, f := range functions {
+		if err := f.Validate(); err != nil {
+			return fmt.Errorf("%s: %w", f.Name, err)
+		}
+		for _, other := range functions[:i] {
+			if other.Name == f.Name || other.Listen == f.Listen && !strings.HasSuffix(f.Listen, ":0") {
+				return fmt.Errorf("%s and %s: each function needs a name and a port of its own", other.Name, f.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// split cuts text at each separator that is not inside JSON.
+func split(text string, separator byte) []string {
+	var parts []string
+	start, depth, quoted := 0, 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case quoted && c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+		case c == separator && depth == 0:
+			parts, start = append(parts, strings.TrimSpace(text[start:i])), i+1
+		}
+	}
+	return append(parts, strings.TrimSpace(text[start:]))
+}
+
+func (f *Function) set(key, value string) (err error) {
+	var n int
+	switch key {
+	case "batch-size":
+		f.BatchSize, err = positive(value)
+	case "max-concurrency":
+		f.MaxConcurrency, err = positive(value)
+	case "stop-group-after":
+		f.StopGroupAfter, err = positive(value)
+	case "window":
+		f.Window, err = duration(value)
+	case "timeout":
+		if f.Timeout, err = duration(value); err == nil && f.Timeout == 0 {
+			err = errors.New("use 1 to 900 seconds")
+		}
+	case "filter":
+		f.Filters = append(f.Filters, value)
+	case "filtered":
+		n, err = oneOf(value, []string{consumer.FilteredDelete: "delete", consumer.FilteredDeadLetter: "dead-letter", consumer.FilteredLeave: "leave"})
+		f.Filtered = consumer.Filtered(n)
+	case "item-failures":
+		n, err = oneOf(value, []string{ItemFailuresAuto: "auto", ItemFailuresOn: "on", ItemFailuresOff: "off"})
+		f.Answers.ItemFailures = ItemFailures(n)
+	case "keep-order":
+		_, err = oneOf(value, []string{"on", "off"})
+		f.Answers.IgnoreOrder = value == "off"
+	case "backoff":
+		_, err = oneOf(value, []string{"on", "off"})
+		f.Backoff = value == "on"
+	default:
+		err = errors.New("no such setting: there are batch-size, window, timeout, max-concurrency, filter, filtered, " +
+			"backoff, item-failures, keep-order and stop-group-after")
+	}
+	return err
+}
+
+func positive(value string) (int, error) {
+	if n, err := strconv.Atoi(value); err == nil && n > 0 {
+		return n, nil
+	}
+	return 0, errors.New("write a number from 1 on")
+}
+
+// duration also reads plain seconds, as AWS's settings have them.
+func duration(value string) (time.Duration, error) {
+	for _, text := range []string{value, value + "s"} {
+		if d, err := time.ParseDuration(text); err == nil {
+			return d, nil
+		}
+	}
+	return 0, errors.New("write a time, such as 30s or 2m")
+}
+
+func oneOf(value string, words []string) (int, error) {
+	if i := slices.Index(words, value); i >= 0 {
+		return i, nil
+	}
+	return 0, errors.New("use one of " + strings.Join(words, ", "))
+}

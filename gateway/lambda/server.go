@@ -1,0 +1,114 @@
+package lambda
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/gateway"
+)
+
+const (
+	// maxResult is AWS's limit for the result of a function, in bytes.
+	maxResult = 6<<20 + 100
+	// portMemory bounds the bytes of the results that one port reads at once.
+	portMemory = 64 << 20
+)
+
+// Options configure a [Server]. Name, Workers and Log are required.
+type Options struct {
+	// Name is the function's.
+	Name    string
+	Workers *consumer.Workers
+	Log     *slog.Logger
+	Access  Access
+	Answers Answers
+}
+
+// Access says who may be a worker.
+type Access struct {
+	// From are the networks of the workers; empty for loopback.
+	From []netip.Prefix
+	// Hosts are public names by which they know the server.
+	Hosts []string
+}
+
+// Server is the Runtime API of one function.
+type Server struct {
+	door  *door
+	front *gateway.Server
+
+	mu       sync.Mutex
+	listener net.Listener
+	closed   bool
+}
+
+// New returns a server that listens nowhere yet.
+func New(o Options) *Server {
+	log := o.Log.With(slog.String("function", o.Name))
+	d := &door{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
+	d.answers.Store(&o.Answers)
+	// A worker's connection is silent while it works, and a streamed result takes as long.
+	patience := MaxTimeout + consumer.ClaimMargin
+	front := gateway.New(gateway.Options{
+		Door: d, DoorChecksPages: true, Log: log, Drain: d.roster.close,
+		Limits: gateway.Limits{
+			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * maxConcurrency,
+			IdleTimeout: patience, BodyTimeout: patience, StopTimeout: time.Second,
+		},
+	})
+	front.KeepPort() // so that it refuses nobody while it stops
+	return &Server{door: d, front: front}
+}
+
+// Serve answers workers on l until Close, and then returns nil. It closes l.
+func (s *Server) Serve(l net.Listener) error {
+	s.mu.Lock()
+	s.listener = l
+	closed := s.closed
+	s.mu.Unlock()
+	if closed {
+		return unlessClosed(l.Close())
+	}
+	return unlessClosed(s.front.Serve(&guardedListener{Listener: l, access: s.door.access, log: s.door.log}))
+}
+
+// Close dismisses all workers. Batches that they still have count as crashed, so stop
+// the consumer first.
+func (s *Server) Close() error {
+	s.mu.Lock()
+	l := s.listener
+	s.closed = true
+	s.mu.Unlock()
+	var err error
+	if l != nil {
+		// First, so that a worker that connects again reaches the next server.
+		err = unlessClosed(l.Close())
+	}
+	return errors.Join(err, unlessClosed(s.front.Shutdown(context.Background())))
+}
+
+func unlessClosed(err error) error {
+	if errors.Is(err, net.ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+// Environment returns the variables that a function expects, as NAME=VALUE. Only the
+// first is needed by all clients.
+func Environment(name, address, region string) []string {
+	return []string{
+		"AWS_LAMBDA_RUNTIME_API=" + address,
+		"AWS_LAMBDA_FUNCTION_NAME=" + name,
+		"AWS_LAMBDA_FUNCTION_VERSION=$LATEST",
+		"AWS_LAMBDA_FUNCTION_MEMORY_SIZE=512",
+		"AWS_REGION=" + cmp.Or(region, "us-east-1"),
+	}
+}
