@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"io"
 	"net"
 	"time"
@@ -38,6 +39,8 @@ type Config struct {
 	TLSCert        string   `name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate of both ports, with those between it and a known authority, in PEM. It is read again when it changes."`
 	TLSKey         string   `name:"tls-key" env:"QUEUES_TLS_KEY" placeholder:"FILE" help:"Private key of the certificate, in PEM."`
 	RequireTLS     bool     `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Refuse requests that came in the clear to this server, or to a trusted proxy in front of it."`
+	PushTo         []string `env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
+	PushCA         string   `name:"push-ca" env:"QUEUES_PUSH_CA" placeholder:"FILE" help:"Authorities to trust for the certificates of push endpoints, beside the system's, in PEM."`
 	LogLevel       string   `env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
 	LogFormat      string   `env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
 	KeyRate        int      `env:"QUEUES_KEY_RATE" placeholder:"N" help:"Most requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
@@ -76,6 +79,8 @@ type Config struct {
 	Output io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`
+	// PushDial is for tests; see push.Options.
+	PushDial func(ctx context.Context, network, address string) (net.Conn, error) `kong:"-"`
 	// NoListen is for tests; see postgres.Options.
 	NoListen bool `kong:"-"`
 	// Fault is for tests; see sqlite.Options.

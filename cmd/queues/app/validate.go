@@ -35,6 +35,7 @@ func (c Config) Validate() error {
 		c.validateAddresses(),
 		c.validateURLs(),
 		c.validateTLS(),
+		c.validatePush(),
 		c.validateRates(),
 		require(gateway.IsRegion(c.Region), "--region: %q is not the name of a region: use lower-case letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
@@ -115,14 +116,19 @@ func isOrigin(text string) bool {
 
 // trustedProxies reads the networks of --trusted-proxies.
 func (c Config) trustedProxies() ([]netip.Prefix, error) {
-	prefixes := make([]netip.Prefix, 0, len(c.TrustedProxies))
-	for _, text := range c.TrustedProxies {
+	return parseNetworks("--trusted-proxies", c.TrustedProxies)
+}
+
+// parseNetworks reads the addresses and networks of a flag.
+func parseNetworks(flag string, texts []string) ([]netip.Prefix, error) {
+	prefixes := make([]netip.Prefix, 0, len(texts))
+	for _, text := range texts {
 		prefix, err := netip.ParsePrefix(text)
 		if addr, addrErr := netip.ParseAddr(text); addrErr == nil {
 			prefix, err = addr.Prefix(addr.BitLen())
 		}
 		if err != nil {
-			return nil, fmt.Errorf("--trusted-proxies: %q is not an address or network: write it like 10.0.0.0/8", text)
+			return nil, fmt.Errorf("%s: %q is not an address or network: write it like 10.0.0.0/8", flag, text)
 		}
 		prefixes = append(prefixes, prefix.Masked())
 	}

@@ -1,0 +1,78 @@
+package push
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+func resolveTo(address string) func(context.Context, string, string) ([]netip.Addr, error) {
+	return func(_ context.Context, _, host string) ([]netip.Addr, error) {
+		if host == "unknown.test" {
+			return nil, &net.DNSError{}
+		}
+		return []netip.Addr{netip.MustParseAddr(address)}, nil
+	}
+}
+
+func TestAddresses(t *testing.T) {
+	p := New(Options{Allowed: networksOf("10.1.0.0/16", "169.254.0.0/16"), Own: func() []net.Addr {
+		return []net.Addr{&net.TCPAddr{IP: net.IPv6zero, Port: 9324}, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9325}}
+	}})
+	p.lookup = resolveTo("192.168.0.1")
+	for _, c := range []struct {
+		trusted, https, http error
+		hosts                string
+	}{
+		{nil, nil, nil, "10.1.2.3 [::ffff:10.1.2.3] unknown.test"},
+		{nil, nil, errPlain, "8.8.8.8 8.8.8.8:9324 [2606:4700::1] [64:ff9b::8.8.8.8]"},
+		{nil, errPrivate, errPrivate, `inside.test 127.0.0.1 127.0.0.2:9325 [::1] 10.2.0.1 172.31.0.1 192.168.0.1 100.64.0.1 198.18.0.1 240.0.0.1
+			[fd12::1] [fec0::1] [::ffff:127.0.0.1] [::127.0.0.1] [64:ff9b::10.0.0.1] [64:ff9b:1::8.8.8.8] [2002:a00:1::] [2002:a01:1::] [::1%25lo]`},
+		{errOwnPort, errOwnPort, errOwnPort, "127.0.0.9:9324 [::1]:9324 127.0.0.1:9325 [::ffff:127.0.0.1]:09325"},
+		{errForbidden, errForbidden, errForbidden, `169.254.169.254 169.254.170.2 [fe80::1%25eth0] [fd00:ec2::254] [fd00:ec2::254%25x] [fd20:ce::254]
+			168.63.129.16 100.100.100.200 192.0.0.192 [fd00:42::42] [::ffff:169.254.169.254] [::ffff:0:a9fe:a9fe] [64:ff9b::a9fe:a9fe] [64:ff9b:1::a9fe:a9fe]
+			[2002:a9fe:a9fe::] [2001::5601:5601] 0.0.0.0 [::] 224.0.0.1 [ff02::1] Metadata.Google.Internal.`},
+	} {
+		for host := range strings.FieldsSeq(c.hosts) {
+			trusted, https, http := p.CheckEndpoint("http://"+host, true), p.CheckEndpoint("https://"+host, false), p.CheckEndpoint("http://"+host, false)
+			if !errors.Is(trusted, c.trusted) || !errors.Is(https, c.https) || !errors.Is(http, c.http) {
+				t.Errorf("%s\ntrusted: %v\nhttps: %v\nhttp: %v", host, trusted, https, http)
+			}
+		}
+	}
+}
+
+var malformed = []string{
+	"", "a.test", "ftp://a.test", "https:///x", "https://:80", "https://u:secret@a.test", "https://a.test/#secret", "https://a.test:0", "https://a.test:65536",
+	"https://2130706433", "https://0x7f000001", "https://127.1", "https://0177.0.0.1", "https://①.test", "https://a.test/?secret x", "https://a.test/secret\r\n",
+	"https://a.test/" + strings.Repeat("x", maxEndpointBytes),
+}
+
+func TestMalformedEndpoints(t *testing.T) {
+	for _, endpoint := range malformed {
+		if err := New(Options{}).CheckEndpoint(endpoint, true); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%q: %v", endpoint, err)
+		}
+	}
+}
+
+// With every name private, a stranger gets through only by a public address.
+func FuzzEndpoint(f *testing.F) {
+	for _, endpoint := range append(malformed, "https://8.8.8.8/x", "https://[::ffff:10.0.0.1]:1") {
+		f.Add(endpoint)
+	}
+	p := New(Options{})
+	p.lookup = resolveTo("10.0.0.1")
+	f.Fuzz(func(t *testing.T, endpoint string) {
+		if p.CheckEndpoint(endpoint, false) != nil || strings.Contains(endpoint, "unknown.test") {
+			return
+		}
+		u, _, _ := parseEndpoint(endpoint)
+		if a, _ := netip.ParseAddr(u.Hostname()); u.Scheme != "https" || !a.IsGlobalUnicast() || a.IsPrivate() {
+			t.Errorf("%q is allowed", endpoint)
+		}
+	})
+}

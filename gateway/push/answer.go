@@ -1,0 +1,173 @@
+package push
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/gateway/event"
+)
+
+const (
+	// Every request may read shortAnswer bytes, which hold the results of any
+	// batch. Only maxLongAnswers at once read on, up to maxAnswer.
+	shortAnswer    = 32 << 10
+	maxAnswer      = 1 << 20
+	maxLongAnswers = 16
+
+	maxRetryAfter   = time.Hour
+	maxDelaySeconds = 86_400
+)
+
+// judge says what an answer means. It fails if the answer breaks off.
+func (t *target) judge(ctx context.Context, answer *http.Response, batch []engine.Delivery) (consumer.Result, error) {
+	if answer.StatusCode/100 != 2 {
+		// The body stays unread: that of a 101 would never end.
+		return refusal(answer.StatusCode, answer.Header, time.Now()), nil
+	}
+	result := consumer.Result{Kind: consumer.Answered, Status: answer.StatusCode}
+	if answer.ContentLength == 0 {
+		return result, nil
+	}
+	body, err := io.ReadAll(io.LimitReader(answer.Body, shortAnswer))
+	if err != nil || t.sub.Format == subscription.FormatSQSD {
+		return result, err
+	}
+	saysJSON := strings.HasPrefix(strings.ToLower(answer.Header.Get("Content-Type")), "application/json")
+	if len(body) == shortAnswer && (saysJSON || mayBeObject(body)) {
+		select {
+		case t.pusher.longAnswers <- struct{}{}:
+			defer func() { <-t.pusher.longAnswers }()
+		case <-ctx.Done():
+			return result, ctx.Err()
+		}
+		if body, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(body), answer.Body), maxAnswer+1)); err != nil {
+			return result, err
+		}
+	}
+	var mistake error
+	if encoding := answer.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" && len(body) > 0 {
+		mistake = errors.New("the answer is compressed, which was not asked for")
+	} else {
+		result.Outcomes, mistake = outcomes(body, saysJSON, t.sub.Format, batch)
+	}
+	if mistake != nil {
+		result.Kind, result.Text = consumer.Failed, mistake.Error()
+	}
+	return result, nil
+}
+
+// refusal is the result of a status other than 2xx.
+func refusal(status int, h http.Header, now time.Time) consumer.Result {
+	r := consumer.Result{Kind: consumer.Failed, Status: status, RetryAfter: retryAfter(h.Get("Retry-After"), now)}
+	r.Text = strings.TrimSpace(fmt.Sprintf("the endpoint answered %d %s", status, http.StatusText(status)))
+	switch status {
+	case http.StatusGone:
+		r.Kind = consumer.Gone
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		r.Kind = consumer.Throttled
+	case http.StatusUnauthorized, http.StatusForbidden:
+		r.Text += ": does it have the current secret, and verify the raw body (in Express, express.raw)?"
+	case http.StatusRequestEntityTooLarge:
+		r.Text += ": raise its limit on bodies, or lower batchSize"
+	}
+	if status/100 == 3 {
+		r.Text += ": redirects are not followed, so give the final URL"
+	}
+	return r
+}
+
+// retryAfter reads seconds or a date; zero for anything else.
+func retryAfter(text string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+	if at, err := http.ParseTime(text); err == nil {
+		return min(max(at.Sub(now), 0), maxRetryAfter)
+	}
+	return 0
+}
+
+// trimmed drops white space, and the byte order mark that some frameworks write.
+func trimmed(body []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\uFEFF"))) }
+
+func mayBeObject(beginning []byte) bool {
+	beginning = trimmed(beginning)
+	return len(beginning) == 0 || beginning[0] == '{'
+}
+
+// outcomes reads the body of a 2xx. An error fails the whole batch. JSON counts
+// whatever its Content-Type, lest a forgotten header delete failed messages.
+func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []engine.Delivery) (map[engine.MessageID]consumer.Outcome, error) {
+	if len(body) > maxAnswer {
+		return nil, errors.New("the answer is longer than 1 MiB")
+	}
+	if body = trimmed(body); len(body) == 0 {
+		return nil, nil
+	}
+	var top struct{ Results json.RawMessage }
+	if is[*json.SyntaxError](json.Unmarshal(body, &top)) && (saysJSON || mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))) {
+		return nil, errors.New("the answer is not valid JSON")
+	}
+	failed, err := event.Failures(body, batch)
+	if err != nil {
+		return nil, err
+	}
+	all := make(map[engine.MessageID]consumer.Outcome)
+	for _, id := range failed {
+		all[id] = consumer.Outcome{Action: consumer.Retry}
+	}
+	// A handler written for Lambda may mean anything by "results".
+	if top.Results != nil && format != subscription.FormatLambda {
+		if err := addResults(all, top.Results, batch); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+var actions = map[string]consumer.Action{"ack": consumer.Ack, "retry": consumer.Retry, "deadLetter": consumer.DeadLetter, "defer": consumer.Defer}
+
+func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []engine.Delivery) error {
+	var results []struct {
+		MessageID, Outcome                     string
+		DelaySeconds, VisibilityTimeoutSeconds *float64
+	}
+	if json.Unmarshal(list, &results) != nil {
+		return errors.New(`results must be a list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
+	}
+	ids := event.IDs(batch)
+	for i, r := range results {
+		id, knownID := ids[r.MessageID]
+		action, knownAction := actions[r.Outcome]
+		outcome, seconds := consumer.Outcome{Action: action}, r.DelaySeconds
+		if action == consumer.Defer {
+			seconds = r.VisibilityTimeoutSeconds
+		}
+		switch {
+		case !knownID:
+			return fmt.Errorf("results[%d].messageId is no messageId of this batch", i)
+		case !knownAction:
+			return fmt.Errorf("results[%d].outcome must be ack, retry, deadLetter or defer", i)
+		case seconds == nil:
+		case *seconds < 0 || *seconds > maxDelaySeconds:
+			return fmt.Errorf("results[%d]: the seconds must be 0 to %d", i, maxDelaySeconds)
+		default:
+			outcome.Delay = new(min(time.Duration(*seconds*float64(time.Second)), consumer.MaxDelay))
+		}
+		if _, decided := all[id]; !decided {
+			all[id] = outcome
+		}
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package push
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+)
+
+// In these answers ID stands for the id of the batch's message.
+var answers = []struct {
+	format             subscription.Format
+	header, body, want string
+}{
+	{"queues", isJSON, " \n", "answered"},
+	{"queues", "", "OK", "answered"},
+	{"queues", isJSON, `[1]`, "answered"},
+	{"queues", isJSON, `{"results":null}`, "answered"},
+	{"queues", isJSON, "OK", "failed"},
+	{"queues", "Content-Encoding: gzip", "\x1f\x8b", "failed"},
+	{"queues", "", `{"results":[`, "failed"},
+	{"queues", "", `{"results":3}`, "failed"},
+	{"queues", "", "\uFEFF" + `{"results":[{"messageId":"ID","outcome":"retry"}]}`, "answered retry"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"ID","outcome":"retry"}]}`, "answered ack"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":0}]}`, "answered retry 0s"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":86400}]}`, "answered retry 12h0m0s"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":-1}]}`, "failed"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":1e99}]}`, "failed"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"defer","visibilityTimeoutSeconds":5}]}`, "answered defer 5s"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"deadLetter"}]}`, "answered deadLetter"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"nack"}]}`, "failed"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"x","outcome":"ack"}]}`, "failed"},
+	{"queues", "", `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
+	{"queues", "", strings.Repeat(" ", shortAnswer) + `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
+	{"queues", "", "{" + strings.Repeat(" ", maxAnswer) + "}", "failed"},
+	{"queues", "", "<html>" + strings.Repeat(" ", maxAnswer), "answered"},
+	{"lambda", "", `{"results":[1],"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
+	{"lambda", "", `{"batchItemFailures":[{}]}`, "failed"},
+	{"sqsd", isJSON, `{"results":[`, "answered"},
+}
+
+const isJSON = "Content-Type: application/json; charset=utf-8"
+
+func TestAnswers(t *testing.T) {
+	batch, p := sample().Messages, New(Options{})
+	for _, c := range answers {
+		name, value, _ := strings.Cut(c.header, ": ")
+		body := strings.NewReader(strings.ReplaceAll(c.body, "ID", batch[0].ID.String()))
+		to := target{pusher: p, sub: subscription.Subscription{Format: c.format}}
+		r, err := to.judge(t.Context(), &http.Response{StatusCode: 202, ContentLength: -1, Header: http.Header{name: {value}}, Body: io.NopCloser(body)}, batch)
+		got := string(r.Kind)
+		for _, o := range r.Outcomes {
+			got += strings.TrimSuffix(fmt.Sprintf(" %s %v", []string{"ack", "retry", "deadLetter", "defer"}[o.Action], o.Delay), " <nil>")
+		}
+		if err != nil || got != c.want || len(p.longAnswers) > 0 {
+			t.Errorf("%s %.100s: got %q (%s), %v; want %q", c.format, c.body, got, r.Text, err, c.want)
+		}
+	}
+}
+
+func TestStatuses(t *testing.T) {
+	for want, statuses := range map[consumer.ResultKind][]int{
+		consumer.Failed: {101, 301, 400, 401, 404, 408, 413, 500, 999}, consumer.Gone: {410}, consumer.Throttled: {429, 502, 503, 504},
+	} {
+		for _, status := range statuses {
+			if got := refusal(status, nil, time.Time{}); got.Kind != want || got.Status != status {
+				t.Errorf("%d: %+v", status, got)
+			}
+		}
+	}
+}
+
+func TestRetryAfter(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"": 0, "soon": 0, "-1": 0, "7": 7 * time.Second, "99999999999999999999": time.Hour,
+		"Thu, 01 Jan 1970 00:02:00 GMT": time.Minute, "Thu, 01 Jan 1970 00:00:00 GMT": 0, "Fri, 02 Jan 1970 00:00:00 GMT": time.Hour,
+	} {
+		if got := retryAfter(text, time.Unix(60, 0)); got != want {
+			t.Errorf("%q: %s, want %s", text, got, want)
+		}
+	}
+}
+
+func FuzzAnswer(f *testing.F) {
+	batch := sample().Messages
+	for _, c := range answers {
+		if len(c.body) < shortAnswer {
+			f.Add([]byte(strings.ReplaceAll(c.body, "ID", batch[0].ID.String())), c.header == isJSON, "60")
+		}
+	}
+	f.Fuzz(func(t *testing.T, body []byte, saysJSON bool, wait string) {
+		all, err := outcomes(body, saysJSON, subscription.FormatQueues, batch)
+		for id, o := range all {
+			if err != nil || id != batch[0].ID || o.Action == consumer.Undo || o.Delay != nil && (*o.Delay < 0 || *o.Delay > consumer.MaxDelay) {
+				t.Errorf("%s: %+v, %v", id, o, err)
+			}
+		}
+		if d := retryAfter(wait, time.Unix(0, 0)); d < 0 || d > time.Hour {
+			t.Errorf("Retry-After %q is %s", wait, d)
+		}
+	})
+}

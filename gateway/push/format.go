@@ -1,0 +1,107 @@
+package push
+
+import (
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/gateway/event"
+	"queues/gateway/rest/wire"
+	"queues/protocol"
+)
+
+// encode gives the body of a request, and sets the headers of its format.
+func (t *target) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
+	switch {
+	case t.sub.Format == subscription.FormatLambda:
+		return event.Append(bufferFor(b), b.Queue, b.Messages), nil
+	case t.sub.Format == subscription.FormatSQSD:
+		if len(b.Messages) != 1 { // the answer would acknowledge messages that were not sent
+			return nil, errors.New("the format sqsd needs a batch size of 1")
+		}
+		setDaemonHeaders(h, b.Queue, &b.Messages[0])
+		return []byte(b.Messages[0].Body), nil
+	case b.Test:
+		// Without messages, so a handler that knows nothing of pings runs no job.
+		h.Set("Queues-Message-Count", "0")
+		return t.encodeBatch("queues.ping", b, nil), nil
+	}
+	return t.encodeBatch("queues.batch", b, b.Messages), nil
+}
+
+// bufferFor gives a buffer that seldom has to grow.
+func bufferFor(b *consumer.Batch) []byte {
+	const envelope = 512
+	n := envelope
+	for i := range b.Messages {
+		n += envelope + b.Messages[i].Size()*9/8
+	}
+	return make([]byte, 0, n)
+}
+
+func (t *target) encodeBatch(kind string, b *consumer.Batch, messages []engine.Delivery) []byte {
+	out := bufferFor(b)
+	member := func(before, value string) { out = protocol.AppendJSONString(append(out, before...), value) }
+	member(`{"type":`, kind)
+	member(`,"batchId":`, b.ID)
+	member(`,"queue":{"id":`, b.Queue.ID.String())
+	member(`,"slug":`, b.Queue.Slug)
+	member(`,"name":`, wire.Name(b.Queue))
+	member(`,"type":`, wire.Type(b.Queue))
+	member(`},"subscription":`, t.sub.Slug)
+	member(`,"sentAt":`, wire.Time(b.Sent))
+	var age time.Duration
+	if !b.Backlog.Oldest.IsZero() {
+		age = max(0, b.Sent.Sub(b.Backlog.Oldest))
+	}
+	out = strconv.AppendInt(append(out, `,"metrics":{"backlogCount":`...), b.Backlog.Visible, 10)
+	out = strconv.AppendInt(append(out, `,"oldestMessageAgeSeconds":`...), int64(age/time.Second), 10)
+	out = append(out, `},"messages":[`...)
+	for i := range messages {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = wire.AppendMessage(out, &messages[i], nil)
+	}
+	return append(out, "]}"...)
+}
+
+// setDaemonHeaders sets the headers of Elastic Beanstalk's worker daemon. The
+// daemon would also post to the path that a message names. We only pass that on:
+// whoever may send must not choose what the server calls.
+func setDaemonHeaders(h http.Header, q *engine.Queue, d *engine.Delivery) {
+	set := func(name, value string) {
+		if !strings.ContainsFunc(name, notInName) && !strings.ContainsFunc(value, notInValue) {
+			h["X-Aws-Sqsd-"+name] = []string{value}
+		}
+	}
+	h.Set("Content-Type", "application/json")
+	h.Set("User-Agent", "aws-sqsd/3.0 Queues-Push/1") // libraries know the daemon by this beginning
+	h.Set("Queues-Receipt-Handle", d.Handle)
+	set("Msgid", d.ID.String())
+	set("Queue", q.Name.Name)
+	set("Receive-Count", strconv.Itoa(d.Receives))
+	set("Sender-Id", d.Sender)
+	set("First-Received-At", d.FirstReceived.UTC().Format(time.RFC3339))
+	set("Sent-At", d.Sent.UTC().Format(time.RFC3339))
+	for _, a := range d.Attributes {
+		switch {
+		case wire.IsBinary(a.Type):
+		case a.Name == "beanstalk.sqsd.path":
+			set("Path", string(a.Value))
+		case !strings.HasPrefix(a.Name, "beanstalk.sqsd."):
+			set("Attr-"+a.Name, string(a.Value))
+		}
+	}
+}
+
+// A header that HTTP cannot carry is left out. It would fail the request for ever.
+func notInName(r rune) bool {
+	return r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r)
+}
+func notInValue(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }

@@ -1,0 +1,96 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"net/http"
+	"net/netip"
+	"syscall"
+	"time"
+)
+
+const (
+	// MaxConnections is the default of [Options.MaxConnections].
+	MaxConnections = 2048
+
+	connectTimeout = 5 * time.Second
+	// idleTimeout is below the 5 s of Node, Apache and uvicorn. A request that
+	// crosses the endpoint's close would count as a failure.
+	idleTimeout    = 4 * time.Second
+	maxHeaderBytes = 16 << 10
+)
+
+// Options are the settings of a [Pusher]. The zero value works.
+type Options struct {
+	// Allowed are networks that every subscription may push to, also by plain HTTP.
+	Allowed []netip.Prefix
+	// Own gives the addresses that the server listens on. Nobody may push to them.
+	Own func() []net.Addr
+	// Roots are the authorities of endpoints' certificates; nil for the system's.
+	Roots *x509.CertPool
+	// MaxConnections bounds the requests under way. Fewer than that are kept idle
+	// beside them.
+	MaxConnections int
+	// Dial is for tests. It replaces the network, and with it the check at dial time.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Pusher holds the connections of all subscriptions of a node.
+type Pusher struct {
+	options    Options
+	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	transports [anywhere + 1]*http.Transport
+	room       room
+	// longAnswers has an element for each long answer in memory.
+	longAnswers chan struct{}
+}
+
+// New makes a Pusher. It starts nothing.
+func New(o Options) *Pusher {
+	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
+	p := &Pusher{
+		options: o, lookup: net.DefaultResolver.LookupNetIP,
+		room:        room{size: o.MaxConnections, held: make(map[string]int)},
+		longAnswers: make(chan struct{}, maxLongAnswers),
+	}
+	for r := range p.transports {
+		p.transports[r] = p.newTransport(reach(r))
+	}
+	return p
+}
+
+func (p *Pusher) newTransport(r reach) *http.Transport {
+	dial := p.options.Dial
+	if dial == nil {
+		dial = (&net.Dialer{Timeout: connectTimeout, Control: func(_, address string, _ syscall.RawConn) error {
+			to, err := netip.ParseAddrPort(address)
+			if err != nil {
+				return errForbidden
+			}
+			return p.checkAddress(to, r)
+		}}).DialContext
+	}
+	idle := max(1, p.options.MaxConnections/4)
+	return &http.Transport{
+		DialContext:            dial,
+		TLSClientConfig:        &tls.Config{RootCAs: p.options.Roots, ClientSessionCache: tls.NewLRUClientSessionCache(idle)},
+		TLSHandshakeTimeout:    connectTimeout,
+		DisableCompression:     true,
+		MaxConnsPerHost:        p.options.MaxConnections,
+		MaxIdleConns:           idle,
+		MaxIdleConnsPerHost:    idle,
+		IdleConnTimeout:        idleTimeout,
+		MaxResponseHeaderBytes: maxHeaderBytes,
+		WriteBufferSize:        16 << 10, // a batch of small messages is one write
+	}
+}
+
+// Close closes the idle connections. Stop the consumers first.
+func (p *Pusher) Close() {
+	for _, t := range p.transports {
+		t.CloseIdleConnections()
+	}
+}

@@ -1,0 +1,53 @@
+package push
+
+import (
+	"context"
+	"strconv"
+	"testing"
+	"testing/synctest"
+)
+
+func TestSlowEndpointsLeaveRoom(t *testing.T) {
+	for _, c := range []struct{ slow, wantLeft int }{{1, 250}, {20, 20}, {1000, 1}} {
+		r := &New(Options{}).room
+		for range 250 {
+			for i := range c.slow {
+				r.admit(strconv.Itoa(i))
+			}
+		}
+		left := 0
+		for r.admit("fast") {
+			left++
+		}
+		if left < c.wantLeft || r.used > MaxConnections {
+			t.Errorf("beside %d slow ones another gets %d places, and %d are used", c.slow, left, r.used)
+		}
+	}
+}
+
+func TestFullRoomAdmitsInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &New(Options{MaxConnections: 1}).room
+		entered := make(chan string, 4)
+		impatient, giveUp := context.WithCancel(t.Context())
+		for i, ctx := range []context.Context{t.Context(), impatient, t.Context(), t.Context()} {
+			go func() {
+				if r.enter(ctx, strconv.Itoa(i)) == nil {
+					entered <- strconv.Itoa(i)
+				}
+			}()
+			synctest.Wait()
+		}
+		giveUp()
+		for _, want := range []string{"0", "2", "3"} {
+			synctest.Wait()
+			if got := <-entered; got != want || len(entered) > 0 {
+				t.Fatalf("%s and %d more entered, want %s", got, len(entered), want)
+			}
+			r.leave(want)
+		}
+		if r.used+len(r.held)+len(r.waiting) != 0 {
+			t.Errorf("left behind: %+v", r)
+		}
+	})
+}

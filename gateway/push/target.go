@@ -1,0 +1,179 @@
+package push
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+)
+
+// target is the endpoint of one subscription.
+type target struct {
+	pusher *Pusher
+	sub    subscription.Subscription
+	url    *url.URL
+	// invalid says why there is no url.
+	invalid error
+}
+
+// Target gives the endpoint of a subscription. Without secrets its requests are
+// not signed. It holds nothing that must be closed.
+func (p *Pusher) Target(s subscription.Subscription) consumer.Target {
+	u, _, err := parseEndpoint(s.Endpoint)
+	return &target{pusher: p, sub: s, url: u, invalid: err}
+}
+
+// Reserve waits until the node has room for a request.
+func (t *target) Reserve(ctx context.Context) (consumer.Slot, error) {
+	if err := t.pusher.room.enter(ctx, t.sub.Slug); err != nil {
+		return nil, err
+	}
+	return slot{t}, nil
+}
+
+type slot struct{ *target }
+
+// Cancel gives the room back.
+func (s slot) Cancel() { s.pusher.room.leave(s.sub.Slug) }
+
+// Deliver posts the batch and reads the answer.
+func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	defer s.Cancel()
+	timeout := b.Deadline.Sub(b.Sent)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var connected atomic.Bool
+	r, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		// The transport asks for a second connection only if it wrote nothing to the first.
+		GetConn: func(string) { connected.Store(false) },
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	}), &b)
+	if err != nil {
+		return consumer.Result{Kind: consumer.Unreached, Text: err.Error()}
+	}
+	switch result, err := s.post(r, &b); {
+	case err == nil:
+		return result
+	case !connected.Load():
+		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect: " + inWords(err)}
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return consumer.Result{Kind: consumer.TimedOut, Text: fmt.Sprintf("no complete answer within %s", timeout.Round(time.Millisecond))}
+	default:
+		return consumer.Result{Kind: consumer.Crashed, Text: "no complete answer: " + inWords(cmp.Or(ctx.Err(), err))}
+	}
+}
+
+func (t *target) request(ctx context.Context, b *consumer.Batch) (*http.Request, error) {
+	if t.invalid != nil {
+		return nil, t.invalid
+	}
+	h := http.Header{
+		"Content-Type":         {"application/json; charset=utf-8"},
+		"User-Agent":           {"Queues-Push/1"},
+		"Queues-Queue":         {b.Queue.Slug},
+		"Queues-Subscription":  {t.sub.Slug},
+		"Queues-Message-Count": {strconv.Itoa(len(b.Messages))},
+	}
+	if b.Test {
+		h.Set("Queues-Test", "true")
+	}
+	body, err := t.encode(h, b)
+	if err != nil {
+		return nil, err
+	}
+	for name, value := range t.sub.Headers {
+		h.Set(name, value)
+	}
+	if err := sign(h, t.sub.SecretsAt(b.Sent), b.ID, time.Now(), body); err != nil {
+		return nil, err
+	}
+	r := http.Request{
+		Method: http.MethodPost, URL: t.url, Header: h, ContentLength: int64(len(body)), Body: io.NopCloser(bytes.NewReader(body)),
+		GetBody: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+	}
+	return r.WithContext(ctx), nil
+}
+
+// sign sets the headers of Standard Webhooks.
+func sign(h http.Header, secrets []string, id string, now time.Time, body []byte) error {
+	h.Set("Webhook-Id", id)
+	h.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
+	signatures := make([]string, len(secrets))
+	for i, secret := range secrets {
+		hook, err := webhooks.NewWebhook(secret)
+		if err == nil {
+			signatures[i], err = hook.Sign(id, now, body)
+		}
+		if err != nil {
+			return fmt.Errorf("the signing secret must be whsec_ and base64: %w", err)
+		}
+	}
+	if len(signatures) > 0 {
+		h.Set("Webhook-Signature", strings.Join(signatures, " "))
+	}
+	return nil
+}
+
+// post fails if no complete answer comes.
+func (t *target) post(r *http.Request, b *consumer.Batch) (consumer.Result, error) {
+	// Not through an http.Client, which would follow redirects.
+	answer, err := t.pusher.transports[reachOf(t.url, t.sub.Trusted)].RoundTrip(r)
+	if err != nil {
+		return consumer.Result{}, err
+	}
+	defer answer.Body.Close() //nolint:errcheck // it is only read
+	return t.judge(r.Context(), answer, b.Messages)
+}
+
+// inWords explains a failure of the network. The error's own text will not do:
+// it may quote the other side, or name addresses of the server's network.
+func inWords(err error) string {
+	if refused, ok := errors.AsType[addressError](err); ok {
+		return refused.Error()
+	}
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno.Error()
+	}
+	switch network, ok := errors.AsType[net.Error](err); {
+	case errors.Is(err, context.Canceled):
+		return "the delivery was stopped"
+	case is[*net.DNSError](err):
+		return "the host name does not resolve"
+	case is[x509.UnknownAuthorityError](err):
+		return "the certificate is from an unknown authority: name that in --push-ca"
+	case is[x509.HostnameError](err):
+		return "the certificate is for another host"
+	case is[*tls.CertificateVerificationError](err):
+		return "the certificate has expired or is not valid"
+	case is[tls.RecordHeaderError](err):
+		return "the endpoint does not speak TLS: is it http://?"
+	case ok && network.Timeout():
+		return "timed out"
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return "the endpoint closed the connection"
+	}
+	return "the endpoint broke off, or does not keep to HTTP or TLS"
+}
+
+func is[E error](err error) bool {
+	var target E
+	return errors.As(err, &target)
+}

@@ -1,0 +1,188 @@
+package push
+
+import (
+	"bytes"
+	"crypto/x509"
+	"flag"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/gateway/push/verify"
+)
+
+var update = flag.Bool("update", false, "write the golden files")
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+const (
+	secretA = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
+	secretB = "whsec_ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA="
+)
+
+func sample() consumer.Batch {
+	now := time.Unix(1797465600, 0)
+	name := engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: "orders.fifo"}
+	return consumer.Batch{
+		ID: "7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11", Sent: now, Deadline: now.Add(time.Minute),
+		Queue:   &engine.Queue{ID: engine.QueueID{9}, Slug: "que_000000000009", Name: name, Kind: engine.FIFO},
+		Backlog: engine.Counts{Visible: 812, Oldest: now.Add(-14 * time.Second)},
+		Messages: []engine.Delivery{{
+			Handle: "handle", Sequence: 7, Receives: 2, Sent: now.Add(-14 * time.Second), FirstReceived: now.Add(-time.Second), Deadline: now.Add(75 * time.Second),
+			Message: engine.Message{ID: engine.MessageID{1}, Body: `{"a":"<é>"}`, Sender: "me", Group: "g", Dedup: "d", Attributes: []engine.Attribute{
+				{Name: "n", Type: "Number.int", Value: []byte("6")},
+				{Name: "b", Type: "Binary", Value: []byte("1100")},
+				{Name: "lines", Type: "String", Value: []byte("a\r\nEvil: 1")},
+				{Name: "beanstalk.sqsd.path", Type: "String", Value: []byte("/other")},
+			}},
+		}},
+	}
+}
+
+func subscribed(endpoint string, trusted bool) subscription.Subscription {
+	return subscription.Subscription{Slug: "qsb_000000000001", Endpoint: endpoint, Trusted: trusted, Secrets: []subscription.Secret{{Value: secretA}}}
+}
+
+// wantResult delivers the sample batch.
+func wantResult(t testing.TB, p *Pusher, s subscription.Subscription, kind consumer.ResultKind, text string) {
+	t.Helper()
+	slot, _ := p.Target(s).Reserve(t.Context())
+	if r := slot.Deliver(t.Context(), sample()); r.Kind != kind || !strings.Contains(r.Text, text) || strings.Contains(r.Text, "hush") || p.room.used != 0 {
+		t.Errorf("%s: got %s %q, want %s %q; %d places are taken", s.Endpoint, r.Kind, r.Text, kind, text, p.room.used)
+	}
+}
+
+func TestSignatureVectors(t *testing.T) {
+	const first = `{"type":"queues.batch","messages":[{"body":"hello"}]}`
+	for _, c := range []struct{ secrets, body, want string }{
+		{secretA + " " + secretB, first, "v1,MuRI+quPEvyfEaYC4LmY6BLeSVzAcP786AwGWcMd8aI= v1,qDkw5/crs1MNcfrxOeIQ9hJzGY7HTBED65HHplPCoFk="},
+		{secretA, "", "v1,04Sog4Y2/xXXzwYe01lYcJojIywvCwkts4Uy6tybcvA="},
+		{secretA, "héllo ✓ <a&b>\n", "v1,ytpxjCxD5v4uwqjC2prhwye+kX9kBCrBvepbHGJUOQI="},
+	} {
+		h := http.Header{}
+		if err := sign(h, strings.Fields(c.secrets), sample().ID, sample().Sent, []byte(c.body)); err != nil || h.Get("webhook-signature") != c.want {
+			t.Errorf("%q: %v, %v", c.body, h, err)
+		}
+	}
+}
+
+// The bubble's wall clock is years from the batch's, and signatures have the former.
+func TestGoldenRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, format := range map[string]subscription.Format{"queues": "queues", "ping": "queues", "lambda": "lambda", "sqsd": "sqsd"} {
+			s, b := subscribed("https://example.com/jobs?a=1", false), sample()
+			s.Format, s.Headers, b.Test = format, map[string]string{"x-env": "prod"}, name == "ping"
+			r, err := New(Options{}).Target(s).(*target).request(t.Context(), &b)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var sent bytes.Buffer
+			r.Write(&sent)
+			got, file := strings.ReplaceAll(sent.String(), "\r\n", "\n")+"\n", "testdata/"+name+".http"
+			if *update {
+				os.WriteFile(file, []byte(got), 0o644)
+			}
+			if want, _ := os.ReadFile(file); got != string(want) {
+				t.Errorf("got\n%swant\n%s", got, want)
+			}
+		}
+	})
+}
+
+// receiver is an endpoint that verifies, and counts its connections. It is not started.
+func receiver(t testing.TB) (*httptest.Server, *atomic.Int32) {
+	var connections atomic.Int32
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := verify.Push(r, secretA); err != nil {
+			t.Error(err)
+		}
+		io.WriteString(w, "OK")
+	}))
+	s.Config.ErrorLog = log.New(io.Discard, "", 0)
+	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			connections.Add(1)
+		}
+	}
+	t.Cleanup(s.Close)
+	return s, &connections
+}
+
+func TestNameIsCheckedAgainWhenDialed(t *testing.T) {
+	s, connections := receiver(t)
+	s.Start()
+	endpoint := strings.Replace(s.URL, "127.0.0.1", "localhost", 1)
+	p := New(Options{Allowed: networksOf("10.0.0.0/8")})
+	p.lookup = resolveTo("10.0.0.1")
+	if err := p.CheckEndpoint(endpoint, false); err != nil {
+		t.Fatal(err)
+	}
+	// The connection that this leaves open must not serve the others.
+	wantResult(t, p, subscribed(endpoint, true), consumer.Answered, "")
+	wantResult(t, p, subscribed(endpoint, false), consumer.Unreached, "not public")
+	wantResult(t, p, subscribed(strings.Replace(endpoint, "http", "https", 1), false), consumer.Unreached, "not public")
+	wantResult(t, p, subscribed(strings.Replace(endpoint, "localhost", "0.0.0.0", 1), true), consumer.Unreached, "never")
+	own := New(Options{Own: func() []net.Addr { return []net.Addr{s.Listener.Addr()} }})
+	wantResult(t, own, subscribed(s.URL, true), consumer.Unreached, "port of this server")
+	if n := connections.Load(); n != 1 {
+		t.Errorf("%d connections, want 1", n)
+	}
+	wantResult(t, New(Options{Allowed: networksOf("127.0.0.0/8")}), subscribed(endpoint, false), consumer.Answered, "")
+}
+
+func TestProxyOfTheEnvironmentIsIgnored(t *testing.T) {
+	proxy, _ := receiver(t)
+	proxy.Start()
+	t.Setenv("HTTP_PROXY", proxy.URL)
+	wantResult(t, New(Options{Allowed: networksOf("127.0.0.0/8")}), subscribed("http://192.0.2.1", false), consumer.Unreached, "not public")
+}
+
+func TestPrivateAuthority(t *testing.T) {
+	s, _ := receiver(t)
+	s.StartTLS()
+	wantResult(t, New(Options{}), subscribed(s.URL, true), consumer.Unreached, "--push-ca")
+	roots := x509.NewCertPool()
+	roots.AddCert(s.Certificate())
+	p := New(Options{Roots: roots})
+	wantResult(t, p, subscribed(s.URL, true), consumer.Answered, "")
+	wantResult(t, p, subscribed(strings.Replace(s.URL, "127.0.0.1", "localhost", 1), true), consumer.Unreached, "another host")
+}
+
+func TestBrokenEndpoints(t *testing.T) {
+	for _, c := range []struct {
+		answer string
+		kind   consumer.ResultKind
+		text   string
+	}{
+		{"", consumer.Crashed, "closed"},
+		{"hush\r\n\r\n", consumer.Crashed, "HTTP"},
+		{"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{", consumer.Crashed, "closed"},
+		{"HTTP/1.1 200 OK\r\nA: " + strings.Repeat("hush", maxHeaderBytes) + "\r\n\r\n", consumer.Crashed, "no complete answer"},
+		{"HTTP/1.1 307 hush\r\nLocation: /hush\r\n\r\n", consumer.Failed, "redirects"},
+		{"HTTP/1.1 101 hush\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n", consumer.Failed, "101"},
+	} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			io.Copy(io.Discard, r.Body)
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			io.WriteString(conn, c.answer)
+			conn.Close()
+		}))
+		wantResult(t, New(Options{}), subscribed(s.URL+"/?hush", true), c.kind, c.text)
+		s.Close()
+	}
+	wantResult(t, New(Options{}), subscribed("http://127.0.0.1:1/hush", true), consumer.Unreached, "refused")
+	wantResult(t, New(Options{}), subscribed("hush", true), consumer.Unreached, "write a URL")
+}

@@ -1,0 +1,35 @@
+// Package verify checks that a push comes from the server. It is for receivers,
+// and imports nothing of the server.
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+)
+
+// MaxBytes is more than the body of any push.
+const MaxBytes = 8 << 20
+
+// Push reads the body of r. It returns it if it was signed with the
+// subscription's secret, within five minutes of this machine's clock.
+func Push(r *http.Request, secret string) ([]byte, error) {
+	hook, err := webhooks.NewWebhook(secret)
+	if err != nil {
+		return nil, fmt.Errorf("use the subscription's signingSecret, which begins with whsec_: %w", err)
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MaxBytes))
+	if err != nil {
+		return nil, fmt.Errorf("read the push: %w", err)
+	}
+	switch err := hook.Verify(body, r.Header); {
+	case errors.Is(err, webhooks.ErrNoMatchingSignature):
+		return nil, fmt.Errorf("the secret is wrong, or the body was read or changed before this check: %w", err)
+	case err != nil:
+		return nil, err
+	}
+	return body, nil
+}
