@@ -17,7 +17,7 @@ type Subscription struct {
 	ID        string           `json:"id"`
 	Slug      string           `json:"slug"`
 	Queue     engine.QueueID   `json:"-"`
-	QueueName engine.QueueName `json:"queue"`
+	QueueName engine.QueueName `json:"-"`
 	Endpoint  string           `json:"endpoint"`
 	Format    Format           `json:"format"`
 	// Headers go with every request. Their values are secrets.

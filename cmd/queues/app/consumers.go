@@ -1,0 +1,65 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"queues/engine"
+	"queues/engine/access"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+)
+
+const (
+	// consumersStop is how long a server that stops waits for answers to its batches.
+	consumersStop = 10 * time.Second
+	// leastConsumerMemory has room for a few of the largest batches.
+	leastConsumerMemory = 32 << 20
+)
+
+// openConsumers makes what delivers messages by itself. Nothing runs before startConsumers.
+func (a *App) openConsumers() (err error) {
+	if a.pusher, err = a.newPusher(); err != nil {
+		return err
+	}
+	a.consumers = consumer.New(a.engine, consumer.Options{
+		Log: a.log, AutoPause: a.config.PushAutoPause, Memory: max(leastConsumerMemory, int64(a.config.MaxMemory)/4),
+	})
+	a.subscriptions = subscription.New(a.engine, subscription.Options{
+		Consumers: a.consumers, Pusher: a.pusher, Operates: a.operates, Log: a.log,
+	})
+	return nil
+}
+
+// operates reports whether a principal holds queue:Operate. Without keys everybody does.
+func (a *App) operates(ctx context.Context, who engine.Principal) bool {
+	if a.authorizer == nil {
+		return true
+	}
+	id, known := who.Identity.(*access.Identity)
+	return known && who.Request != nil && a.authorizer.MayOperate(ctx, id, who.Request) == nil
+}
+
+// startConsumers comes before the ports serve, so that no answer lacks a subscription.
+func (a *App) startConsumers(ctx context.Context) error {
+	if err := a.consumers.Start(context.WithoutCancel(ctx)); err != nil && engine.ErrorCode(err) != engine.Closed {
+		return fmt.Errorf("the state of the consumers cannot be read from %s: %w", a.place(), err)
+	}
+	a.subscriptions.Start()
+	return nil
+}
+
+// stopConsumers ends all claiming, and waits at most so long for the batches that are out.
+// It comes before the ports close: endpoints and functions may call this server to finish
+// their work, and in a restart no client waits for a slow endpoint.
+func (a *App) stopConsumers(wait time.Duration) {
+	if a.consumers == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), wait)
+	defer cancel()
+	a.subscriptions.Close()
+	a.consumers.Stop(ctx)
+	a.pusher.Close()
+}

@@ -1,0 +1,45 @@
+package subscription
+
+import (
+	"strings"
+	"time"
+
+	"queues/engine/consumer"
+)
+
+const consumerPrefix = "subscription/"
+
+// consumerID has the slug, so that a new subscription does not inherit a pause.
+func (s Subscription) consumerID() string { return consumerPrefix + s.Queue.String() + "/" + s.Slug }
+
+// address is the endpoint without its query, which often holds a token.
+func (s Subscription) address() string {
+	address, _, _ := strings.Cut(s.Endpoint, "?")
+	return address
+}
+
+// ConsumerSettings returns the settings of the subscription's consumer.
+func (s Subscription) ConsumerSettings() consumer.Settings {
+	c := consumer.Settings{
+		BatchSize: s.BatchSize, Window: seconds(s.BatchTimeoutSeconds), MaxConcurrency: s.MaxConcurrency,
+		Timeout: seconds(s.RequestTimeoutSeconds), Backlog: s.Format == FormatQueues,
+		MaxRetries: s.MaxRetries, RetryDelay: seconds(s.RetryDelaySeconds),
+		Backoff: s.RetryBackoff == BackoffExponential, MaxRetryDelay: seconds(s.MaxRetryDelaySeconds),
+	}
+	if s.Format == FormatSQSD {
+		c.BatchSize, c.Window = 1, 0
+	}
+	if s.OnExhausted == StopGroup {
+		c.Exhausted = consumer.ExhaustedStopGroup
+	}
+	return c
+}
+
+func (s Subscription) spec(p Pusher) consumer.Spec {
+	return consumer.Spec{
+		ID: s.consumerID(), Kind: consumer.KindSubscription, Name: s.Slug, Address: s.address(),
+		Queue: s.QueueName, QueueID: s.Queue, Settings: s.ConsumerSettings(), Target: p.Target(s),
+	}
+}
+
+func seconds(n int) time.Duration { return time.Duration(n) * time.Second }

@@ -1,0 +1,184 @@
+package subscription
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+// How long an old secret goes on signing after a rotation, by default and at most.
+const (
+	DefaultOverlap = 24 * time.Hour
+	MaxOverlap = 30 * 24 * time.Hour
+)
+
+// maxSecrets bounds the signatures of a request.
+const maxSecrets = 5
+
+// Create subscribes to a queue. It returns SubscriptionExists, InvalidSubscription or
+// InvalidEndpoint.
+func (s *Service) Create(ctx context.Context, who engine.Principal, name engine.QueueName, c Change) (View, error) {
+	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
+		if e.version != 0 {
+			return Subscription{}, &engine.Error{Code: engine.SubscriptionExists, Text: "the queue has a subscription already: change or delete that one"}
+		}
+		e.Subscription = s.fresh()
+		return s.changed(e, c, s.o.Operates(ctx, who))
+	})
+}
+
+// Update changes the fields that are named. Batches that are out end as they began.
+func (s *Service) Update(ctx context.Context, who engine.Principal, name engine.QueueName, c Change) (View, error) {
+	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
+		if err := e.usable(); err != nil {
+			return Subscription{}, err
+		}
+		return s.changed(e, c, s.o.Operates(ctx, who))
+	})
+}
+
+// Declare makes a queue's subscription what the change says, with defaults for the rest.
+// One that exists keeps its id, secret and pause. It asks nobody and trusts the endpoint,
+// so it is for the server's own configuration and not for doors.
+func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View, error) {
+	return s.store(ctx, q, func(e entry) (Subscription, error) {
+		base := s.fresh()
+		if e.usable() == nil {
+			base.ID, base.Slug, base.Secrets, base.Created, base.Modified = e.ID, e.Slug, e.Secrets, e.Created, e.Modified
+		}
+		e.Subscription = base
+		return s.changed(e, c, true)
+	})
+}
+
+// RotateSecret makes a new secret. Earlier ones sign too for at most the overlap, so a
+// call that is repeated after a lost answer does not end the one that the receiver has.
+func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name engine.QueueName, overlap time.Duration) (View, error) {
+	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
+		if overlap < 0 || overlap > MaxOverlap {
+			return Subscription{}, invalid("overlapSeconds must be from 0 to %d", MaxOverlap/time.Second)
+		}
+		now, secrets := s.engine.Clock().Now(), []Secret{NewSecret()}
+		for _, old := range e.Secrets {
+			if end := now.Add(overlap); old.Until.IsZero() || old.Until.After(end) {
+				old.Until = end
+			}
+			if old.Until.After(now) {
+				secrets = append(secrets, old)
+			}
+		}
+		if e.Secrets = secrets; len(secrets) > maxSecrets {
+			return Subscription{}, invalid("%d secrets sign already: wait until one ends, or end them with overlapSeconds 0", maxSecrets)
+		}
+		return e.Subscription, e.usable()
+	})
+}
+
+// Delete ends a subscription. Answers to batches that are out still count.
+func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.QueueName) error {
+	for {
+		e, err := s.find(ctx, who, name, engine.ActionConfigure)
+		if err == nil {
+			_, err = s.put(ctx, e.Queue, e.version, nil)
+		}
+		if !is(err, engine.RecordChanged) {
+			return err
+		}
+	}
+}
+
+func (s *Service) fresh() Subscription {
+	sub := Default()
+	_, random, _ := strings.Cut(engine.NewSlug(), "_")
+	sub.ID, sub.Slug, sub.Secrets = uuid.NewString(), slugPrefix+random, []Secret{NewSecret()}
+	sub.Created = s.engine.Clock().Now()
+	return sub
+}
+
+// changed applies a change and checks the result.
+func (s *Service) changed(old entry, c Change, operator bool) (Subscription, error) {
+	sub := c.appliedTo(old.Subscription)
+	if err := sub.Validate(); err != nil {
+		return sub, err
+	}
+	// A redrive that was removed later must not block other changes.
+	if err := sub.fits(old.queue); err != nil && (c.MaxRetries.Given || c.OnExhausted != nil) {
+		return sub, err
+	}
+	switch {
+	case sub.Endpoint != old.Endpoint:
+		sub.Trusted = operator
+	case sub.Format != old.Format || !maps.Equal(sub.Headers, old.Headers):
+		// With these somebody could shape requests to a private service.
+		sub.Trusted = sub.Trusted && operator
+	default:
+		return sub, nil
+	}
+	if err := s.o.Pusher.CheckEndpoint(sub.Endpoint, sub.Trusted); err != nil {
+		return sub, &engine.Error{Code: engine.InvalidEndpoint, Text: err.Error()}
+	}
+	return sub, nil
+}
+
+func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.QueueName, change func(entry) (Subscription, error)) (View, error) {
+	q, err := s.open(ctx, who, name, subscribing()...)
+	if err != nil {
+		return View{}, err
+	}
+	return s.store(ctx, q, change)
+}
+
+// store writes what change makes of the stored subscription, and starts over if somebody
+// else was faster.
+func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry) (Subscription, error)) (View, error) {
+	for {
+		r, err := s.read(ctx, q.ID)
+		if err != nil {
+			return View{}, err
+		}
+		old := decode(r, q)
+		sub, err := change(old)
+		if err != nil {
+			return View{}, err
+		}
+		if !bytes.Equal(sub.encode(), r.Value) {
+			sub.Modified = s.engine.Clock().Now()
+			if r, err = s.put(ctx, q.ID, r.Version, sub.encode()); is(err, engine.RecordChanged) {
+				continue
+			} else if err != nil {
+				return View{}, err
+			}
+		}
+		v := s.view(s.beside(ctx, decode(r, q), q))
+		if !slices.Contains(old.Secrets, sub.Secrets[0]) {
+			v.SigningSecret = sub.Secrets[0].Value
+		}
+		return v, nil
+	}
+}
+
+func (s Subscription) encode() []byte {
+	value, _ := json.Marshal(s) // texts, numbers and the clock's times always encode
+	return value
+}
+
+// put stores or removes a record, and lets this node go by it before the caller is answered.
+func (s *Service) put(ctx context.Context, queue engine.QueueID, version int64, value []byte) (engine.Record, error) {
+	r, err := s.engine.PutRecord(ctx, engine.Record{Kind: recordKind, Key: queue.String(), Version: version, Value: value})
+	if err != nil {
+		return r, err
+	}
+	if _, err := s.refresh(ctx, queue); err != nil {
+		s.o.Log.LogAttrs(ctx, slog.LevelDebug, "a stored subscription takes effect later", slog.Any("error", err))
+	}
+	return r, nil
+}

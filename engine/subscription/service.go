@@ -1,0 +1,154 @@
+package subscription
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// Pusher makes the requests.
+type Pusher interface {
+	// CheckEndpoint tells the caller why a subscription cannot have the endpoint.
+	CheckEndpoint(endpoint string, trusted bool) error
+	// Target returns the other side of a subscription's consumer. It does not block.
+	Target(s Subscription) consumer.Target
+}
+
+// Options configure a [Service]. All are required.
+type Options struct {
+	Consumers *consumer.Registry
+	Pusher Pusher
+	// Operates reports whether a principal may operate the server.
+	Operates func(context.Context, engine.Principal) bool
+	Log *slog.Logger
+}
+
+// Service is the subscriptions of one node. Calls with a principal return QueueNotFound,
+// AccessDenied or, but for Create, SubscriptionNotFound.
+type Service struct {
+	engine *engine.Engine
+	o Options
+	// turn is full while somebody reads records and follows them, so that an older
+	// reading never undoes a newer one.
+	turn chan struct{}
+	// known changes under both the turn and mu, and is read under either.
+	mu sync.RWMutex
+	known map[engine.QueueID]entry
+
+	life context.Context
+	end context.CancelFunc
+	running sync.WaitGroup
+}
+
+// New returns a service. [Service.Start] starts the stored subscriptions.
+func New(e *engine.Engine, o Options) *Service {
+	s := &Service{engine: e, o: o, turn: make(chan struct{}, 1), known: map[engine.QueueID]entry{}}
+	s.life, s.end = context.WithCancel(context.Background())
+	return s
+}
+
+func errNotFound() error {
+	return &engine.Error{Code: engine.SubscriptionNotFound, Text: "the queue has no subscription"}
+}
+
+// open returns the queue if the principal may do all the actions.
+func (s *Service) open(ctx context.Context, who engine.Principal, name engine.QueueName, actions ...engine.Action) (q *engine.Queue, err error) {
+	for _, action := range actions {
+		g, err := s.engine.Open(ctx, who, action, name)
+		if err != nil {
+			return nil, err
+		}
+		if q != nil && q.ID != g.ID {
+			return nil, &engine.Error{Code: engine.QueueNotFound, Text: "the queue was deleted just now"}
+		}
+		q = g.Queue
+	}
+	return q, nil
+}
+
+// subscribing is what somebody does who makes a subscription deliver.
+func subscribing() []engine.Action {
+	return []engine.Action{engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
+}
+
+// find returns the subscription that the store has now, whichever node has made it.
+func (s *Service) find(ctx context.Context, who engine.Principal, name engine.QueueName, actions ...engine.Action) (entry, error) {
+	q, err := s.open(ctx, who, name, actions...)
+	if err != nil {
+		return entry{}, err
+	}
+	e, err := s.refresh(ctx, q.ID)
+	if err == nil && e.version == 0 {
+		err = errNotFound()
+	}
+	return e, err
+}
+
+// Get returns a queue's subscription.
+func (s *Service) Get(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
+	e, err := s.find(ctx, who, name, engine.ActionInspect)
+	if err == nil && s.engine.Nodes() > 1 {
+		err = s.o.Consumers.Refresh(ctx) // another node may have answered a pause just now
+	}
+	if err != nil {
+		return View{}, err
+	}
+	if !s.engine.May(ctx, who, engine.ActionConfigure, e.queue) {
+		e.Endpoint = e.address()
+	}
+	return s.view(e), nil
+}
+
+// Of returns a queue's subscription from memory, with no query in its endpoint. It is
+// for callers who have checked the right to inspect the queue.
+func (s *Service) Of(queue engine.QueueID) (View, bool) {
+	s.mu.RLock()
+	e, ok := s.known[queue]
+	s.mu.RUnlock()
+	if !ok {
+		return View{}, false
+	}
+	e.Endpoint = e.address()
+	return s.view(e), true
+}
+
+// Pause stops new deliveries on all nodes. Receives of others go on.
+func (s *Service) Pause(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
+	return s.steer(ctx, who, name, s.o.Consumers.Pause, engine.ActionConfigure)
+}
+
+// Resume ends a pause or a wait after failures, and tries stopped groups again.
+func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
+	return s.steer(ctx, who, name, s.o.Consumers.Resume, subscribing()...)
+}
+
+// Test sends one signed request that has no message of the queue.
+func (s *Service) Test(ctx context.Context, who engine.Principal, name engine.QueueName) (r consumer.Record, err error) {
+	_, err = s.steer(ctx, who, name, func(ctx context.Context, id string) (err error) {
+		r, err = s.o.Consumers.Test(ctx, id)
+		return err
+	}, subscribing()...)
+	return r, err
+}
+
+// steer does something to a subscription's consumer.
+func (s *Service) steer(ctx context.Context, who engine.Principal, name engine.QueueName, do func(context.Context, string) error, actions ...engine.Action) (View, error) {
+	e, err := s.find(ctx, who, name, actions...)
+	if err == nil {
+		err = e.usable()
+	}
+	if err == nil {
+		err = do(ctx, e.consumerID())
+	}
+	if errors.Is(err, consumer.ErrNotFound) {
+		err = errNotFound()
+	}
+	if err != nil {
+		return View{}, err
+	}
+	return s.view(e), nil
+}

@@ -1,0 +1,203 @@
+package subscription
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+const (
+	// A pass that failed is tried again after firstRetry, then ever later up to lastRetry.
+	firstRetry = time.Second
+	lastRetry = 30 * time.Second
+	// restPerHundred follows a pass for each hundred subscriptions. Without it, making many
+	// would read all of them as often.
+	restPerHundred = 20 * time.Millisecond
+)
+
+// Start gives each stored subscription a consumer, and follows changes until
+// [Service.Close]. If the store fails it goes on trying in the background.
+func (s *Service) Start() {
+	first := make(chan struct{})
+	s.running.Go(func() { s.supervise(first) })
+	<-first
+}
+
+// Close stops following changes. The consumers are their registry's to stop.
+func (s *Service) Close() {
+	s.end()
+	s.running.Wait()
+}
+
+// supervise makes a pass after each news, and closes first after the first.
+func (s *Service) supervise(first chan<- struct{}) {
+	for retry, tidy := firstRetry, true; ; {
+		records, queues := s.engine.News(engine.RecordsOf(recordKind)), s.engine.News(engine.QueueChanges)
+		count, err := s.pass(s.life, tidy)
+		if first != nil {
+			close(first)
+			first = nil
+		}
+		if s.life.Err() != nil {
+			return
+		}
+		if tidy = err != nil; err != nil {
+			s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err), slog.String("again_in", retry.String()))
+			s.rest(retry)
+			retry = min(2*retry, lastRetry)
+			continue
+		}
+		retry = firstRetry
+		s.rest(time.Duration(count/100) * restPerHundred)
+		select {
+		case <-s.life.Done():
+			return
+		case <-records:
+		case <-queues:
+		}
+	}
+}
+
+func (s *Service) rest(d time.Duration) {
+	clock := s.engine.Clock()
+	timer := clock.NewTimer(clock.Now().Add(d))
+	defer timer.Stop()
+	select {
+	case <-s.life.Done():
+	case <-timer.C():
+	}
+}
+
+func (s *Service) takeTurn(ctx context.Context) error {
+	select {
+	case s.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// pass follows all records, and returns how many there are. One that fails does not keep
+// the others waiting. With tidy it also looks for what a crash has left of consumers.
+func (s *Service) pass(ctx context.Context, tidy bool) (count int, err error) {
+	if err := s.takeTurn(ctx); err != nil {
+		return 0, err
+	}
+	defer func() { <-s.turn }()
+	var states []engine.Record
+	if tidy { // read first: a state is always younger than its subscription
+		if states, err = s.readAll(ctx, consumer.RecordKind); err != nil {
+			return 0, err
+		}
+	}
+	stored, err := s.readAll(ctx, recordKind)
+	if err != nil {
+		return 0, err
+	}
+	records := make(map[engine.QueueID]engine.Record, len(stored))
+	for queue := range s.known {
+		records[queue] = engine.Record{}
+	}
+	for _, r := range stored {
+		if id, err := uuid.Parse(r.Key); err == nil {
+			records[engine.QueueID(id)] = r
+		}
+	}
+	for queue, r := range records {
+		err = cmp.Or(err, s.follow(ctx, queue, r))
+	}
+	for _, state := range states {
+		if err == nil && s.isOrphan(state.Key) {
+			err = s.o.Consumers.Delete(ctx, state.Key)
+		}
+	}
+	return len(stored), err
+}
+
+// isOrphan reports whether a consumer was that of a subscription which is gone.
+func (s *Service) isOrphan(consumerID string) bool {
+	rest, ours := strings.CutPrefix(consumerID, consumerPrefix)
+	key, slug, _ := strings.Cut(rest, "/")
+	id, err := uuid.Parse(key)
+	e := s.known[engine.QueueID(id)]
+	return ours && err == nil && !e.unreadable && e.Slug != slug
+}
+
+// refresh is a pass over one queue.
+func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, error) {
+	if err := s.takeTurn(ctx); err != nil {
+		return entry{}, err
+	}
+	defer func() { <-s.turn }()
+	r, err := s.read(ctx, queue)
+	if err == nil {
+		err = s.follow(ctx, queue, r)
+	}
+	return s.known[queue], err
+}
+
+// follow makes memory and the consumer match a queue's record.
+func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Record) error {
+	if r.Version == 0 {
+		return s.replace(ctx, queue, entry{})
+	}
+	// By id: a node that is behind may still have an earlier queue under the name.
+	q, err := s.engine.QueueByID(ctx, queue)
+	if is(err, engine.QueueNotFound) {
+		r.Value = nil
+		if _, err = s.engine.PutRecord(ctx, r); is(err, engine.RecordChanged) {
+			err = nil // another node was faster
+		}
+		return cmp.Or(err, s.replace(ctx, queue, entry{}))
+	}
+	if err != nil {
+		return err
+	}
+	e := s.known[queue]
+	if e.version != r.Version {
+		e = decode(r, q)
+	}
+	return s.replace(ctx, queue, s.beside(ctx, e, q))
+}
+
+// beside returns the entry with the queue as it is now.
+func (s *Service) beside(ctx context.Context, e entry, q *engine.Queue) entry {
+	e.queue, e.noDeadLetters = q, false
+	if q.Redrive != nil {
+		// Any other error leaves it open, and is no reason for a warning.
+		e.noDeadLetters = is(s.engine.CheckRedrive(ctx, q.Name, q.Kind, q.Redrive.Target), engine.NoTarget)
+	}
+	return e
+}
+
+// replace takes a queue's new entry; the zero entry for none.
+func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (err error) {
+	old := s.known[queue]
+	switch {
+	case old.usable() != nil || old.Slug == e.Slug:
+	case e.unreadable:
+		s.o.Consumers.Remove(old.consumerID())
+	default:
+		err = s.o.Consumers.Delete(ctx, old.consumerID())
+	}
+	if e.version != old.version && e.usable() == nil {
+		s.o.Consumers.Put(e.spec(s.o.Pusher))
+	}
+	if w := e.warning(); w != "" && w != old.warning() {
+		s.o.Log.LogAttrs(ctx, slog.LevelWarn, "a subscription needs attention", slog.String("queue", e.QueueName.Name),
+			slog.String("account", e.QueueName.Account), slog.String("reason", w))
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.known[queue] = e; e.version == 0 {
+		delete(s.known, queue)
+	}
+	return err
+}

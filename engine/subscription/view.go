@@ -1,0 +1,29 @@
+package subscription
+
+import "queues/engine/consumer"
+
+// ReasonUnreadable is why a subscription whose record cannot be read is paused.
+const ReasonUnreadable = "unreadable"
+
+// View is a subscription as callers see it: without Secrets, and with [Hidden] for the
+// value of each header.
+type View struct {
+	Subscription
+	Status consumer.Status
+	// Warning says in words what an operator should mend; empty for nothing.
+	Warning string
+	// SigningSecret is set only by the call that made it.
+	SigningSecret string
+}
+
+func (s *Service) view(e entry) View {
+	v := View{Subscription: e.Subscription, Warning: e.warning()}
+	v.Secrets, v.Headers = nil, hide(v.Headers)
+	var runs bool
+	if v.Status, runs = s.o.Consumers.Status(e.consumerID()); e.unreadable {
+		v.Status.State, v.Status.Reason = consumer.Paused, ReasonUnreadable
+	} else if !runs {
+		v.Status.State = consumer.Standby
+	}
+	return v
+}
