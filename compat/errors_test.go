@@ -58,6 +58,10 @@ func TestTranslate(t *testing.T) {
 		engine.Closed:               {protocol.ServiceUnavailable, "The server is shutting down."},
 		engine.DataInUse:            {protocol.InternalFailure, ""},
 		engine.DataNewer:            {protocol.InternalFailure, ""},
+		engine.SubscriptionNotFound: {protocol.InternalFailure, ""},
+		engine.SubscriptionExists:   {protocol.InternalFailure, ""},
+		engine.InvalidSubscription:  {protocol.InternalFailure, ""},
+		engine.InvalidEndpoint:      {protocol.InternalFailure, ""},
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
 	for code := range engine.DataUnusable + 1 {

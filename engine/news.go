@@ -7,7 +7,7 @@ type Topic struct{ about, kind string }
 
 // The topics beside [RecordsOf].
 var (
-	// QueueChanges is that a queue was updated or deleted.
+	// QueueChanges is that a queue was created, updated or deleted.
 	QueueChanges = Topic{about: "queues"}
 	// Vacancies is that a lease may be free: a node has gone or has given one back, or
 	// the store was away. A lease that runs out makes no news.

@@ -25,7 +25,9 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	// The name outlives the request, and must not keep its memory.
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown, p.MaxQueues = e.options.NameCooldown, e.options.MaxQueues
-	return e.store.CreateQueue(ctx, p)
+	made, err := e.store.CreateQueue(ctx, p)
+	e.wakeups.tellAfter(err, QueueChanges)
+	return made, err
 }
 
 // CheckRedrive reports whether a queue may redrive to the target, which must be

@@ -18,7 +18,7 @@ import (
 // How long an old secret goes on signing after a rotation, by default and at most.
 const (
 	DefaultOverlap = 24 * time.Hour
-	MaxOverlap = 30 * 24 * time.Hour
+	MaxOverlap     = 30 * 24 * time.Hour
 )
 
 // maxSecrets bounds the signatures of a request.

@@ -10,7 +10,7 @@ import (
 
 const (
 	recordKind = "subscription"
-	pageSize = 500
+	pageSize   = 500
 	slugPrefix = "qsb_"
 	slugLength = len(slugPrefix) + 12
 
@@ -22,9 +22,9 @@ const (
 type entry struct {
 	Subscription
 	// version is zero where there is no record.
-	version int64
+	version    int64
 	unreadable bool
-	queue *engine.Queue
+	queue      *engine.Queue
 	// noDeadLetters is true while the queue's redrive names a queue that cannot take them.
 	noDeadLetters bool
 }

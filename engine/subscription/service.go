@@ -21,26 +21,27 @@ type Pusher interface {
 // Options configure a [Service]. All are required.
 type Options struct {
 	Consumers *consumer.Registry
-	Pusher Pusher
+	Pusher    Pusher
 	// Operates reports whether a principal may operate the server.
 	Operates func(context.Context, engine.Principal) bool
-	Log *slog.Logger
+	Log      *slog.Logger
 }
 
 // Service is the subscriptions of one node. Calls with a principal return QueueNotFound,
 // AccessDenied or, but for Create, SubscriptionNotFound.
 type Service struct {
 	engine *engine.Engine
-	o Options
+	o      Options
 	// turn is full while somebody reads records and follows them, so that an older
 	// reading never undoes a newer one.
 	turn chan struct{}
 	// known changes under both the turn and mu, and is read under either.
-	mu sync.RWMutex
+	mu    sync.RWMutex
 	known map[engine.QueueID]entry
 
-	life context.Context
-	end context.CancelFunc
+	life    context.Context
+	end     context.CancelFunc
+	once    sync.Once
 	running sync.WaitGroup
 }
 

@@ -16,7 +16,7 @@ import (
 const (
 	// A pass that failed is tried again after firstRetry, then ever later up to lastRetry.
 	firstRetry = time.Second
-	lastRetry = 30 * time.Second
+	lastRetry  = 30 * time.Second
 	// restPerHundred follows a pass for each hundred subscriptions. Without it, making many
 	// would read all of them as often.
 	restPerHundred = 20 * time.Millisecond
@@ -26,13 +26,16 @@ const (
 // [Service.Close]. If the store fails it goes on trying in the background.
 func (s *Service) Start() {
 	first := make(chan struct{})
-	s.running.Go(func() { s.supervise(first) })
-	<-first
+	s.once.Do(func() {
+		s.running.Go(func() { s.supervise(first) })
+		<-first
+	})
 }
 
 // Close stops following changes. The consumers are their registry's to stop.
 func (s *Service) Close() {
 	s.end()
+	s.once.Do(func() {}) // no start follows
 	s.running.Wait()
 }
 
@@ -54,8 +57,11 @@ func (s *Service) supervise(first chan<- struct{}) {
 			retry = min(2*retry, lastRetry)
 			continue
 		}
-		retry = firstRetry
-		s.rest(time.Duration(count/100) * restPerHundred)
+		if retry = firstRetry; count == 0 {
+			queues = nil
+		} else if count >= 100 {
+			s.rest(time.Duration(count/100) * restPerHundred)
+		}
 		select {
 		case <-s.life.Done():
 			return
@@ -149,7 +155,7 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 		return s.replace(ctx, queue, entry{})
 	}
 	// By id: a node that is behind may still have an earlier queue under the name.
-	q, err := s.engine.QueueByID(ctx, queue)
+	q, err := s.engine.Lookup(ctx, engine.QueueKey{ID: queue})
 	if is(err, engine.QueueNotFound) {
 		r.Value = nil
 		if _, err = s.engine.PutRecord(ctx, r); is(err, engine.RecordChanged) {

@@ -14,7 +14,9 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/access"
+	"queues/engine/consumer"
 	"queues/engine/keyring"
+	"queues/engine/subscription"
 	"queues/engine/survey"
 	"queues/engine/triage"
 	"queues/gateway"
@@ -23,6 +25,7 @@ import (
 	"queues/gateway/admin/metrics"
 	"queues/gateway/calls"
 	"queues/gateway/certificate"
+	"queues/gateway/push"
 	"queues/gateway/rest"
 	"queues/gateway/sqs"
 	"queues/gateway/sts"
@@ -44,6 +47,10 @@ type App struct {
 	keys       *keyring.Keyring
 	triage     *triage.Service
 	authorizer *access.Authorizer
+	// consumers runs subscriptions and functions.
+	consumers     *consumer.Registry
+	subscriptions *subscription.Service
+	pusher        *push.Pusher
 	// nodes counts the servers that share the store; nil for the embedded one.
 	nodes engine.NodeCount
 	// calls and commits are nil without an admin port, where nobody could read them.
@@ -116,6 +123,9 @@ func (a *App) open(ctx context.Context) error {
 	}
 	a.engine = engine.New(a.store, rules)
 	a.triage = triage.New(a.engine, a.log)
+	if err := a.openConsumers(); err != nil {
+		return err
+	}
 	if c.Admin != off {
 		a.calls = calls.New(c.Clock)
 	}
@@ -234,6 +244,9 @@ func (a *App) AdminAddr() string {
 func (a *App) Run(ctx context.Context) error {
 	a.engine.Start()
 	a.triage.Start()
+	if err := a.startConsumers(ctx); err != nil {
+		return errors.Join(err, a.Close())
+	}
 	ended := make(chan error, 2)
 	running := 1
 	go func() { ended <- a.gateway.Serve(a.listener) }()
@@ -255,6 +268,7 @@ func (a *App) Run(ctx context.Context) error {
 		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: what was answered is kept; "+
 			"mend what the error names and start again: %w", a.place(), fatal)
 	}
+	a.stopConsumers(consumersStop)
 	stopped := a.gateway.Shutdown(context.WithoutCancel(ctx))
 	if stopped != nil {
 		stopped = fmt.Errorf("requests were cut off because they did not end in time: %w", stopped)
@@ -272,6 +286,7 @@ func (a *App) Close() error { return a.close() }
 
 // release closes in the reverse order of open.
 func (a *App) release() error {
+	a.stopConsumers(0)
 	var errs []error
 	if a.admin != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), adminStop)

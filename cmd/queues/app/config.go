@@ -57,6 +57,8 @@ type Config struct {
 	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Most bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
 	MaxAccountBytes Size `env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
 
+	PushAutoPause time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for so long; 0 for never (${default})."`
+
 	// Dev is true for "queues dev": other defaults for Data, Sync and Cooldowns.
 	Dev bool `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
