@@ -21,12 +21,18 @@ const (
 // Prompt asks for work that no commit of this node has announced. It does not block.
 func (w *Wakeups) Prompt(work Work) { signal(w.prompts[work]) }
 
-// Waiting returns the queues that receives wait on. A store that may miss the commits
+// Waiting returns the queues that receives or watches wait on. A store that may miss the commits
 // of other nodes looks at these.
 func (w *Wakeups) Waiting() []QueueID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Collect(maps.Keys(w.lines))
+	queues := slices.Collect(maps.Keys(w.lines))
+	for id := range w.watches {
+		if w.lines[id] == nil {
+			queues = append(queues, id)
+		}
+	}
+	return queues
 }
 
 // Joined holds a token after a queue has got its first waiting receive.

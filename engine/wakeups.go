@@ -20,6 +20,8 @@ type Wakeups struct {
 	clock Clock
 	mu    sync.Mutex
 	lines map[QueueID]*line
+	// watches hear every report of their queue, and stand in no line.
+	watches map[QueueID][]*Watch
 	// drained is closed when nobody may wait any longer.
 	drained chan struct{}
 	// activity holds a token after a commit.
@@ -60,7 +62,7 @@ type waiter struct {
 // NewWakeups gives empty lines on the clock.
 func NewWakeups(clock Clock) *Wakeups {
 	w := &Wakeups{
-		clock: clock, lines: map[QueueID]*line{}, joined: make(chan struct{}, 1),
+		clock: clock, lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, joined: make(chan struct{}, 1),
 		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
 	}
 	for i := range w.prompts {
@@ -81,6 +83,9 @@ func (w *Wakeups) Report(reports []Report) {
 		}
 		if r.Deleted {
 			w.Tell(QueueChanges)
+		}
+		for _, watch := range w.watches[r.Queue] {
+			watch.hear(r)
 		}
 		l := w.lines[r.Queue]
 		if l == nil {

@@ -1,11 +1,16 @@
-// Package consumer hands the messages of a queue to a [Target] in batches.
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
+	"sync"
 	"time"
+
+	"github.com/google/uuid"
 
 	"queues/engine"
 )
@@ -13,8 +18,12 @@ import (
 // ErrNotFound says that no consumer has the id.
 var ErrNotFound = errors.New("there is no such consumer")
 
-// RecordKind is the kind of the records that hold the consumers' states.
-const RecordKind = "consumer"
+const (
+	// storeRetry is how long a store that has failed is left alone.
+	storeRetry = time.Second
+	// lastWrites is how long a stop that has run out of time still waits for the store.
+	lastWrites = 2 * time.Second
+)
 
 // Options configure a [Registry]. Log is required.
 type Options struct {
@@ -25,41 +34,210 @@ type Options struct {
 	AutoPause time.Duration
 }
 
-// Registry runs the consumers of one node.
-type Registry struct{}
+// Registry runs the consumers of one node. It asks for no permissions.
+type Registry struct {
+	engine  *engine.Engine
+	options Options
+	budget  budget
+	// A stop ends these in their order.
+	claiming, delivering, writing phase
+	running, background           sync.WaitGroup
+	// turn is held while records are read or written, so that memory sees them in order.
+	turn chan struct{}
+
+	mu        sync.Mutex
+	started   bool
+	consumers map[string]*consumer
+	states    map[string]stored
+	leases    map[string]*lease
+}
+
+// phase is the lifetime of some work.
+type phase struct {
+	ctx context.Context
+	end context.CancelFunc
+}
+
+func newPhase(parent context.Context) phase {
+	ctx, end := context.WithCancel(parent)
+	return phase{ctx, end}
+}
 
 // New returns a registry without consumers.
-func New(e *engine.Engine, o Options) *Registry { return &Registry{} }
+func New(e *engine.Engine, o Options) *Registry {
+	ctx := context.Background()
+	return &Registry{
+		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)},
+		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), turn: make(chan struct{}, 1),
+		consumers: map[string]*consumer{}, states: map[string]stored{}, leases: map[string]*lease{},
+	}
+}
 
-// Start reads the stored states and lets the consumers work, also those put before.
-func (r *Registry) Start(ctx context.Context) error { return nil }
+// Start reads the stored states and lets the consumers work, also those put before. It
+// must be called once.
+func (r *Registry) Start(ctx context.Context) error {
+	changed := r.engine.News(engine.RecordsOf(RecordKind))
+	if err := r.Refresh(ctx); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.started = true
+	for _, c := range r.consumers {
+		r.running.Go(c.run)
+	}
+	if !r.engine.Embedded() {
+		r.background.Go(func() { r.follow(changed) })
+	}
+	return nil
+}
 
 // Stop ends all claiming, and waits for the batches that are out until the context ends.
-func (r *Registry) Stop(ctx context.Context) {}
+// Those without an answer by then come back when their claim is over. Stop may be called
+// more than once.
+func (r *Registry) Stop(ctx context.Context) {
+	r.mu.Lock()
+	r.started = false
+	r.mu.Unlock()
+	r.claiming.end()
+	defer context.AfterFunc(ctx, func() {
+		r.delivering.end()
+		grace, cancel := context.WithTimeout(r.writing.ctx, lastWrites)
+		defer cancel()
+		<-grace.Done()
+		r.writing.end()
+	})()
+	r.running.Wait()
+	r.delivering.end()
+	r.writing.end()
+	r.background.Wait()
+}
 
-// Put adds a consumer, or changes the one that has the id. It does not block.
-func (r *Registry) Put(s Spec) {}
+// Put adds a consumer, or changes the one that has the id. It does not block. Batches
+// that are out end under their old settings.
+func (r *Registry) Put(s Spec) {
+	s.Settings = s.Settings.withDefaults()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c := r.consumers[s.ID]; c != nil {
+		c.change(&s)
+		return
+	}
+	c := newConsumer(r, &s, r.states[s.ID])
+	r.consumers[s.ID] = c
+	if r.started {
+		r.running.Go(c.run)
+	}
+}
 
-// Remove ends a consumer on this node. It does not block. The stored state stays.
-func (r *Registry) Remove(id string) {}
+// Remove ends a consumer on this node. It does not block: batches that are out are still
+// settled. The stored state stays.
+func (r *Registry) Remove(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c := r.consumers[id]; c != nil {
+		c.life.end()
+		delete(r.consumers, id)
+	}
+}
 
-// Delete is Remove for good: it also deletes the stored state.
-func (r *Registry) Delete(ctx context.Context, id string) error { return nil }
+// Delete is Remove for good: stopped groups go on, and the stored state is deleted.
+func (r *Registry) Delete(ctx context.Context, id string) error {
+	r.Remove(id)
+	return r.rewrite(ctx, id, func(s stored) (*stored, error) { return nil, r.restartGroups(ctx, s) })
+}
 
-// Refresh reads the stored states now.
-func (r *Registry) Refresh(ctx context.Context) error { return nil }
+func (r *Registry) find(id string) *consumer {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.consumers[id]
+}
 
 // List returns all consumers, ordered by id, from memory.
-func (r *Registry) List() []Status { return nil }
+func (r *Registry) List() []Status {
+	r.mu.Lock()
+	all := slices.Collect(maps.Values(r.consumers))
+	r.mu.Unlock()
+	slices.SortFunc(all, func(a, b *consumer) int { return cmp.Compare(a.id, b.id) })
+	list := make([]Status, len(all))
+	for i, c := range all {
+		list[i] = c.status()
+	}
+	return list
+}
 
 // Status returns one consumer from memory.
-func (r *Registry) Status(id string) (Status, bool) { return Status{}, false }
+func (r *Registry) Status(id string) (Status, bool) {
+	c := r.find(id)
+	if c == nil {
+		return Status{}, false
+	}
+	return c.status(), true
+}
 
-// Pause stops the consumer's claiming on all nodes, until Resume.
-func (r *Registry) Pause(ctx context.Context, id string) error { return ErrNotFound }
+// Pause stops the consumer's claiming until Resume: on this node at once, on the others
+// when they hear of it.
+func (r *Registry) Pause(ctx context.Context, id string) error {
+	c := r.find(id)
+	if c == nil {
+		return ErrNotFound
+	}
+	return c.update(ctx, func(s *stored) error {
+		if s.State != Paused {
+			s.State, s.Reason, s.Since = Paused, ReasonManual, c.clock.Now()
+		}
+		return nil
+	})
+}
 
 // Resume ends a pause, closes the breaker, and gives stopped groups another try.
-func (r *Registry) Resume(ctx context.Context, id string) error { return ErrNotFound }
+func (r *Registry) Resume(ctx context.Context, id string) error {
+	c := r.find(id)
+	if c == nil {
+		return ErrNotFound
+	}
+	return c.update(ctx, func(s *stored) error {
+		err := r.restartGroups(ctx, *s)
+		s.State, s.Reason, s.Since, s.Failures, s.Groups = Active, "", c.clock.Now(), 0, nil
+		s.Resumes++
+		return err
+	})
+}
 
-// Test delivers a made-up message from this node, in any state.
-func (r *Registry) Test(ctx context.Context, id string) (Record, error) { return Record{}, ErrNotFound }
+// Test delivers a made-up message from this node, in any state. The answer changes
+// neither the queue nor the state.
+func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
+	c := r.find(id)
+	if c == nil {
+		return Record{}, ErrNotFound
+	}
+	spec := c.spec.Load()
+	q, err := r.engine.Reopen(ctx, engine.ActionInspect, spec.Queue, spec.QueueID)
+	if err != nil {
+		return Record{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, spec.Settings.Timeout+lateAnswer)
+	defer cancel()
+	defer context.AfterFunc(r.delivering.ctx, cancel)()
+	rec := Record{At: c.clock.Now(), Kind: Unreached, Text: "no worker is connected to this node", Test: true}
+	var res Result
+	if workers, _, staffed := staff(spec.Target); !staffed || workers > 0 {
+		rec.Text = "the other side had no room for a batch"
+		if slot, err := spec.Target.Reserve(ctx); err == nil {
+			res, rec = c.handOver(ctx, spec, slot, testBatch(q.Queue, rec.At))
+		}
+	}
+	c.record(spec, &res, rec, 0)
+	return rec, nil
+}
+
+func testBatch(q *engine.Queue, now time.Time) Batch {
+	d := engine.Delivery{
+		Message: engine.Message{ID: engine.MessageID(uuid.New()), Body: `{"test":true}`, Sender: q.Name.Account},
+		Handle:  "test", Sequence: 1, Sent: now, FirstReceived: now, Receives: 1, Deadline: now,
+	}
+	if q.Kind == engine.FIFO {
+		d.Group, d.Dedup = "test", d.ID.String()
+	}
+	return Batch{Queue: q, Messages: []engine.Delivery{d}, Test: true}
+}

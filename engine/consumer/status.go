@@ -1,6 +1,9 @@
 package consumer
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -26,6 +29,7 @@ const (
 	ReasonManual          = "manual"
 	ReasonEndpointGone    = "endpoint_gone"
 	ReasonEndpointFailing = "endpoint_failing"
+	ReasonStoppedGroups   = "too_many_stopped_groups"
 	ReasonNoWorkers       = "no_workers"
 	ReasonNoQueue         = "no_queue"
 	ReasonOtherNode       = "other_node"
@@ -52,7 +56,7 @@ type Status struct {
 	LastError           string
 	LastErrorAt         time.Time
 	ConsecutiveFailures int
-	// StoppedGroups are the first 100 that have stopped.
+	// StoppedGroups are at most 200. One more pauses the consumer.
 	StoppedGroups []StoppedGroup
 
 	// Here is true when this node runs the consumer. All that follows is this node's
@@ -124,4 +128,66 @@ type Record struct {
 	RetryIn time.Duration
 	// Probe marks a delivery of a failing consumer, Test one of a made-up message.
 	Probe, Test bool
+}
+
+// keptRecords is the length of [Status].Recent.
+const keptRecords = 20
+
+func (c *consumer) status() Status {
+	workers, _, staffed := staff(c.spec.Load().Target)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, spec, h := c.seen, c.spec.Load(), c.health()
+	s.ID, s.Kind, s.Name, s.Address = spec.ID, spec.Kind, spec.Name, spec.Address
+	s.Queue, s.QueueID, s.Settings, s.Target = spec.Queue, cmp.Or(spec.QueueID, s.QueueID), spec.Settings, spec.Target
+	s.Totals.Batches, s.Recent = maps.Clone(s.Totals.Batches), slices.Clone(s.Recent)
+	slices.Reverse(s.Recent)
+	s.Here, s.Workers, s.Busy = c.here, workers, c.delivering
+	s.State, s.Reason, s.Since = h.State, h.Reason, cmp.Or(h.Since, s.Since)
+	s.LastError, s.LastErrorAt, s.ConsecutiveFailures = h.LastError, h.LastErrorAt, h.Failures
+	for _, g := range c.stored.Groups {
+		s.StoppedGroups = append(s.StoppedGroups, g.StoppedGroup)
+	}
+	if c.here {
+		s.Window = c.pace.allowed(&spec.Settings)
+		if c.pace.until.After(c.clock.Now()) {
+			s.NextAttempt = c.pace.until
+		}
+	}
+	switch {
+	case s.State == Paused:
+	case staffed && workers == 0:
+		s.State, s.Reason = Standby, ReasonNoWorkers
+	case c.obstacle != "":
+		s.State, s.Reason = Standby, c.obstacle
+	}
+	return s
+}
+
+// record keeps a delivery, and tells those who want to know of it.
+func (c *consumer) record(spec *Spec, res *Result, rec Record, lag float64) {
+	c.mu.Lock()
+	s := &c.seen
+	if len(s.Recent) == keptRecords {
+		s.Recent = slices.Delete(s.Recent, 0, 1)
+	}
+	s.Recent = append(s.Recent, rec)
+	if !rec.Test {
+		s.LastDelivery = rec.At
+		s.Totals.Batches[rec.Kind]++
+		s.Totals.add(rec.Tally)
+		s.Totals.Duration += rec.Duration
+		s.Totals.LagSeconds += lag
+		if rec.Kind == Answered {
+			s.LastSuccess = rec.At
+			s.Totals.Partial += min(1, rec.Retried+rec.DeadLettered+rec.Stopped)
+		}
+	}
+	c.mu.Unlock()
+	if res.Settled != nil {
+		res.Settled(rec)
+	}
+	if spec.OnRecord != nil {
+		spec.OnRecord(rec)
+	}
 }

@@ -1,0 +1,86 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// Watch hears of a queue's commits for a consumer that waits without claiming. It
+// takes no wake-up from the receives that wait.
+type Watch struct {
+	wakeups *Wakeups
+	queue   QueueID
+	wake    chan<- struct{}
+	heard   Heard // belongs to the lock of wakeups
+}
+
+// Heard is the sum of several reports.
+type Heard struct {
+	Report
+	// At is when the first one came that made something ready.
+	At time.Time
+}
+
+// Watch leaves a token in wake whenever there is something to [Watch.Take].
+func (e *Engine) Watch(queue QueueID, wake chan<- struct{}) *Watch {
+	w := e.wakeups
+	watch := &Watch{wakeups: w, queue: queue, wake: wake}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.watches[queue] = append(w.watches[queue], watch)
+	signal(w.joined)
+	return watch
+}
+
+func (w *Watch) hear(r Report) {
+	h := &w.heard
+	if r.Ready > 0 && h.Ready == 0 {
+		h.At = w.wakeups.clock.Now()
+	}
+	if isSooner(r.Due, h.Due) {
+		h.Due = r.Due
+	}
+	const plenty = 1 << 29 // a store may report any number that is too high
+	h.Ready = min(h.Ready+min(r.Ready, plenty), plenty)
+	h.Deleted, h.Remote = h.Deleted || r.Deleted, h.Remote || r.Remote
+	signal(w.wake)
+}
+
+// Take returns what was reported since the last call.
+func (w *Watch) Take() Heard {
+	w.wakeups.mu.Lock()
+	defer w.wakeups.mu.Unlock()
+	heard := w.heard
+	w.heard = Heard{}
+	return heard
+}
+
+// Close ends the watch.
+func (w *Watch) Close() {
+	w.wakeups.mu.Lock()
+	defer w.wakeups.mu.Unlock()
+	all := w.wakeups.watches
+	all[w.queue] = slices.DeleteFunc(all[w.queue], func(other *Watch) bool { return other == w })
+	if len(all[w.queue]) == 0 {
+		delete(all, w.queue)
+	}
+}
+
+// Claim is [Grant.Receive] for the server's own consumers. It does not wait, queue rates
+// do not apply, and at the in-flight limit it finds nothing.
+func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
+	if err := g.permits(ActionReceive); err != nil {
+		return ReceiveResult{}, err
+	}
+	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
+	return g.engine.claim(ctx, p)
+}
+
+// Lease takes, keeps or gives back a lease; see [Store].
+func (e *Engine) Lease(ctx context.Context, p LeaseParams) (bool, error) {
+	return e.store.Lease(ctx, p)
+}
+
+// Embedded reports whether the store can have no other node.
+func (e *Engine) Embedded() bool { return e.options.Nodes == nil }

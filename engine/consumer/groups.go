@@ -1,0 +1,163 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+const (
+	// stoppedFor hides the first message of a stopped group beyond any retention.
+	stoppedFor = 30 * 24 * time.Hour
+	// maxStoppedGroups fit into one record, whatever their names.
+	maxStoppedGroups = 200
+	// tendPause is the time between two looks at stopped groups. No report tells that a
+	// message was removed.
+	tendPause = 2 * time.Second
+)
+
+// stoppedHead is the stored form of a stopped group.
+type stoppedHead struct {
+	StoppedGroup
+	// Ref and Deadline are those of the message's last delivery.
+	Ref      []byte    `json:"ref"`
+	Deadline time.Time `json:"deadline"`
+}
+
+func (h stoppedHead) same(o stoppedHead) bool {
+	return h.MessageID == o.MessageID && h.Deadline.Equal(o.Deadline)
+}
+
+type storedQueue struct {
+	Account string    `json:"account"`
+	Region  string    `json:"region"`
+	Name    string    `json:"name"`
+	ID      uuid.UUID `json:"id"`
+}
+
+func (q storedQueue) in(e *engine.Engine) source {
+	space := engine.Namespace{Account: q.Account, Region: q.Region}
+	return source{e, engine.QueueName{Namespace: space, Name: q.Name}, engine.QueueID(q.ID)}
+}
+
+// stopGroups hides messages for good. It lists them before, so that a crash leaves no
+// group stopped in silence, and after, in case a resume has come in between.
+func (s *settlement) stopGroups(ctx context.Context) error {
+	if err := s.listGroups(ctx); err != nil || len(s.stop) == 0 {
+		return err
+	}
+	if _, err := s.changeVisibility(ctx, hiding(s.stop, stoppedFor)); err != nil {
+		return err
+	}
+	if err := s.listGroups(ctx); err != nil {
+		return err
+	}
+	s.tally.Stopped = int64(len(s.stop))
+	for _, d := range s.stop {
+		s.log.Warn("a group has stopped; resume the consumer or remove the message", slog.String("group", d.Group), slog.String("message_id", d.ID.String()))
+	}
+	return nil
+}
+
+// listGroups stores the groups to stop. Those that it cannot list are undone instead.
+func (s *settlement) listGroups(ctx context.Context) error {
+	listed, now := 0, s.clock.Now()
+	err := s.update(ctx, func(st *stored) error {
+		st.Queue = storedQueue{s.name.Account, s.name.Region, s.name.Name, uuid.UUID(s.queue)}
+		for listed = 0; listed < len(s.stop); listed++ {
+			d := &s.stop[listed]
+			st.Groups = slices.DeleteFunc(st.Groups, func(h stoppedHead) bool { return h.Sequence == d.Sequence })
+			if len(st.Groups) >= maxStoppedGroups {
+				st.State, st.Reason, st.Since = Paused, ReasonStoppedGroups, now
+				break
+			}
+			group := StoppedGroup{Group: strings.Clone(d.Group), MessageID: d.ID.String(), Sequence: d.Sequence, Since: now}
+			st.Groups = append(st.Groups, stoppedHead{group, []byte(d.Ref), d.Deadline})
+		}
+		return nil
+	})
+	if errors.Is(err, ErrNotFound) {
+		listed = 0
+	} else if err != nil {
+		return err
+	}
+	s.tally.Undone += int64(len(s.stop) - listed)
+	s.stop, s.undo = s.stop[:listed], append(s.undo, s.stop[listed:]...)
+	return nil
+}
+
+// sortGroups tells the groups that are still stopped from those that have gone on.
+func (r *Registry) sortGroups(ctx context.Context, s stored) (stopped, freed []stoppedHead, err error) {
+	if len(s.Groups) == 0 {
+		return nil, nil, nil
+	}
+	var sequences []uint64
+	for _, h := range s.Groups {
+		sequences = append(sequences, h.Sequence)
+	}
+	found, err := s.Queue.in(r.engine).peek(ctx, sequences)
+	if err != nil && !hasCode(err, engine.QueueNotFound) {
+		return nil, nil, err
+	}
+	far := r.engine.Clock().Now().Add(2 * MaxDelay)
+	for _, h := range s.Groups {
+		if found[h.Sequence].Until.After(far) {
+			stopped = append(stopped, h)
+		} else if !found[h.Sequence].Until.Equal(h.Deadline) { // else it is about to be hidden
+			freed = append(freed, h)
+		}
+	}
+	return stopped, freed, nil
+}
+
+// checkGroups forgets the groups whose first message was removed or released, and reports
+// whether there were any to check.
+func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
+	c.mu.Lock()
+	s := c.stored
+	c.mu.Unlock()
+	_, freed, err := c.registry.sortGroups(ctx, s)
+	if len(freed) > 0 {
+		err = c.update(ctx, func(s *stored) error {
+			// Look again: it may have stopped anew while this waited for its turn.
+			_, freed, err := c.registry.sortGroups(ctx, *s)
+			s.Groups = slices.DeleteFunc(s.Groups, func(h stoppedHead) bool { return slices.ContainsFunc(freed, h.same) })
+			return err
+		})
+	}
+	return len(s.Groups) > 0, err
+}
+
+// restartGroups undoes the last receive of each first message, so that it gets one more
+// try and the redrive does not take it.
+func (r *Registry) restartGroups(ctx context.Context, s stored) error {
+	stopped, _, err := r.sortGroups(ctx, s)
+	if len(stopped) == 0 {
+		return err
+	}
+	var deliveries []engine.Delivery
+	for _, h := range stopped {
+		deliveries = append(deliveries, engine.Delivery{Ref: engine.Ref(h.Ref)})
+	}
+	queue := s.Queue.in(r.engine)
+	if err := queue.release(ctx, deliveries); err != nil {
+		return err
+	}
+	// References do not survive a move to another store.
+	if stopped, _, err = r.sortGroups(ctx, s); len(stopped) == 0 {
+		return err
+	}
+	var edits []engine.Edit
+	for _, h := range stopped {
+		edits = append(edits, engine.Edit{Sequence: h.Sequence, Op: engine.EditRelease})
+	}
+	_, err = queue.edit(ctx, edits)
+	return err
+}

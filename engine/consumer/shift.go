@@ -1,0 +1,192 @@
+package consumer
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+)
+
+// shift is a stretch of claiming from one queue under one spec. Its fields that change
+// belong to the consumer's lock.
+type shift struct {
+	*consumer
+	source
+	plan  *Spec
+	lease *lease
+	gauge gauge
+	// fit is how many messages are expected to fill the bytes of a batch.
+	fit int
+	// singles is how many of the next messages must go alone.
+	singles int
+	// needs is the memory that the next claim waits for.
+	needs int64
+	// fault is the error of a claim. It ends the shift.
+	fault     error
+	backlog   engine.Counts
+	backlogAt time.Time
+}
+
+// work runs one shift after the other, until the context ends or the queue is gone.
+func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
+	for {
+		e := c.registry.engine
+		created := e.News(engine.QueueChanges)
+		q, err := e.Reopen(ctx, engine.ActionInspect, spec.Queue, spec.QueueID)
+		if err == nil {
+			s := &shift{consumer: c, source: source{e, q.Name, q.ID}, plan: spec, lease: l, fit: MaxBatchSize}
+			s.gauge.fifo = q.Kind == engine.FIFO
+			err = s.dispatch(ctx)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		gone := hasCode(err, engine.QueueNotFound)
+		c.hindered(err, gone)
+		if gone && spec.QueueID != (engine.QueueID{}) {
+			if spec.OnQueueGone != nil {
+				c.queueGone.Do(spec.OnQueueGone)
+			}
+			return
+		}
+		var retry time.Time
+		if !gone {
+			retry, created = c.clock.Now().Add(storeRetry), nil
+		}
+		if !await(ctx, c.clock, retry, created, nil) {
+			return
+		}
+	}
+}
+
+func (c *consumer) hindered(err error, gone bool) {
+	obstacle, level := ReasonStoreFailing, slog.LevelWarn
+	if gone {
+		obstacle, level = ReasonNoQueue, slog.LevelInfo
+	}
+	c.mu.Lock()
+	known := c.obstacle == obstacle
+	c.obstacle = obstacle
+	c.mu.Unlock()
+	if !known {
+		c.log.LogAttrs(c.life.ctx, level, "a consumer cannot claim", slog.Any("error", err))
+	}
+}
+
+// dispatch starts a flight whenever a batch is due and may leave.
+func (s *shift) dispatch(ctx context.Context) (err error) {
+	watch := s.engine.Watch(s.queue, s.wake)
+	defer watch.Close()
+	s.mu.Lock()
+	s.seen.QueueID, s.gauge.blind = s.queue, true
+	s.gauge.expect(s.clock.Now())
+	s.mu.Unlock()
+	// The queue may have gone before the watch began.
+	for _, err = s.open(ctx, engine.ActionInspect); err == nil && ctx.Err() == nil; {
+		heard := watch.Take()
+		if heard.Deleted {
+			return &engine.Error{Code: engine.QueueNotFound, Text: "the queue was deleted"}
+		}
+		s.mu.Lock()
+		now := s.clock.Now()
+		s.gauge.hear(heard, now)
+		next, until := s.next(now)
+		freed, fault := s.memory.lacks(s.needs), s.fault
+		s.mu.Unlock()
+		switch {
+		case fault != nil:
+			return fault
+		case next == stepWait || freed != nil:
+			await(ctx, s.clock, until, s.wake, freed)
+		case next == stepCount:
+			err = s.count(ctx)
+		default:
+			s.launch(ctx)
+		}
+	}
+	return err
+}
+
+// next returns the next step and, for a wait, its end. It needs the lock.
+func (s *shift) next(now time.Time) (step, time.Time) {
+	settings := &s.plan.Settings
+	held, _ := s.lease.held(now)
+	switch {
+	case !held || s.stored.State == Paused || s.pace.State == Paused || s.out >= s.pace.allowed(settings):
+		return stepWait, time.Time{}
+	case s.pace.until.After(now):
+		return stepWait, s.pace.until
+	case s.pace.State == Failing || s.singles > 0:
+		return s.gauge.next(1, 0, now)
+	}
+	return s.gauge.next(settings.BatchSize, settings.Window, now)
+}
+
+// count finds out whether enough is there to end the window.
+func (s *shift) count(ctx context.Context) error {
+	q, err := s.open(ctx, engine.ActionInspect)
+	if err != nil {
+		return err
+	}
+	counts, err := q.Counts(ctx)
+	if err != nil {
+		return err
+	}
+	heavy := false
+	if counts.Visible > 0 && counts.Visible < int64(s.plan.Settings.BatchSize) {
+		stats, err := q.Stats(ctx)
+		if err != nil {
+			return err
+		}
+		heavy = stats.Bytes/max(stats.Messages(), 1)*counts.Visible >= int64(s.plan.Settings.BatchBytes)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.clock.Now()
+	s.gauge.count(counts, heavy, now)
+	s.backlog, s.backlogAt, s.obstacle = counts, now, ""
+	return nil
+}
+
+// launch waits for a slot, and starts a flight if that is still right then.
+func (s *shift) launch(ctx context.Context) {
+	slot, err := s.plan.Target.Reserve(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			s.log.Debug("the target of a consumer takes no batch", slog.Any("error", err))
+			await(ctx, s.clock, s.clock.Now().Add(firstProbe), nil, nil)
+		}
+		return
+	}
+	f := s.board()
+	if f == nil {
+		slot.Cancel()
+		return
+	}
+	s.flights.Go(func() { f.fly(ctx, slot) })
+}
+
+func (s *shift) board() *flight {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if next, _ := s.next(s.clock.Now()); next != stepClaim {
+		return nil
+	}
+	f := &flight{shift: s, size: s.fit, probe: s.pace.State == Failing, loan: loan{share: &s.memory}}
+	switch {
+	case f.probe:
+		f.size = min(f.size, s.pace.reach())
+	case s.singles > 0:
+		s.singles--
+		f.size = 1
+	default:
+		f.size = min(f.size, s.plan.Settings.BatchSize)
+	}
+	if f.size > 1 {
+		f.loan.most = max(2*int64(s.plan.Settings.BatchBytes), 1<<20)
+	}
+	f.blind = s.gauge.begin(f.size)
+	s.out++
+	return f
+}

@@ -1,0 +1,80 @@
+package consumer
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+)
+
+// source is the queue of a consumer.
+type source struct {
+	engine *engine.Engine
+	name   engine.QueueName
+	queue  engine.QueueID
+}
+
+func (s source) open(ctx context.Context, action engine.Action) (engine.Grant, error) {
+	return s.engine.Reopen(ctx, action, s.name, s.queue)
+}
+
+// peek returns those of the messages that are still there, without bodies.
+func (s source) peek(ctx context.Context, sequences []uint64) (map[uint64]engine.Peeked, error) {
+	q, err := s.open(ctx, engine.ActionPeek)
+	if err != nil {
+		return nil, err
+	}
+	found := make(map[uint64]engine.Peeked, len(sequences))
+	for chunk := range slices.Chunk(sequences, engine.MaxPeek) {
+		for p := (engine.PeekParams{Sequences: chunk, Limit: engine.MaxPeek}); ; {
+			page, err := q.Peek(ctx, p)
+			if err != nil {
+				return nil, err
+			}
+			for _, m := range page.Messages {
+				found[m.Sequence] = m
+			}
+			if p.After = page.Next; p.After == 0 {
+				break
+			}
+		}
+	}
+	return found, nil
+}
+
+func (s source) release(ctx context.Context, deliveries []engine.Delivery) error {
+	q, err := s.open(ctx, engine.ActionReceive)
+	if err != nil {
+		return err
+	}
+	return q.Release(ctx, deliveries)
+}
+
+// changeVisibility leaves alone what somebody else has received since.
+func (s source) changeVisibility(ctx context.Context, changes []engine.HandleChange) ([]error, error) {
+	q, err := s.open(ctx, engine.ActionChangeVisibility)
+	if err != nil {
+		return nil, err
+	}
+	return q.ChangeVisibility(ctx, engine.HideParams{Changes: changes})
+}
+
+// edit returns how many of the edits were done.
+func (s source) edit(ctx context.Context, edits []engine.Edit, targets ...engine.Grant) (done int64, err error) {
+	q, err := s.open(ctx, engine.ActionEdit)
+	if err != nil {
+		return 0, err
+	}
+	for chunk := range slices.Chunk(edits, engine.MaxEdits) {
+		res, err := q.Edit(ctx, engine.EditParams{Edits: chunk, InFlight: true}, targets...)
+		if err != nil {
+			return done, err
+		}
+		for _, e := range res.Edits {
+			if e.Err == nil {
+				done++
+			}
+		}
+	}
+	return done, nil
+}

@@ -1,0 +1,211 @@
+package consumer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// RecordKind is the kind of the records that hold the consumers' states.
+const RecordKind = "consumer"
+
+// health is how a consumer is doing.
+type health struct {
+	State       State     `json:"state,omitempty"`
+	Reason      string    `json:"reason,omitempty"`
+	Since       time.Time `json:"since,omitzero"`
+	LastError   string    `json:"last_error,omitempty"`
+	LastErrorAt time.Time `json:"last_error_at,omitzero"`
+	Failures    int       `json:"failures,omitempty"`
+}
+
+// stored is what all nodes know of a consumer. One without a record is active.
+type stored struct {
+	health
+	// Resumes counts them, so that the node which runs the consumer misses none.
+	Resumes int `json:"resumes,omitempty"`
+	// Groups are the stopped groups of Queue.
+	Groups  []stoppedHead `json:"groups,omitempty"`
+	Queue   storedQueue   `json:"queue,omitzero"`
+	version int64
+}
+
+func (r *Registry) decode(rec engine.Record) stored {
+	var s stored
+	if err := json.Unmarshal(rec.Value, &s); err != nil {
+		// It may have been paused. A resume writes a good record.
+		r.options.Log.Error("the state of a consumer cannot be read", slog.String("consumer", rec.Key), slog.Any("error", err))
+		s = stored{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}
+	}
+	s.version = rec.Version
+	return s
+}
+
+func (r *Registry) inTurn(ctx context.Context, f func() error) error {
+	select {
+	case r.turn <- struct{}{}:
+		defer func() { <-r.turn }()
+		return f()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Refresh reads the stored states now.
+func (r *Registry) Refresh(ctx context.Context) error {
+	return r.inTurn(ctx, func() error { return r.load(ctx) })
+}
+
+func (r *Registry) load(ctx context.Context) error {
+	states := map[string]stored{}
+	for p := (engine.ListRecordsParams{Kind: RecordKind, Limit: 500}); ; {
+		page, err := r.engine.Records(ctx, p)
+		if err != nil {
+			return err
+		}
+		for _, rec := range page {
+			s := r.states[rec.Key] // only who has the turn writes it
+			if s.version != rec.Version {
+				s = r.decode(rec)
+			}
+			states[rec.Key], p.After = s, rec.Key
+		}
+		if len(page) < p.Limit {
+			break
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id, c := range r.consumers {
+		if states[id].version != r.states[id].version {
+			c.adopt(states[id])
+		}
+	}
+	r.states = states
+	return nil
+}
+
+// follow reads the states whenever another node may have changed one.
+func (r *Registry) follow(changed <-chan struct{}) {
+	ctx, clock := r.claiming.ctx, r.engine.Clock()
+	for retry := (time.Time{}); await(ctx, clock, retry, changed, nil); {
+		changed, retry = r.engine.News(engine.RecordsOf(RecordKind)), time.Time{}
+		if err := r.Refresh(ctx); err != nil {
+			r.options.Log.Debug("the states of the consumers could not be read", slog.Any("error", err))
+			retry = clock.Now().Add(storeRetry)
+		}
+	}
+}
+
+// rewrite replaces a record with what change makes of it; nil removes it. Change runs
+// again if another node was first.
+func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (*stored, error)) error {
+	return r.inTurn(ctx, func() error {
+		for {
+			old := r.states[id]
+			s, err := change(old)
+			if err == nil {
+				err = r.write(ctx, engine.Record{Kind: RecordKind, Key: id, Version: old.version}, s)
+			}
+			if !hasCode(err, engine.RecordChanged) {
+				return err
+			}
+			if err := r.load(ctx); err != nil {
+				return err
+			}
+		}
+	})
+}
+
+func (r *Registry) write(ctx context.Context, rec engine.Record, s *stored) (err error) {
+	if s != nil {
+		if rec.Value, err = json.Marshal(s); err != nil {
+			return err
+		}
+	}
+	written, err := r.engine.PutRecord(ctx, rec)
+	if err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.states, rec.Key)
+	if s != nil {
+		s.version = written.Version
+		r.states[rec.Key] = *s
+	}
+	if c := r.consumers[rec.Key]; c != nil {
+		c.adopt(r.states[rec.Key])
+	}
+	return nil
+}
+
+// update changes the consumer's stored state, or returns ErrNotFound once it is removed.
+func (c *consumer) update(ctx context.Context, change func(*stored) error) error {
+	edit := func(s stored) (*stored, error) {
+		if c.registry.find(c.id) != c {
+			return nil, ErrNotFound
+		}
+		s.Groups = slices.Clone(s.Groups)
+		return &s, change(&s)
+	}
+	if !c.spec.Load().Temporary {
+		return c.registry.rewrite(ctx, c.id, edit)
+	}
+	return c.registry.inTurn(ctx, func() error {
+		s, err := edit(c.stored) // only who has the turn writes it
+		if err == nil {
+			c.adopt(*s)
+		}
+		return err
+	})
+}
+
+// adopt takes a new stored state.
+func (c *consumer) adopt(s stored) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s.Resumes != c.stored.Resumes {
+		c.pace.reset(s.Since)
+	}
+	if s.State == Paused && c.stored.State != Paused {
+		c.endShift()
+	}
+	c.stored = s
+	nudge(c.changed)
+	nudge(c.wake)
+}
+
+// health is the stored health, with what this node knows better. It needs the lock.
+func (c *consumer) health() health {
+	h := c.stored.health
+	h.State = cmp.Or(h.State, Active)
+	if c.pace.LastErrorAt.After(h.LastErrorAt) {
+		h.LastError, h.LastErrorAt, h.Failures = c.pace.LastError, c.pace.LastErrorAt, c.pace.Failures
+	}
+	if c.here && h.State != Paused {
+		h.State, h.Reason, h.Since, h.Failures = c.pace.State, c.pace.Reason, c.pace.Since, c.pace.Failures
+	}
+	return h
+}
+
+// publish stores a change of state that deliveries have caused.
+func (c *consumer) publish(ctx context.Context) error {
+	c.mu.Lock()
+	h, old := c.health(), c.stored
+	c.mu.Unlock()
+	if h.State == cmp.Or(old.State, Active) {
+		return nil
+	}
+	return c.update(ctx, func(s *stored) error {
+		if s.State != Paused && s.Resumes == old.Resumes { // else an operator was first
+			s.health = h
+		}
+		return nil
+	})
+}

@@ -1,0 +1,49 @@
+package consumer
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+// await waits for a time, unless that is zero, or for one of two channels, which may be
+// nil. It returns false once the context has ended.
+func await(ctx context.Context, clock engine.Clock, until time.Time, a, b <-chan struct{}) bool {
+	var over <-chan struct{}
+	if !until.IsZero() {
+		timer := clock.NewTimer(until)
+		defer timer.Stop()
+		over = timer.C()
+	}
+	select {
+	case <-ctx.Done():
+	case <-over:
+	case <-a:
+	case <-b:
+	}
+	return ctx.Err() == nil
+}
+
+// nudge leaves a token in a channel that has room for one.
+func nudge(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// earlier returns the earlier of two times, where zero is never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
