@@ -76,7 +76,7 @@ linters:
         survey:
           files: ["${base-path}/engine/survey/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/access$, queues/engine/notice$]
+          allow: [$gostd, queues/engine$, queues/engine/access$, queues/engine/consumer$, queues/engine/notice$]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         openapi:

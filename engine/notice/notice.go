@@ -11,16 +11,21 @@ type Code string
 
 // The kinds of notices, worst first.
 const (
-	Store          Code = "store"
-	Holdup         Code = "holdup"
-	Full           Code = "full"
-	Expiring       Code = "expiring"
-	Failing        Code = "failing"
-	DeadLetters    Code = "dead_letters"
-	NobodyReceives Code = "nobody_receives"
-	GroupBlocked   Code = "group_blocked"
-	InFlightLimit  Code = "in_flight_limit"
-	TooSlow        Code = "too_slow"
+	Store           Code = "store"
+	Holdup          Code = "holdup"
+	Full            Code = "full"
+	Expiring        Code = "expiring"
+	ConsumerPaused  Code = "consumer_paused"
+	ConsumerFailing Code = "consumer_failing"
+	GroupStopped    Code = "group_stopped"
+	NoWorkers       Code = "no_workers"
+	Failing         Code = "failing"
+	DeadLetters     Code = "dead_letters"
+	NobodyReceives  Code = "nobody_receives"
+	GroupBlocked    Code = "group_blocked"
+	InFlightLimit   Code = "in_flight_limit"
+	TooSlow         Code = "too_slow"
+	FilterDeletes   Code = "filter_deletes"
 )
 
 // Notice is what is wrong with a queue.
@@ -31,11 +36,16 @@ type Notice struct {
 	Since time.Time
 	// Message is the sequence number of the message that is the cause; zero for none.
 	Message uint64
+	// Consumer names the consumer that is the cause; empty for none.
+	Consumer string
 }
 
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
-	order := []Code{Store, Holdup, Full, Expiring, Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow}
+	order := []Code{
+		Store, Holdup, Full, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers,
+		Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes,
+	}
 	if n == nil {
 		return len(order)
 	}
@@ -78,6 +88,8 @@ type Queue struct {
 	WaitingBefore []int64
 	// Blocked is a message group that stands still; nil for none.
 	Blocked *Group
+	// Consumers are its subscription and functions.
+	Consumers []Consumer
 }
 
 // Activity counts what happened to messages.
@@ -126,11 +138,14 @@ const Long = 5 * time.Minute
 // while its figures stay as they are.
 func NextChange(q Queue, now time.Time) time.Time {
 	next := now.Add(recent)
-	var blocked time.Time
+	var blocked, unstaffed time.Time
+	if len(q.Consumers) > 0 {
+		unstaffed = unservedSince(q).Add(staffing)
+	}
 	if q.Blocked != nil {
 		blocked = q.Blocked.Since.Add(Long)
 	}
-	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked} {
+	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked, unstaffed} {
 		if t.After(now) && t.Before(next) {
 			next = t
 		}
@@ -149,14 +164,20 @@ func Judge(q Queue, now time.Time) *Notice {
 	if n := full(q); n != nil || q.OnHold {
 		return n
 	}
+	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
 		expiring, failing, deadLetters, nobodyReceives, groupBlocked, inFlightLimit, tooSlow,
 	} {
-		if n := rule(q, now); n != nil {
-			return n
+		if worst = rule(q, now); worst != nil {
+			break
 		}
 	}
-	return nil
+	for _, c := range q.Consumers {
+		if n := OfConsumer(q, c, now); n.Rank() < worst.Rank() {
+			worst = n
+		}
+	}
+	return worst
 }
 
 // OfStore returns the notice of a store in trouble. It leaves other causes than a full
@@ -199,7 +220,7 @@ func full(q Queue) *Notice {
 }
 
 func expiring(q Queue, now time.Time) *Notice {
-	if q.Oldest.IsZero() || q.LastReceive.IsZero() && !q.HasDeadLetters {
+	if q.Oldest.IsZero() || q.LastReceive.IsZero() && !q.HasDeadLetters && len(q.Consumers) == 0 {
 		return nil
 	}
 	ends := q.Oldest.Add(q.Retention)
@@ -221,6 +242,9 @@ func failing(q Queue, _ time.Time) *Notice {
 	}
 	ended := q.Minute.Returned + q.Minute.Deleted
 	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
+	if len(q.Consumers) > 0 {
+		text = fmt.Sprintf("Messages fail: %s of the last %s that were delivered came back.", Number(q.Minute.Returned), Number(ended))
+	}
 	if q.DeadHour > 1 && !q.DeadSince.IsZero() {
 		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadHour), clock(q.DeadSince))
 	}
@@ -238,9 +262,10 @@ func deadLetters(q Queue, _ time.Time) *Notice {
 	return &Notice{Code: DeadLetters, Since: q.DeadSince, Text: text + "."}
 }
 
+// nobodyReceives leaves a queue with consumers to their notices, which know the cause.
 func nobodyReceives(q Queue, now time.Time) *Notice {
 	idle := now.Sub(q.LastReceive)
-	if q.Waiting == 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < q.Delay+Long {
+	if q.Waiting == 0 || len(q.Consumers) > 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < q.Delay+Long {
 		return nil
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
@@ -249,7 +274,7 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 
 func groupBlocked(q Queue, now time.Time) *Notice {
 	g := q.Blocked
-	if g == nil || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
+	if g == nil || rests(q) || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
 		return nil
 	}
 	tries := fmt.Sprintf("%d times", g.Receives)
@@ -278,7 +303,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.WaitingBefore)
-	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing {
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || rests(q) {
 		return nil
 	}
 	before := q.WaitingBefore[n-growing-1:]

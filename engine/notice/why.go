@@ -11,11 +11,13 @@ type Reason string
 // The reasons, in the order in which they are looked for.
 const (
 	Held               Reason = "on_hold"
+	StopsGroup         Reason = "stops_group"
 	Delayed            Reason = "delayed"
 	InFlight           Reason = "in_flight"
 	BehindGroup        Reason = "behind_group"
 	NextReceiveMovesIt Reason = "next_receive_moves_it"
 	LimitReached       Reason = "in_flight_limit"
+	ForConsumer        Reason = "consumer"
 	NobodyAsks         Reason = "nobody_asks"
 	Late               Reason = "late"
 	NoisyGroup         Reason = "noisy_group"
@@ -32,6 +34,7 @@ type Why struct {
 
 // Message is what has to be known of a message to say why it is not delivered.
 type Message struct {
+	Sequence uint64
 	// InFlight and Delayed tell its state, and Until when that ends.
 	InFlight, Delayed bool
 	Until             time.Time
@@ -57,6 +60,8 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 	switch {
 	case q.OnHold:
 		return Why{Held, "The queue is on hold: receives get nothing until it is released.", time.Time{}}
+	case stopsGroup(q, m.Sequence):
+		return Why{StopsGroup, "It has no retries left, and stops its group until you remove it or resume the consumer.", time.Time{}}
 	case m.Delayed:
 		return Why{Delayed, fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), clock(m.Until)), m.Until}
 	case m.InFlight:
@@ -68,6 +73,15 @@ func WhyNot(q Queue, m Message, now time.Time) Why {
 			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), time.Time{}}
 	case q.InFlightLimit > 0 && q.InFlight >= q.InFlightLimit:
 		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, the most there can be.", Number(q.InFlight)), time.Time{}}
+	case len(q.Consumers) > 0 && q.Minute.Deleted == 0:
+		return Why{ForConsumer, "It can be received now. " + waitsForConsumer(q.Consumers), time.Time{}}
+	}
+	return whyNotYet(q, m, now)
+}
+
+// whyNotYet is [WhyNot] for a message that a receive could get.
+func whyNotYet(q Queue, m Message, now time.Time) Why {
+	switch {
 	case q.LastReceive.IsZero():
 		return Why{NobodyAsks, "Nobody has received from this queue yet.", time.Time{}}
 	case now.Sub(q.LastReceive) >= Long:

@@ -46,6 +46,10 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 			f.LastReceive = asked
 		}
 	}
+	f.Consumers, q.Consumers = s.ConsumerFacts(q), slices.Clone(q.Consumers) // earlier views share them
+	for i, c := range f.Consumers {
+		q.Consumers[i].Notice = notice.OfConsumer(f, c, now)
+	}
 	q.Notice, q.Pace = notice.Judge(f, now), notice.PaceOf(f)
 	q.dateNotice(f.InFlightLimit)
 	switch q.due = notice.NextChange(f, now); {

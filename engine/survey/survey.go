@@ -10,10 +10,12 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/notice"
 )
 
@@ -30,17 +32,18 @@ type Witness interface {
 
 // Survey keeps the latest [View]. It is safe for concurrent use.
 type Survey struct {
-	engine  *engine.Engine
-	witness Witness
-	log     *slog.Logger
+	engine    *engine.Engine
+	witness   Witness
+	consumers func() []consumer.Status
+	log       *slog.Logger
 	// latest holds the view while nobody updates it. Others wait for that update
 	// rather than repeat its work.
 	latest chan *View
 }
 
-// New returns a survey that has not looked yet.
-func New(e *engine.Engine, w Witness, log *slog.Logger) *Survey {
-	s := &Survey{engine: e, witness: w, log: log, latest: make(chan *View, 1)}
+// New returns a survey that has not looked yet. It lists the consumers at each look.
+func New(e *engine.Engine, w Witness, consumers func() []consumer.Status, log *slog.Logger) *Survey {
+	s := &Survey{engine: e, witness: w, consumers: consumers, log: log, latest: make(chan *View, 1)}
 	s.latest <- &View{}
 	return s
 }
@@ -74,7 +77,8 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	}
 	v := *old
 	v.Now, v.Revision = res.Now, res.Revision
-	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) {
+	v.roster = rosterOf(s.consumers())
+	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) && maps.EqualFunc(v.roster, old.roster, sameConsumers) {
 		return &v, nil
 	}
 	v.Version++
@@ -83,6 +87,9 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	}
 	if limit := s.engine.MaxBytes().Account; limit > 0 {
 		v.weighAccounts(limit)
+	}
+	if len(v.roster)+len(old.roster) > 0 {
+		v.attach()
 	}
 	var suspects []*Queue
 	v.due = v.Now.Add(time.Hour)

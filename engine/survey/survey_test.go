@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/storetest"
 	"queues/engine/survey"
 	"queues/gateway/calls"
@@ -46,7 +47,7 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		}
 		return v
 	}
-	followed := survey.New(e, calls.New(clock), log)
+	followed := survey.New(e, calls.New(clock), noConsumers, log)
 	last, said, ranks := look(followed), "", map[int]bool{}
 	for step := range 1500 {
 		space := engine.Namespace{Account: "1", Region: fmt.Sprint(random.IntN(2))}
@@ -79,7 +80,7 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 			t.Fatalf("step %d changed an earlier view", step)
 		}
 		last, said = v, describe(v)
-		if want := describe(look(survey.New(e, (*calls.Log)(nil), log))); said != want {
+		if want := describe(look(survey.New(e, (*calls.Log)(nil), noConsumers, log))); said != want {
 			t.Fatalf("step %d (-want +got):\n%s", step, cmp.Diff(want, said))
 		}
 		for _, q := range v.Queues {
@@ -90,3 +91,5 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		t.Errorf("the walk met only the notices %v", ranks)
 	}
 }
+
+func noConsumers() []consumer.Status { return nil }

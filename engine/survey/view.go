@@ -21,7 +21,8 @@ type View struct {
 	// Version is the same in two views only if Queues is.
 	Version uint64
 	// due is when the first queue must be judged again.
-	due time.Time
+	due    time.Time
+	roster roster
 }
 
 // Queue is a queue with its figures and what follows from them.
@@ -39,6 +40,8 @@ type Queue struct {
 	Pace   notice.Pace
 	// Sources are the names of the other queues whose dead letters come here.
 	Sources []string
+	// Consumers are ordered by their ids.
+	Consumers []Consumer
 	// Version is that of the first view with the queue's latest commit.
 	Version uint64
 

@@ -10,15 +10,17 @@ import (
 // adminAPI makes what the admin port serves under /api/.
 func (a *App) adminAPI() *api.API {
 	return api.New(api.Options{
-		Engine:     a.engine,
-		Calls:      a.calls,
-		Survey:     a.survey,
-		Store:      a.store.Status,
-		Home:       engine.Namespace{Account: a.config.Account, Region: a.config.Region},
-		Triage:     a.triage,
-		Version:    Version(),
-		Endpoint:   a.endpoint,
-		MayOperate: a.mayOperate,
+		Engine:        a.engine,
+		Calls:         a.calls,
+		Survey:        a.survey,
+		Store:         a.store.Status,
+		Home:          engine.Namespace{Account: a.config.Account, Region: a.config.Region},
+		Triage:        a.triage,
+		Consumers:     a.consumers,
+		Subscriptions: a.subscriptions,
+		Version:       Version(),
+		Endpoint:      a.endpoint,
+		MayOperate:    a.mayOperate,
 	})
 }
 

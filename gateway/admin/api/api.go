@@ -15,6 +15,8 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
 	"queues/engine/survey"
 	"queues/engine/triage"
 	"queues/gateway"
@@ -33,6 +35,9 @@ type Options struct {
 	Home engine.Namespace
 	// Triage searches, resends and deletes messages.
 	Triage *triage.Service
+	// Consumers runs subscriptions and functions.
+	Consumers     *consumer.Registry
+	Subscriptions *subscription.Service
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.

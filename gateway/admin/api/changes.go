@@ -26,6 +26,7 @@ type Changes struct {
 	Gone        bool            `json:"gone,omitempty"`
 	DeadLetters *DeadLetterList `json:"dead_letters,omitempty"`
 	Wiring      *Wiring         `json:"wiring,omitempty"`
+	Consumers   *ConsumerList   `json:"consumers,omitempty"`
 
 	rev revision
 	// commits changes with every commit to the page's queue: its messages may have changed
@@ -53,6 +54,8 @@ func (s *scene) draw(p page) *Changes {
 		c.DeadLetters.Rev = c.Rev
 	case c.Wiring != nil:
 		c.Wiring.Rev = c.Rev
+	case c.Consumers != nil:
+		c.Consumers.Rev = c.Rev
 	}
 	return c
 }
@@ -72,7 +75,7 @@ func (r *request) drawOnce(open func() (page, error)) (*Changes, error) {
 
 // followedPage returns the page that the parameters view and queue choose.
 func (r *request) followedPage() (page, error) {
-	view, err := r.choice("view", "queues", "queue", "dead_letters", "wiring", "summary")
+	view, err := r.choice("view", "queues", "queue", "dead_letters", "wiring", "consumers", "summary")
 	if r.vars["name"] = r.query.Get("queue"); r.vars["name"] != "" && !r.query.Has("view") {
 		view = "queue"
 	}
@@ -89,6 +92,8 @@ func (r *request) followedPage() (page, error) {
 		return r.deadLettersPage()
 	case view == "wiring":
 		return r.wiringPage()
+	case view == "consumers":
+		return r.consumersPage()
 	}
 	return func(*scene, *Changes) {}, nil
 }
@@ -157,7 +162,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 		if woken { // by a queue that is not on the page
 			next = now.Add(changeInterval)
 		}
-		// No commit tells of time passing, or of a full disk.
+		// No commit tells of time passing, of a full disk, or of a worker that connects.
 		ctx, cancel := r.park(earliest(s.view.Now.Truncate(survey.Step).Add(survey.Step), end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()

@@ -49,6 +49,8 @@ type ConsumerDetail struct {
 	Connected     []ConsumerWorker `json:"connected"`
 	Deliveries    []Delivery       `json:"deliveries"`
 	StoppedGroups []StoppedGroup   `json:"stopped_groups"`
+	// Warning names a setting that has no effect.
+	Warning string `json:"warning,omitempty"`
 	// Run is the command that starts a function's image as a worker.
 	Run string `json:"run,omitempty"`
 	// CanManage is true if the caller may pause, resume, test and change it.

@@ -19,10 +19,12 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/access"
+	"queues/engine/consumer"
 	"queues/engine/policy"
 	"queues/engine/postgres"
 	"queues/engine/postgres/pgtest"
 	"queues/engine/storetest"
+	"queues/engine/subscription"
 	"queues/engine/survey"
 	"queues/engine/triage"
 	"queues/gateway"
@@ -55,6 +57,9 @@ type env struct {
 	log    *gatewaytest.Log
 	// token is sent with each request; see as.
 	token string
+
+	consumers     *consumer.Registry
+	subscriptions *subscription.Service
 }
 
 // setup says how an env differs from the usual one.
@@ -114,14 +119,29 @@ func (s setup) start(t testing.TB) *env {
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()
 	t.Cleanup(o.Triage.Close)
+	if e.openConsumers(log); s.store == nil { // another store may hang or count its reads
+		e.must(e.consumers.Start(t.Context()))
+	}
+	o.Consumers, o.Subscriptions = e.consumers, e.subscriptions
 	if s.api != nil {
 		s.api(&o)
 	}
-	o.Survey = survey.New(e.engine, o.Calls, log)
+	o.Survey = survey.New(e.engine, o.Calls, o.Consumers.List, log)
 	port.API = api.New(o)
 	e.server = admin.New(port)
 	t.Cleanup(func() { e.server.Close() })
 	return e
+}
+
+func (e *env) openConsumers(log *slog.Logger) {
+	e.consumers = consumer.New(e.engine, consumer.Options{Log: log})
+	e.subscriptions = subscription.New(e.engine, subscription.Options{
+		Consumers: e.consumers, Pusher: endpoints{}, Log: log, Operates: func(context.Context, engine.Principal) bool { return false },
+	})
+	e.t.Cleanup(func() {
+		e.subscriptions.Close()
+		e.consumers.Stop(e.t.Context())
+	})
 }
 
 // as returns the env of a user who has these permissions, such as "queue:Peek", or

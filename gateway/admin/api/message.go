@@ -116,18 +116,19 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 		return whyNot{}, err
 	}
 	// Whoever may see the message may learn why it waits.
-	stats, err := e.OperatorStats(r.ctx, engine.StatsParams{Queue: g.ID})
+	view, err := r.api.o.Survey.Look(r.ctx)
 	if err != nil {
 		return whyNot{}, err
 	}
 	q := notice.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
-	for _, s := range stats.Queues {
+	if s := view.Find(g.Name); s != nil {
+		q.Consumers, q.Minute = r.api.o.Survey.ConsumerFacts(s), s.Minute
 		if q.InFlight = s.Counts.InFlight; s.LastReceive.After(q.LastReceive) {
 			q.LastReceive = s.LastReceive
 		}
 	}
 	facts := notice.Message{
-		InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
+		Sequence: m.Sequence, InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
 		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
 		Blocked: standing.WaitsFor != 0, Noisy: standing.Noisy, Late: standing.Late, Ahead: int64(standing.Ahead), AndMore: standing.More,
 	}

@@ -66,7 +66,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
         - {name: since, in: query, schema: {type: string}, description: "The `rev` of the last answer."}
-        - {name: view, in: query, schema: {type: string, enum: [queues, queue, dead_letters, wiring, summary]}, description: "The default is `queue` if one is named, else `queues`."}
+        - {name: view, in: query, schema: {type: string, enum: [queues, queue, dead_letters, wiring, consumers, summary]}, description: "The default is `queue` if one is named, else `queues`."}
         - {name: queue, in: query, schema: {type: string}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Changes'}}}}
@@ -365,6 +365,111 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/consumers:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: listConsumers
+      summary: List subscriptions and functions, worst first
+      description: >-
+        `find` looks in the queue's name, the consumer's name, its kind, state and target. Needs what listQueues needs.
+      parameters:
+        - $ref: '#/components/parameters/find'
+        - $ref: '#/components/parameters/after'
+        - $ref: '#/components/parameters/limit'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerList'}}}}
+        <<: *errors
+  /api/queues/{name}/consumers/{consumer}:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
+    get:
+      operationId: getConsumer
+      summary: One consumer
+      description: >-
+        Needs sqs:GetQueueAttributes.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/consumers/{consumer}/pause:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: pauseConsumer
+      summary: Stop delivering, on all nodes
+      description: >-
+        Batches under way are settled. Receives go on. Needs sqs:GetQueueAttributes and sqs:SetQueueAttributes.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/consumers/{consumer}/resume:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: resumeConsumer
+      summary: Deliver again, also to stopped groups
+      description: >-
+        Needs what createSubscription needs.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/consumers/{consumer}/test:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: testConsumer
+      summary: Make a test delivery
+      description: >-
+        No message of the queue is touched. A delivery that fails is answered with 200 too. Needs what createSubscription needs.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
+  /api/queues/{name}/subscription:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: createSubscription
+      summary: Push the queue's messages to an endpoint
+      description: >-
+        `endpoint` is required. The answer has the signing secret, once. Needs sqs:GetQueueAttributes, sqs:SetQueueAttributes,
+        sqs:ReceiveMessage and sqs:DeleteMessage; and queue:Operate unless the endpoint is public HTTPS or in --push-to.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
+      responses:
+        '201': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    patch:
+      operationId: updateSubscription
+      summary: Change the settings that are given
+      description: >-
+        Needs what createSubscription needs.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteSubscription
+      summary: Stop pushing for good
+      description: >-
+        The messages stay in the queue. Needs sqs:SetQueueAttributes.
+      responses:
+        '204': {description: Done.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
+  /api/queues/{name}/subscription/rotate-secret:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: rotateSecret
+      summary: Make a new signing secret
+      description: >-
+        The answer has it, once. For a day requests are signed with the old one too. Needs what createSubscription needs.
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        <<: *errors
   /api/tasks:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -425,6 +530,7 @@ components:
   parameters:
     name: {name: name, in: path, required: true, schema: {type: string}}
     id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/Sequence'}}
+    consumer: {name: consumer, in: path, required: true, schema: {type: string}, description: "`subscription`, or the name of a function."}
     task: {name: task, in: path, required: true, schema: {type: string}}
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
     find: {name: find, in: query, schema: {type: string}, description: "Text to look for, in any case."}
@@ -441,7 +547,7 @@ components:
     Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
     Unauthorized: {description: A valid token is needed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
     Forbidden: {description: The caller may not do this., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    NotFound: {description: "There is no such queue, message or task.", content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    NotFound: {description: "There is no such queue, message, task or consumer.", content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
     Conflict: {description: The present state does not allow this. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
     TooLarge: {description: The request is too large., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
     Throttled: {description: A limit is reached. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
@@ -503,10 +609,10 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, full, expiring, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow]}
+        code: {type: string, enum: [store, holdup, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
         text: {type: string}
         since: {type: string, format: date-time}
-        link: {type: string, description: "The console's page of the cause: /q/NAME or /q/NAME/m/ID, without `in`."}
+        link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
     Pace:
       type: object
       additionalProperties: false
@@ -593,6 +699,7 @@ components:
         sources: {type: array, items: {type: string}, description: Up to 100 queues whose dead letters come here.}
         arrived_hour: {type: integer, description: Dead letters that came here in the last hour.}
         callers: {type: array, items: {$ref: '#/components/schemas/Caller'}}
+        consumers: {type: array, items: {$ref: '#/components/schemas/ConsumerDetail'}}
         rev: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Settings:
@@ -654,6 +761,7 @@ components:
         gone: {type: boolean, description: The queue does not exist any more.}
         dead_letters: {$ref: '#/components/schemas/DeadLetterList'}
         wiring: {$ref: '#/components/schemas/Wiring'}
+        consumers: {$ref: '#/components/schemas/ConsumerList'}
     NewQueue:
       type: object
       additionalProperties: false
@@ -846,7 +954,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [on_hold, delayed, in_flight, behind_group, next_receive_moves_it, in_flight_limit, nobody_asks, late, noisy_group, ahead]}
+        code: {type: string, enum: [on_hold, stops_group, delayed, in_flight, behind_group, next_receive_moves_it, in_flight_limit, consumer, nobody_asks, late, noisy_group, ahead]}
         text: {type: string}
         until: {type: string, format: date-time}
         message: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: The message that it waits for.}
@@ -1010,6 +1118,119 @@ components:
         reason: {type: string, enum: [in_flight, no_json, no_field, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
         text: {type: string}
         count: {type: integer}
+    Consumer:
+      type: object
+      additionalProperties: false
+      required: [queue, name, kind, state, workers, busy, concurrency, waiting, totals]
+      properties: &consumer
+        queue: {type: string}
+        name: {type: string}
+        kind: {type: string, enum: [subscription, function, listener], description: A listener lasts while a command listens.}
+        target: {type: string, description: "The endpoint without its query, or the address of a function's port."}
+        state: {type: string, enum: [active, failing, paused, standby]}
+        reason: {type: string, description: "manual, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
+        since: {type: string, format: date-time}
+        elsewhere: {type: boolean, description: "Another node runs it. Workers, totals and deliveries are only what this node saw."}
+        workers: {type: integer}
+        busy: {type: integer, description: Batches under way.}
+        concurrency: {type: integer, description: How many batches may be under way now.}
+        waiting: {type: integer, description: Messages in the queue.}
+        oldest: {type: string, format: date-time}
+        totals: {$ref: '#/components/schemas/ConsumerTotals'}
+        last_error: {type: string, description: "A handler's error may quote a message, so it needs queue:Peek or sqs:ReceiveMessage."}
+        last_error_at: {type: string, format: date-time}
+        notice: {$ref: '#/components/schemas/Notice'}
+    ConsumerTotals:
+      description: Since the consumer began on this node.
+      type: object
+      additionalProperties: false
+      required: [batches, failed_batches, acked, retried, dead_lettered, deferred, filtered]
+      properties:
+        batches: {type: integer}
+        failed_batches: {type: integer}
+        acked: {type: integer}
+        retried: {type: integer}
+        dead_lettered: {type: integer}
+        deferred: {type: integer}
+        filtered: {type: integer}
+    ConsumerDetail:
+      type: object
+      additionalProperties: false
+      required: [queue, name, kind, state, workers, busy, concurrency, waiting, totals, settings, connected, deliveries, stopped_groups, can_manage]
+      properties:
+        <<: *consumer
+        settings: {$ref: '#/components/schemas/ConsumerSettings'}
+        header_names: {type: array, items: {type: string}}
+        connected: {type: array, items: {$ref: '#/components/schemas/ConsumerWorker'}, description: Up to 100 workers.}
+        deliveries: {type: array, items: {$ref: '#/components/schemas/Delivery'}, description: "The last 20 in this node's memory, newest first."}
+        stopped_groups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
+        warning: {type: string, description: Names a setting that has no effect.}
+        run: {type: string, description: "The command that starts a function's image as a worker."}
+        can_manage: {type: boolean, description: "The caller may pause, resume, test and change it."}
+        secret: {type: string, description: "The signing secret, only from createSubscription and rotateSecret."}
+    ConsumerSettings:
+      type: object
+      additionalProperties: false
+      properties:
+        endpoint: {type: string, description: "No answer has it, since its query may hold a token; see `target`."}
+        format: {type: string, enum: [queues, lambda, sqsd]}
+        batch_size: {type: integer}
+        batch_window: {type: integer}
+        max_concurrency: {type: integer}
+        timeout: {type: integer}
+        max_retries: {type: integer, description: "-1 leaves it to the queue's redrive policy."}
+        retry_delay: {type: integer}
+        backoff: {type: boolean, description: The delay doubles with each receive.}
+        max_retry_delay: {type: integer}
+        stop_group: {type: boolean, description: "FIFO: when its retries end, a message stops its group and does not become a dead letter."}
+        headers: {type: object, additionalProperties: {type: string}, description: Replace all custom headers. No answer has them.}
+    ConsumerWorker:
+      type: object
+      additionalProperties: false
+      required: [client, address, busy]
+      properties:
+        client: {type: string}
+        address: {type: string}
+        busy: {type: boolean}
+        since: {type: string, format: date-time}
+    Delivery:
+      type: object
+      additionalProperties: false
+      required: [id, at, messages, result, took_ms, acked, retried, dead_lettered, deferred]
+      properties:
+        id: {type: string}
+        at: {type: string, format: date-time}
+        messages: {type: integer}
+        result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
+        status: {type: integer, description: The HTTP status of the answer.}
+        took_ms: {type: integer}
+        text: {type: string, description: "What went wrong. Needs what `last_error` needs."}
+        test: {type: boolean}
+        acked: {type: integer}
+        retried: {type: integer}
+        dead_lettered: {type: integer}
+        deferred: {type: integer}
+    StoppedGroup:
+      type: object
+      additionalProperties: false
+      required: [group, head]
+      properties:
+        group: {type: string}
+        head: {$ref: '#/components/schemas/Sequence'}
+        since: {type: string, format: date-time}
+    ConsumerList:
+      type: object
+      additionalProperties: false
+      required: [consumers, total, all, need_you, paused, rev, can]
+      properties:
+        consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}
+        total: {type: integer, description: "Those that match. The other counts ignore `find`."}
+        all: {type: integer}
+        need_you: {type: integer}
+        paused: {type: integer}
+        next: {type: string}
+        rev: {type: string}
+        can: {$ref: '#/components/schemas/Can'}
     Task:
       type: object
       additionalProperties: false

@@ -10,39 +10,50 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+const managing = "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed sqs:ReceiveMessage@pushed sqs:DeleteMessage@pushed"
+
 // matrix has a request for each operation and the least that it needs. In the request
 // ID is a waiting message of q, HELD one in flight, and TASK a running task.
 var matrix = map[string]struct{ request, needs string }{
-	"getOpenAPI":        {"GET /openapi.yaml", ""},
-	"createSession":     {"POST /session", ""},
-	"deleteSession":     {"DELETE /session", ""},
-	"getServer":         {"GET /server", ""},
-	"getChanges":        {"GET /changes", "sqs:ListQueues"},
-	"listQueues":        {"GET /queues", "sqs:ListQueues"},
-	"listDeadLetters":   {"GET /dead-letters", "sqs:ListQueues"},
-	"getWiring":         {"GET /wiring", "sqs:ListQueues"},
-	"createQueue":       {`POST /queues {"name":"new","tags":{"a":"b"}}`, "sqs:CreateQueue@new sqs:TagQueue@new"},
-	"getQueue":          {"GET /queues/q", "sqs:GetQueueAttributes@q"},
-	"updateQueue":       {`PATCH /queues/q {"on_hold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
-	"deleteQueue":       {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
-	"purgeQueue":        {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
-	"sendMessages":      {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
-	"listMessages":      {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
-	"tailMessages":      {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
-	"getMessage":        {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
-	"getShared":         {"GET /queues/q/shared?find=s", "queue:Peek@q"},
-	"getMessageBody":    {"GET /queues/q/messages/ID/body", "queue:Peek@q"},
-	"exportMessages":    {"GET /queues/q/messages.jsonl", "queue:Peek@q"},
-	"deleteMessage":     {"DELETE /queues/q/messages/ID", "queue:Edit@q"},
-	"releaseMessage":    {"POST /queues/q/messages/HELD/release", "queue:Edit@q"},
-	"deadLetterMessage": {"POST /queues/q/messages/ID/dead-letter", "queue:Edit@q sqs:SendMessage@dlq"},
-	"resendMessage":     {`POST /queues/q/messages/ID/resend {"to":"dlq","message":{"body":"m"}}`, "queue:Edit@q sqs:SendMessage@dlq"},
-	"resendMessages":    {`POST /queues/q/resend {"ids":["ID"],"to":"dlq"}`, "queue:Edit@q queue:Peek@q sqs:SendMessage@dlq"},
-	"deleteMessages":    {`POST /queues/q/delete {"ids":["ID"],"confirm":"q"}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
-	"listTasks":         {"GET /tasks", ""},
-	"getTask":           {"GET /tasks/TASK", "sqs:GetQueueAttributes@long"},
-	"cancelTask":        {"POST /tasks/TASK/cancel", "queue:Edit@long"},
-	"listCalls":         {"GET /calls", "queue:Operate"},
+	"getOpenAPI":         {"GET /openapi.yaml", ""},
+	"createSession":      {"POST /session", ""},
+	"deleteSession":      {"DELETE /session", ""},
+	"getServer":          {"GET /server", ""},
+	"getChanges":         {"GET /changes", "sqs:ListQueues"},
+	"listQueues":         {"GET /queues", "sqs:ListQueues"},
+	"listDeadLetters":    {"GET /dead-letters", "sqs:ListQueues"},
+	"getWiring":          {"GET /wiring", "sqs:ListQueues"},
+	"createQueue":        {`POST /queues {"name":"new","tags":{"a":"b"}}`, "sqs:CreateQueue@new sqs:TagQueue@new"},
+	"getQueue":           {"GET /queues/q", "sqs:GetQueueAttributes@q"},
+	"updateQueue":        {`PATCH /queues/q {"on_hold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
+	"deleteQueue":        {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
+	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
+	"sendMessages":       {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
+	"listMessages":       {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
+	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
+	"getMessage":         {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
+	"getShared":          {"GET /queues/q/shared?find=s", "queue:Peek@q"},
+	"getMessageBody":     {"GET /queues/q/messages/ID/body", "queue:Peek@q"},
+	"exportMessages":     {"GET /queues/q/messages.jsonl", "queue:Peek@q"},
+	"deleteMessage":      {"DELETE /queues/q/messages/ID", "queue:Edit@q"},
+	"releaseMessage":     {"POST /queues/q/messages/HELD/release", "queue:Edit@q"},
+	"deadLetterMessage":  {"POST /queues/q/messages/ID/dead-letter", "queue:Edit@q sqs:SendMessage@dlq"},
+	"resendMessage":      {`POST /queues/q/messages/ID/resend {"to":"dlq","message":{"body":"m"}}`, "queue:Edit@q sqs:SendMessage@dlq"},
+	"resendMessages":     {`POST /queues/q/resend {"ids":["ID"],"to":"dlq"}`, "queue:Edit@q queue:Peek@q sqs:SendMessage@dlq"},
+	"deleteMessages":     {`POST /queues/q/delete {"ids":["ID"],"confirm":"q"}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
+	"listConsumers":      {"GET /consumers", "sqs:ListQueues"},
+	"getConsumer":        {"GET /queues/pushed/consumers/subscription", "sqs:GetQueueAttributes@pushed"},
+	"pauseConsumer":      {"POST /queues/pushed/consumers/subscription/pause", "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed"},
+	"resumeConsumer":     {"POST /queues/pushed/consumers/subscription/resume", managing},
+	"testConsumer":       {"POST /queues/pushed/consumers/subscription/test", managing},
+	"createSubscription": {`POST /queues/pushed/subscription {"endpoint":"https://example.com/answered"}`, managing},
+	"updateSubscription": {`PATCH /queues/pushed/subscription {"batch_size":1}`, managing},
+	"deleteSubscription": {"DELETE /queues/pushed/subscription", "sqs:SetQueueAttributes@pushed"},
+	"rotateSecret":       {"POST /queues/pushed/subscription/rotate-secret", managing},
+	"listTasks":          {"GET /tasks", ""},
+	"getTask":            {"GET /tasks/TASK", "sqs:GetQueueAttributes@long"},
+	"cancelTask":         {"POST /tasks/TASK/cancel", "queue:Edit@long"},
+	"listCalls":          {"GET /calls", "queue:Operate"},
 }
 
 func TestPermissionMatrix(t *testing.T) {
@@ -56,12 +67,15 @@ func TestPermissionMatrix(t *testing.T) {
 			e := setup{keys: true}.start(t)
 			e.create("dlq")
 			e.create("q", redrive("dlq", 5))
-			sent, task := e.send("q", `{"a":"secret"}`, `{"a":"secret"}`), ""
+			sent, task := e.send("q", `{"a":"private"}`, `{"a":"private"}`), ""
 			e.receive("q", 1)
 			if strings.Contains(row.request, "TASK") {
 				e.create("long")
 				e.sendMany("long", 101)
 				task = e.as("*").do("POST", "/api/queues/long/resend", `{"all":true,"to":"dlq","rate":1}`).status(200).at("task.id")
+			}
+			if e.create("pushed"); id != "createSubscription" {
+				e.subscribe("pushed", "answered")
 			}
 			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
 			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)
@@ -92,7 +106,7 @@ func TestPermissionMatrix(t *testing.T) {
 			if got.Code/100 != 2 {
 				t.Errorf("with %v: got %d %s", needs, got.Code, got.Body)
 			}
-			if shown := got.Body.String(); strings.Contains(e.log.String(), "secret") || strings.Contains(shown, "secret") && !strings.Contains(row.needs, "Peek") {
+			if shown := got.Body.String(); strings.Contains(e.log.String(), "private") || strings.Contains(shown, "private") && !strings.Contains(row.needs, "Peek") {
 				t.Errorf("a body is shown: %.500s\n%s", shown, e.log)
 			}
 		})

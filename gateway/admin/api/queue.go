@@ -67,6 +67,9 @@ func (s *scene) detail(q *survey.Queue) *QueueDetail {
 			c.Name, c.Address, c.Client, c.Minute.Sends, c.Minute.Receives, c.Minute.Deletes, stamp(c.Last), stamp(c.LastSend), stamp(c.LastReceive),
 		})
 	}
+	for _, c := range q.Consumers {
+		d.Consumers = append(d.Consumers, s.consumerDetail(q, c))
+	}
 	return d
 }
 

@@ -39,6 +39,17 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"sendMessages":      (*API).sendMessages,
 	"tailMessages":      (*API).tailMessages,
 
+	// Subscriptions and functions.
+	"listConsumers":      (*API).listConsumers,
+	"getConsumer":        (*API).getConsumer,
+	"pauseConsumer":      (*API).pauseConsumer,
+	"resumeConsumer":     (*API).resumeConsumer,
+	"testConsumer":       (*API).testConsumer,
+	"createSubscription": (*API).createSubscription,
+	"updateSubscription": (*API).updateSubscription,
+	"deleteSubscription": (*API).deleteSubscription,
+	"rotateSecret":       (*API).rotateSecret,
+
 	// Many messages, and tasks.
 	"listMessages":   (*API).listMessages,
 	"exportMessages": (*API).exportMessages,

@@ -80,12 +80,16 @@ type Notice struct {
 }
 
 // noticeOf returns a queue's notice with a link to the cause, or nil.
-func (s *scene) noticeOf(q *survey.Queue) *Notice {
-	n := q.Notice
+func (s *scene) noticeOf(q *survey.Queue) *Notice { return s.linked(q, q.Notice) }
+
+func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
 	if n == nil {
 		return nil
 	}
 	link := "/q/" + q.Queue.Name.Name
+	if n.Consumer != "" {
+		link += "/c/" + n.Consumer
+	}
 	switch n.Code {
 	case notice.GroupBlocked:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)

@@ -113,6 +113,9 @@ func (s *scene) wire(q *survey.Queue) Wire {
 			receives[name] += c.Total.Receives
 		}
 	}
+	for _, c := range q.Consumers {
+		receives[c.Label()] += c.Totals.Acked + c.Totals.Retried
+	}
 	return Wire{
 		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Waiting: q.Counts.Visible,
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadHour, LastReceive: stamp(q.LastReceive),

@@ -46,7 +46,7 @@ func Owns(urlPath string) bool {
 
 func isPage(urlPath string) bool {
 	switch urlPath {
-	case "/", "/dead", "/wiring", "/calls":
+	case "/", "/dead", "/consumers", "/wiring", "/calls":
 		return true
 	}
 	return strings.HasPrefix(urlPath, "/q/")

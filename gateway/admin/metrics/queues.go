@@ -62,6 +62,8 @@ func (o *Options) queues(s sink) {
 	gauge("queues_last_receive_timestamp_seconds", "When a message was last received; 0 for never.", func(q queue) float64 { return unix(q.LastReceive) })
 	gauge("queues_on_hold", "1 while the queue is on hold.", func(q queue) float64 { return oneIf(q.Queue.OnHold) })
 
+	consumers(s, shown)
+
 	notices := s.gauge("queues_notice", "1 for the worst that is wrong with a queue; absent if nothing is.", append(labels, "code")...)
 	for _, q := range shown {
 		if name := q.Queue.Name; q.Notice != nil {

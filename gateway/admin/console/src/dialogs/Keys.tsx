@@ -18,6 +18,7 @@ const KEYS = {
   '?': 'all keys',
   'g then o': 'queues',
   'g then d': 'dead letters',
+  'g then u': 'consumers',
   'g then w': 'wiring',
   'g then c': 'calls',
 }

@@ -5,6 +5,7 @@ import { useLoad } from '../api/useLoad'
 import { Dialogs } from '../dialogs/Dialogs'
 import { SignInPage } from '../dialogs/SignIn'
 import { CallsPage } from '../pages/calls/CallsPage'
+import { ConsumersPage } from '../pages/consumers/ConsumersPage'
 import { DeadLettersPage } from '../pages/dead/DeadLettersPage'
 import { OverviewPage } from '../pages/overview/OverviewPage'
 import { QueuePage } from '../pages/queue/QueuePage'
@@ -61,10 +62,11 @@ function Page({ server }: { server?: Schema['Server'] }) {
       </>
     )
 
-  const { name, id } = shownQueue()
-  if (name) return <QueuePage key={name} name={name} id={id} />
+  const { name, id, consumer } = shownQueue()
+  if (name) return <QueuePage key={name} name={name} id={id} consumer={consumer} />
   if (path === '/') return <OverviewPage server={server} />
   if (path === '/dead') return <DeadLettersPage />
+  if (path === '/consumers') return <ConsumersPage />
   if (path === '/wiring') return <WiringPage />
   if (path === '/calls') return <CallsPage server={server} />
   return <Head title="There is no such page" about={<a href={href('/')}>See all queues</a>} />

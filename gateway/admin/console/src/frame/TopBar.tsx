@@ -13,6 +13,7 @@ import { Account } from '../dialogs/SignIn'
 export const PAGES = [
   { path: '/', name: 'Queues', key: 'o' },
   { path: '/dead', name: 'Dead letters', key: 'd' },
+  { path: '/consumers', name: 'Consumers', key: 'u' },
   { path: '/wiring', name: 'Wiring', key: 'w' },
   { path: '/calls', name: 'Calls', key: 'c' },
 ]
@@ -21,7 +22,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
   const { summary, queue } = useStore(status) ?? {}
   const isLive = useStore(live)
   const isDown = useStore(outage)
-  const above = queue?.is_dead_letter_queue ? '/dead' : '/'
+  const above = shownQueue().consumer ? '/consumers' : queue?.is_dead_letter_queue ? '/dead' : '/'
   const current = shownQueue().name ? above : route.get().path
   const pages = PAGES.filter(page => page.path !== '/calls' || server?.can.operate !== false)
 

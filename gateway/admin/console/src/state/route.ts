@@ -40,10 +40,11 @@ export const filtered = (params: Params) => here({ after: undefined, ...params }
 export const queuePath = (name: string, id?: string) =>
   `/q/${encodeURIComponent(name)}${id ? `/m/${id}` : ''}`
 
-/** The queue and the message that the path names. */
-export function shownQueue(): { name?: string; id?: string } {
-  const [, name, id] = /^\/q\/([\w.-]+)(?:\/m\/(\d+))?\/?$/.exec(route.get().path) ?? []
-  return { name, id }
+/** The queue, and the message or consumer, that the path names. */
+export function shownQueue(): { name?: string; id?: string; consumer?: string } {
+  const [, name, id, consumer] =
+    /^\/q\/([\w.-]+)(?:\/m\/(\d+)|\/c\/([\w.-]+))?\/?$/.exec(route.get().path) ?? []
+  return { name, id, consumer }
 }
 
 export function go(url: string, how: 'push' | 'replace' = 'push') {

@@ -33,7 +33,7 @@ export const QueueTable = ({ queues, ...props }: { queues: Queue[]; source: unkn
 )
 
 /** A notice that comes or goes would move the rows below it. */
-const keepHeight = (shown: Queue, latest = shown): Queue => ({
+export const keepHeight = <T extends Pick<Queue, 'notice'>>(shown: T, latest = shown): T => ({
   ...latest,
   notice: shown.notice && (latest.notice ?? { code: shown.notice.code, text: 'It needs nobody any more.' }),
 })

@@ -6,6 +6,7 @@ import { Time } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { count, figure } from '../../text/format'
+import { ConsumersOfQueue } from '../consumers/OfQueue'
 import { SETTINGS, sizeOf, type Queue } from './queue'
 
 type Caller = Schema['Caller']
@@ -23,6 +24,7 @@ export function About({ queue }: { queue: Queue }) {
         </div>
         <Callers queue={queue} />
       </section>
+      <ConsumersOfQueue queue={queue} />
       <section>
         <div class="bar">
           <h2 class="grow">Settings</h2>

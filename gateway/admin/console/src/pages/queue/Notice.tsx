@@ -25,6 +25,7 @@ export function Notice({ queue }: { queue: Queue }) {
         )}
         {notice.code === 'failing' &&
           !dead_letters &&
+          !queue.consumers &&
           `A receiver has ${period(settings.visibility_timeout ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
         {notice.code === 'nobody_receives' && <Absent queue={queue} />}
       </p>

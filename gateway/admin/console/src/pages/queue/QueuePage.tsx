@@ -11,6 +11,7 @@ import { Tasks } from '../../parts/Tasks'
 import { dialog, status } from '../../state/frame'
 import { here, href, param, queuePath } from '../../state/route'
 import { count, day, figure } from '../../text/format'
+import { ConsumerPage } from '../consumers/ConsumerPage'
 import { Message } from '../message/Message'
 import { Triage } from '../triage/Triage'
 import { About } from './About'
@@ -21,7 +22,7 @@ import type { Queue } from './queue'
 import { ViewTabs } from './ViewTabs'
 
 /** A queue, with or without an open message. Both share the list, so it keeps its rows. */
-export function QueuePage({ name, id }: { name: string; id?: string }) {
+export function QueuePage({ name, id, consumer }: { name: string; id?: string; consumer?: string }) {
   const { data, error } = useChanges({ view: 'queue', queue: name })
   if (data?.gone || isNotFound(error)) return <NoQueue name={name} />
   const queue = data?.queue
@@ -32,7 +33,9 @@ export function QueuePage({ name, id }: { name: string; id?: string }) {
     <>
       <Announce queues={[queue]} />
       <Failure error={error} />
-      {view === 'triage' && !id ? (
+      {consumer ? (
+        <ConsumerPage key={consumer} queue={queue} name={consumer} />
+      ) : view === 'triage' && !id ? (
         <Triage queue={queue} />
       ) : (
         <>

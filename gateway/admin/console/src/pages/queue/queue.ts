@@ -58,6 +58,7 @@ export const nounOf = (queue: Schema['Queue']) => (queue.is_dead_letter_queue ? 
 export function causeOf({ name, notice, dead_letters }: Schema['Queue']) {
   const path = notice?.link
   if (!path?.startsWith('/q/') || path === queuePath(name)) return
+  if (path.startsWith(`${queuePath(name)}/c/`)) return { path, label: 'See consumer' }
   return {
     path,
     label: path.startsWith(`${queuePath(name)}/m/`)

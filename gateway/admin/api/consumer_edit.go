@@ -1,0 +1,181 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/engine/survey"
+)
+
+// managing is what it takes to steer a consumer, which reads and deletes the queue's
+// messages, and to see it afterwards.
+var managing = [...]engine.Action{engine.ActionInspect, engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
+
+const (
+	// secretOverlap is how long the old secret signs beside a new one.
+	secretOverlap = 24 * time.Hour
+	// testWait ends a test delivery before the admin port cuts its answer.
+	testWait = 25 * time.Second
+)
+
+var errNoConsumer = errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
+
+// needs refuses a caller who may not do all of this with the queue in the path.
+func (r *request) needs(actions ...engine.Action) error {
+	for _, action := range actions {
+		if _, err := r.open(action); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findConsumer returns the consumer in the path, as the survey has it and as it is shown.
+func (r *request) findConsumer(actions ...engine.Action) (c survey.Consumer, d ConsumerDetail, err error) {
+	if err := r.needs(actions...); err != nil {
+		return c, d, err
+	}
+	if r.vars["consumer"] == string(consumer.KindSubscription) {
+		// It reads the store: another node may have made or changed it just now.
+		if _, err := r.api.o.Subscriptions.Get(r.ctx, r.who, r.queue()); err != nil {
+			return c, d, err
+		}
+	}
+	s, err := r.scene(0)
+	if err != nil {
+		return c, d, err
+	}
+	if q := s.view.Find(r.queue()); q != nil {
+		for _, c := range q.Consumers {
+			if c.Label() == r.vars["consumer"] {
+				return c, s.consumerDetail(q, c), nil
+			}
+		}
+	}
+	return c, d, errNoConsumer
+}
+
+func (a *API) getConsumer(r *request) (any, error) {
+	_, d, err := r.findConsumer(engine.ActionInspect)
+	return d, err
+}
+
+// changedConsumer is [request.changedQueue] for a consumer.
+func (r *request) changedConsumer() (ConsumerDetail, error) {
+	_, d, err := r.findConsumer()
+	if err != nil {
+		err = errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
+	}
+	return d, err
+}
+
+// steer does something to the consumer in the path.
+func (r *request) steer(do func(ctx context.Context, id string) error, actions ...engine.Action) error {
+	r.audit("consumer %.100q", r.vars["consumer"])
+	c, _, err := r.findConsumer(actions...)
+	if err == nil {
+		err = do(r.ctx, c.ID)
+	}
+	if errors.Is(err, consumer.ErrNotFound) {
+		return errNoConsumer
+	}
+	return err
+}
+
+func (a *API) pauseConsumer(r *request) (any, error) {
+	if err := r.steer(a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
+		return nil, err
+	}
+	return r.changedConsumer()
+}
+
+func (a *API) resumeConsumer(r *request) (any, error) {
+	if err := r.steer(a.o.Consumers.Resume, managing[:]...); err != nil {
+		return nil, err
+	}
+	return r.changedConsumer()
+}
+
+func (a *API) testConsumer(r *request) (any, error) {
+	var record consumer.Record
+	err := r.steer(func(_ context.Context, id string) (err error) {
+		ctx, cancel := r.park(a.engine.Clock().Now().Add(testWait))
+		defer cancel()
+		record, err = a.o.Consumers.Test(ctx, id)
+		return err
+	}, managing[:]...)
+	return deliveryOf(record), err
+}
+
+func (a *API) createSubscription(r *request) (any, error) {
+	r.status = http.StatusCreated
+	return r.subscribe(a.o.Subscriptions.Create)
+}
+
+func (a *API) updateSubscription(r *request) (any, error) {
+	return r.subscribe(a.o.Subscriptions.Update)
+}
+
+func (r *request) subscribe(
+	save func(context.Context, engine.Principal, engine.QueueName, subscription.Change) (subscription.View, error),
+) (any, error) {
+	if err := r.needs(managing[:]...); err != nil {
+		return nil, err
+	}
+	var in ConsumerSettings
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	return r.changedSubscription(save(r.ctx, r.who, r.queue(), in.change()))
+}
+
+func (a *API) rotateSecret(r *request) (any, error) {
+	if err := r.needs(managing[:]...); err != nil {
+		return nil, err
+	}
+	return r.changedSubscription(a.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap))
+}
+
+func (a *API) deleteSubscription(r *request) (any, error) {
+	return nil, a.o.Subscriptions.Delete(r.ctx, r.who, r.queue())
+}
+
+func (r *request) changedSubscription(v subscription.View, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	r.audit("%s pushes to %s", v.Slug, v.Status.Address)
+	r.vars["consumer"] = string(consumer.KindSubscription)
+	d, err := r.changedConsumer()
+	d.Secret = v.SigningSecret
+	return d, err
+}
+
+func (s ConsumerSettings) change() subscription.Change {
+	c := subscription.Change{
+		Endpoint: s.Endpoint, Format: (*subscription.Format)(s.Format), Headers: s.Headers, BatchSize: s.BatchSize, BatchTimeoutSeconds: s.BatchWindow,
+		MaxConcurrency: s.MaxConcurrency, RequestTimeoutSeconds: s.Timeout, RetryDelaySeconds: s.RetryDelay, MaxRetryDelaySeconds: s.MaxRetryDelay,
+		RetryBackoff: either(s.Backoff, subscription.BackoffExponential, subscription.BackoffNone),
+		OnExhausted:  either(s.StopGroup, subscription.StopGroup, subscription.DeadLetter),
+	}
+	if c.MaxRetries.Given = s.MaxRetries != nil; c.MaxRetries.Given && *s.MaxRetries != -1 {
+		c.MaxRetries.Value = s.MaxRetries
+	}
+	return c
+}
+
+// either turns a switch that may be absent into one of two values.
+func either[T any](on *bool, yes, no T) *T {
+	switch {
+	case on == nil:
+		return nil
+	case *on:
+		return &yes
+	}
+	return &no
+}

@@ -1,0 +1,163 @@
+package api
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/survey"
+)
+
+func (a *API) listConsumers(r *request) (any, error) {
+	c, err := r.drawOnce(r.consumersPage)
+	if err != nil {
+		return nil, err
+	}
+	return c.Consumers, nil
+}
+
+// placedConsumer is a consumer in the list.
+type placedConsumer struct {
+	place
+	queue    *survey.Queue
+	consumer survey.Consumer
+}
+
+// consumers returns those that the caller may see, worst first.
+func (s *scene) consumers() (all []placedConsumer) {
+	add := func(q *survey.Queue, c survey.Consumer) {
+		all = append(all, placedConsumer{place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, q, c})
+	}
+	for _, q := range s.queues() {
+		for _, c := range q.Consumers {
+			add(q, c)
+		}
+	}
+	for _, c := range s.view.Stranded() {
+		if s.operator && c.Queue.Namespace == s.space {
+			add(&survey.Queue{QueueStats: engine.QueueStats{Queue: &engine.Queue{Name: c.Queue}}}, c)
+		}
+	}
+	slices.SortFunc(all, func(a, b placedConsumer) int { return a.compare(b.place) })
+	return all
+}
+
+func (r *request) consumersPage() (page, error) {
+	p, err := r.pager()
+	return func(s *scene, changes *Changes) {
+		list := &ConsumerList{Consumers: []Consumer{}}
+		var queues []*survey.Queue
+		var last place
+		for _, at := range s.consumers() {
+			c := at.consumer
+			if list.All++; c.Notice != nil {
+				list.NeedYou++
+			}
+			if c.State == consumer.Paused {
+				list.Paused++
+			}
+			if p.find != "" && !strings.Contains(strings.ToLower(at.name+" "+string(c.Kind)+" "+string(c.State)+" "+c.Address), p.find) {
+				continue
+			}
+			switch list.Total++; {
+			case p.after != nil && at.compare(*p.after) <= 0:
+			case len(queues) == p.limit:
+				list.Next = last.String()
+			default:
+				list.Consumers, queues, last = append(list.Consumers, s.consumerRow(at.queue, c)), append(queues, at.queue), at.place
+			}
+		}
+		list.Can = s.canAny(queues)
+		changes.Consumers, changes.Can = list, list.Can
+	}, cmp.Or(r.mayList(), err)
+}
+
+func (s *scene) consumerRow(q *survey.Queue, c survey.Consumer) Consumer {
+	row := Consumer{
+		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
+		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State != consumer.Standby || c.Reason == consumer.ReasonOtherNode),
+		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Waiting: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
+		Totals:      ConsumerTotals{c.Batches(), c.Batches() - c.Totals.Batches[consumer.Answered], outcomesOf(c.Totals.Tally), c.Totals.Filtered},
+		LastErrorAt: stamp(c.LastErrorAt), Notice: s.linked(q, c.Notice),
+	}
+	if c.LastError != "" && s.seesErrors(q) {
+		row.LastError = c.LastError
+	}
+	return row
+}
+
+// seesErrors is true for who may read the queue's messages: a handler's error may quote one.
+func (s *scene) seesErrors(q *survey.Queue) bool {
+	return s.api.engine.May(s.ctx, s.who, engine.ActionPeek, q.Queue) || s.api.engine.May(s.ctx, s.who, engine.ActionReceive, q.Queue)
+}
+
+func (s *scene) consumerDetail(q *survey.Queue, c survey.Consumer) ConsumerDetail {
+	d := ConsumerDetail{
+		Consumer: s.consumerRow(q, c), Settings: consumerSettingsOf(c.Settings, q.Queue),
+		Connected: []ConsumerWorker{}, Deliveries: []Delivery{}, StoppedGroups: []StoppedGroup{},
+		CanManage: !slices.ContainsFunc(managing[:], func(a engine.Action) bool { return !s.api.engine.May(s.ctx, s.who, a, q.Queue) }),
+	}
+	seesErrors := s.seesErrors(q)
+	for _, record := range c.Recent {
+		if !seesErrors {
+			record.Text = ""
+		}
+		d.Deliveries = append(d.Deliveries, deliveryOf(record))
+	}
+	for _, g := range c.StoppedGroups {
+		d.StoppedGroups = append(d.StoppedGroups, StoppedGroup{g.Group, formatSequence(g.Sequence), stamp(g.Since)})
+	}
+	if pool := c.Pool(); pool != nil {
+		workers := pool.List()
+		for _, w := range workers[:min(len(workers), maxNamed)] {
+			d.Connected = append(d.Connected, ConsumerWorker{w.Client, w.Address, w.Busy, stamp(w.Since)})
+		}
+	}
+	if c.Kind == consumer.KindFunction {
+		d.Run = runLine(c.Name, c.Address, s.x.Host())
+	}
+	if sub, ok := s.api.o.Subscriptions.Of(q.Queue.ID); ok && c.Kind == consumer.KindSubscription {
+		d.Settings.Format, d.HeaderNames, d.Warning = new(string(sub.Format)), slices.Sorted(maps.Keys(sub.Headers)), sub.Warning
+	}
+	return d
+}
+
+// runLine returns the command that starts a worker of the function that listens at an
+// address. The caller knows the server by a Host header.
+func runLine(name, address, knownAs string) string {
+	at, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return "queues function " + name + " -- COMMAND"
+	}
+	host, port, _ := net.SplitHostPort(address) // it was just parsed
+	if at.Addr().IsUnspecified() {
+		host = (&url.URL{Host: knownAs}).Hostname()
+	}
+	// Runtime clients exit when the server restarts, so they need a restart policy.
+	return "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=" + net.JoinHostPort(host, port) + " IMAGE"
+}
+
+func consumerSettingsOf(s consumer.Settings, q *engine.Queue) ConsumerSettings {
+	if s.RetryAfterVisibility {
+		s.RetryDelay = q.VisibilityTimeout
+	}
+	return ConsumerSettings{
+		BatchSize: &s.BatchSize, BatchWindow: new(int(s.Window.Seconds())), MaxConcurrency: &s.MaxConcurrency, Timeout: new(int(s.Timeout.Seconds())),
+		MaxRetries: cmp.Or(s.MaxRetries, new(-1)), RetryDelay: new(int(s.RetryDelay.Seconds())), Backoff: &s.Backoff,
+		MaxRetryDelay: new(int(s.MaxRetryDelay.Seconds())), StopGroup: new(s.Exhausted == consumer.ExhaustedStopGroup),
+	}
+}
+
+func outcomesOf(t consumer.Tally) Outcomes {
+	return Outcomes{t.Acked, t.Retried, t.DeadLettered, t.Deferred}
+}
+
+func deliveryOf(r consumer.Record) Delivery {
+	return Delivery{r.BatchID, stamp(r.At), r.Messages, string(r.Kind), r.Status, r.Duration.Milliseconds(), r.Text, r.Test, outcomesOf(r.Tally)}
+}

@@ -1,0 +1,209 @@
+package api_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+)
+
+// endpoints stand in for HTTP. Each answers with the kind of result that ends its URL.
+type endpoints struct{ kind consumer.ResultKind }
+
+func (endpoints) CheckEndpoint(url string, _ bool) error {
+	if !strings.HasPrefix(url, "https://") {
+		return errors.New("it must be HTTPS")
+	}
+	return nil
+}
+
+func (endpoints) Target(s subscription.Subscription) consumer.Target {
+	url, _, _ := strings.Cut(s.Endpoint, "?")
+	return endpoints{consumer.ResultKind(path.Base(url))}
+}
+
+func (p endpoints) Reserve(context.Context) (consumer.Slot, error) { return p, nil }
+func (endpoints) Cancel()                                          {}
+
+func (p endpoints) Deliver(context.Context, consumer.Batch) consumer.Result {
+	if p.kind == consumer.Answered {
+		return consumer.Result{Kind: p.kind, Status: 200}
+	}
+	return consumer.Result{Kind: p.kind, Text: "card 4242 is declined"}
+}
+
+func (e *env) subscribe(queue string, answers consumer.ResultKind) {
+	e.t.Helper()
+	_, err := e.subscriptions.Create(e.t.Context(), root, named(queue),
+		subscription.Change{Endpoint: new("https://example.com/" + string(answers)), BatchTimeoutSeconds: new(0)})
+	e.must(err)
+}
+
+func (e *env) putFunction(name, queue string, target consumer.Target, s consumer.Settings) {
+	e.consumers.Put(consumer.Spec{ID: name, Kind: consumer.KindFunction, Name: name, Address: "[::]:9401", Queue: named(queue), Target: target, Settings: s})
+	synctest.Wait()
+}
+
+// letConsume lets time pass in steps, in each of which the consumers do all they can.
+func (e *env) letConsume(d time.Duration) {
+	for range 20 {
+		synctest.Wait()
+		e.elapse(d / 20)
+	}
+	synctest.Wait()
+}
+
+const subscriptionOfQ = "/api/queues/q/consumers/subscription"
+
+func TestConsumerFromSubscribeToDelete(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.create("dlq")
+		e.create("q", redrive("dlq", 5))
+		const at = "/api/queues/q/subscription"
+		const body = `{"endpoint":"https://example.com/answered?key=hunter2","headers":{"Authorization":"hunter2"},"batch_window":0,"max_retries":2}`
+		e.do("POST", at, `{"endpoint":"http://example.com/"}`).fails(400, "invalid_endpoint")
+		secret := e.do("POST", at, body).status(201).has("settings.max_retries", 2, "header_names", "[Authorization]").at("secret")
+		e.do("POST", at, body).fails(409, "subscription_exists")
+		e.do("PATCH", at, `{"max_retries":-2}`).fails(400, "invalid")
+		e.do("PATCH", at, `{"max_retries":-1,"retry_delay":1,"backoff":true}`).status(200).has("settings.max_retries", -1, "settings.backoff", true, "secret", nil)
+		if next := e.do("POST", at+"/rotate-secret", nil).status(200).at("secret"); next == secret || strings.Count(next+secret, "whsec_") != 2 {
+			t.Errorf("got the secrets %s and %s", secret, next)
+		}
+
+		e.do("POST", subscriptionOfQ+"/pause", nil).status(200).has("state", "paused", "reason", "manual")
+		e.send("q", "m")
+		e.do("POST", subscriptionOfQ+"/test", nil).status(200).has("result", "answered", "test", true)
+		e.letConsume(time.Minute)
+		e.get(subscriptionOfQ).has("waiting", 1, "totals.batches", 0)
+		e.do("POST", subscriptionOfQ+"/resume", nil).status(200)
+		e.letConsume(time.Second)
+		shown := e.get("/api/queues/q").has("waiting", 0, "consumers.0.totals.acked", 1, "consumers.0.deliveries.0.acked", 1).Body.String() +
+			e.get("/api/consumers").has("consumers.0.target", "https://example.com/answered").Body.String() + e.log.String()
+		if strings.Contains(shown, "hunter2") || strings.Contains(shown, "whsec_") {
+			t.Errorf("a secret is shown: %s", shown)
+		}
+		e.get("/api/wiring").has("queues.0.receivers", "[subscription]")
+
+		e.do("DELETE", at, nil).status(204)
+		e.do("GET", subscriptionOfQ, nil).fails(404, "consumer_not_found")
+		e.get("/api/queues/q").has("consumers", nil)
+		for _, want := range []string{"pushes to https://example.com/answered", "rotateSecret", "pauseConsumer", "testConsumer", "deleteSubscription"} {
+			if !strings.Contains(e.log.String(), want) {
+				t.Errorf("the audit log lacks %q:\n%s", want, e.log)
+			}
+		}
+	})
+}
+
+func TestConsumerNotices(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		cause func(*env)
+		code  any
+		why   string
+	}{
+		"Without":   {func(*env) {}, "nobody_receives", "Nobody receives"},
+		"Failing":   {func(e *env) { e.subscribe("q", consumer.Unreached) }, "consumer_failing", "The subscription is failing"},
+		"Gone":      {func(e *env) { e.subscribe("q", consumer.Gone) }, "consumer_paused", "The subscription is paused"},
+		"NoWorkers": {func(e *env) { e.putFunction("f", "q", consumer.NewWorkers(e.clock), consumer.Settings{}) }, "no_workers", "The function f has no workers"},
+		"PausedByHand": {func(e *env) {
+			e.putFunction("f", "q", consumer.NewWorkers(e.clock), consumer.Settings{})
+			e.do("POST", "/api/queues/q/consumers/f/pause", nil).status(200)
+		}, nil, "The function f is paused"},
+		"Filter": {func(e *env) {
+			e.putFunction("f", "q", endpoints{consumer.Answered}, consumer.Settings{Filter: func(*engine.Delivery) bool { return false }})
+		}, "filter_deletes", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				e := newEnv(t)
+				e.create("q")
+				sent := e.send("q", "m")
+				e.receive("q", 1)
+				e.get("/api/queues/q").has("notice", nil)
+				tc.cause(e)
+				e.letConsume(10 * time.Minute)
+				e.get("/api/queues/q").has("notice.code", tc.code)
+				if why := e.do("GET", fmt.Sprint("/api/queues/q/messages/", sent[0].Sequence), nil).at("why.text"); !strings.Contains(why, tc.why) {
+					t.Errorf("why: got %q, want %q", why, tc.why)
+				}
+			})
+		})
+	}
+}
+
+func TestConsumerNamesItsStoppedGroup(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		const q = "/api/queues/q.fifo"
+		e.create("q.fifo")
+		head := e.send("q.fifo", "m")[0].Sequence
+		e.do("POST", q+"/subscription", `{"endpoint":"https://example.com/failed","max_retries":0,"stop_group":true}`).status(201)
+		e.letConsume(10 * time.Minute)
+		e.get(q).has("notice.code", "group_stopped", "notice.link", "/q/q.fifo/c/subscription", "consumers.0.stopped_groups.0.head", head)
+		e.get(fmt.Sprint(q, "/messages/", head)).has("why.code", "stops_group")
+		e.do("DELETE", fmt.Sprint(q, "/messages/", head), nil).status(204)
+		e.letConsume(2 * time.Minute)
+		e.get(q).has("notice", nil)
+	})
+}
+
+func TestConsumersShowOnlyWhatTheCallerMaySee(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := setup{keys: true}.start(t)
+		e.create("q")
+		e.create("theirs")
+		e.subscribe("q", consumer.Gone)
+		pool := consumer.NewWorkers(e.clock)
+		pool.Join("aws-lambda-go", "10.0.0.7")
+		e.putFunction("f", "theirs", pool, consumer.Settings{})
+		e.putFunction("stranded", "misspelled", consumer.NewWorkers(e.clock), consumer.Settings{})
+		e.send("q", "m")
+		e.letConsume(time.Second)
+		e.get("/api/consumers").has("consumers.*.queue", "[q misspelled theirs]", "need_you", 1, "consumers.0.last_error", "card 4242 is declined")
+		const f = "/api/queues/theirs/consumers/f"
+		e.get(f).has("connected.*.client", "[aws-lambda-go]", "run", "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=localhost:9401 IMAGE")
+
+		mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@q")
+		mine.get("/api/consumers").has("consumers.*.queue", "[q]", "all", 1)
+		if shown := mine.get("/api/queues/q").has("consumers.0.can_manage", false, "consumers.0.deliveries.#", 1).Body.String(); strings.Contains(shown, "declined") {
+			t.Errorf("an error is shown: %s", shown)
+		}
+		for _, verb := range []string{"/pause", "/resume", "/test"} {
+			e.as("*@q", "sqs:GetQueueAttributes").do("POST", f+verb, nil).fails(403, "forbidden")
+			e.as("*@q").do("POST", "/api/queues/q/consumers/f"+verb, nil).fails(404, "consumer_not_found")
+		}
+	})
+}
+
+func TestConsumersComeInPages(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		for i := range 1000 {
+			name := fmt.Sprintf("q%03d", i)
+			e.create(name)
+			e.putFunction(name, name, consumer.NewWorkers(e.clock), consumer.Settings{})
+		}
+		next := e.get("/api/consumers").has("consumers.#", 100, "total", 1000).at("next")
+		e.get("/api/consumers?limit=2&after="+next).has("consumers.*.queue", "[q100 q101]")
+		const found = "/api/changes?view=consumers&find=Q99&limit=10"
+		rev := e.get(found).has("consumers.total", 10, "consumers.next", nil).at("rev")
+		e.get(found+"&since="+rev).has("consumers", nil)
+		e.do("POST", "/api/queues/q990/consumers/q990/pause", nil).status(200)
+		e.get(found+"&since="+rev).has("consumers.paused", 1)
+	})
+}

@@ -1,0 +1,149 @@
+import { useState } from 'preact/hooks'
+import { api, ApiError, type Schema } from '../api/client'
+import { useAction } from '../api/useAction'
+import { consumerHref } from '../pages/consumers/parts'
+import { Check, Field, Input, Select } from '../parts/controls'
+import { Copy } from '../parts/Copy'
+import { isFifo, QueuePicker } from '../parts/QueuePicker'
+import { Failure } from '../parts/states'
+import { dialog } from '../state/frame'
+import { go } from '../state/route'
+import { Cancel, closeDialog, Dialog } from './Dialog'
+
+type Settings = Schema['ConsumerSettings']
+
+export const FORMATS = {
+  queues: 'a batch as JSON',
+  lambda: "Lambda's SQS event",
+  sqsd: 'one POST a message (sqsd)',
+}
+
+const NUMBERS = [
+  ['batch_size', 'Largest batch', '10'],
+  ['batch_window', 'Seconds to wait for a full batch', '5'],
+  ['max_concurrency', 'Batches at once', '10'],
+  ['timeout', 'Seconds to answer', '30'],
+  ['max_retries', 'Retries', 'as the queue allows'],
+  ['retry_delay', 'Seconds before a retry', '0'],
+] as const
+
+/** Makes a subscription, or changes the one that `was`. It sends only what the reader has touched. */
+export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
+  const [name, setName] = useState(queue ?? '')
+  const [body, setBody] = useState<Settings>({})
+  const { run, error } = useAction()
+  const shown = { ...was, ...body }
+  const set = (changed: Settings) => setBody({ ...body, ...changed })
+  const numbers = NUMBERS.filter(([key]) => shown.format !== 'sqsd' || !key.startsWith('batch'))
+
+  const save = () =>
+    run(async () => {
+      if (!name) throw new ApiError('invalid', 'Choose a queue.')
+      if (was) {
+        await api('patch', '/api/queues/{name}/subscription', { name, body })
+        closeDialog()
+        return 'Changed the subscription.'
+      }
+      const made = await api('post', '/api/queues/{name}/subscription', { name, body })
+      go(consumerHref(made))
+      dialog.set(<Secret secret={made.secret} />)
+    })
+
+  return (
+    <Dialog title={was ? `Subscription of ${name}` : `Push ${queue ?? 'a queue'} to a URL`} onSubmit={save}>
+      {!queue && (
+        <Field label="Queue">
+          <QueuePicker value={name} set={setName} empty="Choose a queue" />
+        </Field>
+      )}
+      <Field label="URL">
+        <Input
+          required
+          type="url"
+          placeholder="https://example.com/jobs"
+          value={shown.endpoint ?? ''}
+          set={endpoint => set({ endpoint })}
+        />
+      </Field>
+      {was && body.endpoint && <p class="note">If the URL had a query, type it again: it is never shown.</p>}
+      <Field label="Format">
+        <Select
+          value={shown.format ?? 'queues'}
+          options={Object.entries(FORMATS) as [keyof typeof FORMATS, string][]}
+          set={format => set({ format })}
+        />
+      </Field>
+      <div class="columns">
+        {numbers.map(([key, label, usual]) => (
+          <Field key={key} label={label}>
+            <Input
+              type="number"
+              min={0}
+              required={!!was && key !== 'max_retries'}
+              placeholder={usual}
+              value={(shown[key] ?? -1) < 0 ? '' : shown[key]}
+              set={text => set({ [key]: text ? Number(text) : key === 'max_retries' ? -1 : undefined })}
+            />
+          </Field>
+        ))}
+      </div>
+      <Check checked={!!shown.backoff} set={backoff => set({ backoff })}>
+        Double the wait with each retry
+      </Check>
+      {isFifo(name) && (
+        <Check checked={!!shown.stop_group} set={stop_group => set({ stop_group })}>
+          When its retries end, a message stops its group instead of becoming a dead letter
+        </Check>
+      )}
+      {!was && (
+        <p class="soft">
+          Pushing starts at once, with what waits. An answer with status 2xx deletes the messages.
+        </p>
+      )}
+      <Failure error={error} />
+      <div class="bar">
+        <Cancel />
+        <button type="submit" class="main">
+          {was ? 'Save' : 'Subscribe'}
+        </button>
+      </div>
+    </Dialog>
+  )
+}
+
+export function RotateSecret({ queue }: { queue: string }) {
+  const { run, error } = useAction()
+  const rotate = () =>
+    run(async () => {
+      const { secret } = await api('post', '/api/queues/{name}/subscription/rotate-secret', { name: queue })
+      dialog.set(<Secret secret={secret} />)
+    })
+  return (
+    <Dialog title="New signing secret" class="slim" onSubmit={rotate}>
+      <p>For a day requests are signed with the old secret too. Give the endpoint the new one before then.</p>
+      <Failure error={error} />
+      <div class="bar">
+        <Cancel />
+        <button type="submit" class="main">
+          Make the secret
+        </button>
+      </div>
+    </Dialog>
+  )
+}
+
+const Secret = ({ secret = '' }: { secret?: string }) => (
+  <Dialog title="Keep the signing secret" class="slim">
+    <p>
+      It is shown only now. With it, any Standard Webhooks library checks that a request comes from this
+      server.
+    </p>
+    <code class="explanation">{secret}</code>
+    <div class="bar">
+      <Copy worded label="Copy" text={() => secret} />
+      <button type="submit" class="main">
+        Done
+      </button>
+    </div>
+  </Dialog>
+)

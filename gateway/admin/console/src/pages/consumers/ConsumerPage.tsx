@@ -1,0 +1,202 @@
+import { useState } from 'preact/hooks'
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
+import { plainLines } from '../../body/lines'
+import { Code } from '../../parts/Code'
+import { Copy } from '../../parts/Copy'
+import { Figure, QueueLink, Sentence, Time } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Rows } from '../../parts/Rows'
+import { Failure, Loading } from '../../parts/states'
+import { href, queuePath } from '../../state/route'
+import { count, exact } from '../../text/format'
+import type { Queue } from '../queue/queue'
+import { Facts } from './Facts'
+import { answerOf, effectOf, State, targetOf } from './parts'
+
+type Consumer = Schema['ConsumerDetail']
+
+export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
+  const consumer = queue.consumers?.find(consumer => consumer.name === name)
+  if (!consumer)
+    return (
+      <Head
+        title={`${queue.name} has no such consumer`}
+        about={<a href={href('/consumers')}>See all consumers</a>}
+      />
+    )
+  const { run } = consumer
+  return (
+    <>
+      <Top consumer={consumer} />
+      {queue.on_hold && <p class="note calm above-2">The queue is on hold, so nothing is delivered.</p>}
+      {consumer.warning && <p class="note above-2">{consumer.warning}</p>}
+      <div class="split consumer">
+        <div>
+          <StoppedGroups consumer={consumer} />
+          {run && (
+            <section>
+              <div class="bar">
+                <h2 class="grow">Start {consumer.workers ? 'another' : 'a'} worker</h2>
+                <Copy worded label="Copy" text={() => run} />
+              </div>
+              <Code wrap label="The command that starts a worker" lines={plainLines(run)} />
+            </section>
+          )}
+          <Deliveries consumer={consumer} />
+        </div>
+        <Facts consumer={consumer} />
+      </div>
+    </>
+  )
+}
+
+function Top({ consumer }: { consumer: Consumer }) {
+  const { queue, kind, state, notice, last_error, last_error_at } = consumer
+  const { run, error, busy } = useAction()
+  const [tested, setTested] = useState<Schema['Delivery']>()
+  const at = { name: queue, consumer: consumer.name }
+  const act = (verb: 'pause' | 'resume', said: string) => () =>
+    run(async () => {
+      setTested(undefined)
+      await api('post', `/api/queues/{name}/consumers/{consumer}/${verb}`, at)
+      return said
+    })
+  const test = () =>
+    run(async () => {
+      setTested(undefined)
+      setTested(await api('post', '/api/queues/{name}/consumers/{consumer}/test', at))
+    })
+
+  return (
+    <>
+      <Head
+        title={kind === 'subscription' ? `Subscription of ${queue}` : consumer.name}
+        about={<State consumer={consumer} />}
+      >
+        {consumer.can_manage && (
+          <>
+            <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">Send a test</button>
+            {state !== 'paused' && consumer.stopped_groups.length > 0 && (
+              <button onClick={act('resume', 'The stopped groups get another try.')}>Retry the groups</button>
+            )}
+            {state === 'paused' ? (
+              <button class="main" onClick={act('resume', 'It delivers again.')}>
+                Resume
+              </button>
+            ) : (
+              <button onClick={act('pause', 'It is paused.')}>Pause</button>
+            )}
+          </>
+        )}
+      </Head>
+      <p class="above-1">
+        From <QueueLink name={queue} /> to {targetOf(consumer)}.{' '}
+        {!notice && `${count(consumer.waiting, 'message waits', 'messages wait')}.`}
+      </p>
+      {notice ? (
+        <p class="note above-2">
+          <Sentence text={notice.text} />
+        </p>
+      ) : (
+        state === 'paused' && (
+          <p class="note calm above-2">
+            It is paused: sends are stored, and receives work. Messages still expire.
+          </p>
+        )
+      )}
+      {last_error && last_error_at && (
+        <p class="note calm above-2">
+          <span class="soft">
+            Last error, <Time at={last_error_at} />:
+          </span>{' '}
+          {last_error}
+        </p>
+      )}
+      <Failure error={error} />
+      <div role="status">
+        {busy && <Loading text="Waiting for the answer …" />}
+        {tested && (
+          <p class={`note above-2 ${tested.result === 'answered' ? 'calm' : 'bad'}`}>
+            Test: {answerOf(tested)}, after {exact(tested.took_ms)} ms. {tested.text}
+          </p>
+        )}
+      </div>
+    </>
+  )
+}
+
+function StoppedGroups({ consumer: { queue, stopped_groups } }: { consumer: Consumer }) {
+  if (!stopped_groups.length) return null
+  return (
+    <section>
+      <h2>Stopped groups</h2>
+      {stopped_groups.map(({ group, head, since }) => (
+        <p key={group} class="above-1">
+          <b>{group}</b> waits for <a href={href(queuePath(queue, head))}>its first message</a>
+          {since && (
+            <>
+              {' '}
+              since <Time at={since} />
+            </>
+          )}
+          .
+        </p>
+      ))}
+    </section>
+  )
+}
+
+const Columns = () => (
+  <>
+    <th class="time">Time</th>
+    <th class="num not-phone">Messages</th>
+    <th class="num not-phone">Took</th>
+    <th class="answer">Answer</th>
+    <th>What it did</th>
+  </>
+)
+
+const Deliveries = ({ consumer }: { consumer: Consumer }) => (
+  <section>
+    <div class="bar">
+      <h2 class="grow">Last deliveries</h2>
+      <span class="soft">as this node saw them</span>
+    </div>
+    <Rows
+      class="deliveries"
+      caption="Deliveries, newest first"
+      head={() => <Columns />}
+      rows={consumer.deliveries}
+      source={consumer.name}
+      rowKey={delivery => delivery.id || delivery.at}
+    >
+      {rows => (
+        <tbody>
+          {rows.map(delivery => (
+            <tr key={delivery.id || delivery.at} title={`Batch ${delivery.id}`}>
+              <td class="soft">
+                <Time short at={delivery.at} />
+              </td>
+              <td class="num not-phone">
+                <Figure n={delivery.messages} />
+              </td>
+              <td class="num not-phone">{exact(delivery.took_ms)} ms</td>
+              <td class={`answer ${delivery.result === 'answered' ? 'soft' : 'dead'}`}>
+                {answerOf(delivery)}
+              </td>
+              <td>
+                {effectOf(delivery)} <span class="soft">{delivery.text}</span>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      )}
+    </Rows>
+    {consumer.elsewhere ? (
+      <p class="soft above-1">Another node runs it now. That node's console has its deliveries.</p>
+    ) : (
+      !consumer.deliveries.length && <p class="soft">None yet. Each batch shows up here with its answer.</p>
+    )}
+  </section>
+)

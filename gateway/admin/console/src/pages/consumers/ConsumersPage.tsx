@@ -1,0 +1,130 @@
+import type { Schema } from '../../api/client'
+import { useChanges } from '../../api/useChanges'
+import { Subscribe } from '../../dialogs/Subscribe'
+import { Search } from '../../parts/controls'
+import { Age, Figure, None, Sentence } from '../../parts/figures'
+import { Head } from '../../parts/Head'
+import { Icon } from '../../parts/Icon'
+import { Pager } from '../../parts/Pager'
+import { Rows } from '../../parts/Rows'
+import { Failure, Pending } from '../../parts/states'
+import { dialog } from '../../state/frame'
+import { href, param } from '../../state/route'
+import { count, exact } from '../../text/format'
+import { keepHeight } from '../overview/QueueTable'
+import { consumerHref, State, targetOf } from './parts'
+
+const Columns = () => (
+  <>
+    <th>Queue</th>
+    <th class="num">Waiting</th>
+    <th class="num not-phone">Oldest</th>
+    <th class="target not-phone">Goes to</th>
+    <th class="state">State</th>
+    <th class="num desktop-only">Workers</th>
+    <th class="num desktop-only">
+      Batches <br />
+      under way
+    </th>
+    <th class="num not-phone" title="Since this node started">
+      Messages <br />
+      done
+    </th>
+    <th class="num not-phone" title="Since this node started">
+      Batches <br />
+      failed
+    </th>
+  </>
+)
+
+function answer({ all, need_you, paused }: Schema['ConsumerList']) {
+  if (!all) return { title: 'No consumers yet' }
+  return {
+    title: need_you ? `${count(need_you, 'consumer needs', 'consumers need')} you` : 'No consumer needs you',
+    about: `${exact(all)} in all${paused ? `, ${exact(paused)} paused` : ''}.`,
+  }
+}
+
+export function ConsumersPage() {
+  const find = param('find')
+  const { data, error, key, pageURL } = useChanges({ view: 'consumers', find, after: param('after') })
+  const list = data?.consumers
+  if (!list) return <Pending error={error} />
+
+  return (
+    <>
+      <Head {...answer(list)}>
+        {list.all > 0 && <Search label="Filter consumers" />}
+        {list.can.configure && <button onClick={() => dialog.set(<Subscribe />)}>New subscription</button>}
+      </Head>
+      <Failure error={error} />
+      <Rows
+        class="queues consumers above-4"
+        caption="Consumers, worst first"
+        head={() => <Columns />}
+        rows={list.consumers}
+        source={key}
+        rowKey={consumerHref}
+        update={keepHeight}
+      >
+        {rows => rows.map(consumer => <Row key={consumerHref(consumer)} consumer={consumer} />)}
+      </Rows>
+      {list.all === 0 ? (
+        <p class="note calm">
+          A consumer hands a queue's messages to your code, so nobody writes a polling loop. A subscription
+          posts them to a URL. For a Lambda function, start the server with{' '}
+          <code>--lambda NAME=QUEUE@HOST:PORT</code>.
+        </p>
+      ) : (
+        list.total === 0 && (
+          <p>
+            No consumer matches “{find}”. <a href={href('/consumers')}>Show all</a>
+          </p>
+        )
+      )}
+      <Pager next={list.next} pageURL={pageURL} />
+    </>
+  )
+}
+
+function Row({ consumer }: { consumer: Schema['Consumer'] }) {
+  const { queue, notice, oldest, totals } = consumer
+  const local = (n: number) => (consumer.elsewhere ? <None label="Another node runs it" /> : <Figure n={n} />)
+  return (
+    <tbody class={notice && 'needs'}>
+      <tr>
+        <td>
+          <a class="row-link name" href={consumerHref(consumer)}>
+            {queue}
+          </a>
+        </td>
+        <td class="num">
+          <Figure n={consumer.waiting} />
+        </td>
+        <td class="num not-phone">{oldest ? <Age at={oldest} /> : <None />}</td>
+        <td class="target not-phone">{targetOf(consumer)}</td>
+        <td class="state">
+          <State consumer={consumer} />
+        </td>
+        <td class="num desktop-only">
+          {consumer.kind === 'subscription' ? <None /> : local(consumer.workers)}
+        </td>
+        <td class="num desktop-only">{local(consumer.busy)}</td>
+        <td class="num not-phone">{local(totals.acked)}</td>
+        <td class="num not-phone">{local(totals.failed_batches)}</td>
+      </tr>
+      {notice && (
+        <tr>
+          <td colSpan={9}>
+            <div class="fault">
+              <Icon name="warning" tone="warn" label={`${queue} needs you`} />
+              <p>
+                <Sentence text={notice.text} />
+              </p>
+            </div>
+          </td>
+        </tr>
+      )}
+    </tbody>
+  )
+}

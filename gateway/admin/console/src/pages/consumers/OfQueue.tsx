@@ -1,0 +1,31 @@
+import { Subscribe } from '../../dialogs/Subscribe'
+import { dialog } from '../../state/frame'
+import type { Queue } from '../queue/queue'
+import { consumerHref, State, targetOf } from './parts'
+
+/** The consumers on a queue's page. */
+export function ConsumersOfQueue({ queue: { name, can, consumers = [] } }: { queue: Queue }) {
+  const canSubscribe = can.configure && !consumers.some(({ kind }) => kind === 'subscription')
+  if (!canSubscribe && !consumers.length) return null
+  return (
+    <section>
+      <div class="bar">
+        <h2 class="grow">Consumers</h2>
+        {canSubscribe && (
+          <button class="link" onClick={() => dialog.set(<Subscribe queue={name} />)}>
+            Push to a URL
+          </button>
+        )}
+      </div>
+      {consumers.map(consumer => (
+        <p key={consumer.name} class="bar above-1">
+          <a class="grow cut" href={consumerHref(consumer)}>
+            {targetOf(consumer)}
+          </a>
+          <State consumer={consumer} />
+        </p>
+      ))}
+      {!consumers.length && <p class="soft above-1">No subscription and no function.</p>}
+    </section>
+  )
+}

@@ -1,0 +1,65 @@
+// What the list, a queue's page and a consumer's page share.
+
+import type { Schema } from '../../api/client'
+import { Age } from '../../parts/figures'
+import { href, queuePath } from '../../state/route'
+import { count } from '../../text/format'
+
+type Consumer = Schema['Consumer']
+
+export const consumerHref = ({ queue, name }: Consumer) =>
+  href(`${queuePath(queue)}/c/${encodeURIComponent(name)}`)
+
+/** Where the messages go. */
+export const targetOf = ({ kind, name, target }: Consumer) =>
+  kind === 'subscription' ? (target ?? name) : `${kind} ${name}`
+
+const STANDBY: Record<string, string> = {
+  no_workers: 'no workers here',
+  no_queue: 'waits for its queue',
+  other_node: 'on another node',
+  store_failing: 'waits for the store',
+}
+
+export function State({ consumer }: { consumer: Consumer }) {
+  const { state, since, notice } = consumer
+  if (state === 'standby')
+    return <span class={notice && 'warn'}>{STANDBY[consumer.reason ?? ''] ?? state}</span>
+  return (
+    <span class={state === 'active' ? 'soft' : notice && 'warn'}>
+      {state}{' '}
+      {since && (
+        <>
+          for <Age at={since} />
+        </>
+      )}
+    </span>
+  )
+}
+
+const RESULTS = {
+  answered: 'answered',
+  failed: 'failed',
+  timed_out: 'timed out',
+  crashed: 'crashed',
+  unreached: 'not reached',
+  throttled: 'throttled',
+  gone: 'gone',
+}
+
+export const answerOf = ({ status, result }: Schema['Delivery']) =>
+  [RESULTS[result], status].filter(Boolean).join(', ')
+
+/** What an answer did to the messages. */
+export function effectOf({ test, acked, retried, dead_lettered, deferred, messages }: Schema['Delivery']) {
+  if (test) return 'A test.'
+  const rest = messages - acked - retried - dead_lettered - deferred
+  const parts = [
+    acked && count(acked, 'done', 'done'),
+    retried && count(retried, 'comes back', 'come back'),
+    dead_lettered && count(dead_lettered, 'dead letter'),
+    deferred && count(deferred, 'stays in flight', 'stay in flight'),
+    rest > 0 && count(rest, 'put back', 'put back'),
+  ]
+  return `${parts.filter(Boolean).join(', ')}.`
+}

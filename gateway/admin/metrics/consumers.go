@@ -1,0 +1,61 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"queues/engine/consumer"
+	"queues/engine/survey"
+)
+
+// consumers collects the figures of the consumers of some queues. A queue has one
+// subscription at most, and only the operator makes functions, so the series are bounded.
+// Listeners come and go under new names, and have none.
+func consumers(s sink, queues []queue) {
+	with := func(more ...string) []string {
+		return append([]string{"account", "region", "queue", "consumer"}, more...)
+	}
+	state := s.gauge("queues_consumer_state", "1 for the state that the consumer is in.", with("state")...)
+	batches := s.counter("queues_consumer_batches_total", "Batches that this node handed over.", with("outcome")...)
+	messages := s.counter("queues_consumer_messages_total", "Messages that this node claimed for the consumer.", with("outcome")...)
+	busy := s.gauge("queues_consumer_batches_running", "Batches under way.", with()...)
+	window := s.gauge("queues_consumer_window", "How many batches may be under way now.", with()...)
+	workers := s.gauge("queues_consumer_workers", "Workers of a function that are connected to this node.", with()...)
+	stopped := s.gauge("queues_consumer_stopped_groups", "Message groups that wait for an operator.", with()...)
+	duration := prometheus.NewDesc("queues_consumer_batch_duration_seconds", "Time from handing a batch over to its answer.", with(), nil)
+	lag := prometheus.NewDesc("queues_consumer_lag_seconds", "Time from the send of a message to its acknowledgement.", with(), nil)
+
+	for _, q := range queues {
+		for _, c := range q.Consumers {
+			if c.Kind == consumer.KindListener {
+				continue
+			}
+			t, of := c.Totals, []string{c.Queue.Account, c.Queue.Region, c.Queue.Name, c.Label()}
+			state(1, append(of, string(c.State))...)
+			for outcome, n := range batchOutcomes(c) {
+				batches(float64(n), append(of, outcome)...)
+			}
+			for outcome, n := range map[string]int64{
+				"ack": t.Acked, "retry": t.Retried + t.Stopped, "dead_letter": t.DeadLettered, "defer": t.Deferred, "undone": t.Undone, "filtered": t.Filtered,
+			} {
+				messages(float64(n), append(of, outcome)...)
+			}
+			busy(float64(c.Busy), of...)
+			window(float64(c.Window), of...)
+			stopped(float64(len(c.StoppedGroups)), of...)
+			if c.Kind == consumer.KindFunction {
+				workers(float64(c.Workers), of...)
+			}
+			s <- prometheus.MustNewConstSummary(duration, uint64(c.Batches()), t.Duration.Seconds(), nil, of...)
+			s <- prometheus.MustNewConstSummary(lag, uint64(t.Acked), t.LagSeconds, nil, of...)
+		}
+	}
+}
+
+// batchOutcomes has every outcome from the start: rate misses a series' first increase.
+func batchOutcomes(c survey.Consumer) map[string]int64 {
+	n := c.Totals.Batches
+	return map[string]int64{
+		"ok": n[consumer.Answered] - c.Totals.Partial, "partial": c.Totals.Partial, "throttled": n[consumer.Throttled], "timeout": n[consumer.TimedOut],
+		"failed": c.Batches() - n[consumer.Answered] - n[consumer.Throttled] - n[consumer.TimedOut],
+	}
+}
