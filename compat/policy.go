@@ -52,7 +52,11 @@ type policyForm struct {
 }
 
 // statement is one statement of a policy, as far as its size matters.
-type statement struct{ actions, principals, conditions int }
+type statement struct {
+	actions, principals, conditions int
+	// wildcard is true if it allows something to principals that it does not name.
+	wildcard bool
+}
 
 // excess is the text of the first limit that the policy passes, empty for
 // none.
@@ -126,6 +130,7 @@ func readStatement(raw json.RawMessage) (statement, bool) {
 	if s.principals, ok = countPrincipals(who); !ok {
 		return statement{}, false
 	}
+	s.wildcard = string(m["Effect"]) == `"Allow"` && (m["NotPrincipal"] != nil || hasWildcard(who))
 	what, ok := either(m, "Action", "NotAction")
 	if !ok {
 		return statement{}, false
@@ -139,6 +144,12 @@ func readStatement(raw json.RawMessage) (statement, bool) {
 		return statement{}, false
 	}
 	return s, true
+}
+
+// hasWildcard reports whether a "*" stands among principals, however it is escaped.
+func hasWildcard(principals json.RawMessage) bool {
+	var who any
+	return json.Unmarshal(principals, &who) == nil && strings.Contains(fmt.Sprint(who), "*")
 }
 
 // isAction reports whether a names actions of this service, in AWS's words or in

@@ -92,6 +92,8 @@ type Grant struct {
 	action Action
 	// observer is nil for a request that nobody observes.
 	observer Observer
+	// limits is nil for a door that has none of its own.
+	limits *Limits
 }
 
 // Open finds the queue that has the name and asks whether the principal may do

@@ -15,6 +15,7 @@ type Engine struct {
 	wakeups *Wakeups
 	sealer  *sealer
 	lanes   Limiter[lane]
+	senders senders
 	sweeper *sweeper
 	mover   *sweeper
 	parked  chan struct{}

@@ -50,6 +50,21 @@ type bucket struct {
 // Take spends a token and returns zero, or spends nothing and returns how long the
 // caller should wait. A key whose rate or share has changed starts with a full bucket.
 func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
+	return l.take(key, rate, now, payNow)
+}
+
+// payment says when a call spends its token.
+type payment uint8
+
+const (
+	payNow payment = iota
+	// payLater refuses like payNow but spends nothing. payOwed follows it, and is never
+	// refused: it may spend a token that is still to come.
+	payLater
+	payOwed
+)
+
+func (l *Limiter[K]) take(key K, rate Rate, now time.Time, pay payment) time.Duration {
 	if rate.PerSecond <= 0 {
 		return 0
 	}
@@ -66,7 +81,7 @@ func (l *Limiter[K]) Take(key K, rate Rate, now time.Time) time.Duration {
 	if b.rate != rate || b.nodes != nodes || !b.full.After(now) {
 		b = bucket{rate: rate, nodes: nodes, full: now}
 	}
-	wait := b.take(now)
+	wait := b.take(now, pay)
 	l.buckets[key] = b
 	return wait
 }
@@ -79,11 +94,13 @@ func (l *Limiter[K]) Sharing() string {
 	return ""
 }
 
-func (b *bucket) take(now time.Time) time.Duration {
+func (b *bucket) take(now time.Time, pay payment) time.Duration {
 	interval := time.Second * time.Duration(b.nodes) / time.Duration(b.rate.PerSecond)
 	next := b.full.Add(-interval * time.Duration((cmp.Or(b.rate.Burst, b.rate.PerSecond)-1)/b.nodes))
-	if !next.After(now) {
-		b.full = b.full.Add(interval)
+	if !next.After(now) || pay == payOwed {
+		if pay != payLater {
+			b.full = b.full.Add(interval)
+		}
 		return 0
 	}
 	// Each refused caller is sent to a later token. If all came back for the next

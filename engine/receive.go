@@ -18,11 +18,18 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	if err := g.permits(ActionReceive); err != nil {
 		return ReceiveResult{}, err
 	}
-	if err := g.throttle(); err != nil {
+	pay := payNow
+	if g.limits != nil && g.limits.CountWaitsLate && p.Wait > 0 {
+		pay = payLater
+	}
+	if err := g.throttle(pay); err != nil {
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
 	res, err := g.engine.receive(ctx, p)
+	if pay == payLater {
+		_ = g.throttle(payOwed) // never refused
+	}
 	if err == nil && g.observer != nil {
 		g.observer.Received(res.Messages)
 	}

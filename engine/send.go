@@ -14,7 +14,13 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 	if err := g.permits(ActionSend); err != nil {
 		return nil, err
 	}
-	if err := g.throttle(); err != nil {
+	if g.limits != nil && g.limits.MaxSends > 0 {
+		if !g.engine.senders.enter(g.ID, g.limits.MaxSends) {
+			return nil, &Error{Code: Overloaded, Text: "too many sends to the queue are under way"}
+		}
+		defer g.engine.senders.leave(g.ID)
+	}
+	if err := g.throttle(payNow); err != nil {
 		return nil, err
 	}
 	for i := range messages {

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -17,16 +18,63 @@ type lane struct {
 	action Action
 }
 
+// Limits are what one door adds to the engine's limits.
+type Limits struct {
+	// Rate applies to a queue for whose kind [Options].QueueRates has none.
+	Rate int
+	// MaxSends bounds the door's sends under way to one queue on this node; zero for no
+	// bound. One more gets Overloaded.
+	MaxSends int
+	// CountWaitsLate counts a receive that may wait when it returns, not when it begins.
+	CountWaitsLate bool
+}
+
+// Within returns the grant under a door's limits.
+func (g Grant) Within(l Limits) Grant {
+	g.limits = &l
+	return g
+}
+
+// senders counts the sends under way to each queue.
+type senders struct {
+	mu    sync.Mutex
+	count map[QueueID]int
+}
+
+func (s *senders) enter(queue QueueID, limit int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.count[queue] >= limit {
+		return false
+	}
+	if s.count == nil {
+		s.count = make(map[QueueID]int)
+	}
+	s.count[queue]++
+	return true
+}
+
+func (s *senders) leave(queue QueueID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.count[queue]--; s.count[queue] == 0 {
+		delete(s.count, queue)
+	}
+}
+
 // throttle counts a send or a receive, and returns Throttled for one too many.
-func (g Grant) throttle() error {
+func (g Grant) throttle(pay payment) error {
 	limit := g.engine.options.QueueRates.Standard
 	if g.Kind == FIFO {
 		limit = g.engine.options.QueueRates.FIFO
 	}
+	if limit == 0 && g.limits != nil {
+		limit = g.limits.Rate
+	}
 	if limit == 0 {
 		return nil
 	}
-	wait := g.engine.lanes.Take(lane{g.ID, g.action}, Rate{PerSecond: limit}, g.engine.clock.Now())
+	wait := g.engine.lanes.take(lane{g.ID, g.action}, Rate{PerSecond: limit}, g.engine.clock.Now(), pay)
 	if wait == 0 {
 		return nil
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -46,6 +47,26 @@ func (s *Server) readToken(x *Exchange) *Refusal {
 	return nil
 }
 
+// RequireToken makes the owner of the request's token the caller, and counts the
+// request towards the owner's rate. A port without [Options.Tokens] lets everybody in.
+func (x *Exchange) RequireToken() *Refusal {
+	if x.s.o.Tokens == nil {
+		return nil
+	}
+	if _, sent := x.Token(); !sent {
+		return noToken
+	}
+	if refusal := x.s.readToken(x); refusal != nil {
+		return refusal
+	}
+	id := x.Caller.Identity()
+	refusal := x.s.throttle(id.ARN, id.Rate)
+	if refusal != nil {
+		refusal.Text = fmt.Sprintf("The tokens of %s are over their limit of %d requests a second%s.", id.ARN, id.Rate.PerSecond, x.s.keyRates.Sharing())
+	}
+	return refusal
+}
+
 // Reidentify reads the caller's token or session again, for a request that has lasted.
 // It reports false if that is no longer accepted.
 func (x *Exchange) Reidentify() bool {
@@ -64,6 +85,8 @@ func (s *Server) readSignature(x *Exchange) *Refusal {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
 	switch {
+	case err != nil && s.o.DoorChecksToken != nil && s.o.DoorChecksToken(x):
+		return nil
 	case err != nil:
 		return badSignature(err, clip(credentialOf(x.Request).key, maxUnknownKey))
 	case claim.Key == nil:

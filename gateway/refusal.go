@@ -72,6 +72,7 @@ var (
 	badHost     = &Refusal{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
 	foreignPage = &Refusal{Reason: ForeignPage, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}
+	noToken = &Refusal{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
 	exposed = &Refusal{Reason: Exposed, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
 )
 

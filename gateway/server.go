@@ -38,6 +38,9 @@ type Options struct {
 	// Tokens finds who has sent a token, as "Authorization: Bearer TOKEN". Nil for a port
 	// that takes none.
 	Tokens func(token string) (*Identity, error)
+	// DoorChecksToken reports whether a request needs no signature, because its door
+	// calls [Exchange.RequireToken] where it needs to know the caller. Nil for no request.
+	DoorChecksToken func(*Exchange) bool
 	// Sessions finds the owner of a session cookie, for requests without a token. Nil for a
 	// port that takes none.
 	Sessions func(session string) (*Identity, error)

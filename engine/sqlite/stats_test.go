@@ -50,7 +50,7 @@ func (f *fixture) createMany(n int, then func(*queue, *tx) error) {
 	f.inWriter(func(t *tx) error {
 		for i := range n {
 			q := &engine.Queue{ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: name(fmt.Sprint("many-", i))}
-			if err := createQueue(t, q, 0, 0); err != nil {
+			if err := createQueue(t, q, &engine.CreateQueueParams{}); err != nil {
 				return err
 			}
 			if err := then(t.w.byID[q.ID], t); err != nil {

@@ -1,41 +1,92 @@
-// Package rest is the door of the native API, which is to come: it keeps the paths
-// of that API and says that there is nothing yet.
 package rest
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"strings"
 
+	"queues/engine"
 	"queues/gateway"
 )
 
-// Keeps reports whether a path belongs to the native API.
+const livePrefix = "/live/v1/"
+
+// Keeps reports whether a path belongs to the Queues API.
 func Keeps(path string) bool {
-	return strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, "/live/v1/")
+	return strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, livePrefix)
 }
 
-// Door answers every request with an error.
-type Door struct{}
+// HasToken reports whether a request has a path of the Queues API and a bearer token.
+// No SQS client sends one.
+func HasToken(x *gateway.Exchange) bool {
+	_, sent := x.Token()
+	return sent && Keeps(x.Request.URL.Path)
+}
 
-// Serve says what there is instead.
-func (Door) Serve(x *gateway.Exchange) {
-	fail(x, http.StatusNotFound, "There is nothing at this path. This server speaks Amazon SQS: use "+x.BaseURL()+" as the endpoint of an SQS client.")
+// Options configure a [Door].
+type Options struct {
+	Engine *engine.Engine
+	Limits Limits
+}
+
+// Door serves the Queues API. Make one with [New].
+type Door struct {
+	o Options
+	// live and forged count calls under /live/v1 by address.
+	live, forged engine.Limiter[string]
+}
+
+// New makes the door.
+func New(o Options) *Door { return &Door{o: o} }
+
+// Serve answers a request.
+func (d *Door) Serve(x *gateway.Exchange) {
+	answer, err := d.answer(x)
+	if err != nil {
+		answer = failure(x, err)
+	}
+	write(x, answer)
 }
 
 // Refuse says why the front refused the request.
-func (Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) { fail(x, r.Status, r.Text) }
+func (*Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) { write(x, failure(x, refused(r))) }
 
-// fail answers with an error. Its code is the status in words, such as not_found.
-func fail(x *gateway.Exchange, status int, message string) {
-	type failure struct {
-		Code      string `json:"code"`
-		Message   string `json:"message"`
-		RequestID string `json:"requestId"`
+func (d *Door) answer(x *gateway.Exchange) (none gateway.Answer, err error) {
+	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
+		return gateway.Answer{Status: http.StatusNoContent}, nil
 	}
-	code := strings.ReplaceAll(strings.ToLower(http.StatusText(status)), " ", "_")
-	body, _ := json.Marshal(map[string]failure{"error": {code, message, x.ID}}) // texts always can be
-	x.Entry.Protocol, x.Entry.Code, x.Entry.Text = "rest", code, message
+	r := &request{x: x, ctx: x.Request.Context(), engine: d.o.Engine}
+	to, err := r.route()
+	if err != nil {
+		return none, err
+	}
+	x.Entry.Action, x.Entry.Changes, x.Entry.Queue = to.action, to.changes, r
+	if err := r.read(to); err != nil {
+		return none, err
+	}
+	out, err := to.serve(d, r)
+	if err != nil {
+		return none, err
+	}
+	switch out := out.(type) {
+	case nil:
+		return gateway.Answer{Status: http.StatusNoContent}, nil
+	case gateway.Answer:
+		return out, nil
+	}
+	body, err := json.Marshal(out)
+	return jsonAnswer(cmp.Or(to.status, http.StatusOK), body), err
+}
+
+func jsonAnswer(status int, body []byte) gateway.Answer {
+	return gateway.Answer{Status: status, ContentType: "application/json", Body: append(body, '\n')}
+}
+
+func write(x *gateway.Exchange, a gateway.Answer) {
+	x.Entry.Protocol = "rest"
 	x.SetHeader("Queues-Request-Id", x.ID)
-	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: body})
+	x.SetHeader("Cache-Control", "no-store")
+	x.Expose("Queues-Request-Id, Queues-Poll, Location, Retry-After")
+	x.Write(a)
 }

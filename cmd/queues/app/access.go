@@ -71,7 +71,7 @@ func (a *App) openKeys() (err error) {
 	return err
 }
 
-// tokens finds who has a token for the admin port; nil without access keys.
+// tokens finds who has a token for the admin port or the Queues API; nil without access keys.
 func (a *App) tokens() func(string) (*gateway.Identity, error) {
 	if a.keys == nil {
 		return nil
@@ -81,7 +81,9 @@ func (a *App) tokens() func(string) (*gateway.Identity, error) {
 		if err != nil {
 			return nil, err
 		}
-		return identityOf(owner), nil
+		id := identityOf(owner)
+		id.Rate = a.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
+		return id, nil
 	}
 }
 

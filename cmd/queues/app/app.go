@@ -132,7 +132,7 @@ func (a *App) open(ctx context.Context) error {
 	a.gateway = gateway.New(gateway.Options{
 		Door: a.apiDoor(), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
 		Signatures: a.signatures(), PublicURL: c.PublicURL, TrustedProxies: proxies, AllowOrigins: c.AllowOrigin, Drain: a.drain, Busy: a.store.Busy,
-		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls, Nodes: a.nodes,
+		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls, Nodes: a.nodes, Tokens: a.tokens(), DoorChecksToken: rest.HasToken,
 		Limits: gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	})
 	if c.PortsStay {
@@ -152,12 +152,13 @@ func (a *App) open(ctx context.Context) error {
 }
 
 // apiDoor serves what is on the API port. A call of the SQS API may have any path, so
-// the native API has on its own what is no such call.
+// the Queues API gets on its paths what has a token or is no such call.
 func (a *App) apiDoor() gateway.Door {
 	api := sqs.New(sqs.Options{Service: compat.New(a.engine), Region: a.config.Region, HealthURL: a.health, Keys: a.keys != nil})
+	native := a.restAPI()
 	return gateway.Choice(func(x *gateway.Exchange) gateway.Door {
-		if rest.Keeps(x.Request.URL.Path) && !sqs.Owns(x) {
-			return rest.Door{}
+		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || !sqs.Owns(x)) {
+			return native
 		}
 		if sts.Owns(x.Request) {
 			return sts.Door{}

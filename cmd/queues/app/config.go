@@ -59,7 +59,10 @@ type Config struct {
 
 	PushAutoPause time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for so long; 0 for never (${default})."`
 
-	// Dev is true for "queues dev": other defaults for Data, Sync and Cooldowns.
+	APILimits        string `name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
+	MaxProjectQueues int    `env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
+
+	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns and APILimits.
 	Dev bool `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
@@ -109,8 +112,10 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Dev {
 		set(&c.Cooldowns, off)
+		set(&c.APILimits, off)
 	}
 	set(&c.Cooldowns, "on")
+	set(&c.APILimits, "on")
 	if c.Database.given() {
 		return c
 	}

@@ -25,6 +25,8 @@ var settings = []struct {
 	{"--insecure", "QUEUES_INSECURE", "true", func(c *Config) { c.Insecure = true }},
 	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *Config) { c.Data = "/var/lib/queues" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *Config) { c.Sync = "normal" }},
+	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *Config) { c.APILimits = "off" }},
+	{"--max-project-queues", "QUEUES_MAX_PROJECT_QUEUES", "5", func(c *Config) { c.MaxProjectQueues = 5 }},
 	{"--cooldowns", "QUEUES_COOLDOWNS", "off", func(c *Config) { c.Cooldowns = "off" }},
 	{"--region", "QUEUES_REGION", "eu-west-1", func(c *Config) { c.Region = "eu-west-1" }},
 	{"--account", "QUEUES_ACCOUNT", "123456789012", func(c *Config) { c.Account = "123456789012" }},
@@ -121,7 +123,7 @@ func TestDefaults(t *testing.T) {
 			t.Errorf("the admin port is %s", c.Admin)
 		}
 		c.Admin, c.AnyAdmin = "", false
-		c.Dev, c.Sync, c.Data, c.Cooldowns, c.Clock, c.Output = false, "", "", "", nil, nil
+		c.Dev, c.Sync, c.Data, c.Cooldowns, c.APILimits, c.Clock, c.Output = false, "", "", "", "", nil, nil
 		if diff := cmp.Diff(defaults, c); diff != "" {
 			t.Errorf("defaults differ from the command line's (-command line +program):\n%s", diff)
 		}

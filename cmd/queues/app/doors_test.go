@@ -14,7 +14,7 @@ func TestWhoseRequest(t *testing.T) {
 	const (
 		form   = "application/x-www-form-urlencoded"
 		signed = "AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
-		native = `{"error":{"code":"not_found","message":"There is nothing at this path. This server speaks Amazon SQS: use http://`
+		native = `{"error":{"code":"`
 		xml    = "<Code>InvalidAction</Code>" // there is no such action on a queue
 		none   = "<UnknownOperationException/>"
 	)
@@ -28,6 +28,7 @@ func TestWhoseRequest(t *testing.T) {
 		"NativePost":      {"POST", "/v1/projects/p/queues", `{"name":"q"}`, []string{"Content-Type", "application/json"}, native},
 		"NativeOther":     {"PATCH", "/v1/projects/p/queues/q", "{}", nil, native},
 		"NativeToken":     {"GET", "/v1/queues", "", []string{"Authorization", "Bearer t"}, native},
+		"TokenAndAction":  {"POST", "/v1/queues", "Action=ListQueues", []string{"Content-Type", form, "Authorization", "Bearer t"}, native},
 		"Live":            {"POST", "/live/v1/acknowledge", "{}", nil, native},
 		"FormNoAction":    {"POST", "/v1/queues", "XAction=ListQueues&a=Action=b", []string{"Content-Type", form}, native},
 		"FormNotSaid":     {"POST", "/v1/queues", "Action=ListQueues", nil, native},
@@ -60,7 +61,7 @@ func TestWhoseRequest(t *testing.T) {
 			if err != nil || !strings.Contains(string(body), test.want) {
 				t.Fatalf("got %s %s, %v; want %s", resp.Status, body, err, test.want)
 			}
-			if id := resp.Header.Get("Queues-Request-Id"); (test.want == native) != (resp.StatusCode == 404 && id != "" && strings.Contains(string(body), id)) {
+			if id := resp.Header.Get("Queues-Request-Id"); (test.want == native) != (resp.StatusCode/100 == 4 && id != "" && strings.Contains(string(body), id)) {
 				t.Errorf("got %s %v %s", resp.Status, resp.Header, body)
 			}
 		})

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"queues/gateway/jsonbody"
 )
 
 var wrongBodies = []string{
@@ -14,7 +16,7 @@ var wrongBodies = []string{
 
 func TestDecodingIsStrictAndBounded(t *testing.T) {
 	t.Parallel()
-	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", maxValues) + `0]}`}, wrongBodies...) {
+	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", jsonbody.MaxValues) + `0]}`}, wrongBodies...) {
 		var into struct {
 			NewQueue
 			Any any

@@ -1,0 +1,80 @@
+package compat
+
+import (
+	"slices"
+
+	"queues/engine"
+	"queues/protocol"
+)
+
+// The rules in this file hold for every door, so that SQS can show whatever another
+// door has stored.
+
+// The limits that other doors share.
+const (
+	MaxAttributeName     = maxAttributeName
+	MaxMessageAttributes = maxMessageAttributes
+	MaxTags              = maxTags
+	MaxTotalVisibility   = maxTotalVisibility
+	MaxTraceHeader       = maxTraceHeader
+)
+
+// Range is a range of whole numbers, both ends included.
+type Range = span
+
+// The ranges that other doors share. Times are in seconds.
+var (
+	RangeBatch        = rangeMaxNumberOfMessages
+	RangeDelay        = rangeDelaySeconds
+	RangeMessageBytes = rangeMaximumMessageSize
+	RangeMoveRate     = rangeMoveRate
+	RangePage         = rangeMaxResults
+	RangeReceiveCount = rangeMaxReceiveCount
+	RangeRetention    = rangeMessageRetentionPeriod
+	RangeVisibility   = rangeVisibilityTimeout
+	RangeWait         = rangeReceiveMessageWaitTimeSeconds
+)
+
+// DefaultSettings returns the settings of a queue created without attributes.
+func DefaultSettings() engine.Settings { return defaultSettings() }
+
+// ValidName reports whether a new queue of the kind may have the name.
+func ValidName(name string, kind engine.Kind) bool {
+	return checkName(&name, kind == engine.FIFO) == nil
+}
+
+// CheckTags refuses tags that no queue may have. It does not count them.
+func CheckTags(tags map[string]string) *protocol.Error { return checkTags(tags) }
+
+// CheckAttributes checks the attributes of a message and returns them ordered by name.
+func CheckAttributes(given map[string]protocol.MessageAttributeValue) ([]engine.Attribute, *protocol.Error) {
+	return checkMessageAttributes(given, protocol.SendMessage)
+}
+
+// HighThroughput reports whether a FIFO queue is set to count its throughput by group.
+func HighThroughput(q *engine.Queue) bool { return q.Extra[attrFifoThroughputLimit] == limitGroup }
+
+// HasCustomerKey reports whether the queue names a KMS key other than AWS's own.
+func HasCustomerKey(q *engine.Queue) bool {
+	key := q.Extra[attrKmsMasterKeyID]
+	return key != "" && key != "alias/aws/sqs"
+}
+
+// CheckedPolicy is an access policy that a queue may have.
+type CheckedPolicy struct {
+	// Set gives it to a queue.
+	Set func(*engine.Settings)
+	// Warning is what an operator may not expect of it; empty for nothing.
+	Warning string
+	// Wildcard is true if it allows something to principals that it does not name.
+	Wildcard bool
+}
+
+// CheckPolicy checks a policy document; the empty one stands for no policy. A guarded
+// server must also understand all of it.
+func CheckPolicy(document string, guarded bool) (CheckedPolicy, *protocol.Error) {
+	r := attributeReader{guarded: guarded}
+	set, err := parsePolicy(&r, document)
+	form, _ := readPolicy(document)
+	return CheckedPolicy{set, r.warning, slices.ContainsFunc(form.statements, func(s statement) bool { return s.wildcard })}, err
+}

@@ -1,0 +1,211 @@
+package rest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/access"
+	"queues/engine/policy"
+	"queues/engine/storetest"
+	"queues/gateway"
+	"queues/gateway/calls"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/openapitest"
+	"queues/gateway/sigv4"
+)
+
+const (
+	account = "000000000000"
+	project = "/v1/projects/default/queues"
+)
+
+var contract = openapitest.MustLoad(OpenAPI)
+
+func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
+
+// env is the door behind the front, over the model of a store.
+type env struct {
+	t      testing.TB
+	clock  *storetest.ManualClock
+	engine *engine.Engine
+	door   *Door
+	front  *gateway.Server
+	calls  *calls.Log
+	log    *gatewaytest.Log
+	token  string
+}
+
+type setup struct {
+	engine engine.Options
+	limits Limits
+	// keys makes the server check tokens. A token lists the actions that it allows.
+	keys bool
+	// store wraps the store; nil for not.
+	store func(engine.Store) engine.Store
+}
+
+func newEnv(t testing.TB) *env { return setup{}.start(t) }
+
+func (s setup) start(t testing.TB) *env {
+	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}, token: "*"}
+	log, wakeups := slog.New(slog.NewTextHandler(e.log, &slog.HandlerOptions{Level: slog.LevelDebug})), engine.NewWakeups(e.clock)
+	var store engine.Store = storetest.NewModel(e.clock, wakeups.Report)
+	if s.store != nil {
+		store = s.store(store)
+	}
+	e.calls = calls.New(e.clock)
+	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls, DoorChecksToken: HasToken}
+	if s.keys {
+		s.engine.Authorizer = access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
+	}
+	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
+	e.engine = engine.New(store, s.engine)
+	e.door = New(Options{Engine: e.engine, Limits: s.limits})
+	front.Door = e.door
+	e.front = gateway.New(front)
+	t.Cleanup(func() {
+		e.engine.Drain()
+		e.front.Close()
+	})
+	return e
+}
+
+func ownerOf(token string) (*gateway.Identity, error) {
+	if token == "revoked" {
+		return nil, errors.New("it is disabled")
+	}
+	actions, _ := json.Marshal(strings.Fields(token))
+	p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":{"Effect":"Allow","Resource":"*","Action":` + string(actions) + `}}`)
+	who := policy.Principal{Kind: policy.User, Account: account, ID: "AIDAUSER", ARN: "arn:aws:iam::" + account + ":user/ada"}
+	return &gateway.Identity{Account: account, ID: who.ID, ARN: who.ARN, Principal: &access.Identity{Who: who, Policies: []*policy.Policy{p}}}, err
+}
+
+// as returns the env with another token; empty for none.
+func (e *env) as(token string) *env {
+	other := *e
+	other.token = token
+	return &other
+}
+
+func (e *env) request(method, path, body string) *http.Request {
+	r := httptest.NewRequestWithContext(e.t.Context(), method, "http://localhost:9324"+path, strings.NewReader(body))
+	r.Header.Set("Content-Type", "application/json")
+	if e.token != "" {
+		r.Header.Set("Authorization", "Bearer "+e.token)
+	}
+	return r
+}
+
+// call makes a call and holds it to the contract.
+func (e *env) call(method, path, body string) answer {
+	e.t.Helper()
+	w, err := contract.Serve(e.front, e.request(method, path, body))
+	if err != nil {
+		e.t.Errorf("%v\n%s", err, w.Body)
+	}
+	return answer{e.t, w}
+}
+
+// raw makes a call that the contract does not know.
+func (e *env) raw(r *http.Request) answer {
+	w := httptest.NewRecorder()
+	e.front.ServeHTTP(w, r)
+	return answer{e.t, w}
+}
+
+// create returns the path of a new queue.
+func (e *env) create(body string) string {
+	e.t.Helper()
+	return e.call("POST", project, body).want(201).Header().Get("Location")
+}
+
+func (e *env) send(q string, messages ...string) answer {
+	e.t.Helper()
+	return e.call("POST", q+"/messages", `{"messages":[`+strings.Join(messages, ",")+`]}`)
+}
+
+func (e *env) receive(q, body string) answer {
+	e.t.Helper()
+	return e.call("POST", q+"/messages/receive", body)
+}
+
+// held sends a message, receives it, and returns its handle in quotes.
+func (e *env) held(q string) string {
+	e.t.Helper()
+	e.send(q, `{"body":"secret body"}`).want(200)
+	return strconv.Quote(e.receive(q, "").want(200).get("messages.0.receiptHandle"))
+}
+
+type answer struct {
+	t testing.TB
+	*httptest.ResponseRecorder
+}
+
+// get prints the value at a path such as "queues.0.name". A * stands for each element.
+func (a answer) get(path string) string {
+	var value any
+	d := json.NewDecoder(strings.NewReader(a.Body.String()))
+	d.UseNumber()
+	d.Decode(&value)
+	return fmt.Sprint(walk(value, strings.Split(path, ".")))
+}
+
+func walk(value any, path []string) any {
+	if len(path) == 0 {
+		return value
+	}
+	switch v := value.(type) {
+	case map[string]any:
+		return walk(v[path[0]], path[1:])
+	case []any:
+		for i := range v {
+			if v[i] = walk(v[i], path[1:]); path[0] == strconv.Itoa(i) {
+				return v[i]
+			}
+		}
+		return v
+	}
+	return nil
+}
+
+// want checks the status, and pairs of a path and its value.
+func (a answer) want(status int, pairs ...any) answer {
+	a.t.Helper()
+	if a.Code != status {
+		a.t.Errorf("got %d %.500s, want %d", a.Code, a.Body, status)
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		if got := a.get(pairs[i].(string)); got != fmt.Sprint(pairs[i+1]) {
+			a.t.Errorf("%s = %s, want %v in %.500s", pairs[i], got, pairs[i+1], a.Body)
+		}
+	}
+	return a
+}
+
+// fails checks an error, and what all errors have.
+func (a answer) fails(status int, code string, pairs ...any) answer {
+	a.t.Helper()
+	if (status == 429 || status == 503) && a.Header().Get("Retry-After") == "" {
+		a.t.Errorf("%s has no Retry-After", code)
+	}
+	return a.want(status, append(pairs, "error.code", code, "error.requestId", a.Header().Get("Queues-Request-Id"))...)
+}
+
+func (a answer) hasHeader(name, want string) {
+	a.t.Helper()
+	if got := a.Header().Get(name); got != want {
+		a.t.Errorf("%s = %q, want %q", name, got, want)
+	}
+}

@@ -1,0 +1,64 @@
+package rest
+
+import (
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+)
+
+// defaultMessageBytes bounds a message of a queue made here, unless it says otherwise.
+// A batch may always be that large.
+const defaultMessageBytes = 256 << 10
+
+// Limits hold for this door alone. Zero means no limit.
+type Limits struct {
+	// Rates apply where the engine has none.
+	Rates engine.QueueRates
+	// MaxSends bounds the sends under way to one queue.
+	MaxSends int
+	// MaxQueues bounds the queues of a project in a region.
+	MaxQueues int
+	// LiveRate bounds the calls a second of one address under /live/v1, and ForgedRate
+	// those with nothing but forged handles. They are counted apart, so that a guesser
+	// does not lock out the workers behind the same proxy.
+	LiveRate, ForgedRate int
+}
+
+// DefaultLimits returns the limits of "queues serve".
+func DefaultLimits() Limits {
+	return Limits{Rates: engine.QueueRates{Standard: 3000, FIFO: 300}, MaxSends: 256, MaxQueues: 1000, LiveRate: 30_000, ForgedRate: 100}
+}
+
+// on returns the grant under the limits.
+func (l *Limits) on(g engine.Grant) engine.Grant {
+	rate := l.Rates.Standard
+	if g.Kind == engine.FIFO && !compat.HighThroughput(g.Queue) {
+		rate = l.Rates.FIFO
+	}
+	return g.Within(engine.Limits{Rate: rate, MaxSends: l.MaxSends, CountWaitsLate: true})
+}
+
+// countLive counts a call under /live/v1, and refuses one too many.
+func (d *Door) countLive(r *request, forged bool) error {
+	limiter, rate, what := &d.live, d.o.Limits.LiveRate, "calls"
+	if forged {
+		limiter, rate, what = &d.forged, d.o.Limits.ForgedRate, "calls with invalid receipt handles"
+	}
+	address, _ := r.who.Request.Value("aws:SourceIp")
+	wait := limiter.Take(address, engine.Rate{PerSecond: rate}, r.engine.Clock().Now())
+	if wait == 0 {
+		return nil
+	}
+	err := errorf(http.StatusTooManyRequests, "throttled", "This address is over its limit of %d %s a second.", rate, what)
+	err.retryAfter = wait
+	return err
+}
+
+// inRange refuses a number that is given and out of its range.
+func inRange(field string, n *int, allowed compat.Range) error {
+	if n == nil || allowed.Min <= int64(*n) && int64(*n) <= allowed.Max {
+		return nil
+	}
+	return invalid("%s must be from %d to %d.", field, allowed.Min, allowed.Max)
+}

@@ -1,0 +1,110 @@
+package rest
+
+import (
+	"cmp"
+	"encoding/base64"
+	"slices"
+	"strconv"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+)
+
+type queueList struct {
+	Queues     []queueObject `json:"queues"`
+	NextCursor *string       `json:"nextCursor"`
+}
+
+// page reads limit and cursor. A cursor is the last name of the page before, encoded.
+func (r *request) page() (after string, limit int, err error) {
+	name, err := base64.RawURLEncoding.DecodeString(r.query.Get("cursor"))
+	after = string(name)
+	if err != nil || after != "" && !compat.ValidName(strings.TrimSuffix(after, wire.FIFOSuffix), engine.Standard) {
+		return "", 0, invalid("cursor must be the nextCursor of an earlier answer.")
+	}
+	limit, _ = strconv.Atoi(cmp.Or(r.query.Get("limit"), "100")) // what is no number is out of range
+	return after, limit, inRange("limit", &limit, compat.RangePage)
+}
+
+func (d *Door) listQueues(r *request) (any, error) {
+	after, limit, err := r.page()
+	kind, include := r.query.Get("type"), r.query.Get("include")
+	if err := cmp.Or(err, checkType(kind)); err != nil {
+		return nil, err
+	}
+	if include != "" && include != "counts" {
+		return nil, invalid(`include must be "counts".`)
+	}
+	p := engine.ListQueuesParams{Namespace: r.space, Prefix: r.query.Get("prefix"), After: after, Limit: limit + 1}
+	if kind != "" {
+		p.Limit = int(compat.RangePage.Max) // few may be of that type
+	}
+	var found []*engine.Queue
+	for more := true; more && len(found) <= limit; {
+		page, err := r.candidates(p)
+		if err != nil {
+			return nil, err
+		}
+		for _, q := range page.Queues {
+			if q.Name.Name > after && strings.HasPrefix(wire.Name(q), p.Prefix) && (kind == "" || kind == wire.Type(q)) {
+				found = append(found, q)
+			}
+			p.After = q.Name.Name
+		}
+		more = page.More
+	}
+	return d.list(r, engine.ListQueuesResult{Queues: found[:min(limit, len(found))], More: len(found) > limit}, include != "")
+}
+
+// candidates returns a page of the project's queues, or those of the name asked for. To
+// find a queue by name takes the permission to list all, or to find that one.
+func (r *request) candidates(p engine.ListQueuesParams) (found engine.ListQueuesResult, err error) {
+	if !r.query.Has("name") {
+		return r.engine.ListQueues(r.ctx, r.who, p)
+	}
+	name := r.query.Get("name")
+	for _, stored := range []string{name, name + wire.FIFOSuffix} {
+		q, err := orNone(r.engine.LookupName(r.ctx, engine.QueueName{Namespace: r.space, Name: stored}))
+		if err != nil {
+			return found, err
+		}
+		if q != nil {
+			found.Queues = append(found.Queues, q)
+		}
+	}
+	if denied := r.engine.MayList(r.ctx, r.who, r.space); denied != nil {
+		found.Queues = slices.DeleteFunc(found.Queues, func(q *engine.Queue) bool { return !r.may(engine.ActionFind, q) })
+		if len(found.Queues) == 0 {
+			return found, denied
+		}
+	}
+	return found, nil
+}
+
+func (d *Door) listSources(r *request) (any, error) {
+	g, denied := r.open(engine.ActionListSources)
+	after, limit, err := r.page()
+	if err := cmp.Or(denied, err); err != nil {
+		return nil, err
+	}
+	page, err := g.Sources(r.ctx, after, limit)
+	if err != nil {
+		return nil, err
+	}
+	return d.list(r, page, false)
+}
+
+func (d *Door) list(r *request, page engine.ListQueuesResult, counted bool) (out queueList, err error) {
+	out.Queues = make([]queueObject, len(page.Queues))
+	for i, q := range page.Queues {
+		if out.Queues[i], err = d.describe(r, q, counted); err != nil {
+			return out, err
+		}
+	}
+	if page.More {
+		out.NextCursor = new(base64.RawURLEncoding.EncodeToString([]byte(page.Queues[len(page.Queues)-1].Name.Name)))
+	}
+	return out, nil
+}

@@ -1,0 +1,555 @@
+openapi: 3.0.3
+info:
+  title: Queues API
+  version: "1"
+  description: |
+    Queues and messages as plain HTTP and JSON, on the same port and the same queues as the SQS API.
+    Unknown fields and parameters are refused. No body is the same as `{}`.
+    Every answer has the header `Queues-Request-Id`.
+security:
+  - token: []
+paths:
+  /v1/projects/{project}/queues:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: ListQueues
+      summary: List queues, ordered by name
+      parameters:
+        - {name: prefix, in: query, schema: {type: string}}
+        - {name: name, in: query, schema: {type: string}}
+        - {name: type, in: query, schema: {$ref: '#/components/schemas/QueueType'}}
+        - {name: include, in: query, schema: {type: string, enum: [counts]}}
+        - {$ref: '#/components/parameters/limit'}
+        - {$ref: '#/components/parameters/cursor'}
+      responses:
+        '200':
+          description: One page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/QueueList'}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: CreateQueue
+      summary: Create a queue
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewQueue'}}}}
+      responses:
+        '201':
+          description: The queue. `Location` has its path.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Queue'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: GetQueue
+      summary: Get a queue with its counts
+      responses:
+        '200':
+          description: The queue.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Queue'}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: UpdateQueue
+      summary: Change the settings given
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/QueueChange'}}}}
+      responses:
+        '200':
+          description: The queue.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Queue'}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: DeleteQueue
+      summary: Delete a queue, unless it is the dead-letter queue of another
+      responses:
+        '204':
+          description: Deleted with its messages and subscription.
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/purge:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: PurgeQueue
+      summary: Delete all messages, also delayed ones and those in flight
+      responses:
+        '200':
+          description: Purged.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Purge'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/counts:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: GetCounts
+      summary: Count messages
+      responses:
+        '200':
+          description: The counts.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Counts'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/dead-letter-sources:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: ListDeadLetterSources
+      summary: List the queues whose redrive names this one
+      parameters:
+        - {$ref: '#/components/parameters/limit'}
+        - {$ref: '#/components/parameters/cursor'}
+      responses:
+        '200':
+          description: One page.
+          content: {application/json: {schema: {$ref: '#/components/schemas/QueueList'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/tags:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    put:
+      operationId: TagQueue
+      summary: Add or overwrite tags
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Tags'}}}}
+      responses:
+        '200':
+          description: All tags, if the caller may read them.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Tags'}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: UntagQueue
+      summary: Remove tags
+      parameters:
+        - {name: key, in: query, required: true, schema: {type: array, items: {type: string}}}
+      responses:
+        '200':
+          description: The remaining tags, if the caller may read them.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Tags'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/policy:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: GetPolicy
+      summary: Get the access policy
+      responses:
+        '200':
+          description: The policy.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      operationId: PutPolicy
+      summary: Replace the access policy
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+      responses:
+        '200':
+          description: The policy.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: DeletePolicy
+      summary: Remove the access policy
+      responses:
+        '204':
+          description: Removed.
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/redrives:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: ListRedrives
+      summary: List the last 10 redrives, newest first
+      responses:
+        '200':
+          description: The redrives.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RedriveList'}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: StartRedrive
+      summary: Move the messages out of a dead-letter queue
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewRedrive'}}}}
+      responses:
+        '202':
+          description: Started. `Location` has its path.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Redrive'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/redrives/{redrive}:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/redrive'}, {$ref: '#/components/parameters/region'}]
+    get:
+      operationId: GetRedrive
+      summary: Get a redrive
+      responses:
+        '200':
+          description: The redrive.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Redrive'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/redrives/{redrive}/cancel:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/redrive'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: CancelRedrive
+      summary: Stop a redrive
+      responses:
+        '200':
+          description: What was moved stays moved.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Redrive'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/messages:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: SendMessages
+      summary: Send 1 to 10 messages, all or none
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Send'}}}}
+      responses:
+        '200':
+          description: The messages are stored.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SendResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/messages/receive:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: ReceiveMessages
+      summary: Receive up to 10 messages
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Receive'}}}}
+      responses:
+        '200':
+          description: The messages, or none. `Queues-Poll` is `short` if the receive could not wait.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ReceiveResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/messages/acknowledge:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: AcknowledgeMessagesInQueue
+      summary: Delete received messages, if the policies allow it
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Acknowledge'}}}}
+      responses:
+        '200':
+          description: The outcome of each handle of a batch.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Results'}}}
+        '204':
+          description: The single message is deleted.
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/messages/visibility:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: ChangeVisibilityInQueue
+      summary: Extend or release messages, if the policies allow it
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Visibility'}}}}
+      responses:
+        '200':
+          description: When the message is visible again, or the outcome of each entry.
+          content: {application/json: {schema: {$ref: '#/components/schemas/VisibilityResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /live/v1/acknowledge:
+    post:
+      operationId: AcknowledgeMessages
+      summary: Delete received messages by their handles alone
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Acknowledge'}}}}
+      responses:
+        '200':
+          description: The outcome of each handle of a batch.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Results'}}}
+        '204':
+          description: The single message is deleted.
+        default: {$ref: '#/components/responses/Error'}
+  /live/v1/visibility:
+    post:
+      operationId: ChangeVisibility
+      summary: Extend or release messages by their handles alone
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Visibility'}}}}
+      responses:
+        '200':
+          description: When the message is visible again, or the outcome of each entry.
+          content: {application/json: {schema: {$ref: '#/components/schemas/VisibilityResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/openapi.yaml:
+    get:
+      operationId: GetOpenAPI
+      summary: Get this file
+      security: []
+      responses:
+        '200':
+          description: The contract.
+          content: {application/yaml: {}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer, description: Made by `queues keys new NAME --token`. A server without access keys needs none.}
+  parameters:
+    project: {name: project, in: path, required: true, description: An account number or `default` for the caller's own., schema: {type: string, pattern: '^([0-9]{12}|default)$'}}
+    queue: {name: queue, in: path, required: true, description: The id or slug of a queue., schema: {type: string}}
+    redrive: {name: redrive, in: path, required: true, schema: {type: string}}
+    region: {name: region, in: query, description: Where to list or create. The default is the server's region., schema: {type: string}}
+    limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+    cursor: {name: cursor, in: query, description: The `nextCursor` of the page before., schema: {type: string}}
+  responses:
+    Error:
+      description: The call failed.
+      headers:
+        Queues-Request-Id: {required: true, schema: {type: string}}
+        Retry-After: {description: 'Seconds to wait after 429, 503 and `queue_deleted_recently`.', schema: {type: integer}}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}
+  schemas:
+    QueueType: {type: string, enum: [standard, fifo]}
+    Policy: {type: object, description: The same document as the `Policy` attribute of SQS.}
+    VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message is hidden. A new queue has 30.}
+    Retention: {type: integer, minimum: 60, maximum: 1209600, description: A new queue has 345600. A change also applies to stored messages.}
+    Delay: {type: integer, minimum: 0, maximum: 900, description: How long a new message is hidden.}
+    Wait: {type: integer, minimum: 0, maximum: 20, description: How long a receive waits for a first message.}
+    MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: Body and attributes together. A new queue has 262144.}
+    NewQueue:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, pattern: '^[A-Za-z0-9_-]{1,80}$', description: At most 75 characters for a FIFO queue.}
+        type: {$ref: '#/components/schemas/QueueType'}
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+        retentionSeconds: {$ref: '#/components/schemas/Retention'}
+        delaySeconds: {$ref: '#/components/schemas/Delay'}
+        receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
+        maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
+        contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        redrive: {$ref: '#/components/schemas/RedriveRule'}
+        tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
+    QueueChange:
+      type: object
+      additionalProperties: false
+      properties:
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+        retentionSeconds: {$ref: '#/components/schemas/Retention'}
+        delaySeconds: {$ref: '#/components/schemas/Delay'}
+        receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
+        maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
+        contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        redrive: {$ref: '#/components/schemas/RedriveRule'}
+    Queue:
+      type: object
+      description: Tags need the permission `sqs:ListQueueTags`, and the other optional fields `sqs:GetQueueAttributes`.
+      additionalProperties: false
+      required: [id, slug, name, type, sqs]
+      properties:
+        id: {type: string, format: uuid}
+        slug: {type: string, pattern: '^que_[0-9a-z]{12}$'}
+        name: {type: string}
+        type: {$ref: '#/components/schemas/QueueType'}
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+        retentionSeconds: {$ref: '#/components/schemas/Retention'}
+        delaySeconds: {$ref: '#/components/schemas/Delay'}
+        receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
+        maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
+        contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        redrive: {$ref: '#/components/schemas/RedriveRule'}
+        onHold: {type: boolean, description: An operator has made all receives answer empty.}
+        partitions: {type: integer, description: Always 1.}
+        counts: {$ref: '#/components/schemas/Counts'}
+        subscription: {type: string, nullable: true, description: The slug of the subscription.}
+        createdAt: {type: string, format: date-time}
+        updatedAt: {type: string, format: date-time}
+        tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
+        sqs: {$ref: '#/components/schemas/SQSNames'}
+    SQSNames:
+      type: object
+      additionalProperties: false
+      required: [url, arn]
+      properties:
+        url: {type: string}
+        arn: {type: string}
+    RedriveRule:
+      type: object
+      nullable: true
+      additionalProperties: false
+      required: [deadLetterQueue, maxReceiveCount]
+      properties:
+        deadLetterQueue: {type: string, nullable: true, description: An id or slug. Null in an answer if SQS has deleted that queue.}
+        maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
+    Counts:
+      type: object
+      additionalProperties: false
+      required: [visible, inFlight, delayed, truncated, oldestMessageAgeSeconds]
+      properties:
+        visible: {type: integer}
+        inFlight: {type: integer}
+        delayed: {type: integer}
+        truncated: {type: boolean, description: A count was cut off at 100000.}
+        oldestMessageAgeSeconds: {type: integer}
+    QueueList:
+      type: object
+      additionalProperties: false
+      required: [queues, nextCursor]
+      properties:
+        queues: {type: array, items: {$ref: '#/components/schemas/Queue'}}
+        nextCursor: {type: string, nullable: true}
+    Purge:
+      type: object
+      additionalProperties: false
+      required: [purgedBefore]
+      properties:
+        purgedBefore: {type: string, format: date-time, description: Every message sent before this time is gone.}
+    Tags:
+      type: object
+      additionalProperties: false
+      properties:
+        tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
+    NewRedrive:
+      type: object
+      additionalProperties: false
+      properties:
+        destination: {type: string, description: An id or slug. Without it each message goes back where it came from.}
+        maxMessagesPerSecond: {type: integer, minimum: 1, maximum: 500}
+    Redrive:
+      type: object
+      additionalProperties: false
+      required: [id, status, source, destination, moved, toMove, startedAt]
+      properties:
+        id: {type: string}
+        status: {type: string, enum: [running, completed, cancelling, cancelled, failed]}
+        source: {type: string}
+        destination: {type: string, nullable: true}
+        maxMessagesPerSecond: {type: integer}
+        moved: {type: integer}
+        toMove: {type: integer}
+        failureReason: {type: string, enum: [destination_gone, source_unknown]}
+        startedAt: {type: string, format: date-time}
+    RedriveList:
+      type: object
+      additionalProperties: false
+      required: [redrives]
+      properties:
+        redrives: {type: array, items: {$ref: '#/components/schemas/Redrive'}}
+    Send:
+      type: object
+      additionalProperties: false
+      required: [messages]
+      properties:
+        messages: {type: array, minItems: 1, maxItems: 10, items: {$ref: '#/components/schemas/NewMessage'}}
+    NewMessage:
+      type: object
+      additionalProperties: false
+      required: [body]
+      properties:
+        body: {type: string, minLength: 1}
+        attributes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: Binary values are base64.}
+        attributeTypes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: "String (the default), Number or Binary, each with an optional `.label`."}
+        delaySeconds: {$ref: '#/components/schemas/Delay'}
+        groupId: {type: string, maxLength: 128, description: Required on FIFO queues.}
+        dedupId: {type: string, maxLength: 128, description: FIFO queues only.}
+        traceHeader: {type: string, maxLength: 1024, description: The `AWSTraceHeader` of SQS.}
+    SendResult:
+      type: object
+      additionalProperties: false
+      required: [messages]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/SentMessage'}}
+    SentMessage:
+      type: object
+      additionalProperties: false
+      required: [messageId, sequence, state, deduplicated]
+      properties:
+        messageId: {type: string}
+        sequence: {type: string}
+        state: {type: string, enum: [visible, delayed]}
+        deduplicated: {type: boolean, description: Nothing was stored. Id and sequence are those of the first send.}
+    Receive:
+      type: object
+      description: The defaults are one message and the settings of the queue.
+      additionalProperties: false
+      properties:
+        maxMessages: {type: integer, minimum: 1, maximum: 10}
+        waitSeconds: {$ref: '#/components/schemas/Wait'}
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+    ReceiveResult:
+      type: object
+      additionalProperties: false
+      required: [messages]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/Message'}}
+    Message:
+      type: object
+      additionalProperties: false
+      required: [messageId, receiptHandle, body, attributes, sequence, sentAt, firstReceivedAt, visibleAt, receiveCount, deadLetterSource]
+      properties:
+        messageId: {type: string}
+        receiptHandle: {type: string, maxLength: 512, description: A secret. It works until the next receive of the message.}
+        body: {type: string}
+        attributes: {type: object, maxProperties: 10, additionalProperties: {type: string}}
+        attributeTypes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: Left out if all are String.}
+        groupId: {type: string}
+        dedupId: {type: string}
+        traceHeader: {type: string}
+        sender: {type: string, description: The `SenderId` of SQS.}
+        sequence: {type: string}
+        sentAt: {type: string, format: date-time}
+        firstReceivedAt: {type: string, format: date-time}
+        visibleAt: {type: string, format: date-time}
+        receiveCount: {type: integer, description: A move to the dead-letter queue does not reset it.}
+        deadLetterSourceName: {type: string, description: The queue that a dead letter came from.}
+        deadLetterSource: {type: string, nullable: true, description: The id of the queue that has this name now.}
+    Acknowledge:
+      type: object
+      description: Exactly one of the two.
+      additionalProperties: false
+      properties:
+        receiptHandle: {type: string}
+        receiptHandles: {type: array, minItems: 1, maxItems: 10, items: {type: string}}
+    Visibility:
+      type: object
+      description: Either `entries` or the other two. The timeout counts from now, and 0 releases.
+      additionalProperties: false
+      properties:
+        receiptHandle: {type: string}
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+        entries: {type: array, minItems: 1, maxItems: 10, items: {$ref: '#/components/schemas/VisibilityEntry'}}
+    VisibilityEntry:
+      type: object
+      additionalProperties: false
+      required: [receiptHandle, visibilityTimeoutSeconds]
+      properties:
+        receiptHandle: {type: string}
+        visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
+    VisibilityResult:
+      type: object
+      additionalProperties: false
+      properties:
+        visibleAt: {type: string, format: date-time}
+        results: {type: array, items: {$ref: '#/components/schemas/Result'}}
+    Results:
+      type: object
+      additionalProperties: false
+      required: [results]
+      properties:
+        results: {type: array, items: {$ref: '#/components/schemas/Result'}}
+    Result:
+      type: object
+      additionalProperties: false
+      required: [index, ok]
+      properties:
+        index: {type: integer}
+        ok: {type: boolean}
+        visibleAt: {type: string, format: date-time}
+        error: {$ref: '#/components/schemas/Error'}
+    Failure:
+      type: object
+      additionalProperties: false
+      required: [error]
+      properties:
+        error: {$ref: '#/components/schemas/Error'}
+    Error:
+      type: object
+      additionalProperties: false
+      required: [code, message]
+      properties:
+        code:
+          type: string
+          enum: [
+            invalid_request, unknown_field, immutable_field, invalid_redrive, invalid_policy, invalid_endpoint, # 400
+            missing_group_id, missing_dedup_id, unsupported_for_queue_type, invalid_message_contents, # 400
+            receipt_handle_invalid, visibility_limit_exceeded, too_many_tags, not_a_dead_letter_queue, # 400
+            unauthenticated, # 401
+            access_denied, # 403
+            not_found, queue_not_found, subscription_not_found, redrive_not_found, policy_not_found, # 404
+            method_not_allowed, # 405
+            queue_in_use, receipt_handle_stale, queue_name_taken, queue_deleted_recently, queue_limit_exceeded, # 409
+            subscription_exists, redrive_in_progress, redrive_ended, # 409
+            message_too_large, batch_too_large, too_many_attributes, attribute_name_too_long, # 413
+            throttled, purge_too_soon, in_flight_limit, storage_limit, # 429
+            internal, # 500
+            overloaded, unavailable] # 503
+        message: {type: string, description: For people. It may change.}
+        requestId: {type: string}
+        details: {$ref: '#/components/schemas/Details'}
+    Details:
+      type: object
+      additionalProperties: false
+      properties:
+        index: {type: integer, description: The first invalid entry.}
+        maxSeconds: {type: integer, description: The longest timeout that was still allowed.}
+        sources: {type: array, items: {type: string}, description: Up to 100 queues whose redrive names this one.}

@@ -1,0 +1,65 @@
+package rest
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/protocol"
+)
+
+const textNoPolicy = "The body must be an SQS policy of at most 8,192 bytes. Each Statement needs Effect, Principal and Action."
+
+func invalidPolicy(text string) error {
+	return errorf(http.StatusBadRequest, "invalid_policy", "%.400s", text)
+}
+
+func (*Door) getPolicy(r *request) (any, error) {
+	g, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	document := compat.PolicyOf(g.Queue)
+	if document == "" {
+		return nil, errorf(http.StatusNotFound, "policy_not_found", "The queue has no policy.")
+	}
+	return json.RawMessage(document), nil
+}
+
+func (*Door) putPolicy(r *request) (any, error) {
+	if len(r.body) == 0 {
+		return nil, invalidPolicy(textNoPolicy)
+	}
+	return json.RawMessage(r.body), r.setPolicy(string(r.body))
+}
+
+func (*Door) deletePolicy(r *request) (any, error) { return nil, r.setPolicy("") }
+
+func (r *request) setPolicy(document string) error {
+	g, err := r.open(engine.ActionConfigure)
+	if err != nil {
+		return err
+	}
+	policy, wrong := compat.CheckPolicy(document, r.engine.Guarded())
+	switch {
+	case wrong == nil:
+	case wrong.Cause != nil:
+		return invalidPolicy("The policy is not understood: " + wrong.Cause.Error() + ".")
+	case wrong.Kind == protocol.OverLimit:
+		return invalidPolicy(wrong.Message)
+	default:
+		return invalidPolicy(textNoPolicy)
+	}
+	if policy.Warning != "" {
+		r.x.Entry.Cause = errors.New(policy.Warning)
+	}
+	return g.Update(r.ctx, true, func(q *engine.Queue) error {
+		if policy.Wildcard && compat.HasCustomerKey(q) {
+			return invalidPolicy("The policy of a queue with a customer key must name each principal that it allows.")
+		}
+		policy.Set(&q.Settings)
+		return nil
+	})
+}

@@ -1,0 +1,93 @@
+package rest
+
+import (
+	"maps"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+)
+
+// maxCounted is the highest count that is shown.
+const maxCounted = 100_000
+
+// queueObject is a queue, as far as the caller may see it.
+type queueObject struct {
+	ID   string `json:"id"`
+	Slug string `json:"slug"`
+	Name string `json:"name"`
+	Type string `json:"type"`
+	*inspected
+	Tags map[string]string `json:"tags,omitzero"`
+	SQS  struct {
+		URL string `json:"url"`
+		ARN string `json:"arn"`
+	} `json:"sqs"`
+}
+
+// inspected is the part of a queue that takes the permission to inspect it.
+type inspected struct {
+	settings
+	Redrive      *redriveRule `json:"redrive"`
+	OnHold       bool         `json:"onHold"`
+	Partitions   int          `json:"partitions"`
+	Counts       *counts      `json:"counts,omitempty"`
+	Subscription *string      `json:"subscription"`
+	CreatedAt    string       `json:"createdAt"`
+	UpdatedAt    string       `json:"updatedAt"`
+}
+
+type counts struct {
+	Visible   int64 `json:"visible"`
+	InFlight  int64 `json:"inFlight"`
+	Delayed   int64 `json:"delayed"`
+	Truncated bool  `json:"truncated"`
+	OldestAge int   `json:"oldestMessageAgeSeconds"`
+}
+
+// describe returns the object of a queue that the caller may know of.
+func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObject, err error) {
+	o = queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
+	o.SQS.URL, o.SQS.ARN = compat.Caller{BaseURL: r.x.BaseURL()}.QueueURL(q.Name), compat.QueueARN(q.Name)
+	if !r.may(engine.ActionInspect, q) {
+		return o, nil
+	}
+	o.inspected = &inspected{settings: settingsOf(q), OnHold: q.OnHold, Partitions: 1, CreatedAt: wire.Time(q.Created), UpdatedAt: wire.Time(q.Modified)}
+	if q.Redrive != nil {
+		o.Redrive = &redriveRule{MaxReceiveCount: q.Redrive.MaxReceives}
+		o.Redrive.DeadLetterQueue, err = r.idOf(q.Redrive.Target)
+	}
+	if counted && err == nil {
+		o.Counts, err = orNone(r.count(q)) // a queue that is deleted meanwhile fails no list
+	}
+	return o, err
+}
+
+// tagsOf returns nil if the caller may not read the queue's tags.
+func (r *request) tagsOf(q *engine.Queue) map[string]string {
+	if !r.may(engine.ActionListTags, q) {
+		return nil
+	}
+	return maps.Collect(maps.All(q.Tags))
+}
+
+func (r *request) count(q *engine.Queue) (*counts, error) {
+	g, err := r.engine.OpenQueue(r.ctx, engine.Access{Who: r.who, Action: engine.ActionInspect}, q)
+	if err != nil {
+		return nil, err
+	}
+	n, err := g.Counts(r.ctx)
+	return countsOf(n, r.engine.Clock().Now()), err
+}
+
+func countsOf(n engine.Counts, now time.Time) *counts {
+	c := &counts{
+		Visible: min(n.Visible, maxCounted), InFlight: min(n.InFlight, maxCounted), Delayed: min(n.Delayed, maxCounted),
+		Truncated: max(n.Visible, n.InFlight, n.Delayed) > maxCounted,
+	}
+	if !n.Oldest.IsZero() {
+		c.OldestAge = max(0, seconds(now.Sub(n.Oldest)))
+	}
+	return c
+}

@@ -1,0 +1,128 @@
+package rest
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+)
+
+// checkType refuses what is no type of queue. Empty stands for none given.
+func checkType(text string) error {
+	if text != "" && text != "standard" && text != "fifo" {
+		return invalid(`type must be "standard" or "fifo".`)
+	}
+	return nil
+}
+
+func (d *Door) createQueue(r *request) (any, error) {
+	var in struct {
+		Name string            `json:"name"`
+		Type string            `json:"type"`
+		Tags map[string]string `json:"tags"`
+		edit
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	// A name is taken by a queue of either type.
+	p := engine.CreateQueueParams{
+		Name: engine.QueueName{Namespace: r.space, Name: in.Name}, Rival: in.Name + wire.FIFOSuffix,
+		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: d.o.Limits.MaxQueues,
+	}
+	if in.Type == "fifo" {
+		p.Kind, p.Name.Name, p.Rival = engine.FIFO, p.Rival, in.Name
+	}
+	if !compat.ValidName(p.Name.Name, p.Kind) {
+		return nil, invalid(`name must be 1 to 80 letters, digits, "-" and "_". A FIFO queue has "type":"fifo" instead of a suffix, and 75 at most.`)
+	}
+	if err := cmp.Or(checkType(in.Type), checkTags(in.Tags), in.check(r, p.Name, p.Kind)); err != nil {
+		return nil, err
+	}
+	p.Settings.MaxMessageBytes = defaultMessageBytes
+	in.apply(&p.Settings)
+	made, err := r.engine.CreateQueue(r.ctx, r.who, p)
+	if err != nil {
+		return nil, err
+	}
+	if r.queue = made.Queue; !made.Created {
+		return nil, errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)
+	}
+	r.x.SetHeader("Location", pathOf(r.queue))
+	return d.describe(r, r.queue, true)
+}
+
+func pathOf(q *engine.Queue) string {
+	return projectPrefix + q.Name.Account + "/queues/" + q.ID.String()
+}
+
+func (d *Door) getQueue(r *request) (any, error) {
+	g, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+	return d.describe(r, g.Queue, true)
+}
+
+func (*Door) getCounts(r *request) (any, error) { return r.count(r.queue) }
+
+func (d *Door) updateQueue(r *request) (any, error) {
+	var in struct {
+		edit
+		ID, Slug, Name, Type, Partitions json.RawMessage
+	}
+	g, err := r.openAndDecode(engine.ActionConfigure, &in)
+	if err != nil {
+		return nil, err
+	}
+	if in.ID != nil || in.Slug != nil || in.Name != nil || in.Type != nil || in.Partitions != nil {
+		return nil, errorf(http.StatusBadRequest, "immutable_field", "The id, slug, name, type and partitions of a queue cannot be changed.")
+	}
+	if err := in.check(r, g.Name, g.Kind); err != nil {
+		return nil, err
+	}
+	q, err := r.update(g, true, func(q *engine.Queue) error {
+		in.apply(&q.Settings)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return d.describe(r, q, true)
+}
+
+// update is [engine.Grant.Update], and returns the queue as it is afterwards.
+func (r *request) update(g engine.Grant, touch bool, change func(*engine.Queue) error) (*engine.Queue, error) {
+	if err := g.Update(r.ctx, touch, change); err != nil {
+		return nil, err
+	}
+	return r.engine.Lookup(r.ctx, engine.QueueKey{ID: g.ID})
+}
+
+func (*Door) deleteQueue(r *request) (any, error) {
+	g, err := r.open(engine.ActionDelete)
+	if err != nil {
+		return nil, err
+	}
+	sources, err := g.DeleteUnused(r.ctx)
+	if len(sources) == 0 {
+		return nil, err
+	}
+	inUse := errorf(http.StatusConflict, "queue_in_use", `This is the dead-letter queue of other queues. Set their "redrive" to null first.`)
+	for _, q := range sources {
+		inUse.Details.Sources = append(inUse.Details.Sources, q.ID.String())
+	}
+	return nil, inUse
+}
+
+func (*Door) purgeQueue(r *request) (any, error) {
+	g, err := r.openAndDecode(engine.ActionPurge, &struct{}{})
+	if err != nil {
+		return nil, err
+	}
+	before := wire.Time(r.engine.Clock().Now())
+	return map[string]string{"purgedBefore": before}, g.Purge(r.ctx)
+}

@@ -1,0 +1,63 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+)
+
+func (d *Door) receiveMessages(r *request) (any, error) {
+	var in struct {
+		Max        *int `json:"maxMessages"`
+		Wait       *int `json:"waitSeconds"`
+		Visibility *int `json:"visibilityTimeoutSeconds"`
+	}
+	g, err := r.openAndDecode(engine.ActionReceive, &in)
+	err = cmp.Or(err,
+		inRange("maxMessages", in.Max, compat.RangeBatch),
+		inRange("waitSeconds", in.Wait, compat.RangeWait),
+		inRange("visibilityTimeoutSeconds", in.Visibility, compat.RangeVisibility))
+	if err != nil {
+		return nil, err
+	}
+	res, err := d.o.Limits.on(g).Receive(r.ctx, engine.ReceiveParams{
+		Max: or(in.Max, 1), Wait: or(duration(in.Wait), g.ReceiveWait), Visibility: duration(in.Visibility), Receiver: r.x,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if res.Short {
+		r.x.SetHeader("Queues-Poll", "short")
+	}
+	if len(res.Messages) > 0 {
+		// A message that cannot be given back comes back when its timeout ends.
+		r.x.Undo = func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
+	}
+	return jsonAnswer(http.StatusOK, r.encodeMessages(res.Messages)), nil
+}
+
+func (r *request) encodeMessages(messages []engine.Delivery) []byte {
+	const envelope = 512 // about what a message has beside its content
+	size := envelope
+	for i := range messages {
+		size += messages[i].Size() + envelope
+	}
+	b := append(make([]byte, 0, size), `{"messages":[`...)
+	sources := map[engine.QueueName]*engine.Queue{{}: nil}
+	for i := range messages {
+		m := &messages[i]
+		if _, known := sources[m.Source]; !known {
+			// The messages are claimed, so they go out even if only the source's name is known.
+			sources[m.Source], _ = r.engine.LookupName(r.ctx, m.Source)
+		}
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = wire.AppendMessage(b, m, sources[m.Source])
+	}
+	return append(b, "]}"...)
+}

@@ -1,0 +1,140 @@
+package rest
+
+import (
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+)
+
+// keptRedrives is how many a store keeps of each queue.
+const keptRedrives = 10
+
+// redriveObject is a task that moves dead letters back.
+type redriveObject struct {
+	ID            string  `json:"id"`
+	Status        string  `json:"status"`
+	Source        string  `json:"source"`
+	Destination   *string `json:"destination"`
+	Rate          int     `json:"maxMessagesPerSecond,omitempty"`
+	Moved         int64   `json:"moved"`
+	ToMove        int64   `json:"toMove"`
+	FailureReason string  `json:"failureReason,omitempty"`
+	StartedAt     string  `json:"startedAt"`
+}
+
+var (
+	redriveStatuses = map[engine.MoveStatus]string{
+		engine.MoveRunning: "running", engine.MoveCancelling: "cancelling", engine.MoveCompleted: "completed",
+		engine.MoveFailed: "failed", engine.MoveCancelled: "cancelled",
+	}
+	redriveFailures = map[engine.MoveFailure]string{engine.TargetGone: "destination_gone", engine.SourceUnknown: "source_unknown"}
+)
+
+func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
+	o = redriveObject{
+		ID: t.ID.String(), Status: redriveStatuses[t.Status], Source: r.queue.ID.String(), Rate: t.Rate,
+		Moved: t.Moved, ToMove: t.ToMove, FailureReason: redriveFailures[t.Failure], StartedAt: wire.Time(t.Started),
+	}
+	if t.Target != nil {
+		o.Destination, err = r.idOf(*t.Target)
+	}
+	return o, err
+}
+
+func (*Door) startRedrive(r *request) (any, error) {
+	var in struct {
+		Destination *string `json:"destination"`
+		Rate        *int    `json:"maxMessagesPerSecond"`
+	}
+	g, err := r.openAndDecode(engine.ActionStartMove, &in)
+	if err != nil {
+		return nil, err
+	}
+	if err := inRange("maxMessagesPerSecond", in.Rate, compat.RangeMoveRate); err != nil {
+		return nil, err
+	}
+	sources, err := g.Sources(r.ctx, "", 1)
+	if err != nil {
+		return nil, err
+	}
+	if len(sources.Queues) == 0 {
+		return nil, errorf(http.StatusBadRequest, "not_a_dead_letter_queue", "No queue has this one as its dead-letter queue.")
+	}
+	var target *engine.Grant
+	if in.Destination != nil {
+		if target, err = r.openDestination(*in.Destination); err != nil {
+			return nil, err
+		}
+	}
+	task, err := g.StartMove(r.ctx, r.who, target, or(in.Rate, 0))
+	if err != nil {
+		return nil, err
+	}
+	r.x.SetHeader("Location", pathOf(g.Queue)+"/redrives/"+task.ID.String())
+	return r.redriveOf(task)
+}
+
+func (r *request) openDestination(text string) (*engine.Grant, error) {
+	q, err := r.lookup(text)
+	if err != nil {
+		return nil, err
+	}
+	if q == nil || q.ID == r.queue.ID || q.Kind != r.queue.Kind || q.Name.Region != r.queue.Name.Region {
+		return nil, invalidRedrive("destination must be the id or slug of another queue of the same type and region.")
+	}
+	g, err := r.engine.OpenQueue(r.ctx, engine.Access{Who: r.who, Action: engine.ActionSend}, q)
+	return &g, err
+}
+
+func (r *request) redrives() ([]redriveObject, error) {
+	g, err := r.open(engine.ActionListMoves)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := g.Moves(r.ctx, keptRedrives)
+	list := make([]redriveObject, len(tasks))
+	for i := 0; i < len(tasks) && err == nil; i++ {
+		list[i], err = r.redriveOf(tasks[i])
+	}
+	return list, err
+}
+
+func (*Door) listRedrives(r *request) (any, error) {
+	list, err := r.redrives()
+	return map[string]any{"redrives": list}, err
+}
+
+func noRedrive() error { return &engine.Error{Code: engine.MoveNotFound, Text: "no task has the id"} }
+
+func (*Door) getRedrive(r *request) (any, error) {
+	list, err := r.redrives()
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range list {
+		if o.ID == r.vars.redrive {
+			return o, nil
+		}
+	}
+	return nil, noRedrive()
+}
+
+func (*Door) cancelRedrive(r *request) (any, error) {
+	g, err := r.openAndDecode(engine.ActionCancelMove, &struct{}{})
+	if err != nil {
+		return nil, err
+	}
+	id, err := uuid.Parse(r.vars.redrive)
+	if err != nil {
+		return nil, noRedrive()
+	}
+	task, err := g.CancelMove(r.ctx, engine.MoveID(id))
+	if err != nil {
+		return nil, err
+	}
+	return r.redriveOf(task)
+}

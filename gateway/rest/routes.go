@@ -1,0 +1,118 @@
+package rest
+
+import (
+	_ "embed"
+	"net/http"
+	"strings"
+
+	"queues/gateway"
+)
+
+const (
+	projectPrefix = "/v1/projects/"
+	queuesPath    = projectPrefix + "{project}/queues"
+	queuePath     = queuesPath + "/{queue}"
+)
+
+// route is one operation.
+type route struct {
+	method, path string
+	// action is the operationId, and the name in the log and the metrics.
+	action string
+	// status is that of a success with a body; zero means 200.
+	status int
+	// query lists the parameters beside region.
+	query []string
+	// changes is true for what the audit log records.
+	changes bool
+	// brief is true for frequent calls that need not notice a client that hangs up.
+	brief bool
+	// serve returns what is sent as JSON, a whole [gateway.Answer], or nil for 204.
+	serve func(*Door, *request) (any, error)
+}
+
+// routes are tried in their order, so the frequent ones come first.
+var routes = []route{
+	{method: "POST", path: queuePath + "/messages", action: "SendMessages", brief: true, serve: (*Door).sendMessages},
+	{method: "POST", path: queuePath + "/messages/receive", action: "ReceiveMessages", serve: (*Door).receiveMessages},
+	{method: "POST", path: livePrefix + "acknowledge", action: "AcknowledgeMessages", brief: true, serve: (*Door).acknowledge},
+	{method: "POST", path: livePrefix + "visibility", action: "ChangeVisibility", brief: true, serve: (*Door).changeVisibility},
+	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*Door).acknowledge},
+	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*Door).changeVisibility},
+
+	{method: "GET", path: queuesPath, action: "ListQueues", query: []string{"prefix", "name", "type", "limit", "cursor", "include"}, serve: (*Door).listQueues},
+	{method: "POST", path: queuesPath, action: "CreateQueue", status: 201, changes: true, serve: (*Door).createQueue},
+	{method: "GET", path: queuePath, action: "GetQueue", serve: (*Door).getQueue},
+	{method: "PATCH", path: queuePath, action: "UpdateQueue", changes: true, serve: (*Door).updateQueue},
+	{method: "DELETE", path: queuePath, action: "DeleteQueue", changes: true, serve: (*Door).deleteQueue},
+	{method: "POST", path: queuePath + "/purge", action: "PurgeQueue", changes: true, serve: (*Door).purgeQueue},
+	{method: "GET", path: queuePath + "/counts", action: "GetCounts", serve: (*Door).getCounts},
+	{method: "GET", path: queuePath + "/dead-letter-sources", action: "ListDeadLetterSources", query: []string{"limit", "cursor"}, serve: (*Door).listSources},
+
+	{method: "PUT", path: queuePath + "/tags", action: "TagQueue", changes: true, serve: (*Door).tagQueue},
+	{method: "DELETE", path: queuePath + "/tags", action: "UntagQueue", query: []string{"key"}, changes: true, serve: (*Door).untagQueue},
+	{method: "GET", path: queuePath + "/policy", action: "GetPolicy", serve: (*Door).getPolicy},
+	{method: "PUT", path: queuePath + "/policy", action: "PutPolicy", changes: true, serve: (*Door).putPolicy},
+	{method: "DELETE", path: queuePath + "/policy", action: "DeletePolicy", changes: true, serve: (*Door).deletePolicy},
+
+	{method: "GET", path: queuePath + "/redrives", action: "ListRedrives", serve: (*Door).listRedrives},
+	{method: "POST", path: queuePath + "/redrives", action: "StartRedrive", status: 202, changes: true, serve: (*Door).startRedrive},
+	{method: "GET", path: queuePath + "/redrives/{redrive}", action: "GetRedrive", serve: (*Door).getRedrive},
+	{method: "POST", path: queuePath + "/redrives/{redrive}/cancel", action: "CancelRedrive", changes: true, serve: (*Door).cancelRedrive},
+
+	{method: "GET", path: "/v1/openapi.yaml", action: "GetOpenAPI", serve: (*Door).getOpenAPI},
+}
+
+// OpenAPI is the contract, in YAML.
+//
+//go:embed openapi.yaml
+var OpenAPI string
+
+func (*Door) getOpenAPI(*request) (any, error) {
+	return gateway.Answer{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
+}
+
+// route finds the request's operation and sets its path variables.
+func (r *request) route() (*route, error) {
+	var allowed []string
+	for i := range routes {
+		to := &routes[i]
+		vars, ok := match(to.path, r.x.Request.URL.Path)
+		if ok && to.method == r.x.Request.Method {
+			r.vars = vars
+			return to, nil
+		}
+		if ok {
+			allowed = append(allowed, to.method)
+		}
+	}
+	if allowed == nil {
+		return nil, errorf(http.StatusNotFound, "not_found", "There is no such path. /v1/openapi.yaml lists them all. SQS clients use %s as their endpoint.", r.x.BaseURL())
+	}
+	methods := strings.Join(allowed, ", ")
+	r.x.SetHeader("Allow", methods)
+	return nil, errorf(http.StatusMethodNotAllowed, "method_not_allowed", "This path takes %s.", methods)
+}
+
+// variables are those of a path; empty where it has none.
+type variables struct{ project, queue, redrive string }
+
+func match(pattern, path string) (v variables, ok bool) {
+	path, more := strings.CutPrefix(path, "/")
+	for want := range strings.SplitSeq(pattern[1:], "/") {
+		var got string
+		switch got, path, more = strings.Cut(path, "/"); {
+		case got == "":
+			return v, false
+		case want == "{project}":
+			v.project = got
+		case want == "{queue}":
+			v.queue = got
+		case want == "{redrive}":
+			v.redrive = got
+		case want != got:
+			return v, false
+		}
+	}
+	return v, !more
+}

@@ -1,0 +1,121 @@
+package rest
+
+import (
+	"cmp"
+	"encoding/base64"
+	"net/http"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/rest/wire"
+	"queues/protocol"
+)
+
+type newMessage struct {
+	Body           string            `json:"body"`
+	Attributes     map[string]string `json:"attributes"`
+	AttributeTypes map[string]string `json:"attributeTypes"`
+	Delay          *int              `json:"delaySeconds"`
+	Group          *string           `json:"groupId"`
+	Dedup          *string           `json:"dedupId"`
+	Trace          string            `json:"traceHeader"`
+}
+
+type sentMessage struct {
+	ID           string `json:"messageId"`
+	Sequence     uint64 `json:"sequence,string"`
+	State        string `json:"state"`
+	Deduplicated bool   `json:"deduplicated"`
+}
+
+type messageList[T any] struct {
+	Messages []T `json:"messages"`
+}
+
+// sendMessages stores all messages or none.
+func (d *Door) sendMessages(r *request) (any, error) {
+	var in messageList[newMessage]
+	g, err := r.openAndDecode(engine.ActionSend, &in)
+	if err != nil {
+		return nil, err
+	}
+	if err := inRange("The number of messages", new(len(in.Messages)), compat.RangeBatch); err != nil {
+		return nil, err
+	}
+	messages, size := make([]engine.NewMessage, len(in.Messages)), 0
+	for i := range messages {
+		if messages[i], err = in.Messages[i].check(g.Queue); err != nil {
+			return nil, atIndex(i, err)
+		}
+		messages[i].Sender = r.who.ID
+		size += messages[i].Size()
+	}
+	if limit := max(defaultMessageBytes, g.MaxMessageBytes); size > limit {
+		return nil, errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
+	}
+	sent, err := d.o.Limits.on(g).Send(r.ctx, messages)
+	out := make([]sentMessage, len(sent))
+	for i, s := range sent {
+		out[i] = sentMessage{s.ID.String(), s.Sequence, "visible", s.Duplicate}
+		if or(messages[i].Delay, g.Delay) > 0 {
+			out[i].State = "delayed"
+		}
+	}
+	return messageList[sentMessage]{out}, err
+}
+
+// check returns the message as the engine takes it, or why the queue does not.
+func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
+	switch {
+	case m.Body == "":
+		return out, invalid("A message needs a body of at least one character.")
+	case !protocol.ValidText(m.Body):
+		return out, errorf(http.StatusBadRequest, "invalid_message_contents",
+			"The body has a control character other than a tab or line end, U+FFFE or U+FFFF. Encode binary content as base64.")
+	case len(m.Trace) > compat.MaxTraceHeader || !protocol.ValidText(m.Trace):
+		return out, invalid("traceHeader must be text of at most %d bytes.", compat.MaxTraceHeader)
+	case q.Kind != engine.FIFO:
+		out.Delay = duration(m.Delay)
+	case or(m.Delay, 0) > 0:
+		return out, errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Messages of a FIFO queue have the queue's delaySeconds, not their own.")
+	}
+	out.Message = engine.Message{Body: m.Body, Trace: m.Trace, Group: or(m.Group, ""), Dedup: or(m.Dedup, "")}
+	out.Attributes, err = m.checkAttributes()
+	if err = cmp.Or(q.CheckIDs(m.Group, m.Dedup), inRange("delaySeconds", m.Delay, compat.RangeDelay), err); err != nil {
+		return out, err
+	}
+	if q.CheckSize(&out.Message) != nil {
+		return out, errorf(http.StatusRequestEntityTooLarge, "message_too_large",
+			"The message has %d bytes with its attributes. The queue's maxMessageBytes is %d.", out.Size(), q.MaxMessageBytes)
+	}
+	return out, nil
+}
+
+func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
+	if len(m.Attributes) > compat.MaxMessageAttributes {
+		return nil, errorf(http.StatusRequestEntityTooLarge, "too_many_attributes", "A message has %d attributes at most.", compat.MaxMessageAttributes)
+	}
+	for name := range m.AttributeTypes {
+		if _, ok := m.Attributes[name]; !ok {
+			return nil, invalid("attributeTypes names %.80q, which is no attribute.", name)
+		}
+	}
+	typed := make(map[string]protocol.MessageAttributeValue, len(m.Attributes))
+	for name, text := range m.Attributes {
+		if len(name) > compat.MaxAttributeName {
+			return nil, errorf(http.StatusRequestEntityTooLarge, "attribute_name_too_long", "The name of an attribute has %d bytes at most.", compat.MaxAttributeName)
+		}
+		value := protocol.MessageAttributeValue{DataType: new(cmp.Or(m.AttributeTypes[name], wire.PlainType))}
+		if !wire.IsBinary(*value.DataType) {
+			value.StringValue = &text
+		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(text); err != nil {
+			return nil, invalid("The value of the attribute %.80q must be base64.", name)
+		}
+		typed[name] = value
+	}
+	attributes, wrong := compat.CheckAttributes(typed)
+	if wrong != nil {
+		return nil, invalid("%s", wrong.Message)
+	}
+	return attributes, nil
+}

@@ -1,0 +1,196 @@
+package rest
+
+import (
+	"slices"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/calls"
+	"queues/gateway/rest/wire"
+)
+
+// result is the outcome of one entry of a batch.
+type result struct {
+	Index     int       `json:"index"`
+	OK        bool      `json:"ok"`
+	VisibleAt string    `json:"visibleAt,omitempty"`
+	Error     *apiError `json:"error,omitempty"`
+}
+
+func (d *Door) acknowledge(r *request) (any, error) {
+	var in struct {
+		Handle  *string  `json:"receiptHandle"`
+		Handles []string `json:"receiptHandles"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	single := in.Handle != nil
+	if single == (in.Handles != nil) {
+		return nil, invalid("Give either receiptHandle or receiptHandles.")
+	}
+	if single {
+		in.Handles = []string{*in.Handle}
+	}
+	results, err := d.settle(r, engine.ActionAcknowledge, in.Handles, func(p part) ([]error, error) {
+		return p.Acknowledge(r.ctx, engine.SettleParams{Handles: pick(in.Handles, p.entries), Stale: engine.StaleFails})
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case !single:
+		return r.report(results), nil
+	case !results[0].OK:
+		return nil, results[0].Error
+	}
+	return nil, nil
+}
+
+// hiding is a new timeout for one message.
+type hiding struct {
+	Handle  *string `json:"receiptHandle"`
+	Timeout *int    `json:"visibilityTimeoutSeconds"`
+}
+
+func (h hiding) check() error {
+	if h.Handle == nil || h.Timeout == nil {
+		return invalid("Give both receiptHandle and visibilityTimeoutSeconds.")
+	}
+	return inRange("visibilityTimeoutSeconds", h.Timeout, compat.RangeVisibility)
+}
+
+func (d *Door) changeVisibility(r *request) (any, error) {
+	var in struct {
+		hiding
+		Entries []hiding `json:"entries"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	single := in.Entries == nil
+	if single {
+		in.Entries = []hiding{in.hiding}
+	} else if in.hiding != (hiding{}) {
+		return nil, invalid("Give either entries, or receiptHandle and visibilityTimeoutSeconds.")
+	}
+	handles, changes := make([]string, len(in.Entries)), make([]engine.HandleChange, len(in.Entries))
+	for i, h := range in.Entries {
+		if err := h.check(); err != nil {
+			return nil, atIndex(i, err)
+		}
+		handles[i], changes[i] = *h.Handle, engine.HandleChange{Handle: *h.Handle, Timeout: *duration(h.Timeout)}
+	}
+	now := r.engine.Clock().Now() // before the commit, so that visibleAt is never too late
+	results, err := d.settle(r, engine.ActionChangeVisibility, handles, func(p part) ([]error, error) {
+		return p.ChangeVisibility(r.ctx, engine.HideParams{Changes: pick(changes, p.entries), Stale: engine.StaleFails, MaxTotal: compat.MaxTotalVisibility})
+	})
+	for i := range results {
+		if results[i].OK {
+			results[i].VisibleAt = wire.Time(now.Add(changes[i].Timeout))
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case !single:
+		return r.report(results), nil
+	case !results[0].OK:
+		return nil, results[0].Error
+	}
+	return map[string]string{"visibleAt": results[0].VisibleAt}, nil
+}
+
+// part is the entries of a call that belong to one queue, by their indexes.
+type part struct {
+	engine.Grant
+	entries []int
+}
+
+func pick[T any](all []T, indexes []int) []T {
+	picked := make([]T, len(indexes))
+	for k, i := range indexes {
+		picked[k] = all[i]
+	}
+	return picked
+}
+
+// settle calls do once for each queue that the handles belong to. If the store fails
+// at the first, the whole call fails. After that each entry tells what became of it.
+func (d *Door) settle(r *request, action engine.Action, handles []string, do func(part) ([]error, error)) ([]result, error) {
+	if err := inRange("The number of receipt handles", new(len(handles)), compat.RangeBatch); err != nil {
+		return nil, err
+	}
+	outcomes := make([]error, len(handles))
+	parts, err := d.split(r, action, handles, outcomes)
+	if err != nil {
+		return nil, err
+	}
+	for n, p := range parts {
+		done, err := do(p)
+		if err != nil && n == 0 && engine.ErrorCode(err) != engine.QueueNotFound {
+			return nil, err
+		}
+		for k, i := range p.entries {
+			if outcomes[i] = err; err == nil {
+				outcomes[i] = done[k]
+			}
+		}
+	}
+	results := make([]result, len(handles))
+	for i, err := range outcomes {
+		if results[i] = (result{Index: i, OK: err == nil}); err == nil {
+			continue
+		}
+		if engine.ErrorCode(err) == engine.QueueNotFound {
+			err = &engine.Error{Code: engine.MessageGone, Text: "the queue was deleted"}
+		}
+		results[i].Error = translate(err)
+	}
+	return results, nil
+}
+
+// split opens the queue of the path or, under /live/v1, that of each handle. A handle
+// without a queue gets its outcome.
+func (d *Door) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
+	if r.queue != nil {
+		var all part
+		for i := range handles {
+			all.entries = append(all.entries, i)
+		}
+		all.Grant, err = r.open(action)
+		return []part{all}, err
+	}
+	forged := 0
+	for i, handle := range handles {
+		g, err := r.engine.OpenHandle(r.ctx, r.who, action, handle)
+		switch outcomes[i] = err; {
+		case err == nil:
+			k := slices.IndexFunc(parts, func(p part) bool { return p.ID == g.ID })
+			if k < 0 {
+				k, parts = len(parts), append(parts, part{Grant: g})
+			}
+			parts[k].entries = append(parts[k].entries, i)
+			r.queue = parts[0].Queue // for the log
+		case engine.ErrorCode(err) == engine.UnknownReceipt:
+			forged++
+		case engine.ErrorCode(err) != engine.QueueNotFound:
+			return nil, err
+		}
+	}
+	return parts, d.countLive(r, forged == len(handles))
+}
+
+// report returns the answer to a batch, and notes its failed entries for the recent calls.
+func (r *request) report(results []result) any {
+	entry := &r.x.Entry
+	for _, res := range results {
+		if res.OK {
+			continue
+		}
+		if entry.Partial == nil {
+			entry.Partial = &calls.Failure{Code: res.Error.Code, Text: res.Error.Message}
+		}
+		entry.Partial.Entries++
+	}
+	return map[string]any{"results": results}
+}
