@@ -95,6 +95,10 @@ metrics-test: ## test metrics, alert rules and dashboard with promtool (unpacks 
 clients: build ## install real clients and run them against the build (ARGS="-list", ARGS="-only boto2,go-v1")
 	$(GO) run ./integration/clients $(ARGS)
 
+.PHONY: consumers-test
+consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python and g++
+	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)
+
 .PHONY: postgres-test postgres-all postgres-bench cluster-example
 postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)

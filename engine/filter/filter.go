@@ -53,7 +53,7 @@ func Decode(text string) any {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
 	var document any
-	if d.Decode(&document) != nil || strings.TrimSpace(text[d.InputOffset():]) != "" || isLeaf(document) {
+	if d.Decode(&document) != nil || strings.Trim(text[d.InputOffset():], " \t\r\n") != "" || isLeaf(document) {
 		return text
 	}
 	return document

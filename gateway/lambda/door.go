@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/compat"
 	"queues/engine/consumer"
 	"queues/gateway"
 	"queues/gateway/event"
@@ -88,7 +89,7 @@ func (d *door) next(x *gateway.Exchange) {
 	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(due.UnixMilli(), 10))
-	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:aws:lambda:"+queue.Region+":"+queue.Account+":function:"+d.name)
+	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+d.name)
 	// X-Ray's libraries fail in a function that has no trace.
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
 	x.Write(gateway.Answer{Status: http.StatusOK, ContentType: jsonType, Body: body})

@@ -58,6 +58,7 @@ func (a *App) announce() {
 	c := a.config
 	endpoint := a.endpoint("localhost")
 	if c.LogFormat == "json" {
+		a.logFunctions()
 		a.log.Info("serving",
 			slog.String("endpoint", endpoint), slog.String("listen", a.Addr()), slog.String("admin", a.AdminAddr()), slog.String("console", a.consoleURL()),
 			slog.String("data", a.place()), slog.Bool("temporary", a.temporary != ""), slog.String("sync", c.Sync),
@@ -92,6 +93,7 @@ func (a *App) announce() {
 	}
 	fmt.Fprintf(&b, "  access  %s\n", access)
 	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues  (%s)\n", endpoint, credentials)
+	a.describeFunctions(&b)
 	// Behind what was logged before; two writers at once could break lines.
 	_, _ = a.output.Write([]byte(b.String()))
 }

@@ -25,6 +25,7 @@ import (
 	"queues/gateway/admin/metrics"
 	"queues/gateway/calls"
 	"queues/gateway/certificate"
+	"queues/gateway/lambda"
 	"queues/gateway/push"
 	"queues/gateway/rest"
 	"queues/gateway/sqs"
@@ -51,6 +52,7 @@ type App struct {
 	consumers     *consumer.Registry
 	subscriptions *subscription.Service
 	pusher        *push.Pusher
+	functions     *lambda.Functions
 	// nodes counts the servers that share the store; nil for the embedded one.
 	nodes engine.NodeCount
 	// calls and commits are nil without an admin port, where nobody could read them.
@@ -295,6 +297,9 @@ func (a *App) release() error {
 		if a.admin.Shutdown(ctx) != nil {
 			errs = append(errs, a.admin.Close())
 		}
+	}
+	if a.functions != nil {
+		errs = append(errs, a.functions.Close())
 	}
 	if a.gateway != nil {
 		errs = append(errs, a.gateway.Close())

@@ -29,7 +29,7 @@ func (a *App) openConsumers() (err error) {
 	a.subscriptions = subscription.New(a.engine, subscription.Options{
 		Consumers: a.consumers, Pusher: a.pusher, Operates: a.operates, Log: a.log,
 	})
-	return nil
+	return a.openFunctions()
 }
 
 // operates reports whether a principal holds queue:Operate. Without keys everybody does.

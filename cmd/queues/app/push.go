@@ -24,6 +24,9 @@ func (a *App) ownAddresses() []net.Addr {
 	if a.adminListener != nil {
 		own = append(own, a.adminListener.Addr())
 	}
+	for _, l := range a.functionListeners() {
+		own = append(own, l.Addr())
+	}
 	return own
 }
 

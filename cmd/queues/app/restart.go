@@ -28,6 +28,7 @@ func (c *Config) take(ports handover.Ports) error {
 		return err
 	}
 	c.Listener, c.AdminListener, c.PortsStay = ports.API, ports.Admin, ports.Stay
+	c.LambdaListeners = ports.Functions
 	return nil
 }
 
@@ -103,7 +104,7 @@ func (a *App) awaitSuccessor(ctx context.Context, asked <-chan os.Signal) *hando
 			return nil
 		case <-asked:
 		}
-		next, err := handover.Prepare(ctx, "--dry-run", a.ports()...)
+		next, err := handover.Prepare(ctx, "--dry-run", sockets(a.listener, a.adminListener), sockets(a.functionListeners()...))
 		if err == nil {
 			a.log.LogAttrs(ctx, slog.LevelInfo, "restarting: clients that come wait until the new program serves")
 			a.gateway.KeepPort()
@@ -113,10 +114,10 @@ func (a *App) awaitSuccessor(ctx context.Context, asked <-chan os.Signal) *hando
 	}
 }
 
-// ports are the sockets of the server, that of the API first.
-func (a *App) ports() []net.Listener {
+// sockets unwraps the listeners that are not nil.
+func sockets(listeners ...net.Listener) []net.Listener {
 	var ports []net.Listener
-	for _, l := range []net.Listener{a.listener, a.adminListener} {
+	for _, l := range listeners {
 		if once, ok := l.(*onceListener); ok {
 			ports = append(ports, once.Listener)
 		}

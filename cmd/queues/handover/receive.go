@@ -14,6 +14,8 @@ import (
 // Ports are the listening sockets of a server. Nil is for one that there is not.
 type Ports struct {
 	API, Admin net.Listener
+	// Functions are the ports of the Lambda Runtime API.
+	Functions []net.Listener
 	// Stay is true when somebody else keeps them open too, as systemd does.
 	Stay bool
 }
@@ -21,6 +23,9 @@ type Ports struct {
 // adminName is the name of the admin port's socket. Another name, or none, is that of
 // the API port, or of the admin port if it comes second.
 const adminName = "admin"
+
+// functionName is the name of each socket of a function.
+const functionName = "lambda"
 
 // firstSocket is the number of the first socket that systemd passes on.
 const firstSocket = 3
@@ -31,8 +36,8 @@ const (
 	countVariable = "LISTEN_FDS"
 	namesVariable = "LISTEN_FDNAMES"
 	// ownVariable has what this program passes on to itself: the process, whether the
-	// ports stay, and the numbers of the sockets, the API port's first. Those that systemd
-	// uses may be in use while it still runs.
+	// ports stay, and the numbers of the sockets, the API port's first. That of a function
+	// has a colon and its name behind it. Those that systemd uses may be in use while it still runs.
 	ownVariable = "_QUEUES_PORTS"
 )
 
@@ -46,11 +51,12 @@ func Receive() (Ports, error) {
 	if own := strings.Fields(os.Getenv(ownVariable)); len(own) > 2 && own[0] == pid {
 		stay = own[1] == strconv.FormatBool(true)
 		for _, text := range own[2:] {
+			text, name, _ := strings.Cut(text, ":")
 			number, err := strconv.Atoi(text)
 			if err != nil {
 				return Ports{}, fmt.Errorf("%s: %w", ownVariable, err)
 			}
-			numbers = append(numbers, number)
+			numbers, names = append(numbers, number), append(names, name)
 		}
 	} else if os.Getenv(pidVariable) == pid {
 		count, err := strconv.Atoi(os.Getenv(countVariable))
@@ -83,6 +89,8 @@ func assign(numbers []int, names []string) (Ports, error) {
 			return p, err
 		}
 		switch isAdmin := i < len(names) && names[i] == adminName; {
+		case i < len(names) && names[i] == functionName:
+			p.Functions = append(p.Functions, l)
 		case !isAdmin && p.API == nil:
 			p.API = l
 		case p.Admin == nil:

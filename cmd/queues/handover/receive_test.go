@@ -68,7 +68,7 @@ func TestAssign(t *testing.T) {
 
 // What is no port is refused, and a server without any has none.
 func TestReceive(t *testing.T) {
-	if p, err := Receive(); p != (Ports{}) || err != nil {
+	if p, err := Receive(); p.API != nil || p.Admin != nil || p.Functions != nil || p.Stay || err != nil {
 		t.Errorf("without sockets: %+v, %v", p, err)
 	}
 	file, err := os.Open(os.DevNull)

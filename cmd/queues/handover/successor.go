@@ -26,14 +26,16 @@ type Successor struct {
 	// Stay is true when somebody else keeps the ports open too.
 	Stay    bool
 	program string
-	ports   []*os.File
+	// ports are the server's own, and from firstFunction on those of functions.
+	ports         []*os.File
+	firstFunction int
 }
 
 // Prepare finds the program where it was when this one was started, which is another
 // version by now after an upgrade, and runs it with the arguments of this one and the
 // flag dryRun, to see that it would start. From here on the ports stay open
 // when their listeners are closed, until Start or Close.
-func Prepare(ctx context.Context, dryRun string, ports ...net.Listener) (*Successor, error) {
+func Prepare(ctx context.Context, dryRun string, ports, functions []net.Listener) (*Successor, error) {
 	program, err := exec.LookPath(os.Args[0])
 	if err != nil {
 		return nil, err
@@ -43,8 +45,8 @@ func Prepare(ctx context.Context, dryRun string, ports ...net.Listener) (*Succes
 	if out, err := exec.CommandContext(ctx, program, append(slices.Clone(os.Args[1:]), dryRun)...).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%s would not start: %w: %s", program, err, bytes.TrimSpace(out))
 	}
-	s := &Successor{program: program}
-	for _, l := range ports {
+	s := &Successor{program: program, firstFunction: len(ports)}
+	for _, l := range slices.Concat(ports, functions) {
 		filer, ok := l.(interface{ File() (*os.File, error) })
 		if !ok {
 			return nil, errors.Join(fmt.Errorf("a port is no socket but a %T", l), s.Close())
@@ -71,7 +73,7 @@ func (s *Successor) Close() error {
 // with the same arguments. It returns only an error, and closes the ports then.
 func (s *Successor) Start() error {
 	value := []string{strconv.Itoa(os.Getpid()), strconv.FormatBool(s.Stay)}
-	for _, file := range s.ports {
+	for i, file := range s.ports {
 		raw, err := file.SyscallConn()
 		if err != nil {
 			return errors.Join(err, s.Close())
@@ -83,6 +85,9 @@ func (s *Successor) Start() error {
 		})
 		if err := errors.Join(err, kept); err != nil {
 			return errors.Join(err, s.Close())
+		}
+		if i >= s.firstFunction {
+			value[len(value)-1] += ":" + functionName
 		}
 	}
 	err := syscall.Exec(s.program, os.Args, append(os.Environ(), ownVariable+"="+strings.Join(value, " ")))

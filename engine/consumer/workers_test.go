@@ -1,0 +1,52 @@
+package consumer
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"queues/engine"
+)
+
+// A slot stands for any waiting worker, and for only one.
+func TestWorkerSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := NewWorkers(engine.NewSystemClock())
+		slots := make(chan Slot, 3)
+		for range cap(slots) {
+			go func() {
+				s, _ := p.Reserve(t.Context())
+				slots <- s
+			}()
+		}
+		first, second := p.Join("first", ""), p.Join("second", "")
+		go func() {
+			if _, err := first.Next(t.Context()); !errors.Is(err, ErrLeft) {
+				t.Errorf("the worker that left got %v", err)
+			}
+		}()
+		go func() {
+			call, _ := second.Next(t.Context())
+			if list := p.List(); len(list) != 1 || !list[0].Busy || p.Find("b") != call {
+				t.Errorf("workers are %+v", list)
+			}
+			second.Leave()
+			if call.Answer(Result{Kind: Answered}) {
+				t.Error("a call ended twice")
+			}
+		}()
+		if synctest.Wait(); len(slots) != 2 {
+			t.Fatalf("%d slots for two workers", len(slots))
+		}
+		(<-slots).Cancel()
+		synctest.Wait()
+		_, changed := p.Staff()
+		first.Leave()
+		for _, want := range []ResultKind{Crashed, Unreached} {
+			if got := (<-slots).Deliver(t.Context(), Batch{ID: "b"}); got.Kind != want {
+				t.Errorf("got %+v, want %s", got, want)
+			}
+		}
+		<-changed
+	})
+}

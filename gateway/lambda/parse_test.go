@@ -1,0 +1,103 @@
+package lambda
+
+import (
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+var home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
+
+const everySetting = `a=q@:1,batch-size=100,window=5,filter={"body":["},;\"",1]},filter={"body":[2]}, timeout=2m,max-concurrency=1,filtered=leave;
+	b=arn:aws:sqs:eu-west-1:111111111111:f.fifo@[::1]:2,backoff=on,item-failures=off,keep-order=off,stop-group-after=3`
+
+func TestParse(t *testing.T) {
+	got, err := Parse(everySetting, home)
+	want := []Function{{
+		Name: "a", Queue: engine.QueueName{Namespace: home, Name: "q"}, Listen: ":1", BatchSize: 100, Window: 5 * time.Second,
+		Filters: []string{`{"body":["},;\"",1]}`, `{"body":[2]}`}, Timeout: 2 * time.Minute, MaxConcurrency: 1, Filtered: consumer.FilteredLeave,
+	}, {
+		Name: "b", Queue: engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: "eu-west-1"}, Name: "f.fifo"},
+		Listen: "[::1]:2", Backoff: true, Answers: Answers{ItemFailuresOff, true}, StopGroupAfter: 3,
+	}}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Error(err, diff)
+	}
+}
+
+func TestParseNamesTheMistake(t *testing.T) {
+	for text, want := range map[string]string{
+		`orders`:                        "NAME=QUEUE@HOST:PORT",
+		`a/b=q@:1`:                      "name of a function",
+		`a=q.x@:1`:                      "ARN of a queue",
+		`a=q@9401`:                      "HOST:PORT",
+		`a=q@:1;a=r@:2`:                 "of its own",
+		`a=q@:1;b=r@:1`:                 "of its own",
+		`a=q@:1,size=1`:                 "there are batch-size",
+		`a=q@:1,batch-size=0`:           "from 1 on",
+		`a=q@:1,batch-size=10001`:       "1 to 10000",
+		`a=q@:1,batch-size=11`:          "Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10",
+		`a=q.fifo@:1,batch-size=11`:     "FIFO",
+		`a=q.fifo@:1,window=1`:          "Batching window is not supported for FIFO queues",
+		`a=q@:1,window=301`:             "0 to 300",
+		`a=q@:1,timeout=0`:              "1 to 900",
+		`a=q@:1,timeout=901`:            "1 to 900",
+		`a=q@:1,max-concurrency=1001`:   "1 to 1000",
+		`a=q@:1,stop-group-after=1`:     "FIFO",
+		`a=q@:1,filtered=keep`:          "delete, dead-letter, leave",
+		`a=q@:1,filter={"body":"a"}`:    "Invalid filter pattern definition.",
+		`a=q@:1,filter={"type":["ok"]}`: `under "body"`,
+	} {
+		if _, err := Parse(text, home); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestCriteria(t *testing.T) {
+	for _, c := range []struct {
+		pattern, body string
+		want          bool
+	}{
+		{`{"body":["5"]}`, `5`, true},
+		{`{"body":[{"prefix":"{"}]}`, `{"a":1}`, false},
+		{`{"body":{"b":[{"exists":false}]}}`, `{"a":1}`, true},
+		{`{"body":{"b":[{"exists":false}]}}`, `text`, false},
+		{`{"body":{"a":[1]},"messageAttributes":{"kind":{"stringValue":["x"]}}}`, `{"a":1}`, true},
+		{`{"attributes":{"MessageGroupId":["g"]}}`, `text`, false},
+	} {
+		criteria, err := newCriteria(engine.QueueName{}, []string{c.pattern})
+		m := engine.Message{Body: c.body, Attributes: []engine.Attribute{{Name: "kind", Type: "String", Value: []byte("x")}}}
+		if err != nil || criteria.match(&engine.Delivery{Message: m}) != c.want {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// FuzzTexts gives the same text to all that reads one: as flag, result, error and body.
+func FuzzTexts(f *testing.F) {
+	f.Add(everySetting)
+	f.Add(`{"errorType":"E","errorMessage":"a\n\u001b"}`)
+	f.Add(`{"batchItemFailures":[{"itemIdentifier":"` + engine.MessageID{}.String() + `"}]}`)
+	criteria, _ := newCriteria(engine.QueueName{}, []string{`{"eventSource":["aws:sqs"]}`})
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = Parse(text, home)
+		if got := errorText([]byte(text), http.Header{}); got == "" || len(got) > 800 || strings.ContainsAny(got, "\n\x1b") {
+			t.Errorf("the error is %q", got)
+		}
+		b := consumer.Batch{Queue: &engine.Queue{Kind: engine.FIFO}, Messages: []engine.Delivery{{Message: engine.Message{Body: text, Group: text}}}}
+		if r := (Answers{ItemFailures: ItemFailuresOff}).judge([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
+			t.Errorf("without item failures: %+v", r)
+		}
+		if !criteria.match(&b.Messages[0]) {
+			t.Error("the message was filtered")
+		}
+	})
+}

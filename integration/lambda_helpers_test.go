@@ -1,0 +1,154 @@
+package integration
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/cmd/queues/app"
+)
+
+const (
+	runtimeCalls = "/2018-06-01/runtime/invocation/"
+	// keepingClient is one that keeps its connection while it lives.
+	keepingClient = "AWS_Lambda_Cpp/0.2.8"
+)
+
+// lambdaRig is a server in a bubble with the function "fn".
+type lambdaRig struct {
+	*env
+	t    *testing.T
+	port *pipeListener
+	stop func()
+	data string
+}
+
+func startLambda(t *testing.T, queue, settings string, c app.Config) *lambdaRig {
+	t.Helper()
+	port := newPipeListener()
+	c.Data, c.Cooldowns = t.TempDir(), "off"
+	c.Lambda, c.LambdaListeners = []string{"fn=" + queue + "@127.0.0.1:0" + settings}, []net.Listener{port}
+	s, stop := startInProcessWith(t, c)
+	return &lambdaRig{env: s.client(t, wireJSON, "000000000000", "us-east-1"), t: t, port: port, stop: stop, data: c.Data}
+}
+
+// withLambda runs a body beside a function whose queue exists, and hides messages for a minute.
+func withLambda(t *testing.T, queue, settings string, body func(t *testing.T, r *lambdaRig, url string)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, a := startLambda(t, queue, settings, app.Config{}), attrs{"VisibilityTimeout": "60"}
+		if strings.HasSuffix(queue, ".fifo") {
+			a["FifoQueue"] = "true"
+		}
+		body(t, r, r.createNamed(t, queue, a))
+	})
+}
+
+// wantLeft checks the queue once the server has done what it can.
+func (r *lambdaRig) wantLeft(url string, visible, inFlight int) {
+	r.t.Helper()
+	time.Sleep(100 * time.Millisecond)
+	r.wantCounts(r.t, url, counts{fmt.Sprint(visible), fmt.Sprint(inFlight), "0"})
+}
+
+// connFrom is the server's end of a connection from an address.
+type connFrom struct {
+	net.Conn
+	ip string
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip), Port: 50000} }
+
+// rawWorker is one connection to the Runtime API.
+type rawWorker struct {
+	net.Conn
+	t      *testing.T
+	in     *bufio.Reader
+	client string
+}
+
+func (r *lambdaRig) worker() *rawWorker { return r.workerFrom("127.0.0.1", keepingClient) }
+
+func (r *lambdaRig) workerFrom(ip, client string) *rawWorker {
+	ours, theirs := net.Pipe()
+	r.port.conns <- connFrom{theirs, ip}
+	r.t.Cleanup(func() { ours.Close() })
+	ours.SetDeadline(time.Now().Add(time.Hour))
+	return &rawWorker{Conn: ours, t: r.t, in: bufio.NewReader(ours), client: client}
+}
+
+// request sends a request. Rest is what follows the usual headers.
+func (w *rawWorker) request(line, rest string) *rawWorker {
+	fmt.Fprintf(w, "%s HTTP/1.1\r\nHost: queues:9401\r\nUser-Agent: %s\r\n%s", line, w.client, rest)
+	return w
+}
+
+func (w *rawWorker) read(status int) (http.Header, []byte) {
+	w.t.Helper()
+	r, err := http.ReadResponse(w.in, nil)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	body, err := io.ReadAll(r.Body)
+	if err != nil || r.StatusCode != status || r.Header.Get("Content-Type") != "application/json" || !json.Valid(body) {
+		w.t.Fatalf("got %s %v %.200s (%v), want %d with JSON", r.Status, r.Header, body, err, status)
+	}
+	return r.Header, body
+}
+
+// wantDismissed checks that the connection is closed without a word.
+func (w *rawWorker) wantDismissed() {
+	w.t.Helper()
+	if said, err := io.ReadAll(w.in); len(said) > 0 || err != nil {
+		w.t.Errorf("got %q, %v; want a closed connection", said, err)
+	}
+}
+
+// invocation is a batch as a worker gets it.
+type invocation struct {
+	id      string
+	Records []struct {
+		MessageID, ReceiptHandle, Body string
+		Attributes                     map[string]string
+	}
+}
+
+func (w *rawWorker) ask() *rawWorker { return w.request("GET "+runtimeCalls+"next", "\r\n") }
+
+// take reads a batch, and checks it against a list of BODY#RECEIVES.
+func (w *rawWorker) take(want string) invocation {
+	w.t.Helper()
+	h, body := w.read(http.StatusOK)
+	call := invocation{id: h.Get("Lambda-Runtime-Aws-Request-Id")}
+	if err := json.Unmarshal(body, &call); err != nil {
+		w.t.Fatal(err)
+	}
+	var got []string
+	for _, m := range call.Records {
+		got = append(got, fmt.Sprintf("%.10s#%s", m.Body, m.Attributes["ApproximateReceiveCount"]))
+	}
+	wantList(w.t, got, want)
+	return call
+}
+
+func withLength(body string) string {
+	return fmt.Sprintf("Content-Length: %d\r\n\r\n%s", len(body), body)
+}
+
+func (w *rawWorker) post(call invocation, verb, body string) {
+	w.t.Helper()
+	w.request("POST "+runtimeCalls+call.id+"/"+verb, withLength(body)).read(http.StatusAccepted)
+}
+
+// failing is the result that lists one record.
+func (c invocation) failing(i int) string {
+	return `{"batchItemFailures":[{"itemIdentifier":"` + c.Records[i].MessageID + `"}]}`
+}

@@ -1,0 +1,207 @@
+package integration
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"queues/cmd/queues/app"
+)
+
+// However a call fails, its batch comes again after the visibility timeout, and the
+// queue's redrive ends that.
+func TestLambdaFailures(t *testing.T) {
+	withLambda(t, "q", "", func(t *testing.T, r *lambdaRig, url string) {
+		dead := r.createNamed(t, "dead", nil)
+		r.setAttributes(t, url, attrs{"RedrivePolicy": redriveTo(r.arn(t, dead), 2)})
+		const stream = "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"
+		for name, fail := range map[string]func(*rawWorker, invocation){
+			"error":   func(w *rawWorker, c invocation) { w.post(c, "error", `{"errorType":"Error"}`) },
+			"crash":   func(w *rawWorker, _ invocation) { w.Close() },
+			"silence": func(*rawWorker, invocation) {},
+			"wrong":   func(w *rawWorker, c invocation) { w.post(c, "response", `{"batchItemFailures":[{"id":"1"}]}`) },
+			"large":   func(w *rawWorker, c invocation) { w.post(c, "response", strings.Repeat(" ", 6<<20+101)) },
+			"cut":     func(w *rawWorker, c invocation) { w.request("POST "+runtimeCalls+c.id+"/response", stream).Close() },
+			"trailer": func(w *rawWorker, c invocation) {
+				w.request("POST "+runtimeCalls+c.id+"/response", stream+"0\r\nLambda-Runtime-Function-Error-Type: Error\r\n\r\n").read(202)
+			},
+		} {
+			r.send(t, url, name)
+			began := time.Now()
+			for _, receive := range []string{"#1", "#2"} {
+				w := r.worker()
+				fail(w, w.ask().take(name+receive))
+			}
+			r.took(t, began, time.Minute)
+			w := r.worker().ask()
+			time.Sleep(time.Minute)
+			m := r.receiveOne(t, dead, waitFor(20))
+			wantBodies(t, []types.Message{m}, name)
+			r.delete(t, dead, m)
+			w.Close()
+			synctest.Wait()
+		}
+	})
+}
+
+func TestLambdaAnswersInPart(t *testing.T) {
+	t.Parallel()
+	for settings, again := range map[string]string{",keep-order=on": "a-2#2 a-3#1", ",keep-order=off": "a-2#2", ",item-failures=off": ""} {
+		t.Run(settings, func(t *testing.T) {
+			withLambda(t, "q.fifo", settings, func(t *testing.T, r *lambdaRig, url string) {
+				r.put(t, url, "a-1", "a-2", "a-3", "b-1")
+				w := r.worker()
+				call := w.ask().take("a-1#1 a-2#1 a-3#1 b-1#1")
+				w.post(call, "response", call.failing(1))
+				if again != "" {
+					w.post(w.ask().take(again), "response", `"done"`)
+				}
+				r.wantLeft(url, 0, 0)
+			})
+		})
+	}
+}
+
+func TestLambdaStopsAGroup(t *testing.T) {
+	withLambda(t, "q.fifo", ",stop-group-after=2,item-failures=on", func(t *testing.T, r *lambdaRig, url string) {
+		r.put(t, url, "a-1")
+		w := r.worker()
+		w.post(w.ask().take("a-1#1"), "response", `"no object"`)
+		w.post(w.ask().take("a-1#2"), "error", "")
+		time.Sleep(2 * time.Minute)
+		r.put(t, url, "a-2", "b-1")
+		w.ask().take("b-1#1")
+	})
+}
+
+func TestLambdaHandlesAreLive(t *testing.T) {
+	withLambda(t, "q", "", func(t *testing.T, r *lambdaRig, url string) {
+		r.send(t, url, "a")
+		r.send(t, url, "b")
+		w, began := r.worker(), time.Now()
+		call := w.ask().take("a#1 b#1")
+		r.delete(t, url, types.Message{ReceiptHandle: &call.Records[0].ReceiptHandle})
+		r.changeVisibility(t, url, types.Message{ReceiptHandle: &call.Records[1].ReceiptHandle}, 100)
+		w.post(call, "error", "")
+		w.ask().take("b#2")
+		r.took(t, began, 100*time.Second)
+	})
+}
+
+// A batch stays with its worker past the queue's visibility timeout, and a little past its own.
+func TestLambdaLateAnswers(t *testing.T) {
+	withLambda(t, "q", ",timeout=3m", func(t *testing.T, r *lambdaRig, url string) {
+		w := r.worker()
+		for left, late := range []time.Duration{5 * time.Second, 20 * time.Second} {
+			r.send(t, url, "a")
+			call := w.ask().take("a#1")
+			time.Sleep(3*time.Minute + late)
+			r.wantLeft(url, left, 1-left)
+			w.post(call, "response", "null")
+			r.wantLeft(url, left, 0)
+		}
+	})
+}
+
+func TestLambdaClosedConnections(t *testing.T) {
+	withLambda(t, "q", ",timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
+		r.setAttributes(t, url, attrs{"VisibilityTimeout": "0"})
+		// These clients close a connection and live on.
+		for client, after := range map[string]time.Duration{"curl/8": 0, "aws-lambda-go/go1.26": 90 * time.Second} {
+			r.send(t, url, "a")
+			w := r.workerFrom("127.0.0.1", client)
+			call := w.ask().take("a#1")
+			time.Sleep(after)
+			w.Close()
+			time.Sleep(10 * time.Second)
+			r.worker().post(call, "response", "null")
+			r.wantLeft(url, 0, 0)
+		}
+		// Even without a visibility timeout a batch does not come back at once.
+		for client, wait := range map[string]time.Duration{keepingClient: time.Second, "aws-lambda-go/go1.26": time.Second, "curl/8": 121 * time.Second} {
+			r.send(t, url, "a")
+			w := r.workerFrom("127.0.0.1", client)
+			w.ask().take("a#1")
+			w.Close()
+			w, began := r.worker(), time.Now()
+			w.post(w.ask().take("a#2"), "response", "")
+			r.took(t, began, wait)
+		}
+	})
+}
+
+func TestLambdaBatches(t *testing.T) {
+	withLambda(t, "q", ",batch-size=12,window=5,max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
+		for range 25 {
+			r.send(t, url, "a")
+		}
+		r.wantLeft(url, 25, 0)
+		first, second, full := r.worker(), r.worker(), strings.Repeat("a#1 ", 12)
+		call := first.ask().take(full)
+		r.wantLeft(url, 13, 12) // no worker waits
+		second.ask().take(full)
+		third := r.worker().ask()
+		time.Sleep(10 * time.Second)
+		r.wantLeft(url, 1, 24) // one waits, but two are at work
+		first.post(call, "response", "")
+		third.post(third.take("a#1"), "response", "")
+		began := time.Now()
+		r.send(t, url, "b")
+		third.ask().take("b#1")
+		r.took(t, began, 5*time.Second)
+	})
+}
+
+// A quote takes two bytes in the event, so three of these messages are over 6 MiB.
+func TestLambdaEventLimit(t *testing.T) {
+	withLambda(t, "q", "", func(t *testing.T, r *lambdaRig, url string) {
+		for range 3 {
+			r.send(t, url, "0123456789"+strings.Repeat(`"`, 1<<20-10))
+		}
+		r.worker().ask().take("0123456789#1 0123456789#1")
+		r.worker().ask().take("0123456789#1")
+	})
+}
+
+func TestLambdaFilters(t *testing.T) {
+	t.Parallel()
+	for filtered, want := range map[string]struct{ left, dead int }{"delete": {}, "leave": {left: 2}, "dead-letter": {dead: 2}} {
+		t.Run(filtered, func(t *testing.T) {
+			settings := `,filter={"body":{"n":[{"numeric":[">",1]}]}},filter={"body":["yes"]},filtered=` + filtered
+			withLambda(t, "q", settings, func(t *testing.T, r *lambdaRig, url string) {
+				dead := r.createNamed(t, "dead", nil)
+				r.setAttributes(t, url, attrs{"RedrivePolicy": redriveTo(r.arn(t, dead), 5)})
+				for _, body := range []string{`{"n":1}`, `{"n":2}`, "no", "yes"} {
+					r.send(t, url, body)
+				}
+				w := r.worker()
+				w.post(w.ask().take(`{"n":2}#1 yes#1`), "response", "")
+				r.wantLeft(url, 0, want.left)
+				r.wantLeft(dead, want.dead, 0)
+			})
+		})
+	}
+}
+
+func TestLambdaWaitsForItsQueue(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := startLambda(t, "q", "", app.Config{})
+		w := r.worker()
+		for range 2 {
+			w.ask()
+			time.Sleep(time.Minute)
+			url, began := r.createNamed(t, "q", nil), time.Now()
+			r.send(t, url, "a")
+			call := w.take("a#1")
+			if waited := time.Since(began); waited > 2*time.Second {
+				t.Errorf("the queue was found after %s", waited)
+			}
+			r.deleteQueue(t, url)
+			w.post(call, "response", "")
+		}
+	})
+}
