@@ -73,6 +73,12 @@ linters:
           allow: [$gostd, queues/engine$, queues/engine/consumer$, github.com/google/uuid]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
+        consumer:
+          files: ["${base-path}/engine/consumer/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, github.com/google/uuid]
+          deny:
+            - { pkg: net/http, desc: only the gateway speaks HTTP }
         survey:
           files: ["${base-path}/engine/survey/*.go", "!$test"]
           list-mode: strict

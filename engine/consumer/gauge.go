@@ -104,7 +104,7 @@ func (g *gauge) count(c engine.Counts, heavy bool, now time.Time) {
 func (g *gauge) begin(size int) (blind bool) {
 	blind = g.blind
 	g.looks, g.claims, g.visible = max(g.looks-1, 0), g.claims+1, max(g.visible-size, 0)
-	g.blind, g.urgent, g.stale = false, false, true
+	g.blind, g.urgent, g.stale, g.counted = false, false, true, time.Time{}
 	return blind
 }
 

@@ -1,0 +1,190 @@
+package consumer_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+func TestWindow(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 3, Window: 5 * time.Second}, accept)
+		pass(time.Second)
+		r.send("a")
+		pass(4 * time.Second)
+		r.send("b")
+		r.holds("q", "a#0", "b#0")
+		pass(5 * time.Second)
+		e.got("6s a b")
+
+		r.send("c")
+		pass(time.Second)
+		r.send("d")
+		r.send("e", "f")
+		pass(42 * time.Second)
+		e.got("11s c d e", "16s f")
+
+		r.send("g") // the first claim would have ended at 51s, which opens no window
+		r.sendTo("q", 17*time.Second, "h")
+		r.sendTo("q", 37*time.Second, "i")
+		pass(time.Hour)
+		e.got("58s g", "1m15s h", "1m35s i")
+	})
+}
+
+// SQLite does not report what is sent to a group that is ready.
+func TestWindowOfAFIFOQueueClosesBySize(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, sqlite: true}, func(r *rig) {
+		r.consume(consumer.Settings{BatchSize: 2, Window: time.Minute}, accept)
+		r.send("a1")
+		r.send("a2")
+		pass(time.Second)
+		r.holds("q")
+	})
+}
+
+func TestEveryDelayWakesTheConsumer(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.sendTo("q", 3*time.Second, "c")
+		r.send("a")
+		e := r.consume(consumer.Settings{BatchSize: 1}, accept)
+		r.sendTo("q", time.Second, "b")
+		r.sendTo("q", 5*time.Second, "d")
+		pass(time.Minute)
+		e.got("0s a", "1s b", "3s c", "5s d")
+	})
+}
+
+func TestStoreCalls(t *testing.T) {
+	for _, window := range []time.Duration{0, time.Second} {
+		run(t, setup{}, func(r *rig) {
+			r.send(numbered(500, "")...)
+			r.consume(consumer.Settings{Window: window, MaxConcurrency: 4}, accept)
+			r.holds("q")
+			pass(time.Minute)
+			calls := r.store.calls()
+			if calls > 2*50+10 {
+				t.Errorf("50 batches took %d calls", calls)
+			}
+			pass(24 * time.Hour)
+			r.equal("calls while idle", r.store.calls(), calls)
+		})
+	}
+}
+
+func TestWaitingTakesNothingFromPullReceives(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		e := r.consume(consumer.Settings{Window: time.Minute}, accept)
+		go r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 1, Wait: time.Minute})
+		pass(time.Second)
+		r.send("a")
+		r.holds("q", "a#1")
+		e.got()
+	})
+}
+
+func TestLargestBatch(t *testing.T) {
+	run(t, setup{sqlite: true}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: consumer.MaxBatchSize, BatchBytes: 6 << 20, Window: time.Minute}, accept)
+		r.send(numbered(consumer.MaxBatchSize+1, "")...)
+		_, sizes := e.take()
+		r.equal("sizes", sizes, []int{consumer.MaxBatchSize})
+		r.holds("q", "10000#0")
+	})
+}
+
+func TestBytesEndWindowAndBatch(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 100, BatchBytes: 250_000, Window: time.Minute, MaxConcurrency: 1}, accept)
+		r.send(append(numbered(20, strings.Repeat(".", 100_000)), strings.Repeat("x", 300_000))...)
+		batches, sizes := e.take()
+		r.equal("sizes", sizes, append(slices.Repeat([]int{2}, 10), 1))
+		r.equal("a cut has cost a receive", strings.Contains(strings.Join(batches, ""), "#"), false)
+	})
+}
+
+func TestSlowTargetsLeaveMemoryForOthers(t *testing.T) {
+	run(t, setup{options: consumer.Options{Memory: 100_000}}, func(r *rig) {
+		big := strings.Repeat(".", 5000)
+		for _, name := range numbered(3, "") {
+			r.create(name)
+			r.sendTo(name, 0, numbered(30, big)...)
+			r.put(consumer.Spec{ID: name, Queue: named(name), Settings: consumer.Settings{BatchSize: 1, FixedConcurrency: true}}, after(20*time.Second, accept))
+		}
+		busy := 0
+		for _, s := range r.List() {
+			busy += s.Busy
+		}
+		if busy < 6 || busy > 16 {
+			t.Errorf("%d messages of 5 KB are out", busy)
+		}
+		r.consume(consumer.Settings{}, accept)
+		r.send(numbered(10, big)...)
+		r.holds("q")
+		r.send(strings.Repeat("x", 200_000)) // more than all the memory
+		pass(time.Hour)
+		for _, name := range append(numbered(3, ""), "q") {
+			r.holds(name)
+		}
+	})
+}
+
+func TestFilter(t *testing.T) {
+	for rule, want := range map[consumer.Filtered]struct{ batch, q, dead string }{
+		consumer.FilteredDelete:     {"0s a1 a3", "", ""},
+		consumer.FilteredDeadLetter: {"0s a1 a3", "", "a2#1"},
+		consumer.FilteredLeave:      {"0s a1", "a2#1 a3#0", ""},
+	} {
+		run(t, setup{kind: engine.FIFO, maxReceives: 5}, func(r *rig) {
+			e := r.consume(consumer.Settings{Filter: func(d *engine.Delivery) bool { return d.Body != "a2" }, Filtered: rule}, accept)
+			r.send("a1", "a2", "a3")
+			e.got(want.batch)
+			r.holds("q", strings.Fields(want.q)...)
+			r.holds("dead", strings.Fields(want.dead)...)
+			r.equal("filtered", r.status().Totals.Filtered, int64(1))
+		})
+	}
+}
+
+func TestHoldAndPurge(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		hold := func(on bool) {
+			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), true, func(q *engine.Queue) error { q.OnHold = on; return nil }))
+		}
+		e := r.consume(consumer.Settings{BatchSize: 1, Window: time.Second}, after(time.Second, fail))
+		hold(true)
+		r.send("a")
+		pass(time.Minute)
+		hold(false)
+		r.ok(r.open("q", engine.ActionPurge).Purge(r.t.Context()))
+		pass(time.Hour)
+		e.got("1m0s a")
+	})
+}
+
+func TestRecordsAndTestDelivery(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		var backlog int64
+		var settled, told int
+		spec := consumer.Spec{ID: "q", Queue: named("q"), OnRecord: func(consumer.Record) { told++ }}
+		spec.Settings = consumer.Settings{BatchSize: 1, MaxConcurrency: 1, Backlog: true}
+		e := r.put(spec, after(time.Second, func(_ context.Context, b consumer.Batch) consumer.Result {
+			backlog = max(backlog, b.Backlog.Visible)
+			return consumer.Result{Kind: consumer.Answered, Settled: func(consumer.Record) { settled++ }}
+		}))
+		r.send(numbered(25, "")...)
+		pass(time.Minute)
+		e.answer(always(consumer.Result{Kind: consumer.Gone, Status: 410}))
+		rec, s := must(r.Test(r.t.Context(), "q")), r.status()
+		r.equal("figures", []any{backlog, settled, told, len(s.Recent), s.Recent[0], rec.Status, rec.Test}, []any{int64(25), 25, 26, 20, rec, 410, true})
+		r.equal("totals", s.Totals, consumer.Totals{
+			Batches: map[consumer.ResultKind]int64{consumer.Answered: 25}, Tally: consumer.Tally{Acked: 25}, Duration: 25 * time.Second, LagSeconds: 325,
+		})
+		r.is(consumer.Active, "")
+	})
+}

@@ -1,0 +1,249 @@
+package consumer_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+func TestChangeAndRemoveLetBatchesEnd(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		settings := consumer.Settings{BatchSize: 1, MaxConcurrency: 1}
+		first := r.consume(settings, after(time.Second, accept))
+		r.send("a", "b", "c")
+		second := r.consume(settings, after(time.Second, accept))
+		pass(time.Second)
+		r.Remove("q")
+		pass(time.Hour)
+		first.got("0s a")
+		second.got("1s b")
+		r.holds("q", "c#0")
+		r.equal("not found", errors.Is(r.Pause(r.t.Context(), "q"), consumer.ErrNotFound), true)
+	})
+}
+
+func TestStop(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 1, MaxConcurrency: 2, FixedConcurrency: true}, after(time.Second, accept))
+		r.send("quick")
+		e.answer(after(time.Hour, accept))
+		r.send("slow", "waits")
+		ctx, cancel := context.WithTimeout(r.t.Context(), 10*time.Second)
+		defer cancel()
+		r.Stop(ctx)
+		r.equal("the stop took", time.Since(r.start), 10*time.Second)
+		r.restart()
+		e = r.consume(consumer.Settings{}, accept)
+		pass(time.Hour)
+		e.got("10s waits", "45s slow#2")
+	})
+}
+
+func TestFailingStore(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		e := r.consume(consumer.Settings{FixedConcurrency: true}, after(time.Second, accept))
+		r.send("a")
+		r.store.down.Store(true)
+		r.send("b")
+		pass(10 * time.Second)
+		r.is(consumer.Standby, consumer.ReasonStoreFailing)
+		r.equal("a pause", engine.ErrorCode(r.Pause(r.t.Context(), "q")), engine.Unavailable)
+		r.store.down.Store(false)
+		pass(time.Hour)
+		e.got("0s a", "11s b")
+		r.is(consumer.Active, "")
+
+		r.send("c")
+		r.store.down.Store(true)
+		ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Second)
+		defer cancel()
+		begun := time.Now()
+		r.Stop(ctx)
+		r.equal("the stop took", time.Since(begun), 7*time.Second)
+	})
+}
+
+func TestDeletedQueue(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		tied := r.put(consumer.Spec{
+			ID: "tied", Queue: named("q"), QueueID: r.open("q", engine.ActionInspect).ID, OnQueueGone: func() { r.Remove("tied") },
+		}, after(time.Second, fail))
+		r.send("a")
+		byName := r.consume(consumer.Settings{}, accept)
+		r.ok(r.open("q", engine.ActionDelete).Delete(r.t.Context()))
+		r.is(consumer.Standby, consumer.ReasonNoQueue)
+		r.equal("consumers", len(r.List()), 1)
+		r.create("q")
+		r.send("b")
+		pass(time.Hour)
+		tied.got("0s a")
+		byName.got("0s b")
+		r.is(consumer.Active, "")
+	})
+}
+
+func TestOneNodeAtATime(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		b := a.node()
+		first, second := a.consume(consumer.Settings{}, accept), b.consume(consumer.Settings{}, accept)
+		b.is(consumer.Active, "")
+		a.store.noLeases.Store(true)
+		pass(7 * time.Second)
+		b.send("1")
+		pass(2 * time.Second)
+		b.send("2") // the lease has not ended, but soon will
+		a.is(consumer.Standby, consumer.ReasonStoreFailing)
+		pass(11 * time.Second)
+		a.store.noLeases.Store(false)
+		pass(10 * time.Second)
+		a.send("3")
+		b.Stop(b.t.Context())
+		a.send("4")
+		pass(time.Minute)
+		first.got("7s 1", "31s 4")
+		second.got("10s 2", "30s 3")
+	})
+}
+
+func TestStateIsTheSameOnAllNodes(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		b := a.node()
+		e := a.consume(consumer.Settings{}, refuse)
+		b.consume(consumer.Settings{}, refuse)
+		b.ok(b.Pause(b.t.Context(), "q"))
+		a.send("m")
+		a.is(consumer.Paused, consumer.ReasonManual)
+		e.got()
+		b.ok(b.Resume(b.t.Context(), "q"))
+		pass(time.Minute)
+		b.is(consumer.Failing, consumer.ReasonEndpointFailing)
+		b.equal("the other node", []any{b.status().LastError, b.status().Here}, []any{"refused", false})
+		e.answer(accept)
+		b.ok(b.Resume(b.t.Context(), "q"))
+		a.holds("q")
+	})
+}
+
+func TestConsumersShareALease(t *testing.T) {
+	run(t, setup{shared: true}, func(r *rig) {
+		r.put(consumer.Spec{ID: "q", Queue: named("q"), Temporary: true}, accept)
+		r.ok(r.Pause(r.t.Context(), "q"))
+		r.is(consumer.Paused, consumer.ReasonManual)
+		r.equal("traces of a temporary consumer", r.store.leases.Load()+r.store.writes.Load(), int64(0))
+		for _, id := range numbered(100, "") {
+			r.put(consumer.Spec{ID: id, Queue: named("q")}, accept)
+		}
+		pass(time.Minute)
+		r.equal("renewals", r.store.leases.Load(), int64(21))
+	})
+}
+
+func TestLeaseFollowsTheWorkers(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		join := func(r *rig) *consumer.Worker {
+			pool := consumer.NewWorkers(r.engine.Clock())
+			r.Put(consumer.Spec{ID: "q", Queue: named("q"), Target: pool})
+			r.is(consumer.Standby, consumer.ReasonNoWorkers)
+			r.equal("a test", must(r.Test(r.t.Context(), "q")).Kind, consumer.Unreached)
+			defer pass(time.Second)
+			return pool.Join("", "")
+		}
+		b := a.node()
+		first, second := join(a), join(b)
+		b.is(consumer.Standby, consumer.ReasonOtherNode)
+		a.send("m")
+		a.holds("q", "m#0") // no worker waits
+		must(first.Next(a.t.Context()))
+		first.Leave()
+		ctx, cancel := context.WithTimeout(b.t.Context(), 3*time.Second)
+		defer cancel()
+		b.equal("receives", must(second.Next(ctx)).Messages[0].Receives, 2)
+	})
+}
+
+func TestUnreadableStatePauses(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		must(r.engine.PutRecord(r.t.Context(), engine.Record{Kind: consumer.RecordKind, Key: "q", Value: []byte("{")}))
+		r.restart()
+		r.consume(consumer.Settings{}, accept)
+		r.is(consumer.Paused, consumer.ReasonManual)
+		r.ok(r.Resume(r.t.Context(), "q"))
+		r.is(consumer.Active, "")
+	})
+}
+
+// Whatever happens, every message is accepted once, in the order of its group, and no
+// message or group is out twice.
+func TestRandomFaults(t *testing.T) {
+	for seed := range uint64(8) {
+		run(t, setup{kind: engine.Kind(seed % 2), options: consumer.Options{Memory: 2000}}, func(r *rig) {
+			dice := rand.New(rand.NewPCG(seed, 0))
+			w := &witness{t: t, dice: rand.New(rand.NewPCG(seed, 1)), out: map[string]string{}, last: map[string]string{}}
+			for round := range 26 {
+				if round%4 == 0 {
+					r.consume(consumer.Settings{BatchSize: 1 + dice.IntN(8), BatchBytes: 12, Window: time.Duration(seed&2) * time.Second}, w.answer)
+				}
+				r.sendTo("q", time.Duration(dice.IntN(3))*time.Second, numbered(5, string(rune('a'+round)))...)
+				if dice.IntN(5) == 0 {
+					r.ok(errors.Join(r.Pause(r.t.Context(), "q"), r.Resume(r.t.Context(), "q")))
+				}
+				r.store.down.Store(dice.IntN(8) == 0)
+				pass(time.Duration(100+dice.IntN(2000)) * time.Millisecond)
+				r.store.down.Store(false)
+			}
+			pass(time.Hour)
+			r.holds("q")
+			r.equal("accepted with seed "+strconv.FormatUint(seed, 10), w.accepted, 26*5)
+		})
+	}
+}
+
+// witness answers at random, and checks what it is given.
+type witness struct {
+	t    *testing.T
+	mu   sync.Mutex
+	dice *rand.Rand
+	// out has the batch that holds a FIFO group or another message, last the body accepted last.
+	out, last map[string]string
+	accepted  int
+}
+
+func (w *witness) answer(_ context.Context, b consumer.Batch) consumer.Result {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, m := range b.Messages {
+		key := cmp.Or(m.Group, m.Body)
+		if w.out[key] = cmp.Or(w.out[key], b.ID); w.out[key] != b.ID {
+			w.t.Errorf("%s is out twice", key)
+		}
+	}
+	wait := time.Duration(w.dice.IntN(500)) * time.Millisecond
+	w.mu.Unlock()
+	time.Sleep(wait)
+	w.mu.Lock()
+	kinds := []consumer.ResultKind{consumer.Failed, consumer.Unreached, consumer.Throttled, consumer.Answered}
+	res := consumer.Result{Kind: kinds[min(w.dice.IntN(8), 3)], Outcomes: map[engine.MessageID]consumer.Outcome{}}
+	retried := map[string]bool{}
+	for _, m := range b.Messages {
+		key := cmp.Or(m.Group, m.Body)
+		switch delete(w.out, key); {
+		case res.Kind != consumer.Answered || retried[key]:
+		case w.dice.IntN(6) == 0:
+			res.Outcomes[m.ID], retried[key] = retry, true
+		case w.last[key] >= m.Body:
+			w.t.Errorf("%s came after %s", m.Body, w.last[key])
+		default:
+			w.last[key] = m.Body
+			w.accepted++
+		}
+	}
+	return res
+}

@@ -1,0 +1,332 @@
+package consumer_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/sqlite"
+	"queues/engine/storetest"
+)
+
+var overSQLite = flag.Bool("sqlite", false, "run the tests of one node over SQLite and not over the model")
+
+// setup describes a rig.
+type setup struct {
+	kind engine.Kind
+	// maxReceives gives the queue "q" a redrive to "dead".
+	maxReceives    int
+	shared, sqlite bool
+	options        consumer.Options
+}
+
+// rig is one node in a time bubble, with the queues "q" and "dead".
+type rig struct {
+	*consumer.Registry
+	setup
+	t      *testing.T
+	engine *engine.Engine
+	store  *shakyStore
+	nodes  *sync.Map // of *engine.Wakeups
+	start  time.Time
+}
+
+// shakyStore counts the calls of consumers, and fails them while it is down.
+type shakyStore struct {
+	engine.Store
+	nodes                                  *sync.Map
+	down, noLeases                         atomic.Bool
+	receives, acks, counts, leases, writes atomic.Int64
+}
+
+func shaky[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none T, err error) {
+	if calls.Add(1); down {
+		return none, &engine.Error{Code: engine.Unavailable, Text: "down"}
+	}
+	return call()
+}
+
+func (s *shakyStore) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	return shaky(s.down.Load(), &s.receives, func() (engine.ReceiveResult, error) { return s.Store.Receive(ctx, p) })
+}
+
+func (s *shakyStore) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
+	return shaky(s.down.Load(), &s.acks, func() ([]error, error) { return s.Store.Acknowledge(ctx, p) })
+}
+
+func (s *shakyStore) Counts(ctx context.Context, q engine.QueueID) (engine.Counts, error) {
+	return shaky(s.down.Load(), &s.counts, func() (engine.Counts, error) { return s.Store.Counts(ctx, q) })
+}
+
+func (s *shakyStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
+	return shaky(s.noLeases.Load(), &s.leases, func() (bool, error) { return s.Store.Lease(ctx, p) })
+}
+
+func (s *shakyStore) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	defer s.nodes.Range(func(w, _ any) bool { w.(*engine.Wakeups).Tell(engine.RecordsOf(r.Kind)); return true })
+	return shaky(s.down.Load(), &s.writes, func() (engine.Record, error) { return s.Store.PutRecord(ctx, r) })
+}
+
+func (s *shakyStore) calls() int64 {
+	return s.receives.Load() + s.acks.Load() + s.counts.Load() + s.leases.Load() + s.writes.Load()
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func run(t *testing.T, s setup, test func(r *rig)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		r := (&rig{setup: s, t: t, nodes: &sync.Map{}, start: time.Now()}).node()
+		r.create("dead")
+		r.create("q")
+		test(r)
+	})
+}
+
+// node starts a node over the data of r.
+func (r *rig) node() *rig {
+	n, clock := *r, engine.NewSystemClock()
+	// The rates are far too low for a consumer that would obey them.
+	o := engine.Options{Clock: clock, Log: slog.New(slog.DiscardHandler), Wakeups: engine.NewWakeups(clock), QueueRates: engine.QueueRates{Standard: 20}}
+	n.Registry, n.store = nil, &shakyStore{nodes: r.nodes}
+	switch {
+	case r.store != nil:
+		n.store.Store = r.store.Store.(*storetest.Model).Node(clock, o.Wakeups.Report)
+	case r.sqlite || *overSQLite && !r.shared:
+		n.store.Store = must(sqlite.Open(r.t.Context(), sqlite.Options{Dir: r.t.TempDir(), Clock: clock, Report: o.Wakeups.Report, Log: o.Log}))
+	default:
+		n.store.Store = storetest.NewModel(clock, o.Wakeups.Report)
+	}
+	if r.shared {
+		o.Nodes = func() int { return 2 }
+	}
+	r.nodes.Store(o.Wakeups, nil)
+	// The sweeper does not run, so it hides no wake-up that the consumer misses.
+	n.engine, n.options.Log = engine.New(n.store, o), o.Log
+	n.restart()
+	r.t.Cleanup(func() {
+		n.Stop(r.t.Context())
+		n.store.Close()
+	})
+	return &n
+}
+
+func (r *rig) restart() {
+	if r.Registry != nil {
+		r.Stop(r.t.Context())
+	}
+	r.Registry = consumer.New(r.engine, r.options)
+	r.ok(r.Start(r.t.Context()))
+}
+
+func named(name string) engine.QueueName {
+	return engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: name}
+}
+
+func (r *rig) create(name string) {
+	s := engine.Settings{Retention: 14 * 24 * time.Hour, VisibilityTimeout: 20 * time.Second}
+	if name == "q" && r.maxReceives > 0 {
+		s.Redrive = &engine.Redrive{Target: named("dead"), MaxReceives: r.maxReceives}
+	}
+	must(r.engine.CreateQueue(r.t.Context(), engine.Principal{}, engine.CreateQueueParams{Name: named(name), Kind: r.kind, Settings: s}))
+}
+
+func (r *rig) open(name string, action engine.Action) engine.Grant {
+	return must(r.engine.Reopen(r.t.Context(), action, named(name), engine.QueueID{}))
+}
+
+// send sends to "q". On a FIFO queue the group is the body without its last character.
+func (r *rig) send(bodies ...string) { r.sendTo("q", 0, bodies...) }
+
+func (r *rig) sendTo(name string, delay time.Duration, bodies ...string) {
+	messages := make([]engine.NewMessage, len(bodies))
+	for i, body := range bodies {
+		if messages[i].Body = body; r.kind == engine.FIFO {
+			messages[i].Group, messages[i].Dedup = body[:len(body)-1], body
+		} else {
+			messages[i].Delay = &delay
+		}
+	}
+	must(r.open(name, engine.ActionSend).Send(r.t.Context(), messages))
+	synctest.Wait()
+}
+
+func numbered(n int, suffix string) (bodies []string) {
+	for i := range n {
+		bodies = append(bodies, strconv.Itoa(i)+suffix)
+	}
+	return bodies
+}
+
+func pass(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+func (r *rig) ok(err error) {
+	r.t.Helper()
+	if synctest.Wait(); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) equal(what string, got, want any) {
+	r.t.Helper()
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+		r.t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func (r *rig) peek(name string) []engine.Peeked {
+	return must(r.open(name, engine.ActionPeek).Peek(r.t.Context(), engine.PeekParams{Limit: engine.MaxPeek, BodyBytes: 8})).Messages
+}
+
+// holds checks the messages of a queue, each as body#receives.
+func (r *rig) holds(name string, want ...string) {
+	r.t.Helper()
+	var got []string
+	for _, m := range r.peek(name) {
+		got = append(got, fmt.Sprintf("%s#%d", m.Body, m.Receives))
+	}
+	r.equal("the messages of "+name, got, want)
+}
+
+func (r *rig) status() consumer.Status {
+	s, _ := r.Status("q")
+	return s
+}
+
+func (r *rig) is(state consumer.State, reason string) {
+	r.t.Helper()
+	if s := r.status(); s.State != state || s.Reason != reason {
+		r.t.Errorf("the state is %s %q, want %s %q", s.State, s.Reason, state, reason)
+	}
+}
+
+type handler func(context.Context, consumer.Batch) consumer.Result
+
+// endpoint is a target that notes its batches.
+type endpoint struct {
+	rig     *rig
+	handler atomic.Pointer[handler]
+	slots   atomic.Int64
+	mu      sync.Mutex
+	batches []string
+	sizes   []int
+}
+
+func (r *rig) consume(s consumer.Settings, h handler) *endpoint {
+	return r.put(consumer.Spec{ID: "q", Queue: named("q"), Settings: s}, h)
+}
+
+func (r *rig) put(spec consumer.Spec, h handler) *endpoint {
+	e := &endpoint{rig: r}
+	e.answer(h)
+	spec.Target = e
+	r.Put(spec)
+	r.t.Cleanup(func() {
+		r.Stop(r.t.Context())
+		r.equal("slots not given back", e.slots.Load(), int64(0))
+	})
+	synctest.Wait()
+	return e
+}
+
+func (e *endpoint) answer(h handler) { e.handler.Store(&h) }
+func (e *endpoint) Cancel()          { e.slots.Add(-1) }
+
+func (e *endpoint) Reserve(context.Context) (consumer.Slot, error) {
+	e.slots.Add(1)
+	return e, nil
+}
+
+func (e *endpoint) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	defer e.Cancel()
+	words := []string{b.Sent.Sub(e.rig.start).String()}
+	for _, m := range b.Messages {
+		words = append(words, strings.TrimSuffix(fmt.Sprintf("%.8s#%d", m.Body, m.Receives), "#1"))
+	}
+	e.mu.Lock()
+	e.batches, e.sizes = append(e.batches, strings.Join(words, " ")), append(e.sizes, len(b.Messages))
+	e.mu.Unlock()
+	return (*e.handler.Load())(ctx, b)
+}
+
+// take returns the batches since the last call, and their sizes.
+func (e *endpoint) take() (batches []string, sizes []int) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	batches, sizes, e.batches, e.sizes = e.batches, e.sizes, nil, nil
+	return batches, sizes
+}
+
+// got checks the new batches, each as its time and bodies, with #receives after the first.
+func (e *endpoint) got(want ...string) {
+	e.rig.t.Helper()
+	batches, _ := e.take()
+	e.rig.equal("the batches", batches, want)
+}
+
+func always(res consumer.Result) handler {
+	return func(context.Context, consumer.Batch) consumer.Result { return res }
+}
+
+var (
+	accept = always(consumer.Result{Kind: consumer.Answered})
+	fail   = always(consumer.Result{Kind: consumer.Failed, Status: 500, Text: "it broke"})
+	refuse = always(consumer.Result{Kind: consumer.Unreached, Text: "refused"})
+	retry  = consumer.Outcome{Action: consumer.Retry}
+)
+
+func after(d time.Duration, h handler) handler {
+	return func(ctx context.Context, b consumer.Batch) consumer.Result {
+		select {
+		case <-time.After(d):
+			return h(ctx, b)
+		case <-ctx.Done():
+			return consumer.Result{Kind: consumer.TimedOut}
+		}
+	}
+}
+
+// byBody answers with outcomes for some bodies.
+type byBody map[string]consumer.Outcome
+
+func (outcomes byBody) answer(_ context.Context, b consumer.Batch) consumer.Result {
+	res := consumer.Result{Kind: consumer.Answered, Outcomes: map[engine.MessageID]consumer.Outcome{}}
+	for _, m := range b.Messages {
+		if o, ok := outcomes[m.Body]; ok {
+			res.Outcomes[m.ID] = o
+		}
+	}
+	return res
+}
+
+// poisoned leaves to h the batches that have a body with "!", and accepts the others.
+func poisoned(h handler) handler {
+	return func(ctx context.Context, b consumer.Batch) consumer.Result {
+		if slices.ContainsFunc(b.Messages, func(d engine.Delivery) bool { return strings.Contains(d.Body, "!") }) {
+			return h(ctx, b)
+		}
+		return accept(ctx, b)
+	}
+}

@@ -1,0 +1,163 @@
+package consumer_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+func TestOutcomes(t *testing.T) {
+	run(t, setup{maxReceives: 5}, func(r *rig) {
+		e := r.consume(consumer.Settings{RetryDelay: 7 * time.Second}, byBody{
+			"retry": retry, "soon": {Action: consumer.Retry, Delay: new(time.Second)}, "late": {Action: consumer.Retry, Delay: new(24 * time.Hour)},
+			"dead": {Action: consumer.DeadLetter}, "defer": {Action: consumer.Defer},
+		}.answer)
+		r.send("ack", "retry", "soon", "late", "dead", "defer")
+		rec := r.status().Recent[0]
+		r.equal("the record", []any{rec.Tally, rec.RetryIn}, []any{consumer.Tally{Acked: 1, Retried: 3, DeadLettered: 1, Deferred: 1}, time.Second})
+		e.answer(accept)
+		pass(24 * time.Hour)
+		e.got("0s ack retry soon late dead defer", "1s soon#2", "7s retry#2", "20s defer#2", "12h0m0s late#2")
+		r.holds("dead", "dead#1")
+	})
+}
+
+func TestEndOfRetries(t *testing.T) {
+	for name, c := range map[string]struct {
+		maxReceives int
+		settings    consumer.Settings
+		handler     handler
+		want        []string
+	}{
+		"MaxRetries": {9, consumer.Settings{MaxRetries: new(2)}, fail, []string{"0s a", "1s a#2", "3s a#3"}},
+		"Redrive":    {3, consumer.Settings{RetryDelay: time.Second}, fail, []string{"0s a", "1s a#2", "2s a#3"}},
+		"ZeroOverrides": {
+			3, consumer.Settings{RetryDelay: time.Minute},
+			byBody{"a": {Action: consumer.Retry, Delay: new(time.Duration(0))}}.answer, []string{"0s a", "0s a#2", "0s a#3"},
+		},
+		"NeverSettled": {9, consumer.Settings{MaxRetries: new(2)}, byBody{"a": {Action: consumer.Defer}}.answer, []string{"0s a", "20s a#2", "40s a#3"}},
+		"Visibility":   {3, consumer.Settings{RetryAfterVisibility: true}, after(5*time.Second, fail), []string{"0s a", "20s a#2", "40s a#3"}},
+		"NoAnswer":     {2, consumer.Settings{Timeout: time.Second}, after(time.Hour, accept), []string{"0s a", "14s a#2"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, setup{maxReceives: c.maxReceives}, func(r *rig) {
+				e := r.consume(c.settings, c.handler)
+				r.send("a")
+				pass(time.Hour)
+				e.got(c.want...)
+				r.equal("dead letters", len(r.peek("dead")), 1)
+			})
+		})
+	}
+}
+
+func TestNothingIsDeletedWithoutADeadLetterQueue(t *testing.T) {
+	run(t, setup{maxReceives: 2}, func(r *rig) {
+		r.ok(r.open("dead", engine.ActionDelete).Delete(r.t.Context()))
+		r.consume(consumer.Settings{MaxRetries: new(0)}, byBody{"a": {Action: consumer.DeadLetter}}.answer)
+		r.send("a")
+		pass(3 * time.Second)
+		r.holds("q", "a#104") // at once a hundred times, then once a second
+	})
+}
+
+func TestBackoff(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.consume(consumer.Settings{RetryDelay: 10 * time.Second, Backoff: true, MaxRetryDelay: time.Minute}, byBody{"a": retry}.answer)
+		r.send("a")
+		for _, want := range []float64{10, 20, 40, 60, 60} {
+			wait := time.Until(r.peek("q")[0].Until)
+			if got := wait.Seconds(); got < 0.79*want || got > min(1.21*want, 60) {
+				t.Errorf("the retry comes after %v, want about %v s", wait, want)
+			}
+			pass(wait + time.Millisecond)
+		}
+	})
+}
+
+func TestWhatTheHandlerDidByTheHandleStands(t *testing.T) {
+	run(t, setup{maxReceives: 9}, func(r *rig) {
+		hide := func(ctx context.Context, b consumer.Batch, d time.Duration) {
+			changes := []engine.HandleChange{{Handle: b.Messages[0].Handle, Timeout: d}}
+			must(r.open("q", engine.ActionChangeVisibility).ChangeVisibility(ctx, engine.HideParams{Changes: changes}))
+		}
+		e := r.consume(consumer.Settings{}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+			hide(ctx, b, time.Hour)
+			return fail(ctx, b)
+		})
+		r.send("a")
+		e.answer(func(ctx context.Context, b consumer.Batch) consumer.Result {
+			hide(ctx, b, 0)
+			must(r.open("q", engine.ActionReceive).Receive(ctx, engine.ReceiveParams{Max: 1}))
+			return byBody{"a": {Action: consumer.DeadLetter}}.answer(ctx, b)
+		})
+		pass(time.Hour)
+		e.got("0s a", "1h0m0s a#2")
+		r.holds("q", "a#3") // it is the pull receive's now
+	})
+}
+
+func TestOnlyTheFailingGroupWaits(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
+		e := r.consume(consumer.Settings{RetryDelay: time.Second}, byBody{"a2": retry, "a4": {Action: consumer.Ack}}.answer)
+		r.send("a1", "a2", "a3", "a4", "b1")
+		r.send("a5", "b2")
+		pass(time.Minute)
+		e.got("0s a1 a2 a3 a4 b1", "0s b2", "1s a2#2 a3 a5", "2s a3 a5")
+		r.holds("dead", "a2#2")
+	})
+}
+
+func TestStoppedGroup(t *testing.T) {
+	for name, c := range map[string]struct {
+		free func(*rig) error
+		want []string
+	}{
+		"Resume": {func(r *rig) error { return r.Resume(r.t.Context(), "q") }, []string{"2m0s a1#2 a2"}},
+		"RemoveHead": {func(r *rig) error {
+			edits := []engine.Edit{{Sequence: r.status().StoppedGroups[0].Sequence, Op: engine.EditRemove}}
+			_, err := r.open("q", engine.ActionEdit).Edit(r.t.Context(), engine.EditParams{Edits: edits, InFlight: true})
+			return err
+		}, []string{"2m0s a2"}},
+		"Delete": {func(r *rig) error {
+			r.ok(r.Delete(r.t.Context(), "q"))
+			r.consume(consumer.Settings{}, accept).got("2m0s a1#2 a2")
+			return nil
+		}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, setup{kind: engine.FIFO, maxReceives: 2, sqlite: name == "Resume"}, func(r *rig) {
+				settings := consumer.Settings{Exhausted: consumer.ExhaustedStopGroup}
+				e := r.consume(settings, fail)
+				r.send("a1", "a2")
+				pass(time.Minute)
+				e.got("0s a1 a2", "1s a1#2 a2")
+				r.restart()
+				e = r.consume(settings, accept)
+				r.send("b1")
+				pass(time.Minute)
+				e.got("1m0s b1")
+				r.equal("the stopped group", r.status().StoppedGroups[0].Group, "a")
+				r.ok(c.free(r))
+				pass(time.Minute)
+				e.got(c.want...)
+				r.equal("stopped groups", len(r.status().StoppedGroups), 0)
+				r.holds("dead")
+			})
+		})
+	}
+}
+
+func TestTooManyStoppedGroupsPause(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 1}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 300, Exhausted: consumer.ExhaustedStopGroup}, fail)
+		r.send(numbered(201, "x")...)
+		r.is(consumer.Paused, consumer.ReasonStoppedGroups)
+		e.answer(accept)
+		r.ok(r.Resume(r.t.Context(), "q"))
+		r.equal("acknowledged", r.status().Totals.Acked, int64(201))
+	})
+}
