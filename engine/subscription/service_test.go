@@ -1,0 +1,183 @@
+package subscription
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+func TestLife(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.fails(errOf(n.update(user, public)), engine.SubscriptionNotFound, "")
+		made := n.must(n.create(user, public))
+		n.fails(errOf(n.create(user, public)), engine.SubscriptionExists, "")
+		n.equal("secrets", []Secret{{Value: made.SigningSecret}}, n.push().Secrets)
+
+		n.equal("settings", made.Settings, n.must(n.update(user, `{"endpoint":"https://b.example"}`)).Settings)
+		n.equal("endpoint", "https://b.example", n.push().Endpoint)
+
+		n.equal("state", consumer.Paused, n.must(n.service.Pause(n.ctx, user, jobs)).Status.State)
+		n.must(n.update(user, `{"batchSize":3}`))
+		n.stop()
+		n.start()
+		n.equal("pushed in a pause", "", n.push().ID)
+		n.must(n.service.Resume(n.ctx, user, jobs))
+		n.equal("pushed after it", made.ID, n.next().ID)
+
+		n.check(n.service.Delete(n.ctx, user, jobs))
+		n.equal("pushed after the end", "", n.push().ID)
+		n.fails(n.service.Delete(n.ctx, user, jobs), engine.SubscriptionNotFound, "")
+	})
+}
+
+func TestInvalidSettings(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.fails(errOf(n.create(user, `{}`)), engine.InvalidEndpoint, "endpoint")
+		n.must(n.create(user, public))
+		before := n.records(recordKind)
+		for text, want := range map[string]string{
+			`"format":"xml"`:                                      "format",
+			`"format":"sqsd","batchSize":2`:                       "must be 1",
+			`"retryBackoff":""`:                                   "retryBackoff",
+			`"onExhausted":"delete"`:                              "onExhausted",
+			`"onExhausted":"stopGroup"`:                           "FIFO",
+			`"maxRetries":0`:                                      "dead-letter queue",
+			`"maxRetries":101`:                                    "0 to 100",
+			`"signingSecret":"whsec_c2hvcnQ="`:                    "signingSecret",
+			`"headers":{"Host":"a"}`:                              "Host",
+			`"headers":{"Webhook-Id":"a"}`:                        "Webhook-Id",
+			`"headers":{"A: b":""}`:                               "name",
+			`"headers":{"A":"b\r\nC: d"}`:                         "printable",
+			`"headers":{"A":"","a":""}`:                           "twice",
+			`"headers":{"A":"` + strings.Repeat("b", 8192) + `"}`: "bytes",
+		} {
+			n.fails(errOf(n.update(user, "{"+text+"}")), engine.InvalidSubscription, want)
+		}
+		n.equal("records", before, n.records(recordKind))
+		for field, ends := range map[string][2]int{
+			"batchSize": {1, 100}, "batchTimeoutSeconds": {0, 60}, "maxConcurrency": {1, 250},
+			"retryDelaySeconds": {0, 43200}, "maxRetryDelaySeconds": {1, 43200}, "requestTimeoutSeconds": {1, 900},
+		} {
+			for i, beyond := range []int{-1, 1} {
+				n.must(n.update(user, fmt.Sprintf("{%q:%d}", field, ends[i])))
+				n.fails(errOf(n.update(user, fmt.Sprintf("{%q:%d}", field, ends[i]+beyond))), engine.InvalidSubscription, field)
+			}
+		}
+	})
+}
+
+func TestRights(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.must(n.create(user, public))
+		s := n.service
+		for _, action := range []engine.Action{engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge} {
+			who := without(action)
+			n.fails(errOf(n.create(who, public)), engine.AccessDenied, "")
+			n.fails(errOf(n.update(who, public)), engine.AccessDenied, "")
+			n.fails(errOf(s.Resume(n.ctx, who, jobs)), engine.AccessDenied, "")
+			n.fails(errOf(s.Test(n.ctx, who, jobs)), engine.AccessDenied, "")
+			n.fails(errOf(s.RotateSecret(n.ctx, who, jobs, 0)), engine.AccessDenied, "")
+		}
+		n.fails(errOf(s.Get(n.ctx, without(engine.ActionInspect), jobs)), engine.AccessDenied, "")
+		n.fails(errOf(s.Pause(n.ctx, without(engine.ActionConfigure), jobs)), engine.AccessDenied, "")
+		n.fails(s.Delete(n.ctx, without(engine.ActionConfigure), jobs), engine.AccessDenied, "")
+		n.must(s.Pause(n.ctx, without(engine.ActionReceive), jobs))
+		n.check(s.Delete(n.ctx, without(engine.ActionReceive), jobs))
+	})
+}
+
+func TestTrust(t *testing.T) {
+	onNode(t, func(n *node) {
+		const private = `{"endpoint":"http://private/a"}`
+		n.fails(errOf(n.create(user, private)), engine.InvalidEndpoint, "private")
+		n.must(n.create(operator, private))
+		for _, text := range []string{`{"endpoint":"http://private/b"}`, `{"headers":{"A":"b"}}`, `{"format":"sqsd"}`} {
+			n.fails(errOf(n.update(user, text)), engine.InvalidEndpoint, "private")
+		}
+		n.equal("after a user's settings", true, n.must(n.update(user, `{"endpoint":"http://private/a","batchSize":2}`)).Trusted)
+		n.equal("after an operator's headers", true, n.must(n.update(operator, `{"headers":{"A":"b"}}`)).Trusted)
+		n.equal("after a user's endpoint", false, n.must(n.update(user, `{"endpoint":"https://a.example/x","headers":{}}`)).Trusted)
+		n.equal("after an operator sent it back", false, n.must(n.update(operator, public)).Trusted)
+	})
+}
+
+func TestSecretsStayHidden(t *testing.T) {
+	onNode(t, func(n *node) {
+		made := n.must(n.create(user, `{"endpoint":"https://a.example/x?key=hunter1","headers":{"Authorization":"hunter2"}}`))
+		listed, _ := n.service.Of(made.Queue)
+		for _, v := range []View{
+			listed, n.must(n.service.Get(n.ctx, without(engine.ActionConfigure), jobs)),
+			n.must(n.update(user, `{"endpoint":"https://a.example/y","headers":{"Authorization":"(hidden)","B":"hunter3"}}`)),
+		} {
+			if text := fmt.Sprintf("%+v", v); strings.Contains(text, "hunter") || strings.Contains(text, secretPrefix) || v.ID != made.ID {
+				n.t.Errorf("a view shows %s", text)
+			}
+		}
+		n.equal("headers", map[string]string{"Authorization": "hunter2", "B": "hunter3"}, n.push().Headers)
+		n.fails(errOf(n.update(user, `{"endpoint":"https://thief.example"}`)), engine.InvalidSubscription, "Authorization")
+	})
+}
+
+func TestRotation(t *testing.T) {
+	onNode(t, func(n *node) {
+		rotate := func(overlap time.Duration) (View, error) { return n.service.RotateSecret(n.ctx, user, jobs, overlap) }
+		n.fails(errOf(rotate(0)), engine.SubscriptionNotFound, "")
+		a := n.must(n.create(user, public)).SigningSecret
+		b := n.must(rotate(time.Hour)).SigningSecret
+		c := n.must(rotate(2 * time.Hour)).SigningSecret
+		now, s := time.Now(), n.push()
+		for hours, want := range [][]string{{c, b, a}, {c, b}, {c}} {
+			n.equal("secrets", want, s.SecretsAt(now.Add(time.Duration(hours)*time.Hour)))
+		}
+		n.must(rotate(time.Hour))
+		n.must(rotate(time.Hour))
+		n.fails(errOf(rotate(time.Hour)), engine.InvalidSubscription, "sign already")
+		n.fails(errOf(rotate(-1)), engine.InvalidSubscription, "must be from")
+		n.equal("without overlap", []Secret{{Value: n.must(rotate(0)).SigningSecret}}, n.push().Secrets)
+	})
+}
+
+func TestChangesAtOnce(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.beforePut.Store(new(func() { n.must(n.create(user, public)) }))
+		n.fails(errOf(n.create(user, public)), engine.SubscriptionExists, "")
+		n.beforePut.Store(new(func() { n.must(n.update(user, `{"batchSize":2}`)) }))
+		v := n.must(n.update(user, `{"maxConcurrency":3}`))
+		n.equal("both changes", []int{2, 3}, []int{v.BatchSize, v.MaxConcurrency})
+		n.beforePut.Store(new(func() { n.check(n.service.Delete(n.ctx, user, jobs)) }))
+		n.fails(errOf(n.update(user, `{"batchSize":4}`)), engine.SubscriptionNotFound, "")
+	})
+}
+
+func TestDeclare(t *testing.T) {
+	onNode(t, func(n *node) {
+		made := n.must(n.create(user, public))
+		q, c := n.open(engine.ActionFind, "jobs").Queue, n.change(`{"endpoint":"http://private"}`)
+		n.equal("settings", Default().Settings, n.must(n.service.Declare(n.ctx, q, c)).Settings)
+		n.equal("secrets", []Secret{{Value: made.SigningSecret}}, n.push().Secrets)
+		before := n.records(recordKind)
+		n.must(n.service.Declare(n.ctx, q, c))
+		n.equal("records after the same again", before, n.records(recordKind))
+	})
+}
+
+// Whatever is accepted, as a record or as a change, can be stored and read again.
+func FuzzDecode(f *testing.F) {
+	f.Add([]byte(storedForm))
+	f.Add([]byte(`{"format":"sqsd","headers":{"A":"(hidden)"},"maxRetries":null}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		read := func(value []byte) entry { return decode(engine.Record{Version: 1, Value: value}, &engine.Queue{}) }
+		s, c := read(data).Subscription, Change{}
+		if s.Slug == "" && json.Unmarshal(data, &c) == nil {
+			s = c.appliedTo(read([]byte(storedForm)).Subscription)
+		}
+		if s.Validate() == nil && string(read(s.encode()).encode()) != string(s.encode()) {
+			t.Errorf("%s does not survive its storage", s.encode())
+		}
+	})
+}

@@ -1,0 +1,162 @@
+package subscription
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// storedForm is what every later version must read.
+const storedForm = `{"id":"7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11","slug":"qsb_0123456789ab","endpoint":"https://a.example",` +
+	`"format":"lambda","headers":{"A":"b"},"secrets":[{"value":"whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3"}],"trusted":true,` +
+	`"batchSize":2,"batchTimeoutSeconds":3,"maxConcurrency":4,"maxRetries":5,"retryDelaySeconds":6,"retryBackoff":"exponential",` +
+	`"maxRetryDelaySeconds":7,"requestTimeoutSeconds":8,"onExhausted":"deadLetter","created":"2026-01-02T03:04:05Z","modified":"2026-01-02T03:04:06Z"}`
+
+// overwrite changes the record of "jobs" as another node would.
+func (n *node) overwrite(value string) {
+	r, err := n.service.read(n.ctx, n.open(engine.ActionFind, "jobs").ID)
+	n.check(err)
+	r.Value = []byte(value)
+	n.check(errOf(n.engine.PutRecord(n.ctx, r)))
+}
+
+func TestStoredForm(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.overwrite(storedForm)
+		s := n.push()
+		n.equal("record", storedForm, string(s.encode()))
+		n.equal("settings", consumer.Settings{
+			BatchSize: 2, Window: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: 6 * time.Second,
+			Backoff: true, MaxRetryDelay: 7 * time.Second, Timeout: 8 * time.Second,
+		}, s.ConsumerSettings())
+	})
+}
+
+func TestNothingIsLeftBehind(t *testing.T) {
+	for name, remove := range map[string]func(*node){
+		"Subscription": func(n *node) { n.check(n.service.Delete(n.ctx, user, jobs)) },
+		"Queue":        func(n *node) { n.check(n.open(engine.ActionDelete, "jobs").Delete(n.ctx)) },
+		"QueueThenCrash": func(n *node) {
+			n.stop()
+			n.check(n.open(engine.ActionDelete, "jobs").Delete(n.ctx))
+			n.createQueue("jobs")
+			n.start()
+		},
+		"SubscriptionThenCrash": func(n *node) {
+			n.stop()
+			r := n.records(recordKind)[0]
+			r.Value = nil
+			n.check(errOf(n.PutRecord(n.ctx, r)))
+			n.start()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNode(t, func(n *node) {
+				n.must(n.create(user, public))
+				n.must(n.service.Pause(n.ctx, user, jobs))
+				remove(n)
+				n.equal("records", []engine.Record{}, append(n.records(recordKind), n.records(consumer.RecordKind)...))
+				n.equal("consumers", 0, len(n.consumers.List()))
+				n.createQueue("jobs")
+				n.equal("the next one delivers", n.must(n.create(user, public)).ID, n.push().ID)
+			})
+		})
+	}
+}
+
+func TestDeadLetterQueueGoesLater(t *testing.T) {
+	redrive := func(n *node, r *engine.Redrive) {
+		n.check(n.open(engine.ActionConfigure, "jobs").Update(n.ctx, true, func(q *engine.Queue) error { q.Redrive = r; return nil }))
+	}
+	mend := func(n *node) {
+		n.createQueue("dead")
+		redrive(n, &engine.Redrive{Target: named("dead"), MaxReceives: 100})
+	}
+	for name, remove := range map[string]func(*node){
+		"Redrive": func(n *node) { redrive(n, nil) },
+		"Queue":   func(n *node) { n.check(n.open(engine.ActionDelete, "dead").Delete(n.ctx)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNode(t, func(n *node) {
+				mend(n)
+				made := n.must(n.create(user, `{"endpoint":"https://a.example","maxRetries":1,"retryDelaySeconds":10}`))
+				warns := func() bool {
+					synctest.Wait()
+					v, _ := n.service.Of(made.Queue)
+					return v.Warning != ""
+				}
+				remove(n)
+				n.equal("warning", true, warns())
+				n.must(n.update(user, `{"batchSize":2}`))
+				n.refusing.Store(true)
+				n.send()
+				for range 4 {
+					n.equal("retried on", made.ID, n.next().ID)
+				}
+				mend(n)
+				n.equal("warning", false, warns())
+				time.Sleep(time.Minute)
+				counts, err := n.open(engine.ActionInspect, "dead").Counts(n.ctx)
+				n.check(err)
+				n.equal("dead letters", int64(1), counts.Visible)
+			})
+		})
+	}
+}
+
+func TestUnreadableRecord(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.createQueue("other")
+		n.must(n.service.Create(n.ctx, user, named("other"), n.change(public)))
+		n.overwrite(storedForm)
+		n.must(n.service.Pause(n.ctx, user, jobs))
+		for _, value := range []string{"\xff", "{}", strings.Replace(storedForm, "trusted", "filter", 1), strings.Replace(storedForm, "lambda", "new", 1)} {
+			n.overwrite(value)
+			n.equal("reason", ReasonUnreadable, n.must(n.get()).Status.Reason)
+			n.equal("consumers", 1, len(n.consumers.List()))
+			n.fails(errOf(n.update(user, public)), engine.InvalidSubscription, "damaged")
+			n.fails(errOf(n.create(user, public)), engine.SubscriptionExists, "")
+			n.stop()
+			n.start()
+		}
+		n.overwrite(storedForm)
+		n.equal("reason when it is readable again", consumer.ReasonManual, n.must(n.get()).Status.Reason)
+		n.overwrite("{}")
+		n.check(n.service.Delete(n.ctx, user, jobs))
+		n.equal("the next one delivers", n.must(n.create(user, public)).ID, n.push().ID)
+	})
+}
+
+func TestStoreAwayAtTheStart(t *testing.T) {
+	onNode(t, func(n *node) {
+		made := n.must(n.create(user, public))
+		n.stop()
+		n.away.Store(true)
+		n.start()
+		n.fails(errOf(n.get()), engine.Unavailable, "")
+		n.equal("pushed", "", n.push().ID)
+		n.away.Store(false)
+		n.equal("pushed", made.ID, n.next().ID)
+	})
+}
+
+func TestManyAndIdle(t *testing.T) {
+	onNode(t, func(n *node) {
+		for i := range pageSize + 1 {
+			n.createQueue(fmt.Sprint(i))
+			n.must(n.service.Create(n.ctx, user, named(fmt.Sprint(i)), n.change(public)))
+		}
+		n.stop()
+		n.start()
+		n.equal("consumers", pageSize+1, len(n.consumers.List()))
+		time.Sleep(time.Minute)
+		n.reads.Store(0)
+		time.Sleep(time.Hour)
+		n.equal("reads in an idle hour", int64(0), n.reads.Load())
+	})
+}

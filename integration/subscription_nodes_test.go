@@ -1,0 +1,96 @@
+//go:build postgres
+
+package integration
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine/postgres/pgtest"
+)
+
+func subscriptionNode(t *testing.T, schema string) *process {
+	t.Helper()
+	return startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--store", pgtest.URL(t), "--store-schema", schema)
+}
+
+// spreadTime is how long news of one node may take to reach another, with room to spare.
+const spreadTime = 2 * time.Second
+
+func (u *subscriber) wantSilence() {
+	u.t.Helper()
+	select {
+	case call := <-u.calls:
+		u.t.Fatalf("delivered: %s", call.body)
+	case <-time.After(spreadTime):
+	}
+}
+
+// The first node delivers. It is never asked about the subscription again, so only news
+// can tell it.
+func TestSubscriptionOnTwoNodes(t *testing.T) {
+	t.Parallel()
+	schema := pgtest.Schema(t)
+	a := subscriptionNode(t, schema).server()
+	u := newSubscriber(t, a)
+	u.send(a, "1")
+	first := u.hold("1")
+
+	b := subscriptionNode(t, schema).server()
+	u.wantState(b, "active")
+	u.send(b, "2")
+	u.wantSilence() // maxConcurrency is 1 for both together
+	close(first)
+	close(u.hold("2"))
+
+	var rotated struct{ SigningSecret string }
+	u.call(b, "POST", "/rotate-secret", `{"overlapSeconds":0}`).want(t, 200, &rotated)
+	u.secret = rotated.SigningSecret
+	u.call(b, "POST", "/pause", nil).want(t, 200, nil)
+	u.wantSilence()
+	u.send(a, "in the pause")
+	u.wantSilence()
+	u.resume(b)
+
+	u.call(b, "DELETE", "", nil).want(t, 204, nil)
+	u.wantSilence()
+	u.send(a, "after the end")
+	u.wantSilence()
+}
+
+func TestSubscriptionIsTakenOver(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*process) error{
+		"Stop": (*process).stop,
+		"Kill": func(p *process) error { p.kill(); return nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			schema := pgtest.Schema(t)
+			a := subscriptionNode(t, schema)
+			u := newSubscriber(t, a.server())
+			u.send(a.server(), "before")
+			close(u.hold("before"))
+			b := subscriptionNode(t, schema).server()
+			u.awaitCounts(b, 0)
+			if err := end(a); err != nil {
+				t.Fatal(err)
+			}
+			ended := time.Now()
+			u.send(b, "after")
+			close(u.hold("after"))
+			t.Logf("taken over after %v", time.Since(ended))
+		})
+	}
+}
+
+func TestMoveKeepsSubscriptions(t *testing.T) {
+	t.Parallel()
+	data, schema := t.TempDir(), pgtest.Schema(t)
+	p := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data", data)
+	u := newSubscriber(t, p.server())
+	u.pause(p.server())
+	p.kill()
+	queues(t, "move", "--from", data, "--to", pgtest.URL(t), "--store-schema", schema)
+	u.resume(subscriptionNode(t, schema).server())
+}

@@ -1,0 +1,143 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+)
+
+// subscriber is a queue and its subscription's endpoint, which outlive servers.
+type subscriber struct {
+	t      *testing.T
+	env    *env
+	queue  apiQueue
+	secret string
+	calls  chan heldCall
+}
+
+// heldCall is a delivery of one message. It is answered when done is closed.
+type heldCall struct {
+	header http.Header
+	body   []byte
+	done   chan struct{}
+}
+
+func newSubscriber(t *testing.T, s *server) *subscriber {
+	t.Helper()
+	u := &subscriber{t: t, env: newEnv(t, s, wireJSON), calls: make(chan heldCall, 100)}
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		call := heldCall{r.Header, body, make(chan struct{})}
+		u.calls <- call
+		select {
+		case <-call.done:
+		case <-t.Context().Done():
+		}
+	}))
+	t.Cleanup(endpoint.Close)
+	u.queue = u.env.api().create(t, `{"name":"subscribed"}`)
+	var made struct{ SigningSecret string }
+	u.call(s, "POST", "", map[string]any{"endpoint": endpoint.URL, "batchSize": 1, "maxConcurrency": 1, "requestTimeoutSeconds": 900}).want(t, 201, &made)
+	u.secret = made.SigningSecret
+	return u
+}
+
+func (u *subscriber) at(s *server) apiClient {
+	return s.client(u.t, wireJSON, u.env.account, u.env.region).api()
+}
+
+func (u *subscriber) call(s *server, method, path string, body any) apiAnswer {
+	return u.at(s).call(u.t, method, u.queue.path+"/subscription"+path, body)
+}
+
+func (u *subscriber) send(s *server, body string) {
+	u.at(s).send(u.t, u.queue, fmt.Sprintf(`{"body":%q}`, body))
+}
+
+func (u *subscriber) wantState(s *server, want string) {
+	u.t.Helper()
+	var got struct{ State string }
+	if u.call(s, "GET", "", nil).want(u.t, 200, &got); got.State != want {
+		u.t.Fatalf("the subscription is %s, want %s", got.State, want)
+	}
+}
+
+// hold waits for the first delivery of a message, rightly signed. Closing the channel
+// answers it.
+func (u *subscriber) hold(body string) chan<- struct{} {
+	u.t.Helper()
+	select {
+	case call := <-u.calls:
+		verifier, err := webhooks.NewWebhook(u.secret)
+		if err != nil || verifier.Verify(call.body, call.header) != nil {
+			u.t.Fatalf("the secret does not sign %s: %v", call.body, err)
+		}
+		var got struct{ Messages []apiMessage }
+		if json.Unmarshal(call.body, &got) != nil || got.Messages[0].Body != body || got.Messages[0].ReceiveCount != 1 {
+			u.t.Fatalf("got %s, want the first delivery of %q", call.body, body)
+		}
+		return call.done
+	case <-time.After(startDeadline):
+		u.t.Fatalf("%q was not delivered", body)
+		return nil
+	}
+}
+
+// awaitCounts waits until so many messages are visible, and none is in flight.
+func (u *subscriber) awaitCounts(s *server, visible int) {
+	u.t.Helper()
+	c := u.at(s)
+	for begun := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		var got struct{ Visible, InFlight int }
+		if c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got); got.Visible == visible && got.InFlight == 0 {
+			return
+		} else if time.Since(begun) > startDeadline {
+			u.t.Fatalf("the queue has %+v, want %d visible and none in flight", got, visible)
+		}
+	}
+}
+
+// pause leaves a paused subscription with a message, and resume finds them on another server.
+func (u *subscriber) pause(s *server) {
+	u.t.Helper()
+	u.call(s, "POST", "/pause", nil).want(u.t, 200, nil)
+	u.send(s, "in the pause")
+}
+
+func (u *subscriber) resume(s *server) {
+	u.t.Helper()
+	u.wantState(s, "paused")
+	u.awaitCounts(s, 1)
+	u.call(s, "POST", "/resume", nil).want(u.t, 200, nil)
+	close(u.hold("in the pause"))
+	u.awaitCounts(s, 0)
+}
+
+func TestSubscriptionSurvivesAKill(t *testing.T) {
+	t.Parallel()
+	args := serveArgs(t.TempDir())
+	p := startBinary(t, args...)
+	u := newSubscriber(t, p.server())
+	u.pause(p.server())
+	p.kill()
+	u.resume(startBinary(t, args...).server())
+}
+
+func TestBackupKeepsSubscriptions(t *testing.T) {
+	t.Parallel()
+	p := startBinary(t, serveArgs(t.TempDir())...)
+	u := newSubscriber(t, p.server())
+	u.pause(p.server())
+	file, data := filepath.Join(t.TempDir(), "copy.db"), filepath.Join(t.TempDir(), "data")
+	queues(t, "backup", "--admin", p.admin, file)
+	queues(t, "restore", file, "--data", data)
+	u.resume(startBinary(t, serveArgs(data)...).server())
+}
