@@ -17,7 +17,7 @@ var (
 // RecordsOf is the topic that [Engine.PutRecord] has changed a record of that kind.
 func RecordsOf(kind string) Topic { return Topic{about: "records", kind: kind} }
 
-// news has a channel for each topic that anybody has ever asked for.
+// news has a channel for each topic that somebody waits for.
 type news struct {
 	mu   sync.Mutex
 	next map[Topic]chan struct{}
@@ -44,20 +44,8 @@ func (w *Wakeups) Tell(t Topic) {
 	defer w.news.mu.Unlock()
 	if c := w.news.next[t]; c != nil {
 		close(c)
-		w.news.next[t] = make(chan struct{})
+		delete(w.news.next, t)
 	}
-}
-
-// WatchedKinds returns the kinds of records whose news anybody has asked for.
-func (w *Wakeups) WatchedKinds() (kinds []string) {
-	w.news.mu.Lock()
-	defer w.news.mu.Unlock()
-	for t := range w.news.next {
-		if t.kind != "" {
-			kinds = append(kinds, t.kind)
-		}
-	}
-	return kinds
 }
 
 // tellAfter is Tell for a call that has had an effect, or may have.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -140,4 +141,28 @@ func TestBackupKeepsSubscriptions(t *testing.T) {
 	queues(t, "backup", "--admin", p.admin, file)
 	queues(t, "restore", file, "--data", data)
 	u.resume(startBinary(t, serveArgs(data)...).server())
+}
+
+// A server that is replaced serves on while it waits for the answer to a delivery, and settles it.
+func TestSubscriptionAcrossAHandover(t *testing.T) {
+	t.Parallel()
+	_, program := install(t, "")
+	r := program.start(t, serveArgs(t.TempDir()))
+	s := serverAt(t, r.await(t))
+	u := newSubscriber(t, s)
+	u.send(s, "before")
+	answer := u.hold("before")
+	if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
+		t.Fatal(err)
+	}
+	for begun := time.Now(); !strings.Contains(r.text(), `"stopping"`); time.Sleep(5 * time.Millisecond) {
+		if time.Since(begun) > startDeadline {
+			t.Fatalf("the server does not stop:\n%s", r.text())
+		}
+	}
+	u.send(s, "meanwhile")
+	close(answer)
+	close(u.hold("meanwhile"))
+	r.await(t)
+	u.awaitCounts(s, 0)
 }

@@ -36,9 +36,9 @@ type heart struct {
 	peers map[int64]string
 	// tokens has what the last look saw of the queues that receives wait on.
 	tokens map[int64]int64
-	// digests has what the last look saw of each watched kind of records.
-	digests map[string]string
-	away    bool
+	// stamps has what the last look saw of each kind of records.
+	stamps map[string]int64
+	away   bool
 }
 
 // run beats until the context ends.
@@ -141,7 +141,6 @@ func (h *heart) meet(ids []int64, names, versions []string) {
 // takeOver looks at everything again, after a node has gone or the database was away.
 func (h *heart) takeOver() {
 	h.tokens, h.caughtUp = nil, ""
-	clear(h.digests)
 	h.revisions.setSuspect(true)
 	if w := h.store.o.Wakeups; w != nil {
 		w.Prompt(engine.Sweeping)
@@ -165,7 +164,7 @@ func (h *heart) catchUp(ctx context.Context) error {
 		if err := h.wakeWaiting(ctx); err != nil {
 			return err
 		}
-		if err := h.followRecords(ctx); err != nil {
+		if err := s.with(ctx, h.followRecords); err != nil {
 			return err
 		}
 		h.caughtUp = h.snapshot

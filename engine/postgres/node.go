@@ -76,7 +76,7 @@ func (s *Store) Nodes() int { return s.node.living.Load().count }
 // startNode joins the other nodes. It listens before it tells them, so it misses nothing.
 func (s *Store) startNode(ctx context.Context) error {
 	n := s.node
-	l, h := &listener{node: n}, &heart{node: n, digests: map[string]string{}}
+	l, h := &listener{node: n}, &heart{node: n}
 	if !s.o.NoListen {
 		l.open(ctx)
 	}

@@ -49,6 +49,7 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 			return stored, err
 		}
 		var b pgx.Batch
+		b.Queue(stampKindSQL, []byte(r.Kind))
 		b.Queue("commit")
 		defer s.node.news.add(aboutRecords, nil)
 		return stored, c.commit(ctx, &b)

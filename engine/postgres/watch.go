@@ -8,9 +8,13 @@ import (
 	"queues/engine"
 )
 
-// recordsDigestSQL changes with every record of a kind, since versions never come back.
-// The highest version would not do: transactions commit in another order than they draw.
-const recordsDigestSQL = `select count(*) || '/' || coalesce(sum(version), 0) from record where kind = $1`
+// Each kind of records has a stamp: a record under a kind that no feature can have, whose
+// version changes with every PutRecord. The records themselves would not show one that has
+// come and gone between two looks, though this node may have read it.
+const (
+	stampKindSQL  = `insert into record values ('\x00', $1, nextval('number'), '') on conflict (kind, key) do update set version = excluded.version`
+	listStampsSQL = `select key, version from record where kind = '\x00'`
+)
 
 // tellEngine passes on news of other nodes.
 func (s *Store) tellEngine(t engine.Topic) {
@@ -19,30 +23,24 @@ func (s *Store) tellEngine(t engine.Topic) {
 	}
 }
 
-// followRecords tells of the watched kinds of records that have changed since the last
-// look. A bulletin only hurries it, so one that is lost costs a second.
-func (h *heart) followRecords(ctx context.Context) error {
-	w := h.store.o.Wakeups
-	if w == nil {
-		return nil
+// followRecords tells of the kinds of records that have changed since the last look. A
+// bulletin only hurries it, so one that is lost costs a second.
+func (h *heart) followRecords(ctx context.Context, c *conn) error {
+	var kind []byte
+	var version int64
+	stamps := map[string]int64{}
+	rows, _ := c.Query(ctx, listStampsSQL) // the rows have the error too
+	if _, err := pgx.ForEachRow(rows, []any{&kind, &version}, func() error { stamps[string(kind)] = version; return nil }); err != nil {
+		return err
 	}
-	kinds := w.WatchedKinds()
-	if len(kinds) == 0 {
-		return nil
-	}
-	return h.store.with(ctx, func(ctx context.Context, c *conn) error {
-		var b pgx.Batch
-		for _, kind := range kinds {
-			b.Queue(recordsDigestSQL, []byte(kind)).QueryRow(func(row pgx.Row) error {
-				var digest string
-				if err := row.Scan(&digest); err != nil || digest == h.digests[kind] {
-					return err
-				}
-				h.digests[kind] = digest
-				w.Tell(engine.RecordsOf(kind))
-				return nil
-			})
+	// Both, since a database that was set back may have lost a stamp.
+	for _, kinds := range []map[string]int64{stamps, h.stamps} {
+		for kind := range kinds {
+			if stamps[kind] != h.stamps[kind] {
+				h.store.tellEngine(engine.RecordsOf(kind))
+			}
 		}
-		return c.SendBatch(ctx, &b).Close()
-	})
+	}
+	h.stamps = stamps
+	return nil
 }

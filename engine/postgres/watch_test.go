@@ -1,0 +1,59 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// hears fails the test unless news of the topic follows the deed.
+func (p *peer) hears(topic engine.Topic, deed func() error) {
+	p.t.Helper()
+	news := p.engine.News(topic)
+	p.check(deed())
+	select {
+	case <-news:
+	case <-time.After(time.Minute):
+		p.t.Fatalf("no news of %v", topic)
+	}
+}
+
+func TestNodeHearsOfOthers(t *testing.T) {
+	t.Parallel()
+	for name, noListen := range map[string]bool{"Listening": false, "NoListen": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o, ctx := peerOptions(t), t.Context()
+			o.NoListen = noListen
+			a, b := startPeer(t, o), startPeer(t, o)
+			other := b.engine.News(engine.RecordsOf("other"))
+			for range 2 {
+				b.hears(engine.RecordsOf("kind"), func() error { // a record comes and goes
+					r, err := a.PutRecord(ctx, engine.Record{Kind: "kind", Key: "key", Value: []byte("v")})
+					a.check(err)
+					r.Value = nil
+					_, err = a.PutRecord(ctx, r)
+					return err
+				})
+			}
+			var q *engine.Queue
+			b.hears(engine.QueueChanges, func() error { q = a.create("q"); return nil })
+			b.hears(engine.QueueChanges, func() error { return a.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}) })
+			if !noListen {
+				b.hears(engine.Vacancies, func() error {
+					_, err := a.Lease(ctx, engine.LeaseParams{Name: "work", Holder: "a"})
+					return err
+				})
+			}
+			b.hears(engine.Vacancies, a.Close)
+			select {
+			case <-other:
+				t.Error("news of a kind that nobody has changed")
+			default:
+			}
+		})
+	}
+}
