@@ -15,7 +15,7 @@ import (
 
 const (
 	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
-		exists (select from queue) or exists (select from record) or exists (select from arrival), nextval('number')`
+		exists (select from queue) or exists (select from record where kind > '\x00') or exists (select from arrival), nextval('number')`
 	// What deleted queues have left has numbers that the new ones may have too.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
 		delete from minute; delete from dropped; delete from cleared`
