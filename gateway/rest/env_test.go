@@ -72,7 +72,7 @@ func (s setup) start(t testing.TB) *env {
 	}
 	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
 	e.engine = engine.New(store, s.engine)
-	e.door = New(Options{Engine: e.engine, Limits: s.limits})
+	e.door = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
 	front.Door = e.door
 	e.front = gateway.New(front)
 	t.Cleanup(func() {

@@ -82,6 +82,10 @@ var translations = map[engine.Code]struct {
 	engine.MoveInProgress:       {409, "redrive_in_progress", "A redrive of this queue is running. Wait for it, or cancel it."},
 	engine.MoveNotFound:         {404, "redrive_not_found", "None of the queue's last 10 redrives has this id."},
 	engine.MoveEnded:            {409, "redrive_ended", "The redrive is no longer running."},
+	engine.SubscriptionNotFound: {404, "subscription_not_found", ""},
+	engine.SubscriptionExists:   {409, "subscription_exists", ""},
+	engine.InvalidSubscription:  {400, "invalid_request", ""},
+	engine.InvalidEndpoint:      {400, "invalid_endpoint", ""},
 	engine.Throttled:            {429, "throttled", ""},
 	engine.Overloaded:           {503, "overloaded", "Too much work is waiting. Nothing was done; try again."},
 	engine.Unavailable:          {503, "unavailable", "The server cannot do this at the moment. Try again."},
@@ -111,6 +115,9 @@ func translate(err error) *apiError {
 	}
 	if d, ok := errors.AsType[*access.DeniedError](err); ok {
 		e.Message = fmt.Sprintf("%s lacks the permission %s: %s.", d.Who.ARN, d.Permission, d.Reason)
+	}
+	if domain.Code == engine.InvalidSubscription {
+		e.Message = domain.Text + "." // it begins with the name of a field
 	}
 	if domain.Code == engine.VisibilityLimit {
 		e.Details.MaxSeconds = new(seconds(domain.MaxTimeout))

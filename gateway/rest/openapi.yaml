@@ -250,6 +250,86 @@ paths:
           description: When the message is visible again, or the outcome of each entry.
           content: {application/json: {schema: {$ref: '#/components/schemas/VisibilityResult'}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/subscription:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: CreateSubscription
+      summary: Push the messages of the queue to an endpoint
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NewSubscription'}}}
+      responses:
+        '201':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+    get:
+      operationId: GetSubscription
+      summary: Read the subscription and its state
+      responses:
+        '200':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: UpdateSubscription
+      summary: Change the named settings
+      requestBody:
+        content: {application/json: {schema: {$ref: '#/components/schemas/SubscriptionChange'}}}
+      responses:
+        '200':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: DeleteSubscription
+      summary: End the subscription. Answers to batches that are out still count
+      responses:
+        '204':
+          description: Deleted.
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/subscription/pause:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: PauseSubscription
+      summary: Stop pushing. Receives go on
+      responses:
+        '200':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/subscription/resume:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: ResumeSubscription
+      summary: Push again, and give stopped groups another try
+      responses:
+        '200':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/subscription/rotate-secret:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: RotateSecret
+      summary: Make a new signing secret
+      requestBody:
+        content: {application/json: {schema: {$ref: '#/components/schemas/Rotation'}}}
+      responses:
+        '200':
+          description: The subscription.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Subscription'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/subscription/test:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: TestSubscription
+      summary: Send one signed request that has no message of the queue
+      responses:
+        '200':
+          description: What the endpoint did, also if it failed.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/openapi.yaml:
     get:
       operationId: GetOpenAPI
@@ -516,6 +596,79 @@ components:
         ok: {type: boolean}
         visibleAt: {type: string, format: date-time}
         error: {$ref: '#/components/schemas/Error'}
+    NewSubscription:
+      allOf: [{$ref: '#/components/schemas/SubscriptionChange'}, {required: [endpoint]}]
+    SubscriptionChange:
+      type: object
+      additionalProperties: false
+      properties:
+        endpoint: {type: string, maxLength: 2048, description: A URL. Only who may configure the queue is shown its query.}
+        format: {type: string, enum: [queues, lambda, sqsd], description: At first `queues`.}
+        headers: {type: object, maxProperties: 20, additionalProperties: {type: string}, description: Replaced as a whole. Values are shown as `(hidden)`. Sending that back keeps a value while the host stays.}
+        batchSize: {type: integer, minimum: 1, maximum: 100, description: At first 10. Always 1 with `sqsd`.}
+        batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60, description: How long a message waits for its batch to fill. At first 5.}
+        maxConcurrency: {type: integer, minimum: 1, maximum: 250, description: At first 10.}
+        maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100, description: Needs a redrive or `stopGroup`. With null the redrive alone ends the retries.}
+        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200, description: At first 0.}
+        retryBackoff: {type: string, enum: [none, exponential], description: At first `none`.}
+        maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200, description: Bounds the backoff. At first 3600.}
+        requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900, description: At first 30.}
+        onExhausted: {type: string, enum: [deadLetter, stopGroup], description: What follows the last retry. `stopGroup` is for FIFO queues.}
+        signingSecret: {type: string, description: 'Your own secret in place of all others: `whsec_` and 24 to 64 bytes in base64.'}
+    Subscription:
+      type: object
+      additionalProperties: false
+      required: [
+        id, slug, queue, endpoint, format, state, stateReason, batchSize, batchTimeoutSeconds, maxConcurrency, maxRetries, retryDelaySeconds, retryBackoff,
+        maxRetryDelaySeconds, requestTimeoutSeconds, onExhausted, headers, lastDelivery, lastError, consecutiveFailures, stoppedGroups, warning, createdAt, updatedAt]
+      properties:
+        id: {type: string}
+        slug: {type: string}
+        queue: {type: string, description: The id of the queue.}
+        state: {type: string, enum: [active, paused, failing]}
+        stateReason: {type: string, nullable: true, enum: [manual, endpoint_failing, endpoint_gone, too_many_stopped_groups, store_failing, unreadable, null]}
+        endpoint: {type: string, maxLength: 2048}
+        format: {type: string, enum: [queues, lambda, sqsd]}
+        headers: {type: object, maxProperties: 20, additionalProperties: {type: string}}
+        batchSize: {type: integer, minimum: 1, maximum: 100}
+        batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60}
+        maxConcurrency: {type: integer, minimum: 1, maximum: 250}
+        maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100}
+        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200}
+        retryBackoff: {type: string, enum: [none, exponential]}
+        maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200}
+        requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900}
+        onExhausted: {type: string, enum: [deadLetter, stopGroup]}
+        lastDelivery: {nullable: true, allOf: [{$ref: '#/components/schemas/Delivery'}], description: The last that the answering node has made since its start.}
+        lastError: {type: string, nullable: true}
+        consecutiveFailures: {type: integer}
+        stoppedGroups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
+        warning: {type: string, nullable: true, description: What somebody should mend.}
+        signingSecret: {type: string, description: Only in the answer to the call that made it.}
+        createdAt: {type: string, format: date-time}
+        updatedAt: {type: string, format: date-time}
+    Delivery:
+      type: object
+      additionalProperties: false
+      required: [at, status, durationMs, error]
+      properties:
+        at: {type: string, format: date-time}
+        status: {type: integer, nullable: true, description: Null if no answer came.}
+        durationMs: {type: integer}
+        error: {type: string, nullable: true}
+    StoppedGroup:
+      type: object
+      additionalProperties: false
+      required: [groupId, messageId, since]
+      properties:
+        groupId: {type: string}
+        messageId: {type: string, description: The message whose retries have ended.}
+        since: {type: string, format: date-time}
+    Rotation:
+      type: object
+      additionalProperties: false
+      properties:
+        overlapSeconds: {type: integer, minimum: 0, maximum: 2592000, default: 86400, description: How long earlier secrets sign too. At most 5 sign at once.}
     Failure:
       type: object
       additionalProperties: false

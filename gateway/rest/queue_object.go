@@ -54,6 +54,9 @@ func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObjec
 		return o, nil
 	}
 	o.inspected = &inspected{settings: settingsOf(q), OnHold: q.OnHold, Partitions: 1, CreatedAt: wire.Time(q.Created), UpdatedAt: wire.Time(q.Modified)}
+	if sub, ok := d.o.Subscriptions.Of(q.ID); ok {
+		o.Subscription = &sub.Slug
+	}
 	if q.Redrive != nil {
 		o.Redrive = &redriveRule{MaxReceiveCount: q.Redrive.MaxReceives}
 		o.Redrive.DeadLetterQueue, err = r.idOf(q.Redrive.Target)

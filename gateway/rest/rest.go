@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/subscription"
 	"queues/gateway"
 )
 
@@ -26,8 +27,9 @@ func HasToken(x *gateway.Exchange) bool {
 
 // Options configure a [Door].
 type Options struct {
-	Engine *engine.Engine
-	Limits Limits
+	Engine        *engine.Engine
+	Subscriptions *subscription.Service
+	Limits        Limits
 }
 
 // Door serves the Queues API. Make one with [New].

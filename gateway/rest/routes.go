@@ -60,6 +60,15 @@ var routes = []route{
 	{method: "GET", path: queuePath + "/redrives/{redrive}", action: "GetRedrive", serve: (*Door).getRedrive},
 	{method: "POST", path: queuePath + "/redrives/{redrive}/cancel", action: "CancelRedrive", changes: true, serve: (*Door).cancelRedrive},
 
+	{method: "POST", path: subscriptionPath, action: "CreateSubscription", status: 201, changes: true, serve: (*Door).createSubscription},
+	{method: "GET", path: subscriptionPath, action: "GetSubscription", serve: (*Door).getSubscription},
+	{method: "PATCH", path: subscriptionPath, action: "UpdateSubscription", changes: true, serve: (*Door).updateSubscription},
+	{method: "DELETE", path: subscriptionPath, action: "DeleteSubscription", changes: true, serve: (*Door).deleteSubscription},
+	{method: "POST", path: subscriptionPath + "/pause", action: "PauseSubscription", changes: true, serve: (*Door).pauseSubscription},
+	{method: "POST", path: subscriptionPath + "/resume", action: "ResumeSubscription", changes: true, serve: (*Door).resumeSubscription},
+	{method: "POST", path: subscriptionPath + "/rotate-secret", action: "RotateSecret", changes: true, serve: (*Door).rotateSecret},
+	{method: "POST", path: subscriptionPath + "/test", action: "TestSubscription", changes: true, serve: (*Door).testSubscription},
+
 	{method: "GET", path: "/v1/openapi.yaml", action: "GetOpenAPI", serve: (*Door).getOpenAPI},
 }
 

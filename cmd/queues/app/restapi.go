@@ -13,5 +13,5 @@ func (a *App) restAPI() *rest.Door {
 		limits = rest.DefaultLimits()
 	}
 	limits.MaxQueues = cmp.Or(a.config.MaxProjectQueues, limits.MaxQueues)
-	return rest.New(rest.Options{Engine: a.engine, Limits: limits})
+	return rest.New(rest.Options{Engine: a.engine, Subscriptions: a.subscriptions, Limits: limits})
 }

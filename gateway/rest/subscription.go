@@ -1,0 +1,145 @@
+package rest
+
+import (
+	"time"
+
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/gateway/rest/wire"
+)
+
+const subscriptionPath = queuePath + "/subscription"
+
+type subscriptionObject struct {
+	ID          string              `json:"id"`
+	Slug        string              `json:"slug"`
+	Queue       string              `json:"queue"`
+	Endpoint    string              `json:"endpoint"`
+	Format      subscription.Format `json:"format"`
+	State       consumer.State      `json:"state"`
+	StateReason *string             `json:"stateReason"`
+	subscription.Settings
+	Headers             map[string]string    `json:"headers"`
+	LastDelivery        *deliveryObject      `json:"lastDelivery"`
+	LastError           *string              `json:"lastError"`
+	ConsecutiveFailures int                  `json:"consecutiveFailures"`
+	StoppedGroups       []stoppedGroupObject `json:"stoppedGroups"`
+	Warning             *string              `json:"warning"`
+	SigningSecret       string               `json:"signingSecret,omitempty"`
+	CreatedAt           string               `json:"createdAt"`
+	UpdatedAt           string               `json:"updatedAt"`
+}
+
+type deliveryObject struct {
+	At         string  `json:"at"`
+	Status     *int    `json:"status"`
+	DurationMs int64   `json:"durationMs"`
+	Error      *string `json:"error"`
+}
+
+type stoppedGroupObject struct {
+	GroupID   string `json:"groupId"`
+	MessageID string `json:"messageId"`
+	Since     string `json:"since"`
+}
+
+func (d *Door) createSubscription(r *request) (any, error) {
+	var c subscription.Change
+	if err := r.decode(&c); err != nil {
+		return nil, err
+	}
+	return describeSubscription(d.o.Subscriptions.Create(r.ctx, r.who, r.queue.Name, c))
+}
+
+func (d *Door) getSubscription(r *request) (any, error) {
+	return describeSubscription(d.o.Subscriptions.Get(r.ctx, r.who, r.queue.Name))
+}
+
+func (d *Door) updateSubscription(r *request) (any, error) {
+	var c subscription.Change
+	if err := r.decode(&c); err != nil {
+		return nil, err
+	}
+	return describeSubscription(d.o.Subscriptions.Update(r.ctx, r.who, r.queue.Name, c))
+}
+
+func (d *Door) deleteSubscription(r *request) (any, error) {
+	return nil, d.o.Subscriptions.Delete(r.ctx, r.who, r.queue.Name)
+}
+
+func (d *Door) pauseSubscription(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	return describeSubscription(d.o.Subscriptions.Pause(r.ctx, r.who, r.queue.Name))
+}
+
+func (d *Door) resumeSubscription(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	return describeSubscription(d.o.Subscriptions.Resume(r.ctx, r.who, r.queue.Name))
+}
+
+func (d *Door) rotateSecret(r *request) (any, error) {
+	in := struct {
+		OverlapSeconds int32 `json:"overlapSeconds"` // no duration overflows by it
+	}{int32(subscription.DefaultOverlap / time.Second)}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	return describeSubscription(d.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue.Name, time.Duration(in.OverlapSeconds)*time.Second))
+}
+
+func (d *Door) testSubscription(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	record, err := d.o.Subscriptions.Test(r.ctx, r.who, r.queue.Name)
+	if err != nil {
+		return nil, err
+	}
+	return describeDelivery(record), nil
+}
+
+func describeSubscription(v subscription.View, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	st := v.Status
+	o := subscriptionObject{
+		ID: v.ID, Slug: v.Slug, Queue: v.Queue.String(), Endpoint: v.Endpoint, Format: v.Format,
+		State: st.State, StateReason: nullIfZero(st.Reason), Settings: v.Settings, Headers: v.Headers,
+		LastError: nullIfZero(st.LastError), ConsecutiveFailures: st.ConsecutiveFailures,
+		StoppedGroups: []stoppedGroupObject{}, Warning: nullIfZero(v.Warning), SigningSecret: v.SigningSecret,
+		CreatedAt: wire.Time(v.Created), UpdatedAt: wire.Time(v.Modified),
+	}
+	switch {
+	case st.Reason == consumer.ReasonStoreFailing:
+		o.State = consumer.Failing
+	case st.State == consumer.Standby: // which node delivers is nothing to the caller
+		o.State, o.StateReason = consumer.Active, nil
+	}
+	for _, record := range st.Recent {
+		if !record.Test {
+			o.LastDelivery = describeDelivery(record)
+			break
+		}
+	}
+	for _, g := range st.StoppedGroups {
+		o.StoppedGroups = append(o.StoppedGroups, stoppedGroupObject{g.Group, g.MessageID, wire.Time(g.Since)})
+	}
+	return o, nil
+}
+
+func describeDelivery(r consumer.Record) *deliveryObject {
+	return &deliveryObject{At: wire.Time(r.At), Status: nullIfZero(r.Status), DurationMs: r.Duration.Milliseconds(), Error: nullIfZero(r.Text)}
+}
+
+func nullIfZero[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return &value
+}

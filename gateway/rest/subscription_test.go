@@ -1,0 +1,115 @@
+package rest
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+)
+
+// goneEndpoint answers 410 to everything.
+type goneEndpoint struct{}
+
+func (g goneEndpoint) Target(subscription.Subscription) consumer.Target { return g }
+func (g goneEndpoint) Reserve(context.Context) (consumer.Slot, error)   { return g, nil }
+func (goneEndpoint) Cancel()                                            {}
+
+func (goneEndpoint) Deliver(context.Context, consumer.Batch) consumer.Result {
+	return consumer.Result{Kind: consumer.Gone, Status: 410, Text: "it is gone"}
+}
+
+func (goneEndpoint) CheckEndpoint(endpoint string, _ bool) error {
+	if !strings.HasPrefix(endpoint, "https:") {
+		return errors.New("the endpoint must use HTTPS")
+	}
+	return nil
+}
+
+func (e *env) subscriptions(log *slog.Logger) *subscription.Service {
+	consumers := consumer.New(e.engine, consumer.Options{Log: log})
+	if err := consumers.Start(e.t.Context()); err != nil {
+		e.t.Fatal(err)
+	}
+	e.t.Cleanup(func() { consumers.Stop(e.t.Context()) })
+	return subscription.New(e.engine, subscription.Options{
+		Consumers: consumers, Pusher: goneEndpoint{}, Log: log, Operates: func(context.Context, engine.Principal) bool { return false },
+	})
+}
+
+// isSubscription compares an answer with a golden file that was written by hand.
+func (a answer) isSubscription(name string) {
+	a.t.Helper()
+	var want bytes.Buffer
+	text, err := os.ReadFile("testdata/subscription/" + name + ".json")
+	if err = errors.Join(err, json.Compact(&want, text)); err != nil {
+		a.t.Fatal(err)
+	}
+	got := strings.TrimSpace(a.Body.String())
+	for _, random := range []string{"id", "slug", "queue", "signingSecret"} {
+		got = strings.Replace(got, a.get(random), "RANDOM", 1)
+	}
+	if d := cmp.Diff(want.String(), got); d != "" {
+		a.t.Errorf("%s (-want +got):\n%s", name, d)
+	}
+}
+
+func TestSubscription(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		q := e.create(`{"name":"a","type":"fifo","contentBasedDedup":true}`)
+		s := q + "/subscription"
+		made := e.call("POST", s, `{"endpoint":"https://example.com/jobs"}`).want(201)
+		made.isSubscription("created")
+		e.call("GET", q, "").want(200, "subscription", made.get("slug"), "id", made.get("queue"))
+		e.call("POST", s+"/test", "").want(200, "status", 410, "error", "it is gone")
+		e.call("POST", s+"/pause", "").want(200, "state", "paused", "stateReason", "manual", "lastDelivery", nil)
+		e.call("POST", s+"/resume", "").want(200, "state", "active", "stateReason", nil)
+
+		e.call("PATCH", s, `{"format":"sqsd","headers":{"Authorization":"hunter2"},"maxRetries":2,"onExhausted":"stopGroup"}`).want(200)
+		e.send(q, `{"body":"a","groupId":"g"}`).want(200)
+		synctest.Wait()
+		e.call("GET", s, "").want(200).isSubscription("gone")
+		e.call("PATCH", s, `{"maxRetries":null,"onExhausted":"deadLetter","headers":{}}`).want(200, "maxRetries", nil, "headers", "map[]")
+
+		secret := e.call("POST", s+"/rotate-secret", `{"overlapSeconds":60}`).want(200).get("signingSecret")
+		if !strings.HasPrefix(secret, "whsec_") || secret == made.get("signingSecret") {
+			t.Errorf("the new secret is %s", secret)
+		}
+		e.call("DELETE", s, "").want(204)
+		e.call("GET", q, "").want(200, "subscription", nil)
+		if log := e.log.String(); strings.Contains(log, "hunter2") || strings.Contains(log, "whsec_") {
+			t.Errorf("a secret in the log:\n%s", log)
+		}
+	})
+}
+
+func TestSubscriptionErrors(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	s := e.create(`{"name":"a"}`) + "/subscription"
+	for _, c := range [][2]string{{"GET"}, {"PATCH"}, {"DELETE"}, {"POST", "/pause"}, {"POST", "/resume"}, {"POST", "/rotate-secret"}, {"POST", "/test"}} {
+		e.call(c[0], s+c[1], "").fails(404, "subscription_not_found")
+		e.as("sqs:SendMessage").call(c[0], s+c[1], "").fails(403, "access_denied")
+		e.call(c[0], s+c[1], `{"trusted":true}`).fails(400, "unknown_field")
+	}
+	const valid = `{"endpoint":"https://example.com"}`
+	e.call("POST", s, `{"endpoint":"http://example.com"}`).fails(400, "invalid_endpoint")
+	e.as("sqs:SetQueueAttributes").call("POST", s, valid).fails(403, "access_denied")
+	e.as("sqs:SetQueueAttributes sqs:ReceiveMessage sqs:DeleteMessage").call("POST", s, valid).want(201)
+	e.call("POST", s, valid).fails(409, "subscription_exists")
+	e.call("PATCH", s, `{"batchSize":0}`).fails(400, "invalid_request", "error.message", "batchSize must be from 1 to 100.")
+	e.call("PATCH", s, `{"maxRetries":"3"}`).fails(400, "invalid_request")
+	e.call("POST", s+"/rotate-secret", `{"overlapSeconds":18446744074}`).fails(400, "invalid_request")
+}
