@@ -16,6 +16,7 @@ func (a *App) adminAPI() *api.API {
 		Store:         a.store.Status,
 		Home:          engine.Namespace{Account: a.config.Account, Region: a.config.Region},
 		Triage:        a.triage,
+		Functions:     a.functions.Ports,
 		Consumers:     a.consumers,
 		Subscriptions: a.subscriptions,
 		Version:       Version(),

@@ -52,6 +52,7 @@ type queue struct {
 	} `json:"dead_letters"`
 
 	// Lists do not have the rest.
+	Consumers    []consumerView
 	URL, ARN     string
 	Sources      []string
 	FirstExpires time.Time `json:"first_expires"`

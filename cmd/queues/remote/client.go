@@ -51,6 +51,20 @@ func statusOf(err error) int {
 	return 0
 }
 
+// codeOf returns the API's code of an error, empty for none.
+func codeOf(err error) string {
+	if e, ok := errors.AsType[*refusedError](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
+// mayPass reports whether a later try may succeed.
+func mayPass(err error) bool {
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return errors.Is(err, errNoAnswer) && !untrusted || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
+}
+
 func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
 
 // open makes a call and returns the body of its answer. Empty parameters are left out.
@@ -62,7 +76,7 @@ func (c *client) open(ctx context.Context, method, path string, query url.Values
 	if err != nil {
 		return nil, err
 	}
-	if resp.StatusCode == http.StatusOK {
+	if resp.StatusCode/100 == 2 {
 		return resp.Body, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
@@ -85,6 +99,9 @@ func (c *client) call(ctx context.Context, method, path string, query url.Values
 	if err != nil {
 		return fmt.Errorf("%w at %s any more: %w", errNoAnswer, c.address, err)
 	}
+	if len(data) == 0 && method != http.MethodGet {
+		return nil // 204
+	}
 	if err := json.Unmarshal(data, answer); err != nil {
 		return fmt.Errorf("what answers at %s is no admin port of this version: %w", c.address, err)
 	}
@@ -95,15 +112,20 @@ func (c *client) get(ctx context.Context, path string, query url.Values, answer 
 	return c.call(ctx, http.MethodGet, path, query, nil, answer)
 }
 
-// post repeats a call only when it was throttled. After other errors it may have been done.
-// Ctrl-C waits for a call under way, so that the user learns what came of it.
-func (c *client) post(ctx context.Context, path string, request, answer any) error {
+// send makes a call with a body of JSON, once.
+func (c *client) send(ctx context.Context, method, path string, request, answer any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
+	return c.call(ctx, method, path, nil, bytes.NewReader(body), answer)
+}
+
+// post repeats a call only when it was throttled. After other errors it may have been done.
+// Ctrl-C waits for a call under way, so that the user learns what came of it.
+func (c *client) post(ctx context.Context, path string, request, answer any) error {
 	for wait := firstRetry; ctx.Err() == nil; wait *= 2 {
-		err := c.call(context.WithoutCancel(ctx), http.MethodPost, path, nil, bytes.NewReader(body), answer)
+		err := c.send(context.WithoutCancel(ctx), http.MethodPost, path, request, answer)
 		if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); errors.Is(err, errNoAnswer) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
 			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
 		}
@@ -122,8 +144,7 @@ func (s *session) getAgain(ctx context.Context, path string, query url.Values, a
 		if err == nil && wait > firstRetry {
 			s.talk.say(plain, "The server answers again.")
 		}
-		mayPass := errors.Is(err, errNoAnswer) || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
-		if !mayPass || ctx.Err() != nil {
+		if !mayPass(err) || ctx.Err() != nil {
 			return err
 		}
 		if wait == firstRetry {
@@ -169,6 +190,8 @@ func (c *client) advice(ctx context.Context, err error) string {
 		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
 	case strings.Contains(e.Text, "MessageGroupId"), strings.Contains(e.Text, "MessageDeduplicationId"):
 		return "MessageGroupId is --group here, and MessageDeduplicationId is --dedup."
+	case e.Code == "subscription_exists":
+		return "--update changes it."
 	case e.Code == "queue_not_found":
 		var s server
 		_ = c.get(ctx, "/server", nil, &s) // without it the advice is only shorter

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"queues/gateway/admin/relay"
 )
 
 // TokenVariable has the token for an admin port. There is no flag for it: other users
@@ -45,7 +47,7 @@ func Dial(address, token string) (*Port, error) {
 	// Neither a proxy of the environment nor redirects: they would see the token.
 	return &Port{address, u.String(), token, &http.Transport{
 		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
-		IdleConnTimeout: time.Second, DisableCompression: true,
+		IdleConnTimeout: time.Second, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
 	}}, nil
 }
 

@@ -1,5 +1,5 @@
 // Package remote has the commands that work on the queues of a running server: ls,
-// show, tail, send, redrive and purge.
+// show, tail, send, redrive and purge, and those that manage or run consumers.
 //
 // They use the admin API and nothing else, and say what the console says. Results go
 // to standard output: as tables on a terminal, else as the API's own JSON, one object
@@ -29,6 +29,15 @@ type Commands struct {
 	Send    Send    `cmd:"" help:"Send a message, or one for each line of the input."`
 	Redrive Redrive `cmd:"" help:"Resend dead letters, after a dry run."`
 	Purge   Purge   `cmd:"" help:"Delete all messages of a queue."`
+
+	Listen      Listen      `cmd:"" help:"Post the messages of a queue to a URL until Ctrl-C, and show the answers."`
+	Function    Function    `cmd:"" help:"Run a Lambda function on the messages of a queue."`
+	Consumers   Consumers   `cmd:"" help:"List subscriptions and functions, or show one with its last deliveries."`
+	Subscribe   Subscribe   `cmd:"" help:"Let the server push the messages of a queue to a URL, or change how it does."`
+	Unsubscribe Unsubscribe `cmd:"" help:"Delete the subscription of a queue. Its messages stay."`
+	Pause       Pause       `cmd:"" help:"Stop the deliveries to a subscription or function."`
+	Resume      Resume      `cmd:"" help:"Go on with the deliveries, and retry groups that have stopped."`
+	Test        Test        `cmd:"" help:"Deliver a made-up message to a subscription or function."`
 }
 
 // Command is a pointer to one of the [Commands].

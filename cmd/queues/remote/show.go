@@ -135,10 +135,15 @@ func (s *session) printQueue(q *queue) {
 	} else if to.Queue != "" {
 		target = fmt.Sprintf("%s after %s; it has %s", to.Queue, count(to.MaxReceives, "receive", "receives"), number(to.Count))
 	}
+	var consumers []string
+	for _, c := range q.Consumers {
+		consumers = append(consumers, c.title()+", "+stateWords(c.State, c.Reason))
+	}
 	s.out.gap()
 	s.out.facts(
 		cells("URL", q.URL),
 		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
+		cells("Consumed by", strings.Join(consumers, "; ")),
 		cells("Dead letters to", target),
 		cells("Dead letters from", strings.Join(q.Sources, ", ")),
 		cells("First expires", s.clock(q.FirstExpires)),

@@ -217,7 +217,18 @@ var uuid = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`)
 // golden compares standard output with a file.
 func (p *process) golden(name string) {
 	p.w.t.Helper()
-	path, got := "testdata/"+name+".txt", uuid.ReplaceAll([]byte(p.out.String()), []byte("UUID"))
+	p.compare(name, uuid.ReplaceAll([]byte(p.out.String()), []byte("UUID")))
+}
+
+// goldenWithout is golden for output that varies where it matches a pattern.
+func (p *process) goldenWithout(name, pattern string) {
+	p.w.t.Helper()
+	p.compare(name, regexp.MustCompile(pattern).ReplaceAll([]byte(p.out.String()), []byte("…")))
+}
+
+func (p *process) compare(name string, got []byte) {
+	p.w.t.Helper()
+	path := "testdata/" + name + ".txt"
 	if *update {
 		p.w.must(os.WriteFile(path, got, 0o644))
 	}

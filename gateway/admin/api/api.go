@@ -21,6 +21,7 @@ import (
 	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/calls"
+	"queues/gateway/lambda"
 )
 
 // Options configure an [API].
@@ -31,6 +32,8 @@ type Options struct {
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.
 	Calls *calls.Log
+	// Functions lists those of this node. It may be nil.
+	Functions func() []lambda.Port
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
 	// Triage searches, resends and deletes messages.
@@ -60,6 +63,7 @@ type API struct {
 	exports atomic.Int32
 	// Tasks have their own turns, since showing one may wait for the store's writer.
 	messageTurns, taskTurns turns
+	workers                 roster
 }
 
 // New returns an API. It does nothing between requests.

@@ -145,6 +145,59 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/workers/{worker}:
+    parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
+    put:
+      operationId: putWorker
+      summary: Join as a worker, or stay one
+      description: >-
+        This is how `queues listen` and `queues function` get batches. A worker joins a function of the server, or gets a temporary
+        consumer of a queue. It belongs to the caller and to this node, which takes 64. Repeat the call every 3 s; that changes no setting.
+        After 15 s without it the worker's batches count as crashed.
+        Needs sqs:ReceiveMessage, sqs:DeleteMessage, sqs:ChangeMessageVisibility and sqs:GetQueueAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerJoin'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerJoined'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+    delete:
+      operationId: deleteWorker
+      summary: Leave, and give back what is not answered at the cost of no receive
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerSettled'}}}}
+        <<: *errors
+  /api/workers/{worker}/next:
+    parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: nextBatch
+      summary: Wait for a batch
+      description: >-
+        Messages are received only while such a call waits, so give `wait`. Needs what putWorker needs.
+      parameters:
+        - $ref: '#/components/parameters/wait'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerBatch'}}}}
+        '204': {description: None came.}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
+  /api/workers/{worker}/answer:
+    parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: answerBatch
+      summary: Say what came of a batch
+      description: >-
+        Answers once the messages are settled. Needs what putWorker needs.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerAnswer'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerSettled'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/dead-letters:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -528,6 +581,7 @@ components:
     session: {type: apiKey, in: cookie, name: queues_session_PORT, description: The name ends with the admin port's number.}
 
   parameters:
+    worker: {name: worker, in: path, required: true, schema: {type: string, maxLength: 64}, description: A random id that the worker chooses.}
     name: {name: name, in: path, required: true, schema: {type: string}}
     id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/Sequence'}}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, description: "`subscription`, or the name of a function."}
@@ -558,6 +612,110 @@ components:
     Sequence: {type: string, pattern: '^[0-9]{1,20}$'}
     State: {type: string, enum: [waiting, in_flight, delayed]}
     Kind: {type: string, enum: [standard, fifo]}
+    WorkerJoin:
+      type: object
+      additionalProperties: false
+      required: [name, format]
+      properties:
+        name: {type: string, description: "A queue. With the format `function`, a function of that name comes first, and takes none of the settings."}
+        format: {type: string, enum: [queues, lambda, sqsd, function]}
+        target: {type: string, description: Tells people where the batches go.}
+        concurrency: {type: integer}
+        batch_size: {type: integer}
+        batch_window: {type: integer}
+        timeout: {type: integer}
+        retry_delay: {type: integer}
+    WorkerJoined:
+      type: object
+      additionalProperties: false
+      required: [queue, region, consumer, temporary, state, batch_size, timeout, endpoint]
+      properties:
+        queue: {type: string}
+        region: {type: string}
+        consumer: {type: string}
+        state: {type: string}
+        reason: {type: string}
+        endpoint: {type: string}
+        batch_size: {type: integer}
+        timeout: {type: integer}
+        temporary: {type: boolean}
+        ignore_order: {type: boolean}
+        item_failures: {type: string, enum: [auto, 'on', 'off']}
+    WorkerQueue:
+      type: object
+      additionalProperties: false
+      required: [account, region, name]
+      properties:
+        account: {type: string}
+        region: {type: string}
+        name: {type: string}
+    WorkerBatch:
+      type: object
+      additionalProperties: false
+      required: [id, queue, queue_id, queue_slug, fifo, timeout_ms, waiting, messages]
+      properties:
+        id: {type: string}
+        queue_id: {type: string}
+        queue_slug: {type: string}
+        queue: {$ref: '#/components/schemas/WorkerQueue'}
+        fifo: {type: boolean}
+        test: {type: boolean}
+        max_receives: {type: integer}
+        timeout_ms: {type: integer}
+        waiting: {type: integer}
+        oldest_ms: {type: integer}
+        messages: {type: array, items: {$ref: '#/components/schemas/WorkerMessage'}}
+    WorkerMessage:
+      type: object
+      additionalProperties: false
+      required: [id, message_id, handle, sent, first_received, visible, receives]
+      properties:
+        id: {$ref: '#/components/schemas/Sequence'}
+        message_id: {type: string}
+        handle: {type: string}
+        sender: {type: string}
+        trace: {type: string}
+        group: {type: string}
+        dedup: {type: string}
+        body: {type: string, format: byte}
+        attributes: {type: array, items: {type: object, properties: {name: {type: string}, type: {type: string}, value: {type: string, format: byte}}}}
+        source: {$ref: '#/components/schemas/WorkerQueue'}
+        sent: {type: string, format: date-time}
+        first_received: {type: string, format: date-time}
+        visible: {type: string, format: date-time}
+        receives: {type: integer}
+    WorkerAnswer:
+      type: object
+      additionalProperties: false
+      required: [batch, result]
+      properties:
+        batch: {type: string}
+        text: {type: string}
+        result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
+        status: {type: integer}
+        retry_after: {type: integer}
+        outcomes: {type: array, items: {$ref: '#/components/schemas/WorkerOutcome'}, description: Messages that are not listed follow the result.}
+        handles: {type: array, items: {type: string}, description: "Deleted if the server no longer knows the batch, as after a restart."}
+    WorkerOutcome:
+      type: object
+      additionalProperties: false
+      required: [action, messages]
+      properties:
+        action: {type: string, enum: [ack, retry, dead_letter, defer, give_back]}
+        delay: {type: integer}
+        messages: {type: array, items: {type: integer}, description: "Places in the batch, from 0."}
+    WorkerSettled:
+      type: object
+      additionalProperties: false
+      required: [acked, retried, dead_lettered, deferred, given_back, stopped, retry_in]
+      properties:
+        acked: {type: integer}
+        retried: {type: integer}
+        dead_lettered: {type: integer}
+        deferred: {type: integer}
+        given_back: {type: integer}
+        stopped: {type: integer}
+        retry_in: {type: integer}
     Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the running one last. Empty if all are zero."}
     Error:
       type: object

@@ -50,6 +50,10 @@ var matrix = map[string]struct{ request, needs string }{
 	"updateSubscription": {`PATCH /queues/pushed/subscription {"batch_size":1}`, managing},
 	"deleteSubscription": {"DELETE /queues/pushed/subscription", "sqs:SetQueueAttributes@pushed"},
 	"rotateSecret":       {"POST /queues/pushed/subscription/rotate-secret", managing},
+	"putWorker":          {"PUT /workers/new " + joinQ, working},
+	"nextBatch":          {"POST /workers/w/next", working},
+	"answerBatch":        {`POST /workers/w/answer {"batch":"lost","result":"answered","handles":["h"]}`, working},
+	"deleteWorker":       {"DELETE /workers/w", ""},
 	"listTasks":          {"GET /tasks", ""},
 	"getTask":            {"GET /tasks/TASK", "sqs:GetQueueAttributes@long"},
 	"cancelTask":         {"POST /tasks/TASK/cancel", "queue:Edit@long"},
@@ -76,6 +80,9 @@ func TestPermissionMatrix(t *testing.T) {
 			}
 			if e.create("pushed"); id != "createSubscription" {
 				e.subscribe("pushed", "answered")
+			}
+			if strings.Contains(row.request, "/workers/w") { // its window keeps the messages where they are
+				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batch_window":300}`).status(200)
 			}
 			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
 			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)

@@ -50,6 +50,12 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"deleteSubscription": (*API).deleteSubscription,
 	"rotateSecret":       (*API).rotateSecret,
 
+	// Workers.
+	"putWorker":    (*API).putWorker,
+	"deleteWorker": (*API).deleteWorker,
+	"nextBatch":    (*API).nextBatch,
+	"answerBatch":  (*API).answerBatch,
+
 	// Many messages, and tasks.
 	"listMessages":   (*API).listMessages,
 	"exportMessages": (*API).exportMessages,

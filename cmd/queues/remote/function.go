@@ -1,0 +1,82 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"queues/engine/consumer"
+	"queues/gateway/admin/relay"
+	"queues/gateway/lambda"
+)
+
+// Function is "queues function".
+type Function struct {
+	Flags
+	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue, which is created if it is missing."`
+	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric index.handler."`
+	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
+	RetryDelay *Seconds `placeholder:"TIME" help:"How long a failed message waits (the queue's visibility timeout)."`
+	Work
+}
+
+// Help is told below the usage.
+func (*Function) Help() string {
+	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its timeout, and starts it again when it exits. " +
+		"The function does not notice when the server restarts. A function of the server has the server's batch size, window, timeout and retry delay."
+}
+
+func (c *Function) run(ctx context.Context, s *session) error {
+	if c.Copies < 1 || c.Copies > relay.MaxConcurrency {
+		return usage("--copies: use 1 to %d, and run the command several times for more", relay.MaxConcurrency)
+	}
+	if _, err := exec.LookPath(c.Command[0]); err != nil {
+		return usage("the function cannot be started: %w", err)
+	}
+	f, program := &feed{s: s, bodies: c.Bodies}, filepath.Base(c.Command[0]) // its arguments may hold secrets
+	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: relay.Function, Target: program, Concurrency: c.Copies, Options: c.options(c.RetryDelay)})
+	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	w.greet(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program)
+
+	var running sync.WaitGroup
+	defer running.Wait()
+	alive, stop := context.WithCancel(context.WithoutCancel(ctx)) // batches get their grace first
+	defer stop()
+	var targets []consumer.Target
+	for range c.Copies {
+		i, err := c.newInstance(alive, w.joined, f)
+		if err != nil {
+			w.leave(ctx)
+			return err
+		}
+		running.Go(func() { i.run(alive) })
+		targets = append(targets, i)
+	}
+	return w.run(ctx, targets)
+}
+
+// environment is that of a function. The user's variables win over Lambda's, but for
+// the address. The token stays here: it may allow more than the function should do.
+func (c *Function) environment(j relay.Joined, address string) []string {
+	env := lambda.Environment(c.Name, address, j.Region)
+	if dir, err := os.Getwd(); err == nil {
+		env = append(env, "LAMBDA_TASK_ROOT="+dir)
+	}
+	if os.Getenv("AWS_ENDPOINT_URL") == "" {
+		env = append(env, "AWS_ENDPOINT_URL_SQS="+j.Endpoint) // where the event's handles work
+	}
+	env = append(env, "PYTHONUNBUFFERED=1") // its output is a pipe
+	env = append(env, slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, TokenVariable+"=") })...)
+	direct := cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))
+	if direct != "*" {
+		direct = strings.TrimPrefix(direct+",127.0.0.1", ",")
+	}
+	return append(env, "AWS_LAMBDA_RUNTIME_API="+address, "NO_PROXY="+direct, "no_proxy="+direct)
+}

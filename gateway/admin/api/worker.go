@@ -1,0 +1,150 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/gateway/admin/relay"
+)
+
+var errNoWorker = errorf(http.StatusNotFound, relay.CodeNoWorker, "This node has no such worker. Join again.")
+
+// openToWork asks for all that a worker can do to a queue. The grant is to acknowledge.
+// A function waits for a queue that is missing, and so do its workers.
+func (r *request) openToWork(queue engine.QueueName, forFunction bool) (g engine.Grant, err error) {
+	r.vars["name"] = queue.Name // for the log
+	for _, action := range []engine.Action{engine.ActionReceive, engine.ActionInspect, engine.ActionChangeVisibility, engine.ActionAcknowledge} {
+		if g, err = r.api.engine.Open(r.ctx, r.who, action, queue); err != nil {
+			break
+		}
+	}
+	if forFunction && engine.ErrorCode(err) == engine.QueueNotFound {
+		err = errorf(http.StatusConflict, relay.CodeNoQueueYet, "The function's queue %s does not exist.", queue.Name)
+	}
+	return g, err
+}
+
+// worker returns the worker in the path, if the caller may still work on its queue.
+func (r *request) worker() (*worker, engine.Grant, error) {
+	w := r.api.workers.find(r.workerKey())
+	if w == nil {
+		return nil, engine.Grant{}, errNoWorker
+	}
+	if c, ok := r.api.o.Consumers.Status(w.consumerID); !ok || c.Queue != w.queue || c.Target != consumer.Target(w.pool) {
+		w.leave() // its function was removed or replaced
+		return nil, engine.Grant{}, errNoWorker
+	}
+	g, err := r.openToWork(w.queue, !w.temporary)
+	if engine.ErrorCode(err) == engine.QueueNotFound {
+		err = errorf(http.StatusNotFound, "queue_deleted", "The queue %s was deleted.", w.queue.Name)
+	}
+	return w, g, err
+}
+
+func (a *API) nextBatch(r *request) (any, error) {
+	r.dryRun()
+	wait, waitErr := r.wait()
+	w, _, err := r.worker()
+	if err := cmp.Or(waitErr, err); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, wait)
+	defer cancel()
+	defer context.AfterFunc(w.waiting, cancel)()
+	call, _ := w.Next(ctx) // it fails when the wait is over or the worker has left
+	if call == nil {
+		return nil, nil
+	}
+	giveBack := func(context.Context) {
+		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the batch did not reach the worker"})
+	}
+	if err = cmp.Or(r.takeTurn(a.messageTurns), r.reidentify()); err == nil {
+		_, err = r.openToWork(call.Queue.Name, !w.temporary)
+	}
+	if err != nil {
+		giveBack(ctx)
+		return nil, err
+	}
+	r.x.Undo = giveBack
+	return relay.Pack(call.Batch), nil
+}
+
+func (a *API) answerBatch(r *request) (any, error) {
+	r.dryRun()
+	w, g, err := r.worker()
+	if err != nil {
+		return nil, err
+	}
+	var in relay.Answer
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	for _, call := range w.Calls() {
+		if call.ID != in.Batch {
+			continue
+		}
+		result, err := in.For(call.Batch)
+		if err != nil {
+			return nil, invalid("%s", sentence(err.Error()))
+		}
+		if result.Kind == consumer.Gone && !w.temporary {
+			return nil, invalid("A worker cannot pause a function.")
+		}
+		return r.settle(call, result)
+	}
+	return r.acknowledgeLate(g, in.Handles)
+}
+
+var errNoBatch = errorf(http.StatusNotFound, relay.CodeNoBatch, "The server no longer waits for this batch.")
+
+// settle answers a call and waits to hear what that did.
+func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Settled, error) {
+	settled := make(chan consumer.Record, 1)
+	result.Settled = func(record consumer.Record) { settled <- record }
+	if !call.Answer(result) {
+		return relay.Settled{}, errNoBatch
+	}
+	select {
+	case record := <-settled:
+		return relay.SettledOf(record), nil
+	case <-r.ctx.Done():
+		return relay.Settled{}, r.ctx.Err()
+	}
+}
+
+// acknowledgeLate saves work that was done while the server restarted.
+func (r *request) acknowledgeLate(g engine.Grant, handles []string) (s relay.Settled, err error) {
+	if len(handles) == 0 {
+		return s, errNoBatch
+	}
+	for some := range slices.Chunk(handles, 100) {
+		refusals, err := g.Acknowledge(r.ctx, engine.SettleParams{Handles: some, Stale: engine.StaleFails})
+		if err != nil {
+			return s, err
+		}
+		s.Acked += int64(len(slices.DeleteFunc(refusals, func(refusal error) bool { return refusal != nil })))
+	}
+	return s, nil
+}
+
+// deleteWorker gives back what the worker has not answered. Leaving needs no permission.
+func (a *API) deleteWorker(r *request) (any, error) {
+	var all relay.Settled
+	w := a.workers.find(r.workerKey())
+	if w == nil {
+		return all, nil
+	}
+	r.vars["name"] = w.queue.Name
+	defer w.leave()
+	w.stopWaiting()
+	for _, call := range w.Calls() {
+		// After an error the call has ended all the same.
+		one, _ := r.settle(call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and gave the batch back"})
+		all.GivenBack += one.GivenBack
+	}
+	return all, nil
+}

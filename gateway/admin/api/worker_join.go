@@ -1,0 +1,201 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/subscription"
+	"queues/gateway/admin/relay"
+	"queues/gateway/lambda"
+)
+
+// maxWorkers bounds the workers of a node, and maxWorkerID the length of their ids.
+const maxWorkers, maxWorkerID = 64, 64
+
+// worker is a command that takes batches through the API.
+type worker struct {
+	*consumer.Worker
+	pool       *consumer.Workers
+	consumerID string
+	queue      engine.QueueName
+	temporary  bool
+	// waiting ends when the worker wants no more batches.
+	waiting     context.Context
+	stopWaiting context.CancelFunc
+	// silence runs out when the heartbeats end.
+	silence *time.Timer
+	// leave removes the worker and its temporary consumer.
+	leave func()
+}
+
+// workerKey has the caller in it, so nobody can speak for another's worker.
+type workerKey struct{ account, caller, id string }
+
+func (r *request) workerKey() workerKey { return workerKey{r.who.Account, r.who.ID, r.vars["worker"]} }
+
+// roster holds the workers of this node.
+type roster struct {
+	mu  sync.Mutex
+	all map[workerKey]*worker
+}
+
+func (s *roster) find(key workerKey) *worker {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.all[key]
+}
+
+// putWorker lets a worker join, or notes that it is alive.
+func (a *API) putWorker(r *request) (any, error) {
+	var in relay.Join
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	if a.workers.find(r.workerKey()) != nil {
+		r.dryRun()
+	} else if err := r.join(in); err != nil {
+		return nil, err
+	}
+	w, _, err := r.worker()
+	if err != nil {
+		return nil, err
+	}
+	w.silence.Reset(relay.Silence)
+	c, _ := a.o.Consumers.Status(w.consumerID)
+	j := relay.Joined{
+		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
+		BatchSize: c.Settings.BatchSize, Timeout: int(c.Settings.Timeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
+	}
+	if !w.temporary && a.o.Functions != nil {
+		for _, f := range a.o.Functions() {
+			if f.Name == c.Name {
+				j.SetAnswers(f.Answers)
+			}
+		}
+	}
+	return j, nil
+}
+
+func (r *request) join(in relay.Join) error {
+	if len(r.vars["worker"]) > maxWorkerID || len(in.Name) > 80 {
+		return invalid("A worker's id has at most %d characters, and a name 80.", maxWorkerID)
+	}
+	spec, pool := r.consumerToJoin(in)
+	// First the settings, so that nobody creates a queue for a join that cannot succeed.
+	var err error
+	if spec.Settings, err = workerSettings(in); err == nil {
+		_, err = r.openToWork(spec.Queue, !spec.Temporary)
+	}
+	if err == nil && !spec.Temporary && in.Options != (relay.Options{}) {
+		err = invalid("%s is a function of the server, which sets its batch size, window, timeout and retry delay.", in.Name)
+	}
+	if err != nil {
+		return err
+	}
+	r.audit("works for %s", spec.Name)
+	return r.enrol(spec, pool, in.Format)
+}
+
+// consumerToJoin returns the function that has the name, or else a temporary consumer
+// of the queue that has it.
+func (r *request) consumerToJoin(in relay.Join) (consumer.Spec, *consumer.Workers) {
+	for _, c := range r.api.o.Consumers.List() {
+		if pool, ok := c.Target.(*consumer.Workers); ok && in.Format == relay.Function && c.Kind == consumer.KindFunction && c.Name == in.Name && c.Queue.Namespace == r.space {
+			return consumer.Spec{ID: c.ID, Name: c.Name, Queue: c.Queue}, pool
+		}
+	}
+	pool, name := consumer.NewWorkers(r.api.engine.Clock()), commandOf(in.Format)+"-"+strings.ToLower(rand.Text()[:8])
+	return consumer.Spec{
+		ID: "worker/" + name, Kind: consumer.KindListener, Name: name, Address: fmt.Sprintf("%.200s", in.Target),
+		Queue: r.named(in.Name), Target: pool, Temporary: true,
+	}, pool
+}
+
+func commandOf(format string) string {
+	if format == relay.Function {
+		return "function"
+	}
+	return "listen"
+}
+
+// enrol adds the caller's worker, unless another of its requests just has.
+func (r *request) enrol(spec consumer.Spec, pool *consumer.Workers, format string) error {
+	s, key, consumers := &r.api.workers, r.workerKey(), r.api.o.Consumers
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.all[key] != nil:
+		return nil
+	case len(s.all) == maxWorkers:
+		return errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
+	case s.all == nil:
+		s.all = map[workerKey]*worker{}
+	}
+	w := &worker{Worker: pool.Join("queues "+commandOf(format), r.x.Request.RemoteAddr), pool: pool, consumerID: spec.ID, queue: spec.Queue, temporary: spec.Temporary}
+	w.waiting, w.stopWaiting = context.WithCancel(context.Background())
+	if s.all[key] = w; w.temporary {
+		consumers.Put(spec)
+	}
+	var forget func() bool
+	w.leave = sync.OnceFunc(func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.all, key)
+		forget()
+		w.silence.Stop()
+		if w.Leave(); w.temporary {
+			consumers.Remove(spec.ID)
+		}
+	})
+	w.silence, forget = time.AfterFunc(relay.Silence, w.leave), context.AfterFunc(r.api.serving, w.leave)
+	return nil
+}
+
+// workerSettings are those of a function or of a subscription, with the worker's wishes.
+func workerSettings(in relay.Join) (consumer.Settings, error) {
+	s, largest := lambda.DefaultSettings(), consumer.MaxBatchSize
+	if strings.HasSuffix(in.Name, ".fifo") {
+		largest = 10
+	}
+	if in.Format != relay.Function {
+		sub := subscription.Default()
+		sub.Format, sub.BatchTimeoutSeconds, largest = subscription.Format(in.Format), 0, 100
+		if !slices.Contains([]subscription.Format{subscription.FormatQueues, subscription.FormatLambda, subscription.FormatSQSD}, sub.Format) {
+			return s, invalid("The format must be queues, lambda, sqsd or function.")
+		}
+		if sub.Format == subscription.FormatSQSD {
+			sub.BatchSize, largest = 1, 1
+		}
+		s = sub.ConsumerSettings()
+	}
+	s.RetryAfterVisibility = s.RetryAfterVisibility && in.RetryDelay == nil
+	err := cmp.Or(
+		setWithin(&s.BatchSize, 1, "batch size", in.BatchSize, 1, largest),
+		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.Concurrency, 1)), 1, relay.MaxConcurrency),
+		setWithin(&s.Window, time.Second, "batch window in seconds", in.BatchWindow, 0, 300),
+		setWithin(&s.Timeout, time.Second, "timeout in seconds", in.Timeout, 1, 900),
+		setWithin(&s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelay, 1, int(consumer.MaxDelay.Seconds())),
+	)
+	return s, err
+}
+
+// setWithin sets a field to so many units, unless none are given.
+func setWithin[T int | time.Duration](field *T, unit T, what string, given *int, least, most int) error {
+	if given == nil {
+		return nil
+	}
+	if *given < least || *given > most {
+		return invalid("The %s must be from %d to %d.", what, least, most)
+	}
+	*field = T(*given) * unit
+	return nil
+}

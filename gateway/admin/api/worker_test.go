@@ -1,0 +1,79 @@
+package api_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/gateway/admin/relay"
+)
+
+const (
+	working = "sqs:ReceiveMessage@q sqs:DeleteMessage@q sqs:ChangeMessageVisibility@q sqs:GetQueueAttributes@q"
+	joinQ   = `{"name":"q","format":"function"}`
+)
+
+// withWorker has a worker w that holds the one message of q, and returns the batch's id.
+func withWorker(t *testing.T) (*env, string) {
+	e := newEnv(t)
+	e.create("q")
+	e.send("q", "a")
+	e.do("PUT", "/api/workers/w", joinQ).status(200).has("queue", "q", "temporary", true)
+	return e, e.do("POST", "/api/workers/w/next?wait=25", nil).status(200).has("messages.0.body", "YQ==").at("id")
+}
+
+func TestWorkerAnswersOnlyForItsOwnBatch(t *testing.T) {
+	t.Parallel()
+	e, batch := withWorker(t)
+	answer := func(worker, rest string) answer {
+		return e.do("POST", "/api/workers/"+worker+"/answer", fmt.Sprintf(`{"batch":%q,"result":"answered"%s}`, batch, rest))
+	}
+	answer("other", "").fails(404, "worker_not_found")
+	e.do("PUT", "/api/workers/other", joinQ).status(200)
+	answer("other", "").fails(404, "batch_not_found")
+	answer("other", `,"handles":["forged"]`).status(200).has("acked", 0)
+	answer("w", `,"outcomes":[{"action":"ack","messages":[1]}]`).fails(400, "invalid")
+	answer("w", "").status(200).has("acked", 1)
+	answer("w", "").fails(404, "batch_not_found")
+	e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
+	e.do("PUT", "/api/workers/w", joinQ).fails(404, "queue_deleted")
+}
+
+func TestSilentWorkerLeavesNothingBehind(t *testing.T) {
+	if *overPostgres {
+		return // a bubble cannot wait for sockets
+	}
+	synctest.Test(t, func(t *testing.T) {
+		e, _ := withWorker(t)
+		for range 10 {
+			time.Sleep(relay.Heartbeat)
+			e.do("PUT", "/api/workers/w", joinQ).status(200)
+		}
+		if list := e.consumers.List(); len(list) != 1 || list[0].Busy != 1 {
+			t.Errorf("while it lives: got %+v", list)
+		}
+		time.Sleep(relay.Silence)
+		synctest.Wait()
+		e.do("POST", "/api/workers/w/next", nil).fails(404, "worker_not_found")
+		e.clock.Advance(30 * time.Second)
+		if got := e.receive("q", 1); len(got) != 1 || got[0].Receives != 2 || len(e.consumers.List()) > 0 {
+			t.Errorf("got %+v beside %+v", got, e.consumers.List())
+		}
+	})
+}
+
+func TestWorkersAreBounded(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	var joins sync.WaitGroup
+	for i := range 2 * 64 {
+		joins.Go(func() { e.do("PUT", fmt.Sprint("/api/workers/", i/2), joinQ).has("queue", "q") })
+	}
+	joins.Wait()
+	e.do("PUT", "/api/workers/more", joinQ).fails(429, "throttled")
+	e.do("DELETE", "/api/workers/0", nil).status(200)
+	e.do("PUT", "/api/workers/more", joinQ).status(200)
+}

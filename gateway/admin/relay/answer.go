@@ -1,0 +1,101 @@
+package relay
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// Answer is a [consumer.Result]. Durations are seconds.
+type Answer struct {
+	Batch      string              `json:"batch"`
+	Result     consumer.ResultKind `json:"result"`
+	Status     int                 `json:"status,omitempty"`
+	Text       string              `json:"text,omitempty"`
+	RetryAfter uint32              `json:"retry_after,omitempty"`
+	Outcomes   []outcome           `json:"outcomes,omitempty"`
+	// Handles are deleted if the server no longer knows the batch, as after a restart.
+	Handles []string `json:"handles,omitempty"`
+}
+
+// outcome is what several messages have in common.
+type outcome struct {
+	Action string  `json:"action"`
+	Delay  *uint32 `json:"delay,omitempty"`
+	// Messages are places in the batch, from zero.
+	Messages []int `json:"messages"`
+}
+
+var (
+	actions = []string{consumer.Ack: "ack", consumer.Retry: "retry", consumer.DeadLetter: "dead_letter", consumer.Defer: "defer", consumer.Undo: "give_back"}
+	results = []consumer.ResultKind{
+		consumer.Answered, consumer.Failed, consumer.TimedOut, consumer.Crashed, consumer.Unreached, consumer.Throttled, consumer.Gone,
+	}
+)
+
+// AnswerOf prepares a result for its way to the server.
+func AnswerOf(b consumer.Batch, r consumer.Result) Answer {
+	a := Answer{Batch: b.ID, Result: r.Kind, Status: r.Status, Text: r.Text, RetryAfter: uint32(r.RetryAfter.Seconds())}
+	for i, d := range b.Messages {
+		given, listed := r.Outcomes[d.ID]
+		if !listed {
+			continue
+		}
+		o := outcome{Action: actions[given.Action]}
+		if given.Delay != nil {
+			o.Delay = new(uint32(given.Delay.Seconds()))
+		}
+		at := slices.IndexFunc(a.Outcomes, func(other outcome) bool { return other.Action == o.Action && other.Delay == o.Delay })
+		if at < 0 {
+			at, a.Outcomes = len(a.Outcomes), append(a.Outcomes, o)
+		}
+		a.Outcomes[at].Messages = append(a.Outcomes[at].Messages, i)
+	}
+	return a
+}
+
+// For checks an answer against its batch, and returns it as a result.
+func (a Answer) For(b consumer.Batch) (consumer.Result, error) {
+	r := consumer.Result{
+		Kind: a.Result, Status: a.Status, Text: fmt.Sprintf("%.500s", a.Text),
+		RetryAfter: min(time.Duration(a.RetryAfter)*time.Second, time.Hour), Outcomes: map[engine.MessageID]consumer.Outcome{},
+	}
+	if !slices.Contains(results, a.Result) {
+		return r, fmt.Errorf("the result must be one of %v", results)
+	}
+	for _, o := range a.Outcomes {
+		action := slices.Index(actions, o.Action)
+		if action < 0 {
+			return r, fmt.Errorf("an action must be one of %v", actions)
+		}
+		given := consumer.Outcome{Action: consumer.Action(action)}
+		if o.Delay != nil {
+			given.Delay = new(min(time.Duration(*o.Delay)*time.Second, consumer.MaxDelay))
+		}
+		for _, i := range o.Messages {
+			if i < 0 || i >= len(b.Messages) {
+				return r, errors.New("an outcome names a message that the batch does not have")
+			}
+			r.Outcomes[b.Messages[i].ID] = given
+		}
+	}
+	return r, nil
+}
+
+// Done returns the handles of the messages that a result acknowledges. In a FIFO group
+// it stops at the first that is not done.
+func Done(b consumer.Batch, r consumer.Result) (handles []string) {
+	stopped := map[string]bool{}
+	for _, d := range b.Messages {
+		if r.Kind != consumer.Answered || r.Outcomes[d.ID].Action != consumer.Ack {
+			stopped[d.Group] = b.Queue.Kind == engine.FIFO
+		} else if !stopped[d.Group] {
+			handles = append(handles, d.Handle)
+		}
+	}
+	return handles
+}

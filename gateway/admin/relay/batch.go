@@ -1,0 +1,114 @@
+package relay
+
+import (
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/consumer"
+)
+
+// Batch is a [consumer.Batch]. Its deadline is a duration, since the two clocks differ.
+type Batch struct {
+	ID          string    `json:"id"`
+	Queue       name      `json:"queue"`
+	QueueID     uuid.UUID `json:"queue_id"`
+	QueueSlug   string    `json:"queue_slug"`
+	FIFO        bool      `json:"fifo"`
+	MaxReceives int       `json:"max_receives,omitempty"`
+	TimeoutMS   int64     `json:"timeout_ms"`
+	Waiting     int64     `json:"waiting"`
+	OldestMS    int64     `json:"oldest_ms,omitempty"`
+	Test        bool      `json:"test,omitempty"`
+	Messages    []message `json:"messages"`
+}
+
+type name struct {
+	Account string `json:"account"`
+	Region  string `json:"region"`
+	Name    string `json:"name"`
+}
+
+func nameOf(n engine.QueueName) name { return name{n.Account, n.Region, n.Name} }
+
+func (n name) full() engine.QueueName {
+	return engine.QueueName{Namespace: engine.Namespace{Account: n.Account, Region: n.Region}, Name: n.Name}
+}
+
+type message struct {
+	Sequence uint64    `json:"id,string"`
+	ID       uuid.UUID `json:"message_id"`
+	Handle   string    `json:"handle"`
+	// Body is base64, which grows by a third. Escaped text can grow sixfold.
+	Body          []byte      `json:"body,omitempty"`
+	Attributes    []attribute `json:"attributes,omitempty"`
+	Sender        string      `json:"sender,omitempty"`
+	Trace         string      `json:"trace,omitempty"`
+	Group         string      `json:"group,omitempty"`
+	Dedup         string      `json:"dedup,omitempty"`
+	Source        name        `json:"source,omitzero"`
+	Sent          time.Time   `json:"sent"`
+	FirstReceived time.Time   `json:"first_received"`
+	Deadline      time.Time   `json:"visible"`
+	Receives      int         `json:"receives"`
+}
+
+type attribute struct {
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	Value []byte `json:"value,omitempty"`
+}
+
+// Pack prepares a batch for its way to a worker.
+func Pack(b consumer.Batch) Batch {
+	q := b.Queue
+	out := Batch{
+		ID: b.ID, Queue: nameOf(q.Name), QueueID: uuid.UUID(q.ID), QueueSlug: q.Slug, FIFO: q.Kind == engine.FIFO,
+		TimeoutMS: b.Deadline.Sub(b.Sent).Milliseconds(), Waiting: b.Backlog.Visible, Test: b.Test,
+	}
+	if q.Redrive != nil {
+		out.MaxReceives = q.Redrive.MaxReceives
+	}
+	if !b.Backlog.Oldest.IsZero() {
+		out.OldestMS = b.Sent.Sub(b.Backlog.Oldest).Milliseconds()
+	}
+	for _, d := range b.Messages {
+		m := message{
+			Sequence: d.Sequence, ID: uuid.UUID(d.ID), Handle: d.Handle, Body: []byte(d.Body),
+			Sender: d.Sender, Trace: d.Trace, Group: d.Group, Dedup: d.Dedup, Source: nameOf(d.Source),
+			Sent: d.Sent.UTC(), FirstReceived: d.FirstReceived.UTC(), Deadline: d.Deadline.UTC(), Receives: d.Receives,
+		}
+		for _, a := range d.Attributes {
+			m.Attributes = append(m.Attributes, attribute(a))
+		}
+		out.Messages = append(out.Messages, m)
+	}
+	return out
+}
+
+// Unpack returns the batch as if it were sent now. Its queue has no settings.
+func (b Batch) Unpack(now time.Time) consumer.Batch {
+	out := consumer.Batch{
+		ID: b.ID, Queue: &engine.Queue{ID: engine.QueueID(b.QueueID), Slug: b.QueueSlug, Name: b.Queue.full(), Kind: engine.Standard},
+		Sent: now, Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond), Backlog: engine.Counts{Visible: b.Waiting}, Test: b.Test,
+	}
+	if b.FIFO {
+		out.Queue.Kind = engine.FIFO
+	}
+	if b.OldestMS > 0 {
+		out.Backlog.Oldest = now.Add(-time.Duration(b.OldestMS) * time.Millisecond)
+	}
+	for _, m := range b.Messages {
+		d := engine.Delivery{
+			Message: engine.Message{ID: engine.MessageID(m.ID), Body: string(m.Body), Sender: m.Sender, Trace: m.Trace, Group: m.Group, Dedup: m.Dedup},
+			Handle:  m.Handle, Sequence: m.Sequence, Source: m.Source.full(),
+			Sent: m.Sent, FirstReceived: m.FirstReceived, Deadline: m.Deadline, Receives: m.Receives,
+		}
+		for _, a := range m.Attributes {
+			d.Attributes = append(d.Attributes, engine.Attribute(a))
+		}
+		out.Messages = append(out.Messages, d)
+	}
+	return out
+}

@@ -1,0 +1,99 @@
+// Package relay is the JSON between the admin API and a worker on another machine, such
+// as "queues listen" and "queues function".
+//
+// The server keeps the consumer: it claims, settles and paces. The worker keeps the
+// [consumer.Target]. Batches travel one way and results the other, so a command makes
+// the very requests that the server would, from its own machine and with its own secret.
+package relay
+
+import (
+	"slices"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/gateway/lambda"
+)
+
+const (
+	// Heartbeat is how often a worker repeats its [Join]. After Silence without one the
+	// server takes it for dead.
+	Heartbeat, Silence = 3 * time.Second, 15 * time.Second
+	// MaxConcurrency bounds the batches of one worker. Each takes a connection of the
+	// admin port, which has few.
+	MaxConcurrency = 16
+	// Function is the format of a worker that runs a Lambda function.
+	Function = "function"
+)
+
+// The codes of errors that a worker acts on.
+const (
+	CodeNoWorker   = "worker_not_found"
+	CodeNoQueueYet = "no_queue_yet"
+	CodeNoBatch    = "batch_not_found"
+)
+
+// Join asks for work.
+type Join struct {
+	// Name is a queue or, for the format [Function], first of all a function of the server.
+	Name string `json:"name"`
+	// Format is [Function] or that of a subscription.
+	Format string `json:"format"`
+	// Target tells people where the batches go. It has no secrets.
+	Target      string `json:"target,omitempty"`
+	Concurrency int    `json:"concurrency,omitempty"`
+	Options
+}
+
+// Options set up the temporary consumer of a queue. Durations are seconds.
+type Options struct {
+	BatchSize   *int `json:"batch_size,omitempty"`
+	BatchWindow *int `json:"batch_window,omitempty"`
+	Timeout     *int `json:"timeout,omitempty"`
+	RetryDelay  *int `json:"retry_delay,omitempty"`
+}
+
+// Joined describes the consumer that a worker works for.
+type Joined struct {
+	Queue     string `json:"queue"`
+	Region    string `json:"region"`
+	Consumer  string `json:"consumer"`
+	Temporary bool   `json:"temporary"`
+	State     string `json:"state"`
+	Reason    string `json:"reason,omitempty"`
+	BatchSize int    `json:"batch_size"`
+	Timeout   int    `json:"timeout"`
+	// Endpoint is the URL of the SQS API.
+	Endpoint string `json:"endpoint"`
+	// ItemFailures and IgnoreOrder say how a function's results are read.
+	ItemFailures string `json:"item_failures,omitempty"`
+	IgnoreOrder  bool   `json:"ignore_order,omitempty"`
+}
+
+var itemFailures = []string{lambda.ItemFailuresAuto: "auto", lambda.ItemFailuresOn: "on", lambda.ItemFailuresOff: "off"}
+
+// SetAnswers notes how a function's results are read.
+func (j *Joined) SetAnswers(a lambda.Answers) {
+	j.ItemFailures, j.IgnoreOrder = itemFailures[a.ItemFailures], a.IgnoreOrder
+}
+
+// Answers returns what SetAnswers has noted, or the default.
+func (j *Joined) Answers() lambda.Answers {
+	return lambda.Answers{ItemFailures: lambda.ItemFailures(max(slices.Index(itemFailures, j.ItemFailures), 0)), IgnoreOrder: j.IgnoreOrder}
+}
+
+// Settled is what an answer did to the messages of a batch.
+type Settled struct {
+	Acked        int64 `json:"acked"`
+	Retried      int64 `json:"retried"`
+	DeadLettered int64 `json:"dead_lettered"`
+	Deferred     int64 `json:"deferred"`
+	GivenBack    int64 `json:"given_back"`
+	Stopped      int64 `json:"stopped"`
+	// RetryIn is the seconds until the first retry.
+	RetryIn int64 `json:"retry_in"`
+}
+
+// SettledOf reads a consumer's record.
+func SettledOf(r consumer.Record) Settled {
+	return Settled{r.Acked, r.Retried, r.DeadLettered, r.Deferred, r.Undone, r.Stopped, int64(r.RetryIn.Round(time.Second).Seconds())}
+}

@@ -1,0 +1,85 @@
+package relay_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/gateway/admin/relay"
+)
+
+// batch has messages of the groups a, a, a and b, with the handles 0 to 3.
+func batch(kind engine.Kind) consumer.Batch {
+	now, home := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), engine.Namespace{Account: "1", Region: "r"}
+	b := consumer.Batch{
+		ID: "id", Queue: &engine.Queue{ID: engine.QueueID{9}, Slug: "que_x", Kind: kind, Name: engine.QueueName{Namespace: home, Name: "q"}},
+		Sent: now, Deadline: now.Add(time.Minute), Backlog: engine.Counts{Visible: 7, Oldest: now.Add(-time.Hour)}, Test: true,
+	}
+	for i, group := range "aaab" {
+		b.Messages = append(b.Messages, engine.Delivery{
+			Message: engine.Message{
+				ID: engine.MessageID{byte(i)}, Body: "<é>", Sender: "s", Trace: "t", Group: string(group), Dedup: "d",
+				Attributes: []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0xff}}},
+			},
+			Handle: fmt.Sprint(i), Sequence: 1<<63 + 1, Receives: 2, Source: engine.QueueName{Namespace: home, Name: "from"},
+			Sent: now.Add(-time.Hour), FirstReceived: now.Add(-time.Second), Deadline: now.Add(time.Hour),
+		})
+	}
+	return b
+}
+
+func travel[T any](t *testing.T, in T) (out T) {
+	t.Helper()
+	text, err := json.Marshal(in)
+	if err == nil {
+		err = json.Unmarshal(text, &out)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestNothingIsLostOnTheWay(t *testing.T) {
+	t.Parallel()
+	b := batch(engine.FIFO)
+	if diff := cmp.Diff(b, travel(t, relay.Pack(b)).Unpack(b.Sent)); diff != "" {
+		t.Errorf("the batch (-want +got):\n%s", diff)
+	}
+	want := consumer.Result{Kind: consumer.Throttled, Status: 429, Text: "t", RetryAfter: time.Minute, Outcomes: map[engine.MessageID]consumer.Outcome{
+		{0}: {Action: consumer.Retry}, {1}: {Action: consumer.Retry, Delay: new(time.Duration(0))}, {2}: {Action: consumer.Retry}, {3}: {Action: consumer.Ack},
+	}}
+	got, err := travel(t, relay.AnswerOf(b, want)).For(b)
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("the result: %v (-want +got):\n%s", err, diff)
+	}
+}
+
+func TestDoneKeepsTheOrderOfGroups(t *testing.T) {
+	t.Parallel()
+	r := consumer.Result{Kind: consumer.Answered, Outcomes: map[engine.MessageID]consumer.Outcome{{1}: {Action: consumer.Retry}}}
+	got := fmt.Sprint(relay.Done(batch(engine.FIFO), r), relay.Done(batch(engine.Standard), r), relay.Done(batch(engine.Standard), consumer.Result{Kind: consumer.Failed}))
+	if want := "[0 3] [0 2 3] []"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func FuzzAnswer(f *testing.F) {
+	f.Add(`{"result":"answered","outcomes":[{"action":"retry","delay":4294967295,"messages":[0,3]}]}`)
+	f.Add(`{"result":"failed","outcomes":[{"action":"ack","messages":[-1,4]}]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		var a relay.Answer
+		json.Unmarshal([]byte(text), &a)
+		r, _ := a.For(batch(engine.FIFO))
+		for _, o := range r.Outcomes {
+			if o.Action > consumer.Undo || o.Delay != nil && (*o.Delay < 0 || *o.Delay > consumer.MaxDelay) {
+				t.Errorf("got %+v", o)
+			}
+		}
+	})
+}
