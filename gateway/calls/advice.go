@@ -32,7 +32,7 @@ func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 			return row.advice
 		}
 	}
-	return cmp.Or(f.Advice, adviceByCause[f.Cause], adviceByCode[f.Code])
+	return cmp.Or(f.Advice, adviceOfQueuesAPI[f.Code], adviceByCause[f.Cause], adviceByCode[f.Code])
 }
 
 // missingQueue points to where the queue is: most often the client is set up for

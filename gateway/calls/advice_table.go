@@ -41,7 +41,7 @@ var adviceByCause = map[engine.Code]string{
 	engine.Closed:            "The server was stopping. Nothing was done, and SDKs retry by themselves.",
 }
 
-// adviceByCode has every code of every door, without its "Exception".
+// adviceByCode has every code of the doors that speak like AWS, without its "Exception".
 var adviceByCode = map[string]string{
 	"QueueDoesNotExist":            "The queue URL is missing or malformed. Use the one that CreateQueue or GetQueueUrl returns.",
 	"QueueNameExists":              "CreateQueue does not change a queue. Use SetQueueAttributes, or GetQueueUrl to find it.",
@@ -88,5 +88,49 @@ var adviceByCode = map[string]string{
 	// The other doors.
 	"SignatureDoesNotMatch": checkKey,
 	"InvalidAction":         "Of STS this server answers GetCallerIdentity only.",
-	"not_found":             "Use the server's address without a path as the endpoint.",
+	"not_found":             "Check the path. SQS clients use the server's address without a path as the endpoint.",
+}
+
+// adviceOfQueuesAPI has the codes of the Queues API.
+var adviceOfQueuesAPI = map[string]string{
+	"unknown_field":              "Check the spelling. /v1/openapi.yaml lists every field.",
+	"immutable_field":            "Create a new queue, move the senders, drain the old one and delete it.",
+	"invalid_redrive":            "Name another queue of the same type and region by its id or slug.",
+	"invalid_policy":             "Send the same document as for the Policy attribute of SQS.",
+	"invalid_endpoint":           "Use a public HTTPS address, or list the endpoint's network with --push-to.",
+	"missing_group_id":           "Messages with the same groupId keep their order. Use the id of a customer or an order, for example.",
+	"missing_dedup_id":           "Use an id that stays the same when the send is retried.",
+	"unsupported_for_queue_type": "Leave out what the error names, or use a queue of the other type.",
+	"receipt_handle_invalid":     "Use the receiptHandle of a receive on this server, unchanged. A messageId is not a handle.",
+	"receipt_handle_stale":       "If the work takes longer than the visibility timeout, raise the timeout or extend it while working.",
+	"not_a_dead_letter_queue":    "Start the redrive on the dead-letter queue, not on its source.",
+	"unauthenticated":            "Send a token that \"queues keys list\" shows. An access key is not a token.",
+	"queue_not_found":            "Look the queue up with ?name=. A queue that is created again has a new id and slug.",
+	"subscription_not_found":     "Create the subscription with POST first.",
+	"redrive_not_found":          "List the redrives of the dead-letter queue.",
+	"policy_not_found":           "Without a policy of its own a queue follows those of its callers.",
+	"method_not_allowed":         "Use a method that the error names.",
+	"queue_in_use":               "The queue's dead-letter-sources lists who uses it.",
+	"queue_name_taken":           "Find the queue with ?name=, and change it with PATCH.",
+	"queue_limit_exceeded":       "Delete queues that nobody uses, or raise --max-project-queues or --max-queues.",
+	"subscription_exists":        "A queue has one subscription. Change it with PATCH.",
+	"message_too_large":          "Raise the queue's maxMessageBytes, or send a reference to the content.",
+	"unavailable":                "Retry after Retry-After. If it goes on, see /health/ready and the server's log.",
+	"invalid_request":            adviceByCode["InvalidParameterValue"],
+	"too_many_tags":              adviceByCode["InvalidParameterValue"],
+	"too_many_attributes":        adviceByCode["InvalidParameterValue"],
+	"attribute_name_too_long":    adviceByCode["InvalidParameterValue"],
+	"invalid_message_contents":   adviceByCode["InvalidMessageContents"],
+	"access_denied":              adviceByCode["AccessDenied"],
+	"queue_deleted_recently":     adviceByCode["QueueDeletedRecently"],
+	"batch_too_large":            adviceByCode["BatchRequestTooLong"],
+	"throttled":                  adviceByCode["Throttling"],
+	"purge_too_soon":             adviceByCode["PurgeQueueInProgress"],
+	"internal":                   adviceByCode["InternalFailure"],
+	"visibility_limit_exceeded":  adviceByCause[engine.VisibilityLimit],
+	"redrive_in_progress":        adviceByCause[engine.MoveInProgress],
+	"redrive_ended":              adviceByCause[engine.MoveEnded],
+	"in_flight_limit":            adviceByCause[engine.InFlightLimit],
+	"storage_limit":              adviceByCause[engine.QueueFull],
+	"overloaded":                 adviceByCause[engine.Overloaded],
 }

@@ -45,7 +45,8 @@ func Decode(text []byte, into any) *Fault {
 		err = d.Decode(into)
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return &Fault{Text: fmt.Sprintf("The field %.80s does not take this %.80s.", wrong.Field, wrong.Value)}
+		field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:] // the path has Go's names of embedded structs
+		return &Fault{Text: fmt.Sprintf("The field %.80s does not take this %.80s.", field, wrong.Value)}
 	}
 	if err != nil {
 		why := strings.TrimPrefix(err.Error(), "json: ")

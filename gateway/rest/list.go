@@ -97,6 +97,7 @@ func (d *Door) listSources(r *request) (any, error) {
 }
 
 func (d *Door) list(r *request, page engine.ListQueuesResult, counted bool) (out queueList, err error) {
+	page = bounded(page)
 	out.Queues = make([]queueObject, len(page.Queues))
 	for i, q := range page.Queues {
 		if out.Queues[i], err = d.describe(r, q, counted); err != nil {
@@ -107,4 +108,21 @@ func (d *Door) list(r *request, page engine.ListQueuesResult, counted bool) (out
 		out.NextCursor = new(base64.RawURLEncoding.EncodeToString([]byte(page.Queues[len(page.Queues)-1].Name.Name)))
 	}
 	return out, nil
+}
+
+// maxPageTagBytes bounds the tags of a page. A thousand queues can have 75 MB of them.
+const maxPageTagBytes = 1 << 20
+
+// bounded ends a page early once it has too many bytes of tags.
+func bounded(page engine.ListQueuesResult) engine.ListQueuesResult {
+	size := 0
+	for i, q := range page.Queues {
+		if size > maxPageTagBytes {
+			return engine.ListQueuesResult{Queues: page.Queues[:i], More: true}
+		}
+		for key, value := range q.Tags {
+			size += len(key) + len(value)
+		}
+	}
+	return page
 }

@@ -1,0 +1,67 @@
+package rest
+
+import (
+	"path"
+	"strings"
+	"testing"
+)
+
+func TestEveryRouteOfAProjectAsksWhoCalls(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q := e.create(`{"name":"q"}`)
+	fill := strings.NewReplacer("{project}", account, "{queue}", path.Base(q), "{redrive}", "r")
+	bodies := map[string]string{
+		"CreateQueue": `{"name":"q"}`, "TagQueue": `{"tags":{"k":"v"}}`, "PutPolicy": "{}",
+		"AcknowledgeMessagesInQueue": `{"receiptHandle":"h"}`, "ChangeVisibilityInQueue": `{"receiptHandle":"h","visibilityTimeoutSeconds":0}`,
+	}
+	for _, to := range routes {
+		url := fill.Replace(to.path)
+		if url == to.path {
+			continue
+		}
+		if to.action == "UntagQueue" {
+			url += "?key=k"
+		}
+		e.as("").call(to.method, url, bodies[to.action]).fails(401, "unauthenticated").hasHeader("WWW-Authenticate", "Bearer")
+		e.as("revoked").call(to.method, url, bodies[to.action]).fails(401, "unauthenticated")
+		e.as("s3:GetObject").call(to.method, url, bodies[to.action]).fails(403, "access_denied")
+	}
+}
+
+func TestHandleOutlastsAccess(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q := e.create(`{"name":"q"}`)
+	handle := e.as("queue:Send queue:Receive").held(q)
+	e.call("PUT", q+"/policy", `{"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":"*"}}`).want(200)
+	e.call("POST", q+"/messages/acknowledge", `{"receiptHandle":`+handle+`}`).fails(403, "access_denied")
+	e.as("").call("POST", liveVisibility, `{"receiptHandle":`+handle+`,"visibilityTimeoutSeconds":60}`).want(200)
+	e.as("revoked").call("POST", liveAcknowledge, `{"receiptHandle":`+handle+`}`).want(204)
+}
+
+func TestQueueShowsWhatItsReaderMaySee(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q := e.create(`{"name":"q","tags":{"k":"v"}}`)
+	e.as("sqs:ListQueues").call("GET", project+"?include=counts", "").
+		want(200, "queues.0.name", "q", "queues.0.counts", nil, "queues.0.delaySeconds", nil, "queues.0.tags", nil)
+	e.as("sqs:GetQueueAttributes").call("GET", q, "").want(200, "counts.visible", 0, "tags", nil)
+	e.as("sqs:TagQueue").call("PUT", q+"/tags", `{"tags":{"a":"b"}}`).want(200, "tags", nil)
+	e.as("sqs:GetQueueUrl").call("GET", project+"?name=q", "").want(200, "queues.0.id", path.Base(q))
+	for _, name := range []string{"q", "none"} {
+		e.as("queue:Send").call("GET", project+"?name="+name, "").fails(403, "access_denied")
+	}
+	e.call("GET", "/v1/projects/111111111111/queues", "").fails(403, "access_denied")
+	e.call("POST", "/v1/projects/111111111111/queues", `{"name":"q"}`).fails(403, "access_denied")
+}
+
+func TestMisplacedTokenIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	r := e.request("GET", project, "")
+	r.Header.Set("Authorization", "Token hunter2")
+	if a := e.raw(r).fails(401, "unauthenticated"); strings.Contains(a.Body.String()+e.log.String(), "hunter2") {
+		t.Errorf("%s\n%s", a.Body, e.log)
+	}
+}

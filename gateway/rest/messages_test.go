@@ -1,0 +1,178 @@
+package rest
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	liveAcknowledge = "/live/v1/acknowledge"
+	liveVisibility  = "/live/v1/visibility"
+	plain           = `{"body":"b"}`
+)
+
+func bodyOf(size int) string { return `{"body":"` + strings.Repeat("b", size) + `"}` }
+
+func TestSendIsWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q, fifo := e.create(`{"name":"q","maxMessageBytes":1024}`), e.create(`{"name":"f","type":"fifo"}`)
+	good := map[string]string{q: bodyOf(1024), fifo: `{"body":"b","groupId":"g","dedupId":"d","delaySeconds":0}`}
+	for _, test := range []struct {
+		queue, message string
+		status         int
+		code           string
+	}{
+		{q, `null`, 400, "invalid_request"},
+		{q, `{"body":"\u0000"}`, 400, "invalid_message_contents"},
+		{q, `{"body":"b","delaySeconds":901}`, 400, "invalid_request"},
+		{q, `{"body":"b","groupId":""}`, 400, "invalid_request"},
+		{q, `{"body":"b","traceHeader":"\u0001"}`, 400, "invalid_request"},
+		{q, `{"body":"b","dedupId":"d"}`, 400, "unsupported_for_queue_type"},
+		{q, `{"body":"b","attributes":{"AWS.a":"v"}}`, 400, "invalid_request"},
+		{q, `{"body":"b","attributeTypes":{"a":"Number"}}`, 400, "invalid_request"},
+		{q, `{"body":"b","attributes":{"a":"!"},"attributeTypes":{"a":"Number"}}`, 400, "invalid_request"},
+		{q, `{"body":"b","attributes":{"a":"AAAA!"},"attributeTypes":{"a":"Binary"}}`, 400, "invalid_request"},
+		{q, `{"body":"b","attributes":` + manyFields(11, "v") + `}`, 413, "too_many_attributes"},
+		{q, `{"body":"b","attributes":{"` + strings.Repeat("n", 257) + `":"v"}}`, 413, "attribute_name_too_long"},
+		{q, bodyOf(1025), 413, "message_too_large"},
+		{fifo, plain, 400, "missing_group_id"},
+		{fifo, `{"body":"b","groupId":"g"}`, 400, "missing_dedup_id"},
+		{fifo, `{"body":"b","groupId":"g","dedupId":"e","delaySeconds":1}`, 400, "unsupported_for_queue_type"},
+	} {
+		e.send(test.queue, good[test.queue], test.message).fails(test.status, test.code, "error.details.index", 1)
+	}
+	e.send(q).fails(400, "invalid_request")
+	e.send(q, slices.Repeat([]string{plain}, 11)...).fails(400, "invalid_request")
+	e.send(e.create(`{"name":"r"}`), bodyOf(256<<10), plain).fails(413, "batch_too_large")
+	e.call("GET", project+"?include=counts", "").want(200, "queues.*.counts.visible", "[0 0 0]")
+	e.send(fifo, good[fifo], good[fifo]).want(200, "messages.*.deduplicated", "[false true]")
+}
+
+func TestHandlesOfSeveralQueuesInOneCall(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q, r, gone := e.create(`{"name":"q"}`), e.create(`{"name":"r"}`), e.create(`{"name":"gone"}`)
+	handles := []string{e.held(q), e.held(gone), e.held(r), `"forged"`, e.held(q)}
+	e.call("DELETE", gone, "")
+	e.call("POST", r+"/messages/acknowledge", `{"receiptHandle":`+handles[0]+`}`).fails(400, "receipt_handle_invalid")
+	e.clock.Advance(time.Hour) // a handle outlasts its timeout
+	e.call("POST", liveAcknowledge, `{"receiptHandles":[`+strings.Join(handles, ",")+`]}`).
+		want(200, "results.*.error.code", "[<nil> receipt_handle_stale <nil> receipt_handle_invalid <nil>]")
+	e.call("GET", project+"?include=counts", "").want(200, "queues.*.counts.visible", "[0 0]")
+	if got := e.calls.Actions()["AcknowledgeMessages"]; got.Calls != 1 || got.FailedEntries != 2 {
+		t.Errorf("the metrics have %+v", got)
+	}
+	if log := e.log.String(); strings.Contains(log, handles[0][1:30]) || strings.Contains(log, "secret body") {
+		t.Errorf("the log has a secret: %s", log)
+	}
+}
+
+func TestStaleHandleChangesNothing(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q := e.create(`{"name":"q"}`)
+	old := e.held(q)
+	release := `{"receiptHandle":` + old + `,"visibilityTimeoutSeconds":0}`
+	e.call("POST", liveVisibility, `{"receiptHandle":`+old+`}`).fails(400, "invalid_request")
+	e.call("POST", liveVisibility, `{"entries":[`+release+`],"visibilityTimeoutSeconds":5}`).fails(400, "invalid_request")
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+old+`,"receiptHandles":[]}`).fails(400, "invalid_request")
+	e.call("POST", liveVisibility, release).want(200)
+	e.receive(q, "").want(200, "messages.0.receiveCount", 2)
+	e.call("POST", liveVisibility, release).fails(409, "receipt_handle_stale")
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+old+`}`).fails(409, "receipt_handle_stale")
+	e.call("GET", q+"/counts", "").want(200, "inFlight", 1)
+}
+
+type brokenWriter struct{ http.ResponseWriter }
+
+func (brokenWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+
+func TestReceiveWithoutAReaderIsUndone(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q := e.create(`{"name":"q"}`)
+	e.send(q, plain)
+	defer func() {
+		if recover() == nil {
+			t.Error("the connection was not cut off")
+		}
+		e.receive(q, "").want(200, "messages.0.receiveCount", 1)
+	}()
+	e.front.ServeHTTP(brokenWriter{httptest.NewRecorder()}, e.request("POST", q+"/messages/receive", ""))
+}
+
+func TestRates(t *testing.T) {
+	t.Parallel()
+	e := setup{limits: Limits{Rates: engine.QueueRates{Standard: 2, FIFO: 1}, LiveRate: 1, ForgedRate: 1}}.start(t)
+	q, fifo := e.create(`{"name":"q"}`), e.create(`{"name":"f","type":"fifo"}`)
+	first, second := e.held(q), e.held(q)
+	e.send(q, plain).fails(429, "throttled")
+	if _, err := e.grant(engine.ActionReceive, "q").Receive(t.Context(), engine.ReceiveParams{Max: 1}); err != nil {
+		t.Errorf("the door's rate holds for others: %v", err)
+	}
+	e.receive(fifo, "").want(200)
+	e.receive(fifo, "").fails(429, "throttled")
+	e.setExtra("f.fifo", "FifoThroughputLimit", "perMessageGroupId")
+	e.receive(fifo, "").want(200)
+
+	e.call("POST", liveAcknowledge, `{"receiptHandle":"x"}`).fails(400, "receipt_handle_invalid")
+	e.call("POST", liveAcknowledge, `{"receiptHandle":"x"}`).fails(429, "throttled")
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+first+`}`).want(204)
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+second+`}`).fails(429, "throttled")
+	e.clock.Advance(time.Second)
+	e.call("POST", liveAcknowledge, `{"receiptHandle":`+second+`}`).want(204)
+}
+
+func TestLongPollsCountWhenTheyReturn(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := setup{engine: engine.Options{MaxParked: 3}, limits: Limits{Rates: engine.QueueRates{Standard: 1}}}.start(t)
+		q := e.create(`{"name":"q","receiveWaitSeconds":20}`)
+		for range 3 {
+			go func() { e.receive(q, "").want(200, "messages", "[]").hasHeader("Queues-Poll", "") }()
+		}
+		synctest.Wait()
+		e.receive(q, "").want(200).hasHeader("Queues-Poll", "short")
+		e.clock.Advance(20 * time.Second)
+		synctest.Wait()
+		e.receive(q, "").fails(429, "throttled").hasHeader("Retry-After", "3")
+	})
+}
+
+// gatedStore lets each send wait for its outcome.
+type gatedStore struct {
+	engine.Store
+	outcomes chan error
+}
+
+func (s gatedStore) Send(context.Context, engine.SendParams) ([]engine.Sent, error) {
+	return nil, <-s.outcomes
+}
+
+func TestSendsToAStoreInTrouble(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		outcomes := make(chan error, 1)
+		e := setup{limits: Limits{MaxSends: 1}, store: func(s engine.Store) engine.Store { return gatedStore{s, outcomes} }}.start(t)
+		q := e.create(`{"name":"q"}`)
+		go func() { e.send(q, plain).fails(503, "unavailable") }()
+		synctest.Wait()
+		e.send(q, plain).fails(503, "overloaded")
+		outcomes <- &engine.Error{Code: engine.OutcomeUnknown}
+		synctest.Wait()
+		outcomes <- io.ErrNoProgress
+		if a, cause := e.send(q, plain).fails(500, "internal"), io.ErrNoProgress.Error(); strings.Contains(a.Body.String(), cause) || !strings.Contains(e.log.String(), cause) {
+			t.Errorf("the cause belongs in the log alone: %s", a.Body)
+		}
+	})
+}

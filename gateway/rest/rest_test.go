@@ -1,0 +1,165 @@
+package rest
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/gateway/calls"
+)
+
+var update = flag.Bool("update", false, "write the golden file")
+
+func TestRoutes(t *testing.T) {
+	t.Parallel()
+	var actions []string
+	for _, to := range routes {
+		actions = append(actions, to.action)
+	}
+	slices.Sort(actions)
+	if diff := cmp.Diff(contract.Operations(), actions); diff != "" {
+		t.Error(diff)
+	}
+	e := newEnv(t)
+	if e.call("GET", "/v1/openapi.yaml", "").want(200).Body.String() != OpenAPI {
+		t.Error("the contract is not served")
+	}
+	for _, wrong := range []string{"/v1/", project + "/", project + "//purge", liveAcknowledge + "/x"} {
+		e.raw(e.request("POST", wrong, "")).fails(404, "not_found")
+	}
+	e.raw(e.request("PUT", project, "")).fails(405, "method_not_allowed").hasHeader("Allow", "GET, POST")
+	foreign := e.request("POST", project, `{"name":"q"}`)
+	foreign.Header.Set("Origin", "https://elsewhere.example")
+	e.raw(foreign).fails(403, "access_denied")
+	e.front.Close()
+	e.call("GET", project, "").fails(503, "unavailable")
+}
+
+func TestEveryCodeIsExplained(t *testing.T) {
+	t.Parallel()
+	guide, err := os.ReadFile("../../cmd/queues/guide/api.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	statuses := map[string]string{}
+	for _, line := range regexp.MustCompile(`(?m)^ +([a-z_, ]+)[,\]] # (\d{3})$`).FindAllStringSubmatch(OpenAPI, -1) {
+		for code := range strings.SplitSeq(line[1], ", ") {
+			statuses[code] = line[2]
+			call := calls.Call{Failure: &calls.Failure{Code: code}}
+			if call.Advice(nil) == "" || !strings.Contains(string(guide), "`"+code+"`") {
+				t.Errorf("%s lacks advice or a place in the guide", code)
+			}
+		}
+	}
+	for _, row := range translations {
+		if statuses[row.code] != fmt.Sprint(row.status) {
+			t.Errorf("the contract lacks %d %s", row.status, row.code)
+		}
+	}
+}
+
+// TestGolden pins the bytes of a conversation that uses each operation on queues and messages.
+func TestGolden(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	var talk strings.Builder
+	say := func(method, url, body string) answer {
+		a := e.call(method, url, body)
+		fmt.Fprintf(&talk, "%s\n%s\n\n", strings.TrimSpace(method+" "+url+" "+body), strings.TrimSpace(fmt.Sprint(a.Code, " ", a.Body)))
+		e.clock.Advance(time.Second)
+		return a
+	}
+	dead := project + "/" + say("POST", project, `{"name":"dead"}`).get("slug")
+	q := project + "/" + say("POST", project, `{"name":"jobs","delaySeconds":900}`).get("id")
+	say("PATCH", q, `{`+redriveTo(dead)+`}`)
+	say("PATCH", q, `{"name":"work"}`)
+	say("PATCH", q, `{"delaySeconds":"5"}`)
+	say("GET", project+"/jobs", "")
+	say("GET", dead+"/dead-letter-sources", "")
+	say("DELETE", dead, "")
+	say("PUT", q+"/tags", `{"tags":{"team":"shop"}}`)
+	say("DELETE", q+"/tags?key=team", "")
+	say("PUT", q+"/policy", `{"Statement": [{"Effect":"Allow","Principal":{"AWS":"111111111111"},"Action":"queue:Send"}]}`)
+	say("GET", q+"/policy", "")
+	say("DELETE", q+"/policy", "")
+	say("GET", q+"/policy", "")
+	say("POST", q+"/messages", `{"messages":[{"body":"later"},{"body":"<é\r\n\"\ud83d\ude00","delaySeconds":0,"groupId":"g","traceHeader":"Root=1",`+
+		`"attributes":{"s":"v","b":"AP8="},"attributeTypes":{"b":"Binary.gz"}}]}`)
+	handle := `{"receiptHandle":"` + say("POST", q+"/messages/receive", `{"maxMessages":10}`).get("messages.0.receiptHandle") + `"`
+	say("GET", q+"/counts", "")
+	say("POST", liveVisibility, handle+`,"visibilityTimeoutSeconds":43200}`)
+	say("POST", liveVisibility, handle+`,"visibilityTimeoutSeconds":60}`)
+	say("POST", q+"/messages/visibility", `{"entries":[{"receiptHandle":"x","visibilityTimeoutSeconds":5},`+handle+`,"visibilityTimeoutSeconds":0}]}`)
+	say("POST", q+"/messages/receive", "")
+	say("POST", liveAcknowledge, handle+`}`)
+	say("POST", q+"/redrives", "")
+	say("POST", dead+"/redrives", `{"destination":"`+path.Base(dead)+`"}`)
+	task := dead + "/redrives/" + say("POST", dead+"/redrives", `{"destination":"`+path.Base(q)+`","maxMessagesPerSecond":5}`).get("id")
+	say("POST", dead+"/redrives", "")
+	say("GET", task, "")
+	say("GET", dead+"/redrives/x", "")
+	say("POST", task+"/cancel", "")
+	say("POST", task+"/cancel", "")
+	say("GET", dead+"/redrives", "")
+	say("POST", dead+"/messages/acknowledge", `{"receiptHandle":"`+say("POST", dead+"/messages/receive", "").get("messages.0.receiptHandle")+`"}`)
+	say("POST", q+"/purge", "")
+	say("DELETE", q, "")
+
+	const file = "testdata/conversation.golden"
+	got := withoutChance(talk.String())
+	if *update {
+		os.WriteFile(file, []byte(got), 0o644)
+	}
+	want, err := os.ReadFile(file)
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Error(err, diff)
+	}
+}
+
+// withoutChance numbers what is random, so that it still shows which values are the same.
+func withoutChance(text string) string {
+	text = regexp.MustCompile(`"requestId":"[^"]+"`).ReplaceAllString(text, `"requestId":"…"`)
+	for kind, pattern := range map[string]string{"ID": `[0-9a-f-]{36}`, "SLUG": `\bque_\w{12}\b`, "HANDLE": `AQEB[\w-]+`} {
+		var seen []string
+		text = regexp.MustCompile(pattern).ReplaceAllStringFunc(text, func(s string) string {
+			if !slices.Contains(seen, s) {
+				seen = append(seen, s)
+			}
+			return fmt.Sprint(kind, slices.Index(seen, s)+1)
+		})
+	}
+	return text
+}
+
+// No request is the server's fault.
+func FuzzRequest(f *testing.F) {
+	for i, body := range []string{
+		`{"messages":[{"body":"b","attributes":{"a":"AA=="},"attributeTypes":{"a":"Binary"},"delaySeconds":1}]}`,
+		`{"maxMessages":2,"waitSeconds":20}`, `{"receiptHandles":[HANDLE,null]}`, `{"entries":[{"receiptHandle":HANDLE,"visibilityTimeoutSeconds":1}]}`,
+		`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*"}}`, `{"destination":"QUEUE"}`, ``,
+		`{"name":"n","tags":{"k":"v"},` + redriveTo("QUEUE") + `}`,
+	} {
+		f.Add(uint8(i), "", body)
+	}
+	f.Add(uint8(6), "limit=1&cursor=cQ&type=fifo&name=q", "")
+	f.Fuzz(func(t *testing.T, n uint8, query, body string) {
+		e := newEnv(t)
+		e.engine.Drain() // no receive waits
+		q, to := e.create(`{"name":"q"}`), routes[int(n)%len(routes)]
+		fill := strings.NewReplacer("{project}", "default", "{queue}", path.Base(q), "{redrive}", path.Base(q), "QUEUE", path.Base(q), "HANDLE", e.held(q))
+		r := e.request(to.method, fill.Replace(to.path), fill.Replace(body))
+		r.URL.RawQuery = query
+		if a := e.raw(r); a.Code >= 500 || a.Header().Get("Content-Type") == "application/json" && !json.Valid(a.Body.Bytes()) {
+			t.Errorf("%s: %d %s\n%s", to.action, a.Code, a.Body, e.log)
+		}
+	})
+}
