@@ -29,7 +29,7 @@ func (f *flight) claim(ctx context.Context) []engine.Delivery {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.more, f.needs = res.More, 0
+	f.more, f.needs = res.More, need{}
 	f.gauge.end(&res, f.size, f.blind)
 	if err != nil {
 		f.refused(err)
@@ -58,7 +58,7 @@ func (f *flight) refused(err error) {
 	case f.size > 1 && !holds:
 		f.fit = f.size / 2 // a small batch now is better than a full one after the slow targets
 	default:
-		f.needs = bytes
+		f.needs = need{bytes, f.size > 1}
 	}
 }
 
@@ -128,6 +128,10 @@ func (f *flight) cut(claimed []engine.Delivery, rest *settlement) []engine.Deliv
 		to = from + 1
 	} else if n, singles := f.pace.together(claimed); n < to {
 		to, f.singles = n, singles
+	} else if f.singles > 0 && f.pace.goesAlone(&claimed[0]) {
+		f.singles--
+	} else {
+		f.singles = 0
 	}
 	f.mu.Unlock()
 	if to-from == len(claimed) {

@@ -25,14 +25,21 @@ func (s *share) fits(bytes int64) bool {
 	return s.used == 0 || bytes <= free/4
 }
 
-// lacks returns nil if the bytes fit, and else a channel that says when to ask again.
-func (s *share) lacks(bytes int64) <-chan struct{} {
-	if bytes == 0 {
+// need is the memory of a claim that was refused.
+type need struct {
+	bytes int64
+	// divisible is true when a smaller claim may do, once the consumer holds nothing.
+	divisible bool
+}
+
+// lacks returns nil if a claim is worth a try, and else a channel that says when to ask again.
+func (s *share) lacks(n need) <-chan struct{} {
+	if n.bytes == 0 {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fits(bytes) {
+	if s.fits(n.bytes) || n.divisible && s.held == 0 {
 		return nil
 	}
 	if s.freed == nil {

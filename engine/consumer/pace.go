@@ -166,15 +166,16 @@ func (p *pace) mark(batch []engine.Delivery, change func(*suspect)) {
 	}
 }
 
+func (p *pace) goesAlone(d *engine.Delivery) bool { return p.suspects[d.ID].failures >= aloneAfter }
+
 // together returns how many of the first messages may share a batch, and how many
 // right behind them must go alone.
 func (p *pace) together(claimed []engine.Delivery) (n, singles int) {
-	single := func(i int) bool { return p.suspects[claimed[i].ID].failures >= aloneAfter }
-	for n < len(claimed) && !single(n) {
+	for n < len(claimed) && !p.goesAlone(&claimed[n]) {
 		n++
 	}
 	n = max(n, 1)
-	for n+singles < len(claimed) && single(n+singles) {
+	for n+singles < len(claimed) && p.goesAlone(&claimed[n+singles]) {
 		singles++
 	}
 	return n, singles

@@ -133,3 +133,16 @@ func TestBlamedMessagesOpenNoBreaker(t *testing.T) {
 		r.is(consumer.Active, "")
 	})
 }
+
+func TestMessagesThatGoAloneWaitForNoWindow(t *testing.T) {
+	run(t, setup{kind: engine.FIFO}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 3, Window: time.Minute, FixedConcurrency: true}, fail)
+		r.send("a1", "a2", "a3")
+		pass(time.Second)
+		e.answer(after(time.Second, accept))
+		pass(9 * time.Second)
+		r.send("a4")
+		pass(time.Hour)
+		e.got("0s a1 a2 a3", "1s a1#2 a2#2 a3#2", "3s a1#3", "4s a2#3", "5s a3#3", "1m10s a4")
+	})
+}

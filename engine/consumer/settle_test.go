@@ -35,8 +35,10 @@ func TestEndOfRetries(t *testing.T) {
 		"MaxRetries": {9, consumer.Settings{MaxRetries: new(2)}, fail, []string{"0s a", "1s a#2", "3s a#3"}},
 		"Redrive":    {3, consumer.Settings{RetryDelay: time.Second}, fail, []string{"0s a", "1s a#2", "2s a#3"}},
 		"ZeroOverrides": {
-			3, consumer.Settings{RetryDelay: time.Minute},
-			byBody{"a": {Action: consumer.Retry, Delay: new(time.Duration(0))}}.answer, []string{"0s a", "0s a#2", "0s a#3"},
+			3,
+			consumer.Settings{RetryDelay: time.Minute},
+			byBody{"a": {Action: consumer.Retry, Delay: new(time.Duration(0))}}.answer,
+			[]string{"0s a", "0s a#2", "0s a#3"},
 		},
 		"NeverSettled": {9, consumer.Settings{MaxRetries: new(2)}, byBody{"a": {Action: consumer.Defer}}.answer, []string{"0s a", "20s a#2", "40s a#3"}},
 		"Visibility":   {3, consumer.Settings{RetryAfterVisibility: true}, after(5*time.Second, fail), []string{"0s a", "20s a#2", "40s a#3"}},

@@ -21,7 +21,7 @@ type shift struct {
 	// singles is how many of the next messages must go alone.
 	singles int
 	// needs is the memory that the next claim waits for.
-	needs int64
+	needs need
 	// fault is the error of a claim. It ends the shift.
 	fault     error
 	backlog   engine.Counts
@@ -178,7 +178,6 @@ func (s *shift) board() *flight {
 	case f.probe:
 		f.size = min(f.size, s.pace.reach())
 	case s.singles > 0:
-		s.singles--
 		f.size = 1
 	default:
 		f.size = min(f.size, s.plan.Settings.BatchSize)
