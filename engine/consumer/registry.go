@@ -74,7 +74,7 @@ func New(e *engine.Engine, o Options) *Registry {
 }
 
 // Start reads the stored states and lets the consumers work, also those put before. It
-// must be called once.
+// may be called again only after it has failed.
 func (r *Registry) Start(ctx context.Context) error {
 	changed := r.engine.News(engine.RecordsOf(RecordKind))
 	if err := r.Refresh(ctx); err != nil {

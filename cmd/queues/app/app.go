@@ -247,9 +247,7 @@ func (a *App) AdminAddr() string {
 func (a *App) Run(ctx context.Context) error {
 	a.engine.Start()
 	a.triage.Start()
-	if err := a.startConsumers(ctx); err != nil {
-		return errors.Join(err, a.Close())
-	}
+	giveUpStart := a.startConsumers(ctx)
 	ended := make(chan error, 2)
 	running := 1
 	go func() { ended <- a.gateway.Serve(a.listener) }()
@@ -271,6 +269,7 @@ func (a *App) Run(ctx context.Context) error {
 		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: what was answered is kept; "+
 			"mend what the error names and start again: %w", a.place(), fatal)
 	}
+	giveUpStart()
 	a.stopConsumers(consumersStop)
 	stopped := a.gateway.Shutdown(context.WithoutCancel(ctx))
 	if stopped != nil {

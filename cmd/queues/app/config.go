@@ -57,7 +57,7 @@ type Config struct {
 	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Most bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
 	MaxAccountBytes Size `env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
 
-	PushAutoPause time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for so long; 0 for never (${default})."`
+	PushAutoPause *time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for so long; 0 for never (${default})."`
 
 	APILimits        string `name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
 	MaxProjectQueues int    `env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
@@ -114,6 +114,7 @@ func (c Config) withDefaults() Config {
 	set(&c.MaxMemory, here().budget())
 	set(&c.MaxConnections, here().connections())
 	set(&c.MaxWaiting, 16384)
+	set(&c.PushAutoPause, new(24*time.Hour))
 	set(&c.MaxQueues, 100_000)
 	if c.Output == nil {
 		c.Output = io.Discard

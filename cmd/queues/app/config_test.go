@@ -41,7 +41,7 @@ var settings = []struct {
 	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *Config) { c.MaxMemory = 1 << 30 }},
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *Config) { c.MaxConnections = 7 }},
 	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *Config) { c.MaxWaiting = 7 }},
-	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "0", func(c *Config) { c.PushAutoPause = 0 }},
+	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "0", func(c *Config) { c.PushAutoPause = new(time.Duration) }},
 	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *Config) { c.MetricsQueues = 7 }},
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *Config) { c.MaxQueues = 7 }},
 	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *Config) { c.MaxQueueBytes = 2 << 30 }},
@@ -52,7 +52,7 @@ var settings = []struct {
 var defaults = Config{
 	Listen: "127.0.0.1:9324", Region: "us-east-1", Account: "000000000000",
 	LogLevel: "info", LogFormat: "text", MaxBody: 16 << 20, MaxMemory: here().budget(), MaxConnections: here().connections(),
-	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: 24 * time.Hour,
+	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
 }
 
 // Every setting can be given as a flag to both commands, and in the

@@ -2,7 +2,8 @@ package app
 
 import (
 	"context"
-	"fmt"
+	"log/slog"
+	"sync"
 	"time"
 
 	"queues/engine"
@@ -24,7 +25,7 @@ func (a *App) openConsumers() (err error) {
 		return err
 	}
 	a.consumers = consumer.New(a.engine, consumer.Options{
-		Log: a.log, AutoPause: a.config.PushAutoPause, Memory: max(leastConsumerMemory, int64(a.config.MaxMemory)/4),
+		Log: a.log, AutoPause: *a.config.PushAutoPause, Memory: max(leastConsumerMemory, int64(a.config.MaxMemory)/4),
 	})
 	a.subscriptions = subscription.New(a.engine, subscription.Options{
 		Consumers: a.consumers, Pusher: a.pusher, Operates: a.operates, Log: a.log,
@@ -42,12 +43,29 @@ func (a *App) operates(ctx context.Context, who engine.Principal) bool {
 }
 
 // startConsumers comes before the ports serve, so that no answer lacks a subscription.
-func (a *App) startConsumers(ctx context.Context) error {
-	if err := a.consumers.Start(context.WithoutCancel(ctx)); err != nil && engine.ErrorCode(err) != engine.Closed {
-		return fmt.Errorf("the state of the consumers cannot be read from %s: %w", a.place(), err)
+// A store that has just gone away does not end the server: the start is tried again until
+// giveUp is called.
+func (a *App) startConsumers(ctx context.Context) (giveUp func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var trying sync.WaitGroup
+	if err := a.consumers.Start(ctx); err != nil && ctx.Err() == nil {
+		a.log.LogAttrs(ctx, slog.LevelWarn, "subscriptions and functions wait for the store", slog.Any("error", err))
+		trying.Go(func() {
+			for err != nil {
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(time.Second):
+					err = a.consumers.Start(ctx)
+				}
+			}
+		})
 	}
 	a.subscriptions.Start()
-	return nil
+	return func() {
+		cancel()
+		trying.Wait()
+	}
 }
 
 // stopConsumers ends all claiming, and waits at most so long for the batches that are out.

@@ -16,9 +16,7 @@ func TestFunctionsChangeWhileServing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer a.Close()
-	if err := a.startConsumers(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	defer a.startConsumers(t.Context())()
 	before := a.functionListeners()
 	var text strings.Builder
 	if a.describeFunctions(&text); !strings.Contains(text.String(), "--network host -e AWS_LAMBDA_RUNTIME_API="+before[0].Addr().String()+" IMAGE") {

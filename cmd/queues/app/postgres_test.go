@@ -3,14 +3,19 @@
 package app
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"queues/engine"
 	"queues/engine/postgres/pgtest"
+	"queues/engine/subscription"
 )
 
 func nodeOf(d Database) Config {
@@ -115,5 +120,38 @@ func TestPostgresComesLateAndGoes(t *testing.T) {
 	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusServiceUnavailable, "")
 	if err := r.end(t); err != nil {
 		t.Errorf("a stop without the database: %v", err)
+	}
+}
+
+func TestPostgresAwayWhenConsumersStart(t *testing.T) {
+	t.Parallel()
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx := t.Context()
+	db, err := pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: []string{"fsync = off"}})
+	check(db, err)
+	defer db.Close()
+	pushed, tell := context.WithCancel(ctx)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { tell() }))
+	defer endpoint.Close()
+	a, err := New(nodeOf(Database{Store: db.URL()}))
+	check(a, err)
+	defer a.Close()
+	made, err := a.store.CreateQueue(ctx, engine.CreateQueueParams{Name: engine.QueueName{Name: "jobs"}, Settings: engine.Settings{Retention: time.Hour}})
+	check(made, err)
+	check(a.store.Send(ctx, engine.SendParams{Queue: made.Queue.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "hello"}}}}))
+	check(a.subscriptions.Declare(ctx, made.Queue, subscription.Change{Endpoint: &endpoint.URL, BatchSize: new(1)}))
+
+	db.Stop()
+	defer a.startConsumers(ctx)()
+	check(nil, db.Start(ctx))
+	select {
+	case <-pushed.Done():
+	case <-time.After(patience):
+		t.Error("nothing was pushed after the database came back")
 	}
 }

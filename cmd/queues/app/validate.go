@@ -49,7 +49,7 @@ func (c Config) Validate() error {
 		require(c.MaxConnections >= 1, "--max-connections: %d: use at least 1", c.MaxConnections),
 		require(c.MaxWaiting >= 1, "--max-waiting: %d: use at least 1", c.MaxWaiting),
 		require(c.MetricsQueues >= 1, "--metrics-queues: %d: use at least 1", c.MetricsQueues),
-		require(c.PushAutoPause >= 0, "--push-auto-pause: %s: use a time such as 24h, or 0 for never", c.PushAutoPause),
+		require(*c.PushAutoPause >= 0, "--push-auto-pause: %s: use a time such as 24h, or 0 for never", c.PushAutoPause),
 		require(c.MaxQueues >= 1, "--max-queues: %d: use at least 1", c.MaxQueues),
 	)
 }
