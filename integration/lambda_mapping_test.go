@@ -189,7 +189,9 @@ func TestLambdaFilters(t *testing.T) {
 func TestLambdaWaitsForItsQueue(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := startLambda(t, "q", "", app.Config{})
+		var log strings.Builder
+		r := startLambda(t, "q", "", app.Config{Output: &log})
+		r.client(t, wireJSON, r.account, "eu-west-1").createNamed(t, "q", nil)
 		w := r.worker()
 		for range 2 {
 			w.ask()
@@ -202,6 +204,9 @@ func TestLambdaWaitsForItsQueue(t *testing.T) {
 			}
 			r.deleteQueue(t, url)
 			w.post(call, "response", "")
+		}
+		if r.stop(); !strings.Contains(log.String(), "found=eu-west-1") {
+			t.Errorf("the log does not tell of the other region:\n%s", &log)
 		}
 	})
 }

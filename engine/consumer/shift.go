@@ -30,6 +30,7 @@ type shift struct {
 
 // work runs one shift after the other, until the context ends or the queue is gone.
 func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
+	warned := false
 	for {
 		e := c.registry.engine
 		created := e.News(engine.QueueChanges)
@@ -50,6 +51,7 @@ func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
 			}
 			return
 		}
+		warned = warned || gone && c.warnOfNamesake(ctx, spec.Queue)
 		var retry time.Time
 		if !gone {
 			retry, created = c.clock.Now().Add(storeRetry), nil
@@ -58,6 +60,18 @@ func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
 			return
 		}
 	}
+}
+
+// warnOfNamesake reports whether it has told of a queue that has the missing one's name
+// in another region or account. A client's default region easily makes one.
+func (c *consumer) warnOfNamesake(ctx context.Context, name engine.QueueName) bool {
+	spaces, err := c.registry.engine.Namespaces(ctx, name.Name, 1)
+	if err != nil || len(spaces) == 0 || spaces[0] == name.Namespace {
+		return false
+	}
+	c.log.Warn("a consumer waits for its queue, and one of that name is in another region or account: set --region, or name the queue by its ARN",
+		slog.String("wanted", name.Region+":"+name.Account), slog.String("found", spaces[0].Region+":"+spaces[0].Account))
+	return true
 }
 
 func (c *consumer) hindered(err error, gone bool) {
