@@ -44,7 +44,7 @@ func (s Subscription) Validate() error {
 		within("maxRetryDelaySeconds", s.MaxRetryDelaySeconds, 1, maxDelaySeconds),
 		within("requestTimeoutSeconds", s.RequestTimeoutSeconds, 1, 900),
 		oneOf("onExhausted", s.OnExhausted, DeadLetter, StopGroup),
-		checkHeaders(s.Headers), checkSecrets(s.Secrets))
+		checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
 }
 
 // fits checks that the queue can do what is to happen after the last retry.
@@ -94,7 +94,7 @@ func checkSecrets(secrets []Secret) error {
 	return nil
 }
 
-func checkHeaders(headers map[string]string) error {
+func checkHeaders(headers map[string]string, format Format) error {
 	size, seen := 0, map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		value, lower := headers[name], strings.ToLower(name)
@@ -104,7 +104,7 @@ func checkHeaders(headers map[string]string) error {
 		case name == "" || strings.ContainsFunc(name, isSeparator):
 			// Not quoted: it may be a whole line with its value.
 			return invalid("headers has a name that HTTP does not allow")
-		case isReserved(lower):
+		case isReserved(lower, format):
 			return invalid("headers cannot have %s, which is the server's to set", name)
 		case seen[lower]:
 			return invalid("headers has %s twice", name)
@@ -124,8 +124,10 @@ func isSeparator(r rune) bool {
 	return isUnprintable(r) || strings.ContainsRune(` "(),/:;<=>?@[\]{}`, r)
 }
 
-func isReserved(name string) bool {
+func isReserved(name string, format Format) bool {
 	switch name {
+	case "content-type":
+		return format != FormatSQSD // whose body is the sender's
 	case "host", "connection", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade", "expect", "accept-encoding":
 		return true
 	}
