@@ -1,0 +1,76 @@
+package integration
+
+import (
+	"crypto/sha256"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+)
+
+// pushCallers starts a server with keys. The first caller may use queues, and the
+// second may also operate the server.
+func pushCallers(t *testing.T, c app.Config) (user, operator apiClient) {
+	t.Helper()
+	g := startGuardedWith(t, c)
+	keys := "principals:\n"
+	caller := func(h holder) apiClient {
+		id := "TOKN" + strings.Repeat(strings.ToUpper(h.name[:1]), 16)
+		token := id + "_" + strings.Repeat("s", 43)
+		keys += fmt.Sprintf("%s    tokens: [{id: %s, sha256: '%x'}]\n", strings.TrimPrefix(keysFile([]holder{h}), "principals:\n"), id, sha256.Sum256([]byte(token)))
+		return apiClient{g.as(t, wireJSON, h), token}
+	}
+	user, operator = caller(ann), caller(holder{homeAccount, "ops", may("sqs:*", "queue:Operate")})
+	g.writeText(t, keys, 2)
+	return user, operator
+}
+
+func TestPushPrivateAddressIsRefused(t *testing.T) {
+	t.Parallel()
+	user, operator := pushCallers(t, app.Config{})
+	path := user.create(t, args{"name": "jobs"}).path + "/subscription"
+	for _, endpoint := range []string{"https://10.0.0.1", "https://localhost", "https://[::ffff:127.0.0.1]", "http://8.8.8.8"} {
+		user.call(t, "POST", path, args{"endpoint": endpoint}).fails(t, 400, "invalid_endpoint")
+	}
+	for _, endpoint := range []string{"http://169.254.169.254", "http://[fd00:ec2::254]", operator.server.url} {
+		operator.call(t, "POST", path, args{"endpoint": endpoint}).fails(t, 400, "invalid_endpoint")
+	}
+	operator.call(t, "POST", path, args{"endpoint": "http://10.0.0.1/jobs"}).want(t, 201, nil)
+	user.call(t, "PATCH", path, args{"endpoint": "http://10.0.0.1/admin"}).fails(t, 400, "invalid_endpoint")
+}
+
+func TestPushToAListedNetworkWithAPrivateAuthority(t *testing.T) {
+	t.Parallel()
+	pushed := make(chan struct{}, 1)
+	endpoint := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { pushed <- struct{}{} }))
+	t.Cleanup(endpoint.Close)
+	authority := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	user, _ := pushCallers(t, app.Config{PushTo: []string{"127.0.0.0/8"}, PushCA: authority})
+	q := user.create(t, args{"name": "jobs"})
+	user.call(t, "POST", q.path+"/subscription", args{"endpoint": endpoint.URL, "batchSize": 1}).want(t, 201, nil)
+	user.send(t, q, `{"body":"a"}`)
+	select {
+	case <-pushed:
+	case <-time.After(time.Minute):
+		t.Fatalf("nothing was pushed: %s", user.call(t, "GET", q.path+"/subscription", nil).body)
+	}
+}
+
+func TestPushFlagsAreChecked(t *testing.T) {
+	t.Parallel()
+	for _, c := range []app.Config{{PushTo: []string{"intranet"}}, {PushCA: "missing.pem"}, {PushCA: os.DevNull}} {
+		if err := c.Validate(); err == nil || !strings.HasPrefix(err.Error(), "--push-") {
+			t.Errorf("%v %s: %v", c.PushTo, c.PushCA, err)
+		}
+	}
+}
