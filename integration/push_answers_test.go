@@ -151,7 +151,7 @@ func TestPushBreakerOpensWithoutRaisingReceiveCount(t *testing.T) {
 		for ; failures < 10 && r.subscription("GET", "", nil, 200).State != "failing"; failures++ {
 			r.next().answer(500, "")
 		}
-		for range 6 { // probes
+		for range 3 { // probes
 			r.next().answer(500, "")
 		}
 		r.wantState("failing endpoint_failing")

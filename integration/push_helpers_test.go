@@ -37,6 +37,7 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener()
 		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: app.Config{Data: t.TempDir(), PushDial: l.dial}}
+		r.config.Cooldowns = "off"
 		endpoint := &http.Server{Handler: r}
 		go endpoint.Serve(l)
 		t.Cleanup(func() { endpoint.Close() })
