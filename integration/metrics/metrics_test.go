@@ -204,7 +204,8 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 
 func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	t.Parallel()
-	s := start(t)
+	s := start(t, withFunction("idle"))
+	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
 	got, guide := s.scrape(), shipped("guide/metrics.md")
@@ -213,7 +214,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 		metrics = append(metrics, "queues_store_disk_free_bytes gauge")
 	}
 	sameSet(t, "metrics", metrics, all("^\\| `(queues_\\w+)` \\| (\\w+)", guide))
-	sameSet(t, "the example", all(`^(queues_messages_waiting.*)`, got), all(`^(queues_.*)`, guide))
+	sameSet(t, "the example", all(`^(queues_messages_waiting.*"orders".*)`, got), all(`^(queues_.*)`, guide))
 	sameSet(t, "alerts", all(`alert: (\w+)`, shipped("package/alerts.yml")), all("^\\| `(Queue\\w+)`", guide))
 	for _, name := range all(`\b(queues_\w+?)(?:_bucket|_sum|_count)?\b`, guide+shipped("package/alerts.yml")+shipped("package/dashboard.json")) {
 		if !slices.ContainsFunc(metrics, func(m string) bool { return strings.HasPrefix(m, name+" ") }) {

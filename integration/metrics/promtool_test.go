@@ -72,6 +72,7 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 			t.Parallel()
 			s := start(t, func(c *app.Config) {
 				c.MetricsQueues, c.InFlightLimit, c.MaxQueueBytes = 2, inFlightLimit, trouble.maxBytes
+				c.Lambda = trouble.functions
 			})
 			s.create("orders")
 			before := s.scrape().values()
@@ -96,7 +97,8 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 
 func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
 	t.Parallel()
-	s := start(t)
+	s := start(t, withFunction("idle"))
+	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
 	promtool(t, string(s.scrape()), "check", "metrics")
@@ -110,7 +112,7 @@ func TestPromtoolFindsDataForEveryPanel(t *testing.T) {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
 	must(0, json.Unmarshal([]byte(shipped("package/dashboard.json")), &dashboard))
-	variables := strings.NewReplacer("$instance", "a", "$queue", "orders", "$__rate_interval", "5m")
+	variables := strings.NewReplacer("$instance", "a", "$queue", ".+", "$__rate_interval", "5m")
 	var tests []object
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {
@@ -120,7 +122,8 @@ func TestPromtoolFindsDataForEveryPanel(t *testing.T) {
 	if len(tests) == 0 {
 		t.Fatal("the dashboard has no queries")
 	}
-	s := start(t)
+	s := start(t, withFunction("idle"))
+	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
 	replay(t, nil, s.scrape().values(), tests...)

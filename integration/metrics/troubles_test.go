@@ -22,8 +22,9 @@ type trouble struct {
 	alerts []string
 	cause  func(*server)
 	// series replace those that a test cannot bring about.
-	series   map[string]float64
-	maxBytes app.Size
+	series    map[string]float64
+	maxBytes  app.Size
+	functions []string
 }
 
 // intrude opens the data as another program would.
@@ -113,6 +114,24 @@ var troubles = map[string]trouble{
 			s.receive("orders", 10)
 		}
 	}},
+	"EndpointGone": {alerts: []string{"QueueConsumerPaused"}, cause: func(s *server) {
+		s.send("orders", 1)
+		s.subscribe("orders", 410)
+		s.await(`state="paused"`, 0)
+	}},
+	"EndpointFails": {alerts: []string{"QueueConsumerFailing"}, cause: func(s *server) {
+		s.send("orders", 10)
+		s.subscribe("orders", 500, `"batch_size":1,"retry_delay":60`)
+		s.await(`state="failing"`, time.Second/4)
+	}},
+	"GroupStopped": {alerts: []string{"QueueGroupStopped"}, cause: func(s *server) {
+		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
+		s.send("q.fifo", 1, `"MessageGroupId":"g"`)
+		s.subscribe("q.fifo", 500, `"max_retries":0,"stop_group":true`)
+		s.await(`code="group_stopped"`, time.Second/4)
+	}},
+	"NoWorkers":     {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *server) { s.abandon("orders") }},
+	"FilterDeletes": {alerts: []string{"QueueFilterDeletes"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
 	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *server) {
 		for range 13 {
 			s.send("orders", 10)

@@ -96,6 +96,38 @@ groups:
           summary: "Messages of {{ $labels.queue }} are about to expire."
           description: "Raise the queue's retention, or receive, resend or export them."
 
+      - alert: QueueConsumerPaused
+        expr: queues_notice{code="consumer_paused"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The consumer of {{ $labels.queue }} has paused itself."
+          description: "Its endpoint answered 410, or failed for too long. Mend it, send a test from the console, and resume."
+
+      - alert: QueueConsumerFailing
+        expr: queues_notice{code="consumer_failing"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The consumer of {{ $labels.queue }} fails, and only probes."
+          description: "The console has its last error. Messages wait, and go on when the endpoint answers."
+
+      - alert: QueueGroupStopped
+        expr: queues_notice{code="group_stopped"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A message group of {{ $labels.queue }} waits for an operator."
+          description: "Its first message has no retries left. Remove that message, or resume the consumer."
+
+      - alert: QueueNoWorkers
+        expr: queues_notice{code="no_workers"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages wait in {{ $labels.queue }}, and its function has no workers."
+          description: "Workers exit when the server restarts, so give them a restart policy. The console has the command."
+
       - alert: QueueMessagesFailing
         expr: queues_notice{code="failing"}
         for: 5m
@@ -143,3 +175,11 @@ groups:
         annotations:
           summary: "{{ $labels.queue }} has grown for ten minutes."
           description: "Add receivers, or let them use batches."
+
+      - alert: QueueFilterDeletes
+        expr: queues_notice{code="filter_deletes"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A function's filter deletes every message of {{ $labels.queue }}."
+          description: "None has matched since the server started. Pause the function, and check the pattern."

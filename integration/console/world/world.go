@@ -34,12 +34,13 @@ type World struct {
 // New starts a server and plays the history. From then on its clock is the machine's.
 func New(ctx context.Context, c app.Config) (*World, error) {
 	now := time.Now()
+	c.Lambda = []string{function + "=invoices@127.0.0.1:0"}
 	s, err := Serve(c, now.Add(-26*time.Hour))
 	if err != nil {
 		return nil, err
 	}
 	w := &World{Server: s, flows: shop(), present: now}
-	for _, part := range []func(context.Context) error{w.create, w.yesterday, w.lastHour} {
+	for _, part := range []func(context.Context) error{w.create, w.yesterday, w.lastHour, w.consume} {
 		if err := part(ctx); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}

@@ -1,0 +1,79 @@
+//go:build browser
+
+package console
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/integration/console/world"
+)
+
+func TestConsumersAreMadeAndMended(t *testing.T) {
+	var gone atomic.Bool
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if gone.Load() {
+			w.WriteHeader(http.StatusGone)
+		}
+	}))
+	defer endpoint.Close()
+	s, err := world.Serve(app.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
+	check(t, err)
+	t.Cleanup(func() { check(t, s.Close()) })
+	c := client{t, s.As("shop"), s.Console}
+	c.create("images")
+	c.send("images", "a", "b")
+	s.Clock.Advance(2 * time.Minute)
+	s.RunClock()
+	c.create("jobs")
+	c.send("jobs", "a", "b", "c")
+
+	p := open(t, s.Console, "/q/jobs")
+	p.click("button", "Push to a URL")
+	p.fill("textbox", "URL", "http://169.254.169.254/")
+	p.click("button", "Subscribe")
+	p.see("invalid_endpoint")
+	p.fill("textbox", "URL", endpoint.URL+"/jobs")
+	p.fill("spinbutton", "Seconds to wait for a full batch", "0")
+	p.picture("form")
+	p.click("button", "Subscribe")
+	p.see("whsec_")
+	p.click("button", "Done")
+	p.see("answered, 200 3 done")
+	p.seeNo("whsec_")
+
+	gone.Store(true)
+	c.send("jobs", "d")
+	p.click("link", "Consumers")
+	p.see("2 consumers need you", "410 Gone", "resize has no workers. 2 messages wait")
+	p.run("List", func(_ *testing.T, p *page) { p.audit() })
+	p.click("link", "jobs")
+	gone.Store(false)
+	p.click("button", "Send a test")
+	p.see("Test: answered, 200")
+	p.run("Subscription", func(_ *testing.T, p *page) { p.audit() })
+	p.click("button", "Resume")
+	c.awaitCount("jobs", 0)
+	p.click("button", "Edit")
+	p.fill("spinbutton", "Largest batch", "7")
+	p.click("button", "Save")
+	p.see("Largest batch 7 messages")
+	p.click("button", "Delete")
+	p.click("button", "Delete it for good?")
+	p.see("No subscription and no function")
+
+	p.visit("/q/images")
+	p.see("function resize no workers")
+	p.picture("queue")
+	p.click("link", "See consumer")
+	p.see(`docker run .*AWS_LAMBDA_RUNTIME_API=127\.0\.0\.1:\d+`)
+	check(t, s.StartWorker(t.Context(), "images", "resize"))
+	p.see("2 done", "1 worker")
+	p.click("button", "Pause")
+	p.see("paused for")
+	p.picture("function")
+}

@@ -1,0 +1,60 @@
+package metrics_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+)
+
+// withFunction gives a queue a function without workers.
+func withFunction(queue string) func(*app.Config) {
+	return func(c *app.Config) { c.Lambda = []string{"f=" + queue + "@127.0.0.1:0"} }
+}
+
+// subscribe pushes a queue to an endpoint that answers with a status.
+func (s *server) subscribe(queue string, status int, members ...string) {
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+	s.t.Cleanup(endpoint.Close)
+	members = append(members, fmt.Sprintf(`"endpoint":%q,"batch_window":0`, endpoint.URL))
+	if got, text := s.request("POST", s.AdminAddr()+"/api/queues/"+queue+"/subscription", "{"+strings.Join(members, ",")+"}", http.Header{}); got != 201 {
+		s.t.Fatalf("subscribe: %d %s", got, text)
+	}
+}
+
+// await scrapes until a text is there, and moves the clock by a step each time.
+func (s *server) await(text string, step time.Duration) {
+	s.t.Helper()
+	for end := time.Now().Add(patience); !strings.Contains(string(s.scrapeNow()), text); s.clock.Advance(step) {
+		if time.Now().After(end) {
+			s.t.Fatalf("no scrape has %s", text)
+		}
+	}
+}
+
+// withConsumers makes every metric of consumers appear, on a server withFunction("idle").
+func (s *server) withConsumers() {
+	s.create("idle")
+	s.create("pushed")
+	s.send("pushed", 3)
+	s.clock.Advance(2 * time.Second)
+	s.subscribe("pushed", http.StatusOK)
+	s.await(`outcome="ack",queue="pushed",region="us-east-1"} 3`, 0)
+}
+
+func TestConsumersAreMeasured(t *testing.T) {
+	t.Parallel()
+	s := start(t, withFunction("idle"))
+	s.withConsumers()
+	const who, where = `{account="000000000000",consumer="subscription",`, `queue="pushed",region="us-east-1"}`
+	s.scrape().has(t, map[string]float64{
+		"queues_consumer_batches_total" + who + `outcome="ok",` + where:     1,
+		"queues_consumer_batches_total" + who + `outcome="failed",` + where: 0,
+		"queues_consumer_lag_seconds_sum" + who + where:                     6,
+		"queues_consumer_lag_seconds_count" + who + where:                   3,
+	})
+}
