@@ -75,6 +75,11 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	return nil
 }
 
+// OfStranded returns the notice of a function whose queue does not exist.
+func OfStranded(function, queue string) *Notice {
+	return &Notice{Code: NoQueue, Text: "The function " + function + " waits for the queue " + queue + ", which does not exist in this region and account."}
+}
+
 // unservedSince returns since when messages have waited without a receive.
 func unservedSince(q Queue) time.Time {
 	if due := q.Oldest.Add(q.Delay); due.After(q.LastReceive) {

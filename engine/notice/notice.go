@@ -19,6 +19,7 @@ const (
 	ConsumerFailing Code = "consumer_failing"
 	GroupStopped    Code = "group_stopped"
 	NoWorkers       Code = "no_workers"
+	NoQueue         Code = "no_queue"
 	Failing         Code = "failing"
 	DeadLetters     Code = "dead_letters"
 	NobodyReceives  Code = "nobody_receives"
@@ -43,7 +44,7 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, Holdup, Full, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers,
+		Store, Holdup, Full, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes,
 	}
 	if n == nil {

@@ -90,6 +90,7 @@ func (v *View) Stranded() (stranded []Consumer) {
 	for name, consumers := range v.roster {
 		for _, c := range consumers {
 			if c.Kind == consumer.KindFunction && v.Find(name) == nil {
+				c.Notice = notice.OfStranded(c.Name, name.Name)
 				stranded = append(stranded, c)
 			}
 		}

@@ -63,7 +63,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	p.click("button", "Save")
 	p.see("Largest batch 7 messages")
 	p.click("button", "Delete")
-	p.click("button", "Delete it for good?")
+	p.click("button", `Delete it for good\?`)
 	p.see("No subscription and no function")
 
 	p.visit("/q/images")
@@ -74,6 +74,6 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 	check(t, s.StartWorker(t.Context(), "images", "resize"))
 	p.see("2 done", "1 worker")
 	p.click("button", "Pause")
-	p.see("paused for")
+	p.see("paused since")
 	p.picture("function")
 }

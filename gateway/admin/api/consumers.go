@@ -81,7 +81,7 @@ func (r *request) consumersPage() (page, error) {
 func (s *scene) consumerRow(q *survey.Queue, c survey.Consumer) Consumer {
 	row := Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
-		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State != consumer.Standby || c.Reason == consumer.ReasonOtherNode),
+		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
 		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Waiting: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Totals:      ConsumerTotals{c.Batches(), c.Batches() - c.Totals.Batches[consumer.Answered], outcomesOf(c.Totals.Tally), c.Totals.Filtered},
 		LastErrorAt: stamp(c.LastErrorAt), Notice: s.linked(q, c.Notice),

@@ -173,7 +173,7 @@ func TestConsumersShowOnlyWhatTheCallerMaySee(t *testing.T) {
 		e.putFunction("stranded", "misspelled", consumer.NewWorkers(e.clock), consumer.Settings{})
 		e.send("q", "m")
 		e.letConsume(time.Second)
-		e.get("/api/consumers").has("consumers.*.queue", "[q misspelled theirs]", "need_you", 1, "consumers.0.last_error", "card 4242 is declined")
+		e.get("/api/consumers").has("consumers.*.queue", "[q misspelled theirs]", "consumers.1.notice.code", "no_queue", "consumers.0.last_error", "card 4242 is declined")
 		const f = "/api/queues/theirs/consumers/f"
 		e.get(f).has("connected.*.client", "[aws-lambda-go]", "run", "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=localhost:9401 IMAGE")
 

@@ -73,7 +73,7 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
           set={format => set({ format })}
         />
       </Field>
-      <div class="columns">
+      <div class="columns limits">
         {numbers.map(([key, label, usual]) => (
           <Field key={key} label={label}>
             <Input

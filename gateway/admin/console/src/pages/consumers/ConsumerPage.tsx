@@ -41,6 +41,11 @@ export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
                 <Copy worded label="Copy" text={() => run} />
               </div>
               <Code wrap label="The command that starts a worker" lines={plainLines(run)} />
+              <p class="soft above-1">
+                From another machine, the server must allow its network (<code>--lambda-from</code>) and the
+                host name (<code>--lambda-host</code>). Without Docker:{' '}
+                <code>queues function {name} -- COMMAND</code>
+              </p>
             </section>
           )}
           <Deliveries consumer={consumer} />
@@ -76,7 +81,9 @@ function Top({ consumer }: { consumer: Consumer }) {
       >
         {consumer.can_manage && (
           <>
-            <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">Send a test</button>
+            <button onClick={test} title="Delivers a made-up message. None of the queue is touched.">
+              Send a test
+            </button>
             {state !== 'paused' && consumer.stopped_groups.length > 0 && (
               <button onClick={act('resume', 'The stopped groups get another try.')}>Retry the groups</button>
             )}
@@ -118,7 +125,7 @@ function Top({ consumer }: { consumer: Consumer }) {
         {busy && <Loading text="Waiting for the answer …" />}
         {tested && (
           <p class={`note above-2 ${tested.result === 'answered' ? 'calm' : 'bad'}`}>
-            Test: {answerOf(tested)}, after {exact(tested.took_ms)} ms. {tested.text}
+            Test: {answerOf(tested)}, after {exact(tested.took_ms)} ms{tested.text ? `: ${tested.text}` : '.'}
           </p>
         )}
       </div>
@@ -186,7 +193,8 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
                 {answerOf(delivery)}
               </td>
               <td>
-                {effectOf(delivery)} <span class="soft">{delivery.text}</span>
+                {effectOf(delivery)}
+                {delivery.text && <span class="soft">: {delivery.text}</span>}
               </td>
             </tr>
           ))}

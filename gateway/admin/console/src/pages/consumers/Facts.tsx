@@ -45,7 +45,8 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
             {connected.map(({ client, address, busy }) => (
               <>
                 <dt>
-                  <span class="ink">{address}</span> {client}
+                  <div class="ink">{address}</div>
+                  {client}
                 </dt>
                 <dd class={busy ? 'flight' : 'soft'}>{busy ? 'busy' : 'waits'}</dd>
               </>
@@ -57,7 +58,8 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
         <h2>So far on this node</h2>
         <List
           of={{
-            Batches: `${figure(totals.batches)}, ${figure(totals.failed_batches)} failed`,
+            Batches: figure(totals.batches),
+            'Batches failed': figure(totals.failed_batches),
             'Under way': exact(consumer.busy),
             'Messages done': figure(totals.acked),
             'Came back': figure(totals.retried),

@@ -1,7 +1,7 @@
 // What the list, a queue's page and a consumer's page share.
 
 import type { Schema } from '../../api/client'
-import { Age } from '../../parts/figures'
+import { Time } from '../../parts/figures'
 import { href, queuePath } from '../../state/route'
 import { count } from '../../text/format'
 
@@ -30,7 +30,7 @@ export function State({ consumer }: { consumer: Consumer }) {
       {state}{' '}
       {since && (
         <>
-          for <Age at={since} />
+          since <Time short at={since} />
         </>
       )}
     </span>
@@ -52,14 +52,14 @@ export const answerOf = ({ status, result }: Schema['Delivery']) =>
 
 /** What an answer did to the messages. */
 export function effectOf({ test, acked, retried, dead_lettered, deferred, messages }: Schema['Delivery']) {
-  if (test) return 'A test.'
+  if (test) return 'a test'
   const rest = messages - acked - retried - dead_lettered - deferred
   const parts = [
     acked && count(acked, 'done', 'done'),
     retried && count(retried, 'comes back', 'come back'),
     dead_lettered && count(dead_lettered, 'dead letter'),
     deferred && count(deferred, 'stays in flight', 'stay in flight'),
-    rest > 0 && count(rest, 'put back', 'put back'),
+    rest > 0 && count(rest, 'stays', 'stay'),
   ]
-  return `${parts.filter(Boolean).join(', ')}.`
+  return parts.filter(Boolean).join(', ')
 }
