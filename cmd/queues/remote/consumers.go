@@ -149,8 +149,14 @@ func (s *session) printConsumers(ctx context.Context) error {
 	}
 	if rows != nil {
 		s.out.table([]column{
-			{head: "Queue"}, {head: "Consumer"}, {head: "State"}, {head: "Waiting", right: true}, {head: "Busy", right: true, spare: 3},
-			{head: "Done", right: true, spare: 1}, {head: "Retried", right: true, spare: 2}, {head: "Target", text: true},
+			{head: "Queue"},
+			{head: "Consumer"},
+			{head: "State"},
+			{head: "Waiting", right: true},
+			{head: "Busy", right: true, spare: 3},
+			{head: "Done", right: true, spare: 1},
+			{head: "Retried", right: true, spare: 2},
+			{head: "Target", text: true},
 		}, rows)
 		s.out.say(soft, `"queues consumers QUEUE" shows the last deliveries.`)
 	} else if !s.json {

@@ -115,6 +115,9 @@ func (s instanceSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Re
 		p.Kill()
 		r.Kind, r.Text = consumer.TimedOut, "the function was killed at its timeout of "+b.Deadline.Sub(b.Sent).String()
 	default:
+		if ctx.Err() == nil {
+			pause(p.Alive(), exitGrace) // its connection closes first, and its own exit status says more than our signal
+		}
 		p.Stop(exitGrace)
 		r.Kind, r.Text = consumer.Crashed, "the function ended without an answer ("+p.Exit()+")"
 	}

@@ -86,7 +86,7 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 func (w *worker) persist(ctx context.Context, call func() error) error {
 	err := call()
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
-		if mayPass(err) || codeOf(err) == relay.CodeNoQueueYet {
+		if mayPass(err) || statusOf(err) == http.StatusInternalServerError || codeOf(err) == relay.CodeNoQueueYet {
 			w.feed.reached(err)
 		} else if codeOf(err) != relay.CodeNoWorker {
 			break

@@ -60,10 +60,11 @@ func (a *API) putWorker(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	if a.workers.find(r.workerKey()) != nil {
-		r.dryRun()
-	} else if err := r.join(in); err != nil {
-		return nil, err
+	r.dryRun() // a join is logged, but not each heartbeat or try
+	if a.workers.find(r.workerKey()) == nil {
+		if err := r.join(in); err != nil {
+			return nil, err
+		}
 	}
 	w, _, err := r.worker()
 	if err != nil {
