@@ -85,8 +85,6 @@ func (s *Server) readSignature(x *Exchange) *Refusal {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
 	switch {
-	case err != nil && s.o.DoorChecksToken != nil && s.o.DoorChecksToken(x):
-		return nil
 	case err != nil:
 		return badSignature(err, clip(credentialOf(x.Request).key, maxUnknownKey))
 	case claim.Key == nil:

@@ -36,11 +36,8 @@ type Options struct {
 	// [*Identity]. Nil to believe what requests say.
 	Signatures *sigv4.Verifier
 	// Tokens finds who has sent a token, as "Authorization: Bearer TOKEN". Nil for a port
-	// that takes none.
+	// that takes none. Beside Signatures a token counts only after [Exchange.RequireToken].
 	Tokens func(token string) (*Identity, error)
-	// DoorChecksToken reports whether a request needs no signature, because its door
-	// calls [Exchange.RequireToken] where it needs to know the caller. Nil for no request.
-	DoorChecksToken func(*Exchange) bool
 	// Sessions finds the owner of a session cookie, for requests without a token. Nil for a
 	// port that takes none.
 	Sessions func(session string) (*Identity, error)

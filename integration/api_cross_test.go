@@ -10,7 +10,6 @@ import (
 
 // A message goes from SQS to the Queues API and back, and each API settles the other's handle.
 func TestAPIAndSQSLoseNothing(t *testing.T) {
-	t.Parallel()
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		c := e.api()
 		q := c.create(t, `{"name":"both","type":"fifo"}`)

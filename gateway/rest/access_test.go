@@ -60,7 +60,7 @@ func TestMisplacedTokenIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
 	r := e.request("GET", project, "")
-	r.Header.Set("Authorization", "Token hunter2")
+	r.Header.Set("Authorization", "AWS4-HMAC-SHA256 hunter2")
 	if a := e.raw(r).fails(401, "unauthenticated"); strings.Contains(a.Body.String()+e.log.String(), "hunter2") {
 		t.Errorf("%s\n%s", a.Body, e.log)
 	}

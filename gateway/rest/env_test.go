@@ -65,7 +65,7 @@ func (s setup) start(t testing.TB) *env {
 		store = s.store(store)
 	}
 	e.calls = calls.New(e.clock)
-	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls, DoorChecksToken: HasToken}
+	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
 		s.engine.Authorizer = access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
