@@ -1,0 +1,232 @@
+package integration
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/cmd/queues/app"
+)
+
+const (
+	capAccount = "000000000000"
+	capQueues  = "/v1/projects/default/queues"
+	capUUID    = `^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`
+	capStale   = "409 receipt_handle_stale"
+	capInvalid = "400 invalid_request"
+	capNoQueue = "404 queue_not_found"
+	capOK      = "ok"
+)
+
+// capClient speaks both APIs to a server that starts at the first call. It shares no
+// type with the server. Tests write JSON members in YAML's flow style, to save quotes.
+type capClient struct {
+	t      *testing.T
+	config app.Config
+	token  string
+	// overSQS chooses the API for the operations that both have.
+	overSQS bool
+
+	running *env
+	stop    func()
+}
+
+func (c *capClient) env() *env {
+	if c.running == nil {
+		s, stop := startInProcessWith(c.t, c.config)
+		c.running, c.stop = s.client(c.t, wireJSON, capAccount, "us-east-1"), stop
+	}
+	return c.running
+}
+
+func (c *capClient) restart() {
+	c.stop()
+	c.running = nil
+}
+
+// either picks what belongs to the chosen API.
+func (c *capClient) either(native, sqs string) string {
+	if c.overSQS {
+		return sqs
+	}
+	return native
+}
+
+func (c *capClient) encode(members string) []byte {
+	c.t.Helper()
+	var v map[string]any
+	c.must(yaml.Unmarshal([]byte("{"+members+"}"), &v))
+	body, err := json.Marshal(v)
+	c.must(err)
+	return body
+}
+
+func (c *capClient) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *capClient) want(holds bool, format string, a ...any) {
+	c.t.Helper()
+	if !holds {
+		c.t.Errorf(format, a...)
+	}
+}
+
+// api calls the Queues API at a route such as "GET /v1/…". Live routes get no token.
+func (c *capClient) api(route, members string, a ...any) capAnswer {
+	c.t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	var body []byte
+	if members != "" {
+		body = c.encode(fmt.Sprintf(members, a...))
+	}
+	req, err := http.NewRequestWithContext(c.t.Context(), method, c.env().url+path, bytes.NewReader(body))
+	c.must(err)
+	req.Header.Set("Content-Type", "application/json")
+	if !strings.HasPrefix(path, "/live/") {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	res, err := c.env().http.Do(req)
+	c.must(err)
+	defer res.Body.Close()
+	r := capAnswer{c: c, status: res.StatusCode, header: res.Header, outcome: capOK}
+	if r.status != http.StatusNoContent {
+		c.must(json.NewDecoder(res.Body).Decode(&r.value))
+	}
+	if r.status >= 300 {
+		r.outcome = fmt.Sprint(r.status, " ", r.text("error.code"))
+	}
+	return r
+}
+
+// sqs calls an action of SQS.
+func (c *capClient) sqs(action, members string, a ...any) capAnswer {
+	c.t.Helper()
+	got := c.env().post(c.t, "/", jsonHeader(action), string(c.encode(fmt.Sprintf(members, a...))))
+	r := capAnswer{c: c, status: got.Status, header: got.Header, outcome: capOK}
+	if got.Body != "" {
+		c.must(json.Unmarshal([]byte(got.Body), &r.value))
+	}
+	if r.status != http.StatusOK {
+		r.outcome = got.Code
+	}
+	return r
+}
+
+// takes checks that f returns after so many seconds of the bubble's time.
+func (c *capClient) takes(seconds time.Duration, f func()) {
+	c.t.Helper()
+	begun := time.Now()
+	f()
+	c.env().took(c.t, begun, seconds*time.Second)
+}
+
+func (*capClient) pass(seconds time.Duration) { time.Sleep(seconds * time.Second) }
+
+// capAnswer is an answer of either API, or a part of one.
+type capAnswer struct {
+	c      *capClient
+	status int
+	header http.Header
+	// outcome is capOK, the code of an SQS error, or status and code of a native one.
+	outcome string
+	value   any
+}
+
+func (r capAnswer) is(outcome string) capAnswer {
+	r.c.t.Helper()
+	if r.outcome != outcome {
+		r.c.t.Fatalf("the answer is %q, want %q: %.300s", r.outcome, outcome, fmt.Sprint(r.value))
+	}
+	return r
+}
+
+func (r capAnswer) ok() capAnswer {
+	r.c.t.Helper()
+	return r.is(capOK)
+}
+
+// ends checks an outcome that differs between the APIs.
+func (r capAnswer) ends(native, sqs string) capAnswer {
+	r.c.t.Helper()
+	return r.is(r.c.either(native, sqs))
+}
+
+func (r capAnswer) retryAfter(least, most int) {
+	r.c.t.Helper()
+	n, err := strconv.Atoi(r.header.Get("Retry-After"))
+	r.c.want(err == nil && n >= least && n <= most, "Retry-After is %q, want %d to %d", r.header.Get("Retry-After"), least, most)
+}
+
+// at goes down a path such as "messages.0.body".
+func (r capAnswer) at(path string) capAnswer {
+	for step := range strings.SplitSeq(path, ".") {
+		items, _ := r.value.([]any)
+		members, _ := r.value.(map[string]any)
+		r.value = members[step]
+		if i, err := strconv.Atoi(step); err == nil && i < len(items) {
+			r.value = items[i]
+		}
+	}
+	return r
+}
+
+func (r capAnswer) items(path string) (all []capAnswer) {
+	items, _ := r.at(path).value.([]any)
+	for _, r.value = range items {
+		all = append(all, r)
+	}
+	return all
+}
+
+func (r capAnswer) text(path string) string {
+	r.c.t.Helper()
+	s, _ := r.at(path).value.(string)
+	if s == "" {
+		r.c.t.Fatalf("no text at %s in %v", path, r.value)
+	}
+	return s
+}
+
+func (r capAnswer) like(path, pattern string) capAnswer {
+	r.c.t.Helper()
+	r.c.want(regexp.MustCompile(pattern).MatchString(r.text(path)), "%s is %q, want %s", path, r.text(path), pattern)
+	return r
+}
+
+// has checks members. Objects may have more, lists may not; null stands for absent too.
+func (r capAnswer) has(members string, a ...any) capAnswer {
+	r.c.t.Helper()
+	var want any
+	r.c.must(json.Unmarshal(r.c.encode(fmt.Sprintf(members, a...)), &want))
+	r.c.want(capContains(r.value, want), "got %v\nwant %v in it", r.value, want)
+	return r
+}
+
+func capContains(got, want any) bool {
+	switch want := want.(type) {
+	case map[string]any:
+		members, ok := got.(map[string]any)
+		for name := range want {
+			ok = ok && capContains(members[name], want[name])
+		}
+		return ok
+	case []any:
+		items, ok := got.([]any)
+		return ok && slices.EqualFunc(items, want, capContains)
+	default:
+		return got == want
+	}
+}

@@ -1,0 +1,230 @@
+package integration
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing/synctest"
+)
+
+// capQueue offers what both APIs can do with a queue, over the one that its client chose.
+type capQueue struct {
+	c                  *capClient
+	id, name, url, arn string
+}
+
+// capInSQS translates the members of the Queues API.
+var capInSQS = strings.NewReplacer("delaySeconds", "DelaySeconds", "groupId", "MessageGroupId", "dedupId", "MessageDeduplicationId",
+	"maxMessages", "MaxNumberOfMessages", "waitSeconds", "WaitTimeSeconds", "visibilityTimeoutSeconds", "VisibilityTimeout",
+	"retentionSeconds", "MessageRetentionPeriod", "receiveWaitSeconds", "ReceiveMessageWaitTimeSeconds",
+	"contentBasedDedup", "ContentBasedDeduplication")
+
+func (c *capClient) create(members string, a ...any) capAnswer {
+	c.t.Helper()
+	return c.api("POST "+capQueues, members, a...)
+}
+
+func (c *capClient) queue(settings ...string) capQueue {
+	c.t.Helper()
+	return c.create("name: %s, %s", freshName(), strings.Join(settings, ",")).queue()
+}
+
+func (c *capClient) fifo() capQueue {
+	c.t.Helper()
+	return c.queue("type: fifo, contentBasedDedup: true")
+}
+
+// withDead makes a queue and its dead-letter queue.
+func (c *capClient) withDead(receives int, settings ...string) (q, dead capQueue) {
+	c.t.Helper()
+	q, dead = c.queue(settings...), c.queue(settings...)
+	q.redrive(dead, receives).ok()
+	return q, dead
+}
+
+func (r capAnswer) queue() capQueue {
+	r.c.t.Helper()
+	return capQueue{r.c, r.ok().text("id"), r.text("name"), r.text("sqs.url"), r.text("sqs.arn")}
+}
+
+// api calls a route below the queue, such as "GET" or "POST /purge".
+func (q capQueue) api(route, members string, a ...any) capAnswer {
+	q.c.t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	return q.c.api(method+" "+capQueues+"/"+q.id+path, members, a...)
+}
+
+func (q capQueue) sqs(action, members string, a ...any) capAnswer {
+	q.c.t.Helper()
+	return q.c.sqs(action, "QueueUrl: %q, %s", q.url, fmt.Sprintf(members, a...))
+}
+
+func (q capQueue) do(route, native, action, sqs string) capAnswer {
+	q.c.t.Helper()
+	switch {
+	case q.c.overSQS:
+		return q.sqs(action, "%s", sqs)
+	case native == "":
+		return q.api(route, "")
+	}
+	return q.api(route, "%s", native)
+}
+
+func (q capQueue) get() capAnswer    { return q.api("GET", "").ok() }
+func (q capQueue) purge() capAnswer  { return q.do("POST /purge", "", "PurgeQueue", "") }
+func (q capQueue) delete() capAnswer { return q.do("DELETE", "", "DeleteQueue", "") }
+
+func (q capQueue) attributes() capAnswer {
+	return q.sqs("GetQueueAttributes", "AttributeNames: [All]").ok().at("Attributes")
+}
+
+func (q capQueue) set(name string, value any) capAnswer {
+	return q.do("PATCH", fmt.Sprint(name, ": ", value), "SetQueueAttributes", fmt.Sprintf("Attributes: {%s: '%v'}", capInSQS.Replace(name), value))
+}
+
+// shows checks a setting on both APIs.
+func (q capQueue) shows(name string, value any) {
+	q.c.t.Helper()
+	q.get().has("%s: %v", name, value)
+	q.attributes().has("%s: '%v'", capInSQS.Replace(name), value)
+}
+
+func (q capQueue) redrive(to capQueue, receives int) capAnswer {
+	return q.do("PATCH", fmt.Sprintf("redrive: {deadLetterQueue: %q, maxReceiveCount: %d}", to.id, receives),
+		"SetQueueAttributes", fmt.Sprintf("Attributes: {RedrivePolicy: %q}", redriveTo(to.arn, receives)))
+}
+
+// counts checks the counts on both APIs.
+func (q capQueue) counts(visible, inFlight, delayed int) {
+	q.c.t.Helper()
+	q.api("GET /counts", "").has("visible: %d, inFlight: %d, delayed: %d", visible, inFlight, delayed)
+	q.attributes().has("ApproximateNumberOfMessages: '%d', ApproximateNumberOfMessagesNotVisible: '%d', ApproximateNumberOfMessagesDelayed: '%d'",
+		visible, inFlight, delayed)
+}
+
+func (q capQueue) send(body string, members ...string) capAnswer {
+	more := strings.Join(members, ",")
+	return q.do("POST /messages", fmt.Sprintf("messages: [{body: %q, %s}]", body, more),
+		"SendMessage", fmt.Sprintf("MessageBody: %q, %s", body, capInSQS.Replace(more)))
+}
+
+// sendLabelled sends a message with attributes of these names and the value "v".
+func (q capQueue) sendLabelled(body string, names ...string) capAnswer {
+	var members []string
+	for _, name := range names {
+		members = append(members, strconv.Quote(name)+q.c.either(": v", ": {DataType: String, StringValue: v}"))
+	}
+	return q.send(body, q.c.either("attributes", "MessageAttributes")+": {"+strings.Join(members, ",")+"}")
+}
+
+func (q capQueue) sendBatch(bodies ...string) capAnswer {
+	var native, sqs strings.Builder
+	for i, body := range bodies {
+		fmt.Fprintf(&native, "{body: %q},", body)
+		fmt.Fprintf(&sqs, "{Id: '%d', MessageBody: %q},", i, body)
+	}
+	return q.do("POST /messages", "messages: ["+native.String()+"]", "SendMessageBatch", "Entries: ["+sqs.String()+"]")
+}
+
+// put sends each word. On a FIFO queue its first letter is its group.
+func (q capQueue) put(words string) capQueue {
+	q.c.t.Helper()
+	for word := range strings.FieldsSeq(words) {
+		if strings.HasSuffix(q.url, ".fifo") {
+			q.send(word, "groupId: "+word[:1]).ok()
+		} else {
+			q.send(word).ok()
+		}
+	}
+	return q
+}
+
+func (q capQueue) receive(members ...string) capAnswer {
+	all := " " + strings.Join(members, ",")
+	return q.do("POST /messages/receive", all, "ReceiveMessage", "AttributeNames: [All], MessageAttributeNames: [All],"+capInSQS.Replace(all))
+}
+
+// poll begins a receive of 20 seconds, and returns once it waits.
+func (q capQueue) poll() <-chan capAnswer {
+	answered := make(chan capAnswer, 1)
+	go func() { answered <- q.receive("waitSeconds: 20") }()
+	synctest.Wait()
+	return answered
+}
+
+// gives receives up to ten messages, which must have these bodies in this order.
+func (q capQueue) gives(words string, members ...string) (all []capMessage) {
+	q.c.t.Helper()
+	for _, m := range q.receive(append(members, "maxMessages: 10")...).carries(words) {
+		all = append(all, q.message(m))
+	}
+	return all
+}
+
+// next receives one message, which must have this body.
+func (q capQueue) next(body string, members ...string) capMessage {
+	q.c.t.Helper()
+	return q.message(q.receive(members...).carries(body)[0])
+}
+
+// bury lets the only message of a queue that allows one receive become a dead letter.
+func (q capQueue) bury(body string) capMessage {
+	q.c.t.Helper()
+	m := q.next(body)
+	m.hide(0).ok()
+	q.gives("")
+	return m
+}
+
+func (r capAnswer) carries(words string) []capAnswer {
+	r.c.t.Helper()
+	var got []string
+	all := r.ok().items(r.c.either("messages", "Messages"))
+	for _, m := range all {
+		got = append(got, m.text(r.c.either("body", "Body")))
+	}
+	if strings.Join(got, " ") != words {
+		r.c.t.Fatalf("got the messages %q, want [%s]", got, words)
+	}
+	return all
+}
+
+// capMessage is a received message.
+type capMessage struct {
+	capAnswer
+	q          capQueue
+	id, handle string
+}
+
+func (q capQueue) message(m capAnswer) capMessage {
+	return capMessage{m, q, m.text(q.c.either("messageId", "MessageId")), m.text(q.c.either("receiptHandle", "ReceiptHandle"))}
+}
+
+func (m capMessage) ack() capAnswer {
+	if m.c.overSQS {
+		return m.q.sqs("DeleteMessage", "ReceiptHandle: %q", m.handle)
+	}
+	return m.c.api("POST /live/v1/acknowledge", "receiptHandle: %q", m.handle)
+}
+
+func (m capMessage) hide(seconds int) capAnswer {
+	if m.c.overSQS {
+		return m.q.sqs("ChangeMessageVisibility", "ReceiptHandle: %q, VisibilityTimeout: %d", m.handle, seconds)
+	}
+	return m.c.api("POST /live/v1/visibility", "receiptHandle: %q, visibilityTimeoutSeconds: %d", m.handle, seconds)
+}
+
+func (m capMessage) received(times int) capMessage {
+	m.c.t.Helper()
+	m.has(m.c.either("receiveCount: %d", "Attributes: {ApproximateReceiveCount: '%d'}"), times)
+	return m
+}
+
+// capWords gives n different words.
+func capWords(n int) []string {
+	words := make([]string, n)
+	for i := range words {
+		words[i] = "w" + strconv.Itoa(i)
+	}
+	return words
+}

@@ -1,0 +1,254 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing/synctest"
+	"time"
+)
+
+const capAtOnce = "batchTimeoutSeconds: 0, "
+
+// capEndpoint hands each push to the test, which answers it.
+type capEndpoint struct {
+	c      *capClient
+	pushes chan capPush
+}
+
+// capPush is a push that waits for its answer.
+type capPush struct {
+	capAnswer
+	answers chan func(http.ResponseWriter)
+}
+
+// endpoint takes all pushes of the server. Call it before the server starts.
+func (c *capClient) endpoint() *capEndpoint {
+	e, l := &capEndpoint{c, make(chan capPush, 100)}, newPipeListener()
+	c.config.PushDial = l.dial
+	s := &http.Server{Handler: e}
+	go s.Serve(l)
+	c.t.Cleanup(func() { s.Close() })
+	return e
+}
+
+func (e *capEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p := capPush{capAnswer{c: e.c, header: r.Header, outcome: capOK}, make(chan func(http.ResponseWriter), 1)}
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return
+	}
+	e.c.want(json.Unmarshal(body, &p.value) == nil, "a push is no JSON: %s", body)
+	e.pushes <- p
+	select {
+	case answer := <-p.answers:
+		answer(w)
+	case <-r.Context().Done():
+	}
+}
+
+// gets waits for the next push, which must have these bodies.
+func (e *capEndpoint) gets(words string) (p capPush) {
+	e.c.t.Helper()
+	select {
+	case p = <-e.pushes:
+		p.carries(words)
+	case <-time.After(patience):
+		e.c.t.Fatalf("[%s] is not pushed", words)
+	}
+	return p
+}
+
+func (e *capEndpoint) silent() {
+	e.c.t.Helper()
+	e.c.pass(60)
+	e.c.want(len(e.pushes) == 0, "%d pushes came, want none", len(e.pushes))
+}
+
+// answer gives results such as "a: ack; b: retry, delaySeconds: 5", by body.
+func (p capPush) answer(results string) {
+	var entries []string
+	for result := range strings.SplitSeq(results, "; ") {
+		body, outcome, _ := strings.Cut(result, ": ")
+		for _, m := range p.items("messages") {
+			if m.text("body") == body {
+				entries = append(entries, fmt.Sprintf("{messageId: %q, outcome: %s}", m.text("messageId"), outcome))
+			}
+		}
+	}
+	body := p.c.encode("results: [" + strings.Join(entries, ",") + "]")
+	p.answers <- func(w http.ResponseWriter) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Write(body)
+	}
+	synctest.Wait()
+}
+
+func (p capPush) answerStatus(status int) {
+	p.answers <- func(w http.ResponseWriter) { w.WriteHeader(status) }
+	synctest.Wait()
+}
+
+func (q capQueue) subscribe(settings string) capAnswer {
+	return q.api("POST /subscription", "endpoint: 'http://127.0.0.1:3000/jobs', %s", settings)
+}
+
+// capPushSetting checks the default and the bounds of a subscription's setting.
+func capPushSetting(c *capClient, name string, usual any, least, most int) {
+	c.t.Helper()
+	q, _ := c.withDead(1000)
+	q.subscribe("").ok().has("%s: %v", name, usual)
+	for _, n := range []int{least, most} {
+		q.api("PATCH /subscription", "%s: %d", name, n).has("%s: %d", name, n)
+	}
+	q.api("PATCH /subscription", "%s: %d", name, least-1).is(capInvalid)
+	q.api("PATCH /subscription", "%s: %d", name, most+1).is(capInvalid)
+}
+
+var capsOfPush = []capability{
+	{"106", "ASubscriptionPushesWhatEitherAPISent", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		slug := q.subscribe("").like("slug", "^qsb_[0-9a-z]{12}$").like("signingSecret", "^whsec_").text("slug")
+		q.get().has("subscription: %s", slug)
+		q.api("GET /subscription", "").has("state: active, signingSecret: null")
+		q.put("a").sqs("SendMessage", "MessageBody: b").ok()
+		e.gets("a b").answer("")
+		q.counts(0, 0, 0)
+	}},
+	{"107", "OneSubscriptionForAQueue", capBoth(func(c *capClient) {
+		q := c.queue()
+		q.subscribe("").ok()
+		q.subscribe("").is("409 subscription_exists")
+		q.put("a").next("a").received(1).ack().ok()
+	})},
+	{"108", "ASubscriptionGoesWithItsQueue", func(c *capClient) {
+		e := c.endpoint()
+		for _, c.overSQS = range []bool{false, true} {
+			q := c.queue()
+			q.subscribe(capAtOnce).ok()
+			q.delete().ok()
+			c.pass(61)
+			c.create("name: %s", q.name).queue().put("a").api("GET /subscription", "").is("404 subscription_not_found")
+			e.silent()
+		}
+	}},
+	{"109", "AFullBatchLeavesAtOnce", func(c *capClient) {
+		e, q, hundred := c.endpoint(), c.queue(), strings.Join(capWords(100), " ")
+		capPushSetting(c, "batchSize", 10, 1, 100)
+		q.subscribe("batchSize: 100").ok()
+		q.put(hundred + " more")
+		c.takes(0, func() { e.gets(hundred).answer("") })
+		e.gets("more").answer("")
+	}},
+	{"110", "TheWindowCountsFromTheOldestReadyMessage", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		capPushSetting(c, "batchTimeoutSeconds", 5, 0, 60)
+		q.subscribe("").ok()
+		q.send("a", "delaySeconds: 10").ok()
+		c.pass(13)
+		q.put("b").counts(2, 0, 0)
+		c.takes(2, func() { e.gets("a b").answer("") })
+	}},
+	{"111", "NoRetriesMeansOneDelivery", func(c *capClient) {
+		e := c.endpoint()
+		capPushSetting(c, "maxRetries", "null", 0, 100)
+		q, dead := c.withDead(1000)
+		q.put("a").subscribe("maxRetries: 0").ok()
+		e.gets("a").answer("a: retry")
+		e.silent()
+		dead.gives("a")
+	}},
+	{"112", "ConcurrencyGrowsToItsBound", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		capPushSetting(c, "maxConcurrency", 10, 1, 250)
+		q.put(strings.Repeat("a ", 30)).subscribe("batchSize: 1, maxConcurrency: 7").ok()
+		most := 0
+		for range 30 {
+			e.gets("a").answer("")
+			most = max(most, len(e.pushes))
+		}
+		c.want(most == 7, "%d pushes were open at once, want 7", most)
+	}},
+	{"113", "ARetryWaitsInFlight", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		capPushSetting(c, "retryDelaySeconds", 0, 0, 43_200)
+		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 7").ok()
+		e.gets("a").answer("a: retry")
+		q.counts(0, 1, 0)
+		c.takes(7, func() { e.gets("a").answer("a: retry, delaySeconds: 0") })
+		c.takes(0, func() { e.gets("a").answer("") })
+	}},
+	{"114", "TheQueueNamesWhereDeadLettersGo", func(c *capClient) {
+		e := c.endpoint()
+		c.want(c.queue().subscribe("maxRetries: 1").status == 400, "maxRetries is taken without a dead-letter queue")
+		q, dead := c.withDead(1000)
+		q.put("a").subscribe("").ok()
+		e.gets("a").answer("a: deadLetter")
+		dead.next("a").has("deadLetterSource: %q", q.id)
+	}},
+	{"115", "TheFirstResultForAMessageCounts", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		q.put("a b c").subscribe(capAtOnce).ok()
+		e.gets("a b c").answer("a: ack; a: retry; b: retry, delaySeconds: 9; b: ack")
+		c.takes(9, func() { e.gets("b").answer("") })
+		q.counts(0, 0, 0)
+	}},
+	{"116", "TheStatusSettlesWhatIsLeft", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		q.put("a b c").subscribe("").ok()
+		p := e.gets("a b c")
+		q.message(p.at("messages.0")).ack().ok()
+		p.answerStatus(500)
+		e.gets("b c").answerStatus(204)
+		q.counts(0, 0, 0)
+	}},
+	{"117", "SilenceIsOneFailedDelivery", func(c *capClient) {
+		e, q := c.endpoint(), c.queue("visibilityTimeoutSeconds: 1")
+		q.put("a").subscribe("requestTimeoutSeconds: 61").ok()
+		e.gets("a")
+		e.silent()
+		e.gets("a").has("messages: [{receiveCount: 2}]")
+	}},
+	{"118", "NoBackoffUnlessAskedFor", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 4").has("retryBackoff: none")
+		e.gets("a").answer("a: retry")
+		for range 3 {
+			c.takes(4, func() { e.gets("a").answer("a: retry") })
+		}
+		q.api("PATCH /subscription", "retryBackoff: exponential").ok()
+		e.gets("a").answer("a: retry")
+		begun := time.Now()
+		e.gets("a").answer("")
+		waited := time.Since(begun).Seconds()
+		c.want(waited >= 0.8*64 && waited <= 1.2*64, "the fifth retry waited %v s, want 64 s ± 20 %%", waited)
+	}},
+	{"119", "WhatABatchSays", func(c *capClient) {
+		e, q := c.endpoint(), c.fifo()
+		id, slug := q.send("a", "groupId: g, attributes: {k: v}").text("messages.0.messageId"), q.subscribe("").text("slug")
+		p := e.gets("a")
+		p.has("type: queues.batch, batchId: %q, subscription: %s, queue: {id: %q, name: %s, type: fifo}, metrics: {}", p.header.Get("Webhook-Id"), slug, q.id, q.name)
+		p.has("messages: [{messageId: %q, groupId: g, attributes: {k: v}, receiveCount: 1}]", id).like("messages.0.sentAt", `^2000-.*:00\.\d{3}Z$`)
+	}},
+	{"120", "AJobThatFailsIsRetriedTwiceAndThenDead", func(c *capClient) {
+		e := c.endpoint()
+		q, dead := c.withDead(1000)
+		q.put("/jobs/good /jobs/fail").subscribe("maxRetries: 2").ok()
+		for _, batch := range []string{"/jobs/good /jobs/fail", "/jobs/fail", "/jobs/fail"} {
+			e.gets(batch).answer("/jobs/fail: retry")
+		}
+		e.silent()
+		dead.gives("/jobs/fail")
+		q.counts(0, 0, 0)
+	}},
+	{"121", "PullWorksBesidePush", func(c *capClient) {
+		e, q := c.endpoint(), c.queue()
+		q.put("a b c").subscribe("batchSize: 1, maxConcurrency: 1").ok()
+		e.gets("a")
+		q.next("b")
+		c.overSQS = true
+		q.gives("c")
+	}},
+}

@@ -1,0 +1,281 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+)
+
+var capsOfQueues = []capability{
+	{"1", "AProjectIsAnAccount", func(c *capClient) {
+		q := c.queue()
+		c.api("GET /v1/projects/"+capAccount+"/queues", "").has("queues: [{id: %q}]", q.id)
+		c.api("GET /v1/projects/"+awayAccount+"/queues", "").has("queues: []")
+		c.api("GET /v1/projects/"+awayAccount+"/queues/"+q.id, "").is(capNoQueue)
+		c.api("POST /v1/projects/"+awayAccount+"/queues", "name: a").like("sqs.arn", ":"+awayAccount+":a$")
+	}},
+	{"2", "IdAndSlugNameTheSameQueue", func(c *capClient) {
+		q := c.queue().put("a")
+		q.id = q.get().like("id", capUUID).like("slug", "^que_[0-9a-z]{12}$").text("slug")
+		q.gives("a")
+	}},
+	{"3", "FormOfNames", func(c *capClient) {
+		for _, name := range []string{"a.b", "a b", "é", strings.Repeat("n", 81)} {
+			c.create("name: %q", name).is(capInvalid)
+			c.sqs("CreateQueue", "QueueName: %q", name).is(badParam)
+		}
+		c.create("name: A-9_%s", strings.Repeat("n", 76)).ok()
+		c.create("name: %s, type: fifo", strings.Repeat("n", 76)).is(capInvalid)
+		c.create("name: %s, type: fifo", strings.Repeat("n", 75)).like("name", "^n{75}$").like("sqs.url", `/n{75}\.fifo$`)
+	}},
+	{"4", "OnlySQSLetsTwoTypesShareAName", func(c *capClient) {
+		c.create("name: a").ok()
+		c.create("name: a, type: fifo").is("409 queue_name_taken")
+		c.sqs("CreateQueue", "QueueName: a.fifo, Attributes: {FifoQueue: 'true'}").ok()
+		c.api("GET "+capQueues+"?name=a", "").has("queues: [{name: a}, {name: a}]")
+	}},
+	{"5", "NameAndTypeNeverChange", func(c *capClient) {
+		q := c.queue()
+		q.set("name", "other").is("400 immutable_field")
+		q.set("type", "fifo").is("400 immutable_field")
+		q.sqs("SetQueueAttributes", "Attributes: {FifoQueue: 'true'}").is(badName)
+	}},
+	{"6", "TwoTypes", func(c *capClient) {
+		c.queue().get().has("type: standard")
+		c.fifo().attributes().has("FifoQueue: 'true'")
+		c.create("name: a, type: ordered").is(capInvalid)
+	}},
+	{"7", "OnlySQSCreatesTwice", func(c *capClient) {
+		r := c.create("name: a, delaySeconds: 5")
+		c.want(r.status == 201 && r.header.Get("Location") != "", "status %d with %v, want 201 and a Location", r.status, r.header)
+		c.create("name: a, delaySeconds: 5").is("409 queue_name_taken")
+		c.sqs("CreateQueue", "QueueName: a, Attributes: {DelaySeconds: '5'}").has("QueueUrl: %q", r.queue().url)
+		c.sqs("CreateQueue", "QueueName: a, Attributes: {DelaySeconds: '6'}").is("QueueAlreadyExists")
+	}},
+	{"8", "SuffixAndAttributeGoTogether", func(c *capClient) {
+		c.sqs("CreateQueue", "QueueName: a.fifo").is(badParam)
+		c.sqs("CreateQueue", "QueueName: a, Attributes: {FifoQueue: 'true'}").is(badParam)
+		c.sqs("CreateQueue", "QueueName: a.fifo, Attributes: {FifoQueue: 'true'}").ok()
+		c.api("GET "+capQueues+"?type=fifo", "").has("queues: [{name: a, type: fifo}]")
+	}},
+	{"9", "URLByName", func(c *capClient) {
+		url := c.env().url + "/" + capAccount + "/a"
+		c.sqs("GetQueueUrl", "QueueName: a").is(noQueue)
+		c.create("name: a").has("sqs: {url: %q}", url)
+		c.sqs("GetQueueUrl", "QueueName: a").has("QueueUrl: %q", url)
+	}},
+	{"10", "ListsByPrefixInPages", func(c *capClient) {
+		a1, a2, _ := c.create("name: a1").queue(), c.create("name: a2").queue(), c.create("name: b").ok()
+		const route = "GET " + capQueues + "?prefix=a&limit=1"
+		cursor := c.api(route, "").has("queues: [{name: a1, counts: null}]").text("nextCursor")
+		c.api(route+"&include=counts&cursor="+cursor, "").has("queues: [{name: a2, counts: {visible: 0}}], nextCursor: null")
+		token := c.sqs("ListQueues", "QueueNamePrefix: a, MaxResults: 1").has("QueueUrls: [%q]", a1.url).text("NextToken")
+		c.sqs("ListQueues", "QueueNamePrefix: a, MaxResults: 1, NextToken: %q", token).has("QueueUrls: [%q], NextToken: null", a2.url)
+	}},
+	{"11", "ADeletedQueueIsGoneAtOnce", capBoth(func(c *capClient) {
+		q := c.queue().put("a")
+		q.delete().ok()
+		q.receive().ends(capNoQueue, noQueue)
+		q.send("b").ends(capNoQueue, noQueue)
+	})},
+	{"12", "DeletionEndsWaitingReceives", capBoth(func(c *capClient) {
+		q := c.queue()
+		waiting := q.poll()
+		q.delete().ok()
+		c.takes(0, func() { (<-waiting).ends(capNoQueue, noQueue) })
+	})},
+	{"13", "DeletionEndsHandles", capBoth(func(c *capClient) {
+		m := c.queue().put("a").next("a")
+		m.q.delete().ok()
+		m.ack().ends(capStale, noQueue)
+		m.hide(5).ends(capStale, noQueue)
+	})},
+	{"14", "OnlySQSDeletesADeadLetterQueueInUse", func(c *capClient) {
+		q, dead := c.withDead(1)
+		dead.delete().is("409 queue_in_use").has("error: {details: {sources: [%q]}}", q.id)
+		q.set("redrive", "null").ok()
+		dead.delete().ok()
+		q, dead = c.withDead(1)
+		dead.sqs("DeleteQueue", "").ok()
+		q.put("a").next("a").hide(0).ok()
+		q.gives("a")
+	}},
+	{"15", "ANameRestsForAMinute", func(c *capClient) {
+		q, _ := c.withDead(1)
+		q.put("a").delete().ok()
+		c.pass(50)
+		c.create("name: %s", q.name).is("409 queue_deleted_recently").retryAfter(10, 60)
+		c.sqs("CreateQueue", "QueueName: %s", q.name).is(batchPrefix + "QueueDeletedRecently")
+		c.pass(11)
+		c.create("name: %s", q.name).has("redrive: null").queue().gives("")
+		q.api("GET", "").is(capNoQueue)
+	}},
+	{"16", "APurgeTakesWhatWasSentBefore", capBoth(func(c *capClient) {
+		q := c.queue().put("held waiting")
+		q.next("held")
+		q.send("delayed", "delaySeconds: 5").ok()
+		q.purge().ok()
+		q.put("later").counts(1, 0, 0)
+		c.pass(31)
+		q.gives("later")
+	})},
+	{"17", "OnePurgeAMinute", func(c *capClient) {
+		q := c.queue()
+		q.purge().text("purgedBefore")
+		c.pass(50)
+		q.purge().is("429 purge_too_soon").retryAfter(10, 60)
+		q.sqs("PurgeQueue", "").is(batchPrefix + "PurgeQueueInProgress")
+		c.pass(11)
+		q.purge().ok()
+	}},
+	{"18", "APurgeEndsHandles", capBoth(func(c *capClient) {
+		m := c.queue().put("a").next("a")
+		m.q.purge().ok()
+		m.ack().ends(capStale, capOK)
+	})},
+	{"19", "Tags", func(c *capClient) {
+		q := c.queue("tags: {a: one}")
+		q.api("PUT /tags", "tags: {b: two}").ok()
+		q.sqs("TagQueue", "Tags: {c: three}").ok()
+		q.get().has("tags: {a: one, b: two, c: three}")
+		q.api("DELETE /tags?key=a", "").ok()
+		q.sqs("ListQueueTags", "").has("Tags: {a: null, b: two, c: three}")
+		q.api("PUT /tags", "tags: {%s: v}", strings.Join(capWords(48), ": v,")).ok()
+		q.api("PUT /tags", "tags: {more: v}").is("400 too_many_tags")
+	}},
+	{"20", "SourcesOfADeadLetterQueue", func(c *capClient) {
+		q, dead := c.withDead(1)
+		dead.api("GET /dead-letter-sources", "").has("queues: [{id: %q}]", q.id)
+		dead.sqs("ListDeadLetterSourceQueues", "").has("queueUrls: [%q]", q.url)
+		q.api("GET /dead-letter-sources", "").has("queues: []")
+	}},
+	{"21", "TheNumberOfQueuesIsBounded", func(c *capClient) {
+		c.config.MaxProjectQueues, c.config.MaxQueues = 1, 2
+		c.queue()
+		c.create("name: a").is("409 queue_limit_exceeded")
+		c.sqs("CreateQueue", "QueueName: a").ok()
+		c.sqs("CreateQueue", "QueueName: b").is("OverLimit")
+	}},
+	{"22", "RegionsAreApart", capBoth(func(c *capClient) {
+		q := c.queue().put("a")
+		far := c.api("POST "+capQueues+"?region=eu-west-1", "name: %s", q.name).like("sqs.arn", ":eu-west-1:").queue()
+		far.get().has("counts: {visible: 0}")
+		c.api("GET "+capQueues+"?name="+q.name, "").has("queues: [{id: %q}]", q.id)
+		q.redrive(far, 1).ends("400 invalid_redrive", badParam)
+	})},
+	{"23", "OnePartition", func(c *capClient) {
+		q := c.queue()
+		c.want(q.set("partitions", 2).status == 400, "partitions can be set")
+		q.get().has("partitions: 1")
+	}},
+	{"24", "SendsAtOnceAreAllStored", capBoth(func(c *capClient) {
+		q := c.queue()
+		var senders sync.WaitGroup
+		for _, word := range capWords(20) {
+			senders.Go(func() { q.put(word) })
+		}
+		senders.Wait()
+		q.counts(20, 0, 0)
+	})},
+	{"25", "QueuesSurviveARestart", func(c *capClient) {
+		q := c.queue("delaySeconds: 7")
+		slug := q.get().text("slug")
+		c.restart()
+		q.get().has("slug: %s, delaySeconds: 7", slug)
+	}},
+}
+
+// capSetting checks the default and the bounds of a setting.
+func capSetting(c *capClient, name string, usual, least, most int) capQueue {
+	c.t.Helper()
+	q := c.queue()
+	q.shows(name, usual)
+	for _, n := range []int{least, most} {
+		q.set(name, n).ok()
+		q.shows(name, n)
+	}
+	q.set(name, least-1).ends(capInvalid, badAttr)
+	q.set(name, most+1).ends(capInvalid, badAttr)
+	return q
+}
+
+var capsOfSettings = []capability{
+	{"26", "VisibilityTimeout", capBoth(func(c *capClient) { capSetting(c, "visibilityTimeoutSeconds", 30, 0, 43_200) })},
+	{"27", "Retention", capBoth(func(c *capClient) { capSetting(c, "retentionSeconds", 345_600, 60, 1_209_600) })},
+	{"28", "ANewDelayMovesOnlyFIFOMessages", capBoth(func(c *capClient) {
+		q, f := capSetting(c, "delaySeconds", 0, 0, 900).put("a"), c.queue("type: fifo, contentBasedDedup: true, delaySeconds: 900").put("a")
+		q.set("delaySeconds", 0).ok()
+		f.set("delaySeconds", 0).ok()
+		q.gives("")
+		f.gives("a")
+	})},
+	{"29", "ReceiveWait", capBoth(func(c *capClient) {
+		q := capSetting(c, "receiveWaitSeconds", 0, 0, 20)
+		c.takes(20, func() { q.gives("") })
+	})},
+	{"30", "Redrive", capBoth(func(c *capClient) {
+		q, dead := c.withDead(1000)
+		q.get().has("redrive: {deadLetterQueue: %q, maxReceiveCount: 1000}", dead.id)
+		q.attributes().has("RedrivePolicy: %q", redriveTo(dead.arn, 1000))
+		q.redrive(dead, 0).ends("400 invalid_redrive", badParam)
+		q.redrive(dead, 1001).ends("400 invalid_redrive", badParam)
+		q.do("PATCH", "redrive: null", "SetQueueAttributes", "Attributes: {RedrivePolicy: ''}").ok()
+		q.get().has("redrive: null")
+	})},
+	{"31", "DeduplicationByTheBodyAlone", capBoth(func(c *capClient) {
+		c.want(c.queue().set("contentBasedDedup", true).status == 400, "a standard queue takes the setting")
+		q := c.queue("type: fifo")
+		q.shows("contentBasedDedup", false)
+		q.set("contentBasedDedup", true).ok()
+		q.put("a1 a1 a2").api("POST /messages", "messages: [{body: a1, groupId: a, attributes: {k: v}}]").ok()
+		q.gives("a1 a2")
+	})},
+	{"32", "AnUpdateKeepsWhatItDoesNotName", capBoth(func(c *capClient) {
+		q, _ := c.withDead(3, "delaySeconds: 7")
+		q.set("retentionSeconds", 99).ok()
+		q.get().has("delaySeconds: 7, retentionSeconds: 99, redrive: {maxReceiveCount: 3}")
+	})},
+	{"33", "ANewTimeoutIsForLaterReceives", capBoth(func(c *capClient) {
+		q := c.queue("visibilityTimeoutSeconds: 15").put("a")
+		q.next("a")
+		q.set("visibilityTimeoutSeconds", 2).ok()
+		c.takes(15, func() { q.next("a", "waitSeconds: 20") })
+		c.takes(2, func() { q.next("a", "waitSeconds: 20") })
+	})},
+	{"34", "ANewRetentionActsOnStoredMessages", capBoth(func(c *capClient) {
+		q := c.queue().put("old")
+		c.pass(61)
+		q.put("new").set("retentionSeconds", 60).ok()
+		q.gives("new")
+	})},
+	{"35", "ANewRedriveActsOnStoredMessages", capBoth(func(c *capClient) {
+		q, dead := c.withDead(9)
+		q.put("a").redrive(dead, 1).ok()
+		q.bury("a")
+		dead.gives("a")
+	})},
+	{"36", "UnknownSettingsAreRefusedAndThoseOfAWSKept", capBoth(func(c *capClient) {
+		const ofAWS = "KmsMasterKeyId: key, DeduplicationScope: messageGroup, FifoThroughputLimit: perMessageGroupId"
+		q := c.fifo()
+		q.set("shade", 1).ends("400 unknown_field", badName)
+		q.sqs("SetQueueAttributes", "Attributes: {%s}", ofAWS).ok()
+		q.set("delaySeconds", 1).ok()
+		q.attributes().has(ofAWS)
+	})},
+	{"37", "AttributesThatAreOnlyRead", func(c *capClient) {
+		q, created := c.queue(), time.Now().Unix()
+		c.pass(5)
+		q.set("delaySeconds", 1).like("createdAt", `:00\.\d{3}Z$`).like("updatedAt", `:05\.\d{3}Z$`)
+		q.attributes().has("QueueArn: %q, CreatedTimestamp: '%d', LastModifiedTimestamp: '%d'", q.arn, created, created+5)
+		q.sqs("SetQueueAttributes", "Attributes: {QueueArn: other}").is(badName)
+		q.sqs("GetQueueAttributes", "").ok().has("Attributes: null")
+	}},
+	{"38", "ABadSettingCreatesNothing", func(c *capClient) {
+		for name, n := range map[string]int{"delaySeconds": 901, "retentionSeconds": 59, "visibilityTimeoutSeconds": -1} {
+			c.create("name: a, %s: %d", name, n).is(capInvalid)
+			c.sqs("CreateQueue", "QueueName: a, Attributes: {%s: %q}", capInSQS.Replace(name), fmt.Sprint(n)).is(badAttr)
+		}
+		c.api("GET "+capQueues, "").has("queues: []")
+	}},
+}

@@ -1,0 +1,272 @@
+package integration
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// capAdmitted counts the calls that pass at one instant before the first is throttled.
+func capAdmitted(c *capClient, want int, call func() capAnswer) {
+	c.t.Helper()
+	for range want {
+		call().ok()
+	}
+	if r := call().ends("429 throttled", "RequestThrottled"); !c.overSQS {
+		r.retryAfter(1, 1)
+	}
+}
+
+var capsOfSending = []capability{
+	{"39", "ABodyIsTextThatXMLCanHold", capBoth(func(c *capClient) {
+		q := c.queue()
+		q.send("a\x00").ends("400 invalid_message_contents", "InvalidMessageContents")
+		q.send("\ufffe").ends("400 invalid_message_contents", "InvalidMessageContents")
+		c.want(q.send("").status == 400, "an empty body is taken")
+		q.send("é\t<🚀>\r\n").ok()
+		c.overSQS = !c.overSQS
+		q.gives("é\t<🚀>\r\n")
+	})},
+	{"40", "TenAttributes", capBoth(func(c *capClient) {
+		q := c.queue("visibilityTimeoutSeconds: 0")
+		q.sendLabelled("a", capWords(10)...).ok()
+		q.api("POST /messages/receive", "maxMessages: 1").has("messages: [{attributes: {w0: v, w9: v}, attributeTypes: null}]")
+		q.sqs("ReceiveMessage", "MessageAttributeNames: [All]").has("Messages: [{MessageAttributes: {w9: {DataType: String, StringValue: v}}}]")
+	})},
+	{"41", "NamesOfAttributes", capBoth(func(c *capClient) {
+		q := c.queue()
+		for _, name := range []string{"AWS.a", "amazon.a", ".a", "a.", "a..b", "a b"} {
+			q.sendLabelled("a", name).ends(capInvalid, badParam)
+		}
+		q.sendLabelled("a", "a.b-C_9", strings.Repeat("n", 256)).ok()
+	})},
+	{"42", "TypesOfAttributesAreKept", func(c *capClient) {
+		const typed = "MessageAttributes: {i: {DataType: Number, StringValue: '7'}, b: {DataType: Binary.png, BinaryValue: AP8=}}"
+		q := c.queue("visibilityTimeoutSeconds: 0")
+		q.sqs("SendMessage", "MessageBody: a, "+typed).ok()
+		q.next("a").has("attributes: {i: '7', b: AP8=}, attributeTypes: {i: Number, b: Binary.png}")
+		c.overSQS = true
+		q.next("a").has(typed)
+	}},
+	{"43", "SizeCountsBodyAndAttributes", capBoth(func(c *capClient) {
+		c.queue().get().has("maxMessageBytes: 262144")
+		c.sqs("CreateQueue", "QueueName: large").ok()
+		c.api("GET "+capQueues+"?name=large", "").has("queues: [{maxMessageBytes: 1048576}]")
+		q, fits := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1024-len("k"+"String"+"v"))
+		q.sendLabelled(fits, "k").ok()
+		q.sendLabelled(fits+"x", "k").ends("413 message_too_large", badParam)
+	})},
+	{"44", "ThreeWaysToBeTooLarge", capBoth(func(c *capClient) {
+		q := c.queue("maxMessageBytes: 1024")
+		q.send(strings.Repeat("x", 1025)).ends("413 message_too_large", badParam)
+		q.sendLabelled("a", capWords(11)...).ends("413 too_many_attributes", badParam)
+		q.sendLabelled("a", strings.Repeat("n", 257)).ends("413 attribute_name_too_long", badParam)
+	})},
+	{"46", "AMessageKeepsItsId", capBoth(func(c *capClient) {
+		q, dead := c.withDead(2, "visibilityTimeoutSeconds: 0")
+		path := c.either("messages.0.messageId", "MessageId")
+		ids := []string{q.send("a").like(path, capUUID).text(path), q.next("a").id, q.next("a").id}
+		q.gives("")
+		ids = slices.Compact(append(ids, dead.next("a").id))
+		c.want(len(ids) == 1, "the message had the ids %v", ids)
+	})},
+	{"47", "NoAnswerBeforeTheCommit", func(c *capClient) {
+		var broken atomic.Bool
+		c.config.Fault = func(point string) error {
+			if point == "commit" && broken.Load() {
+				return syscall.ENOSPC
+			}
+			return nil
+		}
+		q := c.queue().put("kept")
+		broken.Store(true)
+		for _, c.overSQS = range []bool{false, true} {
+			c.want(q.send("lost").status >= 500, "a send is answered although its commit fails")
+		}
+		broken.Store(false)
+		c.restart()
+		q.gives("kept")
+	}},
+	{"48", "TheDelayOfAMessageBeatsThatOfItsQueue", capBoth(func(c *capClient) {
+		q := c.queue("delaySeconds: 100")
+		q.send("never", "delaySeconds: 901").ends(capInvalid, badParam)
+		q.send("soon", "delaySeconds: 5").ok()
+		q.send("now", "delaySeconds: 0").ok()
+		q.gives("now")
+		c.takes(5, func() { q.gives("soon", "waitSeconds: 20") })
+	})},
+	{"49", "AFIFOMessageHasNoDelayOfItsOwn", capBoth(func(c *capClient) {
+		q := c.fifo()
+		q.send("a", "groupId: g, delaySeconds: 1").ends("400 unsupported_for_queue_type", badParam)
+		q.send("a", "groupId: g, delaySeconds: 0").ok()
+	})},
+	{"50", "TheAnswerToASend", func(c *capClient) {
+		c.queue().api("POST /messages", "messages: [{body: a}, {body: b, delaySeconds: 1}]").
+			has("messages: [{state: visible, deduplicated: false}, {state: delayed}]").like("messages.0.sequence", `^\d+$`)
+		c.fifo().sqs("SendMessage", "MessageBody: a, MessageGroupId: g").like("SequenceNumber", `^\d+$`).
+			has("MD5OfMessageBody: %q, MD5OfMessageAttributes: null", bodyDigest("a"))
+	}},
+	{"51", "OnlySQSStoresAPartOfABatch", func(c *capClient) {
+		q, large := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1025)
+		q.sendBatch("a", large).is("413 message_too_large").has("error: {details: {index: 1}}")
+		c.overSQS = true
+		q.sendBatch("b", large).has("Successful: [{Id: '0'}], Failed: [{Id: '1', Code: %s, SenderFault: true}]", badParam)
+		q.gives("b")
+	}},
+	{"52", "TheSizeOfABatch", func(c *capClient) {
+		q, half := c.queue(), strings.Repeat("x", 128<<10)
+		q.sendBatch(half, half).ok()
+		q.sendBatch(half, half, "x").is("413 batch_too_large")
+		c.overSQS = true
+		q.sendBatch(half, half, "x").ok()
+		tooLong := list{args{"Id": "a", "MessageBody": strings.Repeat(half, 8)}, args{"Id": "b", "MessageBody": "x"}}
+		c.env().call(c.t, "SendMessageBatch", args{"QueueUrl": q.url, "Entries": tooLong}).wantCode(c.t, batchPrefix+"BatchRequestTooLong")
+	}},
+	{"53", "TheTraceHeaderIsTheOnlySystemAttribute", func(c *capClient) {
+		c.overSQS = true
+		q, full := c.queue("maxMessageBytes: 1024"), strings.Repeat("x", 1024)
+		q.send("a", "MessageSystemAttributes: {Other: {DataType: String, StringValue: v}}").is(badParam)
+		q.send(full, "MessageSystemAttributes: {AWSTraceHeader: {DataType: String, StringValue: '"+trace+"'}}").ok()
+		q.next(full).has("Attributes: {AWSTraceHeader: %q}", trace)
+	}},
+	{"55", "OneToTenInASend", capBoth(func(c *capClient) {
+		q := c.queue()
+		q.sendBatch().ends(capInvalid, batchPrefix+"EmptyBatchRequest")
+		q.sendBatch(capWords(11)...).ends(capInvalid, batchPrefix+"TooManyEntriesInBatchRequest")
+		q.sendBatch(capWords(10)...).ok()
+		q.gives(strings.Join(capWords(10), " "))
+	})},
+	{"56", "TooManySendsAtOnce", func(c *capClient) {
+		const most = 256
+		disk := newStalled()
+		defer disk.goOn()
+		c.config.Fault = disk.fault
+		q, answers := c.queue(), make(chan capAnswer, most+1)
+		disk.armed.Store(true)
+		for range most + 1 {
+			go func() { answers <- q.send("a") }()
+		}
+		defer time.AfterFunc(patience, disk.goOn).Stop()
+		first := <-answers
+		disk.goOn()
+		for range most {
+			(<-answers).ok()
+		}
+		first.is("503 overloaded").retryAfter(1, 60)
+		q.counts(most, 0, 0)
+	}},
+	{"57", "AllProducersShareAQueue", func(c *capClient) {
+		q := c.queue().put("native")
+		q.sqs("SendMessage", "MessageBody: json").ok()
+		c.env().speaking(c.t, wireQuery).send(c.t, q.url, "query")
+		q.gives("native json query")
+	}},
+	{"58", "AStandardQueueStoresDuplicates", capBoth(func(c *capClient) {
+		both := c.queue().put("a a").gives("a a")
+		c.want(both[0].id != both[1].id, "two messages have one id")
+	})},
+	{"59", "ThroughputOfAStandardQueue", func(c *capClient) {
+		q := c.queue()
+		capAdmitted(c, 3000, func() capAnswer { return q.api("POST /messages/receive", "") })
+		q.put("a").sqs("ReceiveMessage", "").has("Messages: [{Body: a}]")
+		c.queue().gives("")
+		c.pass(1)
+		q.gives("")
+	}},
+	{"60", "ThroughputOfAFIFOQueue", func(c *capClient) {
+		q := c.fifo()
+		capAdmitted(c, 300, func() capAnswer { return q.receive() })
+		capAdmitted(c, 300, func() capAnswer { return q.send("a", "groupId: g") })
+		q.sqs("SendMessage", "MessageBody: b, MessageGroupId: g").ok()
+		q.sqs("SetQueueAttributes", "Attributes: {DeduplicationScope: messageGroup, FifoThroughputLimit: perMessageGroupId}").ok()
+		c.pass(1)
+		for range 301 {
+			q.receive().ok()
+		}
+	}},
+	{"61", "TheOperatorSetsTheThroughput", capBoth(func(c *capClient) {
+		c.config.StandardRate, c.config.FIFORate = 3, 2
+		q, f := c.queue(), c.fifo()
+		capAdmitted(c, 3, func() capAnswer { return q.sendBatch("a", "b") })
+		capAdmitted(c, 2, func() capAnswer { return f.send("a", "groupId: g") })
+	})},
+}
+
+var capsOfGroups = []capability{
+	{"62", "AFIFOMessageNeedsAGroup", capBoth(func(c *capClient) {
+		q := c.fifo()
+		q.send("a").ends("400 missing_group_id", noParam)
+		q.send("a", "groupId: é").ends(capInvalid, badParam)
+		q.send("a", "groupId: "+strings.Repeat("g", 129)).ends(capInvalid, badParam)
+		q.send("a", "groupId: "+strings.Repeat("g", 128)).ok()
+	})},
+	{"63", "OrderHoldsWithinAGroup", capBoth(func(c *capClient) {
+		q := c.fifo().put("a1 b3 a2 b1 b2")
+		q.next("a1")
+		for _, body := range []string{"b3", "b1", "b2"} {
+			q.next(body).ack().ok()
+		}
+	})},
+	{"64", "AGroupWaitsForItsWholeBatch", capBoth(func(c *capClient) {
+		q := c.fifo().put("a1 a2")
+		batch := q.gives("a1 a2")
+		batch[0].ack().ok()
+		q.put("a3").gives("")
+		batch[1].ack().ok()
+		q.gives("a3")
+	})},
+	{"65", "AHiddenMessageBlocksItsGroup", capBoth(func(c *capClient) {
+		q := c.fifo().put("a1 a2")
+		q.next("a1").hide(7).ok()
+		c.takes(7, func() { q.gives("a1 a2", "waitSeconds: 20") })
+	})},
+	{"66", "GroupsRunSideBySide", capBoth(func(c *capClient) {
+		q := c.fifo().put("a1 a2 b1 c1")
+		q.next("a1")
+		q.gives("b1 c1")
+	})},
+	{"67", "DuplicatesAreDroppedForFiveMinutes", capBoth(func(c *capClient) {
+		q := c.fifo()
+		q.send("first", "groupId: g, dedupId: d").ok()
+		q.next("first").ack().ok()
+		c.pass(299)
+		q.send("second", "groupId: g, dedupId: d").ok()
+		c.pass(2)
+		q.send("third", "groupId: g, dedupId: d").ok()
+		q.gives("third")
+	})},
+	{"68", "ADuplicateIsAnsweredAsItsOriginal", func(c *capClient) {
+		q := c.fifo()
+		first := q.send("a", "groupId: g").at("messages.0")
+		id, sequence := first.text("messageId"), first.text("sequence")
+		q.send("a", "groupId: g").has("messages: [{messageId: %q, sequence: %q, deduplicated: true}]", id, sequence)
+		q.sqs("SendMessage", "MessageBody: a, MessageGroupId: g").has("MessageId: %q", id).like("SequenceNumber", "^0*"+sequence+"$")
+	}},
+	{"69", "AFIFOMessageNeedsADeduplicationId", capBoth(func(c *capClient) {
+		c.queue("type: fifo").send("a", "groupId: g").ends("400 missing_dedup_id", badParam)
+	})},
+	{"70", "AGroupOfAStandardQueueBlocksNothing", capBoth(func(c *capClient) {
+		q := c.queue()
+		q.send("a", "dedupId: d").ends("400 unsupported_for_queue_type", badParam)
+		for _, body := range []string{"a", "b"} {
+			q.send(body, "groupId: g").ok()
+			q.next(body).has(c.either("groupId: %s", "Attributes: {MessageGroupId: %s}"), "g")
+		}
+	})},
+	{"71", "StoredOnceButDeliveredAtLeastOnce", capBoth(func(c *capClient) {
+		q := c.fifo().put("a a")
+		q.gives("a")
+		c.pass(30)
+		q.gives("a")[0].received(2)
+	})},
+	{"72", "AnAttemptIdRepeatsAReceive", func(c *capClient) {
+		c.overSQS = true
+		q := c.fifo().put("a b")
+		m := q.next("a", "ReceiveRequestAttemptId: try")
+		q.next("a", "ReceiveRequestAttemptId: try").has("ReceiptHandle: %q", m.handle)
+		m.ack().ok()
+		q.next("b", "ReceiveRequestAttemptId: try")
+	}},
+}

@@ -1,0 +1,186 @@
+package integration
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/gateway/gatewaytest"
+)
+
+const capDenied = "403 access_denied"
+
+func capToken(h holder) string {
+	return ("TOKN" + strings.ToUpper(h.name) + strings.Repeat("A", 16))[:20] + "_" + strings.Repeat("s", 43)
+}
+
+func (c *capClient) file(content []byte) string {
+	path := filepath.Join(c.t.TempDir(), "file")
+	c.must(os.WriteFile(path, content, 0o600))
+	return path
+}
+
+// guard gives these callers a key and a token each, and speaks as the first.
+func (c *capClient) guard(callers ...holder) {
+	keys := []byte("principals:\n")
+	for _, h := range callers {
+		keys = fmt.Appendf(keys, "%s    tokens: [{id: %s, sha256: '%x'}]\n",
+			strings.TrimPrefix(keysFile([]holder{h}), "principals:\n"), capToken(h)[:20], sha256.Sum256([]byte(capToken(h))))
+	}
+	c.config.Keys, c.config.Account, c.token = c.file(keys), homeAccount, capToken(callers[0])
+}
+
+// rule gives the queue a policy of one statement.
+func (q capQueue) rule(effect, principal, actions string) {
+	q.c.t.Helper()
+	q.api("PUT /policy", "Version: '2012-10-17', Statement: [{Effect: %s, Principal: {AWS: %q}, Action: [%s], Resource: %q}]",
+		effect, principal, actions, q.arn).ok()
+}
+
+// signed calls an action of SQS with somebody's key.
+func (c *capClient) signed(h holder, action string, in args) *reply {
+	c.t.Helper()
+	res, err := c.env().http.Do((&guarded{server: c.env().server}).sign(c.t, wireJSON, h, time.Now(), action, in))
+	c.must(err)
+	defer res.Body.Close()
+	return readReply(c.t, res)
+}
+
+// admits checks on both APIs whether somebody may send.
+func (q capQueue) admits(h holder, allowed bool) {
+	q.c.t.Helper()
+	as := *q.c
+	as.token = capToken(h)
+	native := as.api("POST /v1/projects/"+homeAccount+"/queues/"+q.id+"/messages", "messages: [{body: a}]")
+	sqs := as.signed(h, "SendMessage", args{"QueueUrl": q.url, "MessageBody": "a"})
+	as.want((native.status == 200) == allowed && (sqs.Status == 200) == allowed, "%s gets %s and %d %s, allowed is %v", h.name, native.outcome, sqs.Status, sqs.Code, allowed)
+}
+
+// capLoopback makes callers seem to be on the server's machine.
+type capLoopback struct{ net.Listener }
+
+func (l capLoopback) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	return capLocal{c}, err
+}
+
+type capLocal struct{ net.Conn }
+
+func (capLocal) RemoteAddr() net.Addr { return apiAddr }
+
+var capsOfOperation = []capability{
+	{"122", "OneAllowIsNeededAndADenyWins", func(c *capClient) {
+		c.guard(root, ann, nobody)
+		q := c.queue()
+		q.admits(ann, true)
+		q.admits(nobody, false)
+		q.rule("Allow", nobody.arn(), "sqs:SendMessage")
+		q.admits(nobody, true)
+		q.rule("Deny", ann.arn(), "queue:Send")
+		q.admits(ann, false)
+		q.api("DELETE /policy", "").ok()
+		q.admits(ann, true)
+	}},
+	{"123", "FourGroupsOfActions", func(c *capClient) {
+		c.guard(root, nobody)
+		for _, group := range []string{"queue:Send", "queue:Receive", "queue:Delete", "queue:Admin"} {
+			c.token = capToken(root)
+			m := c.queue().put("a").next("a")
+			m.q.rule("Allow", nobody.arn(), group)
+			c.token = capToken(nobody)
+			for needs, answers := range map[string][]capAnswer{
+				"queue:Send":    {m.q.send("b")},
+				"queue:Receive": {m.q.receive(), m.q.api("POST /messages/visibility", "receiptHandle: %q, visibilityTimeoutSeconds: 5", m.handle)},
+				"queue:Delete":  {m.q.api("POST /messages/acknowledge", "receiptHandle: %q", m.handle)},
+				"queue:Admin":   {m.q.set("delaySeconds", 1), m.q.purge()},
+			} {
+				for _, r := range answers {
+					c.want(needs == group && r.outcome == capOK || needs != group && r.outcome == capDenied, "with %s a call of %s gets %s", group, needs, r.outcome)
+				}
+			}
+		}
+	}},
+	{"124", "AnotherAccountNeedsTheConsentOfTheQueue", func(c *capClient) {
+		c.guard(root, bob)
+		q := c.queue()
+		q.admits(bob, false)
+		q.rule("Allow", awayAccount, "queue:Send")
+		q.admits(bob, true)
+		c.signed(root, "SetQueueAttributes", args{"QueueUrl": q.url, "Attributes": attrs{"KmsMasterKeyId": "own"}}).wantOK(c.t)
+		q.api("PUT /policy", "Statement: [{Effect: Allow, Principal: '*', Action: queue:Send, Resource: %q}]", q.arn).is("400 invalid_policy")
+	}},
+	{"126", "PlainHTTPCanBeRefused", func(c *capClient) {
+		certificate, key, err := gatewaytest.NewCertificate("queues")
+		c.must(err)
+		c.config.TLSCert, c.config.TLSKey, c.config.RequireTLS = c.file(certificate), c.file(key), true
+		c.sqs("ListQueues", "").is("InvalidSecurity")
+		c.want(c.create("name: a").status == 403, "the Queues API answers in the clear")
+		c.want(c.api("POST /live/v1/acknowledge", "receiptHandle: h").status == 403, "a live route answers in the clear")
+	}},
+	{"127", "MetricsOfAQueue", func(c *capClient) {
+		api, admin := newPipeListener(), newPipeListener()
+		c.config.Listener, c.config.AdminListener = api, capLoopback{admin}
+		runApp(c.t, c.config)
+		clientOf := func(l *pipeListener) *env {
+			return (&server{url: "http://" + apiAddr.String(), dial: l.dial}).client(c.t, wireJSON, capAccount, "us-east-1")
+		}
+		c.running = clientOf(api)
+		q, _ := c.withDead(1)
+		q.put("a").bury("a")
+		q.put("b c")
+		c.pass(9)
+		page := clientOf(admin).get(c.t, "/metrics", map[string][]string{"Authorization": nil}).Body
+		for name, n := range map[string]int{"messages_waiting": 2, "oldest_message_age_seconds": 9, "messages_dead_lettered_total": 1, "messages_sent_total": 3} {
+			line := fmt.Sprintf("queues_%s{account=%q,queue=%q,region=\"us-east-1\"} %d\n", name, capAccount, q.name, n)
+			c.want(strings.Contains(page, line), "the metrics lack %s", line)
+		}
+	}},
+	{"128", "Counts", func(c *capClient) {
+		q := c.queue().put("a b c d e")
+		q.receive("maxMessages: 2").ok()
+		q.send("f", "delaySeconds: 60").ok()
+		c.pass(9)
+		q.counts(3, 2, 1)
+		q.get().has("counts: {visible: 3, inFlight: 2, delayed: 1, truncated: false}")
+		q.api("GET /counts", "").has("oldestMessageAgeSeconds: 9")
+	}},
+	{"129", "ErrorsHaveOneFormAndSayWhenToRetry", func(c *capClient) {
+		q := c.queue()
+		q.purge().ok()
+		for status, r := range map[int]capAnswer{
+			400: q.set("delaySeconds", "soon"), 404: c.api("GET "+capQueues+"/que_000000000000", ""), 409: c.create("name: %s", q.name),
+			413: q.sendLabelled("a", capWords(11)...), 429: q.purge(),
+		} {
+			r.like("error.message", `\w \w`).like("error.requestId", "^"+r.header.Get("Queues-Request-Id")+"$")
+			c.want(r.status == status && (r.header.Get("Retry-After") != "") == (status == 429), "got %s with %v, want %d", r.outcome, r.header, status)
+		}
+	}},
+	{"131", "AStopWaitsTenSecondsForPushes", func(c *capClient) {
+		e, quick, slow := c.endpoint(), c.queue(), c.queue()
+		slow.put("slow").subscribe(capAtOnce).ok()
+		e.gets("slow")
+		quick.put("quick").subscribe(capAtOnce).ok()
+		p, begun := e.gets("quick"), time.Now()
+		time.AfterFunc(3*time.Second, func() { p.answerStatus(204) })
+		c.restart()
+		c.want(time.Since(begun) < 11*time.Second, "the stop took %v", time.Since(begun))
+		quick.counts(0, 0, 0)
+		e.gets("slow").answer("")
+	}},
+	{"132", "DigestsOfANativeMessage", func(c *capClient) {
+		q := c.queue()
+		q.send("é", "attributes: {b: two, a: one}").ok()
+		c.overSQS = true
+		q.next("é").has("MD5OfBody: %q, MD5OfMessageAttributes: %q", bodyDigest("é"),
+			attributeDigest(map[string]messageAttribute{"a": text("String", "one"), "b": text("String", "two")}))
+	}},
+	{"133", "SettingsOfTheServer", func(c *capClient) {
+		c.config = app.Config{Data: c.config.Data, Region: "eu-west-1", Account: homeAccount, PublicURL: "https://queues.example"}
+		c.create("name: a").has("sqs: {url: 'https://queues.example/%s/a', arn: 'arn:aws:sqs:eu-west-1:%[1]s:a'}", homeAccount)
+	}},
+}
