@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,18 +20,27 @@ type args map[string]any
 // ask makes one request that is not worth the generator's care, and reads its
 // answer into out, nil for nothing.
 func (p *process) ask(ctx context.Context, action string, in args, out any) error {
+	header := http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
+	return p.exchange(ctx, http.MethodPost, "/", header, in, out)
+}
+
+// native is ask for the Queues API.
+func (p *process) native(ctx context.Context, method, path string, in args, out any) error {
+	return p.exchange(ctx, method, path, http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer any"}}, in, out)
+}
+
+func (p *process) exchange(ctx context.Context, method, path string, header http.Header, in args, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.Wire.Addr+"/", bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, method, "http://"+p.Wire.Addr+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
-	r.Header.Set("Content-Type", "application/x-amz-json-1.0")
-	r.Header.Set("X-Amz-Target", "AmazonSQS."+action)
+	r.Header = header
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return p.failed(err)
@@ -39,8 +49,8 @@ func (p *process) ask(ctx context.Context, action string, in args, out any) erro
 	if err = errors.Join(err, answer.Body.Close()); err != nil {
 		return err
 	}
-	if answer.StatusCode != http.StatusOK {
-		return p.failed(fmt.Errorf("%s: status %d: %s", action, answer.StatusCode, text))
+	if answer.StatusCode >= http.StatusMultipleChoices {
+		return p.failed(fmt.Errorf("%s: status %d: %s", cmp.Or(header.Get("X-Amz-Target"), path), answer.StatusCode, text))
 	}
 	if out == nil {
 		return nil

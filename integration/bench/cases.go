@@ -56,6 +56,11 @@ const (
 	rowConsoleClosed = "console-closed"
 	rowConsoleOpen   = "console-open"
 	rowConsoleBusy   = "console-busy"
+
+	rowPushCPU    = "push-cpu"
+	rowPushDelay  = "push-delay"
+	rowPushMemory = "push-memory"
+	rowPushConns  = "push-connections"
 )
 
 // benchCase measures one or several rows with the same servers.
@@ -87,6 +92,8 @@ var cases = []benchCase{
 	},
 	{"checkpoints", []string{rowCheckpoint}, (*bench).checkpoints},
 	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesideSearch, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, (*bench).neighbours},
+	{"push against pull", []string{rowPushCPU}, (*bench).pushCost},
+	{"many subscriptions", []string{rowPushDelay, rowPushMemory, rowPushConns}, (*bench).manySubscriptions},
 	{"idle long polls", []string{rowPollCPU, rowPollMemory}, (*bench).idlePolls},
 	{"wake-up of a long poll", []string{rowWakeUp}, (*bench).wakeUp},
 	{"start", []string{rowStart}, (*bench).start},
