@@ -4,6 +4,10 @@
 //
 //   - crash: clients of every kind work while the server is killed again and
 //     again, at random moments and at chosen ones, and started on the same data.
+//   - consumers: SQS, the Queues API, a subscription and a function compete for a
+//     standard and a FIFO queue while the server is killed. After each start all
+//     four must get messages. At the end the subscriptions alone must empty the
+//     queues; in short, only what is visible in the standard queue.
 //   - points: short scripts are cut off at each call to the system that changes a
 //     file or answers a client: dead letters, move tasks, purges and deletions,
 //     and the removal of what those leave. In short at some calls of each.

@@ -32,7 +32,7 @@ type settings struct {
 	Short     bool          `help:"Every part in its short form, in some minutes."`
 	Part      []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
 	Seed      uint64        `placeholder:"N" help:"Repeat the choices of a run; 0 for new ones."`
-	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), and of nodes in the part postgres (100; short: 10)."`
+	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), in the part consumers (100; short: 8), and of nodes in the part postgres (100; short: 10)."`
 	Failovers int           `placeholder:"N" help:"Failovers in the part postgres (15; short: 2)."`
 	Cuts      int           `placeholder:"N" help:"Power cuts in the part power (400; short: 80); in the part backup half, short a quarter."`
 	Copies    int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
@@ -54,6 +54,7 @@ type part struct {
 
 var parts = []part{
 	{name: "crash", run: crash},
+	{name: "consumers", run: consumers},
 	{name: "points", run: points},
 	{name: "power", run: power},
 	{name: "faults", run: breaking},

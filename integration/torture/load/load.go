@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -34,6 +35,11 @@ type Load struct {
 	// blocked. A node may show a setting late, so only [Load.ReadSettings] counts.
 	Cluster bool
 
+	// perform makes the calls of the clients.
+	perform func(ctx context.Context, action string, in wire.Args) wire.Answer
+	// groupLife is after how many messages a sender takes new FIFO groups.
+	groupLife int
+
 	gate    *gate
 	seed    uint64
 	workers sync.WaitGroup
@@ -44,9 +50,12 @@ type Load struct {
 }
 
 // New makes a load over all lanes. Nothing runs before [Load.Start].
-func New(client *wire.Client, seed uint64) *Load {
+func New(client *wire.Client, seed uint64) *Load { return over(queues(), client, seed) }
+
+func over(queues map[string]history.Queue, client *wire.Client, seed uint64) *Load {
 	l := &Load{
-		Client: client, History: history.New(queues()), Pace: 8 * time.Millisecond,
+		Client: client, History: history.New(queues), Pace: 8 * time.Millisecond,
+		perform: client.Call, groupLife: math.MaxInt,
 		gate: newGate(), seed: seed, live: make(map[string]*atomic.Int64),
 	}
 	for queue := range l.History.Queues {
@@ -69,6 +78,10 @@ func (l *Load) Start(ctx context.Context) {
 	for range l.Large {
 		all = append(all, largeSender, consumer(large, orderly))
 	}
+	l.start(ctx, all)
+}
+
+func (l *Load) start(ctx context.Context, all []func(*worker)) {
 	for i, run := range all {
 		w := &worker{Load: l, ctx: ctx, name: i, random: rand.New(rand.NewPCG(l.seed, uint64(i))), numbers: make(map[string]int)}
 		l.workers.Go(func() { run(w) })
@@ -128,7 +141,7 @@ func (w *worker) call(action string, in wire.Args) (a wire.Answer, start, end ti
 	if w.Mark != nil {
 		w.Mark(start)
 	}
-	a = w.Client.Call(context.WithoutCancel(w.ctx), action, in)
+	a = w.perform(context.WithoutCancel(w.ctx), action, in)
 	end = w.History.Now()
 	if w.Mark != nil {
 		w.Mark(end)

@@ -177,7 +177,7 @@ func fifoSender(queue string, most int64) func(*worker) {
 			}
 			var messages []outgoing
 			for _, g := range w.random.Perm(groups)[:n] {
-				messages = append(messages, w.next(queue, fmt.Sprintf("g%d-%d", w.name, g)))
+				messages = append(messages, w.next(queue, fmt.Sprintf("g%d-%d", w.name, g+w.sent/w.groupLife*groups)))
 			}
 			for len(messages) > 0 && w.rest(w.Pace) {
 				var again []outgoing

@@ -1,6 +1,6 @@
-// Package wire is a small SQS client for torture: it speaks both protocols,
-// never repeats a call by itself, and tells what is known of a call that got no
-// good answer.
+// Package wire is a small SQS client for torture: it speaks both protocols and
+// the Queues API, never repeats a call by itself, and tells what is known of a
+// call that got no good answer.
 package wire
 
 import (
@@ -116,9 +116,13 @@ func encode(action string, in Args, query bool) []byte {
 	return body
 }
 
-func (c *Client) send(ctx context.Context, action string, body []byte, query bool) Answer {
+func (c *Client) base() string {
 	bases := *c.bases.Load()
-	base := bases[rand.IntN(len(bases))]
+	return bases[rand.IntN(len(bases))]
+}
+
+func (c *Client) send(ctx context.Context, action string, body []byte, query bool) Answer {
+	base := c.base()
 	a := c.post(ctx, base, action, body, query)
 	a.Server = base
 	return a

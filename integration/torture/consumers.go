@@ -1,0 +1,165 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/load"
+	"queues/integration/torture/wire"
+)
+
+// stuckAfter is how long a consumer may deliver nothing. It is well above the lease of
+// a batch that a killed server has left behind.
+const stuckAfter = time.Minute
+
+// contest kills a server whose consumers compete.
+type contest struct {
+	*torture
+	dir, data string
+	rivals    *load.Rivals
+	server    *server
+}
+
+// consumers is the part of that name.
+func consumers(ctx context.Context, t *torture) error {
+	c := &contest{torture: t, dir: filepath.Join(t.dir, "consumers"), rivals: load.NewRivals(wire.New(), t.Seed)}
+	c.data = filepath.Join(c.dir, "data")
+	endpoint := httptest.NewServer(c.rivals)
+	defer endpoint.Close()
+	if err := c.start(ctx, nil); err != nil {
+		return err
+	}
+	defer func() { c.server.kill() }()
+	if err := c.rivals.Create(ctx, endpoint.URL); err != nil {
+		return err
+	}
+	if err := c.compete(ctx); err != nil {
+		return err
+	}
+	if !t.broken() {
+		c.await(ctx, "the subscriptions do not empty", func() []string { return c.undrained(ctx) })
+	}
+	if err := c.server.stop(); err != nil {
+		t.violated("consumers: %v", err)
+	}
+	endpoint.Close() // waits for its handlers
+	return c.judge(ctx)
+}
+
+// start starts the server with a function for each of these queues.
+func (c *contest) start(ctx context.Context, queues []string) error {
+	var args []string
+	for i, queue := range queues {
+		// Clients take their ports on 127.0.0.1, so this one stays free.
+		l, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.%d:0", i+2))
+		if err != nil {
+			return err
+		}
+		if err := l.Close(); err != nil {
+			return err
+		}
+		c.rivals.UseFunction(queue, l.Addr().String())
+		args = append(args, fmt.Sprintf("--lambda=function%d=%s@%s,timeout=%v", i, queue, l.Addr(), load.BatchTimeout))
+	}
+	s, err := startServer(c.torture.server, c.data, nil, args...)
+	if err != nil {
+		return err
+	}
+	if err := s.await(); err != nil {
+		return err
+	}
+	c.server = s
+	c.rivals.Client.Use(s.url)
+	return nil
+}
+
+// compete kills the server again and again. After each start every rival must be served.
+func (c *contest) compete(ctx context.Context) error {
+	working, stop := context.WithCancel(ctx)
+	defer c.rivals.Wait()
+	defer stop()
+	c.rivals.Start(working)
+	kills, wanted := 0, c.Kills
+	set(&wanted, 100, 8, c.Short)
+	for ; kills < wanted && !c.broken() && ctx.Err() == nil; kills++ {
+		c.server.kill()
+		c.rivals.Shut()
+		c.rivals.Settle()
+		if err := c.start(ctx, load.Contested); err != nil {
+			return err
+		}
+		c.rivals.Open()
+		time.Sleep(time.Duration(100+c.random.IntN(1000)) * time.Millisecond)
+		idle := c.rivals.Served()
+		c.await(ctx, "nothing is delivered from", func() []string {
+			now := c.rivals.Served()
+			maps.DeleteFunc(idle, func(way string, before int) bool { return now[way] > before })
+			return slices.Sorted(maps.Keys(idle))
+		})
+	}
+	c.say("consumers: %d kills", kills)
+	return ctx.Err()
+}
+
+// await waits until nothing is missing.
+func (c *contest) await(ctx context.Context, complaint string, missing func() []string) {
+	for begun := time.Now(); ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		left := missing()
+		if len(left) == 0 {
+			return
+		}
+		if time.Since(begun) > stuckAfter {
+			c.violated("consumers: stuck: %s %s\n%s", complaint, strings.Join(left, ", "), c.server.text())
+			return
+		}
+	}
+}
+
+// undrained names the queues that have messages. The short form does not wait for the
+// leases of killed servers, so it asks only for the visible ones of the standard queue.
+func (c *contest) undrained(ctx context.Context) (left []string) {
+	queues, counts := load.Contested, []string{"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed"}
+	if c.Short {
+		queues, counts = queues[:1], counts[:1]
+	}
+	for _, queue := range queues {
+		a := c.rivals.Client.Call(ctx, "GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": counts})
+		if slices.ContainsFunc(counts, func(name string) bool { return a.Attributes[name] != "0" }) {
+			left = append(left, fmt.Sprint(queue, " ", a.Attributes))
+		}
+	}
+	return left
+}
+
+// judge compares the history with what the stopped server has stored.
+func (c *contest) judge(ctx context.Context) error {
+	h := c.rivals.History
+	if err := examine(ctx, h, &history.State{At: h.Now()}, c.data, filepath.Join(c.dir, "copy")); err != nil {
+		c.violated("consumers: %v", err)
+	}
+	for _, found := range h.Check() {
+		c.violated("consumers: %v", found)
+	}
+	for _, text := range c.rivals.Failed() {
+		c.violated("consumers: %s", text)
+	}
+	served := c.rivals.Served()
+	for _, way := range slices.Sorted(maps.Keys(served)) {
+		c.say("consumers: %d deliveries from %s", served[way], way)
+	}
+	c.say("consumers: %s", h.Tally())
+	if c.broken() {
+		return keepHistory(h, c.dir)
+	}
+	return ctx.Err()
+}

@@ -1,0 +1,125 @@
+package load
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/wire"
+)
+
+// handle works on a batch that is ours until a deadline, and records it. It gives the ids
+// of the messages that failed, and whether the handler broke down. The server never says
+// what it made of an answer, so the outcome of each is unknown.
+func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {
+	arrived, call := r.History.Now(), r.History.NewCall()
+	claimed := arrived + min(0, time.Until(deadline)-BatchTimeout)
+	time.Sleep(rand.N(3 * r.Pace))
+	good := len(batch)
+	if broke = rand.IntN(100) == 0; broke {
+		good = 0
+	} else if rand.IntN(6) == 0 {
+		good = rand.IntN(good + 1) // all that follow fail too, as FIFO demands
+	}
+	answered := r.History.Now()
+	for i, m := range batch {
+		key, altered := Key(m.Body)
+		settled := history.Event{Op: history.Delete, Queue: queue, Key: key, Handle: r.History.NewHandle(), Start: answered, End: answered}
+		if i >= good {
+			settled.Op, failed = history.Change, append(failed, m.MessageId)
+		}
+		r.History.Add(settled, history.Event{
+			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: claimed, End: arrived, Outcome: history.Done,
+			Call: call, Position: i, Handle: settled.Handle, Hidden: BatchTimeout, Altered: altered,
+		})
+	}
+	r.live[queue].Add(int64(-good))
+	r.count(queue, way, len(batch))
+	return failed, broke
+}
+
+// ServeHTTP takes a push for the queue that the path names.
+func (r *Rivals) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	var push struct {
+		SentAt   time.Time
+		Messages []wire.Message
+	}
+	queue := strings.TrimPrefix(req.URL.Path, "/")
+	if r.live[queue] == nil || json.NewDecoder(req.Body).Decode(&push) != nil { // a kill may cut it off
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	failed, broke := r.handle(queue, byPush, push.Messages, push.SentAt.Add(BatchTimeout))
+	if broke {
+		w.WriteHeader(http.StatusInternalServerError)
+		return
+	}
+	results := []wire.Args{}
+	for _, id := range failed {
+		results = append(results, wire.Args{"messageId": id, "outcome": "retry"})
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(wire.Args{"results": results}) // the server may be dead
+}
+
+// function is one worker of a queue's function. After an error it starts again on a new
+// connection, as a process would.
+func (r *Rivals) function(queue string) func(*worker) {
+	return func(w *worker) {
+		connection := &http.Transport{MaxConnsPerHost: 1}
+		defer connection.CloseIdleConnections()
+		for w.rest(w.Pace) && w.gate.enter() {
+			if r.invoke(w, connection, queue) != nil {
+				connection.CloseIdleConnections()
+			}
+			w.gate.leave()
+		}
+	}
+}
+
+// invoke waits for one event of the Lambda Runtime API, and answers it.
+func (r *Rivals) invoke(w *worker, connection *http.Transport, queue string) error {
+	address, _ := r.ports.Load(queue)
+	exchange := func(method, path string, body []byte) (http.Header, []byte, error) {
+		req, err := http.NewRequestWithContext(w.ctx, method, fmt.Sprint("http://", address, "/2018-06-01/runtime/invocation/", path), bytes.NewReader(body))
+		if err != nil {
+			return nil, nil, err
+		}
+		res, err := connection.RoundTrip(req)
+		if err != nil {
+			return nil, nil, err
+		}
+		body, err = io.ReadAll(res.Body)
+		return res.Header, body, errors.Join(err, res.Body.Close())
+	}
+	header, body, err := exchange(http.MethodGet, "next", nil)
+	if err != nil {
+		return err
+	}
+	var event struct{ Records []wire.Message }
+	deadline, err := strconv.ParseInt(header.Get("Lambda-Runtime-Deadline-Ms"), 10, 64)
+	if err := errors.Join(err, json.Unmarshal(body, &event)); err != nil {
+		return err
+	}
+	failed, broke := r.handle(queue, byFunction, event.Records, time.UnixMilli(deadline))
+	if broke {
+		return errors.New("the worker crashes")
+	}
+	var failures []wire.Args
+	for _, id := range failed {
+		failures = append(failures, wire.Args{"itemIdentifier": id})
+	}
+	if body, err = json.Marshal(wire.Args{"batchItemFailures": failures}); err != nil {
+		return err
+	}
+	_, _, err = exchange(http.MethodPost, header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", body)
+	return err
+}

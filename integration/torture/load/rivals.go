@@ -1,0 +1,123 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/wire"
+)
+
+// Contested are the queues of [Rivals]: a standard queue, then a FIFO queue.
+var Contested = []string{"contested", "ordered.fifo"}
+
+// BatchTimeout is how long the endpoint and the functions may take over a batch.
+const BatchTimeout = 5 * time.Second
+
+// The ways in which rivals get messages.
+const (
+	bySQS      = "SQS"
+	byNative   = "the Queues API"
+	byPush     = "push"
+	byFunction = "a function"
+)
+
+// Rivals is a load in which both APIs, a subscription and a function compete for the
+// same messages. It is also the handler of the subscriptions' endpoint.
+type Rivals struct {
+	*Load
+	// ids has the id of each queue by its URL.
+	ids map[string]string
+	// ports has the address of each queue's function.
+	ports sync.Map
+
+	counting sync.Mutex
+	served   map[string]int
+}
+
+// NewRivals makes the load. Nothing runs before [Rivals.Start].
+func NewRivals(client *wire.Client, seed uint64) *Rivals {
+	r := &Rivals{ids: make(map[string]string), served: make(map[string]int)}
+	queues := make(map[string]history.Queue)
+	for _, queue := range Contested {
+		queues[queue] = history.Queue{FIFO: strings.HasSuffix(queue, ".fifo"), Lasting: true}
+		for _, way := range []string{bySQS, byNative, byPush, byFunction} {
+			r.count(queue, way, 0)
+		}
+	}
+	r.Load = over(queues, client, seed)
+	// A kill blocks the groups that are in flight, so new ones must keep coming.
+	r.perform, r.groupLife = r.overEitherAPI, 60
+	return r
+}
+
+// Create makes the queues, and subscribes the endpoint at this URL to them.
+func (r *Rivals) Create(ctx context.Context, endpoint string) error {
+	for _, queue := range Contested {
+		in := wire.Args{"name": strings.TrimSuffix(queue, ".fifo"), "visibilityTimeoutSeconds": 1}
+		if r.History.Queues[queue].FIFO {
+			in["type"] = "fifo"
+		}
+		var made struct{ ID string }
+		a := r.Client.Native(ctx, wire.Queues, in, &made)
+		if r.ids[wire.QueueURL(queue)] = made.ID; a.Outcome == history.Done {
+			a = r.Client.Native(ctx, wire.Queues+"/"+made.ID+"/subscription", wire.Args{
+				"endpoint": endpoint + "/" + queue, "batchTimeoutSeconds": 0, "maxConcurrency": 3, "requestTimeoutSeconds": int(BatchTimeout / time.Second),
+			}, &made)
+		}
+		if a.Outcome != history.Done {
+			return fmt.Errorf("cannot create %s and its subscription: status %d %s %s", queue, a.Status, a.Code, a.Message)
+		}
+	}
+	return nil
+}
+
+// UseFunction points the workers of a queue's function at an address.
+func (r *Rivals) UseFunction(queue, address string) { r.ports.Store(queue, address) }
+
+// Start starts the clients and the functions' workers, as [Load.Start] does.
+func (r *Rivals) Start(ctx context.Context) {
+	const most = 20_000
+	// They prolong nothing: all that they hold at the end comes back soon.
+	hasty := habits{hidden: orderly.hidden, letGo: 10, keep: 2, forget: 1}
+	var all []func(*worker)
+	for range 2 {
+		all = append(all, sender(Contested[0], 0, most), fifoSender(Contested[1], most))
+		for _, queue := range Contested {
+			all = append(all, consumer(queue, hasty), r.function(queue))
+		}
+	}
+	r.start(ctx, all)
+}
+
+// Served counts the messages that each way has delivered from each queue.
+func (r *Rivals) Served() map[string]int {
+	r.counting.Lock()
+	defer r.counting.Unlock()
+	return maps.Clone(r.served)
+}
+
+func (r *Rivals) count(queue, way string, n int) {
+	r.counting.Lock()
+	defer r.counting.Unlock()
+	r.served[queue+" by "+way] += n
+}
+
+// overEitherAPI chooses for each call, so handles cross from one API to the other.
+func (r *Rivals) overEitherAPI(ctx context.Context, action string, in wire.Args) (a wire.Answer) {
+	url, way := fmt.Sprint(in["QueueUrl"]), bySQS
+	if rand.IntN(2) == 0 {
+		a = r.Client.Call(ctx, action, in)
+	} else {
+		a, way = r.Client.CallNative(ctx, r.ids[url], action, in), byNative
+	}
+	if action == "ReceiveMessage" {
+		r.count(strings.TrimPrefix(url, wire.QueueURL("")), way, len(a.Messages))
+	}
+	return a
+}

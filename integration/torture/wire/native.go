@@ -1,0 +1,125 @@
+package wire
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"queues/integration/torture/history"
+)
+
+// Queues is the path of the queues on the Queues API.
+const Queues = "/v1/projects/default/queues"
+
+// nativeNames translates the members of SQS.
+var nativeNames = map[string]string{
+	"MessageBody": "body", "MessageGroupId": "groupId", "MessageDeduplicationId": "dedupId", "DelaySeconds": "delaySeconds",
+	"MaxNumberOfMessages": "maxMessages", "VisibilityTimeout": "visibilityTimeoutSeconds", "WaitTimeSeconds": "waitSeconds",
+	"ReceiptHandle": "receiptHandle",
+}
+
+type nativeError struct{ Code, Message string }
+
+// Native posts to a path of the Queues API, and reads a good answer into out.
+func (c *Client) Native(ctx context.Context, path string, in Args, out any) Answer {
+	c.count.Add(1)
+	body, err := json.Marshal(in)
+	if err != nil {
+		panic(err) // the arguments are ours
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base()+path, bytes.NewReader(body))
+	if err != nil {
+		return Answer{Outcome: history.Refused, Message: err.Error()}
+	}
+	req.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer any"}}
+	res, err := c.http.Do(req)
+	if err != nil {
+		return Answer{Outcome: unanswered(err), Message: err.Error()}
+	}
+	defer func() { _ = res.Body.Close() }()
+	text, err := io.ReadAll(res.Body)
+	if err != nil {
+		return Answer{Message: err.Error()}
+	}
+	a := Answer{Status: res.StatusCode}
+	var failed struct{ Error nativeError }
+	switch {
+	case a.Status < 300:
+		a.Outcome = history.Done
+	case a.Status < 500:
+		a.Outcome, out = history.Refused, &failed
+	default:
+		out = &failed
+	}
+	if err := json.Unmarshal(text, out); err != nil {
+		return Answer{Status: http.StatusInternalServerError, Message: fmt.Sprintf("an answer of status %d that cannot be read: %.200s", a.Status, text)}
+	}
+	a.Code, a.Message = failed.Error.Code, failed.Error.Message
+	return a
+}
+
+// CallNative makes an SQS call about messages over the Queues API, on the queue with
+// this id. It gives the answer in the form of SQS.
+func (c *Client) CallNative(ctx context.Context, id, action string, in Args) Answer {
+	var out struct {
+		Messages []struct {
+			Message
+			Sequence string
+		}
+		Results []struct {
+			Index int
+			OK    bool
+			Error nativeError
+		}
+	}
+	path, body := translate(id, action, in)
+	a := c.Native(ctx, path, body, &out)
+	for i, m := range out.Messages {
+		a.MessageId, a.SequenceNumber = m.MessageId, m.Sequence
+		a.Messages = append(a.Messages, m.Message)
+		a.Successful = append(a.Successful, Entry{Id: strconv.Itoa(i), MessageId: m.MessageId, SequenceNumber: m.Sequence})
+	}
+	for _, r := range out.Results {
+		switch e := (Entry{Id: strconv.Itoa(r.Index), Code: r.Error.Code}); {
+		case r.OK:
+			a.Successful = append(a.Successful, e)
+		case strings.HasSuffix(action, "Batch"):
+			a.Failed = append(a.Failed, e)
+		default:
+			a.Outcome, a.Code = history.Refused, e.Code
+		}
+	}
+	return a
+}
+
+func translate(id, action string, in Args) (path string, body Args) {
+	given, isBatch := in["Entries"].([]Args)
+	if !isBatch {
+		given = []Args{in}
+	}
+	entries, handles := make([]Args, len(given)), make([]any, len(given))
+	for i, entry := range given {
+		entries[i], handles[i] = Args{}, entry["ReceiptHandle"]
+		for name, value := range entry {
+			if native, ok := nativeNames[name]; ok {
+				entries[i][native] = value
+			}
+		}
+	}
+	switch strings.TrimSuffix(action, "Batch") {
+	case "SendMessage":
+		return Queues + "/" + id + "/messages", Args{"messages": entries}
+	case "ReceiveMessage":
+		return Queues + "/" + id + "/messages/receive", entries[0]
+	case "DeleteMessage":
+		return "/live/v1/acknowledge", Args{"receiptHandles": handles}
+	case "ChangeMessageVisibility":
+		return "/live/v1/visibility", Args{"entries": entries}
+	}
+	panic("no translation of " + action)
+}
