@@ -51,6 +51,12 @@ func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
 	return stored, err
 }
 
+// SeeThrough returns the context for a change of a record that memory must follow. It does
+// not end when the caller leaves: the store might then commit the change unnoticed.
+func SeeThrough(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
+}
+
 // Reopen returns a grant again for background work that was allowed when it started,
 // and has kept the queue's name and id in a record. It asks nobody, so it is not for
 // doors. It returns QueueNotFound when that queue is gone, even if another has its name.

@@ -173,6 +173,8 @@ func (s Subscription) encode() []byte {
 
 // put stores or removes a record, and lets this node go by it before the caller is answered.
 func (s *Service) put(ctx context.Context, queue engine.QueueID, version int64, value []byte) (engine.Record, error) {
+	ctx, cancel := engine.SeeThrough(ctx)
+	defer cancel()
 	r, err := s.engine.PutRecord(ctx, engine.Record{Kind: recordKind, Key: queue.String(), Version: version, Value: value})
 	if err != nil {
 		return r, err

@@ -42,8 +42,8 @@ type node struct {
 	consumers *consumer.Registry
 	service   *Service
 
-	away, refusing atomic.Bool
-	reads          atomic.Int64
+	away, refusing, slow atomic.Bool
+	reads                atomic.Int64
 	// beforePut runs once, before the next change of a subscription.
 	beforePut atomic.Pointer[func()]
 	// pushed gets the subscription of each delivery.
@@ -93,6 +93,14 @@ func (n *node) PutRecord(ctx context.Context, r engine.Record) (engine.Record, e
 	if r.Kind == recordKind {
 		if f := n.beforePut.Swap(nil); f != nil {
 			(*f)()
+		}
+	}
+	if n.slow.Load() {
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			time.AfterFunc(time.Second, func() { _, _ = n.Store.PutRecord(n.ctx, r) })
+			return engine.Record{}, &engine.Error{Code: engine.OutcomeUnknown}
 		}
 	}
 	return n.Store.PutRecord(ctx, r)

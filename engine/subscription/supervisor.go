@@ -41,9 +41,9 @@ func (s *Service) Close() {
 
 // supervise makes a pass after each news, and closes first after the first.
 func (s *Service) supervise(first chan<- struct{}) {
-	for retry, tidy := firstRetry, true; ; {
+	for retry := firstRetry; ; {
 		records, queues := s.engine.News(engine.RecordsOf(recordKind)), s.engine.News(engine.QueueChanges)
-		count, err := s.pass(s.life, tidy)
+		count, err := s.pass(s.life)
 		if first != nil {
 			close(first)
 			first = nil
@@ -51,7 +51,7 @@ func (s *Service) supervise(first chan<- struct{}) {
 		if s.life.Err() != nil {
 			return
 		}
-		if tidy = err != nil; err != nil {
+		if err != nil {
 			s.o.Log.Warn("subscriptions could not be brought up to date", slog.Any("error", err), slog.String("again_in", retry.String()))
 			s.rest(retry)
 			retry = min(2*retry, lastRetry)
@@ -91,17 +91,16 @@ func (s *Service) takeTurn(ctx context.Context) error {
 }
 
 // pass follows all records, and returns how many there are. One that fails does not keep
-// the others waiting. With tidy it also looks for what a crash has left of consumers.
-func (s *Service) pass(ctx context.Context, tidy bool) (count int, err error) {
+// the others waiting. It also deletes the states that consumers have left behind, which
+// may keep groups stopped.
+func (s *Service) pass(ctx context.Context) (count int, err error) {
 	if err := s.takeTurn(ctx); err != nil {
 		return 0, err
 	}
 	defer func() { <-s.turn }()
-	var states []engine.Record
-	if tidy { // read first: a state is always younger than its subscription
-		if states, err = s.readAll(ctx, consumer.RecordKind); err != nil {
-			return 0, err
-		}
+	states, err := s.readAll(ctx, consumer.RecordKind) // first: a state is always younger than its subscription
+	if err != nil {
+		return 0, err
 	}
 	stored, err := s.readAll(ctx, recordKind)
 	if err != nil {

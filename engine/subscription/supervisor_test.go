@@ -1,6 +1,7 @@
 package subscription
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -41,6 +42,10 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	for name, remove := range map[string]func(*node){
 		"Subscription": func(n *node) { n.check(n.service.Delete(n.ctx, user, jobs)) },
 		"Queue":        func(n *node) { n.check(n.open(engine.ActionDelete, "jobs").Delete(n.ctx)) },
+		"Unreadable": func(n *node) {
+			n.overwrite("{}")
+			n.check(n.service.Delete(n.ctx, user, jobs))
+		},
 		"QueueThenCrash": func(n *node) {
 			n.stop()
 			n.check(n.open(engine.ActionDelete, "jobs").Delete(n.ctx))
@@ -158,5 +163,24 @@ func TestManyAndIdle(t *testing.T) {
 		n.reads.Store(0)
 		time.Sleep(time.Hour)
 		n.equal("reads in an idle hour", int64(0), n.reads.Load())
+	})
+}
+
+// The store would commit the change all the same, and nobody would follow it.
+func TestCallerLeavesDuringAWrite(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.slow.Store(true)
+		impatiently := func(call func(context.Context) (View, error)) {
+			ctx, cancel := context.WithTimeout(n.ctx, time.Millisecond)
+			defer cancel()
+			_, _ = call(ctx) // nobody is there to read it
+			time.Sleep(time.Minute)
+		}
+		impatiently(func(ctx context.Context) (View, error) { return n.service.Create(ctx, user, jobs, n.change(public)) })
+		n.equal("delivers once created", true, n.push().ID != "")
+		impatiently(func(ctx context.Context) (View, error) { return n.service.Pause(ctx, user, jobs) })
+		n.equal("delivers once paused", false, n.push().ID != "")
+		impatiently(func(ctx context.Context) (View, error) { return n.service.Resume(ctx, user, jobs) })
+		n.equal("delivers once resumed", true, n.next().ID != "")
 	})
 }
