@@ -128,3 +128,15 @@ func TestFunctionJoinsOneOfTheServer(t *testing.T) {
 	w.function(h, "billing").says(`"queues resume jobs billing"`).stop("It shares the messages with the subscription")
 	p.stop()
 }
+
+func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
+	t.Parallel()
+	w, h := newWorld(t, app.Config{Lambda: []string{"billing=jobs@127.0.0.1:0"}}, "jobs", "billing"), newHandler(t)
+	w.sendAll("billing", "a")
+	p := w.function(h, "billing").says("Up to 10 messages")
+	w.stop()
+	w.config.Lambda = nil
+	w.start()
+	p.ends(1, "no longer has the function billing")
+	w.wantLeft("billing", "a:0")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -70,7 +71,11 @@ func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish rel
 // later on: "queues dev" forgets its queues when it restarts.
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
-	if wasFunction := w.joined.Queue != "" && !w.joined.Temporary; codeOf(err) != "queue_not_found" || wasFunction {
+	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
+	if wasFunction && j.Temporary { // a queue of that name has messages that are not meant for it
+		return j, fmt.Errorf("the server no longer has the function %s", w.wish.Name)
+	}
+	if codeOf(err) != "queue_not_found" || wasFunction {
 		return j, err
 	}
 	if err = w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{}); err == nil {
