@@ -170,8 +170,8 @@ func TestHoldAndPurge(t *testing.T) {
 func TestRecordsAndTestDelivery(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
 		var backlog int64
-		var settled, told int
-		spec := consumer.Spec{ID: "q", Queue: named("q"), OnRecord: func(consumer.Record) { told++ }}
+		var settled int
+		spec := consumer.Spec{ID: "q", Queue: named("q")}
 		spec.Settings = consumer.Settings{BatchSize: 1, MaxConcurrency: 1, Backlog: true}
 		e := r.put(spec, after(time.Second, func(_ context.Context, b consumer.Batch) consumer.Result {
 			backlog = max(backlog, b.Backlog.Visible)
@@ -181,7 +181,7 @@ func TestRecordsAndTestDelivery(t *testing.T) {
 		pass(time.Minute)
 		e.answer(always(consumer.Result{Kind: consumer.Gone, Status: 410}))
 		rec, s := must(r.Test(r.t.Context(), "q")), r.status()
-		r.equal("figures", []any{backlog, settled, told, len(s.Recent), s.Recent[0], rec.Status, rec.Test}, []any{int64(25), 25, 26, 20, rec, 410, true})
+		r.equal("figures", []any{backlog, settled, len(s.Recent), s.Recent[0], rec.Status, rec.Test}, []any{int64(25), 25, 20, rec, 410, true})
 		r.equal("totals", s.Totals, consumer.Totals{
 			Batches: map[consumer.ResultKind]int64{consumer.Answered: 25}, Tally: consumer.Tally{Acked: 25}, Duration: 25 * time.Second, LagSeconds: 325,
 		})

@@ -23,7 +23,6 @@ type consumer struct {
 	// changed wakes run, and wake the shift.
 	changed, wake   chan struct{}
 	shifts, flights sync.WaitGroup
-	queueGone       sync.Once
 
 	mu     sync.Mutex
 	stored stored

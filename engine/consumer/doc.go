@@ -18,10 +18,13 @@
 //     different messages. If only bad ones are in reach of the probes, nothing tells the
 //     two cases apart, and the consumer stays failing until somebody resumes it.
 //   - A stopped FIFO group is a first message that stays in flight. So every node and
-//     every pull receive respects it, and no redrive moves it.
+//     every pull receive respects it, and no redrive moves it. Stopping takes a write after
+//     the last try, so it survives a kill only if the redrive allows one receive more.
 //   - All consumers that any node could run share one lease, so the renewals do not grow
 //     with their number. The lease bounds concurrency; it is the claim that keeps a
 //     message from being held twice.
+//   - Three things make no news, and are looked for: a send to a FIFO group that is ready,
+//     the removal of a stopped group's first message, and a lease that runs out.
 //   - The store is told of changes of state, never of single deliveries.
 //
 // Locks are taken in the order registry, consumer, then lease or budget. None is held

@@ -45,13 +45,13 @@ func (f *flight) fly(ctx context.Context, slot Slot) {
 	res, rec := f.handOver(f.registry.delivering.ctx, f.plan, slot, b)
 	if f.registry.delivering.ctx.Err() != nil && res.Kind != Answered && res.Kind != Unreached {
 		// The server has stopped waiting. The other side may still be at work.
-		f.record(f.plan, &res, rec, 0)
+		f.record(&res, rec, 0)
 		return
 	}
 	s := f.settlement(b.Messages, &res, f.judge(b.Messages, &res))
 	s.settle()
 	rec.Tally, rec.RetryIn, rec.Probe = s.tally, s.retryIn, f.probe
-	f.record(f.plan, &res, rec, s.lag)
+	f.record(&res, rec, s.lag)
 }
 
 func (f *flight) land() {
@@ -128,7 +128,7 @@ func (f *flight) judge(batch []engine.Delivery, res *Result) Action {
 	case p.failed(settings, batch, res, f.probe, now):
 		action = Retry
 	}
-	if limit := f.registry.options.AutoPause; limit > 0 && p.State == Failing && now.Sub(p.Since) >= limit {
+	if limit := f.registry.options.AutoPause; limit > 0 && p.failingFor(limit) {
 		p.enter(Paused, ReasonEndpointFailing, now)
 	}
 	after := p.health

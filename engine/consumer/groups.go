@@ -70,6 +70,13 @@ func (s *settlement) stopGroups(ctx context.Context) error {
 func (s *settlement) listGroups(ctx context.Context) error {
 	listed, now := 0, s.clock.Now()
 	err := s.update(ctx, func(st *stored) error {
+		if st.Queue.ID != uuid.UUID(s.queue) {
+			// The consumer had another queue, whose groups would stay stopped in silence.
+			if err := s.registry.restartGroups(ctx, *st); err != nil {
+				return err
+			}
+			st.Groups = nil
+		}
 		st.Queue = storedQueue{s.name.Account, s.name.Region, s.name.Name, uuid.UUID(s.queue)}
 		for listed = 0; listed < len(s.stop); listed++ {
 			d := &s.stop[listed]

@@ -28,6 +28,8 @@ type lease struct {
 	mu    sync.Mutex
 	users map[*consumer]bool
 	until time.Time
+	// aside is when the node may ask again after it has yielded.
+	aside time.Time
 	// obstacle is the reason why the last request failed; empty if it did not.
 	obstacle string
 }
@@ -71,6 +73,14 @@ func (l *lease) want(c *consumer, wanted bool) {
 	}
 }
 
+// yield gives the lease back for long enough that another node can take it.
+func (l *lease) yield() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.aside = l.registry.engine.Clock().Now().Add(2 * leaseRetry)
+	nudge(l.wake)
+}
+
 // held reports whether this node may claim now, and else the reason, if it knows one.
 func (l *lease) held(now time.Time) (held bool, obstacle string) {
 	if l == nil {
@@ -88,9 +98,12 @@ func (l *lease) keep() {
 	for next := (time.Time{}); await(ctx, clock, next, l.wake, vacancy); {
 		vacancy = l.registry.engine.News(engine.Vacancies)
 		l.mu.Lock()
-		wanted := len(l.users) > 0
+		if !l.aside.After(clock.Now()) {
+			l.aside = time.Time{}
+		}
+		wanted := len(l.users) > 0 && l.aside.IsZero()
 		if !wanted {
-			l.until, l.obstacle, next = time.Time{}, "", time.Time{}
+			l.until, l.obstacle, next = time.Time{}, "", l.aside
 		}
 		l.mu.Unlock()
 		if wanted {

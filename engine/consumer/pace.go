@@ -17,6 +17,8 @@ const (
 	// The wait for a probe doubles from firstProbe to longestWait.
 	firstProbe, longestWait = time.Second, time.Minute
 	maxRetryAfter           = time.Hour
+	// leastTrial is how long a consumer must have been trying before it pauses itself.
+	leastTrial = 5 * time.Minute
 	// aloneAfter so many failed batches a message is delivered alone.
 	aloneAfter  = 2
 	maxSuspects = 2 * MaxBatchSize
@@ -34,7 +36,11 @@ type pace struct {
 	probes           int
 	// unreached is true when the last failure cannot have been a message's fault.
 	unreached bool
-	suspects  map[engine.MessageID]suspect
+	// sameOutage is true from an outage until the next success, also over a resume.
+	sameOutage bool
+	// trying is when this node's failures began to follow each other without a long gap.
+	trying   time.Time
+	suspects map[engine.MessageID]suspect
 }
 
 // suspect is a message that was in a failed batch.
@@ -47,7 +53,8 @@ type suspect struct {
 
 // reset starts over as active. It keeps what is known of messages.
 func (p *pace) reset(since time.Time) {
-	*p = pace{health: health{State: Active, Since: since, LastError: p.LastError, LastErrorAt: p.LastErrorAt}, suspects: p.suspects}
+	h := health{State: Active, Since: since, LastError: p.LastError, LastErrorAt: p.LastErrorAt}
+	*p = pace{health: h, suspects: p.suspects, sameOutage: p.sameOutage}
 }
 
 // inherit goes on where another node or an earlier process has stopped.
@@ -86,7 +93,7 @@ func (p *pace) succeeded(s *Settings, batch []engine.Delivery, backlog bool, now
 	if backlog {
 		p.grown = min(p.grown+1, s.MaxConcurrency-1)
 	}
-	p.Failures, p.refusals, p.faults = 0, 0, 0
+	p.Failures, p.refusals, p.faults, p.sameOutage = 0, 0, 0, false
 	p.enter(Active, "", now)
 	for i := range batch {
 		delete(p.suspects, batch[i].ID)
@@ -95,8 +102,7 @@ func (p *pace) succeeded(s *Settings, batch []engine.Delivery, backlog bool, now
 
 // failed takes any result but Answered, and reports whether it costs a receive.
 func (p *pace) failed(s *Settings, batch []engine.Delivery, res *Result, probe bool, now time.Time) (counts bool) {
-	p.Failures++
-	p.LastError, p.LastErrorAt, p.unreached = cmp.Or(res.Text, string(res.Kind)), now, res.Kind == Unreached
+	p.note(res, now)
 	// Behind a proxy, a message that kills its handler looks like an outage. It gives itself
 	// away by starting one again and again.
 	outage := res.Kind == Throttled && res.Status >= 500 && res.RetryAfter == 0
@@ -105,7 +111,8 @@ func (p *pace) failed(s *Settings, batch []engine.Delivery, res *Result, probe b
 		p.enter(Paused, ReasonEndpointGone, now)
 		return false
 	case p.unreached, res.Kind == Throttled && (!outage || probe || p.suspects[batch[0].ID].outages < 2):
-		if p.refusals++; outage && p.refusals == breakerFailures {
+		if p.refusals++; outage && p.refusals == breakerFailures && !p.sameOutage {
+			p.sameOutage = true
 			p.mark(batch, func(m *suspect) { m.outages++ })
 		}
 		p.halve(s)
@@ -126,6 +133,20 @@ func (p *pace) failed(s *Settings, batch []engine.Delivery, res *Result, probe b
 	}
 	p.backOff(res.RetryAfter, now)
 	return counts
+}
+
+func (p *pace) note(res *Result, now time.Time) {
+	if p.trying.IsZero() || now.Sub(p.LastErrorAt) > 2*maxRetryAfter {
+		p.trying = now
+	}
+	p.Failures++
+	p.LastError, p.LastErrorAt, p.unreached = cmp.Or(res.Text, string(res.Kind)), now, res.Kind == Unreached
+}
+
+// failingFor reports whether the other side has been failing for so long. One failure after
+// a day with the server off, or with nothing to send, does not show that.
+func (p *pace) failingFor(d time.Duration) bool {
+	return p.State == Failing && !p.trying.IsZero() && p.LastErrorAt.Sub(p.Since) >= d && p.LastErrorAt.Sub(p.trying) >= min(d, leastTrial)
 }
 
 func (p *pace) halve(s *Settings) { p.grown = max(p.allowed(s)/2-1, 0) }

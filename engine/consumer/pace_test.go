@@ -1,6 +1,7 @@
 package consumer_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -144,5 +145,61 @@ func TestMessagesThatGoAloneWaitForNoWindow(t *testing.T) {
 		r.send("a4")
 		pass(time.Hour)
 		e.got("0s a1 a2 a3", "1s a1#2 a2#2 a3#2", "3s a1#3", "4s a2#3", "5s a3#3", "1m10s a4")
+	})
+}
+
+func TestResumesDuringAnOutageBlameNoMessage(t *testing.T) {
+	run(t, setup{maxReceives: 2}, func(r *rig) {
+		r.consume(consumer.Settings{}, always(consumer.Result{Kind: consumer.Throttled, Status: 503}))
+		r.send("a", "b")
+		for range 4 {
+			pass(time.Minute)
+			r.ok(r.Resume(r.t.Context(), "q"))
+		}
+		r.holds("q", "a#0", "b#0")
+	})
+}
+
+func TestOneFailureAfterADayWithoutProbesDoesNotPause(t *testing.T) {
+	for name, rest := range map[string]func(*rig){
+		"ServerOff": func(r *rig) {
+			r.Stop(r.t.Context())
+			pass(25 * time.Hour)
+			r.restart()
+			r.consume(consumer.Settings{}, refuse)
+		},
+		"NothingToSend": func(r *rig) {
+			must(r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 1, Visibility: new(25 * time.Hour)}))
+			pass(25 * time.Hour)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, setup{options: consumer.Options{AutoPause: 24 * time.Hour}}, func(r *rig) {
+				r.consume(consumer.Settings{}, refuse)
+				r.send("a")
+				pass(time.Minute)
+				rest(r)
+				r.is(consumer.Failing, consumer.ReasonEndpointFailing)
+				pass(time.Hour)
+				r.is(consumer.Paused, consumer.ReasonEndpointFailing)
+			})
+		})
+	}
+}
+
+func TestResumeGetsPastBadMessagesThatLookLikeAnOutage(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
+		r.consume(consumer.Settings{BatchSize: 1}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+			if b.Messages[0].Body == "a7" {
+				return accept(ctx, b)
+			}
+			return fail(ctx, b)
+		})
+		r.send("a1", "a2", "a3", "a4", "a5", "a6", "a7")
+		pass(time.Hour)
+		r.holds("q", "a5#1", "a6#0", "a7#0")
+		r.ok(r.Resume(r.t.Context(), "q"))
+		pass(time.Minute)
+		r.equal("acknowledged", r.status().Totals.Acked, int64(1))
 	})
 }

@@ -182,6 +182,8 @@ func (r *Registry) Pause(ctx context.Context, id string) error {
 	if c == nil {
 		return ErrNotFound
 	}
+	ctx, cancel := engine.SeeThrough(ctx)
+	defer cancel()
 	return c.update(ctx, func(s *stored) error {
 		if s.State != Paused {
 			s.State, s.Reason, s.Since = Paused, ReasonManual, c.clock.Now()
@@ -196,6 +198,8 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	if c == nil {
 		return ErrNotFound
 	}
+	ctx, cancel := engine.SeeThrough(ctx)
+	defer cancel()
 	return c.update(ctx, func(s *stored) error {
 		err := r.restartGroups(ctx, *s)
 		s.State, s.Reason, s.Since, s.Failures, s.Groups = Active, "", c.clock.Now(), 0, nil
@@ -227,7 +231,7 @@ func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 			res, rec = c.handOver(ctx, spec, slot, testBatch(q.Queue, rec.At))
 		}
 	}
-	c.record(spec, &res, rec, 0)
+	c.record(&res, rec, 0)
 	return rec, nil
 }
 

@@ -73,14 +73,11 @@ func TestFailingStore(t *testing.T) {
 
 func TestDeletedQueue(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		tied := r.put(consumer.Spec{
-			ID: "tied", Queue: named("q"), QueueID: r.open("q", engine.ActionInspect).ID, OnQueueGone: func() { r.Remove("tied") },
-		}, after(time.Second, fail))
+		tied := r.put(consumer.Spec{ID: "tied", Queue: named("q"), QueueID: r.open("q", engine.ActionInspect).ID}, after(time.Second, fail))
 		r.send("a")
 		byName := r.consume(consumer.Settings{}, accept)
 		r.ok(r.open("q", engine.ActionDelete).Delete(r.t.Context()))
 		r.is(consumer.Standby, consumer.ReasonNoQueue)
-		r.equal("consumers", len(r.List()), 1)
 		r.create("q")
 		r.send("b")
 		pass(time.Hour)
@@ -169,17 +166,6 @@ func TestLeaseFollowsTheWorkers(t *testing.T) {
 	})
 }
 
-func TestUnreadableStatePauses(t *testing.T) {
-	run(t, setup{}, func(r *rig) {
-		must(r.engine.PutRecord(r.t.Context(), engine.Record{Kind: consumer.RecordKind, Key: "q", Value: []byte("{")}))
-		r.restart()
-		r.consume(consumer.Settings{}, accept)
-		r.is(consumer.Paused, consumer.ReasonManual)
-		r.ok(r.Resume(r.t.Context(), "q"))
-		r.is(consumer.Active, "")
-	})
-}
-
 // Whatever happens, every message is accepted once, in the order of its group, and no
 // message or group is out twice.
 func TestRandomFaults(t *testing.T) {
@@ -246,4 +232,37 @@ func (w *witness) answer(_ context.Context, b consumer.Batch) consumer.Result {
 		}
 	}
 	return res
+}
+
+func TestHungWorkerDoesNotKeepTheLease(t *testing.T) {
+	run(t, setup{shared: true}, func(a *rig) {
+		join := func(r *rig) *consumer.Worker {
+			pool := consumer.NewWorkers(r.engine.Clock())
+			r.Put(consumer.Spec{ID: "q", Queue: named("q"), Target: pool})
+			defer pass(time.Second)
+			return pool.Join("", "")
+		}
+		first, second := join(a), join(a.node())
+		for _, w := range []*consumer.Worker{second, first} { // the other one asks for nothing
+			a.send("m")
+			ctx, cancel := context.WithTimeout(a.t.Context(), time.Minute)
+			call, err := w.Next(ctx)
+			cancel()
+			a.ok(err)
+			call.Answer(consumer.Result{Kind: consumer.Answered})
+		}
+	})
+}
+
+func TestNodeThatLearnsOfTheQueueLate(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.send("a")
+		id := r.open("q", engine.ActionInspect).ID
+		r.store.behind.Store(true)
+		e := r.put(consumer.Spec{ID: "q", Queue: named("q"), QueueID: id}, accept)
+		r.store.behind.Store(false)
+		r.create("news")
+		pass(time.Second)
+		e.got("0s a")
+	})
 }

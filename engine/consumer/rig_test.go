@@ -49,7 +49,7 @@ type rig struct {
 type shakyStore struct {
 	engine.Store
 	nodes                                  *sync.Map
-	down, noLeases                         atomic.Bool
+	down, noLeases, behind                 atomic.Bool
 	receives, acks, counts, leases, writes atomic.Int64
 }
 
@@ -58,6 +58,14 @@ func shaky[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none 
 		return none, &engine.Error{Code: engine.Unavailable, Text: "down"}
 	}
 	return call()
+}
+
+// FindQueue finds an earlier owner of the name while the store is behind.
+func (s *shakyStore) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
+	if s.behind.Load() {
+		return &engine.Queue{Name: name}, nil
+	}
+	return s.Store.FindQueue(ctx, name)
 }
 
 func (s *shakyStore) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {

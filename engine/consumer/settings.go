@@ -43,11 +43,6 @@ type Spec struct {
 	Target   Target
 	// Temporary consumers are this node's alone: they take no lease and store nothing.
 	Temporary bool
-	// OnQueueGone, unless nil, is called once when the queue of QueueID is found deleted.
-	// It may call the registry.
-	OnQueueGone func()
-	// OnRecord, unless nil, is told of each delivery once it is settled. It must not block.
-	OnRecord func(Record)
 }
 
 // Settings say how a consumer batches and retries. Ranges are the caller's to check.

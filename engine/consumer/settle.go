@@ -49,8 +49,7 @@ func (f *flight) settlement(batch []engine.Delivery, res *Result, fallback Actio
 		case o.Action == Ack:
 			s.ack = append(s.ack, *d)
 		case o.Action == Defer:
-			s.hideFor(d, *cmp.Or(o.Delay, &f.snapshot.VisibilityTimeout))
-			s.tally.Deferred++
+			s.deferFor(d, *cmp.Or(o.Delay, &f.snapshot.VisibilityTimeout))
 		case o.Action == DeadLetter && s.canBury():
 			s.bury = append(s.bury, *d)
 		case o.Action == Undo:
@@ -77,6 +76,19 @@ func (s *settlement) holdGroup(d *engine.Delivery) {
 
 func (s *settlement) hideFor(d *engine.Delivery, delay time.Duration) {
 	s.hide = append(s.hide, engine.HandleChange{Handle: d.Handle, Timeout: min(max(delay, 0), MaxDelay)})
+}
+
+func (s *settlement) deferFor(d *engine.Delivery, delay time.Duration) {
+	if redrive := s.snapshot.Redrive; s.stopsGroups() && redrive != nil && d.Receives >= redrive.MaxReceives {
+		// If it came back, the redrive would let its group go on. Its handle still settles it.
+		s.stop = append(s.stop, *d)
+		return
+	}
+	if d.Receives > eagerReceives {
+		delay = max(delay, failedDelay)
+	}
+	s.hideFor(d, delay)
+	s.tally.Deferred++
 }
 
 // settle tells the store. The steps that free a FIFO group come last.

@@ -163,3 +163,55 @@ func TestTooManyStoppedGroupsPause(t *testing.T) {
 		r.equal("acknowledged", r.status().Totals.Acked, int64(201))
 	})
 }
+
+func TestDeferringForNoTimeDoesNotSpin(t *testing.T) {
+	run(t, setup{maxReceives: 200}, func(r *rig) {
+		r.consume(consumer.Settings{}, byBody{"a": {Action: consumer.Defer, Delay: new(time.Duration(0))}}.answer)
+		r.send("a")
+		pass(3 * time.Second)
+		r.holds("q", "a#104")
+	})
+}
+
+func TestDeferringTheLastReceiveStopsTheGroup(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
+		handles := make(chan string, 3)
+		e := r.consume(consumer.Settings{BatchSize: 1, Exhausted: consumer.ExhaustedStopGroup}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+			handles <- b.Messages[0].Handle
+			return byBody{"a1": {Action: consumer.Defer}}.answer(ctx, b)
+		})
+		r.send("a1", "a2")
+		pass(time.Minute)
+		e.got("0s a1", "20s a1#2")
+		r.equal("stopped groups", len(r.status().StoppedGroups), 1)
+		must(r.open("q", engine.ActionAcknowledge).Acknowledge(r.t.Context(), engine.SettleParams{Handles: []string{<-handles, <-handles}}))
+		pass(time.Minute)
+		e.got("1m0s a2")
+		r.equal("stopped groups", len(r.status().StoppedGroups), 0)
+	})
+}
+
+func TestASpareReceiveStopsTheGroupAfterAKill(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
+		r.send("a1", "a2")
+		must(r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 2})) // never settled
+		r.consume(consumer.Settings{MaxRetries: new(0), Exhausted: consumer.ExhaustedStopGroup}, fail)
+		pass(time.Minute)
+		r.holds("q", "a1#2", "a2#1")
+	})
+}
+
+func TestStoppedGroupsOfAnEarlierQueueAreNotForgotten(t *testing.T) {
+	run(t, setup{kind: engine.FIFO}, func(r *rig) {
+		settings := consumer.Settings{MaxRetries: new(0), Exhausted: consumer.ExhaustedStopGroup}
+		r.consume(settings, fail)
+		r.send("a1")
+		r.create("other")
+		r.put(consumer.Spec{ID: "q", Queue: named("other"), Settings: settings}, fail)
+		r.sendTo("other", 0, "b1")
+		pass(time.Minute)
+		r.ok(r.Delete(r.t.Context(), "q"))
+		r.holds("q", "a1#0")
+		r.holds("other", "b1#0")
+	})
+}

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -28,7 +29,8 @@ type shift struct {
 	backlogAt time.Time
 }
 
-// work runs one shift after the other, until the context ends or the queue is gone.
+// work runs one shift after the other, until the context ends. It waits even for a queue
+// that is gone by its id: this node may only be late to learn of it.
 func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
 	warned := false
 	for {
@@ -45,13 +47,7 @@ func (c *consumer) work(ctx context.Context, spec *Spec, l *lease) {
 		}
 		gone := hasCode(err, engine.QueueNotFound)
 		c.hindered(err, gone)
-		if gone && spec.QueueID != (engine.QueueID{}) {
-			if spec.OnQueueGone != nil {
-				c.queueGone.Do(spec.OnQueueGone)
-			}
-			return
-		}
-		warned = warned || gone && c.warnOfNamesake(ctx, spec.Queue)
+		warned = warned || gone && spec.QueueID == engine.QueueID{} && c.warnOfNamesake(ctx, spec.Queue)
 		var retry time.Time
 		if !gone {
 			retry, created = c.clock.Now().Add(storeRetry), nil
@@ -165,7 +161,7 @@ func (s *shift) count(ctx context.Context) error {
 
 // launch waits for a slot, and starts a flight if that is still right then.
 func (s *shift) launch(ctx context.Context) {
-	slot, err := s.plan.Target.Reserve(ctx)
+	slot, err := s.reserve(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
 			s.log.Debug("the target of a consumer takes no batch", slog.Any("error", err))
@@ -179,6 +175,28 @@ func (s *shift) launch(ctx context.Context) {
 		return
 	}
 	s.flights.Go(func() { f.fly(ctx, slot) })
+}
+
+// reserve waits for a slot. Workers that neither work nor ask may hang, so their node then
+// lets the other nodes try.
+func (s *shift) reserve(ctx context.Context) (Slot, error) {
+	if _, staffed := s.plan.Target.(Staffed); !staffed || s.lease == nil {
+		return s.plan.Target.Reserve(ctx)
+	}
+	for {
+		s.mu.Lock()
+		idle := s.out == 0
+		s.mu.Unlock()
+		term, cancel := context.WithTimeout(ctx, leaseTerm)
+		slot, err := s.plan.Target.Reserve(term)
+		cancel()
+		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+			return slot, err
+		}
+		if idle {
+			s.lease.yield()
+		}
+	}
 }
 
 func (s *shift) board() *flight {

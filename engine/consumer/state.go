@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -35,9 +36,20 @@ type stored struct {
 	version int64
 }
 
+func (s *stored) parse(value []byte) error {
+	if err := json.Unmarshal(value, s); err != nil {
+		return err
+	}
+	if !slices.Contains([]State{"", Active, Failing, Paused}, s.State) {
+		return fmt.Errorf("the state %.20q is unknown", s.State)
+	}
+	_, err := json.Marshal(s) // Go reads some times that it refuses to write
+	return err
+}
+
 func (r *Registry) decode(rec engine.Record) stored {
 	var s stored
-	if err := json.Unmarshal(rec.Value, &s); err != nil {
+	if err := s.parse(rec.Value); err != nil {
 		// It may have been paused. A resume writes a good record.
 		r.options.Log.Error("the state of a consumer cannot be read", slog.String("consumer", rec.Key), slog.Any("error", err))
 		s = stored{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}

@@ -164,8 +164,8 @@ func (c *consumer) status() Status {
 	return s
 }
 
-// record keeps a delivery, and tells those who want to know of it.
-func (c *consumer) record(spec *Spec, res *Result, rec Record, lag float64) {
+// record keeps a delivery, and tells the target if that wants to know.
+func (c *consumer) record(res *Result, rec Record, lag float64) {
 	c.mu.Lock()
 	s := &c.seen
 	if len(s.Recent) == keptRecords {
@@ -186,8 +186,5 @@ func (c *consumer) record(spec *Spec, res *Result, rec Record, lag float64) {
 	c.mu.Unlock()
 	if res.Settled != nil {
 		res.Settled(rec)
-	}
-	if spec.OnRecord != nil {
-		spec.OnRecord(rec)
 	}
 }
