@@ -181,6 +181,7 @@ func TestRandomFaults(t *testing.T) {
 				if dice.IntN(5) == 0 {
 					r.ok(errors.Join(r.Pause(r.t.Context(), "q"), r.Resume(r.t.Context(), "q")))
 				}
+				r.interfere(dice)
 				r.store.down.Store(dice.IntN(8) == 0)
 				pass(time.Duration(100+dice.IntN(2000)) * time.Millisecond)
 				r.store.down.Store(false)
@@ -189,6 +190,20 @@ func TestRandomFaults(t *testing.T) {
 			r.holds("q")
 			r.equal("accepted with seed "+strconv.FormatUint(seed, 10), w.accepted, 26*5)
 		})
+	}
+}
+
+// interfere sometimes pulls messages and never settles them, or holds the queue for a while.
+func (r *rig) interfere(dice *rand.Rand) {
+	span := time.Duration(dice.IntN(20)) * time.Second
+	switch dice.IntN(6) {
+	case 0, 1:
+		must(r.open("q", engine.ActionReceive).Claim(r.t.Context(), engine.ReceiveParams{Max: 3, Visibility: &span}))
+	case 2:
+		for _, hold := range []bool{true, false} {
+			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), false, func(q *engine.Queue) error { q.OnHold = hold; return nil }))
+			pass(span / 4)
+		}
 	}
 }
 
