@@ -9,6 +9,8 @@ type Request struct {
 	Method string
 	// Path is the decoded URL path.
 	Path string
+	// AnyRoot allows CreateQueue and ListQueues on any path. AWS takes them only at "/".
+	AnyRoot bool
 	// RawQuery is the URL's query string, still encoded, without "?".
 	RawQuery string
 	// ContentType, Target (X-Amz-Target) and Accept are headers, verbatim.

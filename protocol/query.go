@@ -82,7 +82,7 @@ func decodeQuery(r *Request) (Call, *Error) {
 		return Call{}, unknownAction(action)
 	}
 	call := Call{Operation: s.op}
-	if (s.op == CreateQueue || s.op == ListQueues) && onQueuePath(r.Path) {
+	if (s.op == CreateQueue || s.op == ListQueues) && onQueuePath(r.Path) && !r.AnyRoot {
 		return call, unknownAction(action)
 	}
 	input := s.newInput()

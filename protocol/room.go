@@ -14,7 +14,7 @@ func Room(c Codec, output any) int {
 	if received.room(func(text string) int { return len(text) }) <= maxScratch {
 		return 0
 	}
-	if c == Query {
+	if c == Query || c == XMLAsJSON {
 		return received.room(xmlLength)
 	}
 	return received.room(jsonLength)

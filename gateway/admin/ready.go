@@ -111,3 +111,9 @@ func (h *healthCheck) join() *checking {
 	}()
 	return c
 }
+
+// SharedCheck wraps a health check so that concurrent callers share one run, and get an
+// error if it hangs.
+func SharedCheck(check func(context.Context) error) func(context.Context) error {
+	return (&healthCheck{check: check}).ask
+}

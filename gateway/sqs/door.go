@@ -21,7 +21,13 @@ type Service interface {
 // Options configure a [Door]. Service is required.
 type Options struct {
 	Service Service
-	// Region is that of requests that name none, for the page that browsers see.
+	// Lister serves LocalStack's message listing. Nil refuses it.
+	Lister Lister
+	// Like chooses how calls find their queues.
+	Like Like
+	// Account is the only account under [ElasticMQ].
+	Account string
+	// Region is that of requests that name none.
 	Region string
 	// Keys is true when callers need access keys, which that page says.
 	Keys bool
@@ -58,6 +64,8 @@ type call struct {
 	codec protocol.Codec
 	// decoded is what the request asks for.
 	decoded protocol.Call
+	// listing is true for a request to LocalStack's message listing.
+	listing bool
 }
 
 // begin finds out which protocol the request speaks.
@@ -72,6 +80,7 @@ func begin(x *gateway.Exchange) *call {
 		Accept:      r.Header.Get("Accept"),
 	}}
 	c.codec = protocol.Detect(&c.req)
+	c.detectListing()
 	x.State, x.Entry.Queue, x.Entry.Protocol = c, (*queueName)(c), c.codec.Name()
 	return c
 }
@@ -102,6 +111,10 @@ func (d *Door) answer(c *call) protocol.Response {
 	if !c.Caller.IsFor(service) {
 		return c.fail(errService)
 	}
+	if c.listing {
+		return d.list(c)
+	}
+	c.req.AnyRoot = d.o.Like == ElasticMQ
 	if err := c.decode(); err != nil {
 		if resp, ok := d.visit(c, err); ok {
 			return resp
@@ -111,7 +124,11 @@ func (d *Door) answer(c *call) protocol.Response {
 		}
 		return c.fail(err)
 	}
-	result, err := d.o.Service.Do(c.Request.Context(), c.caller(), c.decoded)
+	return c.encode(d.o.Service.Do(c.Request.Context(), d.place(c), c.decoded))
+}
+
+// encode turns the outcome of a call into its answer.
+func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Response {
 	if err != nil {
 		return c.fail(err)
 	}

@@ -94,6 +94,7 @@ func (a *App) announce() {
 	fmt.Fprintf(&b, "  access  %s\n", access)
 	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues  (%s)\n", endpoint, credentials)
 	a.describeFunctions(&b)
+	a.describeFirstSteps(&b, endpoint)
 	// Behind what was logged before; two writers at once could break lines.
 	_, _ = a.output.Write([]byte(b.String()))
 }

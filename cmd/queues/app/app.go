@@ -66,6 +66,9 @@ type App struct {
 	adminListener net.Listener
 	// adminMoved is true when the admin port is another than the usual one.
 	adminMoved bool
+	// firstTime is true when "queues dev" found no earlier data.
+	firstTime bool
+	created   time.Time
 	// fatal gets the error of a store that has failed for good.
 	fatal chan error
 	close func() error
@@ -81,7 +84,7 @@ func newUntil(ctx context.Context, c Config) (*App, error) {
 		return nil, err
 	}
 	c = c.withDefaults()
-	a := &App{config: c, output: writerOf(c.Output), fatal: make(chan error, 1)}
+	a := &App{config: c, output: writerOf(c.Output), fatal: make(chan error, 1), firstTime: c.isFirstTime(), created: time.Now()}
 	a.output.speak(c)
 	a.log = newLog(c, a.output)
 	a.config.fit(here(), a.log)
@@ -156,11 +159,18 @@ func (a *App) open(ctx context.Context) error {
 // apiDoor serves what is on the API port. A call of the SQS API may have any path, so
 // the Queues API gets on its paths what has a token or is no such call.
 func (a *App) apiDoor() gateway.Door {
-	api := sqs.New(sqs.Options{Service: compat.New(a.engine), Region: a.config.Region, HealthURL: a.health, Keys: a.keys != nil})
-	native := a.restAPI()
+	service := compat.New(a.engine)
+	o := sqs.Options{Service: service, Like: a.config.Like, Account: a.config.Account, Region: a.config.Region, HealthURL: a.health, Keys: a.keys != nil}
+	if a.config.Dev || o.Keys {
+		o.Lister = service
+	}
+	api, native, probes := sqs.New(o), a.restAPI(), a.probes()
 	return gateway.Choice(func(x *gateway.Exchange) gateway.Door {
 		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || !sqs.Owns(x)) {
 			return native
+		}
+		if probes.Owns(x.Request.URL.Path) && !sqs.Owns(x) {
+			return probes
 		}
 		if sts.Owns(x.Request) {
 			return sts.Door{}
@@ -258,6 +268,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.warnOfOpen()
 	a.announce()
 	a.output.flush()
+	a.sayReady()
 
 	var err error
 	select {

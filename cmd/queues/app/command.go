@@ -94,7 +94,7 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 }
 
 func (c serveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	c.Output = stderr
+	c.Output, c.Stdout = stderr, stdout
 	if c.DryRun {
 		return c.dryRun(ctx, stdout)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/gateway/sqs"
 )
 
 // off is the admin address that disables the admin port, and the mode of what
@@ -21,7 +22,8 @@ const cooldown = 60 * time.Second
 // environment; the fields without a flag are for programs and tests that run
 // the server inside themselves.
 type Config struct {
-	Listen         string   `env:"QUEUES_LISTEN" default:"127.0.0.1:9324" placeholder:"HOST:PORT" help:"Address of the SQS API (${default})."`
+	Listen         string   `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
+	Like           sqs.Like `env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
 	Admin          string   `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of health checks, counts and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
 	AdminHost      []string `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Names by which callers without a token may speak of the admin port, beside addresses and localhost."`
 	Keys           string   `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
@@ -31,8 +33,8 @@ type Config struct {
 	Sync           string   `env:"QUEUES_SYNC" placeholder:"MODE" help:"What an answer promises: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
 	Database       Database `embed:""`
 	Cooldowns      string   `env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second rules, by which the name of a deleted queue is blocked and a queue is purged only once: \"on\" or \"off\" (serve: on; dev: off)."`
-	Region         string   `env:"QUEUES_REGION" default:"us-east-1" placeholder:"NAME" help:"Region of requests that name none (${default})."`
-	Account        string   `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of requests that name none: without access keys, all whose key is not 12 digits (${default})."`
+	Region         string   `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1)."`
+	Account        string   `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of requests that name none: without access keys, all whose key is not 12 digits (000000000000)."`
 	PublicURL      string   `name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"What queue URLs begin with, whatever host a request used."`
 	TrustedProxies []string `env:"QUEUES_TRUSTED_PROXIES" placeholder:"CIDR" help:"Proxies whose X-Forwarded-Proto, -Host and -For are believed."`
 	AllowOrigin    []string `env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
@@ -88,6 +90,8 @@ type Config struct {
 	// Output takes the log and the line that tells where the server is; nil
 	// for nowhere.
 	Output io.Writer `kong:"-"`
+	// Stdout takes the ready line of --like; nil for nowhere.
+	Stdout io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`
 	// PushDial is for tests; see push.Options.
@@ -100,7 +104,7 @@ type Config struct {
 
 // withDefaults fills the fields that are empty, as the command line would.
 func (c Config) withDefaults() Config {
-	set(&c.Listen, "127.0.0.1:9324")
+	c.likeDefaults()
 	c.AnyAdmin = c.AnyAdmin || c.Dev && c.Admin == ""
 	set(&c.Admin, "127.0.0.1:9325")
 	set(&c.Region, "us-east-1")

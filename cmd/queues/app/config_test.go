@@ -19,6 +19,7 @@ var settings = []struct {
 	want             func(*Config)
 }{
 	{"--listen", "QUEUES_LISTEN", "127.0.0.1:1", func(c *Config) { c.Listen = "127.0.0.1:1" }},
+	{"--like", "QUEUES_LIKE", "localstack", func(c *Config) { c.Like = "localstack" }},
 	{"--admin", "QUEUES_ADMIN", "off", func(c *Config) { c.Admin = "off" }},
 	{"--admin-host", "QUEUES_ADMIN_HOST", "queues,queues.example", func(c *Config) { c.AdminHost = []string{"queues", "queues.example"} }},
 	{"--keys", "QUEUES_KEYS", "keys.yaml", func(c *Config) { c.Keys = "keys.yaml" }},
@@ -50,7 +51,6 @@ var settings = []struct {
 
 // defaults is what the command line makes of nothing.
 var defaults = Config{
-	Listen: "127.0.0.1:9324", Region: "us-east-1", Account: "000000000000",
 	LogLevel: "info", LogFormat: "text", MaxBody: 16 << 20, MaxMemory: here().budget(), MaxConnections: here().connections(),
 	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
 }
@@ -122,7 +122,10 @@ func TestDefaults(t *testing.T) {
 		if c.Admin != "127.0.0.1:9325" {
 			t.Errorf("the admin port is %s", c.Admin)
 		}
-		c.Admin, c.AnyAdmin = "", false
+		if c.Listen != "127.0.0.1:9324" || c.Region != "us-east-1" || c.Account != "000000000000" {
+			t.Errorf("it serves %s, %s on %s", c.Account, c.Region, c.Listen)
+		}
+		c.Listen, c.Region, c.Account, c.Admin, c.AnyAdmin = "", "", "", "", false
 		c.Dev, c.Sync, c.Data, c.Cooldowns, c.APILimits, c.Clock, c.Output = false, "", "", "", "", nil, nil
 		if diff := cmp.Diff(defaults, c); diff != "" {
 			t.Errorf("defaults differ from the command line's (-command line +program):\n%s", diff)
@@ -134,7 +137,9 @@ func TestDefaults(t *testing.T) {
 func TestBadSettings(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ flag, want string }{
-		"NoPort":           {"--listen=127.0.0.1", "write HOST:PORT"},
+		"NoPort":           {"--listen=localhost", "write HOST:PORT"},
+		"BareAddress":      {"--listen=0.0.0.0", "--insecure"},
+		"Like":             {"--like=aws", "localstack or elasticmq"},
 		"PortNoNumber":     {"--listen=127.0.0.1:sqs", "not a port"},
 		"PortTooLarge":     {"--listen=127.0.0.1:70000", "not a port"},
 		"AllAddresses":     {"--listen=:9324", "--insecure"},

@@ -33,6 +33,7 @@ func (c Config) Validate() error {
 	c = c.withDefaults()
 	return errors.Join(
 		c.validateAddresses(),
+		c.validateLike(),
 		c.validateURLs(),
 		c.validateTLS(),
 		c.validatePush(),

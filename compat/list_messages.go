@@ -1,0 +1,106 @@
+package compat
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"queues/engine"
+	"queues/protocol"
+)
+
+// The bounds of a listing. It has no pages, and tests count its messages. So a larger
+// queue gets an error, and never a part that looks like the whole.
+const (
+	maxListedMessages = 5000
+	maxListedBytes    = 8 << 20
+)
+
+// listedOverhead is roughly the bytes that a listed message takes beside its content.
+const listedOverhead = 1 << 10
+
+// listedHandle is LocalStack's receipt handle of a listed message. It deletes nothing.
+const listedHandle = "SQS/BACKDOOR/ACCESS"
+
+// Listing asks for the messages of a queue, as LocalStack lists them.
+type Listing struct {
+	QueueURL string
+	// Invisible adds the messages in flight, and those behind them in a FIFO group.
+	Invisible bool
+	// Delayed adds the delayed messages.
+	Delayed bool
+}
+
+// ListMessages returns messages in the form of a receive, oldest first, and changes
+// nothing. The caller needs queue:Peek.
+func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result, *protocol.Error) {
+	q, err := s.open(ctx, c, engine.ActionPeek, &l.QueueURL)
+	if err != nil {
+		return Result{}, err
+	}
+	all, err := peekAll(ctx, c, q)
+	if err != nil {
+		return Result{}, err
+	}
+	out := &protocol.ReceiveMessageOutput{}
+	blocked := map[string]bool{}
+	for i := range all {
+		m := &all[i]
+		shown := l.Invisible || !blocked[m.Group]
+		switch m.State {
+		case engine.StateInFlight:
+			shown, blocked[m.Group] = l.Invisible, q.Kind == engine.FIFO
+		case engine.StateDelayed:
+			shown = l.Delayed
+		}
+		if shown {
+			out.Messages = append(out.Messages, l.message(q.Queue, m))
+		}
+	}
+	// With an Undo, the gateway may refuse an answer for which it has no memory.
+	return Result{Output: out, Undo: func(context.Context) {}}, nil
+}
+
+// peekAll reads a whole queue, within the bounds of a listing and of the caller's memory.
+func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *protocol.Error) {
+	var all []engine.Peeked
+	size := 0
+	for p := (engine.PeekParams{Limit: engine.MaxPeek, BodyBytes: engine.WholeBody}); ; {
+		page, err := q.Peek(ctx, p)
+		if err != nil {
+			return nil, translate(err, about{Queue: q.Name.Name})
+		}
+		before := size
+		for i := range page.Messages {
+			size += page.Messages[i].Bytes
+		}
+		all = append(all, page.Messages...)
+		if len(all) > maxListedMessages || size > maxListedBytes {
+			return nil, protocol.OverLimit.New(fmt.Sprintf(
+				"The queue is too large to list: it has more than %d messages or %d MiB. Use the console or the admin API.", maxListedMessages, maxListedBytes>>20))
+		}
+		if c.Receiver != nil && !c.Receiver.Take(int64(size-before+listedOverhead*len(page.Messages))) {
+			return nil, protocol.RequestThrottled.New("The server has no memory for this listing now. Try again.")
+		}
+		if p.After = page.Next; p.After == 0 {
+			return all, nil
+		}
+	}
+}
+
+func (l Listing) message(q *engine.Queue, m *engine.Peeked) protocol.Message {
+	out := received(q, &engine.Delivery{
+		Message: m.Message, Handle: listedHandle, Sequence: m.Sequence,
+		Sent: m.Sent, FirstReceived: m.FirstReceived, Receives: m.Receives, Source: m.Source,
+	}, selection{all: true}, selection{all: true})
+	if m.FirstReceived.IsZero() {
+		out.Attributes["ApproximateFirstReceiveTimestamp"] = "0"
+	}
+	if l.Invisible {
+		out.Attributes["IsVisible"] = strconv.FormatBool(m.State != engine.StateInFlight)
+	}
+	if l.Delayed {
+		out.Attributes["IsDelayed"] = strconv.FormatBool(m.State == engine.StateDelayed)
+	}
+	return out
+}

@@ -1,0 +1,64 @@
+package protocol
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/xml"
+)
+
+// XMLAsJSON is Query with the JSON answers of LocalStack's message listing, which mirror
+// the XML. An empty element is null, and only a repeated element is an array.
+var XMLAsJSON Codec = xmlAsJSONCodec{}
+
+type xmlAsJSONCodec struct{ queryCodec }
+
+func (xmlAsJSONCodec) EncodeOutput(op Operation, output any, requestID string) Response {
+	return mirror(Query.EncodeOutput(op, output, requestID), requestID)
+}
+
+func (xmlAsJSONCodec) EncodeError(err *Error, requestID string) Response {
+	return mirror(Query.EncodeError(err, requestID), requestID)
+}
+
+// mirror turns one of our own XML answers into JSON.
+func mirror(r Response, requestID string) Response {
+	var root xmlElement
+	var body bytes.Buffer
+	err := xml.Unmarshal(r.Body, &root)
+	if err == nil {
+		encoder := json.NewEncoder(&body)
+		encoder.SetEscapeHTML(false)
+		err = encoder.Encode(map[string]any{root.XMLName.Local: root.value()})
+	}
+	if err != nil {
+		return QueryJSON.EncodeError(InternalFailure.New("The answer cannot be written as JSON: "+err.Error()), requestID)
+	}
+	return Response{Status: r.Status, ContentType: "application/json", Body: body.Bytes()}
+}
+
+type xmlElement struct {
+	XMLName  xml.Name
+	Text     string       `xml:",chardata"`
+	Children []xmlElement `xml:",any"`
+}
+
+func (e xmlElement) value() any {
+	if len(e.Children) == 0 {
+		if e.Text == "" {
+			return nil
+		}
+		return e.Text
+	}
+	named := map[string][]any{}
+	for _, child := range e.Children {
+		named[child.XMLName.Local] = append(named[child.XMLName.Local], child.value())
+	}
+	object := map[string]any{}
+	for name, values := range named {
+		object[name] = values
+		if len(values) == 1 {
+			object[name] = values[0]
+		}
+	}
+	return object
+}

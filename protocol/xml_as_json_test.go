@@ -1,0 +1,18 @@
+package protocol
+
+import (
+	"encoding/json"
+	"testing"
+)
+
+// Errors repeat what callers sent. No such text may turn an answer into a failure of ours.
+func FuzzXMLAsJSON(f *testing.F) {
+	for _, seed := range []string{"", "<a>&]]>\r\n", "\x00\xff\uffff"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if r := XMLAsJSON.EncodeError(InvalidParameterValue.New(text), "id"); r.Status != 400 || !json.Valid(r.Body) {
+			t.Errorf("got %d %s", r.Status, r.Body)
+		}
+	})
+}
