@@ -46,20 +46,6 @@ func (s *Service) Update(ctx context.Context, who engine.Principal, name engine.
 	})
 }
 
-// Declare makes a queue's subscription what the change says, with defaults for the rest.
-// One that exists keeps its id, secret and pause. It asks nobody and trusts the endpoint,
-// so it is for the server's own configuration and not for doors.
-func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View, error) {
-	return s.store(ctx, q, func(e entry) (Subscription, error) {
-		base := s.fresh()
-		if e.usable() == nil {
-			base.ID, base.Slug, base.Secrets, base.Created, base.Modified = e.ID, e.Slug, e.Secrets, e.Created, e.Modified
-		}
-		e.Subscription = base
-		return s.changed(e, c, true)
-	})
-}
-
 // RotateSecret makes a new secret. Earlier ones sign too for at most the overlap, so a
 // call that is repeated after a lost answer does not end the one that the receiver has.
 func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name engine.QueueName, overlap time.Duration) (View, error) {

@@ -50,7 +50,7 @@ func ConsumerID(name string) string { return "function/" + name }
 // keeps its workers. Batches that are out at one that ends come again. An invalid list
 // changes nothing. A function whose port cannot be opened is left out and reported.
 func (s *Functions) Apply(functions []Function) error {
-	if err := validateAll(functions); err != nil {
+	if err := ValidateAll(functions); err != nil {
 		return err
 	}
 	s.mu.Lock()

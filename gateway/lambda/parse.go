@@ -39,10 +39,11 @@ func Parse(text string, home engine.Namespace) ([]Function, error) {
 		}
 		functions = append(functions, f)
 	}
-	return functions, validateAll(functions)
+	return functions, ValidateAll(functions)
 }
 
-func validateAll(functions []Function) error {
+// ValidateAll checks each function, and that no two share a name or a port.
+func ValidateAll(functions []Function) error {
 	for i, f := range functions {
 		if err := f.Validate(); err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)

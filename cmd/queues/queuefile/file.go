@@ -13,8 +13,10 @@ import (
 	"queues/engine/subscription"
 )
 
-// File declares queues. Its JSON is a valid file too.
+// File declares queues.
 type File struct {
+	// Owner tells this file from others on the same server. Empty means the name of the file.
+	Owner string `json:"owner,omitempty"`
 	Namespace
 	// Namespaces take the account and region that they leave out from the top of the file.
 	Namespaces []Namespace `json:"namespaces,omitempty"`
@@ -62,7 +64,7 @@ type Secret struct {
 
 // Function is a Lambda function that consumes the queue. Zero settings take defaults.
 type Function struct {
-	Listen         string            `json:"listen"`
+	Listen         string            `json:"listen,omitempty"`
 	BatchSize      int               `json:"batchSize,omitempty"`
 	WindowSeconds  float64           `json:"windowSeconds,omitempty"`
 	TimeoutSeconds float64           `json:"timeoutSeconds,omitempty"`

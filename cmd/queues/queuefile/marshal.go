@@ -1,0 +1,57 @@
+package queuefile
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// Marshal writes a file as YAML. It checks nothing: [Parse] does.
+func Marshal(f *File) ([]byte, error) {
+	data, err := json.Marshal(f)
+	if err != nil {
+		return nil, err
+	}
+	return yaml.Dump(nodeOf(decoder(string(data)), grammar()),
+		yaml.WithCompactSeqIndent(false), yaml.WithQuotePreference(yaml.QuoteDouble), yaml.WithLineWidth(-1))
+}
+
+// nodeOf reads one value of valid JSON, and keeps the order of its keys.
+func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
+	token, _ := d.Token() // the JSON is valid
+	switch v := token.(type) {
+	case nil:
+		return &yaml.Node{Kind: yaml.ScalarNode, Value: "null"}
+	case string:
+		if s.kind == boolean {
+			v = strings.ToLower(v)
+		}
+		if (s.kind == integer || s.kind == boolean || s.kind == document) && json.Valid([]byte(v)) { // an attribute
+			return nodeOf(decoder(v), &shape{})
+		}
+		n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: v}
+		if v == "<<" || strings.ContainsAny(v, "\n\r\u0085\u2028\u2029") {
+			n.Style = yaml.DoubleQuotedStyle
+		}
+		return n
+	case json.Delim:
+		n := &yaml.Node{Kind: yaml.SequenceNode}
+		if v == '{' {
+			n.Kind = yaml.MappingNode
+		}
+		for d.More() {
+			var field *shape
+			if n.Kind == yaml.MappingNode {
+				key := nodeOf(d, &shape{})
+				n.Content, field = append(n.Content, key), s.fields[key.Value]
+			}
+			n.Content = append(n.Content, nodeOf(d, cmp.Or(field, s.each, &shape{})))
+		}
+		_, _ = d.Token() // the closing bracket
+		return n
+	}
+	return &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(token)}
+}

@@ -1,0 +1,290 @@
+package queuefile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+const (
+	// MaxBytes bounds a file.
+	MaxBytes = 2 << 20
+	// maxExpanded and maxDepth bound what aliases make of it.
+	maxExpanded, maxDepth = 8 * MaxBytes, 40
+	maxProblems           = 100
+)
+
+// Parse reads a file. Its error is [Problems], with up to 100 mistakes in the order of
+// their lines. It does not read secrets: see [File.Resolve].
+func Parse(name string, data []byte) (*File, error) {
+	r := &reader{name: name, places: map[string]*yaml.Node{}}
+	f := &File{}
+	if root := r.load(data); root != nil {
+		if err := json.Unmarshal(encode(r.value(root, grammar(), nil)), f); err != nil {
+			r.wrong(root, "%v", err)
+		}
+		r.check(f)
+	}
+	if r.expanded > maxExpanded {
+		return nil, Problems{{name, 1, 1, "the file is nested too deeply, or its aliases make it too large"}}
+	}
+	if r.problems == nil {
+		return f, nil
+	}
+	slices.SortFunc(r.problems, func(a, b Problem) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column, cmp.Compare(a.Text, b.Text)) })
+	return nil, slices.Compact(r.problems)
+}
+
+// reader turns YAML into the values of JSON. It leaves out what is wrong, so that the
+// rest can still be checked.
+type reader struct {
+	name     string
+	problems Problems
+	// places has the node of each key, by its path.
+	places   map[string]*yaml.Node
+	expanded int
+}
+
+// path is the keys that lead to a value.
+type path []string
+
+func (p path) to(keys ...string) path { return slices.Concat(p, keys) }
+func (p path) id() string             { return strings.Join(p, "\x00") }
+
+func (p path) last() string {
+	if len(p) == 0 {
+		return "the file"
+	}
+	return fmt.Sprintf("%.80q", p[len(p)-1])
+}
+
+func (r *reader) wrong(n *yaml.Node, format string, args ...any) {
+	if len(r.problems) < maxProblems {
+		r.problems = append(r.problems, Problem{r.name, max(n.Line, 1), max(n.Column, 1), fmt.Sprintf(format, args...)})
+	}
+}
+
+// load returns the only document, or nil.
+func (r *reader) load(data []byte) *yaml.Node {
+	var first, second yaml.Node
+	if len(data) > MaxBytes {
+		r.wrong(&first, "the file is larger than 2 MiB")
+		return nil
+	}
+	loader, err := yaml.NewLoader(bytes.NewReader(data))
+	for _, n := range []*yaml.Node{&first, &second} {
+		if err == nil {
+			err = loader.Load(n)
+		}
+	}
+	switch bad, ok := errors.AsType[*yaml.LoadError](err); {
+	case err == nil:
+		r.wrong(&second, "a second document begins here: use namespaces for more accounts and regions")
+	case ok:
+		if bad.Stage == yaml.ComposerStage { // its text may quote a secret
+			bad.Message = "an alias has no anchor: put a text that begins with * in quotes"
+		}
+		r.wrong(&yaml.Node{Line: bad.Mark.Line, Column: bad.Mark.Column}, "this is not YAML: %s", bad.Message)
+	case !errors.Is(err, io.EOF):
+		r.wrong(&first, "this is not YAML: %v", err)
+	case len(first.Content) == 0:
+		r.wrong(&first, `the file is empty: write "queues: {}" to declare nothing`)
+	default:
+		return first.Content[0]
+	}
+	return nil
+}
+
+// visit follows an alias. It returns an empty node once the bounds are passed.
+func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
+	n = cmp.Or(n.Alias, n)
+	if r.expanded += 32 + len(n.Value); depth > maxDepth || r.expanded > maxExpanded {
+		r.expanded = maxExpanded + 1
+		return &yaml.Node{}
+	}
+	return n
+}
+
+// value returns nil for what is wrong. It never quotes a value, which may be a secret.
+func (r *reader) value(n *yaml.Node, s *shape, at path) any {
+	n = r.visit(n, len(at))
+	tag, free := n.ShortTag(), &shape{kind: anything}
+	switch {
+	case !strings.HasPrefix(tag, "!!"):
+		r.wrong(n, "YAML tags mean nothing here: put a text that begins with ! in quotes")
+		return nil
+	case tag == "!!null" && s.nullable && s.kind == mapping:
+		return map[string]any{}
+	case tag == "!!null" && (s.nullable || s.kind == anything):
+		return json.RawMessage("null")
+	case n.Kind == yaml.MappingNode && (s.kind == mapping || s.kind == secret && len(n.Content) == 2):
+		return r.mapping(n, s, at)
+	case n.Kind == yaml.MappingNode && (s.kind == document || s.kind == anything):
+		return r.mapping(n, &shape{each: free}, at)
+	case n.Kind == yaml.SequenceNode && (s.kind == list || s.kind == anything):
+		items := make([]any, len(n.Content))
+		for i, item := range n.Content {
+			items[i] = r.value(item, cmp.Or(s.each, free), at.to(itemKey(i)))
+		}
+		return items
+	case n.Kind == yaml.ScalarNode && tag != "!!null":
+		if v, ok := s.scalar(n); ok {
+			return v
+		}
+	}
+	r.wrong(n, "%s must be %s", at.last(), s.wanted(n))
+	return nil
+}
+
+func itemKey(i int) string { return "item " + strconv.Itoa(i+1) }
+
+func (s *shape) scalar(n *yaml.Node) (any, bool) {
+	numeric, truth := n.ShortTag() == "!!int" || n.ShortTag() == "!!float", n.ShortTag() == "!!bool"
+	f, err := strconv.ParseFloat(n.Value, 64)
+	switch {
+	case s.kind == integer || s.kind == number:
+		return max(f, 0), numeric && err == nil && f >= float64(s.span.Min) && f <= float64(s.span.Max) && (s.kind == number || f == float64(int64(f)))
+	case s.kind == boolean || s.kind == anything && truth:
+		return strings.EqualFold(n.Value, "true"), truth
+	case s.kind == document:
+		canonical := Canonical(n.Value)
+		return json.RawMessage(canonical), strings.HasPrefix(canonical, "{")
+	case s.kind == anything && numeric && err == nil && json.Valid([]byte(n.Value)):
+		return json.Number(n.Value), true
+	case s.words != nil:
+		return n.Value, slices.Contains(s.words, n.Value)
+	}
+	return n.Value, s.kind != mapping && s.kind != list && (s.pattern == nil || s.pattern.MatchString(n.Value))
+}
+
+// wanted says what should stand in the place of a node.
+func (s *shape) wanted(n *yaml.Node) string {
+	words := cmp.Or(s.hint, strings.Join(s.words, " or "), string(s.kind))
+	if s.span.Max > 0 {
+		words += fmt.Sprintf(" from %d to %d", s.span.Min, s.span.Max)
+	}
+	if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && (s.span.Max > 0 || s.kind == boolean) {
+		words += ", without quotes"
+	}
+	return words
+}
+
+func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
+	out, given := map[string]any{}, map[string]bool{}
+	for _, e := range r.entries(n, len(at)) {
+		key := e.key.Value
+		if given[key] { // by a merge
+			continue
+		}
+		given[key] = true
+		switch field := cmp.Or(s.fields[key], s.each); {
+		case field == nil:
+			r.wrong(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.advice(key))
+		case s.keys != nil && !s.keys.pattern.MatchString(key):
+			r.wrong(e.key, "%.90q must be %s", key, s.keys.hint)
+		default:
+			if field.kind != anything {
+				r.places[at.to(key).id()] = e.key
+			}
+			v := r.value(e.value, field, at.to(key))
+			if v != nil && s.asText && field.kind != text {
+				v = string(encode(v))
+			}
+			if v != nil {
+				out[key] = v
+			}
+		}
+	}
+	complete := s.kind != secret || len(out) == 1
+	for _, key := range s.required {
+		if complete = complete && out[key] != nil; !given[key] {
+			r.wrong(n, "%s needs %s", at.last(), key)
+		}
+	}
+	if !complete {
+		if len(given) == len(out) && s.kind == secret { // a merge gave none, or both
+			r.wrong(n, "%s must be %s", at.last(), s.kind)
+		}
+		return nil
+	}
+	return out
+}
+
+type entry struct{ key, value *yaml.Node }
+
+// entries returns those of a mapping, and then those that "<<" merges into it.
+func (r *reader) entries(n *yaml.Node, depth int) []entry {
+	var own, merged []entry
+	lines := map[string]int{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		key, sources := r.visit(pair[0], depth), pair[1:]
+		switch {
+		case key.Kind != yaml.ScalarNode:
+			r.wrong(key, "a key must be a text")
+		case lines[key.Value] != 0:
+			r.wrong(key, "%.80q is in line %d already", key.Value, lines[key.Value])
+		case key.ShortTag() == "!!merge":
+			if pair[1].Kind == yaml.SequenceNode {
+				sources = pair[1].Content
+			}
+			for _, source := range sources {
+				if source = r.visit(source, depth); source.Kind == yaml.MappingNode {
+					merged = append(merged, r.entries(source, depth+1)...)
+				} else {
+					r.wrong(key, "<< takes a mapping, or a list of them")
+				}
+			}
+		default:
+			own, lines[key.Value] = append(own, entry{key, pair[1]}), key.Line
+		}
+	}
+	return append(own, merged...)
+}
+
+// advice says what to write in the place of an unknown key.
+func (s *shape) advice(key string) string {
+	if own := map[string]string{attrPolicy: "policy", attrRedrive: "redrive"}[key]; own != "" && s.asText {
+		return "write it as " + own + ", beside attributes"
+	}
+	known := slices.Sorted(maps.Keys(s.fields))
+	similar := slices.DeleteFunc(slices.Clone(known), func(name string) bool {
+		return !strings.EqualFold(name[:min(len(name), 4)], key[:min(len(key), 4)])
+	})
+	if len(similar) > 0 {
+		return "did you mean " + strings.Join(similar, " or ") + "?"
+	}
+	return "the keys are " + strings.Join(known, ", ")
+}
+
+// encode returns compact JSON. It leaves < and & alone, since the size of a policy is limited.
+func encode(v any) []byte {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(v) // the callers pass checked values of JSON
+	return bytes.TrimSpace(b.Bytes())
+}
+
+// Canonical returns JSON with sorted keys and no spaces. It is empty for what is not JSON.
+func Canonical(text string) string {
+	var v any
+	if !json.Valid([]byte(text)) || decoder(text).Decode(&v) != nil {
+		return ""
+	}
+	return string(encode(v))
+}
+
+func decoder(text string) *json.Decoder {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	return d
+}

@@ -1,0 +1,56 @@
+package queuefile
+
+import "encoding/json"
+
+// Schema returns the JSON Schema of the file, for editors. It knows keys, types and
+// ranges. Rules that span several values are checked by [Parse] alone.
+func Schema() ([]byte, error) {
+	root := grammar().schema()
+	root["$schema"], root["title"] = "http://json-schema.org/draft-07/schema#", "Queues file"
+	data, err := json.MarshalIndent(root, "", "  ")
+	return append(data, '\n'), err
+}
+
+func (s *shape) schema() map[string]any {
+	types := map[kind][]string{
+		text: {"string", "number", "boolean"}, secret: {"string", "number", "boolean", "object"}, document: {"object", "string"},
+		integer: {"integer"}, number: {"number"}, boolean: {"boolean"}, list: {"array"}, mapping: {"object"},
+	}[s.kind]
+	if s.nullable {
+		types = append(types, "null")
+	}
+	out := map[string]any{"type": types}
+	if len(types) == 1 {
+		out["type"] = types[0]
+	}
+	if s.help != "" {
+		out["description"] = s.help
+	}
+	switch {
+	case s.kind == integer || s.kind == number:
+		out["minimum"], out["maximum"] = s.span.Min, s.span.Max
+	case s.words != nil:
+		out["type"], out["enum"] = "string", s.words
+	case s.pattern != nil:
+		out["pattern"] = s.pattern.String()
+	case s.kind == list:
+		out["items"] = s.each.schema()
+	case s.each != nil:
+		out["additionalProperties"] = s.each.schema()
+	case s.fields != nil:
+		properties := map[string]any{}
+		for name, field := range s.fields {
+			properties[name] = field.schema()
+		}
+		out["properties"], out["additionalProperties"] = properties, false
+	}
+	switch {
+	case s.keys != nil:
+		out["propertyNames"] = map[string]any{"pattern": s.keys.pattern.String()}
+	case s.required != nil:
+		out["required"] = s.required
+	case s.kind == secret:
+		out["minProperties"], out["maxProperties"] = 1, 1
+	}
+	return out
+}

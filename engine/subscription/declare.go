@@ -1,0 +1,74 @@
+package subscription
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"strings"
+
+	"queues/engine"
+)
+
+// The calls in this file check no permission and trust the endpoint. They are for the
+// queues file, whose applier must be an operator.
+
+// Declare makes a queue's subscription what the change says, with defaults for the rest.
+// One that exists keeps its id, secret and pause. [Hidden] keeps the value of a header,
+// or the query of the endpoint.
+func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View, error) {
+	return s.store(ctx, q, func(e entry) (Subscription, error) { return s.declared(e, c) })
+}
+
+// Preview returns what Declare would store, without secrets, and whether that is a
+// change. The queue need not exist.
+func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after *Subscription, differs bool, err error) {
+	r, err := s.read(ctx, q.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	old := decode(r, q)
+	sub, err := s.declared(old, c)
+	old.Trusted = true // who chose the endpoint is no setting
+	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
+}
+
+// Stored returns a queue's subscription without secrets; nil if it has none that can be read.
+func (s *Service) Stored(ctx context.Context, q *engine.Queue) (sub *Subscription, err error) {
+	r, err := s.read(ctx, q.ID)
+	if e := decode(r, q); e.usable() == nil {
+		sub = e.redacted()
+	}
+	return sub, err
+}
+
+// Check reports whether the change makes a valid new subscription of the queue.
+func (c Change) Check(q *engine.Queue) error {
+	sub := c.appliedTo(Default())
+	return cmp.Or(sub.Validate(), sub.fits(q))
+}
+
+func (s *Service) declared(e entry, c Change) (Subscription, error) {
+	base := s.fresh()
+	if e.usable() == nil {
+		base.ID, base.Slug, base.Secrets, base.Created, base.Modified = e.ID, e.Slug, e.Secrets, e.Created, e.Modified
+	}
+	if c.Endpoint != nil && strings.HasSuffix(*c.Endpoint, "?"+Hidden) {
+		if *c.Endpoint != e.redacted().Endpoint {
+			return base, invalid("endpoint needs its query: a hidden one is kept only while the rest of the endpoint stays")
+		}
+		c.Endpoint = new(e.Endpoint)
+	}
+	if c.Headers != nil {
+		c.Headers = c.appliedTo(e.Subscription).Headers
+	}
+	e.Subscription = base
+	return s.changed(e, c, true)
+}
+
+func (s Subscription) redacted() *Subscription {
+	if s.Endpoint != s.address() {
+		s.Endpoint = s.address() + "?" + Hidden
+	}
+	s.Secrets, s.Headers = nil, hide(s.Headers)
+	return &s
+}
