@@ -147,7 +147,7 @@ func (f *flight) judge(batch []engine.Delivery, res *Result) Action {
 	case Active:
 		f.log.Info("a consumer delivers again")
 	default:
-		f.log.Warn("a consumer has stopped claiming", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", after.LastError))
+		f.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", after.LastError))
 	}
 	nudge(f.changed)
 	return action

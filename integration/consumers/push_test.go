@@ -29,7 +29,7 @@ func TestPushRecipes(t *testing.T) {
 			recipe, _, _ = strings.Cut(recipe, "```")
 			m := startMapping(t, "q", "") // its function has no worker, and so takes nothing
 			secret, ports := subscription.NewSecret().Value, make(chan string, 1)
-			m.run("listening on ", ports, append(strings.Fields("env PORT=0 PYTHONUTF8=1 QUEUES_SECRET="+secret+" "+interpreter), recipe)...)
+			m.run("listening on ", ports, append(strings.Fields("env PORT=0 PYTHONUTF8=1 QUEUES_SIGNING_SECRET="+secret+" "+interpreter), recipe)...)
 			endpoint := "http://127.0.0.1:" + m.await(ports)
 
 			path := "/" + m.native("GET", "?name=q", "").Queues[0].Slug + "/subscription"

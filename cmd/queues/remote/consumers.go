@@ -194,6 +194,24 @@ func (s *session) printConsumer(c *consumerView) {
 	}
 	s.out.gap()
 	s.out.facts(rows...)
+	if advice := c.advice(); advice != "" {
+		s.out.gap()
+		s.out.say(plain, "%s", advice)
+	}
+}
+
+// advice names the command that helps a consumer in trouble.
+func (c *consumerView) advice() string {
+	resume := fmt.Sprintf(`"queues resume %s %s"`, c.Queue, c.Name)
+	switch {
+	case len(c.Stopped) > 0:
+		return resume + " retries the stopped groups. Or delete their first messages in the console."
+	case c.State == string(consumer.Paused):
+		return resume + " starts the deliveries again."
+	case c.State == string(consumer.Failing):
+		return fmt.Sprintf(`Fix the endpoint, and deliveries go on by themselves. "queues test %s %s" checks it.`, c.Queue, c.Name)
+	}
+	return ""
 }
 
 func (s *session) printDeliveries(c *consumerView) {

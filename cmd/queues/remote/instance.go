@@ -83,7 +83,7 @@ func (i *instance) runOnce(ctx context.Context) string {
 // Reserve waits until the function asks for work.
 func (i *instance) Reserve(ctx context.Context) (consumer.Slot, error) {
 	hint := time.AfterFunc(slowStart, func() {
-		i.feed.say(warn, `The function has not asked for work. The command must start a Lambda runtime, such as "npx aws-lambda-ric index.handler". `+
+		i.feed.say(warn, `The function has not asked for work. The command must start a Lambda runtime, such as "npx aws-lambda-ric@3 index.handler". `+
 			`"docker run" needs "--network host -e AWS_LAMBDA_RUNTIME_API".`)
 	})
 	defer hint.Stop()

@@ -76,5 +76,5 @@ func (p *Port) Do(ctx context.Context, method, path string, body io.Reader) (*ht
 	case errors.Is(ctx.Err(), context.Canceled):
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w at %s: give its --admin address: %w", errNoAnswer, p.address, err)
+	return nil, fmt.Errorf("%w at %s: start it, or give its --admin address: %w", errNoAnswer, p.address, err)
 }
