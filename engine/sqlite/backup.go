@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"sync"
@@ -185,4 +186,9 @@ func (s *Store) translateBackup(err error) error {
 // cannot act on what happens in it.
 func Restore(ctx context.Context, from string, o Options) error {
 	return datafile.Restore(ctx, from, o.folder())
+}
+
+// RestoreStream is [Restore] for a copy that is read from r. It refuses a truncated one.
+func RestoreStream(ctx context.Context, r io.Reader, o Options) error {
+	return datafile.RestoreStream(ctx, r, o.folder())
 }

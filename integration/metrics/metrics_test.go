@@ -208,7 +208,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
-	got, guide := s.scrape(), shipped("guide/metrics.md")
+	got, guide := s.scrape()+backupScrape(0), shipped("guide/metrics.md")
 	metrics := all(`^# TYPE (queues_\w+) (\w+)`, got)
 	if runtime.GOOS != "linux" {
 		metrics = append(metrics, "queues_store_disk_free_bytes gauge")

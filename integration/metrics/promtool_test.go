@@ -101,7 +101,7 @@ func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
 	s.withConsumers()
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
-	promtool(t, string(s.scrape()), "check", "metrics")
+	promtool(t, string(s.scrape()+backupScrape(0)), "check", "metrics")
 	promtool(t, "", "check", "rules", "--lint-fatal", "alerts.yml")
 	promtool(t, strings.Join(all("(?s)^```yaml\n(.*?)^```", shipped("guide/metrics.md")), ""), "check", "config", "input")
 }

@@ -72,6 +72,10 @@ var troubles = map[string]trouble{
 	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*server) {}, series: map[string]float64{
 		`queues_store_holdup_seconds{kind="transaction",who="process 7"}`: 90,
 	}},
+	"BackupFails": {alerts: []string{"QueuesBackupFailing"}, cause: func(*server) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
+	// The time of a replay starts at 0, which is that of the last copy.
+	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*server) {}, series: backupScrape(time.Minute).values()},
+	"BackupFresh": {cause: func(*server) {}, series: backupScrape(time.Hour).values()},
 	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *server) {
 		s.create("second")
 		s.create("third")

@@ -9,18 +9,20 @@ import (
 	"net/http"
 	"os"
 
+	"queues/cmd/queues/backup"
 	"queues/cmd/queues/remote"
+	"queues/gateway/admin"
 )
 
 const tokenVariable = remote.TokenVariable
 
 const tokenHelp = "To a server on another machine it sends the token in the variable " + tokenVariable + ", which \"queues keys new --token\" makes."
 
-// maxRefusal bounds what is read of an answer that says no.
+// maxRefusal bounds the body of an error response.
 const maxRefusal = 64 << 10
 
-// askAdmin sends a request to the admin port of a server. The error says what that
-// did not do, in the words given.
+// askAdmin sends a request to the admin port of a server. If the server refuses,
+// the error reads "the server at ADDRESS", then refused, then the reason.
 func askAdmin(ctx context.Context, address, method, path, refused string) (*http.Response, error) {
 	port, err := remote.Dial(address, os.Getenv(tokenVariable))
 	if err != nil {
@@ -39,6 +41,9 @@ func askAdmin(ctx context.Context, address, method, path, refused string) (*http
 	err = json.NewDecoder(io.LimitReader(resp.Body, maxRefusal)).Decode(&refusal)
 	if err != nil || refusal.Reason == "" {
 		return nil, fmt.Errorf("what answers at %s is no admin port of this version: it says %s", address, resp.Status)
+	}
+	if path == admin.BackupPath && resp.StatusCode == http.StatusNotImplemented {
+		return nil, fmt.Errorf("%s: %w: %s", address, backup.ErrNoCopies, refusal.Reason)
 	}
 	return nil, fmt.Errorf("the server at %s %s: %s", address, refused, refusal.Reason)
 }

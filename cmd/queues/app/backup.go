@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -15,23 +16,27 @@ import (
 	"strings"
 	"time"
 
+	"queues/cmd/queues/backup"
 	"queues/cmd/queues/remote"
 	"queues/engine/sqlite"
 	"queues/gateway/admin"
 )
 
-// backupStall is how long a transfer may stand still.
+// backupStall is how long a transfer may stall.
 const backupStall = time.Minute
 
 // backupCommand copies the data of a running server.
 type backupCommand struct {
-	Admin string `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
-	To    string `arg:"" name:"file" help:"File to make, or a folder, where it gets a name with the time; a folder that is not there is made if its name ends in a slash. What is there is never overwritten."`
-	// Store is only there to be refused in helpful words.
+	Admin   string         `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
+	To      string         `arg:"" name:"file" help:"File, folder, or - for standard output. A name that ends in a slash creates the folder. Nothing is overwritten."`
+	Keep    *int           `placeholder:"N" help:"Prove the copy by a test restore, add it to the folder, and keep the newest N there."`
+	Every   *time.Duration `placeholder:"TIME" help:"Keep running, and take a proven copy at this interval, such as 1h. Needs --keep."`
+	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics here: the time of the last proven copy, and failures."`
+	// Store exists only to be refused with advice.
 	Store string `hidden:""`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (backupCommand) Help() string { return tokenHelp }
 
 func (c backupCommand) validate() error {
@@ -42,10 +47,26 @@ func (c backupCommand) validate() error {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
 	}
 	_, err := remote.Dial(c.Admin, "")
-	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"))
+	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"),
+		require(c.Keep == nil || *c.Keep > 0, "--keep: use at least 1"),
+		require(c.Keep == nil || c.To != standardStream, "--keep needs a folder, not standard output"),
+		require(c.Every == nil || *c.Every >= time.Second, "--every: use at least 1s"),
+		require(c.Every == nil || c.Keep != nil, "--every needs --keep, the number of copies to keep"),
+		require(c.Metrics == "" || c.Every != nil, "--metrics needs --every"))
 }
 
-func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
+func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	switch {
+	case c.Keep != nil:
+		return c.series(ctx, stdout, stderr)
+	case c.To == standardStream:
+		return c.pipe(ctx, stdout, stderr)
+	}
+	return c.single(ctx, stdout, stderr)
+}
+
+// single writes one copy to a file. It does not prove it, so it can also rescue damaged data.
+func (c backupCommand) single(ctx context.Context, stdout, stderr io.Writer) (err error) {
 	if strings.HasSuffix(c.To, string(filepath.Separator)) {
 		made, e := makeFolder(c.To)
 		if e != nil {
@@ -71,7 +92,7 @@ func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) (err e
 	return err
 }
 
-// makeFolder makes a folder for this user alone, unless it is there.
+// makeFolder creates a private folder unless it exists.
 func makeFolder(path string) (made bool, err error) {
 	err = os.Mkdir(path, 0o700)
 	if info, e := os.Stat(path); err != nil && e == nil && info.IsDir() {
@@ -100,86 +121,63 @@ func (c backupCommand) destination(now time.Time) (string, error) {
 	return path, nil
 }
 
-// fetch gets a copy from the server into a file. The name appears once the copy
-// is whole and on disk.
+// fetch downloads a copy into a file. The name appears once the copy is complete and on disk.
 func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer) (size int64, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	file, err := os.CreateTemp(filepath.Dir(path), sqlite.PartialCopy)
 	if err != nil {
 		return 0, fmt.Errorf("%s cannot be made: check that this user may write there: %w", path, err)
 	}
 	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
 	defer func() { _ = file.Close() }()
-
-	_, _ = fmt.Fprintf(stderr, "waiting for the copy that the server at %s makes\n", c.Admin)
-	resp, err := askAdmin(ctx, c.Admin, http.MethodPost, admin.BackupPath, "made no backup")
-	if err != nil {
+	if size, _, err = c.download(ctx, file, stderr); err != nil {
 		return 0, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	if size, err = strconv.ParseInt(resp.Header.Get(admin.BackupSize), 10, 64); err != nil {
-		return 0, fmt.Errorf("%s does not answer like this version's admin port", c.Admin)
-	}
-	stall := time.AfterFunc(backupStall, func() {
-		cancel(fmt.Errorf("nothing came from %s for %s", c.Admin, backupStall))
-	})
-	defer stall.Stop()
-	hash, shown := sha256.New(), newProgress(stderr, size)
-	n, err := io.Copy(io.MultiWriter(file, hash, shown, alive(func() { stall.Reset(backupStall) })), resp.Body)
-	shown.clear()
-	if err != nil {
-		if cause := context.Cause(ctx); cause != nil {
-			err = cause
-		}
-		return 0, fmt.Errorf("the backup was cut off after %s of %s, and nothing is kept of it: %w", megabytes(n), megabytes(size), err)
-	}
-	if want := resp.Trailer.Get(admin.BackupSHA256); n != size || want != hex.EncodeToString(hash.Sum(nil)) {
-		return 0, fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes), and nothing is kept of it: try again", n, size)
 	}
 	if err := file.Sync(); err != nil {
 		return 0, err
 	}
-	return size, place(file.Name(), path)
+	return size, backup.Place(file.Name(), path)
 }
 
-// place gives a finished file its name, which must be free, and makes the name
-// durable.
-func place(from, path string) error {
-	// A link fails where a rename would overwrite; from goes by itself.
-	if err := os.Link(from, path); err != nil {
-		if _, there := os.Lstat(path); there == nil {
-			return fmt.Errorf("%s exists by now and is not overwritten: give another name", path)
-		}
-		// Not every file system has links.
-		if err := copyName(from, path); err != nil {
-			return err
-		}
-	}
-	dir, err := os.Open(filepath.Dir(path))
+// download writes a copy to w, and returns its size and SHA-256. It holds back the last
+// byte until the hash matches. So a failed download is always too short to restore, even
+// if a pipeline ignores the exit status.
+func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size int64, sum string, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to make a copy\n", c.Admin)
+	resp, err := askAdmin(ctx, c.Admin, http.MethodPost, admin.BackupPath, "made no backup")
 	if err != nil {
-		return err
+		return 0, "", err
 	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
-
-// copyName takes the name and moves the file onto it.
-func copyName(from, path string) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	defer func() { _ = resp.Body.Close() }()
+	if size, err = strconv.ParseInt(resp.Header.Get(admin.BackupSize), 10, 64); err != nil {
+		return 0, "", fmt.Errorf("%s does not answer like this version's admin port", c.Admin)
+	}
+	stall := time.AfterFunc(backupStall, func() {
+		cancel(fmt.Errorf("the transfer from %s stalled for %s", c.Admin, backupStall))
+	})
+	defer stall.Stop()
+	if c.To == standardStream {
+		w = interruptibleWriter{ctx, w}
+	}
+	hash, shown := sha256.New(), newProgress(stderr, size)
+	defer shown.clear()
+	body := io.TeeReader(resp.Body, io.MultiWriter(hash, shown, alive(func() { stall.Reset(backupStall) })))
+	var last []byte
+	if _, err = io.Copy(w, io.LimitReader(body, size-1)); err == nil {
+		last, err = io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
+	}
 	if err != nil {
-		return err
+		return 0, "", fmt.Errorf("the backup was cut off after %s of %s: %w", megabytes(shown.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
 	}
-	if err := file.Close(); err != nil {
-		return err
+	if sum = hex.EncodeToString(hash.Sum(nil)); shown.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
+		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", shown.done, size)
 	}
-	if err := os.Rename(from, path); err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	// The caller removes what it made, so it must be there.
-	return os.WriteFile(from, nil, 0o600)
+	_, err = w.Write(last)
+	return size, sum, err
 }
 
-// alive is a writer that only tells that something was written.
+// alive is a writer that calls itself at each write.
 type alive func()
 
 func (a alive) Write(b []byte) (int, error) { a(); return len(b), nil }

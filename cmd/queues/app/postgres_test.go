@@ -74,6 +74,8 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 		b.wantPage(t, page[0], http.StatusOK, page[1])
 	}
 	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), t.TempDir())
+	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "--every=1h", "--keep=1", t.TempDir())
+	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "-")
 	wantExit(t, exitOK, "marked as restored", owner.args("renew")...)
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
 	wantExit(t, exitOK, "nothing wrong", owner.args("check")...)

@@ -20,7 +20,7 @@ type checkCommand struct {
 	Database Database `embed:""`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (checkCommand) Help() string {
 	return "Exit status: 0, nothing wrong was found; 1, it is damaged or not whole; 2, the command line is wrong; " +
 		"3, it could not be looked at: it is in use, is not there, or may not be read."
@@ -83,8 +83,7 @@ func untouched(dir string) bool {
 	return true
 }
 
-// dataFolderOf gives the data folder that a path means: itself, or that of the
-// file in it, which a server may have open.
+// dataFolderOf returns the data folder if path is one, or is the data file in one.
 func dataFolderOf(path string, info fs.FileInfo) (dir string, ok bool) {
 	if info.IsDir() {
 		return path, true
@@ -100,9 +99,9 @@ func dataFolderOf(path string, info fs.FileInfo) (dir string, ok bool) {
 
 // restoreCommand makes a data folder of a copy.
 type restoreCommand struct {
-	File string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it."`
+	File string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it, or - for standard input."`
 	Data string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
-	// Store is only there to be refused in helpful words.
+	// Store exists only to be refused with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
@@ -117,9 +116,20 @@ func (c restoreCommand) validate() error {
 
 func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(stderr)}
-	if err := sqlite.Restore(ctx, c.File, o); err != nil {
+	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(stdout, "%s is restored into %s: start the server with --data %s\n", c.File, c.Data, c.Data)
+	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n", c.Data, c.Data)
 	return err
+}
+
+func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {
+	if c.File != standardStream {
+		return sqlite.Restore(ctx, c.File, o)
+	}
+	if isTerminal(os.Stdin) {
+		return errors.New("standard input has no copy: pipe one in, or name a file")
+	}
+	in := interruptibleStdin(ctx)
+	return errors.Join(sqlite.RestoreStream(ctx, in, o), in.Close())
 }

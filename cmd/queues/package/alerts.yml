@@ -76,6 +76,25 @@ groups:
           summary: "{{ $value }} queues of {{ $labels.instance }} have no metrics."
           description: "Sums over queues lack them. Raise --metrics-queues, or delete queues that nobody uses."
 
+  # These come from "queues backup --every … --metrics …"; see ../guide/backup.md.
+  - name: queues-backup
+    rules:
+      - alert: QueuesBackupFailing
+        expr: queues_backup_consecutive_failures > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Backups by {{ $labels.instance }} fail."
+          description: "The log of queues backup says why. The older copies are kept."
+
+      - alert: QueuesBackupOld
+        expr: abs(time() - queues_backup_last_proven_timestamp_seconds) > 2 * queues_backup_interval_seconds
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has proven no copy for two intervals."
+          description: "Read the log of queues backup, and check its clock."
+
   # The server judges each queue, so these say what the console says. A queue has one
   # notice at a time: the worst.
   - name: queues-notices

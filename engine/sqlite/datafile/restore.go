@@ -13,14 +13,36 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// Restore makes the data of a folder out of a copy. The folder is made when it is
-// not there; one that has data is refused. The copy is not changed.
+// Restore creates a data folder from a copy, which it does not change. It refuses a
+// folder that has data.
 //
-// What is put in place has been checked whole and is on disk; when Restore fails,
-// nothing is, and what it has made is removed again. The data is marked as a copy,
-// so that it is renewed when it is opened: what was given out elsewhere since the
-// copy was made cannot act on what happens in it.
+// On success the data is checked and on disk. On failure nothing is left behind. The data
+// is marked as a copy, so receipts issued elsewhere after the backup do not work on it.
 func Restore(ctx context.Context, from string, o Options) error {
+	return restoreFrom(ctx, source{"the file " + from, func() (io.ReadCloser, error) {
+		if err := refuseCopy(from, "restore one made by \"queues backup\""); err != nil {
+			return nil, err
+		}
+		file, err := os.Open(from)
+		if err != nil {
+			return nil, unusable("the file "+from+" cannot be copied into "+o.Dir, err)
+		}
+		return file, nil
+	}}, o)
+}
+
+// RestoreStream is [Restore] for a copy that is read from r.
+func RestoreStream(ctx context.Context, r io.Reader, o Options) error {
+	return restoreFrom(ctx, source{"the input", func() (io.ReadCloser, error) { return io.NopCloser(r), nil }}, o)
+}
+
+// source is a copy to restore. Its name is for errors.
+type source struct {
+	name string
+	open func() (io.ReadCloser, error)
+}
+
+func restoreFrom(ctx context.Context, from source, o Options) error {
 	made, err := missing(o.Dir)
 	if err != nil {
 		return unusable("the data folder cannot be opened: check the path", err)
@@ -43,8 +65,7 @@ func Restore(ctx context.Context, from string, o Options) error {
 	return errors.Join(f.noteClosed(), f.release())
 }
 
-// missing returns a folder and those that lead to it, as far as they are not
-// there, the innermost first.
+// missing returns the folders along path that do not exist, innermost first.
 func missing(path string) (paths []string, err error) {
 	for ; ; path = filepath.Dir(path) {
 		switch _, err := os.Lstat(path); {
@@ -56,16 +77,18 @@ func missing(path string) (paths []string, err error) {
 	}
 }
 
-func (f *Folder) restore(ctx context.Context, from string) (err error) {
+func (f *Folder) restore(ctx context.Context, from source) (err error) {
 	dir := f.o.Dir
 	path := filepath.Join(dir, DataName)
 	if there := dataIn(path); len(there) > 0 {
 		return unusable("there is data in "+dir+" already, which is not overwritten: restore into an empty folder, or move "+
 			strings.Join(there, " and ")+" away", nil)
 	}
-	if err := refuseCopy(from, "restore one made by \"queues backup\""); err != nil {
+	in, err := from.open()
+	if err != nil {
 		return err
 	}
+	defer func() { _ = in.Close() }() // it was only read
 	if err := f.removeLeftovers(); err != nil {
 		return err
 	}
@@ -75,17 +98,17 @@ func (f *Folder) restore(ctx context.Context, from string) (err error) {
 			err = errors.Join(err, f.removeLeftovers())
 		}
 	}()
-	if err := copyFile(ctx, from, staged); err != nil {
+	if err := writeFile(ctx, in, staged); err != nil {
 		if sqlitedb.FullDisk(err) {
-			return unusable("the disk has no room for "+from, err)
+			return unusable("the disk has no room for "+from.name, err)
 		}
-		return unusable("the file "+from+" cannot be copied into "+dir, err)
+		return unusable(from.name+" cannot be copied into "+dir, err)
 	}
 	if err := f.makeReady(ctx, staged); err != nil {
 		if errors.As(err, new(*engine.Error)) {
 			return err
 		}
-		return unusable("the file "+from+" is not a whole store and was not restored: take another copy", err)
+		return unusable(from.name+" is not a whole store and was not restored: take another copy", err)
 	}
 	if err := os.Rename(staged, path); err != nil {
 		return err
@@ -93,8 +116,7 @@ func (f *Folder) restore(ctx context.Context, from string) (err error) {
 	return syncFolder(dir)
 }
 
-// dataIn returns the files of a database that are there. The index of a WAL alone
-// is none.
+// dataIn returns the existing files of a database. A lone WAL index does not count.
 func dataIn(path string) (there []string) {
 	for _, file := range []string{path, path + "-wal", path + "-journal", path + "-shm"} {
 		if _, err := os.Lstat(file); err == nil && (file != path+"-shm" || len(there) > 0) {
@@ -122,7 +144,7 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	if err := c.Exec("PRAGMA journal_mode = DELETE"); err != nil {
 		return err
 	}
-	// Before it is migrated too: that would build on whatever is there.
+	// Check first: a migration would build on any damage.
 	if err := checkAll(ctx, c, f.o.Rules); err != nil {
 		return err
 	}
@@ -135,13 +157,8 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	return markCopy(c, f.o.Now())
 }
 
-// copyFile copies a file and makes the copy durable.
-func copyFile(ctx context.Context, from, to string) (err error) {
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, in.Close()) }()
+// writeFile copies in to a new file and syncs it.
+func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
 	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err

@@ -23,6 +23,9 @@ func checkSchema(c *sqlitedb.Conn, version int64) error {
 	if err != nil {
 		return err
 	}
+	// Litestream adds these to every database that it replicates. They touch none of ours.
+	delete(got, "table _litestream_lock")
+	delete(got, "table _litestream_seq")
 	var findings []error
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		if text, ok := got[name]; !ok {

@@ -1,0 +1,156 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/sqlite"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// newCopy returns a copy of a new store.
+func newCopy(t *testing.T) []byte {
+	store := must(sqlite.Open(t.Context(), sqlite.Options{Dir: t.TempDir(), Clock: engine.NewSystemClock(), Sync: sqlite.Off}))
+	defer store.Close()
+	c := must(store.Backup(t.Context()))
+	defer c.Close()
+	return must(io.ReadAll(c))
+}
+
+func sending(data []byte, failure error) func(context.Context, io.Writer) error {
+	return func(_ context.Context, w io.Writer) error {
+		_, err := w.Write(data)
+		return errors.Join(err, failure)
+	}
+}
+
+// holds checks that the folder has exactly these paths, and its lock.
+func holds(t *testing.T, f Folder, want ...string) {
+	t.Helper()
+	want = append(want, filepath.Join(f.Dir, lockName))
+	slices.Sort(want)
+	if got := must(filepath.Glob(filepath.Join(f.Dir, "*"))); !slices.Equal(got, want) {
+		t.Errorf("the folder holds %q, want %q", got, want)
+	}
+}
+
+func TestRetentionIgnoresTheClock(t *testing.T) {
+	t.Parallel()
+	f := Folder{Dir: t.TempDir(), Keep: 2, Download: sending(newCopy(t), nil)}
+	last := must(f.Add(t.Context(), time.Now()))
+	for _, years := range []int{50, -30, 0} {
+		next := must(f.Add(t.Context(), time.Now().AddDate(years, 0, 0)))
+		holds(t, f, last.Path, next.Path)
+		last = next
+	}
+}
+
+func TestAFailureCostsNoGoodCopy(t *testing.T) {
+	t.Parallel()
+	data := newCopy(t)
+	f := Folder{Dir: t.TempDir(), Keep: 1, Download: sending(data, nil)}
+	good := must(f.Add(t.Context(), time.Now()))
+	damaged := bytes.Clone(data)
+	clear(damaged[len(data)/2:])
+	for name, download := range map[string]func(context.Context, io.Writer) error{
+		"damaged":   sending(damaged, nil),
+		"empty":     sending(nil, nil),
+		"cut":       sending(data[:len(data)-4096], nil),
+		"disk full": sending(data, syscall.ENOSPC),
+	} {
+		f.Download = download
+		if _, err := f.Add(t.Context(), time.Now()); err == nil {
+			t.Errorf("%s: the copy counts", name)
+		}
+		holds(t, f, good.Path)
+	}
+	if !bytes.Equal(must(os.ReadFile(good.Path)), data) {
+		t.Error("the proof changed the copy")
+	}
+}
+
+func TestForeignFilesStay(t *testing.T) {
+	t.Parallel()
+	f := Folder{Dir: t.TempDir(), Keep: 1, Download: sending(newCopy(t), nil)}
+	otherStore := must(f.Add(t.Context(), time.Now()))
+	f.Download = sending(newCopy(t), nil)
+	old := must(f.Add(t.Context(), time.Now())).Path
+	link := strings.Replace(old, "-000002-", "-000000-", 1)
+	must(0, os.Symlink(otherStore.Path, link))
+	files := []string{old + ".gz", filepath.Join(f.Dir, "queues-20200101T000000.000Z.db"), filepath.Join(f.Dir, "keep-"+filepath.Base(old))}
+	for _, path := range files {
+		must(0, os.WriteFile(path, []byte("x"), 0o600))
+	}
+	holds(t, f, append(files, link, otherStore.Path, must(f.Add(t.Context(), time.Now())).Path)...)
+}
+
+func TestOneRunAtATimeClearsWhatAKillLeft(t *testing.T) {
+	t.Parallel()
+	f := Folder{Dir: t.TempDir(), Keep: 1, Download: sending(newCopy(t), nil)}
+	must(0, os.MkdirAll(filepath.Join(f.Dir, workName, "data", sqlite.DataName), 0o700))
+	second := f
+	f.Download = func(ctx context.Context, w io.Writer) error {
+		if _, err := second.Add(ctx, time.Now()); !errors.Is(err, syscall.EWOULDBLOCK) {
+			t.Errorf("a second run got %v, want the lock to be taken", err)
+		}
+		return second.Download(ctx, w)
+	}
+	holds(t, f, must(f.Add(t.Context(), time.Now())).Path)
+}
+
+func TestScheduleResumesRetriesAndReports(t *testing.T) {
+	t.Parallel()
+	data := newCopy(t)
+	for age, first := range map[time.Duration]time.Duration{20 * time.Minute: 40 * time.Minute, 1000 * time.Hour: 0, -1000 * time.Hour: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &Schedule{Folder: Folder{Dir: t.TempDir(), Keep: 1}, Every: time.Hour, Log: slog.New(slog.DiscardHandler)}
+			old, due := time.Now().Add(-age), time.Now().Add(first)
+			must(0, os.WriteFile(filepath.Join(s.Folder.Dir, "queues-00000000-000001-"+old.UTC().Format(timeLayout)+".db"), data, 0o600))
+			steps := []struct {
+				at       time.Duration
+				proven   time.Time
+				failures int
+				result   error
+			}{
+				{0, old, 0, io.ErrUnexpectedEOF},
+				{10 * time.Second, old, 1, syscall.ENOTSUP},
+				{30 * time.Second, old, 2, nil},
+				{30*time.Second + time.Hour, due.Add(30 * time.Second), 0, ErrNoCopies},
+			}
+			s.Folder.Download = func(ctx context.Context, w io.Writer) error {
+				step, scrape := steps[0], httptest.NewRecorder()
+				steps = steps[1:]
+				s.ServeHTTP(scrape, nil)
+				got := scrape.Body.String()
+				if time.Since(due) != step.at || !strings.Contains(got, fmt.Sprintln("timestamp_seconds", step.proven.Unix())) ||
+					!strings.Contains(got, fmt.Sprintln("failures", step.failures)) {
+					t.Errorf("age %v: an attempt at %v, want %+v:\n%s", age, time.Since(due), step, got)
+				}
+				return sending(data, step.result)(ctx, w)
+			}
+			if err := s.Run(t.Context()); !errors.Is(err, ErrNoCopies) || len(steps) > 0 {
+				t.Errorf("Run = %v with %d steps left", err, len(steps))
+			}
+		})
+	}
+}

@@ -1,0 +1,139 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"queues/engine/sqlite"
+)
+
+const (
+	lockName = ".queues-backup.lock"
+	// workName holds a copy until it is proven. The next run clears it after a kill.
+	workName   = ".queues-backup.work"
+	timeLayout = "20060102T150405Z"
+)
+
+var copyName = regexp.MustCompile(`^queues-([0-9a-f]{8})-([0-9]{6,18})-([0-9]{8}T[0-9]{6}Z)\.db$`)
+
+// Copy is a proven copy in a folder.
+type Copy struct {
+	Path string
+	// Taken is when the server was asked for it.
+	Taken  time.Time
+	store  string
+	number int64
+}
+
+// Folder holds a series of copies.
+type Folder struct {
+	Dir string
+	// Keep is the number of copies to keep of each store. The newest always stays.
+	Keep int
+	// Download writes a complete copy of the server's data, or fails.
+	Download func(context.Context, io.Writer) error
+}
+
+// Add takes a copy, proves it, and then removes the oldest copies beyond Keep.
+func (f Folder) Add(ctx context.Context, now time.Time) (c Copy, err error) {
+	unlock, err := f.lock()
+	if err != nil {
+		return Copy{}, err
+	}
+	work := filepath.Join(f.Dir, workName)
+	defer func() { err = errors.Join(err, os.RemoveAll(work), unlock()) }()
+	older, err := f.list()
+	if err := errors.Join(err, os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
+		return Copy{}, err
+	}
+	staged, err := f.stage(ctx, work)
+	if err != nil {
+		return Copy{}, err
+	}
+	c = Copy{Taken: now, number: 1}
+	if c.store, err = prove(ctx, staged, filepath.Join(work, "data")); err != nil {
+		return Copy{}, fmt.Errorf("the copy failed its test restore and was discarded: %w", err)
+	}
+	if len(older) > 0 {
+		c.number = older[0].number + 1
+	}
+	c.Path = filepath.Join(f.Dir, fmt.Sprintf("queues-%s-%06d-%s.db", c.store, c.number, now.UTC().Format(timeLayout)))
+	if err := Place(staged, c.Path); err != nil {
+		return Copy{}, err
+	}
+	if err := f.prune(older, c.store); err != nil {
+		return c, fmt.Errorf("%s is proven, but an old copy cannot be removed: %w", c.Path, err)
+	}
+	return c, nil
+}
+
+// lock keeps other runs out of the folder. The system releases it after a kill.
+func (f Folder) lock() (unlock func() error, err error) {
+	file, err := os.OpenFile(filepath.Join(f.Dir, lockName), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("%s must be a folder that this user may write to: %w", f.Dir, err)
+	}
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return nil, errors.Join(fmt.Errorf("cannot lock %s; another backup may be writing to it: %w", f.Dir, err), file.Close())
+	}
+	// Closing alone would leave the lock with a child process between fork and exec.
+	return func() error { return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close()) }, nil
+}
+
+// stage downloads a copy to disk, under a name that "queues restore" refuses.
+func (f Folder) stage(ctx context.Context, dir string) (path string, err error) {
+	file, err := os.CreateTemp(dir, sqlite.PartialCopy)
+	if err != nil {
+		return "", err
+	}
+	if err = f.Download(ctx, file); err == nil {
+		err = file.Sync()
+	}
+	return file.Name(), errors.Join(err, file.Close())
+}
+
+// list returns the copies, newest first. It skips every other file.
+func (f Folder) list() ([]Copy, error) {
+	entries, err := os.ReadDir(f.Dir)
+	var copies []Copy
+	for _, entry := range entries {
+		parts := copyName.FindStringSubmatch(entry.Name())
+		if parts == nil || !entry.Type().IsRegular() {
+			continue
+		}
+		if info, err := entry.Info(); err != nil || info.Size() == 0 {
+			continue // see claimAndRename
+		}
+		number, badNumber := strconv.ParseInt(parts[2], 10, 64)
+		taken, badTime := time.Parse(timeLayout, parts[3])
+		if badNumber == nil && badTime == nil {
+			copies = append(copies, Copy{Path: filepath.Join(f.Dir, entry.Name()), Taken: taken, store: parts[1], number: number})
+		}
+	}
+	slices.SortFunc(copies, func(a, b Copy) int { return cmp.Compare(b.number, a.number) })
+	return copies, err
+}
+
+// prune removes the older copies of a store that a new one has pushed beyond Keep.
+func (f Folder) prune(older []Copy, store string) (err error) {
+	kept := 1
+	for _, c := range older {
+		if c.store != store {
+			continue
+		}
+		if kept++; kept > f.Keep {
+			err = errors.Join(err, os.Remove(c.Path))
+		}
+	}
+	return err
+}

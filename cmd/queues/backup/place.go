@@ -1,0 +1,44 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// Place gives a finished file a durable name, which must be free. The caller removes from.
+func Place(from, path string) error {
+	// A link fails where a rename would overwrite.
+	if err := os.Link(from, path); err != nil {
+		if _, there := os.Lstat(path); there == nil {
+			return fmt.Errorf("%s exists by now and is not overwritten: give another name", path)
+		}
+		// Not every file system has links.
+		if err := claimAndRename(from, path); err != nil {
+			return err
+		}
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// claimAndRename creates path and moves the file onto it. A kill in between leaves an
+// empty file.
+func claimAndRename(from, path string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := file.Close(); err != nil {
+		return err
+	}
+	if err := os.Rename(from, path); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	// The caller removes from, so it must exist.
+	return os.WriteFile(from, nil, 0o600)
+}

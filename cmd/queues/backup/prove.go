@@ -1,0 +1,33 @@
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"log/slog"
+	"os"
+
+	"queues/engine"
+	"queues/engine/sqlite"
+)
+
+// prove restores a copy into dir, which checks every page and rule, and opens it as a
+// server would. It returns an id that all copies of that store share.
+func prove(ctx context.Context, path, dir string) (id string, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	o := sqlite.Options{Dir: dir, Clock: engine.NewSystemClock(), Sync: sqlite.Off, Log: slog.New(slog.DiscardHandler)}
+	if err := errors.Join(sqlite.RestoreStream(ctx, file, o), file.Close()); err != nil {
+		return "", err
+	}
+	store, err := sqlite.Open(ctx, o)
+	if err != nil {
+		return "", err
+	}
+	secret := store.Secret()
+	sum := sha256.Sum256(append([]byte("backup name "), secret[:]...))
+	return hex.EncodeToString(sum[:4]), store.Close()
+}

@@ -1,0 +1,102 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// firstRetry is the wait after a failure. It doubles up to the interval, because each
+	// attempt makes the server copy all its data.
+	firstRetry = 10 * time.Second
+	// minTimeout is how long an attempt may take if the interval is shorter.
+	minTimeout = 6 * time.Hour
+)
+
+// Schedule adds a copy to a folder at an interval.
+type Schedule struct {
+	Folder Folder
+	Every  time.Duration
+	Log    *slog.Logger
+
+	// proven is the Unix time of the newest copy, and failures counts failed attempts in a row.
+	proven, failures atomic.Int64
+}
+
+// Run takes copies until ctx ends, and retries failures. It returns an error only if the
+// folder is unreadable at the start, or the server never makes copies.
+func (s *Schedule) Run(ctx context.Context) error {
+	wait, err := s.resume()
+	if err != nil {
+		return err
+	}
+	s.Log.Info("backups are scheduled", slog.String("dir", s.Folder.Dir), slog.Duration("first_in", wait.Round(time.Second)))
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(wait):
+		}
+		if wait, err = s.attempt(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// resume returns the wait for the first copy. If every start took one, a restart loop
+// would replace the whole history within minutes.
+func (s *Schedule) resume() (time.Duration, error) {
+	copies, err := s.Folder.list()
+	if err != nil || len(copies) == 0 {
+		return 0, err
+	}
+	s.proven.Store(copies[0].Taken.Unix())
+	age := time.Since(copies[0].Taken)
+	if age < 0 {
+		return 0, nil // the clock was set back, so the age is unknown
+	}
+	return max(s.Every-age, 0), nil
+}
+
+// attempt takes one copy and returns the wait for the next.
+func (s *Schedule) attempt(ctx context.Context) (time.Duration, error) {
+	begun := time.Now()
+	limited, cancel := context.WithTimeout(ctx, max(s.Every, minTimeout))
+	defer cancel()
+	c, err := s.Folder.Add(limited, begun)
+	wait := min(firstRetry<<min(s.failures.Load(), 16), s.Every)
+	if c.Path != "" {
+		wait = max(s.Every-time.Since(begun), 0)
+		s.proven.Store(c.Taken.Unix())
+		s.Log.Info("a backup is proven", slog.String("file", c.Path), slog.Duration("took", time.Since(begun).Round(time.Millisecond)))
+	}
+	switch {
+	case errors.Is(err, ErrNoCopies):
+		return 0, err
+	case err == nil:
+		s.failures.Store(0)
+	case ctx.Err() == nil:
+		s.failures.Add(1)
+		s.Log.Error("a scheduled backup failed", slog.Any("error", err), slog.Duration("again_in", wait))
+	}
+	return wait, nil
+}
+
+// ErrNoCopies is the error of a download from a server whose data is in PostgreSQL.
+var ErrNoCopies = errors.New("this server makes no copies")
+
+// ServeHTTP serves the schedule's state as Prometheus metrics.
+func (s *Schedule) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+	gauge := func(name, help string, value int64) {
+		_, _ = fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s gauge\n%[1]s %[3]d\n", name, help, value) // the scraper sees a cut answer
+	}
+	gauge("queues_backup_last_proven_timestamp_seconds", "When the newest proven copy was taken; 0 for never.", s.proven.Load())
+	gauge("queues_backup_consecutive_failures", "Attempts that failed since the last success.", s.failures.Load())
+	gauge("queues_backup_interval_seconds", "The time between two copies.", int64(s.Every.Seconds()))
+}
