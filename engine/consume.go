@@ -74,7 +74,12 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
-	return g.engine.claim(ctx, p)
+	res, err := g.engine.claim(ctx, p)
+	if g.engine.Guarded() {
+		// The other side can do both by its answer anyway.
+		g.engine.sealer.sealAll(res.Messages, mayAcknowledge|mayChangeVisibility)
+	}
+	return res, err
 }
 
 // Lease takes, keeps or gives back a lease; see [Store].

@@ -10,16 +10,29 @@ import (
 )
 
 // A receipt handle is the store's reference, sealed so that nobody can make or
-// alter one: three version bytes, the reference, and the first 16 bytes of an
-// HMAC-SHA256 over both. It is the same for the same reference, needs no
+// alter one: two version bytes, its rights, the reference, and the first 16 bytes of
+// an HMAC-SHA256 over these. It is the same for the same content, needs no
 // escaping in a URL, and holds for as long as the store's secret.
 const (
-	handleVersion  = "\x01\x01\x01"
+	handleVersion  = "\x01\x01"
+	handleHead     = len(handleVersion) + 1
 	handleMACBytes = 16
 	// maxHandleBytes bounds what is looked at: version, the longest reference
 	// and the MAC, in base64.
-	maxHandleBytes = (len(handleVersion) + MaxRefBytes + handleMACBytes + 2) / 3 * 4
+	maxHandleBytes = (handleHead + MaxRefBytes + handleMACBytes + 2) / 3 * 4
 )
+
+// handleRights say what a handle allows without a credential. They count only with an
+// [Authorizer].
+type handleRights byte
+
+const (
+	plainHandle handleRights = 1 << iota // set in every handle
+	mayAcknowledge
+	mayChangeVisibility
+)
+
+var rightTo = map[Action]handleRights{ActionAcknowledge: mayAcknowledge, ActionChangeVisibility: mayChangeVisibility}
 
 var handleEncoding = base64.RawURLEncoding.Strict()
 
@@ -33,31 +46,39 @@ func newSealer(secret [32]byte) *sealer {
 }
 
 // seal turns a reference into a handle.
-func (s *sealer) seal(ref Ref) string {
-	var buf [len(handleVersion) + MaxRefBytes + sha256.Size]byte
+func (s *sealer) seal(ref Ref, rights handleRights) string {
+	var buf [handleHead + MaxRefBytes + sha256.Size]byte
 	b := append(buf[:0], handleVersion...)
+	b = append(b, byte(plainHandle|rights))
 	b = append(b, ref...)
 	n := len(b)
 	b = s.mac(b, b)
 	return handleEncoding.EncodeToString(b[:n+handleMACBytes])
 }
 
-// open gives the reference in a handle, or an UnknownReceipt error for what
+// sealAll gives deliveries handles with these rights.
+func (s *sealer) sealAll(deliveries []Delivery, rights handleRights) {
+	for i := range deliveries {
+		deliveries[i].Handle = s.seal(deliveries[i].Ref, rights)
+	}
+}
+
+// open gives the reference and the rights in a handle, or an UnknownReceipt error for what
 // this system never issued.
-func (s *sealer) open(handle string) (Ref, error) {
+func (s *sealer) open(handle string) (Ref, handleRights, error) {
 	// The decoder skips line breaks, which no handle of ours has.
 	if len(handle) <= maxHandleBytes && !strings.ContainsAny(handle, "\r\n") {
 		var buf [maxHandleBytes]byte
 		b, err := handleEncoding.AppendDecode(buf[:0], []byte(handle))
-		if n := len(b) - handleMACBytes; err == nil && n > len(handleVersion) {
+		if n := len(b) - handleMACBytes; err == nil && n > handleHead {
 			var sum [sha256.Size]byte
 			want := s.mac(sum[:0], b[:n])[:handleMACBytes]
 			if hmac.Equal(want, b[n:]) && string(b[:len(handleVersion)]) == handleVersion {
-				return Ref(b[len(handleVersion):n]), nil
+				return Ref(b[handleHead:n]), handleRights(b[handleHead-1]), nil
 			}
 		}
 	}
-	return "", &Error{Code: UnknownReceipt, Text: "the receipt handle was not issued here"}
+	return "", 0, &Error{Code: UnknownReceipt, Text: "the receipt handle was not issued here"}
 }
 
 // mac appends the full HMAC of data to dst.

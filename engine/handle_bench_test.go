@@ -6,18 +6,18 @@ import "testing"
 func BenchmarkHandle(b *testing.B) {
 	s := newSealer([32]byte{1})
 	ref := Ref("queue-epoch-sequence-and-stamp..")
-	handle := s.seal(ref)
+	handle := s.seal(ref, plainHandle)
 	forged := handle[:len(handle)-4] + "AAAA"
 	b.Run("Mint", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			s.seal(ref)
+			s.seal(ref, plainHandle)
 		}
 	})
 	b.Run("Open", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := s.open(handle); err != nil {
+			if _, _, err := s.open(handle); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -25,7 +25,7 @@ func BenchmarkHandle(b *testing.B) {
 	b.Run("Refuse", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := s.open(forged); err == nil {
+			if _, _, err := s.open(forged); err == nil {
 				b.Fatal("a forged handle is taken")
 			}
 		}

@@ -9,14 +9,14 @@ func TestHandle(t *testing.T) {
 	t.Parallel()
 	s := newSealer([32]byte{1})
 	ref := Ref("queue-epoch-sequence-and-stamp..")
-	handle := s.seal(ref)
+	handle := s.seal(ref, plainHandle)
 
 	t.Run("OpensToItsReference", func(t *testing.T) {
 		t.Parallel()
-		if got, err := s.open(handle); err != nil || got != ref {
+		if got, _, err := s.open(handle); err != nil || got != ref {
 			t.Errorf("got %q, %v", got, err)
 		}
-		if again := newSealer([32]byte{1}).seal(ref); again != handle {
+		if again := newSealer([32]byte{1}).seal(ref, plainHandle); again != handle {
 			t.Errorf("the same reference and secret gave %q, then %q", handle, again)
 		}
 	})
@@ -24,7 +24,7 @@ func TestHandle(t *testing.T) {
 	t.Run("NeedsNoEscaping", func(t *testing.T) {
 		t.Parallel()
 		for i := range 256 {
-			h := s.seal(Ref(strings.Repeat(string(rune(i)), 8)))
+			h := s.seal(Ref(strings.Repeat(string(rune(i)), 8)), plainHandle)
 			if strings.Trim(h, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
 				t.Fatalf("handle %q", h)
 			}
@@ -34,7 +34,7 @@ func TestHandle(t *testing.T) {
 	t.Run("LongestReference", func(t *testing.T) {
 		t.Parallel()
 		long := Ref(strings.Repeat("x", MaxRefBytes))
-		if got, err := s.open(s.seal(long)); err != nil || got != long {
+		if got, _, err := s.open(s.seal(long, plainHandle)); err != nil || got != long {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})
@@ -48,7 +48,7 @@ func TestHandle(t *testing.T) {
 		"Doubled":      handle + handle,
 		"Padded":       handle + "=",
 		"NewlineInIt":  handle[:10] + "\n" + handle[10:],
-		"OtherSecret":  newSealer([32]byte{2}).seal(ref),
+		"OtherSecret":  newSealer([32]byte{2}).seal(ref, plainHandle),
 		"VeryLong":     strings.Repeat("A", 1<<20),
 		"OtherVersion": "AQEC" + handle[4:],
 	}
@@ -62,7 +62,7 @@ func TestHandle(t *testing.T) {
 	t.Run("RefusesWhatWasNeverIssued", func(t *testing.T) {
 		t.Parallel()
 		for name, h := range bad {
-			ref, err := s.open(h)
+			ref, _, err := s.open(h)
 			if err == nil {
 				t.Errorf("%s: opened to %q", name, ref)
 			} else if ErrorCode(err) != UnknownReceipt {
@@ -74,16 +74,16 @@ func TestHandle(t *testing.T) {
 
 func FuzzHandle(f *testing.F) {
 	s := newSealer([32]byte{3})
-	f.Add(s.seal("abc"))
+	f.Add(s.seal("abc", plainHandle))
 	f.Add("AQEB")
 	f.Add("")
 	f.Fuzz(func(t *testing.T, h string) {
-		ref, err := s.open(h)
+		ref, rights, err := s.open(h)
 		if err != nil {
 			return
 		}
 		// Whatever opens is exactly what sealing its content gives.
-		if s.seal(ref) != h {
+		if s.seal(ref, rights) != h {
 			t.Errorf("%q opened to %q, which seals otherwise", h, ref)
 		}
 	})

@@ -32,16 +32,35 @@ func (e *Engine) OpenQueue(ctx context.Context, a Access, q *Queue) (Grant, erro
 	return g, err
 }
 
+// SealRights puts into the handles of deliveries what their receiver may do with them now,
+// for [Engine.OpenHandle].
+func (g Grant) SealRights(ctx context.Context, who Principal, deliveries []Delivery) {
+	if !g.engine.Guarded() {
+		return
+	}
+	var rights handleRights
+	for action, right := range rightTo {
+		if g.engine.May(ctx, who, action, g.Queue) {
+			rights |= right
+		}
+	}
+	g.engine.sealer.sealAll(deliveries, rights)
+}
+
 // OpenHandle opens the queue that issued a receipt handle, to acknowledge or to change
-// visibility. The handle is the permission, so no policy is asked. It returns
-// UnknownReceipt, or QueueNotFound once the queue is deleted.
+// visibility. The handle carries the permission, so no policy is asked. It returns
+// UnknownReceipt, AccessDenied, or QueueNotFound once the queue is deleted.
 func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, handle string) (Grant, error) {
-	if action != ActionAcknowledge && action != ActionChangeVisibility {
+	if rightTo[action] == 0 {
 		return Grant{}, &Error{Code: Internal, Text: "a receipt handle was used to " + string(action)}
 	}
-	ref, err := e.sealer.open(handle)
+	ref, rights, err := e.sealer.open(handle)
 	if err != nil {
 		return Grant{}, err
+	}
+	if e.Guarded() && rights&rightTo[action] == 0 {
+		return Grant{}, &Error{Code: AccessDenied, Text: "this receipt handle needs a credential to " + string(action) +
+			": its receiver lacked that permission, or received by the SQS API"}
 	}
 	q, err := e.store.LookupQueue(ctx, QueueKey{Ref: ref})
 	if err != nil {

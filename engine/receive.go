@@ -133,9 +133,7 @@ func (e *Engine) claim(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 		}
 		return ReceiveResult{}, err
 	}
-	for i := range res.Messages {
-		res.Messages[i].Handle = e.sealer.seal(res.Messages[i].Ref)
-	}
+	e.sealer.sealAll(res.Messages, plainHandle)
 	return res, nil
 }
 

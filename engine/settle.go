@@ -80,7 +80,7 @@ func (e *Engine) open(n int, handle func(int) string) (results []error, at []int
 	results = make([]error, n)
 	at, refs = make([]int, 0, n), make([]Ref, 0, n)
 	for i := range n {
-		ref, err := e.sealer.open(handle(i))
+		ref, _, err := e.sealer.open(handle(i))
 		if err != nil {
 			results[i] = err
 			continue

@@ -33,7 +33,7 @@ func TestHandleOutlastsAccess(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
 	q := e.create(`{"name":"q"}`)
-	handle := e.as("queue:Send queue:Receive").held(q)
+	handle := e.held(q)
 	e.call("PUT", q+"/policy", `{"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":"*"}}`).want(200)
 	e.call("POST", q+"/messages/acknowledge", `{"receiptHandle":`+handle+`}`).fails(403, "access_denied")
 	e.as("").call("POST", liveVisibility, `{"receiptHandle":`+handle+`,"visibilityTimeoutSeconds":60}`).want(200)
@@ -64,4 +64,20 @@ func TestMisplacedTokenIsNotRepeated(t *testing.T) {
 	if a := e.raw(r).fails(401, "unauthenticated"); strings.Contains(a.Body.String()+e.log.String(), "hunter2") {
 		t.Errorf("%s\n%s", a.Body, e.log)
 	}
+}
+
+func TestHandleAllowsNoMoreThanItsReceiverMay(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q := e.create(`{"name":"q"}`)
+	for more, want := range map[string][2]int{"": {403, 403}, "sqs:ChangeMessageVisibility": {200, 403}, "sqs:DeleteMessage": {403, 204}} {
+		handle := e.as("sqs:SendMessage sqs:ReceiveMessage " + more).held(q)
+		e.as("").call("POST", liveVisibility, `{"receiptHandle":`+handle+`,"visibilityTimeoutSeconds":60}`).want(want[0])
+		e.as("").call("POST", liveAcknowledge, `{"receiptHandle":`+handle+`}`).want(want[1])
+	}
+	weak, strong := e.as("sqs:SendMessage sqs:ReceiveMessage").held(q), e.held(q)
+	raised := strong[:5] + weak[5:] // the quote, the version and the rights
+	e.as("").call("POST", liveAcknowledge, `{"receiptHandles":[`+strong+`,`+weak+`,`+raised+`]}`).
+		want(200, "results.0.ok", true, "results.1.error.code", "access_denied", "results.2.error.code", "receipt_handle_invalid")
+	e.call("POST", q+"/messages/acknowledge", `{"receiptHandle":`+weak+`}`).want(204)
 }

@@ -34,6 +34,7 @@ func (d *Door) receiveMessages(r *request) (any, error) {
 		r.x.SetHeader("Queues-Poll", "short")
 	}
 	if len(res.Messages) > 0 {
+		g.SealRights(r.ctx, r.who, res.Messages)
 		// A message that cannot be given back comes back when its timeout ends.
 		r.x.Undo = func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
 	}

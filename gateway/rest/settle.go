@@ -150,7 +150,7 @@ func (d *Door) settle(r *request, action engine.Action, handles []string, do fun
 }
 
 // split opens the queue of the path or, under /live/v1, that of each handle. A handle
-// without a queue gets its outcome.
+// that opens none gets its outcome.
 func (d *Door) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
 	if r.queue != nil {
 		var all part
@@ -173,7 +173,7 @@ func (d *Door) split(r *request, action engine.Action, handles []string, outcome
 			r.queue = parts[0].Queue // for the log
 		case engine.ErrorCode(err) == engine.UnknownReceipt:
 			forged++
-		case engine.ErrorCode(err) != engine.QueueNotFound:
+		case engine.ErrorCode(err) != engine.QueueNotFound && engine.ErrorCode(err) != engine.AccessDenied:
 			return nil, err
 		}
 	}
