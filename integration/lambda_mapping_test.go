@@ -210,3 +210,19 @@ func TestLambdaWaitsForItsQueue(t *testing.T) {
 		}
 	})
 }
+
+func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		r := startLambda(t, "q", "", app.Config{Output: &log})
+		url := r.createNamed(t, "q", nil)
+		r.send(t, url, "hunter2")
+		w := r.worker()
+		w.post(w.ask().take("hunter2#1"), "error", `{"errorType":"SyntaxError","errorMessage":"hunter2 is not valid JSON"}`)
+		r.wantLeft(url, 0, 1)
+		if r.stop(); strings.Contains(log.String(), "hunter2") || !strings.Contains(log.String(), "a delivery failed") {
+			t.Errorf("want the failure without the body:\n%s", &log)
+		}
+	})
+}

@@ -134,12 +134,16 @@ func (f *flight) judge(batch []engine.Delivery, res *Result) Action {
 	after := p.health
 	f.mu.Unlock()
 
+	text := res.Text
+	if res.Quoted {
+		text = `not logged, since it may quote a message: see "queues consumers" or the console`
+	}
 	if res.Kind != Answered {
 		level := slog.LevelDebug
 		if quiet {
 			level = slog.LevelInfo
 		}
-		f.log.LogAttrs(f.life.ctx, level, "a delivery failed", slog.Any("result", res.Kind), slog.Int("messages", len(batch)), slog.String("error", res.Text))
+		f.log.LogAttrs(f.life.ctx, level, "a delivery failed", slog.Any("result", res.Kind), slog.Int("messages", len(batch)), slog.String("error", text))
 	}
 	switch after.State {
 	case before:
@@ -147,7 +151,7 @@ func (f *flight) judge(batch []engine.Delivery, res *Result) Action {
 	case Active:
 		f.log.Info("a consumer delivers again")
 	default:
-		f.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", after.LastError))
+		f.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", text))
 	}
 	nudge(f.changed)
 	return action

@@ -78,8 +78,11 @@ type Result struct {
 	RetryAfter time.Duration
 	// Status is the HTTP status; zero for none.
 	Status int
-	// Text names the mistake in words. It has no message body, handle or secret.
+	// Text names the mistake in words. It has no message body, handle or secret, unless
+	// Quoted is set.
 	Text string
+	// Quoted marks a Text in the other side's own words, which is never logged.
+	Quoted bool
 	// Settled, unless nil, is told what became of the batch. It must not block.
 	Settled func(Record)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 
 	"queues/engine"
 )
@@ -21,20 +22,16 @@ func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error
 			return nil, errors.New("the answer mentions batchItemFailures but is not a JSON object")
 		}
 	}
-	if top.BatchItemFailures == nil {
-		return nil, nil
-	}
-	var items []struct{ ItemIdentifier string }
-	if json.Unmarshal(top.BatchItemFailures, &items) != nil {
-		return nil, errors.New(`batchItemFailures must be a list like [{"itemIdentifier":"MESSAGE ID"}]`)
-	}
-	if len(items) == 0 {
+	if top.BatchItemFailures == nil || string(top.BatchItemFailures) == "[]" {
 		return nil, nil
 	}
 	ids := IDs(batch)
 	seen := make(map[engine.MessageID]bool)
 	var failed []engine.MessageID
-	for i, item := range items {
+	for i, item := range Items[struct{ ItemIdentifier string }](top.BatchItemFailures) {
+		if item == nil {
+			return nil, errors.New(`batchItemFailures must be a list like [{"itemIdentifier":"MESSAGE ID"}]`)
+		}
 		id, known := ids[item.ItemIdentifier]
 		switch {
 		case item.ItemIdentifier == "":
@@ -47,6 +44,27 @@ func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error
 		}
 	}
 	return failed, nil
+}
+
+// Items yields the elements of a JSON list, and ends with nil if it is no list of T. Null
+// is an empty list. It decodes one at a time: a whole list of "{}" takes many times its size.
+func Items[T any](list json.RawMessage) iter.Seq2[int, *T] {
+	return func(yield func(int, *T) bool) {
+		d := json.NewDecoder(bytes.NewReader(list))
+		if first, err := d.Token(); err != nil || first != nil && first != json.Delim('[') {
+			yield(0, nil)
+			return
+		}
+		for i := 0; d.More(); i++ {
+			item := new(T)
+			if d.Decode(item) != nil {
+				item = nil
+			}
+			if !yield(i, item) || item == nil {
+				return
+			}
+		}
+	}
 }
 
 // IDs gives the ids of a batch by the text that an answer has for them.

@@ -107,9 +107,9 @@ func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
 	case refusal != nil:
 		result.Text = "the function's answer was not read: " + refusal.Text
 	case isError:
-		result.Text = errorText(body, r.Header)
+		result.Text, result.Quoted = errorText(body, r.Header), true
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
-		result.Text = streamErrorText(r.Trailer)
+		result.Text, result.Quoted = streamErrorText(r.Trailer), true
 	default:
 		result = d.answers.Load().judge(body, call.Batch, log)
 	}

@@ -139,15 +139,15 @@ func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []en
 var actions = map[string]consumer.Action{"ack": consumer.Ack, "retry": consumer.Retry, "deadLetter": consumer.DeadLetter, "defer": consumer.Defer}
 
 func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []engine.Delivery) error {
-	var results []struct {
+	type result struct {
 		MessageID, Outcome                     string
 		DelaySeconds, VisibilityTimeoutSeconds *float64
 	}
-	if json.Unmarshal(list, &results) != nil {
-		return errors.New(`results must be a list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
-	}
 	ids := event.IDs(batch)
-	for i, r := range results {
+	for i, r := range event.Items[result](list) {
+		if r == nil {
+			return errors.New(`results must be a list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
+		}
 		id, knownID := ids[r.MessageID]
 		action, knownAction := actions[r.Outcome]
 		outcome, seconds := consumer.Outcome{Action: action}, r.DelaySeconds

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -104,4 +105,17 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("Retry-After %q is %s", wait, d)
 		}
 	})
+}
+
+func TestLongListInAnAnswerTakesLittleMemory(t *testing.T) {
+	for _, list := range []string{"results", "batchItemFailures"} {
+		body := []byte(`{"` + list + `":[` + strings.Repeat("{},", maxAnswer/3-20) + "{}]}")
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := outcomes(body, true, subscription.FormatQueues, nil)
+		runtime.ReadMemStats(&after)
+		if took := after.TotalAlloc - before.TotalAlloc; err == nil || took > 8*maxAnswer {
+			t.Errorf("%s: %d bytes, error %v", list, took, err)
+		}
+	}
 }

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -33,13 +34,23 @@ func (a *App) openConsumers() (err error) {
 	return a.openFunctions()
 }
 
-// operates reports whether a principal holds queue:Operate. Without keys everybody does.
+// operates reports whether a principal holds queue:Operate. Without keys everybody does
+// but callers from the internet: --insecure opens the queues, not the network behind them.
 func (a *App) operates(ctx context.Context, who engine.Principal) bool {
 	if a.authorizer == nil {
-		return true
+		return !fromInternet(who.Request)
 	}
 	id, known := who.Identity.(*access.Identity)
 	return known && who.Request != nil && a.authorizer.MayOperate(ctx, id, who.Request) == nil
+}
+
+func fromInternet(r engine.RequestInfo) bool {
+	if r == nil {
+		return false
+	}
+	text, _ := r.Value("aws:SourceIp")
+	from, err := netip.ParseAddr(text)
+	return err == nil && from.IsGlobalUnicast() && !from.IsPrivate()
 }
 
 // startConsumers comes before the ports serve, so that no answer lacks a subscription.

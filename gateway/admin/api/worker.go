@@ -91,9 +91,10 @@ func (a *API) answerBatch(r *request) (any, error) {
 		if err != nil {
 			return nil, invalid("%s", sentence(err.Error()))
 		}
-		if result.Kind == consumer.Gone && !w.temporary {
+		if !w.temporary && (result.Kind == consumer.Gone || result.Kind == consumer.Throttled || result.RetryAfter > 0) {
 			return nil, invalid("A worker cannot pause a function.")
 		}
+		result.Quoted = true
 		return r.settle(call, result)
 	}
 	return r.acknowledgeLate(g, in.Handles)

@@ -2,11 +2,13 @@ package api_test
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"queues/engine/consumer"
 	"queues/gateway/admin/relay"
 )
 
@@ -76,4 +78,25 @@ func TestWorkersAreBounded(t *testing.T) {
 	e.do("PUT", "/api/workers/more", joinQ).fails(429, "throttled")
 	e.do("DELETE", "/api/workers/0", nil).status(200)
 	e.do("PUT", "/api/workers/more", joinQ).status(200)
+}
+
+func TestWorkerCanNeitherHaltAFunctionNorWriteToTheLog(t *testing.T) {
+	t.Parallel()
+	e, _ := withWorker(t)
+	like := e.consumers.List()[0]
+	e.do("DELETE", "/api/workers/w", nil).status(200)
+	e.consumers.Put(consumer.Spec{
+		ID: "function/f", Kind: consumer.KindFunction, Name: "f", Queue: like.Queue, Settings: like.Settings, Target: consumer.NewWorkers(e.clock),
+	})
+	e.do("PUT", "/api/workers/w", `{"name":"f","format":"function"}`).status(200).has("temporary", false)
+	batch := e.do("POST", "/api/workers/w/next?wait=25", nil).status(200).at("id")
+	answer := func(result string) answer {
+		return e.do("POST", "/api/workers/w/answer", fmt.Sprintf(`{"batch":%q,"result":%s}`, batch, result))
+	}
+	for _, result := range []string{`"gone"`, `"unreached","retry_after":3600`, `"throttled"`} {
+		answer(result).fails(400, "invalid")
+	}
+	if answer(`"failed","text":"hunter2"`).status(200); strings.Contains(e.log.String(), "hunter2") {
+		t.Errorf("the log quotes the worker: %s", e.log)
+	}
 }
