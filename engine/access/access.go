@@ -64,6 +64,9 @@ var needs = func() map[engine.Action]policy.Needs {
 
 // Authorize decides about one request. Its error has a [DeniedError].
 func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
+	if _, ok := a.Who.Identity.(Server); ok {
+		return nil
+	}
 	if reader, ok := a.Who.Identity.(Reader); ok {
 		return reader.authorize(a.Action)
 	}

@@ -21,7 +21,9 @@ type Trail []string
 func (t Trail) File() string { return t[len(t)-1] }
 
 // Follow goes along a path, and refuses it if others can change where it leads.
-func Follow(path string) (Trail, error) {
+func Follow(path string) (Trail, error) { return follow(path, checkFolder) }
+
+func follow(path string, check func(folder, entry string, info fs.FileInfo) error) (Trail, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
@@ -45,7 +47,7 @@ func Follow(path string) (Trail, error) {
 		case err != nil:
 			return nil, err
 		}
-		if err := checkFolder(at, next, info); err != nil {
+		if err := check(at, next, info); err != nil {
 			return nil, err
 		}
 		if !missing && info.Mode()&fs.ModeSymlink != 0 {

@@ -125,7 +125,7 @@ func (w *Watcher) reload() error {
 // replaced as a whole.
 func (w *Watcher) concerns(path string) bool {
 	for _, t := range w.trails {
-		if slices.ContainsFunc(t, func(entry string) bool { return entry == path || filepath.Dir(entry) == path }) {
+		if filepath.Dir(path) == t.File() || slices.ContainsFunc(t, func(entry string) bool { return entry == path || filepath.Dir(entry) == path }) {
 			return true
 		}
 	}
@@ -163,5 +163,23 @@ func (w *Watcher) watch(t Trail) {
 	// One that is not there is seen when it comes.
 	if err := w.system.Add(t.File()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.options.Unwatched(err)
+	}
+}
+
+// Add watches a file or folder that Load is about to read by itself. It does not check who
+// can write it. If the path leads nowhere, the nearest folder that exists is watched.
+func (w *Watcher) Add(path string) {
+	var watched Trail
+	for at := path; ; {
+		t, err := follow(at, func(string, string, fs.FileInfo) error { return nil })
+		switch {
+		case err != nil && at != filepath.Dir(at):
+			at = filepath.Dir(at)
+		case err != nil || slices.Equal(t, watched):
+			return // Load reports what it cannot read
+		default:
+			w.watch(t)
+			w.trails[path], watched, at = t, t, path
+		}
 	}
 }

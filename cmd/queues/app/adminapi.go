@@ -19,6 +19,8 @@ func (a *App) adminAPI() *api.API {
 		Functions:     a.functions.Ports,
 		Consumers:     a.consumers,
 		Subscriptions: a.subscriptions,
+		Files:         a.files(),
+		FileTrouble:   a.fileTrouble,
 		Version:       Version(),
 		Endpoint:      a.endpoint,
 		MayOperate:    a.mayOperate,

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"queues/cmd/queues/declare"
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/access"
@@ -53,6 +54,8 @@ type App struct {
 	subscriptions *subscription.Service
 	pusher        *push.Pusher
 	functions     *lambda.Functions
+	// follower is nil without --queues.
+	follower *declare.Follower
 	// nodes counts the servers that share the store; nil for the embedded one.
 	nodes engine.NodeCount
 	// calls and commits are nil without an admin port, where nobody could read them.
@@ -99,6 +102,10 @@ func newUntil(ctx context.Context, c Config) (*App, error) {
 // by Close.
 func (a *App) open(ctx context.Context) error {
 	c := &a.config
+	functions, err := c.checkQueuesFile()
+	if err != nil {
+		return err
+	}
 	if err := a.openKeys(); err != nil {
 		return err
 	}
@@ -128,7 +135,10 @@ func (a *App) open(ctx context.Context) error {
 	}
 	a.engine = engine.New(a.store, rules)
 	a.triage = triage.New(a.engine, a.log)
-	if err := a.openConsumers(); err != nil {
+	if err := a.openConsumers(functions); err != nil {
+		return err
+	}
+	if err := a.followQueuesFile(ctx); err != nil {
 		return err
 	}
 	if c.Admin != off {

@@ -33,6 +33,8 @@ type commands struct {
 	Serve serveCommand `cmd:"" help:"Serve SQS, durably: data in ./data or in PostgreSQL, on disk before every answer."`
 	Dev   devCommand   `cmd:"" help:"Serve SQS for development and tests: temporary data, no fsync, no 60-second rules."`
 	remote.Commands
+	Export  exportCommand  `cmd:"" help:"Print the queues of a running server as a queues file, without secrets."`
+	Schema  schemaCommand  `cmd:"" help:"Print the JSON Schema of the queues file, for editors."`
 	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server, while it serves, into a file."`
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
@@ -179,6 +181,10 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	case "keys":
 		chosen, _ := parsed.Selected().Target.Interface().(command)
 		return chosen, c.Keys.validate(chosen)
+	case "export":
+		return c.Export, nil
+	case "schema":
+		return c.Schema, nil
 	case "policy":
 		return c.Policy.Explain, nil
 	case "bench":

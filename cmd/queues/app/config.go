@@ -28,7 +28,8 @@ type Config struct {
 	AdminHost      []string `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Names by which callers without a token may speak of the admin port, beside addresses and localhost."`
 	Keys           string   `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
 	Insecure       bool     `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
-	DryRun         bool     `help:"Check the settings, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
+	Queues         string   `env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
+	DryRun         bool     `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
 	Data           string   `env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
 	Sync           string   `env:"QUEUES_SYNC" placeholder:"MODE" help:"What an answer promises: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
 	Database       Database `embed:""`

@@ -25,6 +25,7 @@ var settings = []struct {
 	{"--keys", "QUEUES_KEYS", "keys.yaml", func(c *Config) { c.Keys = "keys.yaml" }},
 	{"--insecure", "QUEUES_INSECURE", "true", func(c *Config) { c.Insecure = true }},
 	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *Config) { c.Data = "/var/lib/queues" }},
+	{"--queues", "QUEUES_QUEUES", "queues.yaml", func(c *Config) { c.Queues = "queues.yaml" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *Config) { c.Sync = "normal" }},
 	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *Config) { c.APILimits = "off" }},
 	{"--max-project-queues", "QUEUES_MAX_PROJECT_QUEUES", "5", func(c *Config) { c.MaxProjectQueues = 5 }},

@@ -11,6 +11,7 @@ import (
 	"queues/engine/access"
 	"queues/engine/consumer"
 	"queues/engine/subscription"
+	"queues/gateway/lambda"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 )
 
 // openConsumers makes what delivers messages by itself. Nothing runs before startConsumers.
-func (a *App) openConsumers() (err error) {
+func (a *App) openConsumers(functions []lambda.Function) (err error) {
 	if a.pusher, err = a.newPusher(); err != nil {
 		return err
 	}
@@ -31,7 +32,7 @@ func (a *App) openConsumers() (err error) {
 	a.subscriptions = subscription.New(a.engine, subscription.Options{
 		Consumers: a.consumers, Pusher: a.pusher, Operates: a.operates, Log: a.log,
 	})
-	return a.openFunctions()
+	return a.openFunctions(functions)
 }
 
 // operates reports whether a principal holds queue:Operate. Without keys everybody does
@@ -88,6 +89,9 @@ func (a *App) stopConsumers(wait time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
+	if a.follower != nil {
+		_ = a.follower.Close() // it only gives up watches
+	}
 	a.subscriptions.Close()
 	a.consumers.Stop(ctx)
 	a.pusher.Close()

@@ -28,8 +28,8 @@ func (c Config) validateFunctions() error {
 }
 
 // openFunctions opens the ports of the functions. Their workers wait until the consumers start.
-func (a *App) openFunctions() error {
-	list, access, err := a.config.functions()
+func (a *App) openFunctions(list []lambda.Function) error {
+	_, access, err := a.config.functions()
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,9 @@ func (a *App) reloadOnHangup() (stop func()) {
 // reloadOn reads keys and certificate again at every signal, until the channel is closed.
 func (a *App) reloadOn(signals <-chan os.Signal) {
 	for range signals {
-		if a.keys == nil && a.certificate == nil {
+		if a.follower != nil {
+			a.follower.Reload()
+		} else if a.keys == nil && a.certificate == nil {
 			a.log.LogAttrs(context.Background(), slog.LevelInfo, "there is nothing to read again: the server has no access keys")
 		}
 		if a.keys != nil {

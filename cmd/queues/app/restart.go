@@ -37,10 +37,14 @@ func (c *Config) take(ports handover.Ports) error {
 func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
 	c = c.withDefaults()
 	a := &App{config: c, log: newLog(c, c.Output)}
-	if err := errors.Join(a.openKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
+	_, badFile := c.checkQueuesFile()
+	if err := errors.Join(badFile, a.openKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"
+	if c.Queues != "" {
+		checked = "the queues file, " + checked
+	}
 	if c.Database.given() {
 		if err := postgres.Probe(ctx, c.Database.options(a.log)); err != nil {
 			return fmt.Errorf("%s: %w", c.Database, err)

@@ -77,7 +77,7 @@ func grammar() *shape {
 	}}
 	queues := &shape{kind: mapping, help: "Queues by name. A name that ends in .fifo makes a FIFO queue.", keys: name, each: queue}
 	account := matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's.")
-	region := matching(`^[a-z0-9-]{1,64}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
+	region := matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
 	return &shape{kind: mapping, help: "The queues of a Queues server.", fields: fields{
 		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Tells this file from others on the same server. Default: the name of the file."),
 		"account": account, "region": region, "queues": queues,

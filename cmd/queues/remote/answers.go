@@ -36,6 +36,7 @@ type server struct {
 type sentence struct{ Text string }
 
 type queue struct {
+	Declared                                        declared
 	Name                                            string
 	OnHold                                          bool `json:"on_hold"`
 	IsDead                                          bool `json:"is_dead_letter_queue"`

@@ -38,6 +38,9 @@ type Commands struct {
 	Pause       Pause       `cmd:"" help:"Stop the deliveries to a subscription or function."`
 	Resume      Resume      `cmd:"" help:"Go on with the deliveries, and retry groups that have stopped."`
 	Test        Test        `cmd:"" help:"Deliver a made-up message to a subscription or function."`
+
+	Plan  Plan  `cmd:"" help:"Show what a queues file would change on a running server."`
+	Apply Apply `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
 }
 
 // Command is a pointer to one of the [Commands].

@@ -117,6 +117,9 @@ func (s *session) printQueue(q *queue) {
 	if q.Notice.Text != "" {
 		s.out.say(warn, "! %s", s.local(q.Notice))
 	}
+	for _, d := range q.Declared.Differences {
+		s.out.say(warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), q.Declared.Owner, cmp.Or(d.File, "none"))
+	}
 	if q.OnHold {
 		s.out.say(plain, "It is on hold: receives get nothing.")
 	}
@@ -143,6 +146,7 @@ func (s *session) printQueue(q *queue) {
 	s.out.facts(
 		cells("URL", q.URL),
 		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
+		cells("Declared in", strings.TrimSuffix(q.Declared.Owner+": "+strings.Join(q.Declared.Settings, ", "), ": ")),
 		cells("Consumed by", strings.Join(consumers, "; ")),
 		cells("Dead letters to", target),
 		cells("Dead letters from", strings.Join(q.Sources, ", ")),

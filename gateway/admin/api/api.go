@@ -41,6 +41,9 @@ type Options struct {
 	// Consumers runs subscriptions and functions.
 	Consumers     *consumer.Registry
 	Subscriptions *subscription.Service
+	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
+	Files       Files
+	FileTrouble func() error
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
@@ -64,11 +67,13 @@ type API struct {
 	// Tasks have their own turns, since showing one may wait for the store's writer.
 	messageTurns, taskTurns turns
 	workers                 roster
+	fileTurn                chan struct{}
 }
 
 // New returns an API. It does nothing between requests.
 func New(o Options) *API {
 	a := &API{o: o, engine: o.Engine, sqs: compat.New(o.Engine), messageTurns: make(turns, maxTurns), taskTurns: make(turns, maxTurns)}
+	a.fileTurn = make(chan struct{}, 1)
 	a.serving, a.stop = context.WithCancel(context.Background())
 	return a
 }

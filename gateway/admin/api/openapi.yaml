@@ -212,6 +212,30 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/DeadLetterList'}}}}
         <<: *errors
+  /api/file:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    get:
+      operationId: exportFile
+      summary: Export the queues as a queues file
+      description: >-
+        The file holds no secret. Needs sqs:ListQueues, and sqs:GetQueueAttributes and sqs:ListQueueTags on each queue.
+      parameters:
+        - {name: all, in: query, description: Add the other namespaces that the caller may list., schema: {type: boolean}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/FileText'}}}}
+        <<: *errors
+    post:
+      operationId: applyFile
+      summary: Plan or apply a queues file
+      description: >-
+        A dry run needs sqs:GetQueueAttributes and sqs:ListQueueTags on each queue. Each change needs what it needs in SQS.
+        Subscriptions and other accounts need queue:Operate. Functions are not applied. An error has one line for each mistake.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileRequest'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/FilePlan'}}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/wiring:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -753,7 +777,7 @@ components:
         keys: {type: boolean, description: The server has access keys.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
-        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "The store takes nothing new or, for operators only, its database cannot reuse space."}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "The store takes nothing new or, for operators only, its database cannot reuse space or the queues file of this node is not applied."}
     Namespace:
       type: object
       additionalProperties: false
@@ -767,10 +791,58 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
+        code: {type: string, enum: [store, holdup, queues_file, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
+    FileText:
+      type: object
+      additionalProperties: false
+      required: [text]
+      properties:
+        text: {type: string, description: YAML.}
+    FileRequest:
+      type: object
+      additionalProperties: false
+      required: [name, text]
+      properties:
+        name: {type: string, description: The name of the file. It is the owner unless the file names one.}
+        text: {type: string, description: YAML or JSON of at most 2 MiB. Secrets must be values.}
+        dry_run: {type: boolean}
+        prune: {type: boolean, description: Delete what this file declared earlier and no longer names.}
+        delete_messages: {type: boolean, description: Prune also queues that have messages.}
+    FilePlan:
+      type: object
+      additionalProperties: false
+      required: [changes]
+      properties:
+        changes: {type: array, items: {$ref: '#/components/schemas/FileChange'}}
+        notes: {type: array, items: {type: string}}
+    FileChange:
+      type: object
+      additionalProperties: false
+      required: [action, queue]
+      properties:
+        action: {type: string, enum: [create, update, delete]}
+        queue: {type: string, description: "The name, or the ARN in another namespace."}
+        differences: {type: array, items: {$ref: '#/components/schemas/Difference'}}
+        messages: {type: integer, description: Those that a deletion loses.}
+    Difference:
+      type: object
+      additionalProperties: false
+      required: [setting, server, file]
+      properties:
+        setting: {type: string, description: "An attribute of SQS, tags.KEY or subscription."}
+        server: {type: string, description: The value in words; empty for none.}
+        file: {type: string}
+    Declared:
+      type: object
+      additionalProperties: false
+      required: [owner, settings, differences]
+      properties:
+        owner: {type: string, description: The queues file that declares the queue.}
+        settings: {type: array, items: {type: string}, description: The settings that it names.}
+        differences: {type: array, items: {$ref: '#/components/schemas/Difference'}}
     Pace:
       type: object
       additionalProperties: false
@@ -858,6 +930,7 @@ components:
         arrived_hour: {type: integer, description: Dead letters that came here in the last hour.}
         callers: {type: array, items: {$ref: '#/components/schemas/Caller'}}
         consumers: {type: array, items: {$ref: '#/components/schemas/ConsumerDetail'}}
+        declared: {$ref: '#/components/schemas/Declared'}
         rev: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Settings:

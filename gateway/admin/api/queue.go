@@ -28,6 +28,7 @@ type QueueDetail struct {
 	ArrivedHour  int64             `json:"arrived_hour"`
 	Callers      []Caller          `json:"callers"`
 	Consumers    []ConsumerDetail  `json:"consumers,omitempty"`
+	Declared     *Declared         `json:"declared,omitempty"`
 	Rev          string            `json:"rev"`
 	Can          Can               `json:"can"`
 }
@@ -55,6 +56,10 @@ func (s *scene) detail(q *survey.Queue) *QueueDetail {
 	}
 	if len(q.Queue.Tags) > 0 && s.api.engine.May(s.ctx, s.who, engine.ActionListTags, q.Queue) {
 		d.Tags = q.Queue.Tags
+	}
+	if files := s.api.o.Files; files != nil {
+		// The figures matter more than the marks, and trouble reports a store that fails.
+		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)
 	}
 	h := &d.History
 	h.Sent, h.InFlight, h.Deleted = s.series(q, survey.Sent), s.series(q, survey.InFlight), s.series(q, survey.Deleted)

@@ -28,6 +28,8 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"purgeQueue":      (*API).purgeQueue,
 	"listDeadLetters": (*API).listDeadLetters,
 	"getWiring":       (*API).getWiring,
+	"applyFile":       (*API).applyFile,
+	"exportFile":      (*API).exportFile,
 
 	// One message, and sends.
 	"getMessage":        (*API).getMessage,

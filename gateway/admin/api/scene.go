@@ -113,7 +113,7 @@ func (r *request) trouble() *Notice {
 	case h != nil && r.operator:
 		n = notice.OfHoldup(h.Kind, h.Who, h.Remedy)
 	default:
-		return nil
+		return r.fileNotice()
 	}
 	return &Notice{Code: n.Code, Text: n.Text}
 }

@@ -37,6 +37,8 @@ type Options struct {
 	Commits *Commits
 	Version string
 	Log     *slog.Logger
+	// FileTrouble returns why the queues file is not applied. It alone may be nil.
+	FileTrouble func() error
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing

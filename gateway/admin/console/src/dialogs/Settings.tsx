@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { api, type Schema } from '../api/client'
 import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
+import { Declared, owned } from '../pages/queue/Declared'
 import { MAX_RECEIVES, SETTINGS, type Queue } from '../pages/queue/queue'
 import { Amount } from '../parts/Amount'
 import { Check, Field, Input, TYPING_MS } from '../parts/controls'
@@ -70,7 +71,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         {SETTINGS.map(({ key, label, aws, units }) => (
           <Amount
             label={label}
-            hint={aws}
+            hint={aws + owned(queue, aws)}
             units={units}
             initial={values[key] ?? 0}
             set={value => set({ [key]: value })}
@@ -78,7 +79,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         ))}
       </div>
       <div class="columns">
-        <Field label="Dead-letter queue" hint="RedrivePolicy">
+        <Field label="Dead-letter queue" hint={'RedrivePolicy' + owned(queue, 'RedrivePolicy')}>
           <QueuePicker
             empty="none"
             partnerOf={name}
@@ -107,6 +108,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           The same body counts as a duplicate
         </Check>
       )}
+      <Declared queue={queue} />
       {effects.length > 0 && (
         <div class="explanation">
           <h3>Nothing is changed yet. This would happen:</h3>

@@ -17,7 +17,7 @@ export function Alarms() {
     <div class="alarms">
       {down && <NoAnswer {...down} />}
       {trouble && (
-        <p class={trouble.code === 'holdup' ? 'note' : 'note bad'} role="alert">
+        <p class={trouble.code === 'store' ? 'note bad' : 'note'} role="alert">
           <b>
             <Sentence text={headline} />
           </b>{' '}

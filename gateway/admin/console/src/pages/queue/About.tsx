@@ -7,6 +7,7 @@ import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { count, figure } from '../../text/format'
 import { ConsumersOfQueue } from '../consumers/OfQueue'
+import { Declared, owned } from './Declared'
 import { SETTINGS, sizeOf, type Queue } from './queue'
 
 type Caller = Schema['Caller']
@@ -37,19 +38,20 @@ export function About({ queue }: { queue: Queue }) {
         <dl class="facts above-1">
           {SETTINGS.map(({ key, label, aws, show }) => (
             <>
-              <dt title={aws}>{label}</dt>
+              <dt title={aws}>{label + owned(queue, aws)}</dt>
               <dd>{show(settings[key] ?? 0)}</dd>
             </>
           ))}
-          <dt title="RedrivePolicy">Dead letters</dt>
+          <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{dead_letters ? `after ${count(dead_letters.max_receives, 'receive')}` : 'none'}</dd>
           {queue.kind === 'fifo' && (
             <>
-              <dt title="ContentBasedDeduplication">Duplicates</dt>
+              <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
               <dd>{settings.content_dedup ? 'by id or body' : 'by id'}</dd>
             </>
           )}
         </dl>
+        <Declared queue={queue} />
       </section>
       {tags.length > 0 && (
         <section>
@@ -57,7 +59,7 @@ export function About({ queue }: { queue: Queue }) {
           <dl class="facts">
             {tags.map(([key, value]) => (
               <>
-                <dt>{key}</dt>
+                <dt>{key + owned(queue, `tags.${key}`)}</dt>
                 <dd>{value}</dd>
               </>
             ))}

@@ -1,0 +1,22 @@
+import type { Queue } from './queue'
+
+/** The mark of a setting that a queues file owns. */
+export const owned = ({ declared }: Queue, setting: string) =>
+  declared?.settings.includes(setting) ? ' · file' : ''
+
+/** Which file declares the queue, and where the queue differs from it. */
+export const Declared = ({ queue: { declared } }: { queue: Queue }) =>
+  declared ? (
+    <div class="declared">
+      <p class="soft above-1">
+        Declared in {declared.owner}. Applying it resets what is marked “file”
+        {declared.settings.includes('Policy') && ', and the policy'}
+        {declared.settings.includes('subscription') && ', and the subscription'}.
+      </p>
+      {declared.differences.map(({ setting, server, file }) => (
+        <p class="warn above-1">
+          {setting} is {server || 'not set'}, but the file says {file || 'none'}.
+        </p>
+      ))}
+    </div>
+  ) : null
