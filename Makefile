@@ -42,9 +42,23 @@ dev: build ## build and serve for development: temporary data, no fsync
 build: ## build ./bin/queues
 	$(GO) build -buildvcs=auto -o bin/queues ./cmd/queues
 
-dist: ## build ./dist/queues-VERSION-OS-ARCH, which needs no library of the machine that runs it
-	$(GO) build -buildvcs=auto -tags netgo,osusergo,sqlite_omit_load_extension -ldflags "-s -w -linkmode external -extldflags -static" \
-		-o dist/queues-$$(cat cmd/queues/app/VERSION)-$$($(GO) env GOOS)-$$($(GO) env GOARCH) ./cmd/queues
+# The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
+# and leaving that code out would compile SQLite a second time.
+.PHONY: release package-test
+VERSION = $(shell cat cmd/queues/app/VERSION)
+ARCH    = $(shell $(GO) env GOARCH)
+dist: ## on Linux, build a static program, an archive, an image and checksums in ./dist; needs ca-certificates
+	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
+	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" \
+		-o dist/queues-$(VERSION)-linux-$(ARCH) ./cmd/queues
+	cmd/queues/package/dist $(VERSION) $(ARCH)
+
+release: ## make dist, with notes from CHANGELOG.md; publishes nothing
+	cmd/queues/package/release $(VERSION)
+
+package-test: dist ## run the image, the units, the completions and the man page; needs root, and installs Debian's packages
+	integration/packages/install
+	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
 
 test: ## run all tests, the long ones in a short form (PKG=./engine/... for some)
 	$(TEST) -short -shuffle=on -timeout=20m $(PKG)

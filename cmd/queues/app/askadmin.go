@@ -24,7 +24,12 @@ const maxRefusal = 64 << 10
 // askAdmin sends a request to the admin port of a server. If the server refuses,
 // the error reads "the server at ADDRESS", then refused, then the reason.
 func askAdmin(ctx context.Context, address, method, path, refused string) (*http.Response, error) {
-	port, err := remote.Dial(address, os.Getenv(tokenVariable))
+	return askAdminWith(ctx, os.Getenv(tokenVariable), address, method, path, refused)
+}
+
+// askAdminWith is askAdmin with a given token, or none.
+func askAdminWith(ctx context.Context, token, address, method, path, refused string) (*http.Response, error) {
+	port, err := remote.Dial(address, token)
 	if err != nil {
 		return nil, err
 	}

@@ -46,6 +46,11 @@ type commands struct {
 	Bench   benchCommand   `cmd:"" help:"Put load on a server that speaks SQS and measure how fast it answers."`
 	Version versionCommand `cmd:"" help:"Print the version."`
 
+	Health     healthCommand     `cmd:"" help:"Exit with 0 if a server is ready, and with 1 if it is not."`
+	Completion completionCommand `cmd:"" help:"Print the completion script for a shell."`
+	Complete   completeCommand   `cmd:"" hidden:""`
+	Man        manCommand        `cmd:"" help:"Print the man page. To read it: queues man | man -l -"`
+
 	ShowVersion kong.VersionFlag `name:"version" help:"Print the version."`
 }
 
@@ -185,6 +190,14 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Export, nil
 	case "schema":
 		return c.Schema, nil
+	case "health":
+		return c.Health, nil
+	case "completion":
+		return c.Completion, nil
+	case "complete":
+		return completeCommand{c.Complete.Words, parser.Model.Node}, nil
+	case "man":
+		return manCommand{parser.Model.Node}, nil
 	case "policy":
 		return c.Policy.Explain, nil
 	case "bench":

@@ -1,0 +1,28 @@
+# A durable server with access keys.
+#   docker compose -f serve.yaml run --rm queues keys new root
+#   docker compose -f serve.yaml up -d
+services:
+  queues:
+    image: queues
+    pull_policy: never # see "queues guide install"
+    environment:
+      QUEUES_KEYS: /keys/keys.yaml
+    # Add TLS before you open these to other machines: see "queues guide network".
+    ports:
+      - 127.0.0.1:9324:9324
+      - 127.0.0.1:9325:9325
+    volumes:
+      - data:/data
+      - keys:/keys
+      - backups:/backups
+    restart: unless-stopped
+    stop_grace_period: 60s
+    read_only: true
+    tmpfs: [/tmp]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+
+volumes:
+  data:
+  keys:
+  backups:

@@ -1,0 +1,142 @@
+//go:build packages
+
+// Package packages tests the files of "make dist" with the programs that use them.
+// Run it by "make package-test".
+package packages
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	dist     = "../../dist/"
+	sources  = "../../cmd/queues/package/"
+	patience = time.Minute
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	check(t, err)
+	return string(data)
+}
+
+func contains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Fatalf("%q is missing in:\n%s", part, text)
+		}
+	}
+}
+
+// succeed returns all that a command prints.
+func succeed(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}
+
+func run(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	return succeed(t, exec.Command(name, args...))
+}
+
+func refuse(t *testing.T, cmd *exec.Cmd, reason string) {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	if err == nil {
+		t.Fatalf("%s succeeded:\n%s", cmd, out)
+	}
+	contains(t, string(out), reason)
+}
+
+// start runs a server. It must exit cleanly at SIGTERM when the test ends.
+func start(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	var log strings.Builder
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, patience
+	check(t, cmd.Start())
+	t.Cleanup(func() {
+		cmd.Process.Signal(syscall.SIGTERM)
+		defer time.AfterFunc(patience, func() { cmd.Process.Kill() }).Stop()
+		if err := cmd.Wait(); err != nil || t.Failed() {
+			t.Errorf("%s: %v\n%s", cmd, err, &log)
+		}
+	})
+}
+
+func eventually(t *testing.T, command func() *exec.Cmd) {
+	t.Helper()
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if command().Run() == nil {
+			return
+		}
+	}
+	succeed(t, command())
+}
+
+func freeAddresses(t *testing.T) (api, admin string) {
+	t.Helper()
+	var found [2]string
+	for i := range found {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		check(t, err)
+		defer l.Close()
+		found[i] = l.Addr().String()
+	}
+	return found[0], found[1]
+}
+
+func get(t *testing.T, address, path string) string {
+	t.Helper()
+	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	req, err := http.NewRequest(http.MethodGet, "http://"+address+path, nil)
+	check(t, err)
+	req.Header.Set("Accept", "text/html")
+	resp, err := client.Do(req)
+	check(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	check(t, err)
+	return string(body)
+}
+
+func send(t *testing.T, address string) {
+	t.Helper()
+	contains(t, get(t, address, "/?Action=CreateQueue&QueueName=jobs"), "<QueueUrl>http://"+address)
+	contains(t, get(t, address, "/000000000000/jobs?Action=SendMessage&MessageBody=hello"), "<MessageId>")
+}
+
+func receive(t *testing.T, address string) string {
+	t.Helper()
+	return get(t, address, "/000000000000/jobs?Action=ReceiveMessage")
+}
+
+// install unpacks the archive as the guide does. The result stands for /usr/local.
+func install(t *testing.T) string {
+	t.Helper()
+	prefix := t.TempDir()
+	version := strings.TrimSpace(read(t, "../../cmd/queues/app/VERSION"))
+	run(t, "tar", "-xf", dist+"queues-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", prefix, "--strip-components=1")
+	return prefix
+}
