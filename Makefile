@@ -49,6 +49,7 @@ VERSION = $(shell cat cmd/queues/app/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
 dist: ## on Linux, build a static program, an archive, an image and checksums in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }
+	rm -rf dist
 	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" \
 		-o dist/queues-$(VERSION)-linux-$(ARCH) ./cmd/queues
 	cmd/queues/package/dist $(VERSION) $(ARCH)

@@ -99,7 +99,7 @@ func TestImageInPodman(t *testing.T) {
 		return cmd
 	}
 	// slirp4netns leaves the machine's firewall alone. podman's own limits may exceed the machine's.
-	options := []string{"run", "--rm", "--network=slirp4netns", "--cgroups=disabled", "--ulimit=nofile=4096", "--ulimit=nproc=4096"}
+	options := []string{"run", "--rm", "--network=slirp4netns", "--runtime=runc", "--ulimit=nofile=4096", "--ulimit=nproc=4096"}
 	// The probe does not use the image, so a broken image cannot pass for a broken podman.
 	if out, err := podman(append(options, "--rootfs", install(t), "/bin/queues", "version")...).CombinedOutput(); err != nil {
 		t.Logf("podman cannot run here, so only the chroot tests the image: %v\n%s", err, out)

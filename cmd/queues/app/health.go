@@ -11,6 +11,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"queues/gateway/sqs"
 )
 
 // healthTimeout is longer than the server takes to report a store that hangs.
@@ -19,8 +21,9 @@ const healthTimeout = 3 * time.Second
 // healthCommand is a health check for places that have neither a shell nor curl.
 type healthCommand struct {
 	Admin  string `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin address of the server (${default})."`
-	Listen string `env:"QUEUES_LISTEN" default:"127.0.0.1:9324" placeholder:"HOST:PORT" help:"With --admin off, check only that this address accepts connections (${default})."`
-	PID    uint   `name:"pid" placeholder:"N" help:"Prefer the --admin and --listen on the command line of this Linux process. In a container it is 1."`
+	Listen string `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"With --admin off, check only that this address accepts connections (127.0.0.1:9324)."`
+	Like   string `env:"QUEUES_LIKE" placeholder:"SERVER" help:"The server's --like, which sets the default port of --listen."`
+	PID    uint   `name:"pid" placeholder:"N" help:"Prefer the values of these flags on the command line of this Linux process. In a container it is 1."`
 }
 
 func (c healthCommand) run(ctx context.Context, stdout, _ io.Writer) error {
@@ -31,6 +34,7 @@ func (c healthCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 		}
 		args := strings.Split(string(line), "\x00")
 		c.Admin, c.Listen = lastFlag(args, "--admin", c.Admin), lastFlag(args, "--listen", c.Listen)
+		c.Like = lastFlag(args, "--like", c.Like)
 	}
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
@@ -43,7 +47,9 @@ func (c healthCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 
 func (c healthCommand) probe(ctx context.Context) (state string, err error) {
 	if c.Admin == off {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.Listen)
+		server := Config{Listen: c.Listen, Like: sqs.Like(c.Like)}
+		server.likeDefaults()
+		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", server.Listen)
 		if err != nil {
 			return "", err
 		}

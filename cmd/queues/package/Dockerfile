@@ -12,8 +12,8 @@ COPY --from=build --chown=65532:65532 /src/dist/owned /
 
 # The script "image" reads the lines below too: keep each on one line, in this form.
 USER 65532:65532
-ENV PATH=/ QUEUES_LISTEN=0.0.0.0:9324 QUEUES_ADMIN=0.0.0.0:9325
-EXPOSE 9324/tcp 9325/tcp
+ENV PATH=/ QUEUES_LISTEN=0.0.0.0 QUEUES_ADMIN=0.0.0.0:9325
+EXPOSE 4566/tcp 9324/tcp 9325/tcp
 VOLUME /data
 HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["/queues", "health", "--pid", "1"]
 ENTRYPOINT ["/queues"]
