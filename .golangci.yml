@@ -168,9 +168,9 @@ linters:
           list-mode: strict
           allow: [$gostd]
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/importer/aws/*.go"]
           deny:
-            - { pkg: github.com/aws, desc: the AWS SDK is for tests of the whole server and of signatures }
+            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS and for tests of the whole server and of signatures }
         remote:
           files: ["${base-path}/cmd/queues/remote/*.go", "!$test"]
           list-mode: strict
@@ -181,6 +181,11 @@ linters:
           allow: [$gostd, queues/cmd/queues/load$, queues/gateway/latency$, golang.org/x/sys/unix]
           deny:
             - { pkg: net/http, desc: the generator makes its requests itself }
+        importer:
+          files: ["${base-path}/cmd/queues/importer/**"]
+          deny:
+            - { pkg: os/exec, desc: scripts are read and never run }
+            - { pkg: mvdan.cc/sh/v3/interp, desc: scripts are read and never run }
         prometheus:
           files: ["!${base-path}/gateway/admin/metrics/*.go"]
           deny:

@@ -35,6 +35,7 @@ type commands struct {
 	remote.Commands
 	Export  exportCommand  `cmd:"" help:"Print the queues of a running server as a queues file, without secrets."`
 	Schema  schemaCommand  `cmd:"" help:"Print the JSON Schema of the queues file, for editors."`
+	Import  importCommand  `cmd:"" help:"Convert an ElasticMQ configuration, a CloudFormation or SAM template, or LocalStack init scripts to a queues file."`
 	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server, while it serves, into a file."`
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
@@ -177,6 +178,8 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Check, c.Check.validate()
 	case "restore":
 		return c.Restore, c.Restore.validate()
+	case "import":
+		return c.Import, nil
 	case "migrate":
 		return c.Migrate, c.Migrate.Database.validate("--store")
 	case "move":
