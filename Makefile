@@ -98,6 +98,10 @@ regression: ## compare the server's CPU, latency and memory with those of a revi
 torture: ## kill the server, cut its power, break its disk, overload it, and check its promises (ARGS="-short")
 	$(GO) run ./integration/torture $(ARGS)
 
+.PHONY: litestream-test
+litestream-test: ## run Litestream beside a loaded server, with kills and restores; needs litestream on the PATH
+	$(GO) run ./integration/torture -part=litestream $(ARGS)
+
 soak: ## a mixed load for three hours, watching that nothing grows (ARGS="-duration 10m")
 	$(GO) run ./integration/torture -part=soak $(ARGS)
 

@@ -37,6 +37,8 @@
 //     each fault every node must do real work again. At the end an asynchronous
 //     standby is promoted, and the check must find the loss. It runs only when
 //     asked for, with PostgreSQL's programs from QUEUES_TEST_POSTGRES_BIN.
+//   - litestream: Litestream replicates a loaded server, and each is killed in turn.
+//     It runs only when asked for.
 //   - soak: the clients of crash, and some that come and go, for hours on one
 //     server. Nothing may grow. It runs only when asked for.
 //

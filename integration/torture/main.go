@@ -63,6 +63,7 @@ var parts = []part{
 	{name: "overload", run: overloading},
 	{name: "surroundings", run: surroundings},
 	{name: "postgres", run: overPostgres, asked: true},
+	{name: "litestream", run: litestream, asked: true},
 	{name: "soak", run: soak, asked: true},
 }
 
