@@ -36,7 +36,7 @@ type commands struct {
 	Export  exportCommand  `cmd:"" help:"Print the queues of a running server as a queues file, without secrets."`
 	Schema  schemaCommand  `cmd:"" help:"Print the JSON Schema of the queues file, for editors."`
 	Import  importCommand  `cmd:"" help:"Convert an ElasticMQ configuration, a CloudFormation or SAM template, or LocalStack init scripts to a queues file."`
-	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server, while it serves, into a file."`
+	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server: once, to a pipe, or by schedule."`
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
 	Migrate migrateCommand `cmd:"" help:"Make or upgrade the schema in PostgreSQL, and give roles their rights."`

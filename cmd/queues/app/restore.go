@@ -119,7 +119,8 @@ func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n", c.Data, c.Data)
+	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n"+
+		"if it has subscriptions, that server pushes to their endpoints at once\n", c.Data, c.Data)
 	return err
 }
 
