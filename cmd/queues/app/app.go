@@ -83,6 +83,9 @@ func New(c Config) (*App, error) { return newUntil(context.Background(), c) }
 
 // newUntil is New, and stops waiting for a database when ctx ends.
 func newUntil(ctx context.Context, c Config) (*App, error) {
+	if err := c.adoptFiles(); err != nil {
+		return nil, err
+	}
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}

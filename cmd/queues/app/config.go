@@ -97,6 +97,8 @@ type Config struct {
 	InFlightLimit int64 `kong:"-"`
 	// PushDial is for tests; see push.Options.
 	PushDial func(ctx context.Context, network, address string) (net.Conn, error) `kong:"-"`
+	// LikeRoot is for tests: it stands for "/" where --like looks for files.
+	LikeRoot string `kong:"-"`
 	// NoListen is for tests; see postgres.Options.
 	NoListen bool `kong:"-"`
 	// Fault is for tests; see sqlite.Options.

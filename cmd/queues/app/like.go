@@ -42,6 +42,7 @@ func (a *App) probes() *probe.Door {
 	return &probe.Door{
 		LocalStack: a.config.Like == sqs.LocalStack || a.keys == nil,
 		Health:     a.config.Like != "",
+		Scripts:    a.config.initScripts(),
 		Ready: func(ctx context.Context) error {
 			if a.gateway.Draining() {
 				return errors.New("the server is shutting down")

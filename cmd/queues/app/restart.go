@@ -35,6 +35,9 @@ func (c *Config) take(ports handover.Ports) error {
 // dryRun does all of a start that can be done beside a running server. The command
 // line is checked by then.
 func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
+	if err := c.adoptFiles(); err != nil {
+		return err
+	}
 	c = c.withDefaults()
 	a := &App{config: c, log: newLog(c, c.Output)}
 	_, badFile := c.checkQueuesFile()

@@ -45,6 +45,8 @@ type Result struct {
 	File *queuefile.File
 	// Notes name the parts that were left out or changed.
 	Notes []queuefile.Problem
+	// Scripts are the names of the init scripts that were read.
+	Scripts []string
 	// Server is set for ElasticMQ only.
 	Server *elasticmq.Server
 }
@@ -62,6 +64,7 @@ func Read(path string, o Options) (r Result, err error) {
 	if isFolder(path) {
 		readScripts(d, path)
 		r.Kind = LocalStack
+		r.Scripts = d.Scripts
 		r.File, r.Notes, err = d.Finish()
 		return r, err
 	}
@@ -96,13 +99,14 @@ func convert(d *draft.Draft, path string, data []byte, parameters map[string]str
 	case CloudFormation:
 		cloudformation.Read(d, path, data, parameters)
 	case LocalStack:
-		localstack.Read(d, path, data)
+		readScript(d, path, data)
 	case compose:
 		r.Kind = LocalStack
 		for _, mounted := range localstack.ReadCompose(d, path, data) {
 			readScripts(d, mounted)
 		}
 	}
+	r.Scripts = d.Scripts
 	r.File, r.Notes, err = d.Finish()
 	return r, err
 }
@@ -141,7 +145,7 @@ func readScripts(d *draft.Draft, path string) {
 	case filepath.Ext(path) == ".sh":
 		var data []byte
 		if data, err = d.ReadFile(path); err == nil {
-			localstack.Read(d, path, data)
+			readScript(d, path, data)
 		}
 	default:
 		d.Note(at, "not read as a script: its name does not end in .sh")
@@ -149,6 +153,11 @@ func readScripts(d *draft.Draft, path string) {
 	if err != nil {
 		d.Fail(at, "%v", err)
 	}
+}
+
+func readScript(d *draft.Draft, path string, data []byte) {
+	d.Scripts = append(d.Scripts, filepath.Base(path))
+	localstack.Read(d, path, data)
 }
 
 func readFolder(d *draft.Draft, path string) error {

@@ -38,6 +38,8 @@ func (p Place) Beside(path string) string {
 
 // Draft is an import in progress.
 type Draft struct {
+	// Scripts are the names of the init scripts read so far.
+	Scripts []string
 	// Account and Region are the server's.
 	Account, Region string
 	// Home is the namespace that the source names for all its queues, if any.
