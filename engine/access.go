@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// Principal is who asks for something. Every door makes one of what a request
-// proves, before it opens a queue.
+// Principal is the caller of a request. Each door derives it from the request's
+// credentials before opening a queue.
 type Principal struct {
 	// Account owns the queues that the principal creates.
 	Account string
 	// ID names the principal; a message shows it as its sender.
 	ID string
-	// Identity is what the [Authorizer] knows the principal by. Nil for somebody who
-	// has not proved who it is.
+	// Identity identifies the principal to the [Authorizer]. It is nil for an
+	// unauthenticated caller.
 	Identity any
-	// Request tells the [Authorizer] how the principal came; nil for nothing.
+	// Request describes the request to the [Authorizer]. It may be nil.
 	Request RequestInfo
 }
 
-// RequestInfo is what rules may ask about a request.
+// RequestInfo provides the request properties that policies can test.
 type RequestInfo interface {
 	// Time is when the request came.
 	Time() time.Time
@@ -54,14 +54,13 @@ const (
 	ActionListMoves        Action = "list moves"
 	ActionPeek             Action = "peek" // read messages without receiving them
 	ActionEdit             Action = "edit" // remove, release and move chosen messages
-	// ActionList is about no queue but about an account in a region.
+	// ActionList applies to an account in a region, not to one queue.
 	ActionList Action = "list queues"
 )
 
-// Authorizer decides who may do what. It is asked on many goroutines at once.
+// Authorizer decides who may do what. It must be safe for concurrent use.
 type Authorizer interface {
-	// Authorize returns nil for what is allowed, and else an error with the code
-	// AccessDenied.
+	// Authorize returns nil if the access is allowed, and AccessDenied otherwise.
 	Authorize(ctx context.Context, a Access) error
 }
 
@@ -73,8 +72,7 @@ type Access struct {
 	Name QueueName
 	// Queue is nil if there is none of that name, and for [ActionCreate].
 	Queue *Queue
-	// Tags are those that the request brings, and TagKeys the names of those that it
-	// removes.
+	// Tags are the tags that the request sets; TagKeys names those it removes.
 	Tags    map[string]string
 	TagKeys []string
 	// Quiet marks a question that no action follows. It is not logged, and a denial
@@ -83,8 +81,8 @@ type Access struct {
 }
 
 // Grant is the right to do one action to one queue, as [Engine.Open] returns
-// it. What can be done to a queue are its methods, so no door can forget to ask.
-// A method that does not belong to the action fails with Internal: the door is
+// it. Queue operations are its methods, so no door can skip authorization. A
+// method that does not belong to the action fails with Internal: the door is
 // wrong, not its caller.
 type Grant struct {
 	*Queue
@@ -102,8 +100,8 @@ func (e *Engine) Open(ctx context.Context, who Principal, action Action, name Qu
 	return e.OpenWith(ctx, Access{Who: who, Action: action, Name: name})
 }
 
-// OpenWith is [Engine.Open] for requests about tags, which the rules may ask for.
-// Queue is the engine's to set.
+// OpenWith is [Engine.Open] for requests about tags, which policies may test.
+// The engine sets a.Queue.
 func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
 	g, err := e.grant(ctx, a)
 	if g.observer = a.Who.observer(); g.observer != nil {
@@ -117,7 +115,7 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 	if err != nil && ErrorCode(err) != QueueNotFound {
 		return Grant{}, err
 	}
-	// Whether there is a queue is told only to those who might use it.
+	// Only authorized callers learn whether the queue exists.
 	if auth := e.options.Authorizer; auth != nil {
 		if a.Queue = q; a.Action == ActionCreate {
 			a.Queue = nil
@@ -141,7 +139,7 @@ func (e *Engine) May(ctx context.Context, who Principal, action Action, q *Queue
 	return e.options.Authorizer == nil || e.options.Authorizer.Authorize(ctx, a) == nil
 }
 
-// permits reports a use of the grant for another action.
+// permits returns an error if the grant is for another action.
 func (g Grant) permits(action Action) error {
 	if g.action != action {
 		return &Error{Code: Internal, Text: "a queue was opened to " + string(g.action) + " and used to " + string(action)}

@@ -65,7 +65,7 @@ func inBubble(t *testing.T, o engine.Options, f func(t *testing.T, b *bubble)) {
 	})
 }
 
-// who asks in all these tests.
+// who is the principal of all these tests.
 var who = engine.Principal{Account: "000000000000", ID: "AIDATESTUSER"}
 
 // to opens the queue for an action.
@@ -83,7 +83,7 @@ func (b *bubble) create(name string) engine.QueueName {
 	return b.createAs(name, engine.Standard, engine.Settings{})
 }
 
-// createAs makes a queue whose settings are given but for its times.
+// createAs makes a queue with the given settings and default durations.
 func (b *bubble) createAs(name string, kind engine.Kind, s engine.Settings) engine.QueueName {
 	b.t.Helper()
 	s.Retention, s.VisibilityTimeout = 4*24*time.Hour, 30*time.Second
@@ -108,7 +108,7 @@ func (b *bubble) send(delay time.Duration, bodies ...string) {
 	}
 }
 
-// answer is what a receive in the background came to.
+// answer is the result of a background receive.
 type answer struct {
 	bodies []string
 	res    engine.ReceiveResult

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Watch hears of a queue's commits for a consumer that waits without claiming. It
-// takes no wake-up from the receives that wait.
+// Watch notifies a consumer of a queue's commits without claiming messages. It
+// does not consume the wake-ups of waiting receives.
 type Watch struct {
 	wakeups *Wakeups
 	queue   QueueID
 	wake    chan<- struct{}
-	heard   Heard // belongs to the lock of wakeups
+	heard   Heard // guarded by wakeups.mu
 }
 
 // Heard is the sum of several reports.
 type Heard struct {
 	Report
-	// At is when the first one came that made something ready.
+	// At is the time of the first report with ready messages.
 	At time.Time
 }
 
@@ -41,7 +41,7 @@ func (w *Watch) hear(r Report) {
 	if isSooner(r.Due, h.Due) {
 		h.Due = r.Due
 	}
-	const plenty = 1 << 29 // a store may report any number that is too high
+	const plenty = 1 << 29 // a store may overestimate without limit
 	h.Ready = min(h.Ready+min(r.Ready, plenty), plenty)
 	h.Deleted, h.Remote = h.Deleted || r.Deleted, h.Remote || r.Remote
 	signal(w.wake)
@@ -82,7 +82,7 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	return res, err
 }
 
-// Lease takes, keeps or gives back a lease; see [Store].
+// Lease acquires, renews or releases a lease; see [Store].
 func (e *Engine) Lease(ctx context.Context, p LeaseParams) (bool, error) {
 	return e.store.Lease(ctx, p)
 }

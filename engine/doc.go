@@ -1,5 +1,5 @@
 // Package engine is the Queues domain: queues, messages, receipts, visibility
-// and waiting receives. It knows neither HTTP nor the words of any wire.
+// and waiting receives. It knows neither HTTP nor any wire protocol.
 //
 // Principles:
 //
@@ -11,9 +11,9 @@
 //     lives only here.
 //   - Time comes from one [Clock], read once per commit by the store. Nothing
 //     in this package or in a store reads the wall clock but [SystemClock].
-//   - Whatever waits is woken by what happens; nothing polls. The store tells
-//     of every commit which queues may now give something ([Report]), and of
-//     every receive when the queue's next message falls due.
+//   - Events wake waiters; nothing polls. After each commit the store reports
+//     which queues may have messages ([Report]). Each receive returns when the
+//     queue's next message is due.
 //   - Bad input is an [Error] with a code and changes nothing.
 //
 // The life of a message: sent (delayed or at once visible), in flight while a

@@ -15,7 +15,8 @@ type EditOp uint8
 const (
 	// EditRemove deletes the message.
 	EditRemove EditOp = iota + 1
-	// EditRelease ends the flight of a message, as a visibility timeout of zero does.
+	// EditRelease makes an in-flight message visible, as a visibility timeout of
+	// zero does.
 	EditRelease
 	// EditMove makes it a new message of the target, as a move task does.
 	EditMove
@@ -38,8 +39,8 @@ type Edit struct {
 // EditParams change chosen messages of one queue.
 type EditParams struct {
 	Queue QueueID
-	// Edits happen in their order. At most [MaxEdits]. All other writes wait for what
-	// moves, so keep that to a few MB.
+	// Edits happen in their order. At most [MaxEdits]. All other writes wait for
+	// the moves, so keep them to a few MB.
 	Edits []Edit
 	// InFlight also removes and moves messages that are in flight.
 	InFlight bool
@@ -61,9 +62,10 @@ func (p *EditParams) RecordAfter(results []Edited) Record {
 	return r
 }
 
-// CheckGrowth returns AccountFull if new Content makes an account grow past its limit.
-// The account holds so many bytes now. Growth returns by how much one message grows, and
-// zero if it is gone. One that shrinks makes no room, since its edit may be left out.
+// CheckGrowth returns AccountFull if new Content makes an account grow past its
+// limit. account is its current size in bytes. growth returns by how much one
+// message grows, and zero if it is gone. One that shrinks makes no room, since
+// its edit may be left out.
 func (p *EditParams) CheckGrowth(account int64, growth func(Edit) (int64, error)) error {
 	for _, e := range p.Edits {
 		if e.Content == nil || p.AccountLimit == 0 {
@@ -81,11 +83,11 @@ func (p *EditParams) CheckGrowth(account int64, growth func(Edit) (int64, error)
 	return nil
 }
 
-// Edited is what became of one [Edit].
+// Edited is the result of one [Edit].
 type Edited struct {
 	// Err is nil if it was done; else see Edit in [Store].
 	Err error
-	// Sent is what a message that moved is in its target.
+	// Sent identifies a moved message in its target.
 	Sent
 }
 
@@ -131,7 +133,7 @@ func (e Edit) target(targets []Grant) *Queue {
 	return targets[i].Queue
 }
 
-// check applies the rules of a send to what the edit moves.
+// check applies the rules of a send to the moved message.
 func (e Edit) check(target *Queue) error {
 	switch {
 	case e.Op < EditRemove || e.Op > EditDeadLetter || e.Content != nil && e.Op != EditMove:

@@ -27,7 +27,7 @@ type Options struct {
 	// Clock is the same clock that the store was given.
 	Clock Clock
 	Log   *slog.Logger
-	// Wakeups is what the store was told to report to.
+	// Wakeups must be the one that receives the store's reports.
 	Wakeups *Wakeups
 	// Nodes counts the nodes that serve the store; nil for an embedded store.
 	Nodes NodeCount
@@ -51,14 +51,14 @@ type Options struct {
 	MaxParked int
 }
 
-// defaultMaxParked leaves a waiting receive some 30 KB within 3 GB, most of it
-// its connection.
+// defaultMaxParked allows for 3 GB: a waiting receive takes about 30 KB, mostly
+// for its connection.
 const defaultMaxParked = 100_000
 
 // defaultInFlightLimit is AWS's.
 const defaultInFlightLimit = 120_000
 
-// New gives an engine over the store. [Engine.Start] starts its background
+// New returns an engine over the store. [Engine.Start] starts its background
 // work.
 func New(store Store, o Options) *Engine {
 	o.MaxParked = cmp.Or(o.MaxParked, defaultMaxParked)
@@ -83,11 +83,12 @@ func (e *Engine) Start() {
 	e.mover.start()
 }
 
-// Drain answers every waiting receive, empty, and lets no further one wait.
+// Drain ends all waiting receives with empty results. Later receives do not
+// wait.
 func (e *Engine) Drain() { e.wakeups.drain() }
 
-// Close drains and stops the background work. The store stays open: it is its
-// owner's to close. Close may be called more than once.
+// Close drains and stops the background work. It does not close the store.
+// Close may be called more than once.
 func (e *Engine) Close() {
 	e.Drain()
 	e.mover.stop()

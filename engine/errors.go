@@ -8,7 +8,7 @@ import (
 // Code is the kind of a domain error. Callers branch on it, never on text.
 type Code uint8
 
-// The codes. What each call may return is in its own documentation.
+// The error codes. Each call documents those it may return.
 const (
 	// Internal is a fault of ours; every error without a code counts as it.
 	Internal Code = iota
@@ -16,7 +16,7 @@ const (
 	QueueNotFound
 	// QueueDeletedRecently: the name is blocked for a while after a deletion.
 	QueueDeletedRecently
-	// TooManyQueues: there are as many queues as there may be.
+	// TooManyQueues: the limit on queues is reached.
 	TooManyQueues
 	// PurgeInProgress: the last purge of the queue is too recent.
 	PurgeInProgress
@@ -39,12 +39,11 @@ const (
 	AccessDenied
 	// NoGroup: a message of a FIFO queue has no group.
 	NoGroup
-	// InvalidGroup: a group id has characters or a length that none may have.
+	// InvalidGroup: a group id has invalid characters or an invalid length.
 	InvalidGroup
 	// NoDedup: a message has no deduplication id, and its FIFO queue makes none.
 	NoDedup
-	// InvalidDedup: a deduplication id has characters or a length that none may
-	// have.
+	// InvalidDedup: a deduplication id has invalid characters or an invalid length.
 	InvalidDedup
 	// DedupNotTaken: a message of a standard queue has a deduplication id.
 	DedupNotTaken
@@ -56,7 +55,7 @@ const (
 	QueueFull
 	// AccountFull: the queues of the account would hold more bytes than they may.
 	AccountFull
-	// NoTarget: the target of a redrive does not exist where it could be used.
+	// NoTarget: the target of a redrive does not exist or is in another region.
 	NoTarget
 	// TargetOfOtherKind: the target of a redrive is not of the queue's kind.
 	TargetOfOtherKind
@@ -106,19 +105,19 @@ const (
 // Error is a domain error.
 type Error struct {
 	Code Code
-	// Text says what happened and, where someone can act, what to do. It is
-	// for logs and operators; wires have their own words.
+	// Text says what happened and, where someone can act, what to do. It is for
+	// logs and operators; each protocol has its own wording.
 	Text string
 	// Err is the cause, nil for none.
 	Err error
 	// RetryAfter is how long to wait after Throttled, QueueDeletedRecently and
 	// PurgeInProgress.
 	RetryAfter time.Duration
-	// MaxTimeout is the longest timeout that would not have met VisibilityLimit.
+	// MaxTimeout is the longest timeout that would have avoided VisibilityLimit.
 	MaxTimeout time.Duration
 }
 
-// Error gives the text and the cause.
+// Error returns the text and the cause.
 func (e *Error) Error() string {
 	if e.Err == nil {
 		return e.Text
@@ -126,7 +125,7 @@ func (e *Error) Error() string {
 	return e.Text + ": " + e.Err.Error()
 }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
 // ErrorCode finds the code of err: [Internal] for an error without one. It

@@ -17,7 +17,7 @@ const (
 	handleVersion  = "\x01\x01"
 	handleHead     = len(handleVersion) + 1
 	handleMACBytes = 16
-	// maxHandleBytes bounds what is looked at: version, the longest reference
+	// maxHandleBytes is the longest handle: version, the longest reference
 	// and the MAC, in base64.
 	maxHandleBytes = (handleHead + MaxRefBytes + handleMACBytes + 2) / 3 * 4
 )
@@ -63,7 +63,7 @@ func (s *sealer) sealAll(deliveries []Delivery, rights handleRights) {
 	}
 }
 
-// open gives the reference and the rights in a handle, or an UnknownReceipt error for what
+// open returns the reference and the rights in a handle, or an UnknownReceipt error for what
 // this system never issued.
 func (s *sealer) open(handle string) (Ref, handleRights, error) {
 	// The decoder skips line breaks, which no handle of ours has.

@@ -82,7 +82,7 @@ func FuzzHandle(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever opens is exactly what sealing its content gives.
+		// A handle that opens must equal the seal of its content.
 		if s.seal(ref, rights) != h {
 			t.Errorf("%q opened to %q, which seals otherwise", h, ref)
 		}

@@ -14,7 +14,7 @@ const MaxRate = 1_000_000
 const (
 	// longestRetry is the longest wait that AWS's SDKs honour.
 	longestRetry = 5 * time.Second
-	// fewBuckets is how many buckets are not worth pruning.
+	// fewBuckets is the number of buckets below which pruning does not pay.
 	fewBuckets = 64
 )
 
@@ -29,7 +29,7 @@ type Rate struct {
 // its memory follows the keys in use, and it needs no timer. The zero value is
 // ready and safe for concurrent use.
 type Limiter[K comparable] struct {
-	// Nodes share each rate equally: this limiter gives the part of one.
+	// Nodes share each rate equally: this limiter allows one node's share.
 	Nodes NodeCount
 
 	mu      sync.Mutex
@@ -86,7 +86,8 @@ func (l *Limiter[K]) take(key K, rate Rate, now time.Time, pay payment) time.Dur
 	return wait
 }
 
-// Sharing returns what a refusal says after the rate: nothing on a lone node.
+// Sharing returns the text that follows the rate in an error. It is empty on a
+// single node.
 func (l *Limiter[K]) Sharing() string {
 	if nodes := l.Nodes.get(); nodes > 1 {
 		return fmt.Sprintf(", which %d nodes share equally", nodes)

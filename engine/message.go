@@ -9,7 +9,7 @@ import (
 // MessageID is the identity of one message, assigned when it is sent.
 type MessageID uuid.UUID
 
-// String gives the canonical form, 36 characters.
+// String returns the canonical form, 36 characters.
 func (id MessageID) String() string { return uuid.UUID(id).String() }
 
 // Attribute is one named, typed value beside a message's body.
@@ -21,7 +21,7 @@ type Attribute struct {
 	Value []byte
 }
 
-// Message is what a sender gives and a receiver gets back unchanged.
+// Message is the content that passes unchanged from sender to receiver.
 type Message struct {
 	ID   MessageID
 	Body string
@@ -32,8 +32,8 @@ type Message struct {
 	// Trace is an opaque trace header; empty for none.
 	Trace string
 	// Group is the message group; empty for none. A FIFO queue keeps the order
-	// within it, so every message there has one. On a standard queue it names
-	// who the message is for, and shares receives out fairly (see Receive).
+	// within it, so every message there has one. On a standard queue it names the
+	// tenant, for fair receives (see Receive).
 	Group string
 	// Dedup is the deduplication id; empty for none. On a FIFO queue every
 	// message has one.
@@ -48,7 +48,7 @@ type NewMessage struct {
 	Delay *time.Duration
 }
 
-// Sent is what became of one sent message.
+// Sent is the result of sending one message.
 type Sent struct {
 	ID MessageID
 	// Sequence grows within a queue, and on a FIFO queue within a group in the
@@ -56,7 +56,7 @@ type Sent struct {
 	Sequence uint64
 	// Duplicate is true when a FIFO queue did not store the message, because one
 	// with its deduplication id was sent less than [DedupWindow] ago. ID and
-	// Sequence are then those of that one.
+	// Sequence are then those of the earlier message.
 	Duplicate bool
 }
 
@@ -68,10 +68,10 @@ const DedupWindow = 5 * time.Minute
 // AttemptWindow is how long a receive can be repeated by its attempt id.
 const AttemptWindow = 5 * time.Minute
 
-// Ref is a store's own reference to one delivery of one message: opaque to
-// the engine, at most [MaxRefBytes] long, valid after a restart and on any
-// node of the store. It tells apart the queue, the purge epoch, the message
-// and the receive.
+// Ref is a store's own reference to one delivery of one message: opaque to the
+// engine, at most [MaxRefBytes] long, valid after a restart and on any node of
+// the store. It identifies the queue, the purge epoch, the message and the
+// receive.
 type Ref string
 
 // MaxRefBytes bounds a [Ref].

@@ -9,10 +9,10 @@ import (
 // MoveID is the identity of one move task.
 type MoveID uuid.UUID
 
-// String gives the canonical form, 36 characters.
+// String returns the canonical form, 36 characters.
 func (id MoveID) String() string { return uuid.UUID(id).String() }
 
-// MoveStatus is where a move task stands.
+// MoveStatus is the state of a move task.
 type MoveStatus uint8
 
 // The statuses. A task is active in the first two.
@@ -34,8 +34,7 @@ const (
 	// TargetGone: the target does not exist any more, or not as a queue of the
 	// source's kind.
 	TargetGone
-	// SourceUnknown: a message is to go where it came from, and did not come
-	// from any queue.
+	// SourceUnknown: a message should return to its source queue but has none.
 	SourceUnknown
 )
 
@@ -45,7 +44,7 @@ type MoveTask struct {
 	Source QueueName
 	// Target is where all messages go; nil to send each where it came from.
 	Target *QueueName
-	// Rate bounds the messages moved in a second; zero for no bound.
+	// Rate bounds the messages moved in a second; zero for no limit.
 	Rate    int
 	Status  MoveStatus
 	Failure MoveFailure
@@ -58,7 +57,7 @@ type MoveTask struct {
 // ListSourcesParams choose a page of the queues that redrive to a target.
 type ListSourcesParams struct {
 	Target QueueName
-	// After is the last name of the page before; empty for the first page.
+	// After is the last name of the previous page; empty for the first page.
 	After string
 	// Limit is the size of the page, at least 1.
 	Limit int

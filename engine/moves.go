@@ -3,9 +3,9 @@ package engine
 import "context"
 
 // Sources returns one page of the queues whose redrive names this one, ordered
-// by name. After is the last name of the page before.
+// by name. After is the last name of the previous page.
 func (g Grant) Sources(ctx context.Context, after string, limit int) (ListQueuesResult, error) {
-	if g.action != ActionStartMove { // which only dead-letter queues may
+	if g.action != ActionStartMove { // StartMove must check that this is a dead-letter queue
 		if err := g.permits(ActionListSources); err != nil {
 			return ListQueuesResult{}, err
 		}
@@ -13,11 +13,10 @@ func (g Grant) Sources(ctx context.Context, after string, limit int) (ListQueues
 	return g.engine.store.ListSources(ctx, ListSourcesParams{Target: g.Name, After: after, Limit: limit})
 }
 
-// StartMove starts a task that moves the queue's messages in the background, so
-// many a second; zero for no bound. They go to the target, which was opened to
-// send to it, or without one each to where it came from; the principal who starts
-// it must be allowed to send there too. It returns AccessDenied, and others as for
-// [Store].
+// StartMove starts a task that moves the queue's messages in the background, at
+// most rate a second (zero for no limit). target must be opened for ActionSend.
+// If it is nil, each message returns to its source queue, and who must be
+// allowed to send there. It returns AccessDenied, and others as for [Store].
 func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate int) (MoveTask, error) {
 	if err := g.permits(ActionStartMove); err != nil {
 		return MoveTask{}, err

@@ -5,16 +5,16 @@ import "sync"
 // Topic is something that background work can wait for; see [Engine.News].
 type Topic struct{ about, kind string }
 
-// The topics beside [RecordsOf].
+// The topics other than [RecordsOf].
 var (
-	// QueueChanges is that a queue was created, updated or deleted.
+	// QueueChanges means that a queue was created, updated or deleted.
 	QueueChanges = Topic{about: "queues"}
-	// Vacancies is that a lease may be free: a node has gone or has given one back, or
-	// the store was away. A lease that runs out makes no news.
+	// Vacancies means that a lease may be free: a node has left or released one, or
+	// the store was unreachable. An expiring lease is not announced.
 	Vacancies = Topic{about: "vacancies"}
 )
 
-// RecordsOf is the topic that [Engine.PutRecord] has changed a record of that kind.
+// RecordsOf returns the topic for changes by [Engine.PutRecord] to that kind.
 func RecordsOf(kind string) Topic { return Topic{about: "records", kind: kind} }
 
 // news has a channel for each topic that somebody waits for.
@@ -23,8 +23,9 @@ type news struct {
 	next map[Topic]chan struct{}
 }
 
-// News returns a channel that is closed at the next news of the topic, from any node.
-// Take it before you read what it is about. It may be closed for nothing.
+// News returns a channel that is closed at the next news of the topic, from any
+// node. Call it before reading the state in question. Spurious wake-ups are
+// possible.
 func (e *Engine) News(t Topic) <-chan struct{} {
 	n := &e.wakeups.news
 	n.mu.Lock()
@@ -38,7 +39,7 @@ func (e *Engine) News(t Topic) <-chan struct{} {
 	return n.next[t]
 }
 
-// Tell wakes all who wait for the topic. A store tells what other nodes have done.
+// Tell wakes the topic's waiters. A store calls it for changes by other nodes.
 func (w *Wakeups) Tell(t Topic) {
 	w.news.mu.Lock()
 	defer w.news.mu.Unlock()

@@ -13,7 +13,7 @@ const (
 	// Sweeping is [Store].Sweep, and Moving is [Store].Move.
 	Sweeping Work = iota
 	Moving
-	// Resuming is going on with the tasks that another node has left in records.
+	// Resuming continues the tasks that another node has left in records.
 	Resuming
 	workKinds
 )
@@ -42,7 +42,8 @@ func (w *Wakeups) Joined() <-chan struct{} { return w.joined }
 // reader.
 func (e *Engine) Orphans() <-chan struct{} { return e.wakeups.prompts[Resuming] }
 
-// NodeCount tells how many nodes are alive. It must not block. Nil stands for one.
+// NodeCount returns how many nodes are alive. It must not block. Nil stands for
+// one.
 type NodeCount func() int
 
 func (n NodeCount) get() int {

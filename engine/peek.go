@@ -28,18 +28,18 @@ const (
 	MaxCounted = 1000
 )
 
-// WholeBody is the PeekParams.BodyBytes that cuts no body.
+// WholeBody is the PeekParams.BodyBytes that disables truncation.
 const WholeBody = 1 << 30
 
 // PeekParams choose messages of a queue to look at.
 type PeekParams struct {
 	Queue QueueID
-	// Newest orders by falling sequence number, not by rising.
+	// Newest sorts by descending sequence number.
 	Newest bool
-	// After leaves out this sequence number and all that the order puts before it;
-	// zero for none. Give the Next of the page before.
+	// After starts the page after this sequence number. Pass the previous page's
+	// Next, or zero for the first page.
 	After uint64
-	// Sequences leaves out all other messages, unless it is empty. At most [MaxPeek].
+	// Sequences selects only these messages, unless it is empty. At most [MaxPeek].
 	Sequences []uint64
 	// State leaves out messages in other states.
 	State State
@@ -59,7 +59,7 @@ type PeekResult struct {
 	Scanned int
 }
 
-// Peeked is a message as it lies in its queue.
+// Peeked is a message with its state in its queue.
 type Peeked struct {
 	// Message has as much of the body as was asked for.
 	Message
@@ -86,7 +86,7 @@ type Peeked struct {
 	Fields   []string
 }
 
-// Standing tells what is between a message and its next receive.
+// Standing describes what delays a message's next receive.
 type Standing struct {
 	// WaitsFor is, on a FIFO queue, the first hidden message before it in its group;
 	// zero for none.
@@ -130,7 +130,7 @@ func (g Grant) Peek(ctx context.Context, p PeekParams) (PeekResult, error) {
 	return res, err
 }
 
-// Standing tells what is between a message and its next receive, or returns
+// Standing reports what delays a message's next receive, or returns
 // MessageGone. It takes the same grants as [Grant.Peek].
 func (g Grant) Standing(ctx context.Context, sequence uint64) (Standing, error) {
 	if err := g.permitsLooking(); err != nil {

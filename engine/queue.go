@@ -14,7 +14,7 @@ import (
 // queue with another id.
 type QueueID uuid.UUID
 
-// String gives the canonical form, 36 characters.
+// String returns the canonical form, 36 characters.
 func (id QueueID) String() string { return uuid.UUID(id).String() }
 
 // Namespace is where a queue's name is unique. Namespaces never see each
@@ -42,11 +42,11 @@ func IsAccount(text string) bool {
 // QueueName names a queue that may or may not exist.
 type QueueName struct {
 	Namespace
-	// Name is 1 to 80 characters; which ones is the caller's rule.
+	// Name is 1 to 80 characters. The caller validates them.
 	Name string
 }
 
-// Kind tells the two types of queue apart. It is fixed at creation.
+// Kind is the type of a queue. It is fixed at creation.
 type Kind uint8
 
 // The kinds of queue.
@@ -58,25 +58,25 @@ const (
 )
 
 // Settings are the properties of a queue that can change after its creation.
-// Ranges are the caller's to check; a store takes what it is given.
+// The caller validates them; a store does not.
 type Settings struct {
 	// Delay hides a new message for this long when the message names no delay
 	// of its own.
 	Delay time.Duration
-	// MaxMessageBytes bounds a message; see [Message.Size]. Zero for no bound.
+	// MaxMessageBytes bounds a message; see [Message.Size]. Zero for no limit.
 	MaxMessageBytes int
 	// Retention is how long after its send a message is kept. A change applies
 	// to messages that are already there.
 	Retention time.Duration
-	// ReceiveWait is how long a receive waits when it does not say.
+	// ReceiveWait is the default wait of a receive.
 	ReceiveWait time.Duration
-	// VisibilityTimeout is how long a received message is hidden when the
-	// receive does not say.
+	// VisibilityTimeout is the default time for which a receive hides a message.
 	VisibilityTimeout time.Duration
 	// ContentDedup makes the deduplication id of a message that has none: the
 	// SHA-256 of its body, in hexadecimal. For FIFO queues only.
 	ContentDedup bool
-	// OnHold makes every receive find nothing. All else goes on, also retention.
+	// OnHold makes every receive find nothing. Everything else continues, including
+	// expiry.
 	OnHold bool
 	// Redrive says where messages go that were received too often; nil for
 	// nowhere.
@@ -84,8 +84,7 @@ type Settings struct {
 	// RedriveAllow says which queues may name this one as the target of their
 	// redrive; nil for all.
 	RedriveAllow *RedriveAllow
-	// Extra holds settings that mean nothing to the engine and are kept for
-	// the wire that set them, by that wire's own names.
+	// Extra holds protocol-specific settings. The engine only stores them.
 	Extra map[string]string
 }
 
@@ -136,8 +135,8 @@ func (s Settings) Clone() Settings {
 	return s
 }
 
-// Queue is a snapshot of one queue. Snapshots are shared: nobody may change
-// what one points to.
+// Queue is a snapshot of one queue. Snapshots are shared and must not be
+// modified.
 type Queue struct {
 	ID QueueID
 	// Slug is "que_" and 12 characters of a-z and 0-9, unique like the id.
@@ -162,7 +161,7 @@ func NewSlug() string {
 		var random [16]byte
 		_, _ = rand.Read(random[:]) // never fails
 		for _, r := range random {
-			// Without the bias of a plain remainder.
+			// Reject high values to avoid modulo bias.
 			if int(r) < 256/len(letters)*len(letters) && len(b) < cap(b) {
 				b = append(b, letters[int(r)%len(letters)])
 			}

@@ -9,7 +9,7 @@ import (
 
 // CreateQueue makes a queue or finds the one that has the name. It returns
 // AccessDenied, errors of the redrive's target as [Engine.CheckRedrive], and
-// others as for [Store]. The cooldown and the bound are the engine's.
+// others as for [Store]. The engine sets p.Cooldown and p.MaxQueues.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	switch found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags}); {
 	case err == nil:
@@ -30,8 +30,8 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	return made, err
 }
 
-// CheckRedrive reports whether a queue may redrive to the target, which must be
-// there, in the queue's region, of the same kind, and allow it. It returns
+// CheckRedrive checks that a queue may redrive to the target. The target must
+// exist in the same region, be of the same kind, and allow the source. It returns
 // NoTarget, TargetOfOtherKind or TargetRefuses.
 func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, target QueueName) error {
 	if target.Region != source.Region {
@@ -92,7 +92,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		}})
 		g.engine.wakeups.tellAfter(err, QueueChanges)
 		if err == nil {
-			g.engine.sweeper.kick() // a shorter retention may have ended many messages
+			g.engine.sweeper.kick() // a shorter retention may have expired many messages
 		}
 		if !errors.Is(err, errUnchecked) {
 			return err

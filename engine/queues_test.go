@@ -16,7 +16,7 @@ func (blind) FindQueue(context.Context, engine.QueueName) (*engine.Queue, error)
 	return nil, &engine.Error{Code: engine.Unavailable, Text: "the disk is away"}
 }
 
-// TestTargetCannotBeLookedUp holds that a store that fails is not taken for a
+// TestTargetCannotBeLookedUp checks that a store that fails is not taken for a
 // target that is not there.
 func TestTargetCannotBeLookedUp(t *testing.T) {
 	t.Parallel()

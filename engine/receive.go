@@ -12,8 +12,8 @@ import (
 // with InFlightLimit. A queue over its rate returns Throttled. Other errors as for
 // [Store]. To remove what was received, open the queue for ActionAcknowledge.
 //
-// Messages that were claimed for a context that ended are given back as if
-// they had not been received. Queue and InFlightLimit are the engine's to set.
+// If the context ends, claimed messages are released as if they had not been
+// received. The engine sets Queue and InFlightLimit.
 func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if err := g.permits(ActionReceive); err != nil {
 		return ReceiveResult{}, err
@@ -36,8 +36,9 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	return res, err
 }
 
-// lookAgain is how long waiting receives leave a store alone that is unavailable.
-const lookAgain = time.Second
+// retryPause is how long a waiting receive pauses before retrying an unavailable
+// store.
+const retryPause = time.Second
 
 func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if p.Wait <= 0 || !e.park() {
@@ -58,11 +59,12 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 		}
 		res, err := e.claim(ctx, p)
 		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
-			// The database may be back before the wait is over. If not, the last look says so.
-			res.NextDue, err = e.clock.Now().Add(lookAgain), nil
+			// The database may be back before the wait is over. If not, the last attempt
+			// returns the error.
+			res.NextDue, err = e.clock.Now().Add(retryPause), nil
 		}
 		if err != nil || len(res.Messages) > 0 {
-			// A look that failed has used up its wake, so it passes it on.
+			// A failed attempt has consumed a wake-up, so it passes one on.
 			more = res.More || err != nil
 			return res, err
 		}
@@ -75,7 +77,7 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 			return ReceiveResult{}, ctx.Err()
 		case <-over.C():
 			p.waiting(false)
-			// What came together with the end is still in time.
+			// A message that arrived right at the deadline still counts.
 			res, err := e.claim(ctx, p)
 			more = res.More || err != nil
 			return res, err
@@ -85,15 +87,15 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 	}
 }
 
-// waiting tells whoever wants to know whether the receive waits.
+// waiting notifies the Receiver, if there is one.
 func (p *ReceiveParams) waiting(waits bool) {
 	if p.Receiver != nil {
 		p.Receiver.Waiting(waits)
 	}
 }
 
-// park takes a place among the waiting; false when all are taken or the engine
-// drains.
+// park acquires a waiting slot. It reports false if none is free or the engine
+// is draining.
 func (e *Engine) park() bool {
 	select {
 	case <-e.wakeups.drained:
@@ -108,7 +110,7 @@ func (e *Engine) park() bool {
 	}
 }
 
-// receiveNow looks once.
+// receiveNow receives without waiting.
 func (e *Engine) receiveNow(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	res, err := e.claim(ctx, p)
 	if err == nil && res.Limited && p.Wait <= 0 {
@@ -140,9 +142,8 @@ func (e *Engine) claim(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 // releaseTimeout bounds the undoing of a receive whose caller is gone.
 const releaseTimeout = 10 * time.Second
 
-// Release undoes a receive whose answer never reached its caller: what is
-// still held by it becomes visible again in its old place, with the receive
-// count that it had before.
+// Release undoes a receive whose answer never reached its caller. Messages that
+// it still holds become visible again, with their old place and receive count.
 func (g Grant) Release(ctx context.Context, deliveries []Delivery) error {
 	if err := g.permits(ActionReceive); err != nil {
 		return err

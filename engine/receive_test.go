@@ -13,7 +13,7 @@ import (
 	"queues/engine"
 )
 
-// wants checks what a poll came to, and when.
+// wants checks a poll's result and duration.
 func wants(t *testing.T, who string, got answer, took time.Duration, bodies ...string) {
 	t.Helper()
 	if got.err != nil {
@@ -133,7 +133,7 @@ func TestEnoughAreWokenForWhatIsThere(t *testing.T) {
 			polls = append(polls, b.poll(t.Context(), 2, 20*time.Second))
 		}
 		b.send(0, "1", "2", "3", "4", "5", "6", "7")
-		// Which of the four gets which is open: they look at the same time.
+		// The four receive concurrently, so their order is unspecified.
 		var got []string
 		for i, p := range polls[:4] {
 			a := <-p
@@ -297,7 +297,8 @@ func TestInFlightLimit(t *testing.T) {
 	})
 }
 
-// listener is a receiver with any memory, which is told when a receive waits.
+// listener is a receiver with unlimited memory, which is told when a receive
+// waits.
 type listener func(waits bool)
 
 func (l listener) Waiting(waits bool) { l(waits) }

@@ -10,10 +10,10 @@ type Record struct {
 	// Kind is the feature's own, Key unique within it. Both are printable ASCII, at
 	// most 128 characters each.
 	Kind, Key string
-	// Version changes with every change, and never comes back, not even after the
+	// Version changes with every change, and is never reused, not even after the
 	// record was removed and made again. Zero for a record that is not there.
 	Version int64
-	// Value is at most [MaxRecordBytes] long. Nobody may change what it points to.
+	// Value is at most [MaxRecordBytes] long. It must not be modified.
 	Value []byte
 }
 
@@ -23,7 +23,7 @@ const MaxRecordBytes = 256 << 10
 // ListRecordsParams choose a page of records.
 type ListRecordsParams struct {
 	Kind string
-	// After is the last key of the page before; empty for the first page.
+	// After is the last key of the previous page; empty for the first page.
 	After string
 	// Limit is the size of the page, at least 1.
 	Limit int
@@ -31,11 +31,12 @@ type ListRecordsParams struct {
 
 // LeaseParams describe a lease.
 type LeaseParams struct {
-	// Name says what only one may do at a time.
+	// Name identifies the exclusive work.
 	Name string
-	// Holder is who wants it: a random id of each process, or of each part of one.
+	// Holder identifies the caller: a random id of each process, or of each part of
+	// one.
 	Holder string
-	// For is how long the lease lasts from now; zero gives it back.
+	// For is how long the lease lasts from now; zero releases it.
 	For time.Duration
 }
 
@@ -51,16 +52,18 @@ func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
 	return stored, err
 }
 
-// SeeThrough returns the context for a change of a record that memory must follow. It does
-// not end when the caller leaves: the store might then commit the change unnoticed.
+// SeeThrough returns the context for a change of a record that is also cached
+// in memory. It does not end when the caller leaves: the store might then
+// commit the change unnoticed.
 func SeeThrough(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 }
 
-// Reopen returns a grant again for background work that was allowed when it started,
-// and has kept the queue's name and id in a record. It asks nobody, so it is not for
-// doors. It returns QueueNotFound when that queue is gone, even if another has its name.
-// A zero id takes the queue that has the name now.
+// Reopen returns a grant again for background work that was allowed when it
+// started, and has kept the queue's name and id in a record. It skips
+// authorization, so doors must not use it. It returns QueueNotFound when that
+// queue is gone, even if another has its name. A zero id takes the queue that
+// has the name now.
 func (e *Engine) Reopen(ctx context.Context, action Action, name QueueName, id QueueID) (Grant, error) {
 	q, err := e.store.FindQueue(ctx, name)
 	if err != nil {

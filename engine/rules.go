@@ -15,8 +15,8 @@ func ValidID(s string) bool {
 	return s != "" && len(s) <= maxID && !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// CheckIDs reports whether the queue takes a message with these ids; nil is an
-// id that was not given. It returns NoGroup, InvalidGroup, NoDedup, InvalidDedup
+// CheckIDs checks that the queue accepts a message with these ids; nil is an id
+// that was not given. It returns NoGroup, InvalidGroup, NoDedup, InvalidDedup
 // or DedupNotTaken.
 func (q *Queue) CheckIDs(group, dedup *string) error {
 	fifo := q.Kind == FIFO
@@ -43,8 +43,8 @@ func (q *Queue) CheckSize(m *Message) error {
 	return nil
 }
 
-// Size is how long a message is for the limits: body and attributes, with their
-// names and types, in bytes.
+// Size returns the bytes that count against limits: the body and the
+// attributes' names, types and values.
 func (m *Message) Size() int {
 	n := len(m.Body)
 	for _, a := range m.Attributes {
@@ -53,8 +53,8 @@ func (m *Message) Size() int {
 	return n
 }
 
-// admit checks a message that is to be sent, and gives it the deduplication id
-// that the queue makes of bodies.
+// admit validates a new message and sets its content-based deduplication id, if
+// it needs one.
 func (q *Queue) admit(m *NewMessage) error {
 	if err := q.CheckIDs(given(&m.Group), given(&m.Dedup)); err != nil {
 		return err

@@ -17,7 +17,8 @@ func wantCode(t *testing.T, what string, err error, want engine.Code) {
 	}
 }
 
-// What a door has not checked, the engine refuses, and stores nothing.
+// The engine refuses invalid messages that a door let through, and stores
+// nothing.
 func TestSendRules(t *testing.T) {
 	t.Parallel()
 	id, long, blank := "id", strings.Repeat("x", 129), "a b"

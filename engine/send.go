@@ -41,17 +41,18 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 	return sent, err
 }
 
-// ByteLimits bound the [QueueStats].Bytes that sends may fill; zero for no bound.
+// ByteLimits bound the [QueueStats].Bytes that sends may fill; zero for no limit.
 // Dead letters and moves are never refused: they store nothing new. An edit that makes
 // a message larger must keep to Account.
 type ByteLimits struct {
 	Queue int64
-	// Account bounds the queues of an account together, in all regions. Over several
-	// nodes it may be passed by what the others stored in the last second.
+	// Account bounds the queues of an account together, in all regions. Over
+	// several nodes it may be exceeded by what the others stored in the last
+	// second.
 	Account int64
 }
 
-// Check returns QueueFull or AccountFull for sizes that pass the limits.
+// Check returns QueueFull or AccountFull for sizes that exceed the limits.
 func (l ByteLimits) Check(queue, account int64) error {
 	switch {
 	case l.Queue > 0 && queue > l.Queue:

@@ -2,11 +2,11 @@ package engine
 
 import "context"
 
-// queuesAtOnce is how many queues are asked about at a time.
+// queuesAtOnce is the page size for listing queues.
 const queuesAtOnce = 1000
 
-// maySendBack asks whether the principal may send to all queues whose dead letters
-// come here, and to all whose dead letters still lie here.
+// maySendBack checks that the principal may send to every current source queue,
+// and to the origin of every dead letter still here.
 func (g Grant) maySendBack(ctx context.Context, who Principal) error {
 	e := g.engine
 	if !e.Guarded() {
@@ -18,8 +18,8 @@ func (g Grant) maySendBack(ctx context.Context, who Principal) error {
 	if err != nil {
 		return err
 	}
-	// Dead letters stay in their namespace. Whoever may send to all of it is spared
-	// the look at every message.
+	// Dead letters stay in their namespace. If the principal may send to all of it,
+	// there is no need to scan the messages.
 	err = e.maySendToAll(ctx, who, func(after string) (ListQueuesResult, error) {
 		return e.store.ListQueues(ctx, ListQueuesParams{Namespace: g.Name.Namespace, After: after, Limit: queuesAtOnce})
 	})
@@ -29,7 +29,7 @@ func (g Grant) maySendBack(ctx context.Context, who Principal) error {
 	return g.maySendToOrigins(ctx, who)
 }
 
-// maySendToAll asks about each queue of a list.
+// maySendToAll authorizes a send to each listed queue.
 func (e *Engine) maySendToAll(ctx context.Context, who Principal, list func(after string) (ListQueuesResult, error)) error {
 	for after := ""; ; {
 		page, err := list(after)
@@ -48,8 +48,9 @@ func (e *Engine) maySendToAll(ctx context.Context, who Principal, list func(afte
 	}
 }
 
-// maySendToOrigins asks about each queue that a message here came from. It reads in
-// short steps, newest first, so that new arrivals cannot keep it going.
+// maySendToOrigins authorizes a send to each queue that a message here came
+// from. It reads in short steps, newest first, so that new arrivals cannot keep
+// it going.
 func (g Grant) maySendToOrigins(ctx context.Context, who Principal) error {
 	asked := map[QueueName]bool{{}: true}
 	for p := (PeekParams{Queue: g.ID, Newest: true, Limit: MaxPeek}); ; {

@@ -15,7 +15,7 @@ type SettleParams struct {
 
 // Acknowledge removes received messages. The result has one entry for each
 // handle, as [Store].Acknowledge has it for each reference; a handle that was
-// never issued gives UnknownReceipt and leaves the others alone.
+// never issued gets UnknownReceipt and leaves the others alone.
 func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error) {
 	if err := g.permits(ActionAcknowledge); err != nil {
 		return nil, err
@@ -74,8 +74,8 @@ func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, err
 	return spread(results, at, outcomes, err)
 }
 
-// open unseals n handles. It gives the entries' results, with the errors of
-// those that did not open, and for those that did their index and reference.
+// open unseals n handles. results has an error for each invalid handle; at and
+// refs hold the index and reference of each valid one.
 func (e *Engine) open(n int, handle func(int) string) (results []error, at []int, refs []Ref) {
 	results = make([]error, n)
 	at, refs = make([]int, 0, n), make([]Ref, 0, n)
@@ -90,7 +90,7 @@ func (e *Engine) open(n int, handle func(int) string) (results []error, at []int
 	return results, at, refs
 }
 
-// spread puts the store's outcomes where their entries stand.
+// spread copies the store's outcomes into results at the indexes in at.
 func spread(results []error, at []int, outcomes []error, err error) ([]error, error) {
 	if err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ type Totals struct {
 	// Undone counts those of them that never reached their receiver; see
 	// [Store].Release.
 	Undone int64
-	// Deleted counts the messages that receivers acknowledged. What an operator purges,
-	// removes or moves away is in no total of the queue that it leaves.
+	// Deleted counts the messages that receivers acknowledged. Messages that an
+	// operator purges, removes or moves away count in none of this queue's totals.
 	Deleted int64
 	// Returned counts the deliveries that ended with the message visible again: by its
 	// timeout, or by a timeout of zero.
@@ -27,7 +27,8 @@ type Totals struct {
 	DeadLettered, DeadArrived int64
 	// Expired counts the messages removed at the end of their retention.
 	Expired int64
-	// SentBytes is the size of what Sent counts, measured as [QueueStats].Bytes is.
+	// SentBytes is the size of the messages in Sent, measured as [QueueStats].Bytes
+	// is.
 	SentBytes int64
 }
 

@@ -21,10 +21,10 @@ import (
 //   - Internal.
 //
 // A store is one or more nodes over the same data; each is a Store of its own,
-// and any of them takes any call and any reference. What one node has answered,
-// every other goes by in its next call, but for what is said with FindQueue. A
-// node may die at any moment: what it was doing is then done whole or not at all,
-// and what it had claimed falls to the others.
+// and any of them takes any call and any reference. A change acknowledged by
+// one node is visible to the next call on any other, except as documented for
+// FindQueue. A node may die at any moment: its calls stay atomic, and the
+// others take over its claims.
 //
 // Time is the store's clock, read once per commit, and within a queue never
 // smaller than any time stored before. It is the same for all nodes, whatever
@@ -32,30 +32,30 @@ import (
 // made.
 //
 // Spans are half open: at exactly its deadline a message is visible, at exactly
-// the end of its retention it is gone. While the clock is not to be trusted no
-// retention ends: what should be over is still received, still holds back its
-// group while it is in flight, and still moves.
+// the end of its retention it is gone. While the clock is not trusted, nothing
+// expires: an overdue message is still received, still blocks its group while
+// in flight, and still moves.
 //
 // A call that takes a QueueID returns QueueNotFound when that queue is
 // deleted, even if its name has a new owner.
 type Store interface {
 	// CreateQueue makes a queue, or finds the one that has the name. It returns
-	// QueueDeletedRecently for a name that nobody has, within its cooldown, and
-	// TooManyQueues at the bound.
+	// QueueDeletedRecently for a name still in its cooldown, and TooManyQueues at
+	// the limit.
 	CreateQueue(ctx context.Context, p CreateQueueParams) (CreateQueueResult, error)
-	// FindQueue gives the queue that has the name, or QueueNotFound. Every request
-	// begins with it, so it is answered from memory. It sees every change that
-	// this node has made. Of changes by other nodes it sees within a second what
-	// they did to settings and tags; a queue that they made is found, and one that
-	// they deleted fails the calls that follow, at once.
+	// FindQueue returns the queue that has the name, or QueueNotFound. Every
+	// request begins with it, so it is answered from memory. It sees every change
+	// that this node has made. Other nodes' changes to settings and tags show
+	// within a second. A queue that they create is found at once, and calls on one
+	// that they delete fail at once.
 	FindQueue(ctx context.Context, name QueueName) (*Queue, error)
 	// LookupQueue is FindQueue by id, slug or reference.
 	LookupQueue(ctx context.Context, key QueueKey) (*Queue, error)
-	// Namespaces gives the namespaces that have a queue of that name, at most
+	// Namespaces returns the namespaces that have a queue of that name, at most
 	// limit of them and in no order: it helps a caller who looked in the wrong
 	// one. It sees what FindQueue sees, and costs no disk access either.
 	Namespaces(ctx context.Context, name string, limit int) ([]Namespace, error)
-	// ListQueues gives one page of a namespace's queues, ordered by name.
+	// ListQueues returns one page of a namespace's queues, ordered by name.
 	ListQueues(ctx context.Context, p ListQueuesParams) (ListQueuesResult, error)
 	// UpdateQueue changes settings and tags, all or nothing.
 	UpdateQueue(ctx context.Context, p UpdateQueueParams) (*Queue, error)
@@ -66,13 +66,13 @@ type Store interface {
 	// once for every caller; storage is reclaimed by Sweep. It returns
 	// PurgeInProgress within the cooldown of the last purge.
 	PurgeQueue(ctx context.Context, p PurgeQueueParams) error
-	// Counts gives the sizes of a queue, exact when the queue is quiet. It
+	// Counts returns the sizes of a queue, exact when the queue is quiet. It
 	// first does a bounded amount of due promotion and expiry.
 	Counts(ctx context.Context, queue QueueID) (Counts, error)
-	// Stats returns the figures of queues as of the last commit. It changes nothing,
-	// waits for no commit and holds none up. What time alone changes shows once a call
-	// or Sweep has applied it: a message that is acknowledged after its deadline but
-	// before that has not come back.
+	// Stats returns the figures of queues as of the last commit. It changes
+	// nothing, waits for no commit and holds none up. Time-driven changes show only
+	// after a call or Sweep applies them. An overdue message acknowledged before
+	// then does not count as returned.
 	Stats(ctx context.Context, p StatsParams) (StatsResult, error)
 	// Changed returns a channel that is closed once Stats may have something new after
 	// the revision; for a commit of another node, within a second. It does not block.
@@ -80,25 +80,26 @@ type Store interface {
 
 	// Send stores messages, in their order, under the ids they come with. The
 	// result has one entry for each. A FIFO queue does not store duplicates (see
-	// Sent); a purge forgets what was sent. It returns QueueFull or AccountFull, and
-	// stores nothing, if all the messages together, duplicates too, would pass Limits.
+	// Sent); a purge forgets the deduplication ids. It returns QueueFull or
+	// AccountFull, and stores nothing, if all the messages together, duplicates
+	// too, would exceed Limits.
 	Send(ctx context.Context, p SendParams) ([]Sent, error)
 	// Receive claims up to Max visible messages, oldest send first. On a
 	// standard queue a message keeps its place for its first two returns; once
 	// it was received three times it ranks behind all others. No message whose retention is
 	// over is returned, and none appears twice in one result.
 	//
-	// On a FIFO queue a receive takes from a group the longest run, from its
-	// oldest live message on, of visible messages; the first hidden one, in
-	// flight or delayed, ends the run. It takes as much of the run as fits, then
-	// goes on with the next group. Groups stand in line in the order in which
-	// they became available; being served, also in part or with a timeout of
-	// zero, and becoming available again put a group at the end. The delay of a
-	// FIFO queue is the current one for all its messages, whenever they were
-	// sent. With an AttemptID, a receive within AttemptWindow of one with the
-	// same id gives the same messages again under the same references, with
-	// their deadlines counted anew and no receive counted, as long as all of
-	// them are still in flight and untouched; else it is a new receive.
+	// On a FIFO queue a receive takes from a group the longest run, from its oldest
+	// live message on, of visible messages; the first hidden one, in flight or
+	// delayed, ends the run. It takes as much of the run as fits, then goes on with
+	// the next group. Groups stand in line in the order in which they became
+	// available. A group goes to the end when it becomes available again or is
+	// served, even in part or with a timeout of zero. The delay of a FIFO queue is
+	// the current one for all its messages, whenever they were sent. With an
+	// AttemptID, a receive within AttemptWindow of one with the same id returns the
+	// same messages and references, provided all are still in flight and untouched.
+	// Their deadlines restart and no receive is counted. Otherwise it is a new
+	// receive.
 	//
 	// On a standard queue that was sent messages with a group, messages of quiet
 	// groups go before those of noisy ones, each side oldest first. A group is
@@ -106,45 +107,43 @@ type Store interface {
 	// the queue's. Messages without a group are never noisy.
 	//
 	// A message that was received Redrive.MaxReceives times in this queue is not
-	// returned but moves to the redrive's target in the same transaction, if
-	// there is a queue of that name and kind; if not it is returned as any
-	// other. It keeps its id, content, group, first receive and number of
-	// receives in all; in the target it is visible at once whatever the delay, its
-	// receives start at zero, its source is this queue, and its rank is that of its
-	// arrival there: behind what the target has, however old it is. On
-	// a standard queue its send time, and so its retention, goes on from the
-	// first send; on a FIFO queue it starts at the move, and the message's id
-	// becomes its deduplication id without being looked up. With the queue
-	// itself as target it starts over, and is not looked at again in that
-	// receive.
+	// returned but moves to the redrive's target in the same transaction, if there
+	// is a queue of that name and kind. Otherwise it is returned as usual. A moved
+	// message keeps its id, content, group, first receive and total receive count.
+	// In the target it is visible at once, whatever the delay. Its receives there
+	// start at zero, and its source is this queue. It ranks by arrival, after the
+	// target's other messages. On a standard queue its send time, and so its
+	// retention, goes on from the first send; on a FIFO queue it starts at the
+	// move, and the message's id becomes its deduplication id without being looked
+	// up. With the queue itself as target it starts over, and is not looked at
+	// again in that receive.
 	//
-	// One receive moves a bounded number of messages, the oldest first. What it
-	// does not move it passes by, as if it were not there: neither it nor a later
-	// receive returns it, and what stands behind it is received in its order. On a
-	// FIFO queue it holds back its group, and only that; a group that was passed
-	// by stands at the end of the line once its first messages have moved. Later
-	// receives and Sweep go on with the moves, Sweep with all visible messages
-	// that are to move and, on a FIFO queue, are the first of their group.
+	// One receive moves a bounded number of messages, oldest first, and skips the
+	// rest. No receive returns a skipped message, and later messages are received
+	// in order. On a FIFO queue it blocks only its own group, which goes to the end
+	// of the line once its first messages have moved. Later receives and Sweep
+	// continue the moves. Sweep moves every visible message over its receive limit;
+	// on a FIFO queue, once it is the first of its group.
 	//
 	// On a queue that is OnHold every receive, also a repeated one, returns the zero
 	// result and changes no message. The update that ends the hold reports what is
 	// ready and what falls due.
 	//
-	// An empty result is not an error; it means that nothing could be received,
-	// or, with More, that the receive gave up before it had looked at everything.
-	// A receive does a bounded amount of work, which is too little only where very
-	// much has expired or fallen due at once or, on a FIFO queue, where very many
-	// groups are passed by. What it has done counts for the next, so that repeated
-	// receives get through; the store reports the queue as ready.
+	// An empty result is not an error; it means that nothing could be received, or,
+	// with More, that the receive gave up before it had looked at everything. A
+	// receive does bounded work. It runs out only if very many messages have
+	// expired or become due at once, or if it skips very many FIFO groups. Its
+	// progress is kept, so repeated receives get through, and the store reports the
+	// queue as ready.
 	//
 	// When the context ends after the work was handed over, the
 	// store undoes the claim itself, as Release would.
 	Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error)
-	// Release undoes receives that never reached their receiver: a delivery
-	// whose reference is still the latest and in flight becomes visible again
-	// in its old place, with the receive count and first receive it had before.
-	// All others are left alone. What earlier references may do to it is open
-	// until its next receive, which makes them stale.
+	// Release undoes receives that never reached their receiver: a delivery whose
+	// reference is still the latest and in flight becomes visible again in its old
+	// place, with the receive count and first receive it had before. All others are
+	// left alone. The effect of earlier references on it is unspecified until its
+	// next receive, which makes them stale.
 	Release(ctx context.Context, queue QueueID, refs []Ref) error
 	// Acknowledge removes received messages. The result has one entry for each
 	// reference: nil when the message was removed by this call or, under
@@ -158,13 +157,14 @@ type Store interface {
 	// Acknowledge, and VisibilityLimit.
 	ChangeVisibility(ctx context.Context, p ChangeVisibilityParams) ([]error, error)
 
-	// Peek returns one page of a queue's messages, ordered by sequence number, in the
-	// state that they have now. It leaves out what is expired or purged. It changes
-	// nothing and does not wait for writes. Its work is bounded, and does not grow with
-	// other queues. The same holds for Standing and BlockedGroups, which may overlook
-	// what lies beyond [MaxCounted] other messages or 100 other groups.
+	// Peek returns one page of a queue's messages, ordered by sequence number, in
+	// the state that they have now. It leaves out expired and purged messages. It
+	// changes nothing and does not wait for writes. Its work is bounded, and does
+	// not grow with other queues. The same holds for Standing and BlockedGroups,
+	// which may miss anything beyond [MaxCounted] other messages or 100 other
+	// groups.
 	Peek(ctx context.Context, p PeekParams) (PeekResult, error)
-	// Standing tells what is between a message and its next receive, or returns
+	// Standing reports what delays a message's next receive, or returns
 	// MessageGone.
 	Standing(ctx context.Context, queue QueueID, sequence uint64) (Standing, error)
 	// BlockedGroups returns up to limit blocked groups, the oldest head first. A
@@ -188,7 +188,7 @@ type Store interface {
 	// a record that exists. It does nothing either if [EditParams.CheckGrowth] fails.
 	Edit(ctx context.Context, p EditParams) (EditResult, error)
 
-	// ListSources gives one page of the queues whose redrive names the target,
+	// ListSources returns one page of the queues whose redrive names the target,
 	// in its namespace, ordered by name.
 	ListSources(ctx context.Context, p ListSourcesParams) (ListQueuesResult, error)
 	// StartMove starts a task that moves the messages which the source has now
@@ -199,63 +199,63 @@ type Store interface {
 	// CancelMove makes a running task stop. It returns the task as it is now, or
 	// MoveNotFound, or MoveEnded for one that is not running.
 	CancelMove(ctx context.Context, p CancelMoveParams) (MoveTask, error)
-	// ListMoves gives the source's newest tasks, newest first, at most Limit.
+	// ListMoves returns the source's newest tasks, newest first, at most Limit.
 	// Up to 10 are kept for each source.
 	ListMoves(ctx context.Context, p ListMovesParams) ([]MoveTask, error)
 	// Move does one bounded step of the active tasks. Every node may call it at any
-	// time: a step that another node is at is left to it. Each message moves whole:
-	// it is in exactly one of the two queues after every commit. The task's
-	// counter commits with it. Only visible messages move, oldest first, and
+	// time: it skips work that another node is doing. Each message moves
+	// atomically: it is in exactly one of the two queues after every commit. The
+	// task's counter commits with it. Only visible messages move, oldest first, and
 	// none that arrived after the start. On a FIFO queue the order across groups
-	// may be another, and within one it never is: a message moves only when all
-	// before it in its group have left, so one behind a hidden message stays. A
-	// moved message is a new one: new id, sequence and send time, no receives,
-	// no source, hidden for the delay of its new queue; on a FIFO queue it keeps
-	// its group and has its new id as deduplication id. A task ends when no
-	// message from before its start is left that may move.
+	// may differ, but never within a group: a message moves only when all before it
+	// in its group have left, so one behind a hidden message stays. A moved message
+	// is a new one: new id, sequence and send time, no receives, no source, hidden
+	// for the delay of its new queue; on a FIFO queue it keeps its group and has
+	// its new id as deduplication id. A task ends when no message from before its
+	// start is left that may move.
 	Move(ctx context.Context) (SweepResult, error)
 
 	// Sweep does one bounded step of background work: promotes due messages,
 	// removes expired ones, moves the dead letters that receives have left, and
-	// reclaims what purges and deletions left. Every node may call it at any time:
-	// a step that another node is at is left to it.
+	// reclaims the storage of purged and deleted queues. Every node may call it at
+	// any time: it skips work that another node is doing.
 	Sweep(ctx context.Context) (SweepResult, error)
 
 	// Records returns one page of the records of a kind, ordered by key. Like
-	// PutRecord and Lease it is for what is built above queues: no such thing
-	// needs a table of its own.
+	// PutRecord and Lease it serves features built on queues, so that they need no
+	// tables of their own.
 	Records(ctx context.Context, p ListRecordsParams) ([]Record, error)
 	// PutRecord stores a record in place of the one that has its kind and key, and
 	// returns it with its new version. It returns RecordChanged, and changes
-	// nothing, unless the one that is there has the version given, zero for none. A
-	// record without a value removes the one that is there.
+	// nothing, unless the stored record has the version given, zero for none. A
+	// record without a value removes the stored one.
 	PutRecord(ctx context.Context, r Record) (Record, error)
-	// Lease takes or keeps a lease, or gives it back, and reports whether the holder
-	// has it now. Of all nodes one holder has a lease of a name at a time. It ends
-	// by itself, so that another can go on when its holder has died; it may end
-	// earlier with the process that has taken it.
+	// Lease acquires, renews or releases a lease, and reports whether the holder
+	// has it now. A lease has one holder at a time across all nodes. It expires, so
+	// that another can take over from a dead holder. It may end earlier if the
+	// holder's process exits.
 	Lease(ctx context.Context, p LeaseParams) (bool, error)
 
-	// Secret gives 32 random bytes made when the store was created: the same
+	// Secret returns 32 random bytes made when the store was created: the same
 	// on every node and after every restart.
 	Secret() [32]byte
 	// Health is nil while the store can be written.
 	Health(ctx context.Context) error
-	// Close finishes what was handed over, refuses everything else with Closed
-	// and releases the data. It may be called more than once.
+	// Close finishes the accepted calls, refuses new ones with Closed and releases
+	// the data. It may be called more than once.
 	Close() error
 }
 
-// Report tells of one queue touched by a commit. A store hands the reports of
-// every commit to the function it was given at its opening: of its own after the
-// commit and before the calls return, of other nodes' as soon as it hears of them.
-// That function must not block or call the store.
+// Report describes one queue touched by a commit. A store passes all reports to
+// the [ReportFunc] it was opened with. It reports its own commits before their
+// calls return, and those of other nodes as soon as it learns of them. The
+// function must not block or call the store.
 type Report struct {
 	Queue QueueID
-	// Ready is how many messages the commit may have made receivable, 0 for
-	// none. Too many is allowed, too few is not. Room freed under an in-flight
-	// limit, by whatever, counts as at least one, and so does a group of a FIFO
-	// queue that became available: it can be served to one receive at a time.
+	// Ready is how many messages the commit may have made receivable, 0 for none.
+	// Too many is allowed, too few is not. Room freed under an in-flight limit, for
+	// any reason, counts as at least one, and so does a group of a FIFO queue that
+	// became available: it can be served to one receive at a time.
 	Ready int
 	// Due is the earliest deadline that the commit set, zero for none.
 	Due time.Time
@@ -280,8 +280,8 @@ type CreateQueueParams struct {
 	// Cooldown refuses a name whose queue was deleted less than this ago.
 	// Zero for no such rule.
 	Cooldown time.Duration
-	// MaxQueues refuses a new queue with TooManyQueues while there are so many,
-	// in all namespaces together. Zero for no bound.
+	// MaxQueues limits the queues of all namespaces together; one more gets
+	// TooManyQueues. Zero for no limit.
 	MaxQueues int
 	// MaxInNamespace is the same for the queue's namespace alone.
 	MaxInNamespace int
@@ -324,7 +324,7 @@ type ListQueuesParams struct {
 	Namespace
 	// Prefix is literal and case-sensitive; empty for all.
 	Prefix string
-	// After is the last name of the page before; empty for the first page.
+	// After is the last name of the previous page; empty for the first page.
 	After string
 	// Limit is the size of the page, at least 1.
 	Limit int
@@ -384,26 +384,24 @@ type ReceiveParams struct {
 	// AttemptID makes the receive repeatable, on FIFO queues only; empty for
 	// none.
 	AttemptID string
-	// Receiver is who the messages are for; nil for one without bounds.
+	// Receiver limits the memory for the messages; nil for no limit.
 	Receiver Receiver
 	// Wait is how long the engine waits for a first message; stores ignore it.
 	Wait time.Duration
 }
 
-// Receiver is who the messages of a receive are for.
+// Receiver is the recipient of a receive's messages.
 type Receiver interface {
-	// Take takes bytes from the memory that the receiver shares with others, or
-	// reports that there are not so many. Before a store reads messages it takes
-	// what they have; when it gets nothing, it undoes the claim and fails with
-	// Overloaded. It may still ask after the call has returned because its context
-	// ended.
+	// Take reserves bytes from a shared memory budget and reports whether it could.
+	// A store calls it with the messages' size before reading them. On false it
+	// undoes the claim and fails with Overloaded. If the context ended, Take may be
+	// called after Receive has returned.
 	//
-	// A number of bytes in ReceiveParams would not do: it would have to be taken
-	// before anybody knows the messages, and receives of small ones would keep each
-	// other out.
+	// A fixed budget in ReceiveParams would have to be reserved before the sizes
+	// are known, so receives of small messages would block each other.
 	Take(bytes int64) bool
-	// Waiting is told when the receive begins to wait, true, and when it goes on to
-	// look again, false. Stores do not call it.
+	// Waiting is called with true when the receive starts to wait, and with false
+	// when it resumes. Stores do not call it.
 	Waiting(waits bool)
 }
 
@@ -427,8 +425,8 @@ type ReceiveResult struct {
 	NextDue time.Time
 }
 
-// StaleRule says what a reference may do whose message was received again
-// since.
+// StaleRule says how to treat a reference whose message has been received
+// again.
 type StaleRule uint8
 
 // The stale rules.
@@ -470,7 +468,7 @@ type ChangeVisibilityParams struct {
 	MaxTotal time.Duration
 }
 
-// SweepResult tells when to sweep again.
+// SweepResult says when to sweep again.
 type SweepResult struct {
 	// More is true when a further step has something to do at once.
 	More bool

@@ -8,11 +8,11 @@ import (
 )
 
 // sweepLag is the longest that background work waits after a commit. It spares
-// the store a look after every commit. A deadline does not wait for it, since Stats
-// shows a timeout only once it is applied.
+// the store a sweep after every commit. A deadline does not wait for it, since
+// Stats shows a timeout only once it is applied.
 const sweepLag = 30 * time.Second
 
-// sweepPause is how long the sweeper leaves a store alone that has failed.
+// sweepPause is the wait before retrying a failed step.
 const sweepPause = 5 * time.Second
 
 // sweeper does one kind of the store's background work, step by step, when
@@ -29,8 +29,7 @@ type sweeper struct {
 	done    chan struct{}
 }
 
-// newSweeper makes a sweeper that also looks after the commits that are reported;
-// nil for one that needs to be kicked.
+// newSweeper returns a sweeper. If commits is not nil, commits wake it too.
 func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups, kicked chan struct{}) *sweeper {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &sweeper{
@@ -41,7 +40,7 @@ func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, lo
 
 func (s *sweeper) start() { s.started.Do(func() { go s.run() }) }
 
-// stop ends the background work and waits for a step under way. A sweeper that
+// stop ends the background work and waits for the current step. A sweeper that
 // was never started cannot be started after it.
 func (s *sweeper) stop() {
 	s.cancel()
@@ -68,7 +67,7 @@ func (s *sweeper) run() {
 			return
 		case err != nil:
 			s.log.Warn("background work failed and will be tried again", slog.Any("error", err))
-			// However much it is asked for: it would fail again.
+			// Ignore kicks during the pause: the step would fail again.
 			next, kicked, sooner = s.clock.Now().Add(sweepPause), nil, nil
 		case res.More:
 			continue
@@ -100,7 +99,7 @@ func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}
 				next = first
 			}
 		case <-activity:
-			// One commit is enough to be awake in time for all that follow.
+			// The first commit's timer also covers the later ones.
 			activity, again = nil, true
 			if lag := s.clock.Now().Add(sweepLag); isSooner(lag, next) {
 				next = lag

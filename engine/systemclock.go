@@ -16,12 +16,13 @@ const (
 )
 
 // SystemClock follows the machine's wall clock but never runs backwards: while
-// the wall clock is behind what was said before, it goes on by monotonic time.
+// the wall clock is behind the last returned time, it advances by monotonic
+// time.
 //
-// It is not trusted for ten minutes after a leap ahead of more than an hour. Nor
-// is it while it is more than an hour ahead of the wall clock, since one of them
-// was wrong and has been set right; but only for as long as messages are kept at
-// most: those from before are then over by any clock.
+// It is not trusted for ten minutes after a leap ahead of more than an hour. It
+// is also not trusted while it is more than an hour ahead of the wall clock,
+// since one of the two was wrong. That distrust ends after the longest
+// retention, when older messages have expired by either clock.
 type SystemClock struct {
 	source func() reading
 	mu     sync.Mutex
@@ -37,14 +38,13 @@ type SystemClock struct {
 	since time.Duration
 }
 
-// reading is what the machine says at one moment: its wall clock, and the time
-// since some fixed moment by a clock that nobody can set.
+// reading is one sample of the wall clock and the monotonic clock.
 type reading struct {
 	wall time.Time
 	mono time.Duration
 }
 
-// NewSystemClock gives a clock that starts at the wall clock's time.
+// NewSystemClock returns a clock that starts at the wall clock's time.
 func NewSystemClock() *SystemClock {
 	start := time.Now()
 	return newSystemClock(func() reading {
@@ -53,9 +53,8 @@ func NewSystemClock() *SystemClock {
 	})
 }
 
-// NewSystemClockOf gives a clock over a source other than the machine: its wall
-// clock, and the time since some fixed moment by a clock that nobody can set.
-// Timers run by the machine all the same.
+// NewSystemClockOf returns a clock that reads wall and monotonic time from
+// source. Its timers still use the machine's clock.
 func NewSystemClockOf(source func() (wall time.Time, mono time.Duration)) *SystemClock {
 	return newSystemClock(func() reading {
 		wall, mono := source()
@@ -86,7 +85,7 @@ func (c *SystemClock) Hold(at time.Time) {
 	}
 }
 
-// step reads the machine once and gives the clock's own value.
+// step samples the source and returns the clock's time.
 func (c *SystemClock) step() time.Time {
 	now := c.source()
 	passed := now.mono - c.last.mono
@@ -94,8 +93,8 @@ func (c *SystemClock) step() time.Time {
 		c.distrusted = now.mono + leapDistrust
 	}
 	c.last = now
-	// When the wall was set back, go on beside it rather than wait for it, which
-	// would freeze every deadline.
+	// If the wall clock was set back, keep advancing. Waiting for it would freeze
+	// every deadline.
 	if c.value = c.value.Add(passed); c.value.Before(now.wall) {
 		c.value = now.wall
 	}

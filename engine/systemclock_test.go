@@ -118,7 +118,7 @@ func TestSystemClockLeaps(t *testing.T) {
 }
 
 // TestSystemClockBesideTheWall sets the wall back and reads the clock rarely:
-// no time is lost that has passed.
+// no elapsed time is lost.
 func TestSystemClockBesideTheWall(t *testing.T) {
 	t.Parallel()
 	now := reading{wall: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}

@@ -83,7 +83,7 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 type tails struct {
 	clock   Clock
 	drained <-chan struct{}
-	// used is all that a send looks at while nobody watches.
+	// used lets sends skip the lock while no queue is watched.
 	used   atomic.Bool
 	mu     sync.Mutex
 	queues map[QueueID]*tail
@@ -92,11 +92,11 @@ type tails struct {
 // tail has the last sends to one queue.
 type tail struct {
 	queue QueueID
-	// name tells this watch's cursors from those of earlier ones.
+	// name distinguishes this watch's cursors from those of earlier ones.
 	name string
 	// ended is closed when it is taken out of tails.
 	ended chan struct{}
-	// callers and left, the time when the last one left, belong to the lock of tails.
+	// callers and left, the time when the last one left, are guarded by tails.mu.
 	callers int
 	left    time.Time
 
@@ -181,7 +181,7 @@ func (ts *tails) expire(t *tail) time.Time {
 	return time.Time{}
 }
 
-// tell gives stored messages to the watchers of their queue.
+// tell passes stored messages to the watchers of their queue.
 func (ts *tails) tell(q *Queue, messages []NewMessage, sent []Sent) {
 	if !ts.used.Load() {
 		return
@@ -237,7 +237,8 @@ func (t *tail) add(m Peeked) {
 	}
 }
 
-// read returns what follows a cursor, and a channel that the next send closes.
+// read returns the messages after a cursor, and a channel that the next send
+// closes.
 func (t *tail) read(after string, limit int) (res TailResult, sent <-chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

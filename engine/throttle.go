@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// QueueRates bound how many sends a second one queue takes, and how many receives,
-// by its kind; zero for no bound. A batch counts once, and so does a receive that
-// waits. Each living node allows an equal part.
+// QueueRates limit a queue's sends per second, and separately its receives, by
+// kind. Zero means no limit. A batch counts once, as does a waiting receive.
+// Each live node allows an equal share.
 type QueueRates struct{ Standard, FIFO int }
 
 // lane is the sends or the receives of one queue.
@@ -18,12 +18,12 @@ type lane struct {
 	action Action
 }
 
-// Limits are what one door adds to the engine's limits.
+// Limits are a door's additions to the engine's limits.
 type Limits struct {
 	// Rate applies to a queue for whose kind [Options].QueueRates has none.
 	Rate int
-	// MaxSends bounds the door's sends under way to one queue on this node; zero for no
-	// bound. One more gets Overloaded.
+	// MaxSends bounds the door's concurrent sends to one queue on this node; zero
+	// for no limit. One more gets Overloaded.
 	MaxSends int
 	// CountWaitsLate counts a receive that may wait when it returns, not when it begins.
 	CountWaitsLate bool
@@ -35,7 +35,7 @@ func (g Grant) Within(l Limits) Grant {
 	return g
 }
 
-// senders counts the sends under way to each queue.
+// senders counts the concurrent sends to each queue.
 type senders struct {
 	mu    sync.Mutex
 	count map[QueueID]int

@@ -9,13 +9,13 @@ import (
 // Wakeups are the lines of receives that wait, one for each queue that has
 // any, longest waiting first. A store reports its commits here.
 //
-// The rules: a report wakes as many as could take what it made ready, the
+// The rules: a report wakes enough receives to take the ready messages, the
 // longest waiting first. One that finds something leaves, and if there is more
 // the next is woken; one that finds nothing keeps its place; one that leaves
 // without having looked passes its wake on. A line's timer runs only while
 // somebody waits in it.
 //
-// Its lock is held for moves in memory only, never over a call of the store.
+// Its lock is never held during a call to the store.
 type Wakeups struct {
 	clock Clock
 	mu    sync.Mutex
@@ -44,22 +44,23 @@ type line struct {
 	cancel chan struct{}
 }
 
-// waiter is one receive that may wait. All fields but wake belong to the lock.
+// waiter is one receive that may wait. All fields but wake are guarded by
+// Wakeups.mu.
 type waiter struct {
 	queue   QueueID
 	line    *line
 	element *list.Element
 	// max is the most messages it would take.
 	max int
-	// woken is true from a wake to the start of the look that it calls for.
+	// woken is true from a wake-up until the next attempt starts.
 	woken bool
-	// deleted is true once its queue is.
+	// deleted is true once its queue is deleted.
 	deleted bool
 	// wake holds a token while woken or deleted.
 	wake chan struct{}
 }
 
-// NewWakeups gives empty lines on the clock.
+// NewWakeups returns an empty Wakeups that uses clock for its timers.
 func NewWakeups(clock Clock) *Wakeups {
 	w := &Wakeups{
 		clock: clock, lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, joined: make(chan struct{}, 1),
@@ -71,7 +72,7 @@ func NewWakeups(clock Clock) *Wakeups {
 	return w
 }
 
-// Report takes what a commit did; it is the [ReportFunc] for a store.
+// Report wakes waiters after a commit; it is the [ReportFunc] for a store.
 func (w *Wakeups) Report(reports []Report) {
 	signal(w.activity)
 	w.mu.Lock()
@@ -119,8 +120,8 @@ func (w *Wakeups) forgetDue() {
 	w.due = time.Time{}
 }
 
-// join puts a receive at the end of its queue's line. It stands there before
-// its first look, so that no commit falls between the look and the wait.
+// join puts a receive at the end of its queue's line. Call it before the first
+// attempt, so that no commit is missed between the attempt and the wait.
 func (w *Wakeups) join(queue QueueID, max int) *waiter {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,8 +136,8 @@ func (w *Wakeups) join(queue QueueID, max int) *waiter {
 	return x
 }
 
-// look tells that the receive is about to look: wakes from here on call for
-// another look. It is false when the queue is deleted.
+// look marks the start of an attempt: a later wake-up requires another one. It
+// reports false if the queue is deleted.
 func (w *Wakeups) look(x *waiter) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -144,16 +145,15 @@ func (w *Wakeups) look(x *waiter) bool {
 	return !x.deleted
 }
 
-// wait tells when the queue's next message falls due, as far as the receive's
-// look could see.
+// wait arms the line's timer with the next deadline that the attempt saw.
 func (w *Wakeups) wait(x *waiter, due time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.arm(x.line, due)
 }
 
-// leave takes the receive out of its line. If there is more to take, or a wake
-// was meant for it that it did not follow, the next in line is woken.
+// leave takes the receive out of its line. If there is more to take, or it has
+// an unused wake-up, the next in line is woken.
 func (w *Wakeups) leave(x *waiter, more bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -180,8 +180,8 @@ func (w *Wakeups) drain() {
 	}
 }
 
-// wakeFor wakes the longest waiting who are not awake yet, until they could
-// take n messages.
+// wakeFor wakes sleeping waiters, oldest first, until they could take n
+// messages.
 func (l *line) wakeFor(n int) {
 	for e := l.waiters.Front(); e != nil && n > 0; e = e.Next() {
 		if x := e.Value.(*waiter); !x.woken {
@@ -192,8 +192,8 @@ func (l *line) wakeFor(n int) {
 	}
 }
 
-// wakeNext sees to it that somebody looks: the longest waiting is woken unless
-// another is awake already, who passes the wake on in turn.
+// wakeNext wakes the oldest waiter, unless another is already awake and will
+// pass the wake-up on.
 func (l *line) wakeNext() {
 	for e := l.waiters.Front(); e != nil; e = e.Next() {
 		if e.Value.(*waiter).woken {
@@ -226,13 +226,13 @@ func (w *Wakeups) arm(l *line, due time.Time) {
 	}()
 }
 
-// fire wakes the longest waiting for what falls due; its look promotes and
-// reports it, which wakes the others.
+// fire wakes the oldest waiter. Its attempt promotes and reports the due
+// messages, which wakes the others.
 func (w *Wakeups) fire(l *line, cancel chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if l.cancel != cancel {
-		return // set anew or ended in the meantime
+		return // rearmed or disarmed meanwhile
 	}
 	l.due, l.cancel = time.Time{}, nil
 	l.wakeFor(1)

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// To read the row and then delete it took 18 µs a message, and one DELETE with
-	// RETURNING 23 (32 in a commit, in turns in one process).
+	// SELECT then DELETE took 18 µs a message; DELETE with RETURNING took 23 µs (32
+	// messages a commit, alternating runs in one process).
 	acknowledgeSQL = `SELECT d.state, coalesce(m.grp, d.grp), ` + sizeColumn + ` FROM deliveries AS d LEFT JOIN messages AS m ON m.id = d.id
 		WHERE d.id = ? AND d.queue = ? AND d.stamp = ? AND d.receives > 0`
 	acknowledgeUnexpiredSQL = acknowledgeSQL + ` AND d.state = 2 AND d.due > ?`
@@ -46,13 +46,13 @@ func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	return outcomes, nil
 }
 
-// acknowledge removes one message, or returns the outcome that it has instead.
+// acknowledge removes one message, or returns the reason why not as outcome.
 func (q *queue) acknowledge(t *tx, ref engine.Ref, p engine.AcknowledgeParams) (outcome, err error) {
 	r, outcome, err := q.resolve(t, ref)
 	if outcome != nil || err != nil {
 		return outcome, err
 	}
-	// Most references are good, so it tries first and asks afterwards.
+	// Most references are valid, so try first and diagnose only on failure.
 	removed, err := r.remove(t, p.RefuseExpired)
 	if removed || err != nil {
 		return nil, err
@@ -76,8 +76,8 @@ func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
 		removed, state, group, size = true, class(row.Int(0)), row.Int(1), row.Int(2)
 		return nil
 	}
-	// The rows that wait to be removed are of other messages, so they may wait
-	// on; those that wait to be inserted have never been received.
+	// No flush is needed. Buffered removals are of other messages, and buffered
+	// inserts have never been received.
 	if unexpired {
 		err = t.runNow(t.w.acknowledgeUnexpired, take, r.Message, q.epoch, r.Stamp, t.now)
 	} else {

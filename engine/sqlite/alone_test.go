@@ -12,8 +12,8 @@ import (
 	"queues/engine"
 )
 
-// TestLoneCallerPanics holds that a store whose transaction was left in its
-// middle does nothing more, and says so.
+// TestLoneCallerPanics checks that the store refuses all calls after a panic
+// interrupts a transaction.
 func TestLoneCallerPanics(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -29,7 +29,7 @@ func TestLoneCallerPanics(t *testing.T) {
 		})
 		q := f.create("q")
 		f.send(q, 1)
-		synctest.Wait() // the writer may still look after its files
+		synctest.Wait() // the writer may still be maintaining its files
 		armed.Store(true)
 		func() {
 			defer func() {
@@ -46,14 +46,14 @@ func TestLoneCallerPanics(t *testing.T) {
 	})
 }
 
-// TestLoneCallersLog holds that the log stays short when every transaction is
-// made by its caller, and nothing but these asks for its copying.
+// TestLoneCallersLog checks that the WAL stays short when every transaction
+// runs on its caller's goroutine.
 func TestLoneCallersLog(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
 	body := strings.Repeat("x", 4<<10)
-	const bound = logBound
+	const bound = walBound
 	for i := range 10_000 {
 		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
 			t.Fatal(err)
@@ -71,8 +71,8 @@ func TestLoneCallersLog(t *testing.T) {
 	}
 }
 
-// TestCompanySharesCommits holds that only a caller that is alone has a
-// transaction of its own: those who come meanwhile are in one.
+// TestCompanySharesCommits checks that callers who arrive during a lone
+// caller's transaction share the next one.
 func TestCompanySharesCommits(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}

@@ -17,13 +17,13 @@ import (
 const (
 	// backupSpare is how much room a copy leaves on the disk.
 	backupSpare = 64 << 20
-	// backupWAL is how much the WAL may grow beyond the size of the data while
-	// the copy holds on to its view of it.
+	// backupWAL is how much the WAL may grow beyond the size of the data while the
+	// copy holds its snapshot.
 	backupWAL = 1 << 30
 )
 
 // Copy is a finished copy of a store, one whole database in one file. It must
-// be closed; until then there can be no other.
+// be closed before the next backup can start.
 type Copy struct {
 	store *Store
 	file  *os.File
@@ -32,7 +32,7 @@ type Copy struct {
 	close func() error
 }
 
-// Read reads on. It fails when the store needs the room on the disk.
+// Read implements [io.Reader]. It fails when the store needs the disk space.
 func (c *Copy) Read(p []byte) (int, error) {
 	if c.store.scarce.Load() {
 		return 0, errBackupRoom(0)
@@ -40,12 +40,11 @@ func (c *Copy) Read(p []byte) (int, error) {
 	return c.file.Read(p)
 }
 
-// Close lets the copy go, and the room that it takes.
+// Close discards the copy and frees its space.
 func (c *Copy) Close() error { return c.close() }
 
-// Backup makes a consistent copy of the store as it is at one moment after the
-// call, while it serves. The copy is a file in the data folder that has no name
-// any more when Backup returns, so that nothing is left of it whatever happens.
+// Backup copies a consistent snapshot of the running store. The file is in the
+// data folder but already unlinked, so it cannot be left behind.
 //
 // It returns Overloaded while another copy is made or read, Unavailable when
 // there is no room for it, the WAL has grown too long meanwhile or a file of the
@@ -67,8 +66,8 @@ func (s *Store) Backup(ctx context.Context) (*Copy, error) {
 }
 
 func (s *Store) backup(ctx context.Context) (*Copy, error) {
-	// A connection to a WAL that is gone would make an empty one, and the next
-	// start could not tell any more that one is missing.
+	// A new connection would recreate a missing WAL and hide the loss from the next
+	// start.
 	if err := s.file.Present(); err != nil {
 		return nil, err
 	}
@@ -98,7 +97,7 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	}
 	s.viewing.Store(true)
 	defer s.viewing.Store(false)
-	file, err := s.file.Copy(from, func(size int64) error { return s.mayGoOn(ctx, size) })
+	file, err := s.file.Copy(from, func(size int64) error { return s.mayContinue(ctx, size) })
 	err = errors.Join(err, s.catchUpWAL(from), from.Close())
 	if err != nil && file != nil {
 		err = errors.Join(err, file.Close())
@@ -106,8 +105,8 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	return file, err
 }
 
-// mayGoOn asks whether a copy of so many bytes may go on.
-func (s *Store) mayGoOn(ctx context.Context, size int64) error {
+// mayContinue returns an error if a copy of size bytes must stop.
+func (s *Store) mayContinue(ctx context.Context, size int64) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -121,7 +120,7 @@ func (s *Store) mayGoOn(ctx context.Context, size int64) error {
 		return errBackupRoom(0)
 	}
 	if s.file.WALSize() > size+backupWAL {
-		return &engine.Error{Code: engine.Unavailable, Text: "the backup was given up because so much was written meanwhile: try again at a quieter time"}
+		return &engine.Error{Code: engine.Unavailable, Text: "the backup was aborted because too much was written meanwhile: try again at a quieter time"}
 	}
 	return nil
 }
@@ -139,15 +138,15 @@ func (s *Store) roomForBackup() error {
 	return nil
 }
 
-// catchUpWAL copies what has gathered in the WAL into the data file, beside the
-// writer: else the writer would do it all at once, and everybody wait for it. A
-// sync that fails in it is the end of the store, as it is in the writer.
+// catchUpWAL checkpoints the WAL that built up during a backup. Otherwise the
+// writer would do it all at once and block every caller. A failed sync is fatal
+// here too.
 func (s *Store) catchUpWAL(c *sqlitedb.Conn) error {
 	err := c.Query("PRAGMA wal_checkpoint(PASSIVE)", nil)
 	if err == nil {
 		return nil
 	}
-	s.log.Warn("the log could not be worked off after a backup", slog.Any("error", err))
+	s.log.Warn("the WAL checkpoint after a backup failed", slog.Any("error", err))
 	if sqlitedb.SeverityOf(err) != sqlitedb.Fatal {
 		return nil
 	}
@@ -162,7 +161,7 @@ func errBackupRoom(need int64) error {
 	return &engine.Error{Code: engine.Unavailable, Text: text}
 }
 
-// translateBackup gives the domain error of a backup that failed.
+// translateBackup returns the domain error of a backup that failed.
 func (s *Store) translateBackup(err error) error {
 	switch {
 	case errors.As(err, new(*engine.Error)), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -172,18 +171,17 @@ func (s *Store) translateBackup(err error) error {
 	}
 	s.noteDamage(err)
 	if datafile.Damaged(err) {
-		return &engine.Error{Code: engine.Unavailable, Text: "there is no whole data to make a backup of", Err: err}
+		return &engine.Error{Code: engine.Unavailable, Text: "the data is damaged and cannot be backed up", Err: err}
 	}
 	return &engine.Error{Code: engine.Unavailable, Text: "the backup failed", Err: err}
 }
 
-// Restore makes the store of a data folder out of a copy. The folder is made
-// when it is not there; one that has data is refused. The copy is not changed.
+// Restore creates a store from a copy, which it does not modify. It creates the
+// folder if necessary and refuses one that has data.
 //
-// What is put in place has been checked whole and is on disk; when Restore
-// fails, nothing is, and what it has made is removed again. The store opens as one
-// of its own from then on: what was given out elsewhere since the copy was made
-// cannot act on what happens in it.
+// On success the data is checked and synced. On failure nothing is left behind.
+// The restored store is independent: receipts issued elsewhere after the backup
+// do not work on it.
 func Restore(ctx context.Context, from string, o Options) error {
 	return datafile.Restore(ctx, from, o.folder())
 }

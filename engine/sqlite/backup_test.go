@@ -38,7 +38,7 @@ func (f *fixture) backup() (path string) {
 	return path
 }
 
-// restored opens a store of a copy in a folder of its own.
+// restored restores a copy into a new folder and opens it.
 func restored(t *testing.T, path string, clock *testClock) *fixture {
 	t.Helper()
 	o := Options{Dir: filepath.Join(t.TempDir(), "restored"), Clock: clock, Sync: Off}
@@ -51,7 +51,7 @@ func restored(t *testing.T, path string, clock *testClock) *fixture {
 	return f
 }
 
-// noLeftovers wants nothing in the folder but what a store has.
+// noLeftovers checks that the folder has only the store's files.
 func (f *fixture) noLeftovers() {
 	f.t.Helper()
 	for _, pattern := range []string{backupName + "*", restoreName + "*"} {
@@ -61,8 +61,8 @@ func (f *fixture) noLeftovers() {
 	}
 }
 
-// TestBackupUnderLoad makes copies while messages come and go. What was
-// acknowledged before one began is in it as it was, and it is a whole store.
+// TestBackupUnderLoad makes copies while messages come and go. Each copy must
+// be intact and include all writes acknowledged before it began.
 func TestBackupUnderLoad(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -99,7 +99,7 @@ func TestBackupUnderLoad(t *testing.T) {
 				if worker == 1 {
 					sent++
 				}
-				for _, d := range r.Messages { // none where copies take longer than the messages last
+				for _, d := range r.Messages { // empty if the messages run out before the copies end
 					gone[d.Sequence] = true
 				}
 				mu.Unlock()
@@ -132,7 +132,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 }
 
-// TestBackupEnds lets a copy be cut off in every way.
+// TestBackupEnds interrupts a backup in every way.
 func TestBackupEnds(t *testing.T) {
 	t.Parallel()
 	t.Run("CallerGone", func(t *testing.T) {
@@ -205,7 +205,7 @@ func TestBackupEnds(t *testing.T) {
 	})
 }
 
-// TestLogAfterBackup holds that the log does not stay long once a copy is made.
+// TestLogAfterBackup checks that the WAL does not stay long once a copy is made.
 func TestLogAfterBackup(t *testing.T) {
 	t.Parallel()
 	f := open(t)

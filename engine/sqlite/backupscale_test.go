@@ -15,7 +15,7 @@ import (
 // backedUp is how large the data is that TestBackupFelt copies.
 var backedUp = flag.Int("sqlite.backup", 8, "how many MB of data a backup is measured with")
 
-// felt is what senders felt in some span of time.
+// felt collects send latencies.
 type felt struct {
 	mu   sync.Mutex
 	each []time.Duration
@@ -27,8 +27,7 @@ func (s *felt) add(d time.Duration) {
 	s.each = append(s.each, d)
 }
 
-// take returns the middle, the 99th of 100 and the longest, and how many there
-// were, and begins anew.
+// take returns the median, p99, maximum and count, and resets them.
 func (s *felt) take() (p50, p99, longest time.Duration, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,8 +39,8 @@ func (s *felt) take() (p50, p99, longest time.Duration, n int) {
 	return p50, p99, longest, n
 }
 
-// TestBackupFelt makes a copy while 16 senders send durably, and tells what
-// they felt and how long the log became.
+// TestBackupFelt makes a copy while 16 senders send durably, and logs their
+// latency and the WAL's size.
 func TestBackupFelt(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })

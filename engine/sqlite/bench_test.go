@@ -41,7 +41,7 @@ func newBenchStore(b *testing.B, queues int) *benchStore {
 	return s
 }
 
-// run calls step b.N times from so many callers, each with a number of its own.
+// run calls step b.N times from concurrent callers, with distinct numbers.
 func run(b *testing.B, callers int, step func(i int) error) {
 	b.Helper()
 	b.ReportAllocs()
@@ -77,7 +77,7 @@ func benchSend(b *testing.B, queues, batch, callers int) {
 	})
 }
 
-// fill sends enough for n batches, round the queues.
+// fill sends enough for n batches, spread over the queues.
 func (s *benchStore) fill(n, batch int) {
 	per := (n/len(s.queues) + 1) * batch
 	for _, q := range s.queues {

@@ -15,7 +15,7 @@ import (
 
 var bounded = flag.Int("sqlite.bounded", 3_000, "messages that are spent, or expire, at once in a test of what a receive may cost")
 
-// feel is what calls took.
+// feel is a list of latencies.
 type feel []time.Duration
 
 func (f feel) String() string {
@@ -54,7 +54,7 @@ func (l layout) make(f *fixture, name string, change ...func(*engine.Settings)) 
 	})
 }
 
-// sendOne sends a message that is told from all others by its body.
+// sendOne sends a message with a unique body.
 func (f *fixture) sendOne(q *engine.Queue, group, body string) {
 	f.t.Helper()
 	m := engine.Message{Body: body, Group: group, Dedup: body}
@@ -63,13 +63,13 @@ func (f *fixture) sendOne(q *engine.Queue, group, body string) {
 	}
 }
 
-// observed measures receives, sends and a neighbour's receives beside what the
-// sweeper does until it is done. Each round sends a message to the queue and
-// wants it received in at most so many receives.
+// observed measures receives, sends and a neighbour's receives until the
+// sweeper is done. Each round sends a message; within limits the receives
+// needed to get it.
 func (f *fixture) observed(q, neighbour *engine.Queue, group string, rounds, within int) (receives, sends, neighbours feel, swept string) {
 	f.t.Helper()
 	start := time.Now()
-	// As the engine does: when it is told that there is something to do.
+	// Like the engine, sweep when kicked.
 	kicks := make(chan struct{}, 1)
 	var over atomic.Bool
 	var steps int
@@ -110,15 +110,15 @@ func (f *fixture) observed(q, neighbour *engine.Queue, group string, rounds, wit
 			f.t.Fatalf("message %d was not received within %d receives", i, within)
 		}
 	}
-	// Very many take the sweeper minutes, in which nothing new happens.
+	// A large backlog takes minutes to sweep and shows nothing new.
 	over.Store(*bounded > 100_000)
 	close(kicks)
 	wg.Wait()
 	return receives, sends, neighbours, fmt.Sprintf("%d steps in %v", steps, took.Round(time.Millisecond))
 }
 
-// TestMuchIsSpent lowers the limit on very many messages that were received, and
-// measures what the queue and a neighbour feel.
+// TestMuchIsSpent lowers the limit on very many messages that were received,
+// and measures latency in the queue and a neighbour.
 func TestMuchIsSpent(t *testing.T) {
 	t.Parallel()
 	for name, l := range layouts {
@@ -144,8 +144,8 @@ func TestMuchIsSpent(t *testing.T) {
 	}
 }
 
-// TestMuchExpires ends the retention of very many messages at once, by a cut or
-// by time.
+// TestMuchExpires ends the retention of very many messages at once, by
+// shortening it or by time.
 func TestMuchExpires(t *testing.T) {
 	t.Parallel()
 	for name, l := range layouts {
@@ -175,8 +175,7 @@ func TestMuchExpires(t *testing.T) {
 	}
 }
 
-// spendAll makes every message of a queue as if it had been received so often
-// and were visible again.
+// spendAll makes every message visible with the given receive count.
 func (f *fixture) spendAll(q *engine.Queue, times int) {
 	f.t.Helper()
 	epoch := f.epoch(q)
@@ -226,5 +225,5 @@ func (f *fixture) receiveKicking(q *engine.Queue, kicks chan<- struct{}) []engin
 	return r.Messages
 }
 
-// rounds is how often a scale test looks.
+// rounds returns the number of measurements of a scale test.
 func rounds() int { return min(50+*bounded/2000, 300) }

@@ -9,9 +9,9 @@ import (
 	"queues/engine"
 )
 
-// TestReceiveGivesUp has more groups to pass by than one receive looks at: it
-// answers without a message, says so and reports it, and repeated receives get
-// to what stands behind. What comes later is found at once.
+// TestReceiveGivesUp has more blocked groups than one receive examines. The
+// receive is empty but reports that there is more, and repeated receives get
+// through. Later messages are found at once.
 func TestReceiveGivesUp(t *testing.T) {
 	t.Parallel()
 	const n = 2 * maxTurns * stepRows
@@ -77,7 +77,7 @@ func TestReceiveGivesUp(t *testing.T) {
 	}
 }
 
-// TestVanishedReceiversOfGroups returns up receives of queues with groups while
+// TestVanishedReceiversOfGroups cancels receives of queues with groups while
 // their transaction commits: the messages are there again and their groups stand
 // open, as noisy or quiet as before.
 func TestVanishedReceiversOfGroups(t *testing.T) {
@@ -114,7 +114,7 @@ func TestVanishedReceiversOfGroups(t *testing.T) {
 }
 
 // TestCrashOfGroups opens the files of a store with groups that was never
-// closed, in the midst of moves that a receive has left.
+// closed, with dead-letter moves pending.
 func TestCrashOfGroups(t *testing.T) {
 	t.Parallel()
 	for name, make := range map[string]func(*fixture, string) *engine.Queue{

@@ -11,16 +11,15 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// maxFindings bounds what one rule of [Check] tells.
+// maxFindings limits the findings of one rule of [Check].
 const maxFindings = 10
 
-// Check looks for damage and broken rules in a data folder that no process
-// has open. It changes nothing but the lock, which it does not make, and returns
-// everything it finds, joined; nil when all is well. The time it takes grows
-// with the data.
+// Check looks for damage and broken invariants in a data folder that no process
+// has open. It writes only to the lock file, and does not create it. It returns
+// all findings, joined. Its run time grows with the data.
 //
-// Its errors are as for [Open]; what it finds in data that can be read is not
-// an [engine.Error].
+// Its errors are as for [Open]; a finding in readable data is not an
+// [engine.Error].
 func Check(ctx context.Context, dir string) error { return datafile.Check(ctx, dir, rowRules()) }
 
 // CheckFile is [Check] for a single file that no process writes, such as a
@@ -29,7 +28,7 @@ func CheckFile(ctx context.Context, path string) error {
 	return datafile.CheckFile(ctx, path, rowRules())
 }
 
-// rowRules are what must hold of the rows.
+// rowRules returns the checks of the rows.
 func rowRules() datafile.Rules {
 	return datafile.Rules{
 		ToStart: func(ctx context.Context, c *sqlitedb.Conn) error { return checkRules(ctx, c, startRules) },
@@ -43,8 +42,8 @@ func rowRules() datafile.Rules {
 	}
 }
 
-// rule is something that must hold, as a query of what breaks it. Its first
-// column says what.
+// rule is an invariant with a query for its violations. The first column
+// describes each one.
 type rule struct{ text, query string }
 
 // fileRules hold whatever the schema.
@@ -52,14 +51,14 @@ var fileRules = []rule{
 	{"integrity", `SELECT integrity_check FROM pragma_integrity_check WHERE integrity_check <> 'ok'`},
 }
 
-// startRules are those without which the store cannot start.
+// startRules must hold for the store to start.
 var startRules = []rule{
 	{"a queue without a state", `SELECT 'queue ' || number FROM queues WHERE number NOT IN (SELECT number FROM queue_state)`},
 	{"a state without a queue", `SELECT 'queue ' || number FROM queue_state
 		WHERE number > 0 AND number NOT IN (SELECT number FROM queues)`},
 }
 
-// rules are the others, of queues of every kind.
+// rules are the remaining invariants of all queue kinds.
 var rules = []rule{
 	{"an epoch used twice", `SELECT 'epoch ' || epoch FROM queue_state WHERE number > 0 AND (
 		epoch IN (SELECT epoch FROM garbage)
@@ -74,7 +73,7 @@ var rules = []rule{
 		WHERE arrived < before`},
 	{"a message of no queue", `SELECT 'message ' || id FROM messages
 		WHERE queue NOT IN (SELECT epoch FROM queue_state WHERE number > 0 UNION SELECT epoch FROM garbage)`},
-	{"a cut past the cursor", `SELECT 'queue ' || number FROM queue_state JOIN queues USING (number) WHERE kind = 0 AND cut > cursor`},
+	{"an expiry watermark past the cursor", `SELECT 'queue ' || number FROM queue_state JOIN queues USING (number) WHERE kind = 0 AND cut > cursor`},
 	{"a delivery without its message", `SELECT 'message ' || d.id FROM deliveries AS d LEFT JOIN messages AS m ON m.id = d.id
 		WHERE m.id IS NULL OR m.queue <> d.queue`},
 	{"a held message without a delivery", `SELECT 'message ' || m.id FROM messages AS m LEFT JOIN deliveries AS d ON d.id = m.id
@@ -93,13 +92,13 @@ var rules = []rule{
 		OR d.receives < 0 OR (d.receives = 0) <> (d.first_receive IS NULL)
 		OR (d.state = 1 AND (d.receives > 0 OR m.fresh = 1))
 		OR (d.state = 3 AND d.receives > 2 AND k.kind = 0) OR (d.state = 4 AND k.kind = 1) OR (d.state = 4 AND d.receives < 3)`},
-	{"a past without its message", `SELECT 'message ' || b.id FROM moved AS b LEFT JOIN messages AS m ON m.id = b.id
+	{"a dead-letter origin without its message", `SELECT 'message ' || b.id FROM moved AS b LEFT JOIN messages AS m ON m.id = b.id
 		WHERE m.id IS NULL OR m.queue <> b.queue`},
-	{"a past that cannot be", `SELECT 'message ' || b.id FROM moved AS b JOIN messages AS m ON m.id = b.id LEFT JOIN deliveries AS d ON d.id = b.id
+	{"an invalid dead-letter origin", `SELECT 'message ' || b.id FROM moved AS b JOIN messages AS m ON m.id = b.id LEFT JOIN deliveries AS d ON d.id = b.id
 		LEFT JOIN queue_state AS s ON s.epoch = b.queue AND s.number > 0 LEFT JOIN queues AS q ON q.number = s.number
 		WHERE b.sent > m.arrived OR b.prior < min(b.first, 1) OR b.first > m.arrived OR (m.fresh = 0 AND d.grp IS NULL)
 		OR (q.kind = 0 AND b.sent IS NULL) OR (q.kind <> 0 AND b.sent IS NOT NULL)`},
-	{"pasts that are counted wrong", `SELECT 'queue ' || s.number || ' counts ' || s.moved FROM queue_state AS s
+	{"dead-letter origins that are counted wrong", `SELECT 'queue ' || s.number || ' counts ' || s.moved FROM queue_state AS s
 		WHERE s.number > 0 AND s.moved <> (SELECT count(*) FROM moved WHERE queue = s.epoch)`},
 	{"a move task without its source", `SELECT 'task ' || number FROM moves WHERE source NOT IN (SELECT number FROM queues)`},
 	{"too many move tasks", `SELECT 'queue ' || source FROM moves GROUP BY source HAVING sum(status < 2) > 1 OR count(*) > 10`},
@@ -130,8 +129,8 @@ var rules = []rule{
 			OR s.in_flight <> coalesce(r.in_flight, 0) OR s.again <> coalesce(r.again, 0) OR s.late <> coalesce(r.late, 0))`},
 }
 
-// readings are what is read from the rows of a table, beyond what a query can
-// tell: what cannot be read would keep a store from opening, or stay unseen.
+// readings decode the values that SQL cannot check. A corrupt one would keep
+// the store from opening, or stay invisible.
 var readings = []struct {
 	query string
 	read  func(sqlitedb.Row) error
@@ -148,7 +147,7 @@ var readings = []struct {
 	}},
 }
 
-// checkStored reads what the store keeps in a form of its own.
+// checkStored decodes all encoded values.
 func checkStored(ctx context.Context, c *sqlitedb.Conn) error {
 	var findings []error
 	for _, reading := range readings {
@@ -166,7 +165,6 @@ func checkStored(ctx context.Context, c *sqlitedb.Conn) error {
 	return errors.Join(findings...)
 }
 
-// checkRules checks some rules.
 func checkRules(ctx context.Context, c *sqlitedb.Conn, some []rule) error {
 	var findings []error
 	for _, rule := range some {

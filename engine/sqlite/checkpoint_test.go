@@ -14,8 +14,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// logBytes is the size of a store's write-ahead log.
-func logBytes(t testing.TB, f *fixture) int64 {
+// walBytes is the size of a store's WAL.
+func walBytes(t testing.TB, f *fixture) int64 {
 	t.Helper()
 	info, err := os.Stat(f.path() + "-wal")
 	if err != nil {
@@ -34,13 +34,12 @@ func dataBytes(t *testing.T, f *fixture) int64 {
 	return size
 }
 
-// logBound is what the log stays below while no reader is in the way: what the
-// writer lets it have, and the transactions between two looks.
-const logBound = (walLong + 1000) * (pageSize + 24)
+// walBound limits the WAL while no reader blocks it: the writer's limit plus
+// the transactions between two checks.
+const walBound = (walLong + 1000) * (pageSize + 24)
 
-// fillLog sends until the log was to be copied and started over, or the store
-// has had enough.
-func (f *fixture) fillLog(q *engine.Queue) error {
+// fillWAL sends enough for a checkpoint and a WAL reset, or until a send fails.
+func (f *fixture) fillWAL(q *engine.Queue) error {
 	f.t.Helper()
 	body := strings.Repeat("x", 100<<10)
 	for range 2 * walRestart / 25 { // pages in a body
@@ -52,12 +51,11 @@ func (f *fixture) fillLog(q *engine.Queue) error {
 	return nil
 }
 
-// copyPoints are asked when the log is copied.
+// copyPoints are the fault points of checkpoints.
 var copyPoints = []string{"checkpoint", "copy", "copying"}
 
-// TestFailedCheckpoint lets the copying of the log fail, in the writer and
-// beside it: a sync that fails is the end of the store, anything else is only
-// put off.
+// TestFailedCheckpoint fails checkpoints in the writer and the copier. A failed
+// sync is fatal; other errors only postpone the checkpoint.
 func TestFailedCheckpoint(t *testing.T) {
 	t.Parallel()
 	for _, point := range copyPoints {
@@ -71,7 +69,7 @@ func TestFailedCheckpoint(t *testing.T) {
 				f.leaveRest(q, fs)
 			}
 			fs.arm(point, sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync})
-			_ = f.fillLog(q) // it may end before the copying does
+			_ = f.fillWAL(q) // it may end before the checkpoint does
 			f.wantFailed(q, told)
 			if err := f.Close(); err != nil {
 				t.Errorf("Close: %v", err)
@@ -92,7 +90,7 @@ func TestFailedCheckpoint(t *testing.T) {
 				release = f.leaveRest(q, fs)
 			}
 			fs.arm(point, sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite})
-			if err := f.fillLog(q); err != nil {
+			if err := f.fillWAL(q); err != nil {
 				t.Fatalf("a send while the log cannot be copied: %v", err)
 			}
 			if !slices.Contains(fs.asked(), point) {
@@ -102,7 +100,7 @@ func TestFailedCheckpoint(t *testing.T) {
 			fs.arm("", nil)
 			release()
 			for range 20 {
-				if err := f.fillLog(q); err != nil {
+				if err := f.fillWAL(q); err != nil {
 					t.Fatal(err)
 				}
 				if dataBytes(t, f) >= before+walRestart*pageSize && (point == "checkpoint" || slices.Contains(fs.asked(), point)) {
@@ -114,9 +112,8 @@ func TestFailedCheckpoint(t *testing.T) {
 	}
 }
 
-// leaveRest brings the log to where the writer will have to copy a rest of it: a
-// program outside reads what it has at the end of a round, so that it cannot
-// start over until the reader is let go.
+// leaveRest leaves pages for the writer to checkpoint. An outside reader holds
+// the WAL at the end of a round, so it cannot reset until release is called.
 func (f *fixture) leaveRest(q *engine.Queue, fs *faults) (release func()) {
 	f.t.Helper()
 	goOn := make(chan struct{})
@@ -145,11 +142,11 @@ func (f *fixture) leaveRest(q *engine.Queue, fs *faults) (release func()) {
 	return release
 }
 
-// sendPages sends until the log of a young store has so many pages.
+// sendPages sends until a new store's WAL has the given number of pages.
 func (f *fixture) sendPages(q *engine.Queue, pages int64) {
 	f.t.Helper()
 	body := strings.Repeat("x", 100<<10)
-	for logBytes(f.t, f) < pages*(pageSize+24) {
+	for walBytes(f.t, f) < pages*(pageSize+24) {
 		if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
 			f.t.Fatal(err)
 		}
@@ -172,19 +169,19 @@ func (f *fixture) wantFailed(q *engine.Queue, told <-chan error) {
 	wantCode(f.t, "Health", f.Health(f.t.Context()), engine.Unavailable)
 }
 
-// TestFailedSyncOfData lets the sync of the data file fail that follows the
-// copying of the log beside the writer.
+// TestFailedSyncOfData fails the data file's sync after a background
+// checkpoint.
 func TestFailedSyncOfData(t *testing.T) {
 	t.Parallel()
 	told := make(chan error, 1)
 	f := open(t, func(o *Options) { o.Sync, o.OnFatal = Full, func(err error) { told <- err } })
 	q := f.create("q")
 	f.writer.copier.sync = func() error { return &sqlitedb.SyncError{Err: errDisk} }
-	_ = f.fillLog(q) // it may end before the copying does
+	_ = f.fillWAL(q) // it may end before the checkpoint does
 	f.wantFailed(q, told)
 }
 
-// TestWritable holds that a store that could only be read is not opened.
+// TestWritable checks that a store that could only be read is not opened.
 func TestWritable(t *testing.T) {
 	t.Parallel()
 	f := open(t)

@@ -6,16 +6,15 @@ import (
 )
 
 const (
-	// aheadWarning is how far the stored time may be ahead of the clock without
-	// a word.
+	// aheadWarning is how far the stored time may be ahead of the clock without a
+	// warning.
 	aheadWarning = 5 * time.Minute
-	// behindDoubt is how far it may be behind without doubt about the clock.
+	// behindDoubt is how far it may lag before the clock is suspect.
 	behindDoubt = time.Hour
 )
 
-// holder is a clock that can be told what it must not fall behind. While the
-// machine's clock is behind, such a clock goes on from there; any other seems
-// to stand still.
+// holder is a clock that accepts a lower bound. It runs on from there while the
+// system clock is behind. Any other clock seems to stand still.
 type holder interface{ Hold(at time.Time) }
 
 // startClock compares the clock with the last time stored.

@@ -32,7 +32,7 @@ func TestStatementsAreCompiledOnce(t *testing.T) {
 			}
 		}
 		compiled := 0
-		// SQLite asks about everything that it compiles.
+		// SQLite calls the authorizer whenever it compiles.
 		c.Raw().RegisterAuthorizer(func(int, string, string, string) int {
 			compiled++
 			return sqlite3.SQLITE_OK
@@ -46,7 +46,7 @@ func TestStatementsAreCompiledOnce(t *testing.T) {
 				continue // a pragma is compiled each time
 			}
 			compiled = 0
-			_ = s.Run(nil, args...) // whatever comes of it, it was compiled
+			_ = s.Run(nil, args...) // even a failed run compiles it
 			if compiled == 0 {
 				t.Errorf("%s: nobody was asked about its first run", s.Point)
 			}

@@ -10,14 +10,13 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// copier checkpoints the WAL, which copies it into the data file, while the writer
-// goes on appending to it. What is appended meanwhile is left to the next round, or
-// to the writer, for whom little remains: what it does itself, every caller waits
-// for.
+// copier checkpoints the WAL in the background while the writer appends to it.
+// Newer pages are left to the next round or to the writer. This keeps the
+// writer's own checkpoints short, since they block every caller.
 //
-// SQLite lets one connection do that beside another that writes. What it copies
-// are transactions that are whole and, where commits are synced, on disk, so
-// that a sync which fails in the writer meanwhile takes nothing from them.
+// SQLite allows a checkpoint concurrently with a writer. It copies only
+// complete transactions, which are already on disk if commits are synced. A
+// failed sync in the writer therefore cannot affect them.
 type copier struct {
 	conn *sqlitedb.Conn
 	// sync makes what was copied durable; nil when nothing is synced.
@@ -29,8 +28,8 @@ type copier struct {
 	// stopped is closed when the goroutine has ended.
 	stopped chan struct{}
 
-	// running is the writer's: a round was asked for and not yet collected. from
-	// is how many pages of the WAL were in the data file before.
+	// running is true from the request of a round until its result is collected.
+	// from counts the pages checkpointed before it. The writer owns both.
 	running bool
 	from    int64
 }
@@ -56,7 +55,7 @@ func openCopier(file *datafile.File, o *Options) (*copier, error) {
 	return cp, nil
 }
 
-// loop does the rounds that are asked for. It calls ended after each.
+// loop runs the requested rounds and calls ended after each.
 func (c *copier) loop(ended func()) {
 	defer close(c.stopped)
 	for range c.begin {
@@ -65,9 +64,8 @@ func (c *copier) loop(ended func()) {
 	}
 }
 
-// round copies what the WAL has at its beginning. SQLite syncs the data file
-// only when nothing was appended meanwhile; the writer would have to wait for
-// all of it later.
+// round runs one checkpoint and syncs the data file. SQLite itself syncs only
+// if nothing was appended meanwhile, which would leave the wait to the writer.
 func (c *copier) round() error {
 	if c.fault != nil {
 		if err := c.fault("copying"); err != nil {
@@ -83,7 +81,7 @@ func (c *copier) round() error {
 	return c.sync()
 }
 
-// stop waits for the round under way and closes the connection.
+// stop waits for the current round and closes the connection.
 func (c *copier) stop() error {
 	close(c.begin)
 	<-c.stopped
@@ -94,45 +92,43 @@ func (c *copier) stop() error {
 func (c *copier) ended() bool { return len(c.results) > 0 }
 
 const (
-	// walWait is how long the writer waits for the readers to let the WAL start
-	// over. Nothing is written meanwhile.
+	// walWait is how long a WAL reset waits for readers. It blocks all writes.
 	walWait = time.Second
-	// lockWait is how long a transaction waits for the lock while a program
-	// outside holds it: a checkpoint of a backup holds it for as long as it
-	// waits for readers, usually up to 5 seconds. Callers wait rather than see
-	// the outsider. A wait that has begun has to end before a stop may last.
+	// lockWait is how long a transaction waits for a lock held by another program.
+	// A backup tool's checkpoint holds it while waiting for readers, usually up to
+	// 5 seconds. Callers should wait rather than fail, but the wait must fit within
+	// the shutdown timeout.
 	lockWait = 8 * time.Second
 	// lastLockWait is the same while the process stops.
 	lastLockWait = 200 * time.Millisecond
 )
 
 const (
-	// walPages is how many pages of the WAL there are to copy before
-	// the copier is asked for a round.
+	// walPages is the number of pending WAL pages that starts a round.
 	walPages = 1000
-	// walRestart is how many pages the WAL has before the writer makes it start
-	// over, when the copier has left less than a round.
+	// walRestart is the WAL length, in pages, at which the writer resets it if less
+	// than a round is pending.
 	walRestart = 3 * walPages
-	// walLittle is how many pages are so few that the writer copies them at once.
-	// It is what a lone sender writes during a round, who is faster when the WAL
-	// is short: p50 of 494 µs when it always had three rounds, 457 with one (481
-	// when the writer copied it all).
+	// walLittle is the number of pending pages below which the writer checkpoints
+	// at once. A lone sender writes about that many during a round, and is faster
+	// with a short WAL: p50 was 494 µs with three rounds, 457 µs with one, and 481
+	// µs without the copier.
 	walLittle = 100
-	// walMost is how many pages there may be to copy while a round is under way.
-	// Then the writer waits for it: it writes faster than the disk can copy.
+	// walMost limits the pending pages during a round. At the limit the writer is
+	// outrunning the disk and waits for the round.
 	walMost = 3 * walPages
-	// walLong is how many pages make the WAL so long that the writer waits for the
-	// round under way and copies whatever is left.
+	// walLong is the WAL length at which the writer waits for the current round and
+	// checkpoints the rest.
 	walLong = walRestart + walMost
 )
 
-// copyWAL lets the WAL be copied into the data file when it is long enough, and
-// copies the rest itself. The next commit starts the WAL over then, unless a
-// reader is in the way. It is told whether a round has ended just now.
-func (w *writer) copyWAL(ended bool) {
+// checkpointIfDue starts a round if the WAL is long enough, or checkpoints the rest
+// itself. The next commit then resets the WAL, unless a reader blocks it. ended
+// is true if a round has just finished.
+func (w *writer) checkpointIfDue(ended bool) {
 	pages, copied, err := w.store.file.WALPages()
 	if err == nil && w.copier.running && (pages-copied >= walMost || pages >= walLong) {
-		if w.awaitRound(); w.fatal != nil || w.putOff() {
+		if w.awaitRound(); w.fatal != nil || w.postponed() {
 			return
 		}
 		ended = true
@@ -143,47 +139,48 @@ func (w *writer) copyWAL(ended bool) {
 	case w.copier.running:
 	case err != nil:
 	case pages >= walPages && !w.reserve.held:
-		// Room for the WAL is short: it has to start over now.
+		// Disk space is short: reset the WAL now.
 		var busy bool
 		if busy, err = w.restartWAL(); busy {
-			w.putOffCopy()
+			w.postponeCheckpoint()
 		}
 	case pages >= walPages && rest < walLittle, pages >= walRestart && rest < walPages, pages >= walLong:
-		err = w.copyRest(copied)
+		err = w.checkpointRest(copied)
 	case rest < walPages:
 	case ended && copied <= w.copier.from:
-		// A reader is in the way, or a program outside copies itself.
-		w.putOffCopy()
+		// A reader blocks the checkpoint, or another program is running one.
+		w.postponeCheckpoint()
 	default:
 		err = w.beginRound(copied)
 	}
 	if err != nil {
-		w.copyFailed(err)
+		w.checkpointFailed(err)
 	}
 }
 
-// copyRest copies what is left of the WAL while everybody waits. So many pages
-// are copied already.
-func (w *writer) copyRest(before int64) error {
+// checkpointRest checkpoints the rest of the WAL, blocking all callers. before counts
+// the pages already checkpointed.
+func (w *writer) checkpointRest(before int64) error {
 	if _, err := w.checkpoint("PASSIVE"); err != nil {
 		return err
 	}
 	pages, copied, err := w.store.file.WALPages()
 	if err == nil && copied <= before && copied < pages {
-		w.putOffCopy() // a reader is in the way
+		w.postponeCheckpoint() // a reader is in the way
 	}
 	return err
 }
 
-// putOffCopy puts copying the WAL off for some transactions, or pages.
-func (w *writer) putOffCopy() {
+// postponeCheckpoint postpones checkpoints for walLook transactions or walPages pages.
+func (w *writer) postponeCheckpoint() {
 	w.copyAt, w.copyGrown = w.batches+walLook, 0
 }
 
-// putOff reports whether copying the WAL is put off.
-func (w *writer) putOff() bool { return w.batches < w.copyAt && w.copyGrown < walPages }
+// postponed reports whether checkpoints are postponed.
+func (w *writer) postponed() bool { return w.batches < w.copyAt && w.copyGrown < walPages }
 
-// beginRound asks the copier for a round. So many pages are copied already.
+// beginRound asks the copier for a round. copied counts the pages already
+// checkpointed.
 func (w *writer) beginRound(copied int64) error {
 	if w.fault != nil {
 		if err := w.fault("copy"); err != nil {
@@ -205,7 +202,7 @@ func (w *writer) collectRound() bool {
 	return true
 }
 
-// awaitRound waits for the round under way, if there is one.
+// awaitRound waits for the current round, if there is one.
 func (w *writer) awaitRound() {
 	if !w.copier.running {
 		return
@@ -213,20 +210,20 @@ func (w *writer) awaitRound() {
 	err := <-w.copier.results
 	w.copier.running = false
 	if err != nil {
-		w.copyFailed(err)
+		w.checkpointFailed(err)
 	}
 }
 
-// copyFailed puts the next attempt off. Where there was no room, the disk is
-// full. A sync that failed is the end, as it is in a commit.
-func (w *writer) copyFailed(err error) {
+// checkpointFailed postpones the next checkpoint and notes a full disk. A failed sync
+// is fatal, as in a commit.
+func (w *writer) checkpointFailed(err error) {
 	if sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
 		w.fail(err)
 		return
 	}
 	w.lackRoom(err)
-	w.putOffCopy()
-	w.log.Warn("the write-ahead log could not be copied into the data file", slog.Any("error", err))
+	w.postponeCheckpoint()
+	w.log.Warn("a WAL checkpoint failed", slog.Any("error", err))
 }
 
 // waitForLock sets how long transactions wait for the lock.
@@ -239,7 +236,7 @@ func (w *writer) waitForLock() error {
 }
 
 // checkpoint copies the WAL into the data file. It reports whether a reader was
-// in the way. A sync that fails in it is the end, as it is in a commit.
+// in the way. A failed sync is fatal, as in a commit.
 func (w *writer) checkpoint(mode string) (busy bool, err error) {
 	if w.fault != nil {
 		err = w.fault("checkpoint")
@@ -253,9 +250,8 @@ func (w *writer) checkpoint(mode string) (busy bool, err error) {
 	return busy, err
 }
 
-// restartWAL makes the WAL start over: it waits for the readers, whose reads are
-// short. The WAL is cut to what is kept by the commit that starts it over. It
-// reports whether a reader was in the way until the wait was over.
+// restartWAL waits for the readers, whose reads are short, and resets the WAL.
+// The next commit truncates it to walKept. busy is true if the wait timed out.
 func (w *writer) restartWAL() (busy bool, err error) {
 	if err := w.conn.Exec(fmt.Sprintf("PRAGMA busy_timeout = %d", walWait.Milliseconds())); err != nil {
 		return false, err

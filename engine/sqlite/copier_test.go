@@ -14,8 +14,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// TestCopyBesideTheWriter holds that nobody waits for the log to be copied, until
-// so much is left that it would grow without bound.
+// TestCopyBesideTheWriter checks that no caller waits for a checkpoint until
+// the WAL would grow without limit.
 func TestCopyBesideTheWriter(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestCopyBesideTheWriter(t *testing.T) {
 		var sent atomic.Int64
 		go func() {
 			for range 3 {
-				if err := f.fillLog(q); err != nil {
+				if err := f.fillWAL(q); err != nil {
 					t.Errorf("a send while the log is copied: %v", err)
 				}
 				sent.Add(1)
@@ -43,25 +43,25 @@ func TestCopyBesideTheWriter(t *testing.T) {
 		if !begun.Load() {
 			t.Fatal("nothing copied the log")
 		}
-		if got, least := logBytes(t, f), int64(walMost*pageSize); got < least {
+		if got, least := walBytes(t, f), int64(walMost*pageSize); got < least {
 			t.Errorf("a send waited when the log had %d bytes, want %d at least", got, least)
 		}
-		if got := logBytes(t, f); got > logBound || sent.Load() == 3 {
-			t.Errorf("the log grew to %d bytes while nothing copied it, want %d at most", got, logBound)
+		if got := walBytes(t, f); got > walBound || sent.Load() == 3 {
+			t.Errorf("the log grew to %d bytes while nothing copied it, want %d at most", got, walBound)
 		}
 		resume()
 		synctest.Wait()
 		if sent.Load() < 3 {
 			t.Error("the sends did not go on when the log had been copied")
 		}
-		if got := logBytes(t, f); got > logBound {
-			t.Errorf("the log grew to %d bytes, want %d at most", got, logBound)
+		if got := walBytes(t, f); got > walBound {
+			t.Errorf("the log grew to %d bytes, want %d at most", got, walBound)
 		}
 	})
 }
 
-// TestCloseDuringCopy holds that a store that closes waits for the copying of
-// its log, and what becomes of it.
+// TestCloseDuringCopy checks that Close waits for a checkpoint and handles its
+// result.
 func TestCloseDuringCopy(t *testing.T) {
 	t.Parallel()
 	for name, fail := range map[string]error{
@@ -106,8 +106,8 @@ func TestCloseDuringCopy(t *testing.T) {
 	}
 }
 
-// TestReaderInTheWay lets a program outside keep the log from being copied: the
-// store goes on, and is at rest when nobody calls.
+// TestReaderInTheWay blocks checkpoints with an outside reader. The store keeps
+// working and does not spin when idle.
 func TestReaderInTheWay(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -134,7 +134,7 @@ func TestReaderInTheWay(t *testing.T) {
 				fs.arm("copy", errDisk) // or it would never end
 			}
 		}
-		if err := f.fillLog(q); err != nil {
+		if err := f.fillWAL(q); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -142,7 +142,7 @@ func TestReaderInTheWay(t *testing.T) {
 			t.Errorf("the log was to be copied %d times though it could not be", n)
 		}
 		release()
-		// Large transactions, of which there are few.
+		// A few large transactions.
 		before, body := dataBytes(t, f), strings.Repeat("x", 100<<10)
 		for range 10 {
 			if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(10, body)}); err != nil {
@@ -156,8 +156,7 @@ func TestReaderInTheWay(t *testing.T) {
 	})
 }
 
-// TestLogWaitsShortly holds how long a reader outside can hold up the writer when
-// it makes the log start over.
+// TestLogWaitsShortly limits how long an outside reader can block a WAL reset.
 func TestLogWaitsShortly(t *testing.T) {
 	t.Parallel()
 	f, waits := (*fixture)(nil), []int64{}
@@ -185,19 +184,19 @@ func TestLogWaitsShortly(t *testing.T) {
 	}
 }
 
-// TestLogStartsOver holds that the log is copied beside the writer, and starts
-// over, when nothing else asks for it.
+// TestLogStartsOver checks that the WAL is checkpointed in the background and
+// resets without any other trigger.
 func TestLogStartsOver(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	f := open(t, withFaults(fs))
 	q := f.create("q")
 	for range 8 {
-		if err := f.fillLog(q); err != nil {
+		if err := f.fillWAL(q); err != nil {
 			t.Fatal(err)
 		}
-		if got := logBytes(t, f); got > logBound {
-			t.Fatalf("the log grew to %d bytes, want %d at most", got, logBound)
+		if got := walBytes(t, f); got > walBound {
+			t.Fatalf("the log grew to %d bytes, want %d at most", got, walBound)
 		}
 	}
 	if points := fs.asked(); !slices.Contains(points, "copying") {

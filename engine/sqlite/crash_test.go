@@ -68,11 +68,11 @@ func startChild(t *testing.T, env string, stdin io.Reader) (*exec.Cmd, io.ReadCl
 	return cmd, out
 }
 
-// crashDir tells a child process which folder it is to be killed over.
+// crashDir passes the data folder to the child process.
 const crashDir = "QUEUES_CRASH_DIR"
 
 // TestKill kills a process with SIGKILL while it sends and acknowledges, again
-// and again: what it said it had done is done.
+// and again: every write that it reported must survive.
 func TestKill(t *testing.T) {
 	t.Parallel()
 	if dir := os.Getenv(crashDir); dir != "" {
@@ -90,7 +90,7 @@ func TestKill(t *testing.T) {
 		if err := cmd.Process.Kill(); err != nil {
 			t.Fatal(err)
 		}
-		// What it had said before it died.
+		// Read its remaining output.
 		for lines.Scan() {
 			take(lines.Text(), there, gone)
 		}
@@ -98,7 +98,7 @@ func TestKill(t *testing.T) {
 		_ = cmd.Wait()
 
 		f := open(t, func(o *Options) { o.Dir = dir })
-		// What was in flight is visible; the child goes on from the time stored.
+		// In-flight messages become visible; the child continues from the stored time.
 		f.clock.set(time.Now().Add(time.Duration(round+1) * time.Hour))
 		q, err := f.FindQueue(t.Context(), name("q"))
 		if err != nil {

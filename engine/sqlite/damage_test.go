@@ -14,8 +14,7 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// leave makes a folder as a store leaves it that was closed, and gives its
-// data file.
+// leave returns the folder and data file of a closed store.
 func leave(t *testing.T) (dir, path string) {
 	t.Helper()
 	f := open(t)
@@ -30,15 +29,15 @@ func leave(t *testing.T) (dir, path string) {
 	return copyFolder(t, f.o.Dir)
 }
 
-// cutOff makes a folder as a store leaves it that was killed.
-func cutOff(t *testing.T) (dir, path string) {
+// killedStore returns the folder and data file of a killed store.
+func killedStore(t *testing.T) (dir, path string) {
 	t.Helper()
 	f := open(t)
 	f.send(f.create("q"), 20)
 	return copyFolder(t, f.o.Dir)
 }
 
-// copyFolder copies the files of a folder but the index of the log, which a
+// copyFolder copies the files of a folder but the index of the WAL, which a
 // crash of the machine would not leave either.
 func copyFolder(t *testing.T, from string) (dir, path string) {
 	t.Helper()
@@ -83,13 +82,13 @@ func truncate(t *testing.T, path string, size int64) {
 	}
 }
 
-// TestDamaged damages a folder in every way that could be thought of: it is
-// refused in words that say what to do, and left as it is.
+// TestDamaged damages a folder in many ways. Open must refuse it, say what to
+// do, and leave it unchanged.
 func TestDamaged(t *testing.T) {
 	t.Parallel()
 	foreignLog := func(t *testing.T) []byte {
 		t.Helper()
-		_, path := cutOff(t)
+		_, path := killedStore(t)
 		data, err := os.ReadFile(path + "-wal")
 		if err != nil {
 			t.Fatal(err)
@@ -119,17 +118,17 @@ func TestDamaged(t *testing.T) {
 		"FileEmptied":       {leave, func(t *testing.T, _, path string) { truncate(t, path, 0) }, []string{"empty", restore}},
 		"FileCutToOneByte":  {leave, func(t *testing.T, _, path string) { truncate(t, path, 1) }, []string{"empty", restore}},
 		"FileCutToHeader":   {leave, func(t *testing.T, _, path string) { truncate(t, path, 100) }, []string{"damaged", restore}},
-		"FileLostBesideLog": {cutOff, func(t *testing.T, _, path string) { remove(t, path) }, []string{"missing", restore}},
-		"EmptyFileBesideLog": {cutOff, func(t *testing.T, dir, path string) {
+		"FileLostBesideLog": {killedStore, func(t *testing.T, _, path string) { remove(t, path) }, []string{"missing", restore}},
+		"EmptyFileBesideLog": {killedStore, func(t *testing.T, dir, path string) {
 			truncate(t, path, 0)
 			remove(t, filepath.Join(dir, LockName))
 		}, []string{"empty", restore}},
-		"LogLost": {cutOff, func(t *testing.T, _, path string) { remove(t, path+"-wal") }, []string{"log", "missing", "put it back", restore}},
+		"LogLost": {killedStore, func(t *testing.T, _, path string) { remove(t, path+"-wal") }, []string{"WAL", "missing", "put it back", restore}},
 		"LogOfAnotherStore": {
 			leave, func(t *testing.T, _, path string) { overwrite(t, path+"-wal", 0, foreignLog(t)) },
-			[]string{"belongs to another", "move the log away"},
+			[]string{"belongs to another", "move the WAL away"},
 		},
-		"LogBesideCopy": {cutOff, func(t *testing.T, _, path string) {
+		"LogBesideCopy": {killedStore, func(t *testing.T, _, path string) {
 			f := open(t)
 			f.send(f.create("q"), 3)
 			data, err := os.ReadFile(f.backup())
@@ -138,7 +137,7 @@ func TestDamaged(t *testing.T) {
 			}
 			remove(t, path)
 			overwrite(t, path, 0, data)
-		}, []string{"belongs to another", "move the log away"}},
+		}, []string{"belongs to another", "move the WAL away"}},
 		"NoSecret":     {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM meta") }, []string{"secret", restore}},
 		"NoStoreState": {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM queue_state WHERE number = 0") }, []string{"state", restore}},
 		"NoQueueState": {leave, func(t *testing.T, dir, _ string) { execOn(t, dir, "DELETE FROM queue_state WHERE number = 1") }, []string{"state", restore}},
@@ -178,11 +177,11 @@ func TestDamaged(t *testing.T) {
 	}
 }
 
-// TestCopyPutInPlace follows the advice for a copy that somebody put in the
-// place of the file of a server that was killed.
+// TestCopyPutInPlace replaces a killed server's data file with a copy and
+// follows the error's advice.
 func TestCopyPutInPlace(t *testing.T) {
 	t.Parallel()
-	dir, path := cutOff(t)
+	dir, path := killedStore(t)
 	other := open(t)
 	other.send(other.create("q"), 3)
 	data, err := os.ReadFile(other.backup())
@@ -240,9 +239,9 @@ func TestDamagedPages(t *testing.T) {
 	}
 }
 
-// TestDamagedIndex changes the last byte of one leaf of an index after the other,
-// a number of the row that an entry stands for: the pages are well formed, and a
-// message would be found by nobody. The second page has pointers only.
+// TestDamagedIndex changes the last byte, part of a row id, of each index leaf
+// in turn. The pages stay well formed, but a message becomes unreachable. The
+// second page has only pointers.
 func TestDamagedIndex(t *testing.T) {
 	t.Parallel()
 	_, path := leave(t)
@@ -262,7 +261,7 @@ func TestDamagedIndex(t *testing.T) {
 	for at := 2 * pageSize; at < len(whole); at += pageSize {
 		const indexLeaf = 10
 		if int64(at/pageSize+1) == secrets {
-			continue // bytes that could be any
+			continue // arbitrary bytes
 		}
 		entries := int(whole[at+3])<<8 | int(whole[at+4])
 		if whole[at] != indexLeaf || entries == 0 {
@@ -287,11 +286,10 @@ func TestDamagedIndex(t *testing.T) {
 	}
 }
 
-// TestOpensAfterCut opens what a kill leaves, more than once, and what a look
-// at it by Check leaves.
+// TestOpensAfterCut opens a killed store repeatedly, also after Check.
 func TestOpensAfterCut(t *testing.T) {
 	t.Parallel()
-	dir, path := cutOff(t)
+	dir, path := killedStore(t)
 	if err := Check(t.Context(), dir); err != nil {
 		t.Fatalf("Check: %v", err)
 	}
@@ -313,8 +311,7 @@ func TestOpensAfterCut(t *testing.T) {
 	}
 }
 
-// TestCheckLeavesNothing looks at what a store left that was closed, and at what
-// was never a store's folder.
+// TestCheckLeavesNothing checks a closed store and a folder that never had one.
 func TestCheckLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for name, make := range map[string]func() (dir string, found bool){
@@ -325,7 +322,7 @@ func TestCheckLeavesNothing(t *testing.T) {
 			return dir, false
 		},
 		"CutOffNoLock": func() (string, bool) {
-			dir, _ := cutOff(t)
+			dir, _ := killedStore(t)
 			remove(t, filepath.Join(dir, LockName))
 			return dir, false
 		},
@@ -337,7 +334,7 @@ func TestCheckLeavesNothing(t *testing.T) {
 			t.Errorf("%s: Check: %v", name, err)
 		}
 		after := filesIn(t, dir)
-		delete(after, DataName+"-shm") // the index of a log is made by every look
+		delete(after, DataName+"-shm") // every read creates the WAL index
 		if !maps.Equal(before, after) {
 			t.Errorf("%s: Check left %v of %v", name, after, before)
 		}

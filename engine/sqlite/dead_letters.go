@@ -20,15 +20,15 @@ const (
 		WHERE d.queue = ? AND d.state = ? AND d.due IS NULL AND d.receives >= ? ORDER BY d.receives, d.id LIMIT ?`
 )
 
-// A message that was received as often as the redrive policy allows is not received
-// again but moves to the dead-letter target. The receive that meets it moves it. One
-// transaction moves a bounded number: the receive skips the rest, and the sweeper
-// goes on with them. What is skipped holds up nothing, for a limit that is lowered can
-// turn a million messages into dead letters at once.
+// A message that was received as often as the redrive policy allows is not
+// received again but moves to the dead-letter target. The receive that meets it
+// moves it. One transaction moves a bounded number: the receive skips the rest,
+// and the sweeper moves them later. Skipped messages must not block others,
+// because lowering the limit can create a million dead letters at once.
 
-// The bounds of the moves in one transaction, whoever moves. Move tasks and the
-// sweeper go in smaller steps: with a hundred a task is a half faster, and others wait
-// three times as long for the writer.
+// Limits on all moves in one transaction. Move tasks and the sweeper take
+// smaller steps: at 100 a task is 50% faster, but other calls wait three times
+// as long for the writer.
 const (
 	stepMoves     = 100
 	taskMoves     = 25

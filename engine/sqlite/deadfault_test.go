@@ -8,7 +8,7 @@ import (
 )
 
 // deadStage is the part of a stage that has dead letters and a move task: some
-// are still to move, some are in letters, and some in old are over by their
+// are still to move, some are in letters, and some in old have expired by their
 // send time.
 type deadStage struct {
 	source, letters, old *engine.Queue

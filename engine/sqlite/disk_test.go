@@ -15,8 +15,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// TestFailedFsyncIsFatal holds that nothing is promised any more once it is not
-// known what is on the disk.
+// TestFailedFsyncIsFatal checks that no call succeeds once the state on disk is
+// unknown.
 func TestFailedFsyncIsFatal(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
@@ -38,12 +38,12 @@ func TestFailedFsyncIsFatal(t *testing.T) {
 	wantCode(t, "FindQueue", err, engine.Unavailable)
 }
 
-// TestFailedFsyncLeavesTheLog holds that the log of a store that has failed is
-// not copied into its data any more, not by the writer and not by closing.
+// TestFailedFsyncLeavesTheLog checks that neither the writer nor Close
+// checkpoints a failed store.
 func TestFailedFsyncLeavesTheLog(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("x", 100<<10)
-	// Around 1000 pages of log, where it is copied.
+	// About 1000 WAL pages, where a checkpoint starts.
 	for n := 30; n < 46; n++ {
 		fs := &faults{}
 		f := &fixture{t: t, clock: newTestClock()}
@@ -58,11 +58,11 @@ func TestFailedFsyncLeavesTheLog(t *testing.T) {
 		fs.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync})
 		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)})
 		wantCode(t, "the send", err, engine.OutcomeUnknown)
-		before := logBytes(t, f)
+		before := walBytes(t, f)
 		if err := f.Close(); err != nil {
 			t.Errorf("Close: %v", err)
 		}
-		// What came before the failure may well have been copied.
+		// Checkpoints before the failure are fine.
 		points := fs.since("commit")
 		if len(points) == 0 {
 			t.Fatalf("after %d sends no commit failed", n)
@@ -70,7 +70,7 @@ func TestFailedFsyncLeavesTheLog(t *testing.T) {
 		if slices.Contains(points, "checkpoint") || slices.Contains(points, "copy") {
 			t.Errorf("after %d sends and a failed sync the log was copied", n)
 		}
-		if after := logBytes(t, f); after != before {
+		if after := walBytes(t, f); after != before {
 			t.Errorf("after %d sends, a failed sync and closing the log has %d bytes, had %d", n, after, before)
 		}
 	}
@@ -88,8 +88,8 @@ func TestDoubtfulCommit(t *testing.T) {
 	f.send(q, 1)
 }
 
-// TestFullDisk fills the disk: nothing new is stored, what is there can be
-// removed, and with room again all goes on.
+// TestFullDisk checks that a full disk refuses new data but allows deletions,
+// and that the store recovers when there is space again.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
@@ -101,7 +101,7 @@ func TestFullDisk(t *testing.T) {
 	full := sqlite3.Error{Code: sqlite3.ErrFull}
 	fs.mu.Lock()
 	fs.at, fs.err = "commit", full
-	// The reserve makes room for what comes after the first failure.
+	// The reserve provides space after the first failure.
 	fs.stop = func(point string) {
 		if point == "rollback" || point == "copying" || f.writer.reserve.held {
 			return
@@ -131,16 +131,16 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestFullDiskBesideCommits lets the room be missing where it is not the log
-// that grows: the store takes the disk for full all the same, and gives up its
-// reserve, so that what is there can be removed.
+// TestFullDiskBesideCommits runs out of space elsewhere than in a WAL append.
+// The store must still treat the disk as full and use its reserve for
+// deletions.
 func TestFullDiskBesideCommits(t *testing.T) {
 	t.Parallel()
 	full := sqlite3.Error{Code: sqlite3.ErrFull}
 	for point, err := range map[string]sqlite3.Error{
 		"copy":    full,
 		"copying": full,
-		// The index of a log that has grown long.
+		// The index of a WAL that has grown long.
 		"commit": {Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize, SystemErrno: syscall.ENOSPC},
 	} {
 		t.Run(point, func(t *testing.T) {
@@ -152,7 +152,7 @@ func TestFullDiskBesideCommits(t *testing.T) {
 				f.send(q, 1)
 				got := f.receive(q, 1)
 				fs.arm(point, err)
-				_ = f.fillLog(q) // it may end before the copying does
+				_ = f.fillWAL(q) // it may end before the checkpoint does
 				synctest.Wait()
 				fs.arm("", nil)
 				_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
@@ -164,7 +164,7 @@ func TestFullDiskBesideCommits(t *testing.T) {
 	}
 }
 
-// Who holds the lock of the data file is not this server: the error says so.
+// The error says that another program has locked the data file.
 func TestLockedDataFile(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}

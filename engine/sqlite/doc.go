@@ -3,22 +3,23 @@
 //
 // Principles:
 //
-//   - One goroutine writes, on one connection. It runs what is waiting in one
-//     transaction and answers after the commit, so that one sync serves many
-//     calls. It never waits to gather.
+//   - One goroutine writes, on one connection. It runs all waiting requests in
+//     one transaction and answers after the commit, so that one sync serves
+//     many calls. It never waits to fill a batch.
 //   - Memory is a cache of the database. It changes with the transaction: when
-//     a transaction fails, what was cached of the queues it touched is read
-//     again before it is used. Nothing is kept in memory for each message.
-//   - Messages are written once and removed once. What happens to a message in
-//     between is in a small row of its own, and only messages that were
-//     received or delayed have one.
+//     a transaction fails, the queues it touched are reloaded before their next
+//     use. Nothing is kept in memory for each message.
+//   - Messages are written once and removed once. The state in between is in a
+//     small row of its own, and only messages that were received or delayed
+//     have one.
 //   - Nothing costs more because a queue is deep or because there are many
 //     queues. Expiry moves a watermark in the sequence, a purge is a new epoch,
-//     and both take effect at once; rows leave later, a bounded number at a time.
+//     and both take effect at once; rows leave later, a bounded number at a
+//     time.
 //   - Requests check first and write last. One that fails after it has written
 //     fails its whole transaction, and the others run again without it.
-//   - Time is the given clock's, read once for each transaction, and never
-//     smaller than what was stored.
+//   - Each transaction reads the clock once. Its time is never earlier than the
+//     last stored time.
 //
 // # Messages
 //
@@ -30,17 +31,18 @@
 //
 // A FIFO queue is read through its groups. Each has a row: waiting while the
 // delay of its first message lasts, in line when that can be received, locked
-// while it is in flight. A receive goes along the line and never sees what is
-// locked, however much it is. Only the first message of a group decides on its
-// state, so a call to any other costs nothing more. The delay of a FIFO queue is
-// not stored with its messages: the cursor stands behind the last one whose delay
-// is over, and moves back when the delay grows.
+// while it is in flight. A receive goes along the line and never sees locked
+// groups, however many there are. Only the first message of a group determines
+// its state, so a call to any other costs nothing more. The delay of a FIFO
+// queue is not stored with its messages: the cursor points at the last one
+// whose delay is over, and moves back when the delay grows.
 //
 // A message moves to another queue by being written there under a new id and
-// removed from its own, inside the database and in one transaction. A dead letter
-// has a row in moved, which says where it comes from. A receive moves the dead
-// letters that it meets instead of returning them; a move task goes through what
-// is visible, in steps. All moves of one transaction are bounded together.
+// removed from its own, inside the database and in one transaction. A dead
+// letter has a row in moved, which says where it comes from. A receive moves
+// the dead letters that it meets instead of returning them; a move task goes
+// through the visible messages in steps. All moves of one transaction are
+// bounded together.
 //
 // # Files
 //
@@ -51,13 +53,13 @@
 //
 //   - backup.go, export.go, open.go, check.go, fifo_check.go, fair_check.go, health.go
 //
-// The calls of the contract. What only a standard queue does for a call is beside it:
+// The methods of the contract, each with its code for standard queues:
 //
 //   - send.go, receive.go, release.go, acknowledge.go, visibility.go, counts.go
 //   - edit.go, peek.go, view.go, stats.go: chosen messages, and looking without the writer
 //   - queues.go, settings.go, list.go, moves.go, sweep.go, records.go, leases.go
 //
-// What each kind of queue does in its own way, behind the interface kind:
+// The implementations of the kind interface:
 //
 //   - fair_receive.go: standard queues that have messages with a group
 //   - standard.go: standard queues
@@ -71,20 +73,21 @@
 //   - fair_walk.go, walk.go: visible messages, oldest first
 //   - fair_groups.go, fifo_groups.go, fifo_line.go: message groups
 //
-// What runs it all:
+// The machinery:
 //
 //   - writer.go: requests, in transactions that they share
-//   - wal.go, fulldisk.go, copier.go: what the writer does for its files
+//   - wal.go, fulldisk.go, copier.go: file maintenance
 //   - registry.go, readers.go: queues by name, reads beside the writer
-//   - totals.go, revisions.go: what commits count, and how readers learn of them
+//   - totals.go, revisions.go: counters and change notification
 //   - failure.go, inbox.go, clock.go, tx.go, queue.go, statements.go
 //   - options.go, errors.go
 //
 // These calls go the other way:
 //
-//   - fair_receive.go to receive.go: what a receive leaves is the same for all
-//     standard queues.
+//   - fair_receive.go to receive.go: all standard queues share the check for
+//     remaining messages.
 //   - inbox.go to writer.go: a caller that is alone is the writer itself.
-//   - tx.go to fifo_groups.go, fair_groups.go, totals.go and revisions.go: their rows are
-//     written once, at the end of a request and of a transaction, whatever has changed them.
+//   - tx.go to fifo_groups.go, fair_groups.go, totals.go and revisions.go:
+//     their rows are written once, at the end of a request and of a
+//     transaction, whatever has changed them.
 package sqlite

@@ -118,7 +118,7 @@ func leftOut(code engine.Code, text string) (engine.Edited, error) {
 	return engine.Edited{Err: &engine.Error{Code: code, Text: text}}, nil
 }
 
-// edit does one edit, or says in the result why not.
+// edit applies one edit, or returns the reason why not in done.Err.
 func (q *queue) edit(t *tx, e engine.Edit, evenHeld bool) (done engine.Edited, err error) {
 	m, err := q.choose(t, idOf(e.Sequence))
 	switch {

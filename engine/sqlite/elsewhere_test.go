@@ -87,7 +87,7 @@ func TestLinkedData(t *testing.T) {
 }
 
 // TestCrashOfLinkedData opens, through a link to its data file, what a killed
-// server has left: the log is beside the file and not beside the link.
+// server has left: the WAL is beside the file and not beside the link.
 func TestCrashOfLinkedData(t *testing.T) {
 	t.Parallel()
 	f := open(t)

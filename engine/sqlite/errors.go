@@ -36,8 +36,7 @@ func unavailable(err error) error {
 	return &engine.Error{Code: engine.Unavailable, Text: text, Err: err}
 }
 
-// outcomeUnknown is the error of a call of which nobody knows whether it
-// happened.
+// outcomeUnknown returns the error of a call that may or may not have happened.
 func outcomeUnknown(text string, err error) error {
 	return &engine.Error{Code: engine.OutcomeUnknown, Text: text, Err: err}
 }

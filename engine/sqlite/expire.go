@@ -28,16 +28,16 @@ const (
 const (
 	// stepRows is how many rows it touches.
 	stepRows = 1000
-	// groupedCost is how many other rows one costs that may be the first of its group,
-	// and groupedRows how many of such it removes.
+	// groupedCost is the relative cost of a row that may be a group's head.
+	// groupedRows is how many such rows a step removes.
 	groupedCost = 10
 	groupedRows = stepRows / groupedCost
-	// passingRows is how many rows a call removes that has another purpose.
+	// passingRows limits cleanup done in passing by calls with another purpose.
 	passingRows = 25
 )
 
-// settle applies what time has changed in a queue, as far as one step goes: due
-// messages become visible, and old ones expire.
+// settle does one step of time-driven work: due messages become visible, and
+// old ones expire.
 func (q *queue) settle(t *tx) error {
 	if _, err := q.kind().promote(t, stepRows); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (q *queue) settle(t *tx) error {
 	return q.expire(t)
 }
 
-// messagePlace is where a message stands in the sequence and when it was sent.
+// messagePlace is a message's id and arrival time.
 type messagePlace struct {
 	found       bool
 	id, arrived int64
@@ -56,8 +56,8 @@ func (p *messagePlace) take(r sqlitedb.Row) error {
 	return nil
 }
 
-// expire moves the watermark over what is older than the retention: from now on
-// nobody sees it. The rows stay for removeExpired.
+// expire advances the watermark past messages older than the retention, which
+// hides them. The rows stay for removeExpired.
 func (q *queue) expire(t *tx) error {
 	if !t.expiry || q.nextExpiry > t.now {
 		return nil
@@ -97,7 +97,7 @@ func (q *queue) expire(t *tx) error {
 	return nil
 }
 
-// oldest returns the oldest message of a queue behind the watermark.
+// oldest returns the oldest message of a queue after the watermark.
 func (q *queue) oldest(t *tx) (messagePlace, error) {
 	var ofFresh, ofHeld messagePlace
 	if q.rows() == 0 {
@@ -115,10 +115,10 @@ func (q *queue) oldest(t *tx) (messagePlace, error) {
 	return ofFresh, nil
 }
 
-// lastUntil finds the last message, of any queue, that arrived until a time,
-// given one that did. Arrival never decreases with the id, whatever the queue,
-// so it can be searched in steps that double and then halve: the cost grows
-// with the logarithm of how much has expired.
+// lastUntil finds the last message, of any queue, that arrived no later than
+// until; known is one that did. Arrival never decreases with the id, whatever
+// the queue, so it can be searched in steps that double and then halve: the
+// cost grows with the logarithm of how much has expired.
 func (t *tx) lastUntil(known, until int64) (int64, error) {
 	after := func(id int64) (bool, error) {
 		var m messagePlace
@@ -180,16 +180,15 @@ func (q *queue) removeExpiredUpTo(t *tx, limit int64) (removed int64, err error)
 	return removed + kept, q.expire(t)
 }
 
-// removal is how many messages were removed, of which class, and how many of them
-// came from another queue.
+// removal counts removed messages: in total, from other queues, and by class.
 type removal struct {
 	rows, moved int64
 	byClass     [classes]int64
 }
 
-// removeRows removes messages of an epoch up to an id with their delivery
-// rows, at most limit of them. q is their queue, nil when the epoch is dead: then
-// collect removes what else belongs to them.
+// removeRows removes messages of an epoch up to an id with their delivery rows,
+// at most limit of them. q is their queue, nil when the epoch is dead: then
+// collect removes their other rows.
 func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 	var r removal
 	fromElsewhere := q != nil && q.moved > 0

@@ -21,11 +21,12 @@ const (
 )
 
 // Dead letters of standard queues keep the time of their first send, and the
-// retention counts from it. The watermark knows nothing of that: it goes by when
-// messages arrived. A message that has outlived the retention by the time that it
-// kept is seen by nobody either, and its rows leave in bounded steps.
+// retention counts from it. The watermark follows arrival times, so it misses
+// them. A message that has expired by its original send time is called
+// outlived. It is hidden too, and its rows are removed in bounded steps.
 
-// firstKept returns the earliest kept send time behind a time, never for none.
+// firstKept returns the earliest original send time after the given time, or
+// never.
 func (q *queue) firstKept(t *tx, behind int64) (int64, error) {
 	sent := int64(never)
 	if q.moved == 0 {
@@ -35,13 +36,12 @@ func (q *queue) firstKept(t *tx, behind int64) (int64, error) {
 	return sent, err
 }
 
-// outlived reports whether a message that kept this send time has expired.
+// outlived reports whether a message with this original send time has expired.
 func (q *queue) outlived(t *tx, sent int64) bool {
 	return sent+spanMS(q.snapshot.Retention) <= t.now
 }
 
-// isOutlived reports whether a message has expired by the send time that it kept,
-// although its rows are still there.
+// isOutlived reports whether a message is outlived but still has its rows.
 func (q *queue) isOutlived(t *tx, id int64) (bool, error) {
 	if !q.lagging(t) {
 		return false, nil
@@ -54,8 +54,7 @@ func (q *queue) isOutlived(t *tx, id int64) (bool, error) {
 	return over, err
 }
 
-// removeOutlived removes messages that have expired by the send time that they kept,
-// at most limit.
+// removeOutlived removes up to limit outlived messages.
 func (q *queue) removeOutlived(t *tx, limit int64) (removed int64, err error) {
 	var over []candidate
 	err = t.run(t.w.outlived, func(r sqlitedb.Row) error {
@@ -77,8 +76,7 @@ func (q *queue) removeOutlived(t *tx, limit int64) (removed int64, err error) {
 	return int64(len(over)), nil
 }
 
-// endOutlived lets messages that have expired by the send time that they kept stay
-// expired, whatever the retention becomes.
+// endOutlived keeps outlived messages expired even if the retention grows.
 func (q *queue) endOutlived(t *tx) error {
 	if !q.lagging(t) {
 		return nil

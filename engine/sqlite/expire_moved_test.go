@@ -8,8 +8,8 @@ import (
 	"queues/engine"
 )
 
-// keptStage is a target with retention of an hour in which n dead letters are
-// over after an hour, and m0 of its own half an hour later.
+// keptStage returns a target with a retention of one hour. Its n dead letters
+// expire after an hour, and its own message m0 half an hour later.
 func keptStage(t *testing.T, n int, change ...func(*Options)) (f *fixture, dlq, source *engine.Queue) {
 	t.Helper()
 	f = open(t, change...)
@@ -25,7 +25,8 @@ func keptStage(t *testing.T, n int, change ...func(*Options)) (f *fixture, dlq, 
 	return f, dlq, source
 }
 
-// TestKeptSendTime ends dead letters by their first send, whoever looks first.
+// TestKeptSendTime expires dead letters by their original send time, whichever
+// call comes first.
 func TestKeptSendTime(t *testing.T) {
 	t.Parallel()
 	for name, look := range map[string]func(*fixture, *engine.Queue){
@@ -69,7 +70,7 @@ func TestKeptSendTime(t *testing.T) {
 	}
 }
 
-// TestManyKept hides more dead letters that are over than one step removes.
+// TestManyKept expires more dead letters than one step removes.
 func TestManyKept(t *testing.T) {
 	t.Parallel()
 	f, dlq, _ := keptStage(t, 2500)
@@ -97,8 +98,8 @@ func TestManyKept(t *testing.T) {
 	f.remembered()
 }
 
-// TestKeptStaysOver raises the retention after dead letters were over by the
-// old one, and lets others in that are not over by the new one.
+// TestKeptStaysOver raises the retention after dead letters have expired, then
+// adds others that are within the new retention.
 func TestKeptStaysOver(t *testing.T) {
 	t.Parallel()
 	f, dlq, source := keptStage(t, 5)
@@ -120,7 +121,8 @@ func TestKeptStaysOver(t *testing.T) {
 	f.remembered()
 }
 
-// TestKeptUnderDistrust lets nothing be over while the clock is doubted.
+// TestKeptUnderDistrust checks that nothing expires while the clock is
+// untrusted.
 func TestKeptUnderDistrust(t *testing.T) {
 	t.Parallel()
 	f, dlq, _ := keptStage(t, 5)
@@ -139,7 +141,7 @@ func TestKeptUnderDistrust(t *testing.T) {
 	}
 }
 
-// TestPurgeOfDeadLetters reclaims what they brought along.
+// TestPurgeOfDeadLetters reclaims their origin rows.
 func TestPurgeOfDeadLetters(t *testing.T) {
 	t.Parallel()
 	f, dlq, _ := keptStage(t, 5)

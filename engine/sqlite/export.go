@@ -52,8 +52,8 @@ const (
 	exportNamesSQL    = `SELECT account, region, name, deleted FROM dropped_names ORDER BY number`
 )
 
-// Export checks a data folder that no process has open and hands all that is in it to
-// use. It leaves the data as it is. Its own errors are as for [Open].
+// Export checks a data folder that no process has open and passes its contents
+// to use. It leaves the data as it is. Its own errors are as for [Open].
 func Export(ctx context.Context, dir string, use func(transfer.Source) error) error {
 	return datafile.Read(ctx, dir, rowRules(), func(data datafile.Contents) error {
 		x := &export{conn: data.Conn, store: transfer.Store{Secret: data.Secret, Renewed: data.Renewed}}

@@ -12,7 +12,7 @@ import (
 	"queues/engine/transfer"
 )
 
-// What an export yields is tested with the store that takes it, in engine/postgres.
+// The exported data is tested with its importer, in engine/postgres.
 
 func TestExportRefuses(t *testing.T) {
 	t.Parallel()
@@ -56,7 +56,7 @@ func TestExportHoldsTheFolderAndChangesNothing(t *testing.T) {
 	}
 }
 
-// What runs once for each queue must neither read all queues' rows nor sort bodies.
+// Per-queue statements must neither read all queues' rows nor sort bodies.
 func TestExportPlans(t *testing.T) {
 	t.Parallel()
 	f := open(t)

@@ -28,17 +28,16 @@ func (w *writer) fail(err error) {
 	}
 }
 
-// look returns an error when a file of the data is not where it was, and sees to
-// it that nothing new is stored for as long as that lasts. Files that were moved
-// and come back are the same files.
-func (s *Store) look() error {
+// checkFiles returns an error if one of the store's files is missing or replaced. The
+// store refuses new data until the same file is back.
+func (s *Store) checkFiles() error {
 	err := s.file.Present()
 	if err == nil {
 		err = s.file.Owned()
 	}
 	if err == nil {
 		if s.lost.Swap(nil) != nil {
-			s.log.Info("the files of the data are back: what is new is stored again", slog.String("dir", s.o.Dir))
+			s.log.Info("the data files are back; accepting new data again", slog.String("dir", s.o.Dir))
 		}
 		return nil
 	}
@@ -48,8 +47,8 @@ func (s *Store) look() error {
 	return err
 }
 
-// noteDamage remembers that damage was met. What can be served still is, but
-// the store is not healthy any more.
+// noteDamage marks the store unhealthy if err shows corruption. The store keeps
+// serving intact data.
 func (s *Store) noteDamage(err error) {
 	if err == nil || !datafile.Damaged(err) {
 		return
@@ -58,14 +57,14 @@ func (s *Store) noteDamage(err error) {
 		Code: engine.Unavailable,
 		Text: "the data in " + s.o.Dir + " is damaged: stop the server, " + datafile.AdviceDamaged, Err: err,
 	}
-	if s.hurt.CompareAndSwap(nil, &found) {
+	if s.damaged.CompareAndSwap(nil, &found) {
 		const message = "the data is damaged: " + datafile.AdviceDamaged
 		s.log.Error(message, slog.String("dir", s.o.Dir), slog.Any("error", err))
 	}
 }
 
-// lackRoom lets nothing new be stored until the reserve is whole, if there was
-// no room on the disk. It reports whether that was the failure.
+// lackRoom reports whether err means a full disk. If so, the store refuses new
+// data until the reserve is refilled.
 func (w *writer) lackRoom(err error) bool {
 	r := &w.reserve
 	if !sqlitedb.FullDisk(err) {

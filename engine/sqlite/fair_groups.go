@@ -22,19 +22,20 @@ const (
 		WHERE m.queue = ? AND m.fresh = 0 AND m.id <= ? AND d.grp IS NOT NULL`
 )
 
-// A group of a standard queue has a row with its first visible messages and how many it
-// has in flight. What changes a delivery with a group calls noteGroup; putGroups writes
-// the rows before something reads them and before the commit, once for all changes.
+// A group of a standard queue has a row with its first visible messages and how
+// many it has in flight. Code that changes a delivery with a group calls
+// noteGroup; putGroups writes the rows before something reads them and before
+// the commit, once for all changes.
 
 // groupNote is how a group has changed since its row was written.
 type groupNote struct {
 	q        *queue
 	number   int64
-	inFlight int64 // by how much it has more in flight
+	inFlight int64 // change in the number of messages in flight
 }
 
-// noteGroup must be called when a delivery changes its state, comes or goes. Number is
-// that of its group, zero for none.
+// noteGroup must be called when a delivery is added, removed or changes state.
+// number is its group, or zero.
 func (q standard) noteGroup(t *tx, number int64, from, to class) {
 	if number == 0 {
 		return
@@ -126,7 +127,7 @@ func (q standard) joinGroup(t *tx, name string, id int64, state class) (number i
 		q.groups++
 		return id, t.runNow(t.w.addFair, nil, id, q.epoch, name, head)
 	}
-	// Behind a head it changes nothing.
+	// If the group has a head, the new message does not change its row.
 	if state == again && !hasHead {
 		q.noteGroup(t, number, absent, again)
 	}

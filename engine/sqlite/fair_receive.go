@@ -8,8 +8,8 @@ import (
 const noisyGroupsSQL = `SELECT number, in_flight FROM fair_groups INDEXED BY fair_groups_noisy
 	WHERE queue = ? AND in_flight >= 30 ORDER BY in_flight DESC LIMIT ?`
 
-// While expired messages are still counted, this many of a group that are not
-// are looked for.
+// liveFlightsSQL counts a group's unexpired messages in flight, up to a limit.
+// It is needed while the stored count includes expired ones.
 const liveFlightsSQL = `SELECT count(*) FROM (SELECT 1 FROM deliveries INDEXED BY deliveries_grouped
 	WHERE grp = ? AND state = 2 AND id > ? LIMIT ?)`
 
@@ -36,7 +36,7 @@ func (q fair) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 		}
 		due := q.nextDue <= t.now
 		visible, room := q.visible(), q.room(p)
-		// Messages that are in flight no more may still be counted so.
+		// The in-flight count may include messages that are due or expired.
 		if room < int64(p.Max) && step < maxSteps && (q.expired || q.lagging(t) || due) {
 			continue
 		}
@@ -62,9 +62,8 @@ func (q fair) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 	return nil
 }
 
-// catchUpFair applies what time has changed, and writes the rows of the groups. It
-// reports whether that is complete: only then do the rows say what is in flight, and
-// which message is the first of a group.
+// catchUpFair promotes and expires messages and writes the group rows. It
+// reports whether it finished: only then are their counts and heads accurate.
 func (q fair) catchUpFair(t *tx) (ready bool, err error) {
 	for step := 0; ; step++ {
 		if err := q.settle(t); err != nil {
@@ -82,7 +81,8 @@ func (q fair) catchUpFair(t *tx) (ready bool, err error) {
 	}
 }
 
-// claimFair takes up to room messages. Which groups are noisy is decided before.
+// claimFair takes up to room messages. It determines the noisy groups once,
+// first.
 func (q fair) claimFair(t *tx, p engine.ReceiveParams, room int64, c *claim) error {
 	noisy, err := q.noisy(t)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 
 var noisyMessages = flag.Int("sqlite.noisy", 20_000, "messages of the noisy group in a cost test")
 
-// TestNoisyBacklog compares the life of messages of quiet groups alone with
-// that behind a noisy group with very many.
+// TestNoisyBacklog compares the cost of quiet groups' messages with and without
+// a noisy group's large backlog.
 func TestNoisyBacklog(t *testing.T) {
 	t.Parallel()
 	f := open(t)

@@ -40,7 +40,7 @@ func TestDeadLettersKeepTheirGroup(t *testing.T) {
 	if n := f.rows("fair_groups"); n != 2 {
 		t.Errorf("%d groups have rows, want those of the target", n)
 	}
-	// What moves back has its group there too.
+	// Messages that move back keep their group too.
 	f.fill(q, "a", 30)
 	f.hold(q, 30, 20*time.Hour)
 	f.startMove(dlq, "q", 0)
@@ -61,8 +61,9 @@ func TestDeadLettersKeepTheirGroup(t *testing.T) {
 	}
 }
 
-// TestManyExpireWithGroups lets more expire than one turn of a receive removes: the
-// answer is what is left, and what was in flight makes no noise.
+// TestManyExpireWithGroups lets more expire than one turn of a receive removes.
+// It returns the remaining messages, and expired ones do not make a group
+// noisy.
 func TestManyExpireWithGroups(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -98,7 +99,7 @@ func TestManyDueWithGroups(t *testing.T) {
 	}
 }
 
-// TestGroupsLeave holds that a queue whose messages with groups are gone knows
+// TestGroupsLeave checks that a queue whose messages with groups are gone knows
 // no groups any more.
 func TestGroupsLeave(t *testing.T) {
 	t.Parallel()

@@ -14,25 +14,26 @@ const (
 		WHERE d.grp = ? AND d.state = ? AND d.id > ? ORDER BY d.id LIMIT ?`
 )
 
-// groupWalk is a walk through the visible messages of groups, oldest first. It reads the
-// heads, and of a group whose message was taken the next one. The rows of the groups
-// must be up to date: it misses a group whose head has expired.
+// groupWalk is a walk through the visible messages of groups, oldest first. It
+// reads the heads, and a group's next message once the previous one is taken.
+// The rows of the groups must be up to date: it misses a group whose head has
+// expired.
 type groupWalk struct {
 	walk
 	// heads goes through the heads of all groups; those of groups in skip do not
 	// count.
 	heads walk
 	skip  []int64
-	// begun are walks through the groups behind their head, sorted by their next
-	// message, and last is the one through the group of the last message read.
+	// begun holds the walks of groups whose head was taken, sorted by their next
+	// message. last is the walk of the most recently read group.
 	begun []walk
 	last  walk
-	// one has the message that waits.
+	// one is the backing array of waiting.
 	one [1]candidate
 }
 
-// walkGroups starts a walk through all groups but those to skip, which expects
-// to take n messages.
+// walkGroups starts a walk through all groups but those in skip. It expects to
+// take n messages.
 func (q standard) walkGroups(t *tx, of class, n int64, skip []int64) *walk {
 	g := &groupWalk{skip: skip}
 	g.heads = walk{t: t, q: q.queue, class: of, read: readHeads, after: q.watermark, chunk: n + 1 + int64(len(skip))}
@@ -94,7 +95,7 @@ func (g *groupWalk) begin(w walk) error {
 		if w.ended {
 			return nil
 		}
-		if err := readMembers(&w); err != nil { // not by peek, which costs w a place on the heap
+		if err := readMembers(&w); err != nil { // peek would make w escape to the heap
 			return err
 		}
 	}
@@ -103,8 +104,8 @@ func (g *groupWalk) begin(w walk) error {
 	return nil
 }
 
-// members returns a walk through the messages of a group behind one. Most groups
-// give one message, few give all.
+// members returns a walk through a group's messages after an id. It starts with
+// a small chunk, because most groups supply only one message.
 func (w *walk) members(group, after int64) walk {
 	return walk{t: w.t, q: w.q, class: w.class, group: group, after: after, below: w.below, chunk: 2}
 }

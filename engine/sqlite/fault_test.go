@@ -122,14 +122,14 @@ func newStage(t *testing.T, fs *faults) *stage {
 	return s
 }
 
-// memory is what the writer has in memory.
+// memory is the writer's in-memory state.
 type memory struct {
 	Epoch, Cursor, Cut, Purged int64
 	Count                      [classes]int64
 	Moved, Groups              int64
 	Snapshot                   *engine.Queue
 	Tasks                      []engine.MoveTask
-	// Grouped is what else is stored of a queue with groups, a text for each row.
+	// Grouped holds the other rows of a queue with groups, as text.
 	Grouped []string
 	Bytes   int64
 	Ledger  string
@@ -223,13 +223,13 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 			if err := call(s, t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			// The writer looks after its room when it is time to, whatever the call.
+			// Reserve maintenance is independent of the call.
 			points := slices.DeleteFunc(fs.asked(), func(point string) bool { return point == "reserve" })
 			if !slices.Contains(points, "commit") {
 				t.Fatalf("the call asks for no fault at its commit: %v", points)
 			}
-			// Each point fails in a store of its own; in short, in the same store until
-			// a failed call has left so much behind that the next does not come there.
+			// Each point fails in its own store. With -short a store is reused until
+			// earlier failures keep the call from reaching the next point.
 			for len(points) > 0 {
 				fs := &faults{}
 				s := newStage(t, fs)
@@ -270,7 +270,7 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 }
 
 // TestOneAtFault lets one request of a batch fail by its own fault: the others
-// must not feel it.
+// must not be affected.
 func TestOneAtFault(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]func(*tx, *queue) error{
@@ -324,8 +324,8 @@ func wantInternal(t *testing.T, err error) {
 	}
 }
 
-// held is a stop of the writer: reached is closed when it is there, and it goes
-// on when resume is.
+// held is a pause of the writer. It closes reached and waits until resume is
+// closed.
 type held struct{ reached, resume chan struct{} }
 
 // hold stops the writer at a point, once.
@@ -342,7 +342,7 @@ func (f *faults) hold(at string) held {
 	return h
 }
 
-// waitFor returns when so many requests wait for the writer.
+// waitFor returns when n requests wait for the writer.
 func (f *fixture) waitFor(n int) {
 	f.t.Helper()
 	b := f.writer.inbox

@@ -12,7 +12,7 @@ type fifo struct {
 	// redriven is the place in the line up to which the sweeper has moved dead
 	// letters.
 	redriven int64
-	// receding is true while the cursor may stand behind messages that are delayed.
+	// receding is true while the cursor may be past messages that are delayed.
 	receding bool
 	// caughtUp is the transaction that has removed expired rows.
 	caughtUp *tx
@@ -43,7 +43,7 @@ func (q *fifo) unreceive(t *tx, id int64, d deliveryRow) (class, error) {
 	if received {
 		return again, t.run(t.w.release, nil, id, int64(again))
 	}
-	// As if it had never been received, its delay may have to go on.
+	// It counts as never received, so its delay may apply again.
 	q.nextDue = min(q.nextDue, t.now)
 	q.line.unreceived(id)
 	return fresh, t.run(t.w.removeDeliveryRow, nil, id)

@@ -34,8 +34,8 @@ func (q *fifo) addAttempt(t *tx, id string, messages []candidate) (number int64,
 	return number, t.runNow(t.w.addAttempt, nil, generation(t.now), q.epoch, id, number, t.now, members)
 }
 
-// repeat claims once more what an earlier receive with the attempt id claimed, if
-// nothing has happened to any of its messages since.
+// repeat replays the earlier receive with the same attempt id, if nothing has
+// happened to any of its messages since.
 func (c *claim) repeat(t *tx, q *fifo, p engine.ReceiveParams) error {
 	var number int64
 	var members []int64
@@ -71,8 +71,7 @@ func (c *claim) repeat(t *tx, q *fifo, p engine.ReceiveParams) error {
 	return c.restart(t, q, rows, number, q.hiddenFor(p))
 }
 
-// restart sets the deadlines of a receive anew. The messages do not count as received
-// once more.
+// restart renews the deadlines of a receive without raising the receive counts.
 func (c *claim) restart(t *tx, q *fifo, rows []claimedRow, number, span int64) error {
 	c.rows, c.repeated, c.deadline = rows, true, fromMS(t.now+span)
 	to, due, attempt := inFlight, any(t.now+span), any(number)

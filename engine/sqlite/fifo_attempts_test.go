@@ -9,7 +9,7 @@ import (
 	"queues/engine"
 )
 
-// TestRepeatedReceive repeats a receive by its attempt id: it gives the same
+// TestRepeatedReceive repeats a receive by its attempt id: it returns the same
 // deliveries as long as nothing happened to them.
 func TestRepeatedReceive(t *testing.T) {
 	t.Parallel()
@@ -68,7 +68,8 @@ func TestRepeatedReceive(t *testing.T) {
 	}
 }
 
-// TestRepeatedForZero frees what a receive took.
+// TestRepeatedForZero repeats a receive with timeout zero, which frees its
+// messages.
 func TestRepeatedForZero(t *testing.T) {
 	t.Parallel()
 	f := open(t)

@@ -1,7 +1,7 @@
 package sqlite
 
-// fifoRules are the rules of FIFO queues. What is up to the cut has expired and
-// stays until it is swept; what belongs to a dead epoch stays too.
+// fifoRules are the rules of FIFO queues. Expired rows (up to the watermark,
+// column cut) and rows of dead epochs stay until they are swept.
 var fifoRules = []rule{
 	{"a member of no group", `SELECT 'message ' || m.id FROM messages AS m
 		JOIN queue_state AS s ON s.epoch = m.queue JOIN queues AS k ON k.number = s.number AND k.kind = 1

@@ -32,7 +32,8 @@ var forgetWindow = spanMS(max(engine.DedupWindow, engine.AttemptWindow))
 // generation returns the number of the generation that a time is in.
 func generation(at int64) int64 { return at / forgetWindow }
 
-// dedupScope is where the deduplication id of a message counts.
+// dedupScope returns the scope of m's deduplication id: its group, or "" for
+// the whole queue.
 func (m *packedMessage) dedupScope(q *engine.Queue) string {
 	if q.DedupPerGroup {
 		return m.group

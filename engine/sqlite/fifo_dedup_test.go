@@ -94,8 +94,8 @@ func TestDuplicatesInABatch(t *testing.T) {
 	}
 }
 
-// TestForget removes what is remembered for too long, a generation's worth in
-// bounded steps, and asks for a sweep when the next one is over.
+// TestForget removes expired ids, a generation's worth in bounded steps, and
+// asks for a sweep when the next one is over.
 func TestForget(t *testing.T) {
 	t.Parallel()
 	f := open(t)

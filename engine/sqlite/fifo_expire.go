@@ -16,7 +16,7 @@ func (q *fifo) removeExpiredRows(t *tx, limit int64) (removed int64, err error) 
 	}
 	var last int64
 	var byClass [classes]int64
-	// The groups by their last removed message.
+	// lastOf maps each group to its last removed message.
 	lastOf := make(map[int64]int64)
 	var removedOf []groupRow
 	err = t.run(t.w.expiredRows, func(r sqlitedb.Row) error {

@@ -13,8 +13,7 @@ const (
 		WHERE m.grp = ? AND m.id > ? ORDER BY m.id LIMIT 1`
 )
 
-// classOf is what a message is counted as, given the state of its delivery, zero
-// for none.
+// classOf returns a message's class, given its delivery state (zero for none).
 func (q *fifo) classOf(id int64, state class) class {
 	if state == fresh && id > q.cursor {
 		return delayed
@@ -33,8 +32,8 @@ func (q *fifo) stateFor(head int64, headClass class) groupState {
 	return groupInLine
 }
 
-// setGroup stores the state and the head of a group. One that comes into the line
-// stands at its end; one that is there keeps its place.
+// setGroup stores the state and the head of a group. A group joins the line at
+// the end; one already in line keeps its place.
 func (q *fifo) setGroup(t *tx, g group, state groupState, head int64) error {
 	if g.state == state && g.head == head {
 		return nil
@@ -75,7 +74,7 @@ func (q *fifo) regroup(t *tx, g group) error {
 	return q.setGroup(t, g, q.stateFor(head, headClass), head)
 }
 
-// correct regroups a group by its number, as it is now.
+// correct reloads and regroups a group.
 func (q *fifo) correct(t *tx, number int64) error {
 	var g group
 	if err := t.run(t.w.readGroup, g.take, number); err != nil || g.number == 0 {
@@ -84,7 +83,7 @@ func (q *fifo) correct(t *tx, number int64) error {
 	return q.regroup(t, g)
 }
 
-// groupOf returns the number of a message's group. It must be asked before the
+// groupOf returns the number of a message's group. It must be called before the
 // message is removed.
 func (t *tx) groupOf(id int64) (number int64, err error) {
 	err = t.runNow(t.w.groupOf, func(r sqlitedb.Row) error { number = r.Int(0); return nil }, id)
@@ -97,9 +96,9 @@ type disturbance struct {
 	group
 }
 
-// shifted notes that a message has become visible, was hidden or is to be removed.
-// Only a head decides on the state of its group, and only the last of its changes in a
-// request counts: regroupDisturbed looks at it.
+// shifted notes that a message has become visible, was hidden or is to be
+// removed. Only a head determines the state of its group, and only the last of
+// its changes in a request counts: regroupDisturbed applies it.
 func (q *fifo) shifted(t *tx, number, id int64) error {
 	g, seen := t.groups[number]
 	if !seen {
@@ -117,8 +116,8 @@ func (q *fifo) shifted(t *tx, number, id int64) error {
 	return nil
 }
 
-// regroupDisturbed regroups what a request has disturbed. It runs after each request,
-// and before anything in a request that reads the line.
+// regroupDisturbed regroups the groups whose head a request changed. It runs
+// after each request, and before anything in a request that reads the line.
 func (t *tx) regroupDisturbed() error {
 	for _, d := range t.disturbed {
 		if err := d.q.regroup(t, d.group); err != nil {

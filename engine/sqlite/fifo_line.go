@@ -29,18 +29,17 @@ func (g *group) take(r sqlitedb.Row) error {
 	return nil
 }
 
-// line is what the writer remembers of the line of a FIFO queue, so that no receive
-// has to find it out again. It may say that there is more to look at than there is, and
-// never less: no receive finds a message that it hides. So whatever makes a message
-// receivable has to be reported here, by the method named after it. A queue works
-// without this memory too, only slower: TestMemoryHidesNothing compares both.
+// line caches hints about a FIFO queue's line, so that receives need not rescan
+// it. A hint may cause extra work but must never hide a message. So any code
+// that makes a message receivable must call the matching method. A queue also
+// works without hints, only slower: TestMemoryHidesNothing compares both.
 type line struct {
 	// last is the last turn; zero when it has to be looked up.
 	last int64
 	// blocked is a part of the line in which no group has anything to receive.
 	blocked stretch
-	// tail was the end of the line when there came to be groups that have to be
-	// skipped. Groups behind it are newcomers.
+	// tail was the end of the line when groups became blocked. Later groups are
+	// newcomers.
 	tail int64
 	// received: every message of the queue up to here was received or is gone.
 	received int64
@@ -49,8 +48,8 @@ type line struct {
 // stretch is a part of the line, by the turns at its ends; zero for none.
 type stretch struct{ first, last int64 }
 
-// skip notes that nothing can be received from the group at a turn. All between it and
-// those skipped before must have nothing either, or have left their place.
+// skip notes that nothing can be received from the group at a turn. All groups
+// since the last skipped one must be blocked too, or have left their place.
 func (l *line) skip(turn int64) {
 	if b := &l.blocked; b.last == 0 || turn < b.first {
 		*b = stretch{turn, turn}
@@ -59,7 +58,7 @@ func (l *line) skip(turn int64) {
 	}
 }
 
-// resume returns the turn to continue behind, which jumps over groups known to be
+// resume returns the turn to continue after, jumping over groups known to be
 // blocked.
 func (l *line) resume(turn int64) int64 {
 	if turn >= l.blocked.first {
@@ -68,17 +67,17 @@ func (l *line) resume(turn int64) int64 {
 	return turn
 }
 
-// headChanged reports that the group at a turn begins with another message, which may
-// be receivable.
+// headChanged records that the group at a turn begins with another message,
+// which may be receivable.
 func (l *line) headChanged(turn int64) { l.blocked.last = min(l.blocked.last, turn-1) }
 
-// rulesChanged reports that any group may have something to receive now.
+// rulesChanged records that any group may have something to receive now.
 func (l *line) rulesChanged() { l.blocked = stretch{} }
 
-// seen reports that every message up to an id was received or is gone.
+// seen records that every message up to an id was received or is gone.
 func (l *line) seen(id int64) { l.received = max(l.received, id) }
 
-// unreceived reports that a message is as if it had never been received.
+// unreceived records that a message counts as never received.
 func (l *line) unreceived(id int64) { l.received = min(l.received, id-1) }
 
 // nextTurn returns the turn behind all groups in line.

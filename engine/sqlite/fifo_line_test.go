@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A scan that is told all that happens never skips a group that can give
-// something: compared with a line in which each group is looked at.
+// A line that is told of every change never skips a receivable group. The test
+// compares it with a full scan.
 func TestLineSkipsNothingGood(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(200) {

@@ -4,16 +4,15 @@ import "queues/engine/sqlite/sqlitedb"
 
 const (
 	groupNameSQL = `SELECT g.name FROM messages AS m JOIN groups AS g ON g.number = m.grp WHERE m.id = ?`
-	// A message that was received elsewhere is as one that is visible again: no
-	// delay counts for it.
+	// A dead letter is stored as visible again, so no delay applies.
 	holdDeadLetterSQL = `INSERT INTO deliveries (id, queue, state, stamp, receives) VALUES (?, ?, 3, random(), 0)`
 	freshMembersSQL   = `SELECT f.id, 0, 0, m.id IS NOT NULL, m.sent FROM messages AS f INDEXED BY messages_fresh
 			LEFT JOIN deliveries AS d ON d.id = f.id LEFT JOIN moved AS m ON m.id = f.id
 		WHERE f.queue = ? AND f.fresh = 1 AND f.id > ? AND f.id <= ? AND d.id IS NULL ORDER BY f.id LIMIT ?`
 )
 
-// The next group in line whose head a task may move. Heads up to the watermark say
-// nothing.
+// The next group in line whose head a task may move. Heads up to the watermark
+// have expired.
 const headInLineSQL = `SELECT g.number, g.head, d.state, b.id IS NOT NULL
 	FROM groups AS g INDEXED BY groups_line LEFT JOIN deliveries AS d ON d.id = g.head LEFT JOIN moved AS b ON b.id = g.head
 	WHERE g.queue = ? AND g.state = 1 AND g.head > ? AND g.head <= ? ORDER BY g.turn LIMIT 1`
@@ -22,9 +21,9 @@ const headInLineSQL = `SELECT g.number, g.head, d.state, b.id IS NOT NULL
 // first, before it looks at the groups instead.
 const skippedMembers = 200
 
-// moveSome moves a message only when it is the first of its group. What is behind one
-// that is in flight or delayed stays there, as it would for a receive, so that no group
-// is ever out of order.
+// moveSome moves a message only when it is the first of its group. As in a
+// receive, a hidden message blocks the rest of its group, so that no group is
+// ever out of order.
 func (q *fifo) moveSome(t *tx, m *moveTask, n int64) error {
 	// An expired head may be all that locks a group.
 	if err := q.removeExpired(t); err != nil {
@@ -35,7 +34,7 @@ func (q *fifo) moveSome(t *tx, m *moveTask, n int64) error {
 		w.below = m.boundary + 1
 	}
 	gone := make(map[int64]int64) // the last message that left each group
-	for passed := 0; passed < skippedMembers; {
+	for skipped := 0; skipped < skippedMembers; {
 		w, c, err := oldest(walks...)
 		if err != nil {
 			return err
@@ -49,7 +48,7 @@ func (q *fifo) moveSome(t *tx, m *moveTask, n int64) error {
 		case err != nil:
 			return err
 		case !first:
-			passed++
+			skipped++
 			w.take()
 			continue
 		case n == 0 || !t.mayMove(q.queue):
@@ -73,8 +72,8 @@ func (q *fifo) walkFresh(t *tx, n int64) *walk {
 	}
 }
 
-// readFreshMembers passes those in flight one by one, so it notes where the next
-// walk may start.
+// readFreshMembers has to scan past messages in flight, so it records where the
+// next walk may start.
 func readFreshMembers(w *walk) error {
 	q, before := w.q.fifo, w.after
 	err := w.fetch(w.t.w.freshMembers, q.epoch, before, q.cursor, w.size())
@@ -98,9 +97,9 @@ func (q *fifo) leads(t *tx, c candidate, gone map[int64]int64) (group int64, fir
 	return group, first, err
 }
 
-// moveHeads moves the heads of the groups in line. It is for queues where too many
-// messages wait behind others to look at each: the line says at once what can move,
-// though not which message is the oldest.
+// moveHeads moves the heads of the groups in line. It is for queues where too
+// many messages wait behind others to look at each: the line shows at once
+// which messages can move, though not which is the oldest.
 func (q *fifo) moveHeads(t *tx, m *moveTask, n int64) error {
 	for range stepRows {
 		if err := t.regroupDisturbed(); err != nil {
@@ -135,9 +134,8 @@ func (q *fifo) moveHeads(t *tx, m *moveTask, n int64) error {
 	return nil
 }
 
-// copyIn lets what happened by itself come first, since groups stand in line in the
-// order of what happened. The own id of a dead letter is its deduplication id from now
-// on: see takeOrigin.
+// copyIn catches up first, because groups join the line in event order. A dead
+// letter's message id becomes its deduplication id: see takeOrigin.
 func (q *fifo) copyIn(t *tx, from candidate, meta any) (id int64, err error) {
 	if err := q.catchUp(t); err != nil {
 		return 0, err
@@ -168,8 +166,8 @@ func (q *fifo) copyIn(t *tx, from candidate, meta any) (id int64, err error) {
 	return id, err
 }
 
-// redrive goes along the line and moves the dead letters at the front of groups. These
-// can be received from then on, and go to the end of the line.
+// redrive goes along the line and moves the dead letters at the front of
+// groups. That unblocks the groups, which go to the end of the line.
 func (q *fifo) redrive(t *tx) error {
 	var done []int64
 	ended, looks := false, 0

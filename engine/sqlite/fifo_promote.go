@@ -34,8 +34,8 @@ const (
 		WHERE queue = ? AND fresh = 1 AND id <= ? ORDER BY id DESC LIMIT 1`
 )
 
-// catchUp promotes, expires and removes some expired rows. Groups stand in line in the
-// order of what happened, so what happened by itself comes before what a call does.
+// catchUp promotes, expires and removes some expired rows. Groups join the line
+// in event order, so time-driven changes must precede those of a call.
 func (q *fifo) catchUp(t *tx) error {
 	if err := q.settle(t); err != nil {
 		return err
@@ -55,8 +55,7 @@ type opened struct {
 	at    int64
 }
 
-// promote lets the groups of the messages come into the line in the order of their
-// deadlines.
+// promote adds the groups of due messages to the line, in deadline order.
 func (q *fifo) promote(t *tx, limit int64) (promoted int64, err error) {
 	receded, err := q.recede(t, limit)
 	if err != nil || q.nextDue > t.now {

@@ -77,7 +77,7 @@ func TestOneHolder(t *testing.T) {
 					return
 				}
 				h.take(who, r.Messages)
-				// Given up before the store knows: after it another may hold.
+				// Release first: once the store knows, another receiver may hold the group.
 				h.give(r.Messages)
 				p := engine.AcknowledgeParams{Queue: q.ID, Refs: refs(r.Messages), RefuseExpired: true}
 				outcomes, err := f.Acknowledge(ctx, p)

@@ -7,8 +7,8 @@ const (
 	moveHeadSQL   = `UPDATE groups SET head = ?2 WHERE number = ?1 RETURNING turn`
 )
 
-// receive claims from the groups in line. It takes further steps, a few, as long as
-// there is more to promote or to remove and nothing was found.
+// receive claims from the groups in line. It takes up to maxSteps more steps
+// while it finds nothing and promotion or removal is pending.
 func (q *fifo) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 	for step := 0; ; step++ {
 		if err := q.settle(t); err != nil {
@@ -25,7 +25,7 @@ func (q *fifo) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 		}
 		pending := q.receding || q.nextDue <= t.now || q.expired && q.count[inFlight] > 0
 		room := q.room(p)
-		// Messages that are in flight no more may still be counted so.
+		// The in-flight count may include messages that are due or expired.
 		if room < int64(p.Max) && step < maxSteps && pending && !c.repeated {
 			continue
 		}
@@ -41,7 +41,7 @@ func (q *fifo) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 		if len(c.rows) > 0 || !c.unfinished && !pending && !c.newcomers {
 			break
 		}
-		// What was skipped comes next.
+		// The next turn covers the skipped groups.
 		if step == maxSteps || c.newcomers {
 			c.unfinished = true
 		}
@@ -51,14 +51,15 @@ func (q *fifo) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 	}
 	c.nextDue = q.afterReceive(t)
 	if q.count[inFlight] > 0 && q.nextExpiry > t.now {
-		// A group goes on when a head expires that locks it.
+		// A locked group unlocks when its head expires.
 		c.nextDue = min(c.nextDue, q.nextExpiry)
 	}
 	return nil
 }
 
-// serve claims up to room messages from the groups in line. A receive that hides its
-// messages locks their groups; after any other they stand at the end of the line.
+// serve claims up to room messages from the groups in line. A receive that
+// hides its messages locks their groups; any other moves them to the end of the
+// line.
 func (q *fifo) serve(t *tx, p engine.ReceiveParams, room int64, c *claim) error {
 	span := q.hiddenFor(p)
 	s := search{t: t, q: q, c: c, room: room, stays: span == 0}
@@ -88,8 +89,8 @@ func (q *fifo) serve(t *tx, p engine.ReceiveParams, room int64, c *claim) error 
 	return q.relocate(t, s.runs, span > 0)
 }
 
-// relocate moves the groups that were received from: out of the line with locks, else
-// to its end.
+// relocate locks the served groups if locks is set. Otherwise it moves them to
+// the end of the line.
 func (q *fifo) relocate(t *tx, runs []groupRun, locks bool) error {
 	for _, r := range runs {
 		if locks && r.group.head == r.first {

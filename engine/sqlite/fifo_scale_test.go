@@ -15,7 +15,7 @@ var (
 	lockedGroups   = flag.Int("sqlite.groups", 20_000, "groups in a cost test")
 )
 
-// spread sends messages to a FIFO queue, each to the group that group gives it.
+// spread sends n messages to a FIFO queue, message i to group(i).
 func (f *fixture) spread(q *engine.Queue, n int, group func(i int) string) {
 	f.t.Helper()
 	const part = 1000
@@ -37,16 +37,15 @@ func (f *fixture) lock(q *engine.Queue, n int) {
 	f.expect(q, 1, 10*time.Hour, "m0")
 }
 
-// quick is what a call takes when nothing else keeps it: a tenth of all took no
-// longer. What the machine does besides only adds to some of them, and on a busy
-// one to half, which the middle would show as a cost; what the store does adds
-// to all.
+// quick returns the 10th percentile. The store's cost shows in every sample.
+// Other load shows only in some, but on a busy machine in enough to skew the
+// median.
 func quick(all []time.Duration) time.Duration {
 	slices.Sort(all)
 	return all[len(all)/10]
 }
 
-// costs is what the steps of a message's life take, the quick ones of many rounds.
+// costs holds the 10th percentile of each step in a message's life.
 type costs struct{ send, receive, ack time.Duration }
 
 // cycle measures rounds of sending, receiving and acknowledging ten messages,
@@ -84,7 +83,7 @@ func cycle(f *fixture, rounds int, queues ...*engine.Queue) []costs {
 	return all
 }
 
-// TestLockedBacklog compares a queue with what others cannot take: a group with
+// TestLockedBacklog measures the cost of unavailable messages: a group with
 // very many messages that is locked, and very many locked groups.
 func TestLockedBacklog(t *testing.T) {
 	t.Parallel()

@@ -13,9 +13,9 @@ const (
 		WHERE m.grp = ? AND m.id > ? ORDER BY m.id LIMIT ?`
 )
 
-// search is a receive's way along the line of a FIFO queue. From each group it takes
-// the messages that can be received in order, until there is no room for more. It
-// goes on to the next message that could be received, to know whether there are more.
+// search is a receive's scan of the line of a FIFO queue. From each group it
+// takes the messages that can be received in order, until there is no room for
+// more. It looks one receivable message ahead, to know whether there are more.
 type search struct {
 	t *tx
 	q *fifo
@@ -28,9 +28,8 @@ type search struct {
 
 	messages []candidate
 	runs     []groupRun
-	// more is true when there is no room and a message is left that could be received,
-	// which ends the search; unfinished when it gave up because too many groups had
-	// nothing.
+	// more is true if the receive is full and a receivable message remains.
+	// unfinished is true if too many groups had nothing. Either ends the search.
 	more, unfinished bool
 
 	// heads is true once a group had to be skipped. There may be very many like it, so
@@ -47,7 +46,7 @@ type groupRun struct {
 	first int64
 }
 
-// along searches the line from behind a turn on.
+// along searches the line, starting after turn.
 func (s *search) along(turn int64) error {
 	for {
 		line, last, err := s.read(turn)
@@ -61,7 +60,7 @@ func (s *search) along(turn int64) error {
 				return err
 			}
 			if s.heads != heads {
-				last = false // the rest is read anew, with its heads
+				last = false // reread the rest with its heads
 				break
 			}
 		}
@@ -82,9 +81,10 @@ func (s *search) read(turn int64) (line []place, last bool, err error) {
 	return line, int64(len(line)) < limit, err
 }
 
-// visit takes messages from a group. It skips one that has expired whole, or whose
-// head is a dead letter that this transaction cannot move any more. Any other that
-// has nothing to receive should not be in line, and is corrected.
+// visit takes messages from a group. It skips one whose messages have all
+// expired, or whose head is a dead letter that this transaction cannot move any
+// more. Any other that has nothing to receive should not be in line, and is
+// corrected.
 func (s *search) visit(g place) error {
 	if g.overLimit || g.empty {
 		s.skip(g.turn)
@@ -116,13 +116,14 @@ func (s *search) visit(g place) error {
 func (s *search) skip(turn int64) {
 	s.skipped++
 	s.unfinished = s.skipped >= stepRows
-	if s.c.selfFrom == 0 { // else what has moved to the end of its group stays in line
+	if s.c.selfFrom == 0 { // otherwise a group with a self-moved message stays in line
 		s.q.line.skip(turn)
 	}
 }
 
-// take takes the first messages of a group, up to one that is not visible. Dead
-// letters move away on the way; blocked is true when one cannot, which ends it.
+// take takes the first messages of a group, up to one that is not visible. It
+// moves the dead letters that it meets. If it cannot, it stops and sets
+// blocked.
 func (s *search) take(g group) (blocked bool, err error) {
 	after, ended := s.q.watermark, false
 	for !ended {
@@ -190,7 +191,7 @@ type place struct {
 	overLimit, empty bool
 }
 
-// readLine returns up to limit groups in line behind a turn.
+// readLine returns up to limit groups in line after a turn.
 func (q *fifo) readLine(t *tx, turn, limit int64) (line []place, err error) {
 	err = t.run(t.w.line, func(r sqlitedb.Row) error {
 		g := place{turn: r.Int(3)}
@@ -201,7 +202,7 @@ func (q *fifo) readLine(t *tx, turn, limit int64) (line []place, err error) {
 	return line, err
 }
 
-// readLineHeads is readLine with a look at the heads.
+// readLineHeads is like readLine but also sets overLimit and empty.
 func (q *fifo) readLineHeads(t *tx, turn, limit int64) (line []place, err error) {
 	maxReceives := int64(never)
 	if q.target(t) != nil {

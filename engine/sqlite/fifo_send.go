@@ -11,7 +11,7 @@ func (q *fifo) send(t *tx, messages []packedMessage, sent []engine.Sent) error {
 	if err := q.catchUp(t); err != nil {
 		return err
 	}
-	// Nothing changes a group during a send but the send.
+	// Caching is safe: only this send changes groups meanwhile.
 	groups := make(map[string]group, 1)
 	first := t.w.nextID
 	t.w.nextID += int64(len(messages))
@@ -95,8 +95,8 @@ func (q *fifo) join(t *tx, g group, name string, id int64, state class) (group, 
 	return g, t.runNow(t.w.addGroup, nil, id, q.epoch, name, int64(g.state), turn)
 }
 
-// revive regroups a group whose head has expired, for a new message. One that has
-// expired whole begins anew, at the end of the line.
+// revive regroups a group whose head has expired, for a new message. If all its
+// messages have expired, it goes to the end of the line.
 func (q *fifo) revive(t *tx, g group, id int64, state class) (group, error) {
 	head, headClass, found := id, state, false
 	err := t.run(t.w.headOfGroup, func(r sqlitedb.Row) error {

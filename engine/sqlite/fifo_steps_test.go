@@ -52,7 +52,7 @@ func TestManyDelayed(t *testing.T) {
 			f.expect(q, 2, 0, "m0 m1")
 			f.wantSizes(q, many, 0, 0)
 			f.expect(q, 1, time.Hour, map[string]string{"OneGroup": "m0", "ManyGroups": "m2"}[name])
-			// What was received is not delayed again, all else is.
+			// Only messages that were never received are delayed again.
 			f.setDelay(q, time.Minute)
 			want := map[string][3]int64{"OneGroup": {1, 1, many - 2}, "ManyGroups": {2, 1, many - 3}}[name]
 			f.wantSizes(q, want[0], want[1], want[2])
@@ -86,7 +86,7 @@ func TestDelayedAgainAfterRestart(t *testing.T) {
 }
 
 // TestManyExpired lets more messages of a locked group expire than one receive
-// removes: the first that lives is received all the same.
+// removes: the first live one is still received.
 func TestManyExpired(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -107,7 +107,7 @@ func TestManyExpired(t *testing.T) {
 	}
 }
 
-// TestManyTimedOut returns back more messages than one step promotes, in the order
+// TestManyTimedOut times out more messages than one step promotes, in the order
 // of their deadlines.
 func TestManyTimedOut(t *testing.T) {
 	t.Parallel()
@@ -135,8 +135,7 @@ func TestManyTimedOut(t *testing.T) {
 	}
 }
 
-// TestLineOfDeadGroups takes all messages of many groups away behind the back
-// of the line.
+// TestLineOfDeadGroups empties many groups without updating the line.
 func TestLineOfDeadGroups(t *testing.T) {
 	t.Parallel()
 	f := open(t)

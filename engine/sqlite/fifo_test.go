@@ -79,7 +79,7 @@ func (f *fixture) change(q *engine.Queue, timeout time.Duration, ds ...engine.De
 	}
 }
 
-// TestRecordedOrder plays what was seen at the service whose order this is.
+// TestRecordedOrder replays the order recorded from the reference service.
 func TestRecordedOrder(t *testing.T) {
 	t.Parallel()
 	const wait = 30 * time.Second
@@ -154,7 +154,7 @@ func TestRecordedOrder(t *testing.T) {
 
 func join(words []string) string { return strings.Join(words, " ") }
 
-// TestVanishedFIFO returns up a receive while its transaction commits: its group
+// TestVanishedFIFO cancels a receive while its transaction commits: its group
 // is in line again with all its messages. One that repeats another is left as
 // it is.
 func TestVanishedFIFO(t *testing.T) {

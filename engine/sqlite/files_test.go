@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-// What the tests know of the files in a data folder.
+// The layout of a data folder.
 const (
 	pageSize        = 4096
 	walHeaderSize   = 32

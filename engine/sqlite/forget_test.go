@@ -11,8 +11,8 @@ import (
 	"queues/engine"
 )
 
-// What is remembered of a queue beside its stored state saves work and hides nothing: a
-// receive finds the same messages without it.
+// A queue's cached hints only save work: a receive finds the same messages
+// without them.
 func TestMemoryHidesNothing(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -97,8 +97,8 @@ func hideNothing(t *testing.T, fifo bool, groups int, random *rand.Rand) {
 	}
 }
 
-// receivable returns what one receive would find that moves no dead letters, and undoes
-// it.
+// receivable runs a receive that moves no dead letters, undoes it and returns
+// its ids.
 func (f *fixture) receivable(q *engine.Queue, forgets bool) (ids []int64) {
 	f.t.Helper()
 	undone := errors.New("undone")

@@ -6,26 +6,24 @@ import (
 )
 
 const (
-	// receiveRoom is kept for deletions. Once no more is left, a message that was
-	// never received before is not received now.
+	// receiveRoom is the space kept for deletions. Below it, messages that were
+	// never received are not delivered.
 	receiveRoom = 4 << 20
-	// reserveRetry is how long the writer waits before it asks again for what it
-	// did not get, in milliseconds.
+	// reserveRetry is the wait before retrying a failed refill, in milliseconds.
 	reserveRetry = 1000
 )
 
-// reserve is the room that removals need when the disk is full, and when the
-// writer asks for more of it. While some is missing, nothing new is stored.
+// reserve tracks the space that deletions need on a full disk. The store
+// refuses new data while it is incomplete.
 type reserve struct {
 	*datafile.Reserve
-	// held is false while some of it is missing.
+	// held is true while the reserve is complete.
 	held bool
 	// grown is roughly how many pages were written since the last look.
 	grown int
-	// retry is when to ask again for what is missing.
+	// retry is the time of the next refill attempt.
 	retry int64
-	// spent is true when the WAL was made to start over for a transaction that
-	// found no room, and none has succeeded since.
+	// spent is true from a WAL reset on a full disk until the next commit.
 	spent bool
 }
 
@@ -36,10 +34,10 @@ func (w *writer) openReserve() {
 	w.lackRoom(w.reserve.Take())
 }
 
-// tendReserve asks for more when much was written, or for what is missing.
-func (w *writer) tendReserve() {
+// maintainReserve refills the reserve after many writes, or if it is incomplete.
+func (w *writer) maintainReserve() {
 	r := &w.reserve
-	if w.fatal != nil || r.held && r.grown < tendGrown {
+	if w.fatal != nil || r.held && r.grown < maintainGrown {
 		return
 	}
 	r.grown = 0
@@ -56,21 +54,20 @@ func (w *writer) tendReserve() {
 	}
 }
 
-// makeRoom reports whether a failure was for want of room and the transaction
-// may find some now. It lets the WAL start over, once until one succeeds.
+// makeRoom resets the WAL if err means a full disk, and reports whether to
+// retry the transaction. It does so at most once between commits.
 func (w *writer) makeRoom(err error) bool {
 	if !w.lackRoom(err) || w.reserve.spent {
 		return false
 	}
 	w.reserve.spent = true
 	if w.awaitRound(); w.fatal == nil {
-		_, _ = w.restartWAL() // the transaction tells whether it helped
+		_, _ = w.restartWAL() // the retry shows whether it helped
 	}
 	return w.fatal == nil
 }
 
-// room refuses what would store something new while the disk is full, or while
-// what is stored would be lost.
+// room refuses new data while the disk is full or a file is missing.
 func (t *tx) room() error {
 	if err := t.w.store.lost.Load(); err != nil {
 		return &engine.Error{
@@ -88,12 +85,12 @@ func (t *tx) room() error {
 	}
 }
 
-// short reports that what is left is for deletions.
+// short reports whether only the space for deletions is left.
 func (r *reserve) short() bool { return !r.held && r.Left() < receiveRoom }
 
-// roomToReceive refuses a receive that would take what deletions need. Messages
-// that were received before have their rows, and take nothing more; in a queue
-// with groups they are not looked for among the others.
+// roomToReceive refuses a receive that would use the space for deletions.
+// Messages received before already have rows and need no space, but queues with
+// groups do not search for them.
 func (t *tx) roomToReceive(q *queue) error {
 	if !t.w.reserve.short() || q.visible() == 0 {
 		return nil

@@ -8,21 +8,21 @@ import (
 // Secret returns the 32 random bytes made with the store.
 func (s *Store) Secret() [32]byte { return s.file.Secret }
 
-// Health is nil when a write succeeds: it makes one. It is not while the data
-// is known to be damaged, or when one of its files is no longer where it was.
+// Health performs a write and returns its error. It also fails if the data is
+// known to be damaged or a file is missing.
 func (s *Store) Health(ctx context.Context) error {
 	if err := s.enter(ctx); err != nil {
 		return err
 	}
 	defer s.calls.Done()
-	if err := s.hurt.Load(); err != nil {
+	if err := s.damaged.Load(); err != nil {
 		return *err
 	}
-	if err := s.look(); err != nil {
+	if err := s.checkFiles(); err != nil {
 		return err
 	}
 	return s.do(ctx, &request{name: "a health check", run: func(t *tx) error {
-		// What little a check writes may find room where a message does not.
+		// The check's small write may fit where a message would not.
 		if err := t.room(); err != nil {
 			return err
 		}
@@ -31,8 +31,8 @@ func (s *Store) Health(ctx context.Context) error {
 	}})
 }
 
-// Close finishes what was handed over, refuses everything else with Closed and
-// releases the data.
+// Close finishes the accepted calls, refuses new ones with Closed and releases
+// the data.
 func (s *Store) Close() error { return s.close() }
 
 func (s *Store) closeAll() error {

@@ -11,7 +11,7 @@ import (
 	"queues/engine"
 )
 
-// TestHealthOfLostData wants a store to say that it is not well.
+// TestHealthOfLostData checks that Health reports lost data.
 func TestHealthOfLostData(t *testing.T) {
 	t.Parallel()
 	t.Run("Removed", func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestHealthOfLostData(t *testing.T) {
 		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
 		wantCode(t, "the send", err, engine.Unavailable)
 		fs.arm("", nil)
-		f.send(q, 1) // what can be served is
+		f.send(q, 1) // the store keeps serving
 		err = f.Health(t.Context())
 		wantCode(t, "Health", err, engine.Unavailable)
 		if !strings.Contains(err.Error(), adviceRestore) {

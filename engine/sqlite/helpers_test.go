@@ -11,8 +11,8 @@ import (
 	"queues/engine"
 )
 
-// patience is how long a test waits for what must happen, on a machine that has
-// much else to do.
+// patience is the timeout for expected events, long enough for a loaded
+// machine.
 const patience = 5 * time.Minute
 
 // testClock moves only when it is told to.
@@ -167,8 +167,7 @@ func refs(ds []engine.Delivery) []engine.Ref {
 }
 
 // number asks the writer's own connection for a number. The writer must not use
-// it meanwhile: what it tends after a transaction comes when the caller has its
-// answer already.
+// it meanwhile: its maintenance runs after the caller has its answer.
 func (f *fixture) number(query string) int64 {
 	f.t.Helper()
 	f.writer.turn.Lock()

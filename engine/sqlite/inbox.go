@@ -8,15 +8,16 @@ import (
 
 // request is one call on its way through the writer.
 type request struct {
-	// name is what the call is, for errors.
+	// name describes the call in errors.
 	name  string
 	bytes int
 	// run does the work. It may run more than once and starts afresh each time.
 	run func(*tx) error
-	// brief: it may be done on its caller's goroutine. What takes back what it
-	// did for a caller that left may not: it has to notice that during a sync.
+	// brief lets the request run on its caller's goroutine. A request with vanished
+	// cannot be brief: it must notice a cancellation during the sync.
 	brief bool
-	// patient: once taken, the call waits for the end whatever its context says.
+	// patient makes the caller ignore its context once the writer takes the
+	// request.
 	patient bool
 	// vanished undoes the work for a caller that left; nil when there is
 	// nothing to undo.
@@ -27,12 +28,12 @@ type request struct {
 	inbox.Ticket
 }
 
-// Busy reports that a call with so many bytes of bodies would be refused now
-// because too much waits for the disk. It does not block.
+// Busy reports whether the writer's backlog is too long to accept a call with
+// the given body size. It does not block.
 func (s *Store) Busy(bytes int64) bool { return s.writer.inbox.Busy(bytes) }
 
-// do hands a request to the writer and waits for its outcome, or for the end
-// of the context; alone, it does the request itself.
+// do hands a request to the writer and waits for its outcome, or for the end of
+// the context. A lone caller runs a brief request itself.
 func (s *Store) do(ctx context.Context, r *request) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -49,7 +50,7 @@ func (s *Store) do(ctx context.Context, r *request) error {
 	return r.Await(ctx, r.name, r.patient)
 }
 
-// enter begins a call; every entered call is waited for by Close.
+// enter begins a call. Close waits for all entered calls.
 func (s *Store) enter(ctx context.Context) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -8,8 +8,8 @@ import (
 	"queues/engine"
 )
 
-// leases are who may do what. The store has one process, and leases end with
-// it, so memory is the place for them.
+// leases holds the leases in memory, since they end with the store's only
+// process.
 type leases struct {
 	mu   sync.Mutex
 	held map[string]lease
@@ -20,7 +20,7 @@ type lease struct {
 	until  time.Time
 }
 
-// Lease takes, keeps or gives back a lease.
+// Lease acquires, renews or releases a lease.
 func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 	if err := s.enter(ctx); err != nil {
 		return false, err

@@ -28,7 +28,7 @@ func TestCutShort(t *testing.T) {
 	}
 	killed, _ := copyFolder(t, f.o.Dir)
 	execOn(t, f.o.Dir, "PRAGMA wal_checkpoint(RESTART)")
-	f.send(q, 1) // the log starts over with it
+	f.send(q, 1) // the WAL resets with it
 	later, _ := copyFolder(t, f.o.Dir)
 	f.finish()
 	closed, _ := copyFolder(t, f.o.Dir)
@@ -36,7 +36,7 @@ func TestCutShort(t *testing.T) {
 	for _, bytes := range []int64{-pageSize, -4095, -3000, -100, -1, 100} {
 		t.Run(fmt.Sprintf("%+d", bytes), func(t *testing.T) {
 			t.Parallel()
-			// change returns a copy of a folder whose data file has so many bytes more.
+			// change returns a copy of a folder whose data file is resized by bytes.
 			change := func(from string) string {
 				dir, path := copyFolder(t, from)
 				size, err := sizeOf(path)
@@ -66,14 +66,14 @@ func TestCutShort(t *testing.T) {
 			refused("Restore", Restore(t.Context(), path, Options{Dir: t.TempDir(), Clock: f.clock}))
 
 			if bytes > 0 {
-				return // its log says where it ends
+				return // its WAL says where it ends
 			}
 			_, err = Open(t.Context(), Options{Dir: change(later), Clock: f.clock})
 			refused("Open beside a log", err)
 		})
 	}
-	// All is in the log still: what a checkpoint had written when it was cut off
-	// may have any length.
+	// All data is still in the WAL, so the file may have any length, as after an
+	// interrupted checkpoint.
 	for _, bytes := range []int64{100, 3*pageSize - 1, 3 * pageSize, 50*pageSize + 1} {
 		dir, path := copyFolder(t, killed)
 		truncate(t, path, bytes+pageSize)
@@ -85,14 +85,14 @@ func TestCutShort(t *testing.T) {
 	}
 }
 
-// TestLogEmptied empties the log of a store that is so young that everything is
-// in it. Nothing must come of it but a refusal.
+// TestLogEmptied empties the WAL of a new store that has all its data there.
+// Open must refuse it.
 func TestLogEmptied(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]int64{"Empty": 0, "HeaderOnly": walHeaderSize, "NoWholeChange": 3 * pageSize} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir, path := cutOff(t)
+			dir, path := killedStore(t)
 			truncate(t, path+"-wal", size)
 			for range 2 {
 				_, err := Open(t.Context(), Options{Dir: dir, Clock: newTestClock()})
@@ -106,8 +106,8 @@ func TestLogEmptied(t *testing.T) {
 			wantCode(t, "Check", Check(t.Context(), dir), engine.DataUnusable)
 		})
 	}
-	// A server that was killed while it made the store has told nobody of it.
-	dir, path := cutOff(t)
+	// A server killed while creating the store has acknowledged nothing.
+	dir, path := killedStore(t)
 	truncate(t, path+"-wal", 0)
 	truncate(t, filepath.Join(dir, LockName), 0)
 	open(t, func(o *Options) { o.Dir = dir }).create("q")

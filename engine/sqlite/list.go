@@ -8,7 +8,7 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// listSourcesSQL finds queues by what their settings say, which is indexed.
+// listSourcesSQL uses the index on the redrive target in the settings.
 const listSourcesSQL = `SELECT ` + queueColumns + ` FROM queues INDEXED BY queues_redrive
 	WHERE settings ->> '$.redrive.name' IS NOT NULL AND settings ->> '$.redrive.account' = ?1
 		AND settings ->> '$.redrive.region' = ?2 AND settings ->> '$.redrive.name' = ?3
@@ -26,8 +26,8 @@ func (s *Store) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engi
 	}
 	defer s.calls.Done()
 	limit := max(1, p.Limit)
-	// Both ends in the index, so that nothing is read that is not returned. The
-	// first text behind another is the same with a zero byte.
+	// Bound both ends of the index range, to read no extra rows. A string's
+	// successor is the string plus a zero byte.
 	start := max(p.Prefix, p.After+"\x00")
 	if p.After == "" {
 		start = p.Prefix
@@ -46,7 +46,7 @@ func listPage(s *Store, limit int, list func(*reader) *sqlitedb.Stmt, args ...an
 				r.More = true
 				return nil
 			}
-			// To decode the settings of the row takes most of a list's time.
+			// Prefer the registry: decoding the settings takes most of a list's time.
 			q := s.registry.find(rowName(row))
 			if q == nil || !bytes.Equal(q.ID[:], row.Blob(1)) {
 				var err error
@@ -64,7 +64,8 @@ func listPage(s *Store, limit int, list func(*reader) *sqlitedb.Stmt, args ...an
 	return r, nil
 }
 
-// prefixEnd returns the first text behind all that begin with prefix.
+// prefixEnd returns the smallest string greater than all that begin with
+// prefix.
 func prefixEnd(prefix string) string {
 	b := []byte(prefix)
 	for len(b) > 0 {
@@ -75,7 +76,7 @@ func prefixEnd(prefix string) string {
 		}
 		b = b[:last]
 	}
-	return "\xff\xff" // behind every UTF-8 text
+	return "\xff\xff" // greater than any UTF-8 string
 }
 
 // FindQueue returns the queue that has the name.

@@ -16,8 +16,8 @@ func (r receiver) Take(bytes int64) bool { return r(bytes) }
 
 func (receiver) Waiting(bool) {}
 
-// TestNoWayBack lets a store fail to give back what a receive has claimed and
-// had no memory for: it must not say that nothing happened.
+// TestNoWayBack fails the undo of a receive that had no memory. The error must
+// not claim that nothing happened.
 func TestNoWayBack(t *testing.T) {
 	t.Parallel()
 	f := &faults{}
@@ -29,7 +29,7 @@ func TestNoWayBack(t *testing.T) {
 		return s.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10, Visibility: new(held), Receiver: r})
 	}
 	_, err := receive(receiver(func(int64) bool {
-		f.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr}) // the claim itself is in
+		f.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr}) // the claim has committed
 		return false
 	}))
 	if engine.ErrorCode(err) != engine.OutcomeUnknown {

@@ -13,7 +13,7 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// moveCrashDir tells a child process which folder it is to be killed over.
+// moveCrashDir passes the data folder to the child process.
 const moveCrashDir = "QUEUES_MOVE_CRASH_DIR"
 
 // moveCrashMessages is how many messages go round.
@@ -73,7 +73,7 @@ func TestKillMoves(t *testing.T) {
 	}
 }
 
-// moveCrashChild works until it is killed and tells of every step.
+// moveCrashChild works until it is killed and reports every step.
 func moveCrashChild(dir string) error {
 	ctx := context.Background()
 	s, err := Open(ctx, Options{Dir: dir, Clock: engine.NewSystemClock()})

@@ -45,7 +45,7 @@ func TestMovePassesMembers(t *testing.T) {
 	}
 }
 
-// TestMoveAfterRelease returns a message back that a step of a task has passed
+// TestMoveAfterRelease releases a message that a step of a task has skipped
 // while it was in flight: a later step moves it.
 func TestMoveAfterRelease(t *testing.T) {
 	t.Parallel()

@@ -167,8 +167,8 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 	return r, nil
 }
 
-// moveStep lets the task that has waited longest do a step, of a few milliseconds at
-// most: other calls wait for it.
+// moveStep runs one step of the task that has waited longest. Other calls wait
+// for it, so it takes a few milliseconds at most.
 func moveStep(t *tx, r *engine.SweepResult) error {
 	m, err := nextMove(t)
 	if err != nil || m == nil {

@@ -144,7 +144,8 @@ func TestMoveHome(t *testing.T) {
 	}
 }
 
-// TestMoveFails ends tasks that cannot go on, with what they moved.
+// TestMoveFails checks that tasks that cannot continue fail and keep their
+// count.
 func TestMoveFails(t *testing.T) {
 	t.Parallel()
 	remove := func(name string) func(*fixture) {

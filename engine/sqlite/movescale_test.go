@@ -14,8 +14,8 @@ import (
 // drained is how many messages TestDrain moves.
 var drained = flag.Int("sqlite.drained", 3000, "how many messages of 1 KB a move task is measured with")
 
-// TestDrain lets a move task empty a queue while a neighbour receives, and
-// tells what both felt.
+// TestDrain lets a move task empty a queue while a neighbour receives, and logs
+// the timings of both.
 func TestDrain(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })

@@ -14,13 +14,13 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// What others may look for in a data folder, and beside a copy.
+// The public file names of data folders and copies.
 const (
 	// DataName is the database, and LockName the file whose lock owns the folder.
 	DataName = datafile.DataName
 	LockName = datafile.LockName
-	// PartialCopy is the pattern of the names, as for [os.CreateTemp], under which
-	// whoever takes a copy keeps it until it is whole and on disk.
+	// PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
+	// complete and synced.
 	PartialCopy = datafile.PartialCopy
 )
 
@@ -39,9 +39,9 @@ type Store struct {
 
 	revisions revisions
 
-	// failed is set when the store has failed for good, hurt when damage was met
-	// in the data, and lost while one of its files is gone.
-	failed, hurt, lost atomic.Pointer[error]
+	// failed is set after a fatal error, damaged after corruption was found, and lost
+	// while a file is missing.
+	failed, damaged, lost atomic.Pointer[error]
 	// copying is true while a backup is made or read, viewing while it holds the
 	// WAL, scarce while the disk is full.
 	copying, viewing, scarce atomic.Bool
@@ -56,7 +56,7 @@ type Store struct {
 
 var _ engine.Store = (*Store)(nil)
 
-// Open opens the data folder, and makes it when it is empty or not there. It
+// Open opens the data folder, and creates the store if there is none. It
 // returns DataInUse when another process has it, DataNewer when a newer version
 // wrote it, and DataUnusable when it cannot be opened, read or written.
 func Open(ctx context.Context, o Options) (*Store, error) {
@@ -80,11 +80,10 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// openData opens what a store needs, each part before those that need it: the
-// file, the writer, which reads the queues from it and asks for room on the disk,
-// and the connections beside the writer, which share its WAL. The data counts as
-// in use once all of them are there, and nothing runs before that: an opening that
-// fails has only to close.
+// openData opens the parts in dependency order: the file, the writer (which
+// loads the queues and takes the reserve), then the other connections. Only
+// then does it mark the data as in use and start goroutines, so a failure has
+// nothing to stop.
 func (s *Store) openData(folder *datafile.Folder) (err error) {
 	if s.file, err = folder.Open(); err != nil {
 		return err
@@ -113,18 +112,17 @@ func (s *Store) openData(folder *datafile.Folder) (err error) {
 	return nil
 }
 
-// logger returns Log, or one that goes nowhere.
+// logger returns Log, or one that discards everything.
 func (o *Options) logger() *slog.Logger { return cmp.Or(o.Log, slog.New(slog.DiscardHandler)) }
 
-// configureWriter sets what the writer's connection does not remember from the
-// file.
+// configureWriter applies the writer's per-connection settings.
 func (o *Options) configureWriter(c *sqlitedb.Conn) error {
 	mode := o.Sync
 	pragmas := []string{
 		fmt.Sprintf("synchronous = %d", mode.pragma()),
 		"fullfsync = ON",
 		"checkpoint_fullfsync = ON",
-		"wal_autocheckpoint = 0", // SQLite's own would keep its errors to itself
+		"wal_autocheckpoint = 0", // automatic checkpoints hide their errors
 		fmt.Sprintf("journal_size_limit = %d", walKept),
 		fmt.Sprintf("busy_timeout = %d", lockWait.Milliseconds()),
 		o.cacheSize(1),
@@ -135,8 +133,8 @@ func (o *Options) configureWriter(c *sqlitedb.Conn) error {
 			return err
 		}
 	}
-	// The driver is compiled to sync less in WAL mode; a setting that did not
-	// take would break the promise in silence.
+	// The driver is compiled to sync less in WAL mode. If the setting were ignored,
+	// we would silently lose durability.
 	got, err := c.Int("PRAGMA synchronous")
 	if err != nil {
 		return err
@@ -147,9 +145,8 @@ func (o *Options) configureWriter(c *sqlitedb.Conn) error {
 	return writable(c)
 }
 
-// writable fails for a connection that can only read. Where a file cannot be
-// opened for writing at that moment, SQLite opens it for reading and says
-// nothing; such a store would refuse every change until its end.
+// writable fails for a read-only connection. SQLite silently falls back to one
+// if it cannot open the file for writing, and every change would then fail.
 func writable(c *sqlitedb.Conn) error {
 	if err := c.Exec("BEGIN IMMEDIATE"); err != nil {
 		return err
@@ -157,7 +154,7 @@ func writable(c *sqlitedb.Conn) error {
 	return c.Exec("ROLLBACK")
 }
 
-// folder returns how the data folder is used.
+// folder returns the options of the data folder.
 func (o *Options) folder() datafile.Options {
 	return datafile.Options{
 		Dir: o.Dir, Synced: o.Sync == Full, Rules: rowRules(), Configure: o.configureWriter,

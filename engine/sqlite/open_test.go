@@ -65,8 +65,8 @@ func TestOpensEmptyFiles(t *testing.T) {
 	f.send(f.create("q"), 1)
 }
 
-// TestOpensOnFullDisk opens a store where only the reserve is left: what is in
-// it can be received and removed, which is what will make room.
+// TestOpensOnFullDisk opens a store where only the reserve is left: its
+// messages can be received and removed, which frees space.
 func TestOpensOnFullDisk(t *testing.T) {
 	t.Parallel()
 	f := open(t)

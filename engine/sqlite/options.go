@@ -9,15 +9,15 @@ import (
 	"queues/engine"
 )
 
-// SyncMode says what an answer promises.
+// SyncMode is the durability of acknowledged writes.
 type SyncMode uint8
 
 // The sync modes.
 const (
-	// Full: what was answered survives a crash of the machine.
+	// Full: acknowledged writes survive a crash of the machine.
 	Full SyncMode = iota
-	// Normal: what was answered survives a crash of the process. A crash of the
-	// machine may lose the last moments but leaves the data whole.
+	// Normal: acknowledged writes survive a crash of the process. A crash of the
+	// machine may lose the last moments but leaves the data intact.
 	Normal
 	// Off: a crash of the machine may leave the data unusable.
 	Off
@@ -37,34 +37,34 @@ func (m SyncMode) pragma() int64 {
 
 // Options configure a [Store]. Dir and Clock are required.
 type Options struct {
-	// Dir is the data folder; it is made when it is not there.
+	// Dir is the data folder. It is created if necessary.
 	Dir   string
 	Clock engine.Clock
-	// Report is told of every commit; nil for nobody.
+	// Report, if not nil, receives the reports of each commit.
 	Report engine.ReportFunc
-	// OnCommit is told the size and duration of every commit; nil for nobody.
+	// OnCommit, if not nil, receives the size and duration of each commit.
 	OnCommit engine.CommitFunc
-	// Log takes warnings; nil for nowhere.
+	// Log, if not nil, receives warnings.
 	Log *slog.Logger
-	// Sync says what an answer promises.
+	// Sync is the durability of acknowledged writes.
 	Sync SyncMode
-	// ExpiryGrace is how long nothing expires after an opening that finds the
-	// stored clock more than an hour behind: either the store was not running,
-	// or the clock is wrong. Zero for no such rule.
+	// ExpiryGrace suspends expiry after Open if the last stored time is more than
+	// an hour ago: either the store was down, or the clock is wrong. Zero disables
+	// it.
 	ExpiryGrace time.Duration
-	// OnFatal is told, in a goroutine of its own, when the store has failed for
-	// good and refuses everything; nil for nobody. The process should end.
+	// OnFatal, if not nil, is called in a new goroutine when the store fails
+	// permanently. The process should exit.
 	OnFatal func(error)
-	// CacheBytes is how much the writer may keep of the data file in memory, and
-	// all other connections together; zero for 16 MiB.
+	// CacheBytes limits the writer's page cache. The other connections share the
+	// same amount again. Zero means 16 MiB.
 	CacheBytes int64
-	// Fault is for tests. It is asked at the opening, as "open", and before each
-	// step of a transaction, by the step's name: "begin", "commit", or
-	// "statement:" and the statement. For the WAL it is asked as "checkpoint" when
-	// the writer copies it, as "copy" when it is to be copied beside the writer,
-	// and there, on another goroutine, as "copying"; and as "reserve" when the
-	// writer asks for room on the disk. What it returns is treated as if the
-	// database, or the system, had returned it.
+	// Fault injects errors in tests, as if SQLite or the system had returned them.
+	// It is called with:
+	//   - "open" before opening the data;
+	//   - "begin", "commit", or "statement:" and a name, in a transaction;
+	//   - "checkpoint" before the writer's own checkpoint;
+	//   - "copy" before a background checkpoint, and "copying" on its goroutine;
+	//   - "reserve" before allocating disk space.
 	Fault func(point string) error
 }
 

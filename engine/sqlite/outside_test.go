@@ -32,7 +32,7 @@ func TestOutsideCheckpoint(t *testing.T) {
 	if _, err := reader.Int("SELECT count(*) FROM sqlite_schema"); err != nil {
 		t.Fatal(err)
 	}
-	f.send(q, 1) // what the reader does not see, so that the checkpoint waits for it
+	f.send(q, 1) // newer than the reader's snapshot, so the checkpoint waits
 
 	// Longer than the writer waits for readers of its own accord.
 	outsider, err := sqlitedb.Open(f.path(), "busy_timeout = 1500")

@@ -23,7 +23,7 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		if p.State == engine.AnyState && len(p.Sequences) == 0 {
 			rows = min(rows, max(p.Limit, 1))
 		}
-		// One more tells whether the queue goes on.
+		// One extra id shows whether there is another page.
 		ids, err := v.candidates(p, rows+1)
 		if err != nil {
 			return err
@@ -81,7 +81,7 @@ func (v *view) candidates(p engine.PeekParams, limit int) ([]int64, error) {
 
 func (v *view) fewHidden() bool { return v.delayed+v.inFlight <= maxSortedIDs }
 
-// Standing tells what is between a message and its next receive.
+// Standing reports what delays a message's next receive.
 func (s *Store) Standing(ctx context.Context, queue engine.QueueID, sequence uint64) (engine.Standing, error) {
 	var st engine.Standing
 	var found []viewed
@@ -130,7 +130,8 @@ func (v *view) countAhead(id int64, st *engine.Standing) error {
 	})
 }
 
-// group returns the first live messages below an id of a FIFO queue's group.
+// group returns the first live messages of a FIFO group, with ids less than
+// below.
 func (v *view) group(number, below int64) ([]viewed, error) {
 	ids, err := v.ids(v.members, number, 0, below, engine.MaxCounted+1)
 	if err != nil {

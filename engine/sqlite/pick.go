@@ -22,24 +22,24 @@ const (
 		RETURNING id, stamp, receives, first_receive`
 )
 
-// maxTries bounds the numbers of receives that are looked through one by one.
+// maxTries limits the distinct receive counts that goAround examines.
 const maxTries = 1000
 
 // picker picks the messages of a receive where not every visible message may be
-// returned: some have to move to the dead-letter target first, some are over by a
-// send time that they kept, and some belong to groups whose turn is later. It
-// judges just the messages that the receive comes by.
+// returned: some have to move to the dead-letter target first, some are
+// outlived, and some belong to groups whose turn is later. It judges only the
+// messages that the receive reaches.
 type picker struct {
 	t      *tx
 	q      *queue
 	c      *claim
 	target *queue // nil for none
-	limit  int64  // receives from which a message moves
+	limit  int64  // receive count at which a message moves
 	// picked are the messages to be returned, in their order, and counts how many of
 	// each class they are.
 	picked []candidate
 	counts [classes]int64
-	// noisy are the groups to be left out or, with only, alone to be taken.
+	// noisy lists the groups to skip or, if only is set, the only groups to take.
 	noisy []int64
 	only  bool
 	// skipped is how many messages were skipped behind one that cannot leave.
@@ -54,7 +54,7 @@ func (q standard) newPicker(t *tx, c *claim) *picker {
 	return p
 }
 
-// pick finds what a receive of a queue without groups takes.
+// pick finds the messages for a receive from a queue without groups.
 func (q standard) pick(t *tx, room int64, c *claim) (*picker, error) {
 	p := q.newPicker(t, c)
 	ofAgain, ofFresh := q.walk(t, again, room), q.walk(t, fresh, room)
@@ -106,8 +106,8 @@ func (p *picker) mustLeave(m candidate) (expired, overLimit bool) {
 	return expired, !expired && p.target != nil && m.class != fresh && m.receives >= p.limit
 }
 
-// judge reports whether a message is good. One that is not leaves the queue;
-// blocked is true when the transaction has no room for that any more.
+// judge reports whether a message may be returned, and otherwise removes or
+// moves it. blocked is true if the transaction has reached its limit for that.
 func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 	expired, overLimit := p.mustLeave(m)
 	switch {
@@ -128,9 +128,9 @@ func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 	return true, false, nil
 }
 
-// goAround replaces the walks of a class, whose next message cannot leave in this
-// transaction, by walks through those messages behind it that may be received: one
-// for each number of receives below the limit.
+// goAround bypasses m, which cannot leave in this transaction. It replaces the
+// walks of m's class with walks through the receivable messages after m, one
+// for each receive count below the limit.
 func (p *picker) goAround(walks []*walk, m candidate, room int64) ([]*walk, error) {
 	p.c.blocked = true
 	var left []*walk
@@ -164,9 +164,9 @@ func (p *picker) goAround(walks []*walk, m candidate, room int64) ([]*walk, erro
 	return left, nil
 }
 
-// walkReceived starts a walk through the messages behind one that were received a
-// given number of times, with a group or without. It skips those that may not be
-// returned, as far as a bounded look goes.
+// walkReceived starts a walk through the later messages that have the given
+// receive count, grouped or not. It skips a bounded number that may not be
+// returned.
 func (p *picker) walkReceived(behind candidate, receives, n int64) *walk {
 	w := &walk{t: p.t, q: p.q, class: behind.class, after: behind.id, below: p.t.w.nextID, chunk: n}
 	if p.c.selfFrom > 0 {
@@ -191,9 +191,9 @@ func (p *picker) walkReceived(behind candidate, receives, n int64) *walk {
 	return w
 }
 
-// end notes whether a message is left that could be returned now, as far as a
-// bounded look can tell; it says yes when it cannot. What cannot leave does not
-// count, and what is behind it was found unless the room was used up.
+// end records whether a receivable message remains, and assumes so if a bounded
+// scan cannot tell. Blocked messages do not count. Those after them were
+// already found, unless the receive is full.
 func (p *picker) end(room int64, walks ...*walk) error {
 	c := p.c
 	c.picked = true
@@ -253,7 +253,7 @@ func (c *claim) takeEach(t *tx, q *queue, messages []candidate, span int64, atte
 	return nil
 }
 
-// claimPicked claims what a receive has picked, in its order.
+// claimPicked claims the picked messages in order.
 func (q standard) claimPicked(t *tx, p engine.ReceiveParams, picked []candidate, c *claim) error {
 	if len(picked) == 0 {
 		return nil

@@ -8,8 +8,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// TestPlans holds the statements that every call makes to their indexes: a
-// plan that reads a table, or sorts, makes a call dearer with the backlog.
+// TestPlans checks that the common statements use their indexes. A table scan
+// or a sort would make calls slower as the backlog grows.
 func TestPlans(t *testing.T) {
 	t.Parallel()
 	checkPlans(t, map[string]plan{

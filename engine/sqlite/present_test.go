@@ -13,9 +13,8 @@ import (
 	"queues/engine"
 )
 
-// TestFilesGone takes the files of a store away while it runs: nothing new is
-// stored soon after, whether readiness is asked or not, and what is there can be
-// saved. The log says it once.
+// TestFilesGone removes a running store's files. It must soon refuse new data,
+// even without a health check, still serve its messages, and log the loss once.
 func TestFilesGone(t *testing.T) {
 	t.Parallel()
 	other := name("other")
@@ -69,7 +68,7 @@ func TestFilesGone(t *testing.T) {
 				if c := f.counts(q); c.Visible != 2 || c.InFlight != 1 {
 					t.Errorf("counts are %+v, want 2 visible and 1 in flight", c)
 				}
-				f.finish() // nothing writes to the log any more
+				f.finish() // nothing is logged after this
 				if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), path) {
 					t.Errorf("there are %d errors in the log, want one that names %s: %s", n, path, log.String())
 				}

@@ -16,27 +16,28 @@ const (
 	putStateParams = `(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
 )
 
-// class is what a message is counted as. All but fresh are the values of
-// deliveries.state.
+// class is the state under which a message is counted. All but fresh are the
+// values of deliveries.state.
 type class int64
 
 const (
 	// fresh: it was sent without a delay and never received, and has no delivery row.
 	fresh class = iota
-	// delayed: it was sent with a delay that lasts.
+	// delayed: its delay has not ended.
 	delayed
 	// inFlight: it was received and is hidden.
 	inFlight
 	// again: it is visible again and keeps its place.
 	again
-	// late: it is visible again after so many receives that others come first.
+	// late: it is visible again after more than keptReturns receives, so others
+	// come first.
 	late
 	classes
 	// absent is the class of a message that is not there, or not any more.
 	absent = classes
 )
 
-// keptReturns is how many returns leave a message its place.
+// keptReturns is how often a message can return without losing its place.
 const keptReturns = 2
 
 // never is a time that does not come.
@@ -72,9 +73,8 @@ type queue struct {
 	// lastMinute is the newest of the queue's rows in minutes, zero for none.
 	lastMinute int64
 
-	// nextDue is no later than the first deadline of a delayed or in-flight
-	// message, and nextExpiry than the first expiry behind the watermark. Zero means
-	// that it has to be looked up.
+	// nextDue is a lower bound on the next deadline of a delayed or in-flight
+	// message, and nextExpiry on the next expiry. Zero forces a lookup.
 	nextDue, nextExpiry int64
 	// The flags stand together, so that they share a word.
 	deleted bool
@@ -83,12 +83,12 @@ type queue struct {
 	unknown bool
 	// expired is true while there may be rows up to the watermark.
 	expired bool
-	// deadLetters is true while receives have left messages that are to move to the
-	// dead-letter target; deadLettersAt is when the sweeper last went on with them.
+	// deadLetters is true while skipped dead letters remain to be moved.
+	// deadLettersAt is when the sweeper last worked on them.
 	deadLetters   bool
 	deadLettersAt int64
 
-	// effect is nil unless the transaction under way changes the queue.
+	// effect is nil unless the current transaction changes the queue.
 	effect *effect
 
 	// at and index are the queue's place in the agenda; index is -1 outside.
@@ -104,12 +104,12 @@ func newQueue(number int64, snapshot *engine.Queue) *queue {
 	return q
 }
 
-// kind is what the kinds of queue do each in its own way. There are three:
+// kind is the behaviour that differs between kinds of queue. There are three:
 // [standard], [fair] and [fifo].
 type kind interface {
-	// catchUp applies what time alone has changed, before a call changes anything.
+	// catchUp applies time-driven changes before a call changes anything.
 	catchUp(t *tx) error
-	// send stores messages in their order and notes in sent what became of each.
+	// send stores messages in their order and records the results in sent.
 	send(t *tx, messages []packedMessage, sent []engine.Sent) error
 	// receive claims visible messages and notes in c what is left.
 	receive(t *tx, p engine.ReceiveParams, c *claim) error
@@ -118,9 +118,9 @@ type kind interface {
 	promote(t *tx, limit int64) (promoted int64, err error)
 	// removeExpiredRows removes rows up to the watermark, at most limit.
 	removeExpiredRows(t *tx, limit int64) (removed int64, err error)
-	// reclass must be called when a single message changes its class, or leaves: then
-	// to is absent. It counts the message anew and sees to its group. The group may be
-	// zero on a FIFO queue, which looks it up.
+	// reclass must be called when a single message changes its class, or leaves:
+	// then to is absent. It updates the counts and the group. The group may be zero
+	// on a FIFO queue, which looks it up.
 	reclass(t *tx, id, group int64, from, to class) error
 	// unreceive changes a delivery row as if its last receive had not happened. It
 	// returns the class that the message then has.
@@ -129,8 +129,7 @@ type kind interface {
 	// With new meta it counts as just sent; without, it is a dead letter and visible
 	// at once.
 	copyIn(t *tx, from candidate, meta any) (id int64, err error)
-	// redrive moves the messages to the dead-letter target that receives have left
-	// behind.
+	// redrive moves the dead letters that receives have skipped.
 	redrive(t *tx) error
 	// moveSome moves up to n messages for a move task, and ends the task when none are
 	// left.
@@ -165,12 +164,11 @@ func (q *queue) visible() int64 { return q.count[fresh] + q.count[again] + q.cou
 // rows is how many messages have rows.
 func (q *queue) rows() int64 { return q.visible() + q.count[inFlight] + q.count[delayed] }
 
-// grouped reports whether messages may have a group, which makes it dearer to remove
-// them.
+// grouped reports whether messages may have a group, which makes removal more
+// expensive.
 func (q *queue) grouped() bool { return q.fifo != nil || q.groups > 0 }
 
-// forget drops what is remembered beside the stored state. What depends on it is
-// looked up again.
+// forget resets the cached hints, so that they are looked up again.
 func (q *queue) forget() {
 	q.nextDue, q.nextExpiry, q.expired, q.deadLetters = never, never, false, false
 	if q.fifo != nil {
@@ -212,8 +210,8 @@ func (q *queue) hiddenFor(p engine.ReceiveParams) int64 {
 	return spanMS(q.snapshot.VisibilityTimeout)
 }
 
-// lagging reports, after expire, whether there may be rows of messages that have
-// expired by the send time that they kept.
+// lagging reports, after expire, whether there may be rows of outlived
+// messages.
 func (q *queue) lagging(t *tx) bool {
 	return t.expiry && q.moved > 0 && q.nextExpiry <= t.now
 }
@@ -243,7 +241,7 @@ func (q *queue) afterReceive(t *tx) int64 {
 // background work are not in it.
 type agenda struct{ queues []*queue }
 
-// update moves a queue to the place that its state asks for.
+// update reschedules a queue according to its state.
 func (a *agenda) update(q *queue) {
 	if q.deleted {
 		a.set(q, never)
@@ -252,7 +250,7 @@ func (a *agenda) update(q *queue) {
 	}
 }
 
-// set moves a queue to a time, never for out of the agenda.
+// set schedules a queue, or removes it if at is never.
 func (a *agenda) set(q *queue, at int64) {
 	switch {
 	case at == never && q.index >= 0:
@@ -281,7 +279,7 @@ func (a *agenda) Len() int { return len(a.queues) }
 // Less orders by time.
 func (a *agenda) Less(i, j int) bool { return a.queues[i].at < a.queues[j].at }
 
-// Swap keeps the queues' own idea of their place.
+// Swap also updates the queues' indexes.
 func (a *agenda) Swap(i, j int) {
 	a.queues[i], a.queues[j] = a.queues[j], a.queues[i]
 	a.queues[i].index, a.queues[j].index = i, j

@@ -31,13 +31,13 @@ const bodiesAtOnce = 10
 // readerCount is how many connections read beside the writer.
 const readerCount = 4
 
-// readers are connections that never write. Each read is short: one that lasts
+// readers are connections that never write. Each read is short: a long one
 // would keep the WAL from being reset.
 type readers struct {
 	idle chan *reader
 	// views has a token for each reader that a view has or waits for.
 	views chan struct{}
-	// failed is told of every read that failed.
+	// failed is called for every failed read.
 	failed func(error)
 }
 
@@ -96,7 +96,7 @@ func (rs *readers) with(read func(*reader) error) error {
 	return err
 }
 
-// close closes all connections. No read may be under way or follow.
+// close closes all connections. No read may be running or follow.
 func (rs *readers) close() error {
 	var errs []error
 	for len(rs.idle) > 0 {
@@ -105,15 +105,14 @@ func (rs *readers) close() error {
 	return errors.Join(errs...)
 }
 
-// errNoMemory refuses a receive whose messages nobody has memory for.
+// errNoMemory refuses a receive whose messages exceed the memory budget.
 var errNoMemory = &engine.Error{
 	Code: engine.Overloaded,
 	Text: "no memory is free for the messages of a receive; they were not received, try again",
 }
 
-// read reads what was claimed, if there is memory for it. It does so
-// after the commit, on a connection beside the writer, whose time is
-// everybody's.
+// read reads the claimed messages, if there is memory for them. It uses a
+// reader after the commit, to keep the writer free.
 func (c *claim) read(s *Store, receiver engine.Receiver) ([]engine.Delivery, error) {
 	if c.wasRead || len(c.rows) == 0 {
 		if c.noMemory {
@@ -132,8 +131,8 @@ func (c *claim) read(s *Store, receiver engine.Receiver) ([]engine.Delivery, err
 	return messages, err
 }
 
-// readNow reads at once what was claimed without being hidden: before the
-// commit, since the next request may acknowledge it or move it away.
+// readNow reads messages claimed with a timeout of zero. It runs before the
+// commit, because the next request may acknowledge or move them.
 func (c *claim) readNow(t *tx, receiver engine.Receiver) (err error) {
 	if len(c.rows) == 0 || c.deadline.After(fromMS(t.now)) {
 		return nil
@@ -162,14 +161,14 @@ type storedMessage struct {
 	origin  origin
 }
 
-// origin is what is known of a message from the queues that it was in before.
+// origin is a dead letter's history in earlier queues.
 type origin struct {
 	receives int64
 	first    int64 // zero for never
 	source   engine.QueueName
 }
 
-// takeOrigin reads the origin from the columns behind those of the message.
+// takeOrigin reads the origin from the columns after those of the message.
 func (m *storedMessage) takeOrigin(r sqlitedb.Row) {
 	if r[4] == nil {
 		return
@@ -209,7 +208,7 @@ func (s *storedStatements) read(c *claim, receiver engine.Receiver, store *Store
 			return nil
 		}
 		m.Body = row.Text(3)
-		// Rows are few, and a map of what is so large costs more than to look.
+		// With so few rows, a linear search is cheaper than a map of large values.
 		i := slices.IndexFunc(c.rows, func(claimed claimedRow) bool { return claimed.id == row.Int(0) })
 		stored[i] = storedMessage{found: true, message: m, sent: row.Int(1)}
 		if c.origins {

@@ -14,8 +14,7 @@ type receipt struct {
 	codec.Ref
 }
 
-// resolve reads a reference. One whose message cannot be there any more has an
-// outcome instead.
+// resolve decodes a reference. It sets outcome if the message cannot exist.
 func (q *queue) resolve(t *tx, ref engine.Ref) (r receipt, outcome, err error) {
 	decoded, ok := codec.DecodeRef(ref)
 	r = receipt{q, decoded}
@@ -37,7 +36,7 @@ func (q *queue) resolve(t *tx, ref engine.Ref) (r receipt, outcome, err error) {
 	return r, outcome, err
 }
 
-// deliveryRow is what a delivery row says.
+// deliveryRow is a row of deliveries.
 type deliveryRow struct {
 	found                          bool
 	state                          class
@@ -61,13 +60,12 @@ func (r receipt) delivery(t *tx) (deliveryRow, error) {
 	return d, err
 }
 
-// judge applies the rules for stale and expired receipts. One that may not act has
-// an outcome instead.
+// judge applies the rules for stale and expired receipts. If the receipt may
+// not act, outcome is the caller's result.
 func (r receipt) judge(t *tx, d deliveryRow, stale engine.StaleRule, refuseExpired bool) (mayAct bool, outcome error) {
 	if r.Message < t.w.renewed && stale == engine.StaleActs {
-		// The store had the message when it was made of a copy. The receipt may come
-		// from the original, where the same message went on after the copy was made,
-		// so it may not act on what has been received here.
+		// The message predates a restore. The original store may have issued the
+		// receipt after the backup, so it must not affect a receive made here.
 		stale = engine.StaleFails
 	}
 	switch {

@@ -28,8 +28,9 @@ const (
 		RETURNING id, stamp, receives, first_receive`
 )
 
-// maxTurns is how many transactions one receive has to find a first message. It needs
-// more than one only where much has fallen due or expired at once.
+// maxTurns is how many transactions one receive may use to find a first
+// message. It needs more than one only where much has fallen due or expired at
+// once.
 const maxTurns = 8
 
 // maxSteps is how many bounded steps one request may take before others have their
@@ -69,7 +70,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		if len(messages) == 0 && (c.unfinished && turn < maxTurns || lost) {
 			selfFrom = c.selfFrom
 			if lost {
-				turn = 0 // it was removed before it was read: this looks anew
+				turn = 0 // the messages were removed before the read: start again
 			}
 			continue
 		}
@@ -81,9 +82,9 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	}
 }
 
-// claim is one turn of a receive: what it may do, and what it took.
+// claim holds the options and results of one turn of a receive.
 type claim struct {
-	// movesNone is true when the turn moves no dead letters: one before has.
+	// movesNone forbids moving dead letters: only the first turn moves them.
 	movesNone bool
 	// newcomers is true when the turn looks only at groups that came into the line
 	// of a FIFO queue lately.
@@ -101,23 +102,22 @@ type claim struct {
 	repeated bool
 
 	// more is true when messages are left that could be received now, and limited
-	// when only the limit of those in flight is in the way.
+	// when only the in-flight limit is in the way.
 	more, limited bool
-	// unfinished asks for a further turn: nothing was found, but not all was
-	// looked at.
+	// unfinished requests another turn: the search stopped early and found nothing.
 	unfinished bool
 	// nextDue is when the queue should be looked at again.
 	nextDue int64
-	// sweep is true when work is left that needs no receive.
+	// sweep is true if work remains for the sweeper.
 	sweep bool
 
-	// picked is true when messages were judged one by one. rest then tells
-	// whether any are left to be received, blocked whether some that have to leave
-	// were skipped, and unseen whether not all behind them was looked at.
+	// picked is true if a picker judged the messages. Then rest means that
+	// receivable ones remain, blocked that it skipped some that must leave, and
+	// unseen that it did not examine all after those.
 	picked, rest, blocked, unseen bool
 
-	// messages are there when wasRead is true and noMemory is not: they were read in
-	// the transaction, or there was no memory for them.
+	// wasRead is true if the transaction tried to read the messages. They are then
+	// in messages, unless noMemory is set.
 	messages          []engine.Delivery
 	wasRead, noMemory bool
 }
@@ -129,8 +129,8 @@ type claimedRow struct {
 	first     int64
 }
 
-// take does the turn. The last one reports the queue as ready when it has not seen all
-// of it, so that a receive that waits goes on.
+// take runs the turn. An unfinished last turn reports the queue as ready, so
+// that a waiting receive continues the search.
 func (c *claim) take(t *tx, p engine.ReceiveParams, last bool) error {
 	q, err := t.queue(p.Queue)
 	if err != nil {
@@ -172,7 +172,7 @@ func (q standard) receive(t *tx, p engine.ReceiveParams, c *claim) (err error) {
 			}
 		}
 		visible, room := q.visible(), q.room(p)
-		// Messages that are in flight no more may still be counted so.
+		// The in-flight count may include messages that are due or expired.
 		if room < int64(p.Max) && step < maxSteps && (q.expired || q.lagging(t) || q.nextDue <= t.now) {
 			if err := q.removeExpired(t); err != nil {
 				return err
@@ -217,7 +217,7 @@ func (q standard) leaves(t *tx, p engine.ReceiveParams, room, visible int64, c *
 	case !q.expired || visible <= n:
 		return visible > n, nil
 	}
-	// Rows of expired messages are among the counted.
+	// The counts include expired rows.
 	for _, s := range []struct {
 		stmt *sqlitedb.Stmt
 		args []any
@@ -260,7 +260,7 @@ func (q standard) claim(t *tx, p engine.ReceiveParams, room int64, c *claim) err
 		return err
 	}
 	c.rows = slices.Grow(c.rows, int(min(room, q.visible())))
-	// Late ones first: with a timeout of zero, what is claimed from again may
+	// Late ones first: with a timeout of zero, a message claimed from again may
 	// become late and would be taken twice.
 	var lateRows []claimedRow
 	if nLate > 0 {

@@ -7,14 +7,13 @@ import (
 	"queues/engine"
 )
 
-// TestDeadLetterAfterALoss lets what a receive has taken be removed before it is
-// read. The receive looks again, and as well as at first: what it comes by and
-// has to move does so before it is answered.
+// TestDeadLetterAfterALoss removes a claimed message before it is read. The
+// retry must move the dead letters that it meets, as a first attempt does.
 func TestDeadLetterAfterALoss(t *testing.T) {
 	t.Parallel()
 	for kind, tc := range map[string]struct {
 		// build makes a queue whose first message a receive is to take and lose,
-		// whose next has to move and whose last is m. It gives the reference to
+		// whose next has to move and whose last is m. It returns the reference to
 		// the first and the receive.
 		build func(f *fixture) (*engine.Queue, engine.Ref, engine.ReceiveParams)
 	}{

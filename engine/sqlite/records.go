@@ -34,7 +34,7 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 	return page, nil
 }
 
-// PutRecord stores or removes a record that has still the version given.
+// PutRecord stores or removes a record if its version still matches.
 func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
 	if err := s.enter(ctx); err != nil {
 		return engine.Record{}, err
@@ -75,7 +75,7 @@ func (t *tx) storeRecord(r engine.Record) (engine.Record, error) {
 		r.Version = 0
 		return r, t.run(t.w.removeRecord, nil, r.Kind, r.Key)
 	}
-	// Numbers of queues never come back, so neither do versions.
+	// Queue numbers are never reused, so neither are versions.
 	r.Version = t.w.nextNumber
 	t.w.nextNumber++
 	return r, t.run(t.w.putRecord, nil, r.Kind, r.Key, r.Version, r.Value)

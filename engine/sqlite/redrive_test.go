@@ -11,7 +11,7 @@ import (
 	"queues/engine"
 )
 
-// redriveTo lets messages move to a queue after so many receives.
+// redriveTo sets a redrive policy.
 func redriveTo(target string, after int) func(*engine.Settings) {
 	return func(s *engine.Settings) {
 		s.Redrive = &engine.Redrive{Target: name(target), MaxReceives: after}
@@ -137,7 +137,7 @@ func TestNoTarget(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatIsReached moves no message that the receive does not come by.
+// TestOnlyWhatIsReached moves no message that the receive does not reach.
 func TestOnlyWhatIsReached(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -158,7 +158,7 @@ func TestOnlyWhatIsReached(t *testing.T) {
 	if c := f.counts(dlq); c.Visible != 1 {
 		t.Errorf("%d moved, want m0 alone", c.Visible)
 	}
-	// m1 and m2 move, and nothing is left behind what is received.
+	// m1 and m2 move, and nothing is left after the received message.
 	r = f.receiveAll(q, 1)
 	if got := bodies(r.Messages); !slices.Equal(got, []string{"m0"}) || r.More {
 		t.Errorf("received %v, more %v; want the new m0 and no more", got, r.More)
@@ -185,7 +185,7 @@ func TestSelfTarget(t *testing.T) {
 	}
 }
 
-// TestManyDeadLetters receives what is behind more dead letters than one
+// TestManyDeadLetters receives messages behind more dead letters than one
 // transaction moves.
 func TestManyDeadLetters(t *testing.T) {
 	t.Parallel()
@@ -233,8 +233,8 @@ func TestManyDeadLetters(t *testing.T) {
 	}
 }
 
-// TestFreshBesideDeadLetters returns a receive what is fresh at once, however
-// many have to move.
+// TestFreshBesideDeadLetters receives fresh messages at once, however many
+// others have to move.
 func TestFreshBesideDeadLetters(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -275,7 +275,7 @@ func TestLargeDeadLetters(t *testing.T) {
 	}
 }
 
-// TestDeadLetterWakes reports what moved to those who wait at the target.
+// TestDeadLetterWakes checks that a move is reported to the target's waiters.
 func TestDeadLetterWakes(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

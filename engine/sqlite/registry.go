@@ -140,7 +140,7 @@ func readQueue(r sqlitedb.Row) (*engine.Queue, error) {
 	return q, nil
 }
 
-// loadAll reads everything that is kept in memory: nothing for each message.
+// loadAll loads the in-memory state, which holds nothing per message.
 func (w *writer) loadAll() error {
 	err := w.conn.Query("SELECT epoch, cursor, cut, revision FROM queue_state WHERE number = 0", func(r sqlitedb.Row) error {
 		w.nextNumber, w.nextID, w.latest, w.revision = r.Int(0), r.Int(1), r.Int(2), r.Int(3)

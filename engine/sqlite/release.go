@@ -9,7 +9,7 @@ import (
 	"queues/engine/codec"
 )
 
-// The stamp changes too: what was never received has no reference.
+// The stamp changes too, which invalidates the undone receive's reference.
 const releaseSQL = `UPDATE deliveries SET state = ?2, due = NULL, stamp = random(), receives = receives - 1, attempt = NULL,
 	first_receive = CASE WHEN receives > 1 THEN first_receive END
 	WHERE id = ?1`
@@ -42,8 +42,7 @@ func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine
 	}})
 }
 
-// undo makes a delivery as if its last receive had not been, when that is the one
-// of the receipt.
+// undo reverts a message's last receive, if the receipt belongs to it.
 func (r receipt) undo(t *tx, onlyInFlight bool) error {
 	d, err := r.delivery(t)
 	if err != nil || !d.found || d.stamp != r.Stamp || d.receives < 1 {
@@ -61,9 +60,9 @@ func (r receipt) undo(t *tx, onlyInFlight bool) error {
 	return r.q.kind().reclass(t, r.Message, d.group, d.state, to)
 }
 
-// undo undoes a receive whose caller left, whether or not its messages are still in
-// flight. One that repeated another is not undone: that may have reached its
-// receiver.
+// undo undoes a receive whose caller left, whether or not its messages are
+// still in flight. A repeated receive is not undone: the original may have
+// reached its receiver.
 func (c *claim) undo(t *tx, id engine.QueueID) error {
 	if len(c.rows) == 0 || c.repeated || t.w.byID[id] == nil {
 		return nil
@@ -81,9 +80,9 @@ func (c *claim) undo(t *tx, id engine.QueueID) error {
 	return nil
 }
 
-// giveBack undoes a claim whose messages could not be read, and returns the error
-// of the receive. Nobody has received them then, unless that fails too: they
-// stay claimed until the deadline, and are counted as received.
+// giveBack undoes a claim whose messages could not be read, and returns the
+// error of the receive. If the undo fails too, they stay claimed until the
+// deadline and count as received.
 func (c *claim) giveBack(w *writer, id engine.QueueID, failure error) error {
 	r := &request{
 		name: "a receive undone",

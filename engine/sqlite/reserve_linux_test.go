@@ -16,7 +16,7 @@ import (
 var deep = flag.Int("sqlite.deep", 3_000, "how many messages are drained on a full disk")
 
 // TestDrainsOnFullDisk receives everything, twice, and then deletes it, with no
-// room on the disk but what the store keeps: neither the data file nor the log
+// room on the disk but what the store keeps: neither the data file nor the WAL
 // ever needs more than they had.
 func TestDrainsOnFullDisk(t *testing.T) {
 	t.Parallel()
@@ -45,11 +45,11 @@ func TestDrainsOnFullDisk(t *testing.T) {
 				if need := f.number("PRAGMA page_count") * pageSize; need > data {
 					t.Fatalf("the data needs %d bytes and has %d", need, data)
 				}
-				if need := logBytes(t, f); need > log {
+				if need := walBytes(t, f); need > log {
 					t.Fatalf("the log needs %d bytes and has %d", need, log)
 				}
 			}
-			// More of them in flight may be refused, but not that they are deleted.
+			// Further receives may be refused, but deletions may not.
 			for round, left := 0, int64(1); left > 0; round++ {
 				var got []engine.Delivery
 				for {
@@ -83,8 +83,8 @@ func TestDrainsOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestRoomIsForDeletions takes from a store on a full disk what it may grow by:
-// what was received can still be deleted and, if it was not, be received again.
+// TestRoomIsForDeletions takes the reserve from a store on a full disk.
+// Received messages can still be deleted or received again.
 func TestRoomIsForDeletions(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
@@ -96,7 +96,7 @@ func TestRoomIsForDeletions(t *testing.T) {
 	fs.arm("reserve", syscall.ENOSPC)
 	f.fillUp(other)
 	size, err := sizeOf(f.path())
-	if err := errors.Join(err, os.Truncate(f.path(), size)); err != nil { // what is beyond its end goes
+	if err := errors.Join(err, os.Truncate(f.path(), size)); err != nil { // frees the preallocated blocks
 		t.Fatal(err)
 	}
 	f.ack(q, first[0])
@@ -116,7 +116,7 @@ func TestRoomIsForDeletions(t *testing.T) {
 	}
 }
 
-// fillUp sends until nothing new is stored any more, for want of room.
+// fillUp sends until the store reports a full disk.
 func (f *fixture) fillUp(q *engine.Queue) {
 	f.t.Helper()
 	for range 100 {

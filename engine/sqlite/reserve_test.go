@@ -11,15 +11,15 @@ import (
 	"queues/engine"
 )
 
-// TestReserveApart has the reserve in a file, as where no other file can have
-// blocks beyond its end: it is emptied when the disk is full, and filled again.
+// TestReserveApart uses a separate reserve file, as on systems without
+// preallocation. It is emptied when the disk is full, and refilled later.
 func TestReserveApart(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
 	fs.arm("reserve", errors.ErrUnsupported)
 	fs.stop = func(point string) {
 		if point == "reserve" {
-			fs.arm("", nil) // the file itself can be had
+			fs.arm("", nil) // allocating the file succeeds
 		}
 	}
 	f := open(t, withFaults(fs))
@@ -52,9 +52,8 @@ func TestReserveApart(t *testing.T) {
 	wantReserve(-1)
 }
 
-// TestLogIsKept closes a store and opens it, killed or not, and finds what it
-// had: the log that was kept says nothing any more, and one that was not is no
-// loss.
+// TestLogIsKept reopens a store, killed or not, and finds its data. The frames
+// of a kept WAL are ignored, and a WAL that was not kept is no loss.
 func TestLogIsKept(t *testing.T) {
 	t.Parallel()
 	f := open(t, func(o *Options) { o.Sync = Full })
@@ -71,7 +70,7 @@ func TestLogIsKept(t *testing.T) {
 		t.Error("what was changed in the data while it was closed is undone by its last log")
 	}
 	killed := f.o
-	killed.Dir = copyData(t, f.o.Dir) // nothing was written to the log yet
+	killed.Dir = copyData(t, f.o.Dir) // nothing was written to the WAL yet
 	note, err := os.ReadFile(filepath.Join(f.o.Dir, LockName))
 	if err := errors.Join(err, os.WriteFile(filepath.Join(killed.Dir, LockName), note, 0o600)); err != nil {
 		t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// TestOldHandles takes a copy, lets the original go on, and uses everything
-// that was given out before and after on the store made of the copy.
+// TestOldHandles uses the original's handles, from before and after a backup,
+// on the restored store.
 func TestOldHandles(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -24,7 +24,7 @@ func TestOldHandles(t *testing.T) {
 	path := f.backup()
 
 	// The original goes on: m0 and m1 time out and are received again, m2 and m3
-	// for the first time, and what was sent since too.
+	// for the first time, and so are the newer messages.
 	f.clock.advance(time.Minute)
 	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(3, "later")}); err != nil {
 		t.Fatal(err)
@@ -93,8 +93,8 @@ func TestOldHandles(t *testing.T) {
 	}
 }
 
-// TestTwoRestores makes two stores of one copy: what one gives out means
-// nothing to the other.
+// TestTwoRestores restores one copy twice: the handles of one store do not work
+// on the other.
 func TestTwoRestores(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -156,7 +156,7 @@ func TestRestoreRefuses(t *testing.T) {
 		return b
 	}
 	for name, tc := range map[string]struct {
-		// prepare may change the folder, and gives the file to restore.
+		// prepare may change the folder, and returns the file to restore.
 		prepare func(t *testing.T, dir string) string
 		code    engine.Code
 		advice  string
@@ -185,8 +185,8 @@ func TestRestoreRefuses(t *testing.T) {
 		"WithLog": {func(t *testing.T, dir string) string {
 			write(t, dir, "x-wal", []byte("log"))
 			return write(t, dir, "x", read(t))
-		}, engine.DataUnusable, "no finished copy"},
-		// Each is a whole copy in truth, which its name does not promise.
+		}, engine.DataUnusable, "not a finished copy"},
+		// These copies are intact, but their names mark them as unfinished.
 		"NeverSent":     {func(t *testing.T, dir string) string { return write(t, dir, backupName, read(t)) }, engine.DataUnusable, "never finished"},
 		"NeverRestored": {func(t *testing.T, dir string) string { return write(t, dir, restoreName, read(t)) }, engine.DataUnusable, "never finished"},
 		"NeverPlaced": {func(t *testing.T, dir string) string {

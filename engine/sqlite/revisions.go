@@ -10,13 +10,14 @@ import (
 	"queues/engine/codec"
 )
 
-// keptDeletions is how many deleted queues a partial result can name at least. A
-// caller that has missed more may get a whole result.
+// keptDeletions is the minimum number of queue deletions remembered. A caller
+// that has missed more may get a full result.
 const keptDeletions = 1024
 
 // revision is an [engine.Revision].
 type revision struct {
-	// opening tells this store's revisions from those before a restart or a restore.
+	// opening distinguishes this store's revisions from those before a restart or a
+	// restore.
 	opening uint64
 	// number counts the commits that changed a queue, and at is the time of the last.
 	number, at int64
@@ -37,12 +38,13 @@ func decodeRevision(text engine.Revision) (r revision) {
 	return r
 }
 
-// revisions tells readers of commits. Which queues a commit changed is in their rows;
-// only the deleted ones are here.
+// revisions notifies readers of commits. Which queues a commit changed is in
+// their rows; only the deleted ones are here.
 type revisions struct {
 	mu     sync.Mutex
 	latest revision
-	// deleted has all deletions after the revision complete. Entries never change.
+	// deleted lists all deletions with a revision above complete. Entries never
+	// change.
 	deleted  []deletion
 	complete int64
 	// next is closed by the next commit; nil until somebody asks.

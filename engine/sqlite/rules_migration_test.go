@@ -11,7 +11,7 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// Schema 6 takes two rules of queues out of what was kept for the SQS wire.
+// Schema 6 moves two queue rules out of the SQS-specific settings.
 func TestRulesMove(t *testing.T) {
 	t.Parallel()
 	source := func(name string) engine.QueueName {

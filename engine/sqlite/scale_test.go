@@ -43,7 +43,7 @@ var saturate = flag.Duration("sqlite.saturate", 2*time.Second, "how long the log
 
 // TestLogStaysBounded sends and receives from many goroutines for a while,
 // without a pause in which a checkpoint could catch up, and watches the
-// write-ahead log grow.
+// WAL grow.
 func TestLogStaysBounded(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -86,7 +86,7 @@ func TestLogStaysBounded(t *testing.T) {
 	}
 }
 
-// TestShrinks returns the room of a purged queue back to the file system.
+// TestShrinks returns the space of a purged queue to the file system.
 func TestShrinks(t *testing.T) {
 	t.Parallel()
 	f := open(t)
@@ -107,7 +107,7 @@ func TestShrinks(t *testing.T) {
 	if pages > keptPages+300 {
 		t.Errorf("the file has %d pages after everything is gone", pages)
 	}
-	// What only the log says does not help a disk that is full.
+	// The data file itself must shrink, or a full disk gains nothing.
 	info, err := os.Stat(f.path())
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestShrinks(t *testing.T) {
 	}
 }
 
-// TestIdleQueuesAreFree holds that idle queues are not looked at by a sweep.
+// TestIdleQueuesAreFree checks that idle queues are not looked at by a sweep.
 func TestIdleQueuesAreFree(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}

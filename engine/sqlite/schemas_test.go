@@ -19,8 +19,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// makeSchemas writes the files of testdata that are missing. One that is there
-// is as a program of its time left it, and never written again.
+// makeSchemas writes the files of testdata that are missing. Existing files
+// come from older versions and are never rewritten.
 var makeSchemas = flag.Bool("sqlite.schemas", false, "write the missing database of testdata for each schema version")
 
 // schemaFile is the database of a schema version.
@@ -28,11 +28,11 @@ func schemaFile(version int) string {
 	return filepath.Join("testdata", fmt.Sprintf("schema-%04d.db", version))
 }
 
-// keptForever is the retention of what has to be there years later.
+// keptForever is a retention that keeps the test data from expiring.
 const keptForever = 100 * 365 * 24 * time.Hour
 
-// schemaQueues are what the databases have, from which schema version on, and
-// what can be received of it once every deadline has passed.
+// schemaQueues lists the databases' queues, each with its first schema version
+// and the messages receivable after all deadlines.
 var schemaQueues = map[string]struct {
 	since int
 	want  string
@@ -49,7 +49,7 @@ var schemaQueues = map[string]struct {
 	"counted":   {8, "first second"},
 }
 
-// fill puts everything into a store that a schema version knew.
+// fill uses every feature of a schema version.
 func fill(f *fixture, version int) {
 	create := func(n string, change ...func(*engine.Settings)) *engine.Queue {
 		return f.create(n, append([]func(*engine.Settings){func(s *engine.Settings) { s.Retention, s.MaxMessageBytes = keptForever, 1<<20 }}, change...)...)
@@ -156,9 +156,9 @@ func fillDeadLetters(f *fixture, create func(string, ...func(*engine.Settings)) 
 	f.startMove(letters, "target", 1)
 }
 
-// makeSchema writes the database of a schema version. One older than the
-// program's is made by the program of today, of what that version knew, in the
-// tables that it had.
+// makeSchema writes the database of a schema version. For an older version, the
+// current code writes that version's features, which are then copied into its
+// tables.
 func makeSchema(t *testing.T, version, newest int) {
 	t.Helper()
 	f := &fixture{t: t, clock: newTestClock()}
@@ -203,8 +203,8 @@ func transplant(c *sqlitedb.Conn) error {
 	return err
 }
 
-// TestOldSchemas opens what older programs left: it is migrated, whole, and
-// everything in it can be received and removed.
+// TestOldSchemas opens data of older versions. It must migrate intact, and
+// every message must be receivable and removable.
 func TestOldSchemas(t *testing.T) {
 	t.Parallel()
 	newest := SchemaVersion()
@@ -273,8 +273,8 @@ func wantOldSchema(t *testing.T, version int, data []byte) {
 	f.finish()
 }
 
-// wantQueue receives everything of a queue, checks what it is and removes it,
-// where there is a handle by that.
+// wantQueue receives, checks and removes all messages of a queue. It uses the
+// given handles where there are any.
 func wantQueue(f *fixture, n, want string, handles []engine.Ref) {
 	f.t.Helper()
 	q, err := f.FindQueue(context.Background(), name(n))

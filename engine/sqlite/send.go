@@ -20,7 +20,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		return nil, err
 	}
 	defer s.calls.Done()
-	// The message is packed here: the writer's time is everybody's.
+	// Encode the messages here, to keep the writer free.
 	c := &send{queue: p.Queue, limits: p.Limits, sent: make([]engine.Sent, len(p.Messages))}
 	c.messages = c.one[:]
 	if len(p.Messages) != 1 {
@@ -47,8 +47,8 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	return c.sent, nil
 }
 
-// send is a request with what it works on, and room for the one message that
-// most have.
+// send is a request with its data. one saves an allocation for a single
+// message.
 type send struct {
 	request
 	queue    engine.QueueID

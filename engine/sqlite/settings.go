@@ -16,7 +16,7 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	}
 	defer s.calls.Done()
 	var updated *engine.Queue
-	// Patient, because Change must not run beside what comes after the call.
+	// Patient, because Change must not run after the call returns.
 	err := s.do(ctx, &request{name: "the change of a queue", patient: true, run: func(t *tx) error {
 		q, err := t.queue(p.Queue)
 		if err != nil {
@@ -49,7 +49,7 @@ func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error)
 	if err != nil {
 		return nil, err
 	}
-	// What the old retention has ended stays so under the new one.
+	// Messages that expired under the old retention stay expired.
 	if err := q.expire(t); err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error)
 	before := q.snapshot
 	t.undo = append(t.undo, func() { q.snapshot = before })
 	q.snapshot = &updated
-	q.deadLetters = false // who is, is another matter now
+	q.deadLetters = false // the redrive policy may have changed
 	if q.rows() > 0 && updated.Retention != before.Retention {
 		q.nextExpiry = 0
 	}
@@ -81,8 +81,8 @@ func (q *queue) update(t *tx, p engine.UpdateQueueParams) (*engine.Queue, error)
 	return &updated, nil
 }
 
-// endHold reports what is ready and what falls due: receives that began to wait during
-// the hold know neither.
+// endHold reports the ready messages and the next deadline: receives that began
+// to wait during the hold know neither.
 func (q *queue) endHold(t *tx) error {
 	if err := q.settle(t); err != nil {
 		return err

@@ -2,8 +2,8 @@ package sqlite
 
 import "queues/engine/sqlite/sqlitedb"
 
-// statements are what the writer has prepared. Their texts are beside the code
-// that uses them.
+// statements are the writer's prepared statements. Their texts are beside the
+// code that uses them.
 type statements struct {
 	begin, commit, rollback *sqlitedb.Stmt
 

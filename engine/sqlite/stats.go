@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// The last three are when the oldest message was sent, of those sent fresh, the
-	// others, and the dead letters that kept their time.
+	// The last three columns are the oldest send times of fresh messages, of the
+	// others, and of dead letters that kept their original time.
 	statsColumns = `s.number, q.id, q.account, q.region, q.name, s.fresh + s.again + s.late, s.in_flight, s.delayed, s.bytes, s.ledger,
 		iif(s.bytes > 0, (SELECT arrived FROM messages AS m INDEXED BY messages_fresh
 			WHERE m.queue = s.epoch AND m.fresh = 1 AND m.id > s.cut ORDER BY m.id LIMIT 1), NULL),
@@ -36,7 +36,7 @@ func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 		return engine.StatsResult{}, err
 	}
 	defer s.calls.Done()
-	// The revision comes first: what is committed during the read is in the next result.
+	// Read the revision first, so that the next result includes concurrent commits.
 	since := decodeRevision(p.Since)
 	latest, deleted, known := s.revisions.since(since)
 	now := max(latest.at, toMS(s.o.Clock.Now()))
@@ -103,8 +103,8 @@ func (c *statsRead) changedAfter(ctx context.Context, revision int64) error {
 	return nil
 }
 
-// take adds the queue of a row. One that the registry does not have is being created or
-// deleted, and a later revision tells of it.
+// take adds the queue of a row. One that the registry does not have is being
+// created or deleted, and a later revision reports it.
 func (c *statsRead) take(r *reader, row sqlitedb.Row) error {
 	q := c.store.registry.find(engine.QueueName{Namespace: engine.Namespace{Account: row.Text(2), Region: row.Text(3)}, Name: row.Text(4)})
 	if q == nil || !slices.Equal(q.ID[:], row.Blob(1)) {

@@ -15,7 +15,7 @@ func (s *Store) Status() engine.StoreStatus {
 	if info, err := os.Stat(s.file.Path()); err == nil {
 		status.DataBytes = info.Size()
 	}
-	if err := cmp.Or(s.failed.Load(), s.hurt.Load(), s.lost.Load()); err != nil {
+	if err := cmp.Or(s.failed.Load(), s.damaged.Load(), s.lost.Load()); err != nil {
 		status.Trouble = *err
 	} else if s.scarce.Load() {
 		status.Trouble = engine.ErrDiskFull
@@ -30,8 +30,8 @@ func (w *writer) beginSync() {
 	}
 }
 
-// tellCommit reports a transaction that has just ended.
-func (w *writer) tellCommit(t *tx, requests int, failure error) {
+// reportCommit reports a transaction that has just ended.
+func (w *writer) reportCommit(t *tx, requests int, failure error) {
 	switch tell := w.store.o.OnCommit; {
 	case tell == nil:
 	case failure != nil:

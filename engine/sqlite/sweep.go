@@ -20,8 +20,8 @@ const (
 
 // The bounds of one step of background work.
 const (
-	// sweepRows is how many rows one step touches at most, and sharedRows how many when
-	// other calls share its transaction, and so wait for it.
+	// sweepRows limits the rows of one step. sharedRows applies instead when other
+	// calls share the transaction and wait for it.
 	sweepRows  = 250
 	sharedRows = 100
 	// stepQueues is how many queues it looks at.
@@ -138,7 +138,7 @@ func (s *sweep) visit(q *queue) error {
 		if err := q.moveDeadLetters(t); err != nil {
 			return err
 		}
-		s.left = 0 // a move costs much more than a row that goes
+		s.left = 0 // a move costs much more than a removal
 	}
 	if q.minutesEnd() <= t.now {
 		if err := q.removeMinutes(t); err != nil {
@@ -165,7 +165,7 @@ func (s *sweep) collect() error {
 		return nil
 	}
 	gone := func(sqlitedb.Row) error { s.left--; return nil }
-	// What belongs to messages goes before them.
+	// Remove dependent rows before their messages.
 	if err := t.run(t.w.forgetMovedOf, gone, epoch, s.left); err != nil || s.left == 0 {
 		return err
 	}
@@ -213,7 +213,7 @@ func (s *sweep) shrink(r *engine.SweepResult) error {
 		return err
 	}
 	if free <= keptPages {
-		t.w.cutFile, t.w.shrunk = t.w.shrunk, false
+		t.w.mustTruncate, t.w.shrunk = t.w.shrunk, false
 		return nil
 	}
 	r.More = true

@@ -75,8 +75,8 @@ func (f *fixture) sweepOnce() {
 	}
 }
 
-// together makes calls of the writer that share one transaction: they come while
-// another one is under way.
+// together runs calls in one transaction, by queuing them while the writer is
+// busy.
 func (f *fixture) together(calls ...func()) {
 	f.t.Helper()
 	var wg sync.WaitGroup

@@ -20,8 +20,8 @@ const (
 // minuteSlots is how many rows a queue can have in minutes.
 const minuteSlots = 64
 
-// effect is what the transaction under way has done to a queue. The writer reuses
-// them, so that a queue at rest has none.
+// effect holds the current transaction's changes to a queue. The writer reuses
+// effects; an idle queue has none.
 type effect struct {
 	report engine.Report
 	totals engine.Totals
@@ -83,9 +83,9 @@ func (w *writer) setTotals(q *queue, r sqlitedb.Row) error {
 	return err
 }
 
-// record adds the effect of the transaction to the queue's ledger. The first commit of
-// a minute also stores the last one, unless the disk is full: what is left of it is for
-// deletions.
+// record adds the effect of the transaction to the queue's ledger. The first
+// commit of a minute also stores the previous minute, unless the disk is full:
+// the remaining space is for deletions.
 func (q *queue) record(t *tx) error {
 	l, err := codec.DecodeLedger(q.ledger)
 	if err != nil {

@@ -16,7 +16,7 @@ const (
 // statement: a batch that is answered from memory costs no disk access.
 type tx struct {
 	w *writer
-	// nowArg is now as an argument of statements, made once for all of them.
+	// nowArg is now, boxed once for all statements.
 	now    int64
 	nowArg any
 	// expiry is false while nothing may expire.
@@ -26,19 +26,20 @@ type tx struct {
 	alone bool
 
 	begun bool
-	// writes counts what has been written, waiting rows included.
+	// writes counts the writes, including buffered rows.
 	writes int
-	// flushed counts those writes that only stored rows which waited, perhaps another request's.
+	// flushed counts the writes that only flushed buffered rows, which may belong
+	// to another request.
 	flushed int
 	// broken is the first failure of the database; nothing runs after it.
 	broken error
 
-	// moves and movedBytes are what has moved between queues, and dropped is how many
+	// moves and movedBytes count the moves between queues, and dropped is how many
 	// expired messages receives and moves have removed one by one.
 	moves, dropped int
 	movedBytes     int64
 
-	// groups are groups of FIFO queues as they were before the request under way, and
+	// groups are groups of FIFO queues as they were before the current request, and
 	// disturbed those whose head it has changed: see fifo_groups.go.
 	groups    map[int64]group
 	disturbed []disturbance
@@ -53,7 +54,7 @@ type tx struct {
 	publish []func()
 }
 
-// run runs a statement, after what waits before it.
+// run flushes the buffered rows and runs a statement.
 func (t *tx) run(s *sqlitedb.Stmt, each func(sqlitedb.Row) error, args ...any) error {
 	if err := t.flush(); err != nil {
 		return err
@@ -61,7 +62,7 @@ func (t *tx) run(s *sqlitedb.Stmt, each func(sqlitedb.Row) error, args ...any) e
 	return t.runNow(s, each, args...)
 }
 
-// runNow runs a statement that does not look at rows that wait.
+// runNow runs a statement that does not depend on buffered rows.
 func (t *tx) runNow(s *sqlitedb.Stmt, each func(sqlitedb.Row) error, args ...any) error {
 	if err := t.begin(); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (t *tx) runBound(s *sqlitedb.Stmt, each func(sqlitedb.Row) error) error {
 	return nil
 }
 
-// begin starts the transaction unless it has been.
+// begin starts the transaction if necessary.
 func (t *tx) begin() error {
 	if t.broken != nil {
 		return t.broken
@@ -130,19 +131,18 @@ func (t *tx) fail(point string, err error) error {
 	return t.broken
 }
 
-// add lets a row wait in a statement until that is flushed.
+// add buffers a row in m.
 func (t *tx) add(m *sqlitedb.Multi, row ...any) {
 	t.writes++
 	m.Add(row)
 }
 
-// runRows runs a statement for the rows that wait in it, and hands what they
-// return to each, which may be nil.
+// runRows flushes m and passes the result rows to each, which may be nil.
 func (t *tx) runRows(m *sqlitedb.Multi, each func(sqlitedb.Row) error) error {
 	return m.Flush(func(s *sqlitedb.Stmt) error { return t.runBound(s, each) })
 }
 
-// flush writes the rows that wait.
+// flush writes the buffered inserts and removals.
 func (t *tx) flush() error {
 	before := t.writes
 	err := t.runRows(t.w.insertMessages, nil)
@@ -176,7 +176,7 @@ func (t *tx) touch(q *queue) {
 	t.attach(q)
 }
 
-// attach gives a queue an effect, and so has its state written by the commit.
+// attach gives a queue an effect, so that the commit writes its state.
 func (t *tx) attach(q *queue) {
 	if q.effect != nil {
 		return
@@ -200,7 +200,7 @@ func (t *tx) due(q *queue, at int64) {
 	t.touch(q)
 	q.nextDue = min(q.nextDue, at)
 	if q.fifo != nil && q.nextExpiry > t.now {
-		// A group goes on when a head expires that locks it.
+		// A locked group unlocks when its head expires.
 		at = min(at, q.nextExpiry)
 	}
 	if due := fromMS(at); q.effect.report.Due.IsZero() || due.Before(q.effect.report.Due) {
@@ -270,9 +270,9 @@ func (t *tx) rollback() error {
 		t.undo[i]()
 	}
 	t.w.conn.DropRows()
-	t.w.garbage, t.w.nextForget = true, 0 // what was collected is back
+	t.w.garbage, t.w.nextForget = true, 0 // swept rows are back
 	for _, q := range t.touched {
-		// Its account cannot wait until the queue is read again.
+		// Correct the account's size now; the queue may be reloaded much later.
 		t.w.setBytes(q, q.bytes-q.effect.bytes)
 		q.effect, q.unknown = nil, true
 		q.nextDue, q.nextExpiry = 0, 0

@@ -11,7 +11,7 @@ import (
 	"queues/engine"
 )
 
-// TestVanishedReceivers returns up receives while their transaction commits: each
+// TestVanishedReceivers cancels receives while their transaction commits: each
 // message is there again, as if it had never been received.
 func TestVanishedReceivers(t *testing.T) {
 	t.Parallel()
@@ -24,7 +24,7 @@ func TestVanishedReceivers(t *testing.T) {
 			f.send(q, 5)
 			for range 20 {
 				f.vanishFor(fs, q, 3, &visibility)
-				// The undoing comes before whatever is asked next.
+				// The undo runs before the next request.
 				if c := f.counts(q); c.Visible != 5 {
 					t.Fatalf("counts are %+v, want 5 visible", c)
 				}
@@ -43,7 +43,7 @@ func TestVanishedReceivers(t *testing.T) {
 	}
 }
 
-// vanish returns up a receive of up to n messages while its transaction commits.
+// vanish cancels a receive of up to n messages while its transaction commits.
 func (f *fixture) vanish(fs *faults, q *engine.Queue, n int) {
 	f.t.Helper()
 	f.vanishFor(fs, q, n, nil)
@@ -66,7 +66,7 @@ func (f *fixture) vanishFor(fs *faults, q *engine.Queue, n int, visibility *time
 	close(h.resume)
 }
 
-// TestGivenUpWaiting returns up calls that the writer has not taken: nothing
+// TestGivenUpWaiting cancels calls that the writer has not taken: nothing
 // happens, and the error says so.
 func TestGivenUpWaiting(t *testing.T) {
 	t.Parallel()
@@ -100,7 +100,7 @@ func TestGivenUpWaiting(t *testing.T) {
 	}
 }
 
-// waitForGone returns when so many waiting requests were given up.
+// waitForGone returns when n waiting requests are cancelled.
 func (f *fixture) waitForGone(n int) {
 	f.t.Helper()
 	b := f.writer.inbox
@@ -113,8 +113,7 @@ func (f *fixture) waitForGone(n int) {
 	f.t.Fatal("the calls did not end with their context")
 }
 
-// TestUpdateWaits holds that a change never runs beside what its caller does
-// after the call.
+// TestUpdateWaits checks that Change never runs after the call has returned.
 func TestUpdateWaits(t *testing.T) {
 	t.Parallel()
 	fs := &faults{}
@@ -138,8 +137,8 @@ func TestUpdateWaits(t *testing.T) {
 	wg.Wait()
 }
 
-// TestCloseFinishes closes a store under load: what succeeded is there, and
-// everything else was refused.
+// TestCloseFinishes closes a store under load: each call is either stored or
+// refused.
 func TestCloseFinishes(t *testing.T) {
 	t.Parallel()
 	f := open(t)

@@ -39,7 +39,7 @@ func (s *Store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	return outcomes, nil
 }
 
-// changeVisibility sets one deadline, or returns the outcome that it has instead.
+// changeVisibility sets one deadline, or returns the reason why not as outcome.
 func (q *queue) changeVisibility(t *tx, change engine.Change, p engine.ChangeVisibilityParams) (outcome, err error) {
 	r, outcome, err := q.resolve(t, change.Ref)
 	if outcome != nil || err != nil {

@@ -20,8 +20,8 @@ type candidate struct {
 	group    int64 // number of its group on a standard queue, zero for none
 	class    class
 	receives int64
-	// moved is true when it came from another queue; sent is the send time that it kept,
-	// negative for none.
+	// moved is true when it came from another queue; sent is the original send
+	// time, negative for none.
 	moved bool
 	sent  int64
 }
@@ -33,8 +33,8 @@ type walk struct {
 	class class
 	// read adds messages to waiting, or ends the walk.
 	read func(*walk) error
-	// after is the last id read, and chunk how many messages are read next. Ids
-	// from below on do not count.
+	// after is the last id read, and chunk how many messages are read next. The
+	// walk ends at ids >= below.
 	after, below, chunk int64
 	// group is the number of the only group to go through, zero for no such bound, and
 	// groups has the state of a walk through several.
@@ -44,7 +44,8 @@ type walk struct {
 	ended   bool
 }
 
-// walk starts a walk through the messages without a group that expects to take n.
+// walk starts a walk through the messages without a group and expects to take n
+// of them.
 func (q *queue) walk(t *tx, of class, n int64) *walk {
 	w := &walk{t: t, q: q, class: of, read: readReturned, after: q.watermark, below: t.w.nextID, chunk: n, ended: q.count[of] == 0}
 	if of == fresh {
@@ -64,8 +65,9 @@ func readFresh(w *walk) error {
 // size returns how many messages to read at once.
 func (w *walk) size() int64 { return min(max(w.chunk, 1), lookRows) }
 
-// fetch reads as many messages as size says. The statement returns their id, group,
-// receives, whether they came from another queue, and the send time that they kept.
+// fetch reads as many messages as size says. The statement returns their id,
+// group, receives, whether they came from another queue, and their original
+// send time.
 func (w *walk) fetch(s *sqlitedb.Stmt, args ...any) error {
 	left := w.size()
 	err := w.t.run(s, func(r sqlitedb.Row) error {

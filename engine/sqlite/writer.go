@@ -13,16 +13,16 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// writer changes the database: on its own goroutine, or on that of a caller that is
-// alone. What it has may be used only by the holder of turn.
+// writer changes the database: on its own goroutine, or on that of a caller
+// that is alone. Only the holder of turn may use its state.
 type writer struct {
 	store *Store
 	conn  *sqlitedb.Conn
 	inbox *inbox.Inbox[*request]
 	// callers counts the calls that wait for the writer or are the writer.
 	callers atomic.Int32
-	// turn is held over a transaction and what is tended after it. Only the
-	// goroutine ever waits for it.
+	// turn is held during a transaction and the maintenance after it. Only the
+	// writer's goroutine ever blocks on it.
 	turn  sync.Mutex
 	fault func(string) error
 	log   *slog.Logger
@@ -45,28 +45,28 @@ type writer struct {
 	nextNumber, nextID int64
 	// nextForget is when deduplication and attempt ids are looked at next.
 	nextForget int64
-	// latest is the last time that was told to anybody.
+	// latest is the time of the latest transaction.
 	latest int64
 	// graceUntil is when expiry begins after an opening that found the stored
 	// clock far behind.
 	graceUntil int64
-	// renewed is the first id after the store was made of a copy, zero for never.
+	// renewed is the first id after the last restore from a copy, or zero.
 	renewed int64
-	// untended counts the transactions since the last look after the files, and
-	// grown the pages that they may have added to the log.
-	untended, grown int
-	// batches counts transactions. lookAt is when the size of the log's file is
-	// looked at next, copyAt when the log is copied at the earliest after that was
-	// put off, unless so much has been added since, copyGrown, that it cannot wait.
+	// unmaintained counts the transactions since the last maintenance. grown estimates
+	// the pages that they added to the WAL.
+	unmaintained, grown int
+	// batches counts transactions. At lookAt the WAL's size is checked next.
+	// Checkpoints are postponed until copyAt, or until copyGrown, the pages added
+	// meanwhile, reaches walPages.
 	batches, lookAt, copyAt, copyGrown int
-	// looked is when the writer last looked whether its files are there, and
-	// unlooked how many transactions ago.
+	// looked is the time of the last check that the files exist. unlooked counts
+	// the transactions since.
 	looked   int64
 	unlooked int
 
-	// shrunk is true while pages have been given up that the file itself may
-	// still hold, and cutFile asks for the cut.
-	shrunk, cutFile bool
+	// shrunk is true while the file may still hold vacuumed pages. mustTruncate requests
+	// the checkpoint that truncates it.
+	shrunk, mustTruncate bool
 
 	// hurries is true once transactions wait only briefly for the lock.
 	hurries bool
@@ -76,7 +76,7 @@ type writer struct {
 	reserve reserve
 	copier  *copier
 
-	// undoing holds the requests that undo what vanished callers left.
+	// undoing holds the requests that undo the work of callers that left.
 	undoing []*request
 	fatal   error
 }
@@ -101,12 +101,11 @@ func newWriter(c *sqlitedb.Conn, s *Store) (*writer, error) {
 	return w, nil
 }
 
-// manyAnswered is the size of a transaction from which the writer lets others
-// run before it takes the next. Larger transactions cost less for each request:
-// 64 senders got 2 to 5 % more through with it ("queues bench --action=send",
-// medians in turns). Without the bound 8 senders were 7 % slower. To wait asleep
-// for four fifths of those who were there brought nothing more, and cost callers
-// in 10,000 queues 8 %.
+// manyAnswered is the batch size from which the writer yields before taking the
+// next batch. Larger batches cost less per request: 64 senders gained 2 to 5%
+// ("queues bench --action=send", medians of alternating runs). Always yielding
+// slowed 8 senders by 7%. Sleeping until four fifths of the callers were back
+// gained nothing, and cost 8% with 10,000 queues.
 const manyAnswered = 8
 
 // loop runs batches until the inbox is closed and empty.
@@ -117,27 +116,25 @@ func (w *writer) loop() {
 		w.turn.Lock()
 		batch = w.inbox.Take(batch[:0])
 		w.work(batch)
-		if w.tending() {
-			w.tend()
+		if w.maintenanceDue() {
+			w.maintain()
 		}
 		w.turn.Unlock()
 		many := len(batch) >= manyAnswered
-		clear(batch) // it may be long until the next, and they have bodies
+		clear(batch) // release the bodies: the next batch may be far off
 		if many {
-			// They, and whoever is on the way here, come first: what they ask next
-			// is in the next transaction then.
+			// Let the callers run, so that their next requests join the next batch.
 			runtime.Gosched()
 		}
 	}
 }
 
-// alone runs a request at once on the goroutine of its caller, when nothing
-// else waits or is under way. To hand it over and to be woken up costs a lone
-// caller as much as all of SQLite: a send over one connection took 330 µs and
-// takes 300 ("queues bench --connections=1", medians in turns). It reports
-// false when there is company, with whom a sync is better shared.
+// alone runs a request on its caller's goroutine if the writer is idle. The
+// handoff costs a lone caller as much as SQLite does: without it a send takes
+// 300 µs instead of 330 ("queues bench --connections=1", medians of alternating
+// runs). It reports false if there are other callers to share a sync with.
 //
-// The caller sees the request through, whatever becomes of its context.
+// The request runs to completion even if its context ends.
 func (w *writer) alone(r *request) bool {
 	if w.callers.Load() > 1 || !w.turn.TryLock() {
 		return false
@@ -156,13 +153,13 @@ func (w *writer) alone(r *request) bool {
 	}
 	r.Begin()
 	w.work([]*request{r})
-	if whole = true; w.tending() {
+	if whole = true; w.maintenanceDue() {
 		w.inbox.Nudge() // it may take long, and the caller has its answer
 	}
 	return true
 }
 
-// work runs a batch, then what undoes it for callers that left.
+// work runs a batch, then undoes the requests of callers that left.
 func (w *writer) work(batch []*request) {
 	w.runAll(batch)
 	for len(w.undoing) > 0 {
@@ -201,9 +198,9 @@ func (w *writer) runAll(batch []*request) {
 	}
 }
 
-// runBatch runs requests in one transaction and answers them, unless it
-// returns an error, which is then the outcome of them all, or again, when
-// nothing happened and each is to run alone.
+// runBatch runs requests in one transaction and answers them on success. An
+// error is the outcome of them all. again means that nothing happened and each
+// request should be retried alone.
 func (w *writer) runBatch(batch []*request) (again bool, err error) {
 	t := w.newTx()
 	t.alone = len(batch) == 1
@@ -214,15 +211,15 @@ func (w *writer) runBatch(batch []*request) (again bool, err error) {
 		}
 	}
 	failure := t.commit()
-	w.tellCommit(t, len(batch), failure)
+	w.reportCommit(t, len(batch), failure)
 	if failure == nil {
-		w.untended++
+		w.unmaintained++
 		grown := pagesOf(t, batch)
 		w.grown += grown
 		w.reserve.grown += grown
 		w.reserve.spent = false
-		if w.cutFile {
-			w.cut()
+		if w.mustTruncate {
+			w.truncateFreed()
 		}
 		reports := t.done()
 		if w.store.o.Report != nil && len(reports) > 0 {
@@ -236,7 +233,7 @@ func (w *writer) runBatch(batch []*request) (again bool, err error) {
 	return w.undo(t, batch, failure)
 }
 
-// undo ends a transaction that failed, and judges what that means.
+// undo rolls back a failed transaction and classifies the failure.
 func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err error) {
 	severity := sqlitedb.SeverityOf(failure)
 	w.store.noteDamage(failure)
@@ -248,8 +245,8 @@ func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err e
 		w.fail(failure)
 		return false, outcomeUnknown("the disk failed to make a write durable", failure)
 	case severity == sqlitedb.Doubtful:
-		w.makeRoom(failure) // the index of the log needs room when the log is long
-		w.log.Error("a transaction failed and may be on disk all the same", slog.Any("error", failure))
+		w.makeRoom(failure) // the index of a long WAL needs more space
+		w.log.Error("a transaction failed and may still be on disk", slog.Any("error", failure))
 		return false, outcomeUnknown("the store failed while it was writing", failure)
 	case w.fatal != nil:
 		return false, unavailable(failure)
@@ -264,8 +261,8 @@ func (w *writer) undo(t *tx, batch []*request, failure error) (again bool, err e
 	return false, err
 }
 
-// answer hands a request its outcome. When the caller has left, what was done
-// for it is undone.
+// answer hands a request its outcome. If the caller has left, it schedules the
+// undo.
 func (w *writer) answer(r *request, err error) {
 	if !r.Answer(err) && err == nil && r.vanished != nil {
 		w.undoing = append(w.undoing, &request{name: r.name + " undone", run: r.vanished})
@@ -274,7 +271,7 @@ func (w *writer) answer(r *request, err error) {
 
 // pagesOf is roughly how many pages a transaction has added to the WAL. Rows that
 // are written next to each other share them, and one statement may touch many;
-// tendAfter bounds how often the latter counts too little.
+// maintainAfter bounds how often the latter counts too little.
 func pagesOf(t *tx, batch []*request) int {
 	if !t.begun || t.writes == 0 {
 		return 0
@@ -286,9 +283,9 @@ func pagesOf(t *tx, batch []*request) int {
 	return t.writes + bytes/4096
 }
 
-// tending reports whether it is time to look after the files.
-func (w *writer) tending() bool {
-	long := w.grown >= tendGrown && !w.store.viewing.Load() // a backup keeps the WAL
-	return w.untended >= tendAfter || long || len(w.copier.results) > 0 || w.latest >= w.looked+lookEvery ||
-		!w.reserve.held || w.reserve.grown >= tendGrown
+// maintenanceDue reports whether file maintenance is due.
+func (w *writer) maintenanceDue() bool {
+	long := w.grown >= maintainGrown && !w.store.viewing.Load() // a backup keeps the WAL
+	return w.unmaintained >= maintainAfter || long || len(w.copier.results) > 0 || w.latest >= w.looked+lookEvery ||
+		!w.reserve.held || w.reserve.grown >= maintainGrown
 }

@@ -68,7 +68,7 @@ func TestVerdicts(t *testing.T) {
 		}, 3, "there is no data in %s"},
 		"WithLog": {func(path string) error {
 			return errors.Join(os.WriteFile(path, whole, 0o600), os.WriteFile(path+"-wal", []byte("x"), 0o600))
-		}, 3, "%s could not be looked at: the file %s has a log beside it"},
+		}, 3, "%s could not be looked at: the file %s has a WAL next to it"},
 		"Nothing": {func(string) error { return nil }, 3, "%s does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,12 +8,11 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// Check looks for damage and broken rules in a data folder that no process has
-// open. It changes nothing but the lock, which it does not make, and returns
-// everything it finds, joined; nil when all is well. The time it takes grows with
-// the data.
+// Check looks for damage and broken invariants in a data folder that no process
+// has open. It writes only to the lock file, and does not create it. It returns
+// all findings, joined. Its run time grows with the data.
 //
-// What it finds in data that can be read is not an [engine.Error].
+// A finding in readable data is not an [engine.Error].
 func Check(ctx context.Context, dir string, rules Rules) error {
 	f, err := lockFolder(Options{Dir: dir, Rules: rules}, false)
 	if err != nil {
@@ -27,7 +26,7 @@ func (f *Folder) check(ctx context.Context) error {
 	if err := f.examine(); err != nil {
 		return f.explain(err)
 	}
-	c, err := openToLook(path)
+	c, err := openReadOnly(path)
 	if err != nil {
 		return f.explain(err)
 	}
@@ -65,12 +64,12 @@ func refuseCopy(path, advice string) error {
 		return err
 	}
 	if wal, err := sizeOf(path + "-wal"); err != nil || wal > 0 {
-		return errors.Join(err, unusable("the file "+path+" has a log beside it, so it is no finished copy: "+advice, nil))
+		return errors.Join(err, unusable("the file "+path+" has a WAL next to it, so it is not a finished copy: "+advice, nil))
 	}
 	return nil
 }
 
-// checkAll checks everything in one view of the database.
+// checkAll checks everything in one snapshot of the database.
 func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	version, err := identify(c)
 	if err != nil {

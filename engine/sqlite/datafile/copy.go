@@ -10,29 +10,28 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// Copies under way, in a data folder. What a crash leaves of them is removed by
-// the next start.
+// The names of unfinished copies in a data folder. After a crash, the next
+// start removes them.
 const (
 	copyName    = "backup.tmp"
 	restoreName = "restore.tmp"
 )
 
-// leftovers are what a copy or a restore can leave behind that was cut off.
+// leftovers match the files of an interrupted backup or restore.
 var leftovers = []string{copyName + "*", restoreName + "*"}
 
-// PartialCopy is the pattern of the names, as for [os.CreateTemp], under which
-// whoever takes a copy keeps it until it is whole and on disk.
+// PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
+// complete and synced.
 const PartialCopy = ".queues-backup-*.tmp"
 
-// copyStep is how many pages are copied between two questions whether to go on.
+// copyStep is the number of pages copied between calls to mayContinue.
 const copyStep = 256
 
-// Copy copies the database as it is at one moment, through a connection that
-// holds its view of it meanwhile: the WAL cannot start over until then. The copy
-// is a file in the folder that has no name any more when Copy returns, so that
-// nothing is left of it whatever happens. mayGoOn is asked again and again, with
-// the size of the copy in bytes.
-func (f *File) Copy(from *sqlitedb.Conn, mayGoOn func(size int64) error) (_ *os.File, err error) {
+// Copy copies a snapshot of the database. The WAL cannot reset while from holds
+// the snapshot. The returned file is in the folder but already unlinked, so it
+// cannot be left behind. Copy calls mayContinue repeatedly with the size of the
+// copy in bytes.
+func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (_ *os.File, err error) {
 	path := filepath.Join(f.folder.o.Dir, copyName)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -51,7 +50,7 @@ func (f *File) Copy(from *sqlitedb.Conn, mayGoOn func(size int64) error) (_ *os.
 	if err != nil {
 		return nil, err
 	}
-	err = copyPages(from, to, mayGoOn)
+	err = copyPages(from, to, mayContinue)
 	if err == nil {
 		err = markCopy(to, f.folder.o.Now())
 	}
@@ -61,14 +60,13 @@ func (f *File) Copy(from *sqlitedb.Conn, mayGoOn func(size int64) error) (_ *os.
 	return file, nil
 }
 
-// copyPages copies everything in one view of the database. Its writer goes on
-// meanwhile.
-func copyPages(from, to *sqlitedb.Conn, mayGoOn func(size int64) error) (err error) {
+// copyPages copies one snapshot without blocking the writer.
+func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err error) {
 	if err := from.Exec("BEGIN"); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, from.Exec("COMMIT")) }()
-	if _, err := from.Int("SELECT count(*) FROM meta"); err != nil { // the view begins
+	if _, err := from.Int("SELECT count(*) FROM meta"); err != nil { // starts the snapshot
 		return err
 	}
 	b, err := to.Raw().Backup("main", from.Raw(), "main")
@@ -77,7 +75,7 @@ func copyPages(from, to *sqlitedb.Conn, mayGoOn func(size int64) error) (err err
 	}
 	defer func() { err = errors.Join(err, b.Finish()) }()
 	for {
-		if err := mayGoOn(int64(b.PageCount()) * pageSize); err != nil {
+		if err := mayContinue(int64(b.PageCount()) * pageSize); err != nil {
 			return err
 		}
 		before := b.Remaining()
@@ -86,31 +84,31 @@ func copyPages(from, to *sqlitedb.Conn, mayGoOn func(size int64) error) (err err
 			return err
 		}
 		if b.Remaining() == before && before > 0 {
-			return errors.New("the copy does not go on: something else has opened " + copyName)
+			return errors.New("the copy makes no progress: something else has opened " + copyName)
 		}
 	}
 }
 
-// HasRoom reports whether the disk has so many bytes beside the data, as far as
-// the system says.
+// HasRoom reports whether size bytes are free on the data's disk. It reports
+// true if the free space is unknown.
 func (f *File) HasRoom(size int64) bool {
 	free, ok := freeSpace(f.folder.o.Dir)
 	return !ok || free >= size
 }
 
-// refusePartial refuses a copy that is still named as one under way. After a
-// power cut it can pass every check and have lost a part of a message: what was
-// not on disk yet may be missing anywhere.
+// refusePartial refuses a copy that still has its temporary name. After a power
+// cut, unsynced data may be missing anywhere, so such a copy can pass every
+// check and still lack part of a message.
 func refusePartial(path string) error {
 	for _, pattern := range append([]string{PartialCopy}, leftovers...) {
 		if ok, err := filepath.Match(pattern, filepath.Base(path)); ok || err != nil {
-			return errors.Join(err, unusable("the file "+path+" is a copy that was never finished, and nothing tells whether it is whole: take one made by \"queues backup\"", nil))
+			return errors.Join(err, unusable("the file "+path+" is a copy that was never finished, and it may be incomplete: take one made by \"queues backup\"", nil))
 		}
 	}
 	return nil
 }
 
-// removeLeftovers removes what copies have left in the folder.
+// removeLeftovers removes unfinished copies from the folder.
 func (f *Folder) removeLeftovers() error {
 	var errs []error
 	for _, pattern := range leftovers {
@@ -123,7 +121,7 @@ func (f *Folder) removeLeftovers() error {
 	return errors.Join(errs...)
 }
 
-// escapeGlob makes letters of what has a meaning in a pattern.
+// escapeGlob escapes glob metacharacters.
 func escapeGlob(path string) string {
 	var b []byte
 	for i := range len(path) {

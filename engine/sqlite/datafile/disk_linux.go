@@ -7,20 +7,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// File systems that write to a new place whenever they write: to give a file
-// blocks does not help there.
+// Copy-on-write file systems, where preallocation does not help.
 const (
 	bcachefs = 0xca451a4e
 	zfs      = 0x2fc12fc1
 )
 
-// inPlace is the flag of files on btrfs that are written where they are. It is
-// not in package unix.
+// inPlace is FS_NOCOW_FL, which package unix lacks.
 const inPlace = 0x00800000
 
-// writeInPlace makes btrfs write what is new in a folder where it is. Where it
-// writes to new places, SQLite's shared memory even kills the process when the
-// disk is full.
+// writeInPlace turns off copy-on-write for new files in a btrfs folder. With
+// it, a write to SQLite's shared memory kills the process on a full disk.
 func writeInPlace(dir string) {
 	folder, err := os.Open(dir)
 	if err != nil {
@@ -56,8 +53,8 @@ func networked(dir string) bool {
 	return false
 }
 
-// freeSpace returns how many bytes this user may still store beside a file;
-// false when the system does not say.
+// freeSpace returns the bytes available to this user on path's file system, or
+// false if that is unknown.
 func freeSpace(path string) (int64, bool) {
 	var fs unix.Statfs_t
 	if err := unix.Statfs(path, &fs); err != nil {
@@ -66,16 +63,15 @@ func freeSpace(path string) (int64, bool) {
 	return int64(fs.Bavail) * fs.Bsize, true
 }
 
-// allocated returns how many bytes of the disk a file has, beyond its end too.
+// allocated returns the disk space of a file, including blocks beyond its end.
 func allocated(file *os.File) (int64, error) {
 	var stat unix.Stat_t
 	err := unix.Fstat(int(file.Fd()), &stat)
 	return stat.Blocks * 512, err
 }
 
-// allocateBeyond gives a file all of the disk that it needs to grow up to a
-// length, or fails when there is not so much. Its length stays. Where the file
-// system cannot do that, the error is [errors.ErrUnsupported].
+// allocateBeyond preallocates disk space up to length without changing the
+// file's size. It returns [errors.ErrUnsupported] if the file system cannot.
 func allocateBeyond(file *os.File, length int64) error {
 	switch system, err := fileSystem(file); {
 	case err != nil:
@@ -94,8 +90,7 @@ func allocateBeyond(file *os.File, length int64) error {
 	return unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_KEEP_SIZE, info.Size(), length-info.Size())
 }
 
-// allocate makes a file so long and gives it the disk for that, or fails when
-// there is not so much.
+// allocate extends a file to size and reserves the disk space.
 func allocate(file *os.File, size int64) error {
 	err := unix.Fallocate(int(file.Fd()), 0, 0, size)
 	if err == unix.EOPNOTSUPP {
@@ -104,8 +99,7 @@ func allocate(file *os.File, size int64) error {
 	return err
 }
 
-// syncData makes what was written to a file durable, and of what is known about
-// it what is needed to read that.
+// syncData flushes the data and the metadata needed to read it back.
 func syncData(file *os.File) error {
 	for {
 		if err := unix.Fdatasync(int(file.Fd())); err != unix.EINTR {

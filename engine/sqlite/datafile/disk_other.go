@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// writeInPlace is for a file system of Linux.
+// writeInPlace is needed only on Linux.
 func writeInPlace(string) {}
 
 // networked is not known here.
@@ -19,12 +19,11 @@ func freeSpace(string) (int64, bool) { return 0, false }
 // allocated is for systems with allocateBeyond.
 func allocated(*os.File) (int64, error) { return 0, errors.ErrUnsupported }
 
-// allocateBeyond gives a file room beyond its end, which this system cannot do.
+// allocateBeyond is not supported on this system.
 func allocateBeyond(*os.File, int64) error { return errors.ErrUnsupported }
 
-// allocate makes a file so long and gives it the disk for that, or fails when
-// there is not so much.
+// allocate extends a file to size and reserves the disk space.
 func allocate(file *os.File, size int64) error { return writeZeros(file, size) }
 
-// syncData makes what was written to a file durable.
+// syncData flushes a file to disk.
 func syncData(file *os.File) error { return file.Sync() }

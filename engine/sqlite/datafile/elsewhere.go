@@ -14,15 +14,15 @@ import (
 	"queues/engine"
 )
 
-// openByte is the byte of SQLite's shared memory file that every connection to
-// the database has locked, whatever it does (UNIX_SHM_DMS in its os_unix.c).
+// openByte is the byte of SQLite's shared memory file that every open
+// connection locks (UNIX_SHM_DMS in os_unix.c).
 const openByte = 128
 
 // refuseElsewhere fails with DataInUse when another process has the data open
 // without owning the folder: a server whose lock file was removed under it, or
-// another program. To open the data beside a server would write into a WAL that
-// is in use. It must be called while this process has no connection to the
-// data: closing the file gives up all its locks on it.
+// another program. Opening the data would then write to a WAL that is in use.
+// Call it only while this process has no connection: closing the file drops all
+// of the process's locks on it.
 func (f *File) refuseElsewhere() error {
 	file, err := os.Open(f.path + "-shm")
 	if errors.Is(err, fs.ErrNotExist) {

@@ -11,14 +11,14 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// wholeCheck is up to which size every page of a file is looked at when it is
-// opened, and every index compared with its rows: one that misses a row hides
-// a message for good. Of a larger one it is what the store needs to start;
-// "queues check" looks at the rest.
-const wholeCheck = 64 << 20
+// fullCheckLimit is the largest file that gets a full integrity check at startup.
+// That includes the indexes, since a missing entry hides a message forever. In
+// a larger file only the tables needed to start are checked; "queues check"
+// covers the rest.
+const fullCheckLimit = 64 << 20
 
-// examine looks at the folder before anything in it is touched, and refuses what
-// is not a whole store: opening it would make the damage worse, or hide it.
+// examine checks the folder before anything modifies it. It refuses a damaged
+// store, because opening one would worsen or hide the damage.
 func (f *Folder) examine() error {
 	path := f.path()
 	size, err := sizeOf(path)
@@ -33,12 +33,12 @@ func (f *Folder) examine() error {
 		return f.examineEmpty(path, size, walSize)
 	}
 	if f.unclean && walSize < 0 && !isCopy(path) {
-		return unusable("the server that last had "+f.o.Dir+" was cut off, and its log "+path+"-wal, with the latest messages, is missing since: put it back, or "+
-			adviceRestore+"; if it was another program that opened the data since, such as sqlite3, nothing is lost: remove "+filepath.Join(f.o.Dir, LockName), nil)
+		return unusable("the last server on "+f.o.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
+			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(f.o.Dir, LockName), nil)
 	}
 	if journal, err := sizeOf(path + "-journal"); err != nil || journal > 0 {
-		// Written to by another mode than ours, or for a renewal. It is SQLite's
-		// to undo what was cut off, and only a connection that writes may.
+		// A rollback journal comes from another journal mode or from a renewal. SQLite
+		// must roll it back, which needs a writable connection.
 		return errors.Join(err, recoverJournal(path))
 	}
 	if f.synced && walSize > 0 {
@@ -46,14 +46,14 @@ func (f *Folder) examine() error {
 			return err
 		}
 	}
-	c, err := openToLook(path)
+	c, err := openReadOnly(path)
 	if err != nil {
 		return err
 	}
 	return errors.Join(f.examineData(c, path, size, walSize), c.Close())
 }
 
-// examineEmpty refuses a data file that is empty or missing, its size -1, in a
+// examineEmpty refuses a data file that is empty or missing (size -1) in a
 // folder that had data.
 func (f *Folder) examineEmpty(path string, size, walSize int64) error {
 	kept, err := sizeOf(filepath.Join(f.o.Dir, reserveName))
@@ -65,7 +65,7 @@ func (f *Folder) examineEmpty(path string, size, walSize int64) error {
 		what = "missing"
 	}
 	return unusable("the file "+path+" is "+what+", though there was data in this folder: put it back, or "+
-		adviceRestore+"; "+adviceAnew, nil)
+		adviceRestore+"; "+adviceEmpty, nil)
 }
 
 // isCopy reports whether a file is a copy that nobody has opened yet, which has
@@ -80,8 +80,8 @@ func isCopy(path string) bool {
 	return err == nil && copied != 0
 }
 
-// openToLook opens a database that nobody writes. Without a WAL it makes none.
-func openToLook(path string) (*sqlitedb.Conn, error) {
+// openReadOnly opens an idle database read-only. It does not create a WAL.
+func openReadOnly(path string) (*sqlitedb.Conn, error) {
 	walSize, err := sizeOf(path + "-wal")
 	if err != nil {
 		return nil, err
@@ -92,16 +92,15 @@ func openToLook(path string) (*sqlitedb.Conn, error) {
 	return sqlitedb.OpenAs(sqlitedb.ToRead, path)
 }
 
-// examineData looks at the database through a connection that cannot write: no
-// more than a look may happen to what is not ours.
+// examineData checks the database read-only: it may not be ours.
 func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64) error {
 	version, err := identify(c)
 	if err != nil {
 		return err
 	}
-	if version == 0 && f.unclean { // the owner before had made what a store is made of
-		return unusable("the server that last had "+path+" was cut off, and since then there is nothing in the file nor in its log "+path+
-			"-wal: put them back, or "+adviceRestore+"; "+adviceAnew, nil)
+	if version == 0 && f.unclean { // the previous owner had finished creating the store
+		return unusable("the last server on "+path+" was killed, and now there is no data in the file or in its WAL "+path+
+			"-wal: put them back, or "+adviceRestore+"; "+adviceEmpty, nil)
 	}
 	if version == 0 {
 		return nil
@@ -117,7 +116,7 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	if err := quickCheck(c, size+max(walSize, 0)); err != nil {
 		return err
 	}
-	// Whatever the size, what the store holds in memory must be there.
+	// At any size, check the rows that the store loads into memory.
 	err = errors.Join(checkSchema(c, version), checkMeta(c), f.o.Rules.ToStart(context.Background(), c))
 	if err != nil {
 		return NotWhole(path, err)
@@ -125,17 +124,17 @@ func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64)
 	return nil
 }
 
-// walBelongs refuses a WAL that is another database's: SQLite itself would take
-// it, and make of both a ruin or something older. The file alone tells
-// whose it is, as long as that can be read without its WAL.
+// walBelongs refuses the WAL of another database. SQLite would apply it and
+// corrupt or revert the data. The check works only if the data file is readable
+// without its WAL.
 func walBelongs(c *sqlitedb.Conn, path string) error {
 	alone, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, path)
 	if err != nil {
-		return nil // nothing can be told from it
+		return nil // nothing to compare with
 	}
 	defer func() { _ = alone.Close() }()
-	foreign := unusable("the log "+path+"-wal belongs to another file than "+path+
-		": put the one that was there back, or, if this is a backup, move the log away, and "+path+"-shm with it", nil)
+	foreign := unusable("the WAL "+path+"-wal belongs to another file than "+path+
+		": put the original back or, if this is a backup, move the WAL away, and "+path+"-shm with it", nil)
 	if copied, err := readNumber(alone, metaCopied); err == nil && copied != 0 {
 		return foreign
 	}
@@ -153,10 +152,10 @@ func walBelongs(c *sqlitedb.Conn, path string) error {
 	return nil
 }
 
-// quickCheck looks for damage, in a time that is bounded.
+// quickCheck looks for damage in bounded time.
 func quickCheck(c *sqlitedb.Conn, size int64) error {
 	checks := []string{"PRAGMA integrity_check(1)"}
-	if size > wholeCheck {
+	if size > fullCheckLimit {
 		checks = []string{"PRAGMA quick_check(meta)", "PRAGMA quick_check(queues)", "PRAGMA quick_check(queue_state)"}
 	}
 	for _, check := range checks {
@@ -177,7 +176,7 @@ func quickCheck(c *sqlitedb.Conn, size int64) error {
 	return nil
 }
 
-// recoverJournal lets SQLite undo a transaction that was cut off.
+// recoverJournal lets SQLite roll back an interrupted transaction.
 func recoverJournal(path string) error {
 	c, err := sqlitedb.Open(path)
 	if err != nil {

@@ -10,22 +10,22 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// What errors advise.
+// Advice for error messages.
 const (
 	adviceRestore = "restore a backup with \"queues restore\""
 	// AdviceDamaged is for data that is damaged.
 	AdviceDamaged = "look at it with \"queues check\", and " + adviceRestore + " into another folder"
-	adviceAnew    = "to start anew, give another folder or empty this one"
+	adviceEmpty   = "to start empty, give another folder or empty this one"
 )
 
-// unusable is the error of a data folder or file that cannot be worked with.
+// unusable returns a DataUnusable error.
 func unusable(text string, err error) error {
 	return &engine.Error{Code: engine.DataUnusable, Text: text, Err: err}
 }
 
-// NotWhole is the error of a data file that misses what a store needs.
+// NotWhole returns the error for a data file that lacks required data.
 func NotWhole(path string, err error) error {
-	return unusable("the data in "+path+" is not whole: "+AdviceDamaged, err)
+	return unusable("the data in "+path+" is incomplete: "+AdviceDamaged, err)
 }
 
 // Damaged reports whether a failure means that the data is damaged.

@@ -13,8 +13,8 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// The files of a data folder that others may look for. SQLite's own, the WAL and
-// its index, are beside the data file, with -wal and -shm behind its name.
+// The public file names of a data folder. SQLite adds -wal and -shm to DataName
+// for the WAL and its index.
 const (
 	DataName = "queues.db"
 	LockName = "lock"
@@ -22,52 +22,49 @@ const (
 
 // Options configure a [Folder]. All but Fault are required.
 type Options struct {
-	// Dir is the folder; it is made when it is not there.
+	// Dir is the folder. It is created if necessary.
 	Dir string
 	// Synced says that every transaction is on disk before the next is written.
 	Synced bool
 	Rules  Rules
-	// Configure sets what the writing connection does not remember from the file.
+	// Configure applies the writer's per-connection settings.
 	Configure func(*sqlitedb.Conn) error
 	// Now is the store's clock.
 	Now func() time.Time
 	Log *slog.Logger
-	// Fault is for tests, and may be nil. It is asked before the data is opened, as
-	// "open", and before the disk is asked for room, as "reserve". What it returns
-	// is treated as if the system had.
+	// Fault injects errors in tests and may be nil. It is called with "open" before
+	// opening the data, and with "reserve" before allocating disk space. Its result
+	// is treated as a system error.
 	Fault func(point string) error
 }
 
-// Rules are what a store demands of its rows, beyond what the files and the
-// schema must be like.
+// Rules check a store's rows. This package checks the files and the schema.
 type Rules struct {
-	// ToStart checks what the store cannot start without, in data of any size and
-	// schema version.
+	// ToStart checks the rows needed at startup, for any size and schema version.
 	ToStart func(context.Context, *sqlitedb.Conn) error
-	// All checks everything. Data that is not current has an older schema, whose
-	// rows the rules do not know: then it only checks that the file is whole.
+	// All checks everything. If current is false, the schema is older than the
+	// rules, and it checks only the file's integrity.
 	All func(ctx context.Context, c *sqlitedb.Conn, current bool) error
 }
 
-// Folder is a data folder that this process owns. The system ends that with the
-// process, however it ends.
+// Folder is a data folder that this process owns. Ownership ends with the
+// process, even after a crash.
 type Folder struct {
 	o Options
-	// lock is the file whose lock owns the folder. It is nil in a look at a folder
-	// that is nobody's.
+	// lock is the locked file. It is nil when checking a folder that has none.
 	lock *os.File
-	// made is true when the lock file was not there and nobody has had it before.
+	// made is true if this process created the lock file and is its first owner.
 	made bool
-	// unclean is true when the owner before did not close the data, so that its WAL
-	// must be there.
+	// unclean is true if the previous owner did not close the data. Its WAL must
+	// then exist.
 	unclean bool
 	// synced is true when that owner also synced every transaction in the WAL before
 	// it wrote the next.
 	synced bool
 }
 
-// Own makes the folder when it is not there and takes it. It returns DataInUse
-// when another process has it, and DataUnusable when it cannot be used.
+// Own creates the folder if necessary and locks it. It returns DataInUse when
+// another process has it, and DataUnusable when it cannot be used.
 func Own(o Options) (*Folder, error) {
 	if err := makeFolder(o.Dir, o.Log); err != nil {
 		return nil, err
@@ -75,7 +72,7 @@ func Own(o Options) (*Folder, error) {
 	return lockFolder(o, true)
 }
 
-// fault asks the tests whether something is to fail.
+// fault returns the error that a test injects at point, if any.
 func (f *Folder) fault(point string) error {
 	if f.o.Fault == nil {
 		return nil
@@ -86,8 +83,8 @@ func (f *Folder) fault(point string) error {
 // path is where the data file is.
 func (f *Folder) path() string { return dataPath(f.o.Dir) }
 
-// dataPath returns where the data file of a folder is. When it is a link, that
-// is where it leads: SQLite's other files are beside the file itself.
+// dataPath returns the path of a folder's data file. It resolves symbolic
+// links, because SQLite keeps its other files next to the target.
 func dataPath(dir string) string {
 	path := filepath.Join(dir, DataName)
 	if file, err := filepath.EvalSymlinks(path); err == nil {
@@ -96,7 +93,7 @@ func dataPath(dir string) string {
 	return path
 }
 
-// makeFolder makes a folder and checks who may look into it.
+// makeFolder creates a folder, or checks the permissions of an existing one.
 func makeFolder(dir string, log *slog.Logger) error {
 	info, err := os.Stat(dir)
 	switch {
@@ -112,7 +109,7 @@ func makeFolder(dir string, log *slog.Logger) error {
 		return unusable("the path of the data folder "+dir+" is a file: give a folder", nil)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		log.Warn("others may look into the data folder, take the right from them with chmod 700",
+		log.Warn("other users can access the data folder; restrict it with chmod 700",
 			slog.String("dir", dir), slog.String("mode", info.Mode().Perm().String()))
 	}
 	if networked(dir) {
@@ -132,7 +129,7 @@ func syncFolder(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// sizeOf returns the size of a file, -1 for one that is not there.
+// sizeOf returns the size of a file, or -1 if it does not exist.
 func sizeOf(path string) (int64, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -146,8 +143,8 @@ func sizeOf(path string) (int64, error) {
 	return info.Size(), nil
 }
 
-// MakeRoom frees what the folder keeps for removals, for an opening that found
-// the disk full: even reading needs a little room beside the data.
+// MakeRoom frees the reserve file after Open failed on a full disk. Even
+// reading needs a little free space.
 func (f *Folder) MakeRoom() { _ = os.Truncate(filepath.Join(f.o.Dir, reserveName), 0) }
 
 // GiveUp releases a folder whose data could not be opened, and returns the

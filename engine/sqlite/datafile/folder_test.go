@@ -16,7 +16,7 @@ import (
 
 func TestFolder(t *testing.T) {
 	t.Parallel()
-	// What has a meaning in a URL is a letter in a path.
+	// URL metacharacters are literal in a path.
 	dir := filepath.Join(t.TempDir(), "new", "a?b#c%20d e")
 	f := open(t, options(dir))
 	for path, want := range map[string]os.FileMode{
@@ -168,7 +168,7 @@ func TestRefusedData(t *testing.T) {
 	}
 }
 
-// TestForeignFileKeepsItsMode holds that a file that is refused is not touched.
+// TestForeignFileKeepsItsMode checks that a file that is refused is not touched.
 func TestForeignFileKeepsItsMode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

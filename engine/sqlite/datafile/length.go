@@ -11,24 +11,22 @@ import (
 	"github.com/mattn/go-sqlite3"
 )
 
-// The beginning of a database as SQLite lays it out, and where the page is that
-// it never writes.
+// SQLite's file header, and the offset of the lock page, which it never writes.
 const (
 	fileMagic      = "SQLite format 3\x00"
 	fileHeaderSize = 100
 	lockOffset     = 1 << 30
 )
 
-// checkLength refuses a data file that is not as long as its data. SQLite reads
-// zeros where a page ends too early, and finds nothing wrong with a text that
-// ends in them.
+// checkLength refuses a truncated data file. SQLite pads a short page with
+// zeros and does not notice if they end up in a text value.
 //
-// A checkpoint that was cut off leaves any length; what is missing is then in
-// the WAL, which only starts over once the file is as long as it says.
+// An interrupted checkpoint can leave any length. The missing pages are then in
+// the WAL, which resets only after the file has its full length.
 func checkLength(path string, size, walSize int64) error {
 	page, count, err := readLength(path)
 	if err != nil || page == 0 {
-		return err // what is no database is found by others
+		return err // other checks catch a file that is not a database
 	}
 	if walSize > 0 {
 		pages, inWAL, err := readWALPages(path+"-wal", page, size/page)
@@ -37,7 +35,7 @@ func checkLength(path string, size, walSize int64) error {
 		}
 		for n := size/page + 1; n <= pages; n++ {
 			if !inWAL[n] && n != lockOffset/page+1 {
-				return errLength("the file has %d bytes, and page %d of %d is neither there nor in its log", size, n, pages)
+				return errLength("the file has %d bytes, and page %d of %d is neither there nor in its WAL", size, n, pages)
 			}
 		}
 		if pages > 0 {
@@ -57,8 +55,8 @@ func errLength(format string, args ...any) error {
 	return fmt.Errorf(format+": %w", append(args, sqlite3.Error{Code: sqlite3.ErrCorrupt})...)
 }
 
-// readLength returns the size of the pages of a file, zero when it is no
-// database, and how many it says it has, zero when it does not say.
+// readLength returns the page size and page count from a file's header. The
+// size is zero if it is not a database; the count is zero if unknown.
 func readLength(path string) (page, count int64, err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -76,16 +74,15 @@ func readLength(path string) (page, count int64, err error) {
 	if string(head[:len(fileMagic)]) != fileMagic || page < 512 || page&(page-1) != 0 {
 		return 0, 0, nil
 	}
-	// The count is that of the last change only if that was also the last to set it.
+	// The count is valid only if the last change also set it.
 	if binary.BigEndian.Uint32(head[24:]) == binary.BigEndian.Uint32(head[92:]) {
 		count = int64(binary.BigEndian.Uint32(head[28:]))
 	}
 	return page, count, nil
 }
 
-// readWALPages returns how many pages the database has after the last
-// transaction in a WAL, zero when there is none, and which of those behind the
-// first from are in it.
+// readWALPages returns the database's page count after the WAL's last commit,
+// or zero without one. inWAL holds the committed page numbers above from.
 func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]bool, err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -121,8 +118,8 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 	}
 }
 
-// readWALHeader reads the header of a WAL, nil when it is not whole, and the
-// order of its checksums.
+// readWALHeader returns the byte order of a WAL's checksums and its header, or
+// nil if the header is invalid.
 func readWALHeader(r io.Reader) (order binary.ByteOrder, head []byte, err error) {
 	head = make([]byte, walHeaderSize)
 	if _, err := io.ReadFull(r, head); err != nil {

@@ -17,17 +17,17 @@ import (
 	"queues/engine"
 )
 
-// A lock of our own owns a folder: SQLite's exclusive mode would shut out our own
-// readers. In its file stand the owner's pid and these marks: openMark while the
-// data is open, and syncedMark before it while every commit is synced.
+// We use our own lock because SQLite's exclusive mode would shut out our
+// readers. The lock file holds the owner's pid, then syncedMark if every commit
+// is synced, then openMark while the data is open.
 const (
 	openMark   = "open\n"
 	syncedMark = "synced\n"
 )
 
-// lockFolder takes a folder or fails with DataInUse. When its data file is a
-// link, what it takes is the folder that the file is in. Unless it is to create
-// the lock file, a folder without one is nobody's.
+// lockFolder locks a folder or fails with DataInUse. If the data file is a
+// link, it locks the target's folder. Unless create is set, a folder without a
+// lock file stays unlocked.
 func lockFolder(o Options, create bool) (*Folder, error) {
 	dir := filepath.Dir(dataPath(o.Dir))
 	path := filepath.Join(dir, LockName)
@@ -38,7 +38,7 @@ func lockFolder(o Options, create bool) (*Folder, error) {
 	}
 	if absent {
 		file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-		if errors.Is(err, fs.ErrExist) { // another made it just now
+		if errors.Is(err, fs.ErrExist) { // another process just created it
 			absent = false
 			file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 		}
@@ -62,7 +62,7 @@ func lockFolder(o Options, create bool) (*Folder, error) {
 	text, _ := io.ReadAll(io.LimitReader(file, maxLockText))
 	f := &Folder{o: o, lock: file, made: absent && len(text) == 0, unclean: strings.HasSuffix(string(text), "\n"+openMark)}
 	if !f.hasLock() {
-		// A restore that was refused has removed it since it was opened.
+		// A failed restore removed the file after we opened it.
 		return nil, errors.Join(&engine.Error{
 			Code: engine.DataInUse,
 			Text: "the data folder " + dir + " was in use by another process a moment ago: try again",
@@ -81,12 +81,12 @@ func lockFolder(o Options, create bool) (*Folder, error) {
 	return f, nil
 }
 
-// maxLockText bounds what is read of the file.
+// maxLockText limits reads of the lock file.
 const maxLockText = 64
 
-// note writes the pid and a mark over what is there: when the disk is full,
-// another program would take the room of an emptied file. The pid has a fixed
-// width, so that a crash before the rest is cut off leaves one of both marks.
+// note overwrites the lock file with the pid and a mark. It truncates last,
+// because on a full disk another program could take the freed block. The pid
+// has a fixed width, so a crash in between leaves the old or the new mark.
 func (f *Folder) note(mark string) error {
 	text := fmt.Sprintf("%-10d\n%s", os.Getpid(), mark)
 	if _, err := f.lock.WriteAt([]byte(text), 0); err != nil {
@@ -95,10 +95,9 @@ func (f *Folder) note(mark string) error {
 	return f.lock.Truncate(int64(len(text)))
 }
 
-// noteOpen notes that the data is open. It has a WAL from now on, whose name must
-// be on the disk before the note may be: one that is missing next time is then
-// known to have been taken away. synced says that every transaction in it was and
-// will be synced before the next is written.
+// noteOpen marks the data as open. It first syncs the WAL's directory entry, so
+// a WAL that is missing at the next start must have been removed. synced means
+// that every transaction, past and future, is synced before the next.
 func (f *Folder) noteOpen(synced bool) error {
 	if err := syncFolder(filepath.Dir(f.lock.Name())); err != nil {
 		return err
@@ -109,8 +108,7 @@ func (f *Folder) noteOpen(synced bool) error {
 	return f.note(openMark)
 }
 
-// noteUnsynced notes, before anything is written without a sync, that from now on
-// it may be.
+// noteUnsynced clears syncedMark. Call it before the first unsynced write.
 func (f *Folder) noteUnsynced() error {
 	if !f.synced {
 		return nil
@@ -119,14 +117,14 @@ func (f *Folder) noteUnsynced() error {
 	return errors.Join(f.note(openMark), f.lock.Sync())
 }
 
-// noteClosed takes the note back, before the WAL may go.
+// noteClosed clears the marks. Call it before the WAL is removed.
 func (f *Folder) noteClosed() error {
 	f.unclean, f.synced = false, false
 	return errors.Join(f.note(""), f.lock.Sync())
 }
 
-// hasLock reports whether the file that is locked still has its name: where it
-// has not, another process can lock one of the same name.
+// hasLock reports whether the locked file is still at its path. If not, another
+// process can lock a new file there.
 func (f *Folder) hasLock() bool {
 	own, err := f.lock.Stat()
 	if err != nil {
@@ -136,7 +134,7 @@ func (f *Folder) hasLock() bool {
 	return err == nil && os.SameFile(own, named)
 }
 
-// lockOwner names the process that has the lock, as far as the file does.
+// lockOwner formats the pid in the lock file for an error message.
 func lockOwner(file *os.File) string {
 	text, err := io.ReadAll(io.LimitReader(file, maxLockText))
 	if err != nil {
@@ -150,11 +148,11 @@ func lockOwner(file *os.File) string {
 	return fmt.Sprintf(" (pid %d)", pid)
 }
 
-// release gives the folder up. The lock file stays: removing it would let two
+// release unlocks the folder. The lock file stays: removing it would let two
 // processes lock two files of one name.
 //
-// The lock is given up by name: a copy of the file in a process that is just
-// being started would keep it beyond the closing of ours.
+// The unlock is explicit because a child between fork and exec shares the
+// descriptor and would keep the lock after Close.
 func (f *Folder) release() error {
 	if f.lock == nil {
 		return nil

@@ -40,17 +40,17 @@ func readSecret(c *sqlitedb.Conn) (secret [32]byte, err error) {
 	return secret, err
 }
 
-// checkMeta checks what a store needs beside its tables.
+// checkMeta checks the store's metadata and its own state row.
 func checkMeta(c *sqlitedb.Conn) error {
 	_, err := readSecret(c)
 	for _, key := range []string{metaCopied, metaRenewed} {
 		_, wrong := readNumber(c, key)
 		err = errors.Join(err, wrong)
 	}
-	// Far beyond what can be counted up to, and no time after the year 9999.
+	// No counter can reach these limits, and no time is after the year 9999.
 	n, wrong := c.Int("SELECT count(*) FROM queue_state WHERE number = 0 AND epoch BETWEEN 1 AND 1 << 62 AND cursor BETWEEN 1 AND 1 << 62 AND cut BETWEEN 0 AND 253402300799999")
 	if wrong == nil && n != 1 {
-		wrong = errors.New("the state of the store is missing or cannot be")
+		wrong = errors.New("the state of the store is missing or invalid")
 	}
 	return errors.Join(err, wrong)
 }

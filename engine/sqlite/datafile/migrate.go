@@ -18,7 +18,7 @@ var migrationFiles embed.FS
 // applicationID marks a file as ours: "QUEU".
 const applicationID = 0x51554555
 
-// Both cannot be changed later without rewriting the file.
+// Changing either requires rewriting the file.
 const (
 	pageSize = 4096
 	// autoVacuum is INCREMENTAL: the file can be made smaller in small steps.
@@ -65,8 +65,8 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 	return version, nil
 }
 
-// migrate brings the schema to this version, and makes it in a file that is
-// empty. A file that is not ours or too new is left as it is.
+// migrate upgrades the schema, or creates it in an empty file. It refuses a
+// file that is foreign or too new.
 func migrate(c *sqlitedb.Conn) error {
 	files, err := migrations()
 	if err != nil {
@@ -102,7 +102,7 @@ func create(c *sqlitedb.Conn, files []string) error {
 	if _, err := rand.Read(secret[:]); err != nil {
 		return err
 	}
-	// A lost file loses only an empty store, but a half-made one must not be.
+	// Losing the empty store is harmless, but a half-created one is not.
 	if err := c.Exec("PRAGMA synchronous = FULL"); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func create(c *sqlitedb.Conn, files []string) error {
 		fmt.Sprintf("PRAGMA user_version = %d", len(files)))...)
 }
 
-// enterWAL makes a file use a WAL, which it remembers.
+// enterWAL switches a file to WAL mode, which is persistent.
 func enterWAL(c *sqlitedb.Conn) error {
 	mode, err := c.Text("PRAGMA journal_mode = WAL")
 	if err != nil {
@@ -124,7 +124,7 @@ func enterWAL(c *sqlitedb.Conn) error {
 	return nil
 }
 
-// inTransaction runs the statements all or none.
+// inTransaction runs the statements atomically.
 func inTransaction(c *sqlitedb.Conn, statements ...string) error {
 	if err := c.Exec("BEGIN IMMEDIATE"); err != nil {
 		return err

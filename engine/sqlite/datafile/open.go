@@ -16,17 +16,17 @@ type File struct {
 	// Conn is the connection that writes. It is the first to be opened and the last
 	// to be closed, which [File.Close] does.
 	Conn *sqlitedb.Conn
-	// Secret are random bytes made with the store.
+	// Secret holds random bytes created with the store.
 	Secret [32]byte
-	// Renewed is the first id after the store was made of a copy, zero for never.
+	// Renewed is the first id after the last restore from a copy, or zero.
 	Renewed int64
-	// Reserve must be taken by whoever uses the file.
+	// Reserve is unusable until the caller calls [Reserve.Take].
 	Reserve Reserve
 
 	folder *Folder
 	// path is where the file was when it was opened.
 	path string
-	// found is how long the WAL was before the opening, -1 for none.
+	// found is the WAL's size before Open, or -1 if there was none.
 	found    int64
 	walPages *sqlitedb.Stmt
 	// synced says that every transaction in the WAL was synced before the next was
@@ -34,19 +34,18 @@ type File struct {
 	synced bool
 	// opened and openedWAL are the files as they were opened.
 	opened, openedWAL fs.FileInfo
-	// data is the data file by itself. To close any descriptor of a file takes all
-	// locks of the process on it, so it is closed after the last connection, and by
-	// a store that has failed not at all.
+	// data is our own descriptor of the data file. Closing it drops all of the
+	// process's locks on the file, so it closes after the last connection. A failed
+	// store never closes it.
 	data *os.File
 }
 
-// Open opens the data file, and makes it in an empty folder. What it returns is
-// in use only from [File.Begin] on.
+// Open opens the data file, or creates it in an empty folder. The file counts
+// as in use only after [File.Begin].
 //
-// The order of the steps is what keeps data safe: first those that only look, so
-// that what is refused stays as it is; then those on the files by themselves,
-// since SQLite takes the WAL as it finds it; then the connection, on which the
-// data becomes that of this version.
+// The order of the steps keeps the data safe. Checks come first, so refused
+// data stays unchanged. Work on the raw files follows, because SQLite trusts
+// the WAL that it finds. Only then does Open connect and migrate.
 func (f *Folder) Open() (*File, error) {
 	if err := f.fault("open"); err != nil {
 		return nil, err
@@ -54,12 +53,12 @@ func (f *Folder) Open() (*File, error) {
 	file := &File{folder: f, path: f.path(), synced: f.o.Synced}
 	for _, step := range []func() error{
 		file.refuseElsewhere, // no other process may have the data
-		f.removeLeftovers,    // whose room may be needed
-		f.examine,            // it is a whole store, or empty
+		f.removeLeftovers,    // their space may be needed
+		f.examine,            // the store is intact or empty
 
 		file.loosen,     // before anything is written without a sync
 		file.create,     // for its owner's eyes only
-		file.rewriteWAL, // before anything is added to it, or copied from it
+		file.rewriteWAL, // before any append or checkpoint
 		file.takeWAL,    // before SQLite makes another
 
 		file.connect,
@@ -68,7 +67,7 @@ func (f *Folder) Open() (*File, error) {
 		file.renew,   // after migrate, which knows its schema
 		file.configure,
 		file.readMeta,
-		file.startOver, // before the store writes behind what may have holes
+		file.resetWAL, // before appending to a WAL that may have holes
 		file.openData,
 	} {
 		if err := step(); err != nil {
@@ -79,7 +78,7 @@ func (f *Folder) Open() (*File, error) {
 	return file, nil
 }
 
-// loosen notes that transactions are not synced one by one, if so.
+// loosen clears syncedMark unless every transaction will be synced.
 func (f *File) loosen() error {
 	if f.synced {
 		return nil
@@ -114,7 +113,7 @@ func (f *File) connect() (err error) {
 
 func (f *File) migrate() error { return migrate(f.Conn) }
 
-// tighten takes from others the right to read the data.
+// tighten makes the files private to their owner.
 func (f *File) tighten() error {
 	for _, file := range []string{f.path, f.path + "-wal", f.path + "-shm"} {
 		info, err := os.Stat(file)
@@ -124,7 +123,7 @@ func (f *File) tighten() error {
 		if err != nil {
 			return err
 		}
-		f.folder.o.Log.Warn("others could read the data file, their right is taken away", slog.String("file", file))
+		f.folder.o.Log.Warn("others could read the data file; setting its mode to 600", slog.String("file", file))
 		if err := os.Chmod(file, 0o600); err != nil {
 			return err
 		}
@@ -149,8 +148,8 @@ func (f *File) openData() (err error) {
 	return err
 }
 
-// Begin notes that the data is in use: a WAL that is missing from now on is a
-// loss. It comes when everything else has succeeded.
+// Begin marks the data as in use: from now on a missing WAL means lost data.
+// Call it after everything else has succeeded.
 func (f *File) Begin() (err error) {
 	if f.openedWAL, err = os.Stat(f.path + "-wal"); err != nil {
 		return err
@@ -158,10 +157,10 @@ func (f *File) Begin() (err error) {
 	return f.folder.noteOpen(f.synced)
 }
 
-// Path returns where the folder has its data file now, which may be a link.
+// Path returns the current path of the data file, with links resolved.
 func (f *File) Path() string { return f.folder.path() }
 
-// Sync makes what was copied into the data file durable. Its error is fatal.
+// Sync makes checkpointed pages durable. Its error is fatal.
 func (f *File) Sync() error {
 	if err := syncData(f.data); err != nil {
 		return &sqlitedb.SyncError{Err: err}
@@ -181,14 +180,14 @@ func (f *File) Discard() {
 	if f.data != nil {
 		_ = f.data.Close()
 	}
-	// The last connection may have copied the WAL and removed it.
+	// The last connection may have checkpointed the WAL and removed it.
 	if size, _ := sizeOf(f.path + "-wal"); size < 0 {
 		_ = f.folder.noteClosed()
 	}
 }
 
 // Close closes the file and releases the folder. All other connections must be
-// closed: with the last one the WAL goes into the data file.
+// closed: closing the last one checkpoints the WAL.
 func (f *File) Close() error {
 	if !f.Reserve.apart {
 		keepWAL(f.Path())
@@ -196,11 +195,10 @@ func (f *File) Close() error {
 	return errors.Join(f.folder.noteClosed(), f.Conn.Close(), f.data.Close(), f.folder.release())
 }
 
-// Abandon releases the folder and leaves the files as a crash would, after a sync
-// that failed: nobody knows what of the WAL is on the disk. SQLite would copy it
-// into the data file with the last connection; cut off in the middle, that would
-// leave a broken file. So this one stays open, for the driver too, which would
-// close it with the garbage.
+// Abandon releases the folder and leaves the files as a crash would. Use it
+// after a failed sync, when the WAL's state on disk is unknown. Closing the
+// last connection would start a checkpoint, which corrupts the file if it is
+// interrupted. So the connection stays open and loses its finalizer.
 func (f *File) Abandon() error {
 	runtime.SetFinalizer(f.Conn.Raw(), nil)
 	return f.folder.release()

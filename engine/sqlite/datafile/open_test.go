@@ -15,7 +15,7 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// options are those of a folder whose rows may be any.
+// options returns options that accept any rows.
 func options(dir string) Options {
 	return Options{
 		Dir: dir, Synced: true, Log: slog.New(slog.DiscardHandler),
@@ -54,9 +54,8 @@ func open(t *testing.T, o Options) *File {
 	return f
 }
 
-// cutOff makes a folder as a process leaves it that is killed after so many
-// transactions.
-func cutOff(t *testing.T, transactions int) (dir string) {
+// killedStore returns the folder of a process killed after some transactions.
+func killedStore(t *testing.T, transactions int) (dir string) {
 	t.Helper()
 	f := open(t, options(t.TempDir()))
 	for i := range transactions {
@@ -77,11 +76,11 @@ func cutOff(t *testing.T, transactions int) (dir string) {
 	return dir
 }
 
-// TestOpenAgain opens what a crash has left on a disk that is full at first: the
-// second attempt finds what the first has left.
+// TestOpenAgain opens a crashed folder on a full disk. The retry must cope with
+// the files left by the first attempt.
 func TestOpenAgain(t *testing.T) {
 	t.Parallel()
-	o := options(cutOff(t, 3))
+	o := options(killedStore(t, 3))
 	configure, full := o.Configure, true
 	o.Configure = func(c *sqlitedb.Conn) error {
 		if full {
@@ -109,7 +108,7 @@ func TestOpenAgain(t *testing.T) {
 	}
 }
 
-// TestFailedSync holds that a sync that fails is known for what it is.
+// TestFailedSync checks that a failed sync is classified as such.
 func TestFailedSync(t *testing.T) {
 	t.Parallel()
 	f := open(t, options(t.TempDir()))

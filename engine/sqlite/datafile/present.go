@@ -6,8 +6,8 @@ import (
 	"queues/engine"
 )
 
-// Present returns an error when the data file or its WAL is not where it was:
-// what is written to them then ends with the process.
+// Present returns an error if the data file or its WAL was removed or replaced.
+// Writes to it would be lost when the process exits.
 func (f *File) Present() error {
 	path := f.Path()
 	if info, err := os.Stat(path); err != nil || !os.SameFile(info, f.opened) {
@@ -21,8 +21,8 @@ func (f *File) Present() error {
 	if info, err := os.Stat(path + "-wal"); err != nil || !os.SameFile(info, f.openedWAL) {
 		return &engine.Error{
 			Code: engine.Unavailable,
-			Text: "the log " + path + "-wal was removed or replaced under the running server, and a crash would lose what is in it: " +
-				"stop the server in order, which writes it into the data file",
+			Text: "the WAL " + path + "-wal was removed or replaced under the running server, and a crash would lose what is in it: " +
+				"stop the server cleanly, which writes it into the data file",
 			Err: err,
 		}
 	}

@@ -25,7 +25,7 @@ func Read(ctx context.Context, dir string, rules Rules, use func(Contents) error
 	if err := f.check(ctx); err != nil {
 		return errors.Join(unusable("the data in "+dir+" did not pass its check", nil), err)
 	}
-	c, err := openToLook(f.path())
+	c, err := openReadOnly(f.path())
 	if err != nil {
 		return f.explain(err)
 	}

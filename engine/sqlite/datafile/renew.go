@@ -7,11 +7,10 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// A copy of a store is the same store at an earlier time: it would give ids
-// again that the original has given since, and a receipt handle made in
-// between would name another message. So every copy bears a mark, and whoever
-// opens it first takes the mark off and lets the ids start anew, above every
-// one that the original or another copy of it can have given.
+// A copy is the same store at an earlier time. It would reuse ids that the
+// original has issued since, so a receipt handle could name the wrong message.
+// Every copy is therefore marked. The first open renews it: it removes the mark
+// and skips past all ids that the original or another copy can have issued.
 const (
 	// metaCopied is the mark; its value is when the copy was made.
 	metaCopied = "copied"
@@ -19,20 +18,18 @@ const (
 	metaRenewed = "renewed"
 )
 
-// renewalShift makes an id of a time in milliseconds: a store would have to
-// store 16 million messages a second since 1970 to come by it, and a row's id
-// still takes no more than eight bytes until the year 2109.
+// renewalShift converts milliseconds to an id. To overtake it, a store would
+// need 16 million messages a second since 1970. A row id still fits in eight
+// bytes until the year 2109.
 const renewalShift = 14
 
-// markCopy marks a database as a copy, made at a time. Whoever opens it renews
-// it.
+// markCopy marks a database as a copy, so that the next open renews it.
 func markCopy(c *sqlitedb.Conn, at time.Time) error { return putNumber(c, metaCopied, at.UnixMilli()) }
 
-// renew makes a store of a copy; any other it leaves as it is.
+// renew turns a copy into an independent store. It ignores other databases.
 //
-// It works without a WAL: while the file bears the mark, a WAL beside it cannot be
-// its own, which is how one is recognised that somebody left there when they put a
-// copy in the place of a damaged file.
+// It uses no WAL, so a WAL next to a marked file is always foreign. This
+// exposes a WAL left behind when somebody replaced a damaged file with a copy.
 func renew(c *sqlitedb.Conn, now time.Time) error {
 	copied, err := readNumber(c, metaCopied)
 	if err != nil || copied == 0 {

@@ -10,31 +10,29 @@ import (
 )
 
 const (
-	// dataRoom is how much the data may grow by when the disk is full. More is
-	// asked for when less than dataLeast of it is left.
+	// dataRoom is the space reserved for the data. It is refilled when less than
+	// dataLeast is left.
 	dataRoom  = 16 << 20
 	dataLeast = 12 << 20
-	// walRoom is how much the WAL may grow by until it can start over.
+	// walRoom is the space reserved for the WAL until it can reset.
 	walRoom = 8 << 20
 )
 
-// Reserve is the room that removals need when the disk is full: a deletion is
-// written to the WAL before it frees anything, and whoever receives a message
-// gets a row.
+// Reserve is the space needed to drain queues on a full disk. A deletion writes
+// to the WAL before it frees anything, and a receive adds a row.
 //
-// It is in the store's own files, where no other program can take it: the data
-// file and the WAL have blocks of the disk beyond their ends, which stay theirs
-// when the process is killed. Free pages within the data file count as well.
-// The index of the WAL has its full size from the start, and a WAL that is closed
-// is kept for the next start (see keepWAL).
+// The space is preallocated beyond the ends of the data file and the WAL. No
+// other program can take it, even if this process is killed. Free pages within
+// the data file count as well. The index of the WAL has its full size from the
+// start, and a WAL that is closed is kept for the next start (see keepWAL).
 type Reserve struct {
 	file        *File
 	pages, free *sqlitedb.Stmt
-	// left is how much the data may grow by, as of the last look.
+	// left is the data's remaining space at the last measurement.
 	left int64
-	// apart is true where files cannot have blocks beyond their ends. The reserve
-	// is a file then, which is emptied when the disk is full, and another program
-	// may be faster to take its room.
+	// apart is true if files cannot have blocks beyond their ends. The reserve is
+	// then a separate file, emptied when the disk is full. Another program may take
+	// that space first.
 	apart bool
 }
 
@@ -46,7 +44,7 @@ func newReserve(f *File) Reserve {
 	}
 }
 
-// Take fills the reserve for the first time, and finds out where it can be.
+// Take fills the reserve for the first time and decides where to keep it.
 func (r *Reserve) Take() error {
 	err := r.fill(false)
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -61,7 +59,7 @@ func (r *Reserve) Take() error {
 	return err
 }
 
-// Fill asks the disk for what is missing: for all of it, or only when little is
+// Fill tops up the reserve. Unless all is set, it does so only if little is
 // left.
 func (r *Reserve) Fill(all bool) error {
 	if r.apart && !all {
@@ -83,29 +81,28 @@ func (r *Reserve) fill(all bool) error {
 	return errors.Join(r.fillData(all), r.fillWAL())
 }
 
-// Left returns how much the data may grow by, as of the last look.
+// Left returns the data's remaining space at the last measurement.
 func (r *Reserve) Left() int64 { return r.left }
 
-// Look finds out how much the data may grow by.
+// Look updates Left.
 func (r *Reserve) Look() {
 	if !r.apart {
 		_, _ = r.measure()
 	}
 }
 
-// Free lets the disk have a reserve that is a file by itself. In the store's own
-// files it is there for what they need.
+// Free empties a separate reserve file. Space inside the store's own files is
+// already available to them.
 func (r *Reserve) Free() {
 	if r.apart {
 		_ = os.Truncate(r.apartPath(), 0)
 	}
 }
 
-// apartPath is where the reserve is when it is apart.
+// apartPath returns the path of the separate reserve file.
 func (r *Reserve) apartPath() string { return filepath.Join(r.file.folder.o.Dir, reserveName) }
 
-// measure finds out how much the data may grow by. It returns how long the data is
-// without its free pages.
+// measure updates r.left and returns the size of the data without free pages.
 func (r *Reserve) measure() (end int64, err error) {
 	var pages, free int64
 	err = errors.Join(
@@ -121,7 +118,7 @@ func (r *Reserve) measure() (end int64, err error) {
 	return end, err
 }
 
-// fillData gives the data file what it may grow by.
+// fillData preallocates space for the data file.
 func (r *Reserve) fillData(all bool) error {
 	end, err := r.measure()
 	if err != nil || r.left >= dataRoom || !all && r.left >= dataLeast {
@@ -135,7 +132,7 @@ func (r *Reserve) fillData(all bool) error {
 	return nil
 }
 
-// fillWAL gives the WAL what it may grow by.
+// fillWAL preallocates space for the WAL.
 func (r *Reserve) fillWAL() error {
 	pages, _, err := r.file.WALPages()
 	if err != nil {
@@ -153,9 +150,9 @@ func (r *Reserve) fillWAL() error {
 	return fillBeyond(file, end, walRoom)
 }
 
-// fillBeyond gives a file so much of the disk beyond an end. Where there is less,
-// it fails and the file gets a part: with that much is drained already, and it may
-// be all that an earlier version has kept.
+// fillBeyond preallocates room bytes after end. If less is free, it returns an
+// error but still takes a part. A part drains many messages, and may be all
+// that an earlier version reserved.
 func fillBeyond(file *os.File, end, room int64) error {
 	failure := allocateBeyond(file, end+room)
 	for err := failure; sqlitedb.FullDisk(err) && room > 1<<20; err = allocateBeyond(file, end+room) {
@@ -164,8 +161,7 @@ func fillBeyond(file *os.File, end, room int64) error {
 	return failure
 }
 
-// fillFile makes a file that has so many bytes of the disk. Where there are not
-// so many, it has none.
+// fillFile allocates a file of size bytes. On failure it leaves the file empty.
 func fillFile(path string, size int64) error {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -177,7 +173,7 @@ func fillFile(path string, size int64) error {
 	return nil
 }
 
-// writeZeros makes a file so long by writing to it.
+// writeZeros extends a file to size by writing zeros.
 func writeZeros(file *os.File, size int64) error {
 	block := make([]byte, 1<<20)
 	for at := int64(0); at < size; at += int64(len(block)) {

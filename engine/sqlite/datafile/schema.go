@@ -12,8 +12,7 @@ import (
 
 const readSchemaSQL = `SELECT type || ' ' || name, coalesce(sql, '') FROM sqlite_schema WHERE name NOT LIKE 'sqlite_stat%'`
 
-// checkSchema compares the tables, indexes and whatever else is in a database
-// with what its schema version has.
+// checkSchema compares a database's schema with the one expected for version.
 func checkSchema(c *sqlitedb.Conn, version int64) error {
 	want, err := schemaOf(version)
 	if err != nil {
@@ -42,11 +41,12 @@ func checkSchema(c *sqlitedb.Conn, version int64) error {
 	return errors.Join(findings...)
 }
 
-// schemas are those that schemaOf has made, by version: a map[int64]map[string]string.
-// A server needs one once, the tests thousands of times.
+// schemas caches the results of schemaOf by version: a
+// map[int64]map[string]string. A server needs one once, the tests thousands of
+// times.
 var schemas sync.Map
 
-// schemaOf returns what a schema version has, as readSchema does.
+// schemaOf returns the expected result of readSchema for a version.
 func schemaOf(version int64) (map[string]string, error) {
 	if schema, ok := schemas.Load(version); ok {
 		return schema.(map[string]string), nil

@@ -6,15 +6,14 @@ import (
 	"path/filepath"
 )
 
-// Closing the data removes its WAL and the index of that. A disk that is full by
-// the next start has no room for others, so the files are kept under these
-// names, with all that they have of the disk.
+// Closing the database removes the WAL and its index. The disk may be too full
+// to create them again, so we keep the files and their space under these names.
 const (
 	reserveName      = "reserve"
 	reserveIndexName = "reserve-shm"
 )
 
-// keepWAL gives the WAL and its index second names, before the first ones go.
+// keepWAL hard-links the WAL and its index before SQLite removes them.
 func keepWAL(path string) {
 	dir := filepath.Dir(path)
 	if os.Link(path+"-wal", filepath.Join(dir, reserveName)) == nil {
@@ -22,8 +21,8 @@ func keepWAL(path string) {
 	}
 }
 
-// takeWAL makes the files that were kept the WAL of data that has none. A copy
-// must not have one: see renew.
+// takeWAL reuses the kept files if the data has no WAL. A copy must not have
+// one: see renew.
 func (f *File) takeWAL() (err error) {
 	if f.found, err = sizeOf(f.path + "-wal"); err != nil || f.found >= 0 {
 		return err
@@ -41,11 +40,11 @@ func (f *File) takeWAL() (err error) {
 	if err := emptyWAL(wal); err != nil {
 		return err
 	}
-	// What is written to the WAL must be found there after a power cut.
+	// The renames must survive a power cut, or later commits would be lost.
 	return errors.Join(os.Rename(index, f.path+"-shm"), os.Rename(wal, f.path+"-wal"), syncFolder(dir))
 }
 
-// dropWAL removes what was kept. It reports whether there was something.
+// dropWAL removes the kept files and reports whether there was a WAL.
 func dropWAL(path string) bool {
 	dir := filepath.Dir(path)
 	_ = os.Remove(filepath.Join(dir, reserveIndexName))

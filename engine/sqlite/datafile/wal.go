@@ -11,21 +11,19 @@ import (
 	"queues/engine/sqlite/sqlitedb"
 )
 
-// The WAL as SQLite lays it out, https://sqlite.org/fileformat2.html. All numbers
-// are big-endian; the lowest bit of the first tells in which order the checksums
-// take what they sum up.
+// The WAL as SQLite lays it out, https://sqlite.org/fileformat2.html. All
+// numbers are big-endian; the lowest bit of the first selects the byte order of
+// the checksums' input.
 const (
 	walHeaderSize   = 32
 	frameHeaderSize = 24
 	walMagic        = 0x377f0682
 )
 
-// rewriteWAL writes the WAL that a crash has left once more, byte for byte,
-// before anything is done with it. What it holds may be in the system's cache
-// alone: after a failed sync the system takes what it could not write for
-// written, and no later sync says anything of it. Whatever was appended to such
-// a WAL would be lost with it, and a checkpoint, cut off in the middle, would
-// leave the data file broken.
+// rewriteWAL rewrites and syncs the WAL left by a crash, before any use. It may
+// exist only in the page cache: after a failed sync the kernel marks the pages
+// clean, and later syncs report no error. Appends to such a WAL would be lost
+// with it, and an interrupted checkpoint would corrupt the data file.
 func (f *File) rewriteWAL() (err error) {
 	file, err := os.OpenFile(f.path+"-wal", os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -52,11 +50,10 @@ func (f *File) rewriteWAL() (err error) {
 	return file.Sync()
 }
 
-// startOver checkpoints a WAL that was found at the opening and may have holes, so
-// that nothing of it stands behind what is written from now on. When it cannot,
-// the WAL counts as one that was not synced; a disk that is full is no reason not
-// to open.
-func (f *File) startOver() error {
+// resetWAL checkpoints and empties an inherited WAL that may have holes, so
+// that no old frame follows new ones. If that fails, the WAL counts as
+// unsynced: a full disk must not prevent opening.
+func (f *File) resetWAL() error {
 	if !f.synced || f.folder.synced || f.found <= 0 {
 		return nil
 	}
@@ -79,7 +76,7 @@ func (f *File) WALPages() (pages, copied int64, err error) {
 	return pages, copied, err
 }
 
-// WALSize returns how long the file of the WAL is, zero when it is not there.
+// WALSize returns the size of the WAL file, or zero if there is none.
 func (f *File) WALSize() int64 {
 	info, err := os.Stat(f.Path() + "-wal")
 	if err != nil {
@@ -88,8 +85,8 @@ func (f *File) WALSize() int64 {
 	return info.Size()
 }
 
-// emptyWAL begins a WAL anew: what stands in it does not belong to its header any
-// more. Its length stays.
+// emptyWAL writes a new header, which invalidates all frames. The file keeps
+// its size.
 func emptyWAL(path string) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -108,8 +105,8 @@ func emptyWAL(path string) (err error) {
 	return file.Sync()
 }
 
-// walSum goes on with a checksum over data, whose length is a multiple of eight.
-// Its halves are those of the sum.
+// walSum extends a checksum over data, whose length must be a multiple of
+// eight. sum packs SQLite's two 32-bit checksums.
 func walSum(order binary.ByteOrder, sum uint64, data []byte) uint64 {
 	a, b := uint32(sum>>32), uint32(sum)
 	for ; len(data) >= 8; data = data[8:] {
@@ -119,7 +116,7 @@ func walSum(order binary.ByteOrder, sum uint64, data []byte) uint64 {
 	return uint64(a)<<32 | uint64(b)
 }
 
-// endOfWAL is no error where a WAL may end, which is anywhere.
+// endOfWAL maps EOF errors to nil: a WAL may end anywhere.
 func endOfWAL(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil

@@ -9,12 +9,11 @@ import (
 	"testing"
 )
 
-// TestWALIsRewritten holds that the WAL of a crash stays as it is, byte for byte,
-// and that there need not be one. That it is written is for the torture of power
-// cuts to see.
+// TestWALIsRewritten checks that rewriting leaves a WAL unchanged and accepts a
+// missing one. The power-cut torture checks that the write happens.
 func TestWALIsRewritten(t *testing.T) {
 	t.Parallel()
-	f := &File{path: filepath.Join(cutOff(t, 3), DataName)}
+	f := &File{path: filepath.Join(killedStore(t, 3), DataName)}
 	before, err := os.ReadFile(f.path + "-wal")
 	if err != nil || len(before) == 0 {
 		t.Fatalf("the WAL of the crash has %d bytes (%v)", len(before), err)
@@ -31,13 +30,13 @@ func TestWALIsRewritten(t *testing.T) {
 	}
 }
 
-// TestWALDamaged damages every frame of a WAL in several places, and its header.
-// What is not the last transaction was on disk, so that damage there is no power
-// cut.
+// TestWALDamaged damages every frame of a WAL in several places, and its
+// header. All but the last transaction were synced, so a power cut cannot
+// explain damage in them.
 func TestWALDamaged(t *testing.T) {
 	t.Parallel()
 	const frameSize = frameHeaderSize + pageSize
-	wal, err := os.ReadFile(filepath.Join(cutOff(t, 6), DataName+"-wal"))
+	wal, err := os.ReadFile(filepath.Join(killedStore(t, 6), DataName+"-wal"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,8 +47,8 @@ func TestWALDamaged(t *testing.T) {
 		}
 	}
 	path := filepath.Join(t.TempDir(), "wal")
-	// The last is what is left of a power cut, and where the head of the frame
-	// before it is broken, nothing tells that it was written later.
+	// Damage in the last transaction looks like a power cut. So does damage in the
+	// header of the frame before it.
 	last := ends[len(ends)-2]
 	for at := 0; at < last; {
 		// Page number, size, salt, checksum, first and last byte of the page; of the

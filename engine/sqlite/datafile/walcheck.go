@@ -10,17 +10,16 @@ import (
 )
 
 // errWALDamaged is what checkWAL finds.
-var errWALDamaged = errors.New("a change in the log is damaged, and later ones stand behind it")
+var errWALDamaged = errors.New("a transaction in the middle of the WAL is damaged")
 
-// checkWAL looks for damage in a WAL each of whose transactions was synced before
-// the next was written. SQLite takes a WAL to end where a frame is not whole, as
-// the last one is after a power cut; what comes behind damage in its middle would
-// be gone without a word.
+// checkWAL looks for damage in a WAL whose transactions were synced one by one.
+// SQLite stops at the first invalid frame, which is right after a power cut.
+// After damage in the middle it would silently drop all later transactions.
 //
-// That a later transaction stands behind a broken one is told by a frame that
-// commits and a frame that goes on from it: only once the first had been synced
-// was the second written. Damage in the last transaction, or a WAL that is cut
-// short, looks like a power cut and is not found.
+// The evidence is a commit frame with a valid successor, at or after an invalid
+// frame: the successor was written only after the commit was synced. Damage in
+// the last transaction, or truncation, looks like a power cut and goes
+// unnoticed.
 func checkWAL(path string) (err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -38,17 +37,16 @@ func checkWAL(path string) (err error) {
 	}
 	whole := binary.BigEndian.Uint32(head)&^1 == walMagic && walSum(order, 0, head[:24]) == binary.BigEndian.Uint64(head[24:])
 	headWhole, salt := whole, binary.BigEndian.Uint64(head[16:])
-	// before is the checksum of the frame before, and committed whether that was
-	// the last of a transaction.
+	// before is the previous frame's checksum; committed is true if that frame
+	// ended a transaction.
 	before, committed := binary.BigEndian.Uint64(head[24:]), false
 	for frame := make([]byte, frameHeaderSize+pageSize); ; {
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return endOfWAL(err)
 		}
 		sum := binary.BigEndian.Uint64(frame[16:])
-		// An older WAL is overwritten by the next from the beginning, and its
-		// frames have another salt. When the header cannot say which is ours,
-		// each goes by the frame before it.
+		// Frames left from before a reset have another salt. If the header is damaged,
+		// compare each frame with the previous one.
 		same := binary.BigEndian.Uint64(frame[8:]) == salt
 		fits := same && walSum(order, walSum(order, before, frame[:8]), frame[frameHeaderSize:]) == sum
 		if whole = whole && fits; !whole && fits && committed {
@@ -66,8 +64,8 @@ func (f *Folder) checkWAL() error {
 	path := f.path() + "-wal"
 	err := checkWAL(path)
 	if errors.Is(err, errWALDamaged) {
-		return unusable("the log "+path+", with the latest messages, is damaged: "+AdviceDamaged+
-			"; to go on with what stands before the damage, without what was answered later, remove "+filepath.Join(f.o.Dir, LockName), err)
+		return unusable("the WAL "+path+", with the latest messages, is damaged: "+AdviceDamaged+
+			"; to keep the data before the damage and lose all later writes, remove "+filepath.Join(f.o.Dir, LockName), err)
 	}
 	return err
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // Conn is one connection to the database, used by one goroutine at a time. It
-// works on the driver's own interface: the pool and the conversions of
-// database/sql would be a layer that every statement pays for and none needs.
+// uses the driver directly, to avoid the cost of database/sql's pool and
+// conversions.
 type Conn struct {
 	c          *sqlite3.SQLiteConn
 	Statements []*Stmt
@@ -21,9 +21,9 @@ type Conn struct {
 // How a file is opened.
 const (
 	toWrite = "mode=rw"
-	// ToRead leaves the file as it is, its log too.
+	// ToRead modifies neither the file nor its WAL.
 	ToRead = "mode=ro"
-	// ToReadAlone sees the file without its log. It must not change meanwhile.
+	// ToReadAlone ignores the WAL. The file must not change meanwhile.
 	ToReadAlone = "mode=ro&immutable=1"
 )
 
@@ -38,7 +38,7 @@ func OpenAs(mode, path string, pragmas ...string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	// As an URL with escapes: a path may hold what has a meaning in one.
+	// Escape the path: it may contain URL metacharacters.
 	dsn := url.URL{Scheme: "file", OmitHost: true, Path: path, RawQuery: mode + "&_mutex=no&_busy_timeout=10000"}
 	c, err := openDSN(dsn.String())
 	if err != nil {
@@ -65,20 +65,20 @@ func openDSN(dsn string) (*Conn, error) {
 	return &Conn{c: dc.(*sqlite3.SQLiteConn)}, nil
 }
 
-// Exec runs statements that take and give nothing.
+// Exec runs statements without arguments or results.
 func (c *Conn) Exec(query string) error {
 	_, err := c.c.Exec(query, nil)
 	return err
 }
 
-// Int gives the single number that a query gives, zero when it gives no row.
+// Int returns a query's single integer, or zero if there is no row.
 func (c *Conn) Int(query string, args ...any) (int64, error) {
 	var n int64
 	err := c.Query(query, func(r Row) error { n = r.Int(0); return nil }, args...)
 	return n, err
 }
 
-// Text gives the single text that a query gives.
+// Text returns a query's single string.
 func (c *Conn) Text(query string) (string, error) {
 	var s string
 	err := c.Query(query, func(r Row) error { s = r.Text(0); return nil })
@@ -98,14 +98,14 @@ func (c *Conn) Query(query string, each func(Row) error, args ...any) error {
 // InTransaction is false when SQLite has rolled back by itself.
 func (c *Conn) InTransaction() bool { return !c.c.AutoCommit() }
 
-// DropRows forgets the rows that wait in statements.
+// DropRows discards the buffered rows of every [Multi].
 func (c *Conn) DropRows() {
 	for _, m := range c.multis {
 		m.drop()
 	}
 }
 
-// Raw is the driver's connection, for what has no other form here.
+// Raw returns the driver's connection.
 func (c *Conn) Raw() *sqlite3.SQLiteConn { return c.c }
 
 // Close closes the connection and its statements.

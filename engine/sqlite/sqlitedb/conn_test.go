@@ -7,8 +7,8 @@ import (
 
 var errRefused = errors.New("refused")
 
-// TestRefusedRowEndsTheStatement has a row refused by whoever asked for it: the
-// statement must not go on reading, or it would hold the log.
+// TestRefusedRowEndsTheStatement returns an error from the row callback. The
+// statement must stop, or it would hold the WAL.
 func TestRefusedRowEndsTheStatement(t *testing.T) {
 	t.Parallel()
 	c, err := OpenMemory()

@@ -1,4 +1,4 @@
-// Package sqlitedb is the little of SQL that the embedded store needs: a
-// connection, prepared statements, rows, and what a failure means. It knows
+// Package sqlitedb is the thin SQL layer that the embedded store needs: a
+// connection, prepared statements, rows, and error classification. It knows
 // nothing of queues.
 package sqlitedb

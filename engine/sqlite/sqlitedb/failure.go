@@ -7,7 +7,7 @@ import (
 	"github.com/mattn/go-sqlite3"
 )
 
-// Severity is what a failure means for what comes after it.
+// Severity classifies a failure by its consequences.
 type Severity uint8
 
 const (
@@ -17,11 +17,11 @@ const (
 	Culpable
 	// Doubtful means that the transaction may be on disk although it failed.
 	Doubtful
-	// Fatal means that what is on disk is no longer known.
+	// Fatal means that the state on disk is unknown.
 	Fatal
 )
 
-// SeverityOf judges a failure by the database's own code.
+// SeverityOf classifies an error by its type and SQLite code.
 func SeverityOf(err error) Severity {
 	if errors.As(err, new(*RequestError)) {
 		return Culpable
@@ -48,7 +48,7 @@ func SeverityOf(err error) Severity {
 	return Passing
 }
 
-// FullDisk tells whether there was no room on the disk for what failed.
+// FullDisk reports whether err means that the disk or the quota is full.
 func FullDisk(err error) bool {
 	e, ok := errors.AsType[sqlite3.Error](err)
 	return ok && (e.Code == sqlite3.ErrFull || e.SystemErrno == syscall.ENOSPC || e.SystemErrno == syscall.EDQUOT) ||

@@ -10,14 +10,14 @@ import (
 	"github.com/mattn/go-sqlite3"
 )
 
-// Multi is a statement that takes many rows, prepared for several numbers of
-// them. Rows wait in it until it is flushed.
+// Multi is a multi-row statement, prepared for several row counts. It buffers
+// rows until Flush.
 type Multi struct {
-	// sizes fall; the last is 1.
+	// sizes is in descending order and ends with 1.
 	sizes []int
 	stmts []*Stmt
-	// width is how many parameters a row has, and waiting the values of the rows
-	// that the transaction under way has for the statement, one behind the other.
+	// width is the number of parameters in a row. waiting holds the values of the
+	// current transaction's buffered rows, concatenated.
 	width   int
 	waiting []any
 }
@@ -25,8 +25,8 @@ type Multi struct {
 // multiSizes are the numbers of rows that statements are prepared for.
 var multiSizes = []int{32, 16, 8, 4, 2, 1}
 
-// PrepareMulti prepares head, a list of as many rows of parameters as each
-// size says, and tail.
+// PrepareMulti prepares a statement for each size: head, params once per row,
+// and tail.
 func (c *Conn) PrepareMulti(name, head, params, tail string) *Multi {
 	m := &Multi{sizes: multiSizes, width: strings.Count(params, "?")}
 	for _, size := range m.sizes {
@@ -37,12 +37,12 @@ func (c *Conn) PrepareMulti(name, head, params, tail string) *Multi {
 	return m
 }
 
-// Add lets a row wait for company. Many rows in one statement cost far less than
-// as many statements.
+// Add buffers a row. Many rows in one statement cost far less than as many
+// statements.
 func (m *Multi) Add(row []any) { m.waiting = append(m.waiting, row...) }
 
-// Flush runs the statement for the rows that wait, in as few parts as it can: run
-// gets each part with its rows bound, for step. What did not run is dropped.
+// Flush writes the buffered rows in as few statements as possible. It passes
+// each to run, bound and ready for [Stmt.Step]. An error discards the rest.
 func (m *Multi) Flush(run func(*Stmt) error) error {
 	defer m.drop()
 	rows := m.waiting
@@ -58,16 +58,15 @@ func (m *Multi) Flush(run func(*Stmt) error) error {
 	return nil
 }
 
-// drop forgets the rows that wait, and lets go of what they hold.
+// drop discards the buffered rows and releases their values.
 func (m *Multi) drop() {
 	clear(m.waiting)
 	m.waiting = m.waiting[:0]
 }
 
-// Unpeeked puts a plus before parameters, which changes nothing but that the
-// planner does not ask for their values. It asks for those that something is
-// equal to and for limits, and once it has, SQLite compiles the statement anew
-// each time it runs: more than half of a receive.
+// Unpeeked adds a unary plus to parameters, which hides their values from the
+// planner. Otherwise it reads those of equalities and limits, and SQLite
+// recompiles the statement on every run. That took more than half of a receive.
 var Unpeeked = strings.NewReplacer("= ?", "= +?", "LIMIT ?", "LIMIT +?")
 
 // Prepare makes a statement that lives as long as the connection.
@@ -84,14 +83,14 @@ type Stmt struct {
 	Point string
 	c     *Conn
 	text  string
-	// S is nil until it is compiled; then writes tells whether it changes data.
+	// S is nil until compiled. Writes then reports whether it changes data.
 	S      *sqlite3.SQLiteStmt
 	Writes bool
 	args   []driver.NamedValue
 	row    Row
 }
 
-// Compile compiles the statement unless it has been.
+// Compile compiles the statement if necessary.
 func (s *Stmt) Compile() error {
 	if s.S != nil {
 		return nil
@@ -108,14 +107,14 @@ func (s *Stmt) Compile() error {
 // Run binds the arguments, runs the statement to its end and hands each row to
 // each, which may be nil. Arguments are nil, int64, string or []byte.
 //
-// It goes through the driver's query even when nothing is asked for: a query
-// binds and steps in one crossing to C, an exec crosses once per argument.
+// It always uses the driver's Query, which binds and steps in one cgo call.
+// Exec makes one call per argument.
 func (s *Stmt) Run(each func(Row) error, args ...any) (err error) {
 	s.bind(args)
 	return s.Step(each)
 }
 
-// bind gives the statement its arguments, for step.
+// bind sets the arguments for Step.
 func (s *Stmt) bind(args []any) {
 	s.args = s.args[:0]
 	for i, arg := range args {
@@ -123,7 +122,7 @@ func (s *Stmt) bind(args []any) {
 	}
 }
 
-// Step is run with arguments that are bound.
+// Step is like Run but uses the arguments already bound.
 func (s *Stmt) Step(each func(Row) error) (err error) {
 	if err := s.Compile(); err != nil {
 		return err
@@ -155,11 +154,11 @@ func (s *Stmt) Step(each func(Row) error) (err error) {
 // Row is one row of a result, valid until the next.
 type Row []driver.Value
 
-// Int gives a number, zero for NULL.
+// Int returns a number, zero for NULL.
 func (r Row) Int(i int) int64 { n, _ := r[i].(int64); return n }
 
-// Text gives a text, empty for NULL.
+// Text returns a string, empty for NULL.
 func (r Row) Text(i int) string { s, _ := r[i].(string); return s }
 
-// Blob gives bytes, nil for NULL.
+// Blob returns bytes, nil for NULL.
 func (r Row) Blob(i int) []byte { b, _ := r[i].([]byte); return b }

@@ -7,8 +7,8 @@ package sqlitedb
 #include <sys/stat.h>
 #include <unistd.h>
 
-// How SQLite's sqlite3_vfs begins, which is part of its interface. The weak
-// declaration lets cgo link this file by itself, as it does to look at it.
+// The first fields of sqlite3_vfs, which are part of SQLite's interface. The
+// weak declaration lets cgo link this file alone, as it does to inspect it.
 struct vfs {
 	int version, file_size, path_size;
 	struct vfs *next;
@@ -47,13 +47,13 @@ import "C"
 
 import "sync"
 
-// TruncateLess makes SQLite cut off no more of its files than it has to. It
-// reports whether that is so. Two cuts would hand room back to the file system
-// that removals need when the disk is full (see datafile.Reserve):
+// TruncateLess stops SQLite from truncating files needlessly, and reports
+// whether it succeeded. Two truncations would release space that deletions need
+// on a full disk (see datafile.Reserve):
 //
-//   - A checkpoint cuts the data file to the length that it has, which frees the
-//     blocks beyond its end. Now it does nothing.
-//   - Whoever opens a log first cuts its index to 3 bytes, so that it is made
-//     anew. An index without a header is made anew, too, so that is all it loses.
-//     It gets its full size at once: that of a log of 32,000 pages.
+//   - A checkpoint truncates the data file to its current size, which frees the
+//     blocks beyond its end. This becomes a no-op.
+//   - The first connection truncates the WAL index to 3 bytes to force a
+//     rebuild. Clearing the header has the same effect, so we do that. We also
+//     allocate the whole index, enough for a WAL of 32,000 pages.
 var TruncateLess = sync.OnceValue(func() bool { return C.install() != 0 })

@@ -2,5 +2,5 @@
 
 package sqlitedb
 
-// TruncateLess reports that SQLite cuts its files as it likes.
+// TruncateLess reports false: only Linux supports it.
 func TruncateLess() bool { return false }

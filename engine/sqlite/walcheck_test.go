@@ -12,9 +12,9 @@ import (
 	"queues/engine"
 )
 
-// cutOffAs makes a folder as a store leaves it that was killed after some sends
-// of a message each, and gives the log and where its transactions end.
-func cutOffAs(t *testing.T, mode SyncMode, sends int) (dir string, log []byte, ends []int) {
+// killedStoreAs returns the folder of a store killed after some single sends, its
+// WAL, and the offsets where the transactions end.
+func killedStoreAs(t *testing.T, mode SyncMode, sends int) (dir string, log []byte, ends []int) {
 	t.Helper()
 	f := open(t, func(o *Options) { o.Sync = mode })
 	q := f.create("q")
@@ -34,7 +34,7 @@ func cutOffAs(t *testing.T, mode SyncMode, sends int) (dir string, log []byte, e
 	return dir, log, ends
 }
 
-// openWith opens a copy of a folder with another log, and counts the messages.
+// openWith opens a copy of a folder with another WAL, and counts the messages.
 func openWith(t *testing.T, dir string, log []byte) (visible int64, err error) {
 	t.Helper()
 	dir, path := copyFolder(t, dir)
@@ -76,12 +76,12 @@ func openWith(t *testing.T, dir string, log []byte) (visible int64, err error) {
 	return c.Visible, nil
 }
 
-// TestLogDamaged damages a log in several places. What is not the last transaction
-// was on disk, so that a server that started without it would have lost it.
+// TestLogDamaged damages a WAL in several places. All but the last transaction
+// were synced, so starting without them would lose data.
 func TestLogDamaged(t *testing.T) {
 	t.Parallel()
 	const sends = 6
-	dir, log, ends := cutOffAs(t, Full, sends)
+	dir, log, ends := killedStoreAs(t, Full, sends)
 	last := ends[len(ends)-2]
 	for name, at := range map[string]int{
 		"Salts":         16,
@@ -105,7 +105,7 @@ func TestLogDamaged(t *testing.T) {
 func TestLogCutOff(t *testing.T) {
 	t.Parallel()
 	const sends = 4
-	dir, log, ends := cutOffAs(t, Full, sends)
+	dir, log, ends := killedStoreAs(t, Full, sends)
 	last := ends[len(ends)-2]
 	cut := func(from, to int) []byte { return append(bytes.Clone(log[:from]), make([]byte, to-from)...) }
 	hole := func(at int) []byte {
@@ -134,15 +134,15 @@ func TestLogCutOff(t *testing.T) {
 	}
 }
 
-// TestLogOfLooseSync holds that a hole in a log whose transactions were not
-// synced one by one is what a power cut leaves, and that a store that syncs
-// them does not stumble over what is behind the hole, after another kill.
+// TestLogOfLooseSync checks that a hole in an unsynced WAL counts as a power
+// cut. A store that syncs must also ignore the frames after the hole when it is
+// killed again.
 func TestLogOfLooseSync(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []SyncMode{Normal, Off} {
 		t.Run(fmt.Sprint(mode), func(t *testing.T) {
 			t.Parallel()
-			dir, log, ends := cutOffAs(t, mode, 6)
+			dir, log, ends := killedStoreAs(t, mode, 6)
 			clear(log[ends[2] : ends[2]+512])
 			path := filepath.Join(dir, DataName)
 			overwrite(t, path+"-wal", 0, log)
@@ -162,10 +162,10 @@ func TestLogOfLooseSync(t *testing.T) {
 	}
 }
 
-// TestLogLoosened holds that a store that syncs less says so before it writes.
+// TestLogLoosened checks that a store that syncs less says so before it writes.
 func TestLogLoosened(t *testing.T) {
 	t.Parallel()
-	dir, _, _ := cutOffAs(t, Full, 2)
+	dir, _, _ := killedStoreAs(t, Full, 2)
 	for _, tc := range []struct {
 		mode SyncMode
 		want bool
