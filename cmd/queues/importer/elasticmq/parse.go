@@ -28,7 +28,7 @@ func parse(d *draft.Draft, path string, data []byte, root *node) (ok bool) {
 	p := &parser{HoconTokenizer: hocon.NewHoconTokenizer(text), d: d, text: text, place: draft.Place{File: path, Line: 1}}
 	defer func() {
 		if reason := recover(); reason != nil {
-			d.Fail(p.at(), "not valid HOCON: %v", reason)
+			d.Fail(p.place, "not valid HOCON: %v", reason)
 		}
 	}()
 	expect(d.Spend(p.at(), len(text)), "a smaller file")
@@ -38,6 +38,7 @@ func parse(d *draft.Draft, path string, data []byte, root *node) (ok bool) {
 		p.fields(root)
 	}
 	p.PullWhitespaceAndComments()
+	p.at()
 	expect(p.EOF(), "the end of the file")
 	return true
 }
@@ -53,6 +54,7 @@ func (p *parser) offset() int {
 	return int(reflect.ValueOf(p.Tokenizer).Elem().FieldByName("index").Int())
 }
 
+// at moves place, where errors are reported, to the current token and returns it.
 func (p *parser) at() draft.Place {
 	end := min(p.offset(), len(p.text)-1)
 	p.place.Line += strings.Count(p.text[p.counted:end], "\n")
@@ -78,6 +80,7 @@ func (p *parser) pull(token func() *hocon.Token) string {
 func (p *parser) object(into *node) {
 	p.PullStartOfObject()
 	p.fields(into)
+	p.at()
 	expect(p.IsEndOfObject(), "}")
 	p.PullEndOfObject()
 }

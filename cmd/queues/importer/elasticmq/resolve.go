@@ -89,7 +89,7 @@ func (r *reader) merge(earlier, later *node) *node {
 	if earlier == nil || earlier.kind != object || !r.Spend(later.at, fieldBytes*(len(earlier.fields)+len(later.fields))) {
 		return later
 	}
-	merged := &node{at: later.at, kind: object, fields: maps.Clone(earlier.fields)}
+	merged := &node{at: earlier.at, kind: object, fields: maps.Clone(earlier.fields)}
 	for key, field := range later.fields {
 		merged.fields[key] = overriding(merged.fields[key], field)
 	}

@@ -186,6 +186,9 @@ func pick(value any, keys string) string {
 // find reads a file that the script names. Paths are often the container's, so it also
 // looks beside the script.
 func (s *shell) find(name string) (found, content string) {
+	if w := s.written[name]; w != nil && known(name) && s.Spend(s.at, w.Len()) {
+		return name, w.String()
+	}
 	for _, found = range []string{s.at.Beside(name), s.at.Beside(path.Base(name))} {
 		if data, err := s.ReadFile(found); err == nil && s.Spend(s.at, len(data)) {
 			return found, string(data)

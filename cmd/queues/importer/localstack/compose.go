@@ -15,7 +15,7 @@ import (
 // ReadCompose finds the service of a compose file that mounts init scripts. It gives d
 // that service's environment and region, and returns the paths of the scripts.
 func ReadCompose(d *draft.Draft, path string, data []byte) (scripts []string) {
-	host := &shell{Draft: d, at: draft.Place{File: path}, variables: map[string]expand.Variable{}, functions: map[string]function{}}
+	host := newShell(d, path)
 	defer host.recoverExpansion()
 	var variables map[string]string
 	for name, service := range draft.Fields(draft.Field(d.ParseYAML(path, data), "services")) {

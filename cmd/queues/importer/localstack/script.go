@@ -3,7 +3,7 @@
 // A library parses the shell and expands its words. This package follows the statements
 // itself and does not link the library's interpreter, so it cannot start a program or
 // write a file. The result of a skipped command is unknown, and so is everything
-// computed from it: a name is never guessed.
+// computed from it.
 package localstack
 
 import (
@@ -55,6 +55,7 @@ type shell struct {
 	variables map[string]expand.Variable
 	shadowed  map[string]expand.Variable // restored when the current function returns
 	functions map[string]function
+	written   map[string]*strings.Builder // files, by name
 	args      []string
 	stdin     string
 	stdout    *strings.Builder // nil if nothing reads it
@@ -70,9 +71,16 @@ type function struct {
 	body *syntax.Stmt
 }
 
+func newShell(d *draft.Draft, path string) *shell {
+	return &shell{
+		Draft: d, at: draft.Place{File: path}, stdin: unknown,
+		variables: map[string]expand.Variable{}, functions: map[string]function{}, written: map[string]*strings.Builder{},
+	}
+}
+
 // Read adds the queues of a script to d.
 func Read(d *draft.Draft, path string, data []byte) {
-	s := &shell{Draft: d, variables: map[string]expand.Variable{}, functions: map[string]function{}, stdin: unknown}
+	s := newShell(d, path)
 	defer s.recoverExpansion()
 	s.script(path, data)
 }
@@ -133,7 +141,7 @@ func (s *shell) statement(statement *syntax.Stmt) status {
 func (s *shell) redirect(r *syntax.Redirect) {
 	switch {
 	case r.N != nil && r.N.Value == "2":
-	case r.Hdoc != nil && r.Word.Lit() == "": // a quoted delimiter turns expansion off
+	case r.Hdoc != nil && (r.Word.Lit() == "" || r.Word.Lit()[0] == '\\'): // a quoted delimiter turns expansion off
 		s.stdin = r.Hdoc.Lit()
 	case r.Hdoc != nil:
 		s.stdin = s.expand(r.Hdoc, expand.Document)
@@ -141,10 +149,19 @@ func (s *shell) redirect(r *syntax.Redirect) {
 		s.stdin = s.literal(r.Word) + "\n"
 	case r.Op == syntax.RdrIn:
 		s.stdin = s.file(s.literal(r.Word))
-	default:
-		if s.stdout = nil; r.Op != syntax.DplOut && r.Word.Lit() != "/dev/null" {
-			s.Note(s.at, "skipped a redirection: no file is written")
+	case r.Op == syntax.DplOut || r.Word.Lit() == "/dev/null":
+		s.stdout = nil
+	case r.Op == syntax.RdrOut || r.Op == syntax.AppOut:
+		// Scripts write attributes to a file and pass that on, so keep it in memory.
+		name := s.literal(r.Word)
+		if r.Op == syntax.RdrOut || s.written[name] == nil {
+			s.written[name] = &strings.Builder{}
 		}
+		s.stdout = s.written[name]
+		s.Note(s.at, "no file is written: only this script sees the output")
+	default:
+		s.stdin, s.stdout = unknown, nil
+		s.Note(s.at, "skipped the redirection %s", r.Op)
 	}
 }
 

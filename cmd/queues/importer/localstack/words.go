@@ -2,6 +2,7 @@ package localstack
 
 import (
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,7 +112,21 @@ func (s *shell) expand(word *syntax.Word, how func(*expand.Config, *syntax.Word)
 	return unknown
 }
 
-func (s *shell) literal(word *syntax.Word) string { return s.expand(word, expand.Literal) }
+var escaped = regexp.MustCompile(`\\(.)`)
+
+// literal expands a word without splitting it, as an assignment does.
+func (s *shell) literal(word *syntax.Word) string {
+	return s.expand(word, func(config *expand.Config, word *syntax.Word) (string, error) {
+		// expand.Literal keeps the backslashes outside quotes, which the shell removes.
+		parts := slices.Clone(word.Parts)
+		for i, part := range parts {
+			if bare, ok := part.(*syntax.Lit); ok {
+				parts[i] = &syntax.SglQuoted{Value: escaped.ReplaceAllString(bare.Value, "$1")}
+			}
+		}
+		return expand.Literal(config, &syntax.Word{Parts: parts})
+	})
+}
 
 // fields expands and splits words. A word that cannot be expanded becomes one unknown field.
 func (s *shell) fields(words ...*syntax.Word) (all []string) {

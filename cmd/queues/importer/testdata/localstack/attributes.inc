@@ -1,0 +1,1 @@
+{"DelaySeconds": "8"}

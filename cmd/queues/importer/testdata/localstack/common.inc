@@ -1,0 +1,1 @@
+sqs() { aws --endpoint-url=http://localhost:4566 --no-cli-pager sqs "$@"; }
