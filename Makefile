@@ -52,7 +52,7 @@ dist: ## on Linux, build a static program, an archive, an image and checksums in
 	rm -rf dist
 	$(GO) build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" \
 		-o dist/queues-$(VERSION)-linux-$(ARCH) ./cmd/queues
-	cmd/queues/package/dist $(VERSION) $(ARCH)
+	GO="$(GO)" cmd/queues/package/dist $(VERSION) $(ARCH)
 
 release: ## make dist, with notes from CHANGELOG.md; publishes nothing
 	cmd/queues/package/release $(VERSION)

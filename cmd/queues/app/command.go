@@ -50,7 +50,7 @@ type commands struct {
 	Health     healthCommand     `cmd:"" help:"Exit with 0 if a server is ready, and with 1 if it is not."`
 	Completion completionCommand `cmd:"" help:"Print the completion script for a shell."`
 	Complete   completeCommand   `cmd:"" hidden:""`
-	Man        manCommand        `cmd:"" help:"Print the man page. To read it: queues man | man -l -"`
+	Manpage    manCommand        `cmd:"" help:"Print the man page. To read it: queues manpage | man -l -"`
 
 	ShowVersion kong.VersionFlag `name:"version" help:"Print the version."`
 }
@@ -199,7 +199,7 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Completion, nil
 	case "complete":
 		return completeCommand{c.Complete.Words, parser.Model.Node}, nil
-	case "man":
+	case "manpage":
 		return manCommand{parser.Model.Node}, nil
 	case "policy":
 		return c.Policy.Explain, nil
