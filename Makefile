@@ -132,6 +132,10 @@ cluster-example: build ## fail over two nodes behind HAProxy, over Patroni and e
 	cmd/queues/package/cluster/install
 	cmd/queues/package/cluster/run bin/queues
 
+.PHONY: schema-test
+schema-test: build ## check the queues file's JSON Schema with an editor's language server; needs Node
+	.ci/schema-test
+
 .PHONY: console console-check console-test console-demo
 console: ## serve the console's sources over a running server, and reload when they change (ADMIN=http://127.0.0.1:9325)
 	cd gateway/admin/console && $(GO) run ./bundle -server $(or $(ADMIN),http://127.0.0.1:9325) $(ARGS)

@@ -69,6 +69,7 @@ var troubles = map[string]trouble{
 			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 		}
 	}},
+	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*server) {}, series: map[string]float64{"queues_file_failing": 1}},
 	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*server) {}, series: map[string]float64{
 		`queues_store_holdup_seconds{kind="transaction",who="process 7"}`: 90,
 	}},

@@ -157,3 +157,10 @@ func TestPostgresAwayWhenConsumersStart(t *testing.T) {
 		t.Error("nothing was pushed after the database came back")
 	}
 }
+
+func TestPostgresNodesApplyOneQueuesFileAtOnce(t *testing.T) {
+	t.Parallel()
+	d := Database{pgtest.URL(t), pgtest.Schema(t)}
+	wantExit(t, 0, "", d.args("migrate")...)
+	startOnRing(t, nodeOf(d), nodeOf(d), nodeOf(d))
+}

@@ -68,6 +68,14 @@ groups:
           summary: "A {{ $labels.kind }} has kept the database from reusing space for {{ $value | humanizeDuration }}: {{ $labels.who }}."
           description: "The database grows with every message until that ends. The console and the server's log say how to end it."
 
+      - alert: QueuesFileNotApplied
+        expr: queues_file_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot apply its queues file."
+          description: "The server keeps serving, but it would not start with this file. The console and the log name the mistake."
+
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0
         for: 15m

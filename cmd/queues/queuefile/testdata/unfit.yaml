@@ -1,0 +1,26 @@
+# As wrong.yaml, with the mistakes that the schema does not know.
+queues:
+  a:
+    attributes:
+      ContentBasedDeduplication: true # 7 needs a FIFO queue
+      RedriveAllowPolicy: {redrivePermission: byQueue} # 7 sourceQueueArns
+    redrive: {deadLetterQueue: typo, maxReceiveCount: 1} # 15 has no queue typo
+    policy: {Statement: [{Effect: Maybe}]} # 5 Policy
+    tags: {"": x} # 12 ag
+    subscription:
+      endpoint: https://example.com
+      signingSecret: hunter2 # 7 must be whsec_
+    functions:
+      f: {listen: nowhere} # 11 HOST:PORT
+  b.fifo:
+    attributes: {FifoThroughputLimit: perMessageGroupId} # 18 must be messageGroup
+    redrive: {deadLetterQueue: a, maxReceiveCount: 1} # 15 both be FIFO
+    functions:
+      f: # 7 of its own
+      g: {windowSeconds: 1} # 11 not supported for FIFO
+  c:
+    subscription: {endpoint: "https://example.com", maxRetries: 1} # 53 needs a dead-letter queue
+    tags: {x: !Ref y} # 15 YAML tags
+  c: {} # 3 is in line 21 already
+namespaces:
+  - queues: {a: {}} # 14 declared twice

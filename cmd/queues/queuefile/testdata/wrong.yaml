@@ -1,0 +1,19 @@
+# Each comment has the column and a part of the text of that line's error.
+account: "12" # 10 must be 12 digits
+queus: {} # 1 did you mean queues?
+queues:
+  no spaces: {} # 3 must be a name
+  orders:
+    attributes:
+      visibilityTimeout: 5 # 7 did you mean VisibilityTimeout?
+      DelaySeconds: 901 # 21 from 0 to 900
+      MaximumMessageSize: "2048" # 27 without quotes
+      RedrivePolicy: x # 7 write it as redrive
+    redrive: {deadLetterQueue: orders} # 14 needs maxReceiveCount
+    tags: [a] # 11 must be a mapping
+    subscription:
+      endpoint: {env: URL}
+      format: hunter2 # 15 queues or lambda or sqsd
+      signingSecret: {env: A, file: b} # 22 {env: NAME} or {file: PATH}
+    functions:
+      work: {backoff: 2} # 23 true or false

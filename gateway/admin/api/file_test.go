@@ -1,0 +1,133 @@
+package api_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/declare"
+	"queues/engine"
+	"queues/gateway/admin/api"
+	"queues/gateway/lambda"
+)
+
+func withFiles(o *api.Options) {
+	o.Files = &declare.Service{Engine: o.Engine, Subscriptions: o.Subscriptions, Functions: func() []lambda.Port { return nil }}
+}
+
+// apply posts a file, with the flags set to true.
+func (e *env) apply(text string, flags ...string) answer {
+	e.t.Helper()
+	body := map[string]any{"name": "queues.yaml", "text": text}
+	for _, flag := range flags {
+		body[flag] = true
+	}
+	return e.do("POST", "/api/file", body)
+}
+
+// mentions wants the texts in the answer, and never the secret of these tests.
+func (a answer) mentions(texts ...string) answer {
+	a.t.Helper()
+	for _, text := range texts {
+		if body := a.Body.String(); !strings.Contains(body, text) || strings.Contains(body, "hunter") {
+			a.t.Errorf("want %q and no secret in %s", text, body)
+		}
+	}
+	return a
+}
+
+func TestFileRoundTrip(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	data, err := os.ReadFile("../../../cmd/queues/queuefile/testdata/full.yaml")
+	e.must(err)
+	file := string(data)
+	e.apply(file, "dry_run").status(200).has("changes.*.action", "[create create create create]").mentions("function charge is not applied")
+	e.get("/api/queues").has("queues.#", 0)
+	e.apply(file).status(200)
+	e.wantLogged("create orders, create orders-dead")
+	e.get("/api/queues/orders").has("settings.visibility_timeout", 60, "settings.max_receives", 5, "declared.differences.#", 0).mentions(`"owner":"shop"`)
+
+	exported := e.get("/api/file?all=true").mentions("orders?(hidden)", "Authorization: (hidden)", "eu-west-1").at("text")
+	e.apply(exported).status(200).has("changes.#", 0)
+	e.apply(strings.Replace(exported, "batchSize: 5", "batchSize: 6", 1)).has("changes.#", 1)
+	e.apply(exported).has("changes.#", 1)
+	e.apply(file).has("changes.#", 0) // so the secrets have stayed
+	e.apply(strings.Replace(file, "Bearer hunter2", "hunter3", 1)).mentions("another secret")
+	e.apply(strings.Replace(exported, "example.com/orders?(hidden)", "example.org", 1)).status(400).mentions("value of Authorization")
+
+	// With its secrets, the export makes the same queues elsewhere.
+	other := setup{api: withFiles}.start(t)
+	other.apply(exported).status(400).mentions("needs its query")
+	other.apply(strings.NewReplacer("?(hidden)", "?key=hunter2", "(hidden)", "Bearer hunter2").Replace(exported)).status(200)
+	other.apply(strings.Replace(file, "signingSecret", "#", 1)).has("changes.#", 0)
+}
+
+func TestFileOwnsWhatItNames(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	const file = "queues: {a: {attributes: {DelaySeconds: %d}}}"
+	e.apply(fmt.Sprintf(file, 1)).status(200)
+	e.do("PATCH", "/api/queues/a", `{"settings":{"delay":2,"receive_wait":3},"tags":{"x":"y"}}`).
+		has("queue.declared.settings", "[DelaySeconds]", "queue.declared.differences", "[map[file:1 server:2 setting:DelaySeconds]]")
+	e.apply(fmt.Sprintf(file, 2)).has("changes.#", 0)
+	e.get("/api/queues/a").has("declared.differences.#", 0)
+	e.apply(fmt.Sprintf(file, 1), "prune").has("changes.#", 1)
+	e.apply("{owner: other, queues: {a: }}").status(200)
+	e.get("/api/queues/a").has("settings.delay", 1, "settings.receive_wait", 3, "tags.x", "y", "declared.owner", "queues.yaml")
+	e.apply("{owner: other, queues: {a: {attributes: {MessageRetentionPeriod: 60}}}}").mentions("takes this queue over", "deletes messages")
+}
+
+func TestFileDeletesOnlyWhenTold(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	e.apply(`queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
+  redrive: {deadLetterQueue: dead, maxReceiveCount: 1}, subscription: {endpoint: "https://example.com"}}}`).status(200)
+	e.apply("{owner: other, queues: {theirs: }}").status(200)
+	e.apply("{region: eu-west-1, queues: {far: }}").status(200)
+	e.must(e.open("again", engine.ActionDelete).Delete(t.Context()))
+	e.create("again")
+	e.send("dead", "m")
+
+	const file = "queues: {a: }"
+	e.apply(file).has("changes.#", 0).mentions("DelaySeconds, RedrivePolicy, subscription, tags.x", "dead: the file no longer")
+	e.get("/api/queues/dead").has("declared", nil)
+	e.do("PATCH", "/api/queues/again", `{"settings":{"dead_letter_queue":"dead","max_receives":1}}`).status(200)
+	e.apply(file, "prune").status(400).mentions("still has messages", "again sends its dead letters")
+	e.get("/api/queues/a").has("settings.delay", 1, "consumers.#", 1)
+
+	e.do("PATCH", "/api/queues/again", `{"settings":{"dead_letter_queue":""}}`).status(200)
+	e.apply(file, "prune", "delete_messages").has("changes.*.queue", "[a dead]", "changes.1.messages", 1)
+	e.get("/api/file").has("text", "account: \"000000000000\"\nregion: us-east-1\nqueues:\n  a: {}\n  again: {}\n  theirs: {}\n")
+	e.apply(file, "prune").has("changes.#", 0, "notes", nil)
+}
+
+func TestRefusedFileChangesNothing(t *testing.T) {
+	e := setup{keys: true, api: withFiles}.start(t)
+	t.Setenv("SERVER_SECRET", "https://example.com/hunter2")
+	const two, pushed = "queues: {a: , b: }", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
+	operator, author := e.as("sqs:*", "queue:Operate"), e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
+	e.apply(two).fails(403, "read_only")
+	e.as("sqs:*@a").apply(two, "dry_run").fails(403, "forbidden")
+	author.apply(two, "dry_run").status(200)
+	author.apply(two).fails(403, "forbidden").mentions("sqs:CreateQueue")
+	author.apply(pushed).fails(403, "forbidden").mentions("queue:Operate")
+	author.apply("{account: 111111111111, queues: {a: }}").fails(403, "forbidden")
+	e.as("sqs:Get*", "sqs:List*", "sqs:Set*", "sqs:CreateQueue", "queue:Operate").apply(pushed).mentions("sqs:ReceiveMessage")
+	operator.apply("queues: {a: {subscription: {endpoint: {env: SERVER_SECRET}}}}").status(400).mentions("reads no variable")
+	operator.apply("queues: {a: {x: 1}}").status(400).mentions("queues.yaml:1:14")
+	operator.apply("{queues: {a: }, namespaces: [{region: us-east-1, queues: {a: }}]}").status(400).mentions("twice")
+	operator.apply(`queues: {a: {redrive: {deadLetterQueue: b, maxReceiveCount: 1}},
+  b: {attributes: {RedriveAllowPolicy: {redrivePermission: denyAll}}}}`).status(400).mentions("RedriveAllowPolicy")
+	e.get("/api/queues").has("queues.#", 0)
+
+	operator.apply(two).status(200)
+	operator.apply("{account: 111111111111, queues: {a: }}").status(200)
+	author.apply("queues: {}", "prune").fails(403, "forbidden")
+	author.apply("{owner: me, queues: {b: {attributes: {DelaySeconds: 0}}}}").fails(403, "forbidden")
+	e.as("sqs:ListQueues").do("GET", "/api/file", nil).fails(403, "forbidden")
+	e.get("/api/queues").has("queues.#", 2)
+}
+
+func TestFileSaysWhereItStopped(t *testing.T) {
+	e := setup{api: withFiles, engine: engine.Options{MaxQueues: 1}}.start(t)
+	e.apply("queues: {a: , b: }").mentions(`"b: `, "A part of the file may be applied")
+}
