@@ -63,6 +63,6 @@ func (a *App) sayReady() {
 		line = fmt.Sprintf("=== ElasticMQ server (Queues %s) started in %d ms ===", Version(), time.Since(a.created).Milliseconds())
 	}
 	if _, err := fmt.Fprintln(a.config.Stdout, line); err != nil {
-		a.log.Warn("cannot print the ready line", slog.Any("error", err))
+		a.log.Info("cannot print the ready line", slog.Any("error", err))
 	}
 }
