@@ -1,5 +1,5 @@
 // Package postgres is the [engine.Store] of several nodes over one PostgreSQL schema. Its rules
-// are in package window. ARCHITECTURE.md has the design.
+// are in package window. DESIGN.md has the design.
 //
 // Where things are:
 //

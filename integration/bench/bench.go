@@ -34,6 +34,8 @@ type bench struct {
 	failures []string
 	started  int
 	running  []*process
+	// record saves the report in RESULTS.md.
+	record bool
 }
 
 // detail is one line beneath the table: the medians of one side of a

@@ -15,6 +15,8 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+
+	"queues/integration/results"
 )
 
 func main() {
@@ -53,6 +55,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
+	record := results.Start(ctx, "bench", args)
 	report, err := b.whole(ctx, asMade("bench", args))
 	if len(report) > 0 {
 		if _, writeErr := out.Write(report); writeErr != nil {
@@ -61,6 +64,9 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 		if file != "" {
 			err = errors.Join(err, os.WriteFile(file, report, 0o644))
 		}
+	}
+	if b.record && err == nil {
+		err = record.Save("integration/bench", string(report))
 	}
 	if b.reportOnly {
 		return err
@@ -82,6 +88,7 @@ func parse(args []string, progress io.Writer) (b *bench, file string, err error)
 	f.Bool("short", false, "all rows in about a minute, with verdicts that mean little")
 	pattern := f.String("run", "", "only rows whose name matches this `regexp`: "+strings.Join(rowNames(), ", "))
 	f.BoolVar(&b.reportOnly, "report-only", false, "succeed although targets are missed")
+	f.BoolVar(&b.record, "record", false, results.Usage)
 	f.StringVar(&file, "o", "", "write the report to this `file` as well")
 	f.StringVar(&b.server, "server", "", "measure this `binary` instead of building ./cmd/queues")
 	f.DurationVar(&b.duration, "duration", d.duration, "length of one turn")

@@ -10,6 +10,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"queues/integration/results"
 )
 
 // comparePeers is the program's part "peers": the tree's server beside those of
@@ -19,12 +21,16 @@ func comparePeers(ctx context.Context, args []string, out, progress io.Writer) e
 	if err != nil {
 		return err
 	}
+	record := results.Start(ctx, "bench-peers", args)
 	report, err := r.whole(ctx, asMade("bench-peers", args), others()...)
 	if len(report) == 0 {
 		return err
 	}
 	if _, e := out.Write(report); e != nil {
 		return e
+	}
+	if r.record && err == nil {
+		err = record.Save("integration/bench", string(report))
 	}
 	if file != "" {
 		err = errors.Join(err, os.WriteFile(file, report, 0o644))
@@ -40,6 +46,7 @@ func parsePeers(args []string, progress io.Writer) (r *peersRun, file string, er
 	f := flag.NewFlagSet("bench peers", flag.ContinueOnError)
 	f.SetOutput(progress)
 	pattern := f.String("run", "", "beside our own only servers whose name matches this `regexp`")
+	f.BoolVar(&r.record, "record", false, results.Usage)
 	f.StringVar(&file, "o", "", "write the report to this `file` as well")
 	f.StringVar(&r.server, "server", "", "measure this `binary` instead of building ./cmd/queues")
 	f.StringVar(&r.cache, "cache", "", "`folder` in which the servers of others are installed (the user's cache)")

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"queues/engine/postgres/pgtest"
+	"queues/integration/results"
 )
 
 // settings size a run.
@@ -26,7 +27,7 @@ type settings struct {
 	turn, idle          time.Duration
 	rounds, deep, lanes int
 	only, profile       string
-	reportOnly          bool
+	reportOnly, record  bool
 }
 
 func main() {
@@ -39,6 +40,7 @@ func main() {
 	flag.StringVar(&s.only, "run", "", "only the trials whose name matches this `regexp`")
 	flag.StringVar(&s.profile, "cpuprofile", "", "write a profile of this process to a `file`")
 	flag.BoolVar(&s.reportOnly, "report-only", false, "succeed although targets are missed")
+	flag.BoolVar(&s.record, "record", false, results.Usage)
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, s, os.Stdout)
@@ -63,6 +65,8 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 		}
 		defer pprof.StopCPUProfile()
 	}
+	record, report := results.Start(ctx, "postgres-bench", os.Args[1:]), &results.Transcript{}
+	out = io.MultiWriter(report, out)
 	_, _ = fmt.Fprint(out, "| What | Target | Seen | Range | First side | Second side |\n|---|---:|---:|---:|---|---|\n")
 	var missed []error
 	for _, t := range trials() {
@@ -79,7 +83,10 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 			}
 		}
 	}
-	return errors.Join(missed...)
+	if s.record {
+		err = record.Save("integration/postgresbench", report.String())
+	}
+	return errors.Join(err, errors.Join(missed...))
 }
 
 // run gives the trial a new server, so that no vacuum of an earlier one counts.

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"queues/integration/results"
 )
 
 // Exit codes.
@@ -30,6 +32,7 @@ const (
 // settings are the command line.
 type settings struct {
 	Short     bool          `help:"Every part in its short form, in some minutes."`
+	Record    bool          `help:"Save the output in integration/torture/RESULTS.md."`
 	Part      []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
 	Seed      uint64        `placeholder:"N" help:"Repeat the choices of a run; 0 for new ones."`
 	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), in the part consumers (100; short: 8), and of nodes in the part postgres (100; short: 10)."`
@@ -101,7 +104,11 @@ func execute(ctx context.Context, args []string, out, errs io.Writer) int {
 			return exitUsage
 		}
 	}
-	broken, err := run(ctx, s, out)
+	record, report := results.Start(ctx, "torture", args), &results.Transcript{}
+	broken, err := run(ctx, s, io.MultiWriter(report, out))
+	if s.Record && err == nil {
+		err = record.Save("integration/torture", "```\n"+report.String()+"```")
+	}
 	switch {
 	case err != nil:
 		_, _ = fmt.Fprintln(errs, "torture:", err)

@@ -44,6 +44,7 @@ type commands struct {
 	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database that was set back in time."`
 	Keys    keysCommand    `cmd:"" help:"Make, list, disable and remove access keys and tokens."`
 	Policy  policyCommand  `cmd:"" help:"Tell who may do what, and why."`
+	Guide   guideCommand   `cmd:"" help:"List the built-in guides, or print one."`
 	Bench   benchCommand   `cmd:"" help:"Put load on a server that speaks SQS and measure how fast it answers."`
 	Version versionCommand `cmd:"" help:"Print the version."`
 
@@ -203,6 +204,8 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return manCommand{parser.Model.Node}, nil
 	case "policy":
 		return c.Policy.Explain, nil
+	case "guide":
+		return c.Guide, c.Guide.validate()
 	case "bench":
 		return c.Bench, c.Bench.validate()
 	case "version":

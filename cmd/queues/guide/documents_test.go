@@ -1,0 +1,130 @@
+package guide_test
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+var (
+	repository = os.DirFS("../../..")
+
+	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan    = regexp.MustCompile("`[^`]*`")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)|(?:src|href)="([^"]+)"`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+	sourcePath  = regexp.MustCompile("`((?:cmd|compat|engine|gateway|integration|protocol)/[\\w./*-]*)`")
+)
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := fs.ReadFile(repository, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// documents returns the repository's Markdown files by path, without their code blocks.
+func documents(t *testing.T) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && !holdsSources(name):
+			return fs.SkipDir
+		case path.Ext(name) == ".md":
+			all[name] = codeBlock.ReplaceAllString(read(t, name), "")
+		}
+		return nil
+	})
+	if err != nil || all["cmd/queues/guide/sqs.md"] == "" {
+		t.Fatalf("cannot find the documents: %v", err)
+	}
+	return all
+}
+
+func holdsSources(folder string) bool {
+	top, _, _ := strings.Cut(folder, "/")
+	return path.Base(folder) != "node_modules" &&
+		slices.Contains([]string{".", ".ci", "cmd", "compat", "engine", "gateway", "integration", "protocol"}, top)
+}
+
+// hasAnchor reports whether GitHub derives anchor from a heading of text.
+func hasAnchor(text, anchor string) bool {
+	return slices.ContainsFunc(heading.FindAllStringSubmatch(text, -1), func(m []string) bool {
+		return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor
+	})
+}
+
+func TestLinksResolve(t *testing.T) {
+	all := documents(t)
+	for name, text := range all {
+		for _, m := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(text, ""), -1) {
+			file, anchor, _ := strings.Cut(m[1]+m[2], "#")
+			if strings.Contains(file, ":") {
+				continue // another site
+			}
+			target := name
+			if file != "" {
+				target = path.Join(path.Dir(name), file)
+			}
+			if _, err := fs.Stat(repository, target); err != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if anchor != "" && !hasAnchor(all[target], anchor) {
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
+			}
+		}
+	}
+}
+
+func TestNamedSourcesExist(t *testing.T) {
+	for name, text := range documents(t) {
+		if !slices.Contains([]string{"ARCHITECTURE.md", "CONTRIBUTING.md", "DESIGN.md"}, path.Base(name)) {
+			continue
+		}
+		for _, m := range sourcePath.FindAllStringSubmatch(text, -1) {
+			if found, err := fs.Glob(repository, path.Clean(m[1])); err != nil || len(found) == 0 {
+				t.Errorf("%s names %s, which does not exist", name, m[1])
+			}
+		}
+	}
+}
+
+func TestOverviewsStayShort(t *testing.T) {
+	readme := read(t, "README.md")
+	if n := strings.Count(readme, "\n"); n >= 150 {
+		t.Errorf("README.md has %d lines, want under 150: move details to a guide", n)
+	}
+	for line := range strings.SplitSeq(link.ReplaceAllString(readme, ""), "\n") {
+		if utf8.RuneCountInString(line) > 120 {
+			t.Errorf("README.md has a line of over 120 characters: %s", line)
+		}
+	}
+	if n := len(read(t, "ARCHITECTURE.md")); n > 8000 {
+		t.Errorf("ARCHITECTURE.md has %d bytes, want at most 8000: move details to a DESIGN.md", n)
+	}
+}
+
+func TestEveryGuideIsListed(t *testing.T) {
+	all := documents(t)
+	for name, text := range all {
+		if path.Dir(name) != "cmd/queues/guide" {
+			continue
+		}
+		if !strings.Contains(all["README.md"], "("+name+")") {
+			t.Errorf("README.md does not link %s", name)
+		}
+		if !strings.HasPrefix(text, "# ") {
+			t.Errorf("%s does not begin with a title, which \"queues guide\" lists", name)
+		}
+	}
+}

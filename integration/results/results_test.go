@@ -1,0 +1,31 @@
+package results_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/integration/results"
+)
+
+func TestSaveReplacesOnlyItsOwnSection(t *testing.T) {
+	folder := t.TempDir()
+	save := func(report string, args ...string) {
+		if err := results.Start(t.Context(), "bench", args).Save(folder, report); err != nil {
+			t.Fatal(err)
+		}
+	}
+	save("stale\n\n## A stale heading")
+	save("partial", "-run", "a|b")
+	save("fresh")
+	got, err := os.ReadFile(filepath.Join(folder, "RESULTS.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]int{"# Results": 1, "stale": 0, "partial": 1, "fresh": 1, `make bench ARGS="-run 'a|b'"`: 1} {
+		if n := strings.Count(string(got), text); n != want {
+			t.Errorf("got %q %d times, want %d, in\n%s", text, n, want, got)
+		}
+	}
+}
