@@ -27,7 +27,7 @@ const (
 	compose        = "compose"
 )
 
-const maxFileBytes = 16 << 20
+const maxFileBytes = queuefile.MaxBytes
 
 // Options supply the values that a file leaves open.
 type Options struct {

@@ -26,8 +26,8 @@ func options() Options {
 	}}
 }
 
-func samples(t testing.TB, folder string) []string {
-	paths, err := filepath.Glob("testdata/" + folder + "/*")
+func samples(t testing.TB) []string {
+	paths, err := filepath.Glob("testdata/*/*")
 	if len(paths) == 0 {
 		t.Fatalf("no samples: %v", err)
 	}
@@ -47,7 +47,7 @@ func inMemory(name, source string) (Result, error) {
 }
 
 func TestGolden(t *testing.T) {
-	for _, path := range samples(t, "*") {
+	for _, path := range samples(t) {
 		t.Run(path, func(t *testing.T) {
 			file, notes, err := Load(path, options())
 			got := fmt.Sprintf("-- errors\n%v\n", err)
@@ -115,6 +115,7 @@ func TestBrokenAndEndlessSources(t *testing.T) {
 		{"self.sh", ". self.sh", limit},
 		{"double.sh", "a=x; for i in {1..99}; do a=$a$a; done", limit},
 		{"seq.sh", "seq 99999999999", limit},
+		{"deep.sh", strings.Repeat("(", 250000), "nests too deeply"},
 		{"large.sh", strings.Repeat("(", 1<<20), "larger than"},
 		{"cut.yaml", "Resources:\n  A: [", "cut.yaml:"},
 		{"alias.yaml", "Resources: &a [*a, *a]", limit},
@@ -127,18 +128,16 @@ func TestBrokenAndEndlessSources(t *testing.T) {
 	}
 }
 
-func FuzzElasticMQ(f *testing.F)      { fuzz(f, "elasticmq", "a.conf") }
-func FuzzCloudFormation(f *testing.F) { fuzz(f, "cloudformation", "a.yaml") }
-func FuzzLocalStack(f *testing.F)     { fuzz(f, "localstack", "a.sh") }
-
-// fuzz checks that each source yields an error or a file that the server accepts.
-func fuzz(f *testing.F, folder, name string) {
-	for _, path := range samples(f, folder) {
+// FuzzImport checks that each source yields an error or a file that the server accepts.
+func FuzzImport(f *testing.F) {
+	extensions := []string{".conf", ".yaml", ".json", ".sh"}
+	for _, path := range samples(f) {
 		if data, err := os.ReadFile(path); err == nil {
-			f.Add(string(data))
+			f.Add(uint8(slices.Index(extensions, filepath.Ext(path))), string(data))
 		}
 	}
-	f.Fuzz(func(t *testing.T, source string) {
+	f.Fuzz(func(t *testing.T, kind uint8, source string) {
+		name := "a" + extensions[int(kind)%len(extensions)]
 		if composeMark.MatchString(source) { // stop before its mounts, which would be read from the disk
 			localstack.ReadCompose(options().draft(), name, []byte(source))
 			return

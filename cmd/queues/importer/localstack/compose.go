@@ -80,7 +80,7 @@ func (s *shell) interpolate(n *yaml.Node, value string) string {
 		return unknown
 	}
 	value = strings.NewReplacer("$$", `\$`, `\`, `\\`, "`", "\\`").Replace(value)
-	word, err := syntax.NewParser().Document(strings.NewReader(value))
+	word, err := syntax.NewParser().Document(shallowReader{strings.NewReader(value)})
 	if err != nil {
 		return unknown
 	}

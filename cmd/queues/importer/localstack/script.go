@@ -9,7 +9,9 @@ package localstack
 import (
 	"bytes"
 	"errors"
+	"io"
 	"maps"
+	"runtime"
 	"strings"
 
 	"mvdan.cc/sh/v3/expand"
@@ -18,8 +20,19 @@ import (
 	"queues/cmd/queues/importer/draft"
 )
 
-// maxScriptBytes also bounds the recursion of the parser.
 const maxScriptBytes = 256 << 10
+
+// shallowReader stops the parser before it overflows the stack, which would end the
+// process. The parser has no limit of its own, but it reads as it descends.
+type shallowReader struct{ io.Reader }
+
+func (r shallowReader) Read(p []byte) (int, error) {
+	const maxFrames, chunk = 10000, 1024
+	if _, _, _, tooDeep := runtime.Caller(maxFrames); tooDeep {
+		return 0, errors.New("it nests too deeply")
+	}
+	return r.Reader.Read(p[:min(len(p), chunk)])
+}
 
 // unknown stands for text that only running the script would reveal. No shell word holds a NUL.
 const unknown = "\x00"
@@ -99,7 +112,7 @@ func (s *shell) script(path string, data []byte) status {
 		s.Fail(s.at, "the script is larger than %d KiB", maxScriptBytes>>10)
 		return failed
 	}
-	file, err := syntax.NewParser().Parse(bytes.NewReader(data), "")
+	file, err := syntax.NewParser().Parse(shallowReader{bytes.NewReader(data)}, "")
 	if e, ok := errors.AsType[syntax.ParseError](err); ok {
 		s.at.Line, err = int(e.Pos.Line()), errors.New(e.Text)
 	}

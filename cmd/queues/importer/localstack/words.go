@@ -14,6 +14,9 @@ import (
 // maxReplacement bounds how much ${name//a/b} can grow a value in one step.
 const maxReplacement = 8
 
+// maxBraces bounds the work of expanding {a,b} in one word.
+const maxBraces = 16
+
 func text(value string) expand.Variable {
 	return expand.Variable{Set: true, Kind: expand.String, Str: value}
 }
@@ -132,7 +135,8 @@ func (s *shell) literal(word *syntax.Word) string {
 func (s *shell) fields(words ...*syntax.Word) (all []string) {
 	for _, word := range words {
 		config, start := s.prepare(word), len(all)
-		if config != nil {
+		s.tainted = config == nil || braces(word) > maxBraces
+		if !s.tainted {
 			for field, err := range expand.FieldsSeq(config, word) {
 				if err != nil || !s.Spend(s.at, len(field)) {
 					s.tainted = true
@@ -141,11 +145,20 @@ func (s *shell) fields(words ...*syntax.Word) (all []string) {
 				all = append(all, field)
 			}
 		}
-		if config == nil || s.tainted {
+		if s.tainted {
 			all = append(all[:start], unknown)
 		}
 	}
 	return all
+}
+
+func braces(word *syntax.Word) (n int) {
+	for _, part := range word.Parts {
+		if bare, ok := part.(*syntax.Lit); ok {
+			n += strings.Count(bare.Value, "{")
+		}
+	}
+	return n
 }
 
 func (s *shell) assign(a *syntax.Assign) {
