@@ -23,6 +23,7 @@ import (
 	"queues/engine"
 	"queues/gateway"
 	"queues/gateway/admin/api"
+	"queues/gateway/admin/testbench"
 	"queues/gateway/sqs"
 )
 
@@ -61,6 +62,8 @@ type Options struct {
 	// API serves /api/, and Metrics /metrics, to operators. Either may be nil.
 	API     *api.API
 	Metrics http.Handler
+	// Bench serves /test/. It is nil except under "queues dev".
+	Bench *testbench.Bench
 	// Console serves the paths for which IsConsole is true. They hold no data and are
 	// open to everybody, so that people can sign in. Nil for no console.
 	Console   http.Handler
@@ -98,13 +101,9 @@ func New(o Options) *gateway.Server {
 	var admin, elsewhere gateway.Door = newDoor(o), sqs.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
-	var drain func()
-	if o.API != nil {
-		drain = o.API.Drain
-	}
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
-		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: drain,
+		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
 		Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
 			x.Entry.Unlogged = true // probes come all the time
 			if !isBackup(x) {
@@ -112,13 +111,25 @@ func New(o Options) *gateway.Server {
 			}
 			// This comes before the check of Host: the name is as right as the port is
 			// wrong.
-			if !api.Owns(x.Request.URL.Path) && sqs.Owns(x) {
+			if !isAPI(x.Request.URL.Path) && sqs.Owns(x) {
 				return elsewhere
 			}
 			return admin
 		}),
 	})
 }
+
+func (o Options) drain() {
+	if o.API != nil {
+		o.API.Drain()
+	}
+	if o.Bench != nil {
+		o.Bench.Drain()
+	}
+}
+
+// isAPI reports whether a path has the admin API's form of errors.
+func isAPI(path string) bool { return api.Owns(path) || testbench.Owns(path) }
 
 // door serves what is on the admin port. It streams: a backup may be long.
 type door struct {
@@ -165,6 +176,9 @@ func (d *door) Serve(x *gateway.Exchange) {
 	case d.o.API != nil && api.Owns(path):
 		d.serveAPI(x)
 		return
+	case testbench.Owns(path):
+		d.serveBench(x)
+		return
 	case d.o.Console != nil && d.o.IsConsole(path):
 		d.o.Console.ServeHTTP(x.Stream(), x.Request)
 		return
@@ -183,7 +197,7 @@ func (d *door) Serve(x *gateway.Exchange) {
 func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
-	case api.Owns(x.Request.URL.Path) && (r.Reason != gateway.Exposed || hasToken):
+	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.Exposed || hasToken):
 		api.Refused(r).Write(x)
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),

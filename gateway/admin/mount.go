@@ -34,6 +34,26 @@ func (d *door) serveAPI(x *gateway.Exchange) {
 	d.o.API.Serve(x)
 }
 
+// serveBench lets operators in to the test bench. It reads and destroys everything, so
+// where there are tokens, being on this machine is not enough.
+func (d *door) serveBench(x *gateway.Exchange) {
+	code, reason := d.admit(x)
+	switch id := x.Caller.Identity(); {
+	case d.o.Bench == nil:
+		(&api.Error{Status: http.StatusNotFound, Code: "not_found", Text: `Only "queues dev" has the test bench.`}).Write(x)
+	case isForeign(x.Request, x.Host()):
+		api.NewError(http.StatusForbidden, textForeign).Write(x)
+	case code != 0:
+		api.NewError(code, reason).Write(x)
+	case id == nil && d.o.Tokens != nil:
+		api.NewError(http.StatusUnauthorized, "With access keys, the test bench needs a token that allows queue:Operate.").Write(x)
+	case id != nil && d.o.MayOperate(x.Request.Context(), id, x.Info()) != nil:
+		api.NewError(http.StatusForbidden, "This needs a policy that allows queue:Operate by that name.").Write(x)
+	default:
+		d.o.Bench.Serve(x)
+	}
+}
+
 const textForeign = "the request comes from a web page of another site"
 
 // isForeign reports whether a browser says that a page of another origin made the

@@ -136,7 +136,7 @@ func (a *App) open(ctx context.Context) error {
 	if c.Cooldowns != off {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}
-	a.engine = engine.New(a.store, rules)
+	a.engine = engine.New(a.benchStore(), rules)
 	a.triage = triage.New(a.engine, a.log)
 	if err := a.openConsumers(functions); err != nil {
 		return err
@@ -161,7 +161,7 @@ func (a *App) open(ctx context.Context) error {
 		a.admin = admin.New(admin.Options{
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,
-			API: a.adminAPI(), Audit: newAudit(*c, auditWriter{a.output}), Connections: here().adminConnections(),
+			API: a.adminAPI(), Bench: a.testBench(), Audit: newAudit(*c, auditWriter{a.output}), Connections: here().adminConnections(),
 			Console: console.New(), IsConsole: console.Owns, Metrics: a.metrics(), Store: a.store.Status,
 			Certificate: a.shown(), RequireTLS: c.RequireTLS, TrustedProxies: proxies,
 		})

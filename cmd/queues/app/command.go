@@ -212,7 +212,7 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		return c.Version, nil
 	case "dev":
 		c.Serve.Config = c.Dev.Config
-		c.Serve.Dev = true
+		c.Serve.Dev, c.Serve.TestBench = true, true
 	}
 	return c.Serve, errors.Join(c.Serve.requireCounts(), c.Serve.Validate())
 }

@@ -71,6 +71,8 @@ type Config struct {
 
 	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns and APILimits.
 	Dev bool `kong:"-"`
+	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
+	TestBench bool `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`

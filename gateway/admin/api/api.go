@@ -104,20 +104,21 @@ func (a *API) Serve(x *gateway.Exchange) {
 	case !r.changes() && len(body) > smallAnswer && !x.Take(int64(len(body))/2):
 		r.fail(errNoMemory)
 	default:
-		writeJSON(x, r.status, body)
+		WriteJSON(x, r.status, body)
 	}
 }
 
 // smallAnswer is the size in bytes up to which an answer always has room.
 const smallAnswer = 64 << 10
 
-func writeJSON(x *gateway.Exchange, status int, body []byte) {
-	protect(x)
+// WriteJSON sends an answer.
+func WriteJSON(x *gateway.Exchange, status int, body []byte) {
+	Protect(x)
 	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: append(body, '\n')})
 }
 
-// protect keeps browsers from storing an answer, running it, or giving it to another site.
-func protect(x *gateway.Exchange) {
+// Protect keeps browsers from storing an answer, running it, or giving it to another site.
+func Protect(x *gateway.Exchange) {
 	x.SetHeader("Cache-Control", "no-store")
 	x.SetHeader("X-Content-Type-Options", "nosniff")
 	x.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")

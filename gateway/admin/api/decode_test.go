@@ -21,7 +21,7 @@ func TestDecodingIsStrictAndBounded(t *testing.T) {
 			NewQueue
 			Any any
 		}
-		if err := decodeJSON([]byte(body), &into); err == nil || translate(err).Code != "invalid" {
+		if err := decodeJSON([]byte(body), &into); err == nil || Translate(err).Code != "invalid" {
 			t.Errorf("%.60s: got %v, want it refused", body, err)
 		}
 	}
@@ -35,7 +35,7 @@ func FuzzDecodeJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var got, want NewQueue
 		if err := decodeJSON(body, &got); err != nil {
-			if e := translate(err); e.Status != 400 || len(e.Text) > 1000 {
+			if e := Translate(err); e.Status != 400 || len(e.Text) > 1000 {
 				t.Errorf("got %d: %s", e.Status, e.Text)
 			}
 		} else if err := json.Unmarshal(body, &want); err != nil || !reflect.DeepEqual(got, want) {

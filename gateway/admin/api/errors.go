@@ -32,7 +32,7 @@ func (e *Error) Write(x *gateway.Exchange) {
 	}
 	x.Entry.Code = e.Code
 	body, _ := json.Marshal(e) // two strings always encode
-	writeJSON(x, e.Status, body)
+	WriteJSON(x, e.Status, body)
 }
 
 func errorf(status int, code, format string, args ...any) *Error {
@@ -100,8 +100,8 @@ var translations = map[engine.Code]Error{
 	engine.Closed:               {503, "unavailable", "The server is shutting down."},
 }
 
-// translate turns an error of the engine or of SQS's rules into one of the API.
-func translate(err error) *Error {
+// Translate turns an error of the engine or of SQS's rules into one of the API.
+func Translate(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
@@ -137,7 +137,7 @@ func sentence(text string) string {
 // fail answers with an error. Denials and the server's own failures are logged. The
 // texts of other errors may quote a message, so they are not.
 func (r *request) fail(err error) {
-	e := translate(err)
+	e := Translate(err)
 	if r.ctx.Err() == nil && (e.Status >= http.StatusInternalServerError || e.Status == http.StatusForbidden) {
 		r.x.Entry.Unlogged, r.x.Entry.Cause = false, err
 		if p, ok := errors.AsType[*protocol.Error](err); ok {

@@ -123,7 +123,7 @@ func (a *API) applyFile(r *request) (any, error) {
 		r.dryRun()
 	}
 	if partly, ok := errors.AsType[*PartlyAppliedError](err); ok {
-		e := translate(partly.Err)
+		e := Translate(partly.Err)
 		if e.Status == http.StatusNotFound {
 			e = errorf(http.StatusConflict, "changed_meanwhile", "The queue was deleted meanwhile.")
 		}

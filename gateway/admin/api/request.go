@@ -151,7 +151,7 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 func (r *request) stream(contentType, filename string) http.ResponseWriter {
 	r.endTurn()
 	r.streaming = true
-	protect(r.x)
+	Protect(r.x)
 	r.x.SetHeader("Content-Type", contentType)
 	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
 	w := r.x.Stream()

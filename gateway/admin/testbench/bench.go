@@ -1,0 +1,90 @@
+package testbench
+
+import (
+	"context"
+	_ "embed"
+	"log/slog"
+	"net/http"
+	"strings"
+
+	"github.com/gorilla/mux"
+
+	"queues/engine"
+	"queues/gateway"
+	"queues/gateway/admin/api"
+)
+
+// OpenAPI is the contract of the routes.
+//
+//go:embed openapi.yaml
+var OpenAPI string
+
+// Options configure a [Bench].
+type Options struct {
+	Engine *engine.Engine
+	// Home is the namespace of requests that name none.
+	Home engine.Namespace
+	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
+	Endpoint func(host string) string
+	Log      *slog.Logger
+}
+
+// Bench serves the routes. Make one with [New].
+type Bench struct {
+	o      Options
+	router *mux.Router
+	routes map[*mux.Route]route
+	// serving ends when the server begins to stop.
+	serving context.Context
+	stop    context.CancelFunc
+}
+
+// handler returns the answer, which is sent as JSON. Nil means 204.
+type handler func(*request) (any, error)
+
+type route struct {
+	serve      handler
+	parameters []string
+}
+
+// New returns a bench. It does nothing between requests.
+func New(o Options) *Bench {
+	b := &Bench{o: o, router: mux.NewRouter(), routes: map[*mux.Route]route{}}
+	b.serving, b.stop = context.WithCancel(context.Background())
+	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
+		return file{"application/yaml", strings.NewReader(OpenAPI)}, nil
+	})
+	return b
+}
+
+// handle adds a route, such as "GET /test/queues/{name}/wait", with the query
+// parameters that it takes.
+func (b *Bench) handle(pattern string, h handler, parameters ...string) {
+	method, path, _ := strings.Cut(pattern, " ")
+	b.routes[b.router.Path(path).Methods(method)] = route{h, parameters}
+}
+
+// Owns reports whether a path belongs to the bench.
+func Owns(path string) bool { return strings.HasPrefix(path, "/test/") }
+
+// Drain ends the requests that wait.
+func (b *Bench) Drain() { b.stop() }
+
+// Serve answers a request that the admin port has let in.
+func (b *Bench) Serve(x *gateway.Exchange) {
+	ctx, cancel := context.WithCancel(x.Request.Context())
+	defer cancel()
+	defer context.AfterFunc(b.serving, cancel)()
+	r := &request{bench: b, x: x, ctx: ctx}
+	answer, err := r.run()
+	if err == nil {
+		err = r.write(answer)
+	}
+	if err != nil {
+		e := api.Translate(err)
+		if e.Status == http.StatusInternalServerError {
+			x.Entry.Unlogged, x.Entry.Cause = false, err
+		}
+		e.Write(x)
+	}
+}

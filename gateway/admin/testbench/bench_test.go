@@ -1,0 +1,20 @@
+package testbench_test
+
+import (
+	"testing"
+
+	"queues/cmd/queues/app"
+)
+
+func TestGuards(t *testing.T) {
+	e := start(t)
+	e.call("GET /test/openapi.yaml", "").want(200, "Queues test bench")
+	e.call("GET /test/openapi.yaml?x=1", "").want(400, "unknown")
+	e.header.Set("Origin", "https://evil.example")
+	e.call("GET /test/openapi.yaml", "").want(403, "another site")
+}
+
+func TestServeHasNoBench(t *testing.T) {
+	e := start(t, func(c *app.Config) { c.TestBench = false })
+	e.call("GET /test/openapi.yaml", "").want(404, "queues dev")
+}

@@ -1,0 +1,118 @@
+package testbench_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/app"
+	"queues/gateway/admin/testbench"
+	"queues/gateway/openapitest"
+)
+
+var contract = openapitest.MustLoad(testbench.OpenAPI)
+
+func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
+
+// env is a whole "queues dev" on loopback.
+type env struct {
+	t   testing.TB
+	app *app.App
+	// header goes with every request.
+	header http.Header
+}
+
+func start(t testing.TB, changes ...func(*app.Config)) *env {
+	t.Helper()
+	c := app.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"}
+	for _, change := range changes {
+		change(&c)
+	}
+	a, err := app.New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan error)
+	go func() { ended <- a.Run(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return &env{t, a, http.Header{}}
+}
+
+// port passes requests to an address.
+func port(address string) http.Handler {
+	return &httputil.ReverseProxy{
+		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: address}) },
+		Transport: &http.Transport{DisableKeepAlives: true},
+	}
+}
+
+func (e *env) request(method, path, contentType, body string) *http.Request {
+	r := httptest.NewRequest(method, path, strings.NewReader(body))
+	r.Header = e.header.Clone()
+	r.Header.Set("Content-Type", contentType)
+	return r
+}
+
+// call makes a request such as "POST /test/reset" to the admin port. Those of the
+// bench are held to the contract.
+func (e *env) call(line, body string) answer {
+	e.t.Helper()
+	method, path, _ := strings.Cut(line, " ")
+	r, w := e.request(method, path, "application/json", body), httptest.NewRecorder()
+	if method == http.MethodPut {
+		r.Header.Set("Content-Type", "application/octet-stream")
+	}
+	var err error
+	if !testbench.Owns(path) {
+		port(e.app.AdminAddr()).ServeHTTP(w, r)
+	} else if w, err = contract.Serve(port(e.app.AdminAddr()), r); err != nil {
+		e.t.Errorf("%v\n%.500s", err, w.Body)
+	}
+	return answer{e.t, w.Code, w.Body.String()}
+}
+
+// sqs calls an action. A queue's name will do for its URL.
+func (e *env) sqs(action, format string, args ...any) answer {
+	r, w := e.request(http.MethodPost, "/", "application/x-amz-json-1.0", fmt.Sprintf(format, args...)), httptest.NewRecorder()
+	r.Header.Set("X-Amz-Target", "AmazonSQS."+action)
+	port(e.app.Addr()).ServeHTTP(w, r)
+	return answer{e.t, w.Code, w.Body.String()}
+}
+
+type answer struct {
+	t      testing.TB
+	status int
+	body   string
+}
+
+// want requires a status, and texts in the body.
+func (a answer) want(status int, texts ...string) answer {
+	a.t.Helper()
+	for _, text := range append(texts, "") {
+		if a.status != status || !strings.Contains(a.body, text) {
+			a.t.Fatalf("got %d %.2000s\nwant %d with %s", a.status, a.body, status, text)
+		}
+	}
+	return a
+}
+
+// into decodes a successful answer.
+func (a answer) into(v any) {
+	a.t.Helper()
+	if err := json.Unmarshal([]byte(a.want(http.StatusOK).body), v); err != nil {
+		a.t.Fatal(err)
+	}
+}
