@@ -29,7 +29,7 @@ func (c Config) validateFunctions() error {
 
 // openFunctions opens the ports of the functions. Their workers wait until the consumers start.
 func (a *App) openFunctions(list []lambda.Function) error {
-	_, access, err := a.config.functions()
+	flagged, access, err := a.config.functions()
 	if err != nil {
 		return err
 	}
@@ -39,6 +39,9 @@ func (a *App) openFunctions(list []lambda.Function) error {
 		if i := slices.IndexFunc(given, func(l net.Listener) bool { return listensAt(l, f.Listen) }); i >= 0 {
 			l = given[i]
 			given = slices.Delete(given, i, i+1)
+		}
+		if l == nil && !slices.ContainsFunc(flagged, func(g lambda.Function) bool { return g.Name == f.Name }) {
+			return listen("functions."+f.Name+".listen", f.Listen, nil)
 		}
 		return listen("--lambda", f.Listen, l)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,13 +30,16 @@ type Follower struct {
 
 	watcher *secretfile.Watcher
 	trouble atomic.Pointer[error]
+	// forced asks for an apply even if the file says what it said before.
+	forced  atomic.Bool
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
 	// Only the watcher's calls use these.
-	ending ending
-	retry  *time.Timer
-	wait   time.Duration
+	applied loaded
+	ending  ending
+	retry   *time.Timer
+	wait    time.Duration
 }
 
 // Start applies the file, unless ctx ends first, and then watches it until Close.
@@ -77,6 +81,10 @@ func (f *Follower) apply(ctx context.Context, w *secretfile.Watcher) error {
 	if err != nil {
 		return err
 	}
+	// A touch, or another key of a ConfigMap, must not undo a change by hand.
+	if !f.forced.Swap(false) && f.Trouble() == nil && reflect.DeepEqual(l, f.applied) {
+		return nil
+	}
 	caller := api.FileCaller{Who: engine.Principal{Identity: access.Server{}}, Home: f.Source.Home, Operator: true}
 	done, err := f.Service.run(ctx, caller, api.FileRequest{Name: filepath.Base(f.Source.Path)}, l.file)
 	if err == nil {
@@ -87,7 +95,7 @@ func (f *Follower) apply(ctx context.Context, w *secretfile.Watcher) error {
 		f.retry.Reset(f.wait)
 		return err
 	}
-	f.wait = 0
+	f.wait, f.applied = 0, l
 	f.trouble.Store(nil)
 	for _, note := range l.notes {
 		done.Notes = append(done.Notes, note.String())
@@ -117,7 +125,10 @@ func (f *Follower) read(w *secretfile.Watcher) (loaded, error) {
 }
 
 // Reload applies the file now.
-func (f *Follower) Reload() { _ = f.watcher.Reload() } // Failed logs the error
+func (f *Follower) Reload() {
+	f.forced.Store(true)
+	_ = f.watcher.Reload() // Failed logs the error
+}
 
 // Trouble returns why the latest version of the file is not applied, or nil.
 func (f *Follower) Trouble() error {

@@ -33,7 +33,7 @@ func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
 			return nodeOf(decoder(v), &shape{})
 		}
 		n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: v}
-		if v == "<<" || strings.ContainsAny(v, "\n\r\u0085\u2028\u2029") {
+		if v == "<<" || json.Valid([]byte(v)) || strings.ContainsAny(v, "\n\r\u0085\u2028\u2029") {
 			n.Style = yaml.DoubleQuotedStyle
 		}
 		return n

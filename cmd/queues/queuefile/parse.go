@@ -158,8 +158,8 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 	case s.kind == document:
 		canonical := Canonical(n.Value)
 		return json.RawMessage(canonical), strings.HasPrefix(canonical, "{")
-	case s.kind == anything && numeric && err == nil && json.Valid([]byte(n.Value)):
-		return json.Number(n.Value), true
+	case s.kind == anything && n.Style == 0 && json.Valid([]byte(n.Value)): // a number, of any size
+		return json.RawMessage(n.Value), true
 	case s.words != nil:
 		return n.Value, slices.Contains(s.words, n.Value)
 	}

@@ -107,6 +107,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(sample(name))
 	}
 	f.Add([]byte(`queues: {"null": {tags: {"<<": "true", 1: "~", a: " b"}, functions: {f: {filters: ['{"body":[1e2,-0,"1",99999999999999999999]}']}}}}`))
+	f.Add([]byte(`queues: {a: {policy: '{"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":[1e999,"1e999"]}}'}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := Parse("f", data)
 		if err != nil {
