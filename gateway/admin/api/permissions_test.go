@@ -57,6 +57,8 @@ var matrix = map[string]struct{ request, needs string }{
 	"listTasks":          {"GET /tasks", ""},
 	"getTask":            {"GET /tasks/TASK", "sqs:GetQueueAttributes@long"},
 	"cancelTask":         {"POST /tasks/TASK/cancel", "queue:Edit@long"},
+	"exportFile":         {"GET /file", "sqs:ListQueues sqs:GetQueueAttributes sqs:ListQueueTags"},
+	"applyFile":          {`POST /file {"name":"f","text":"{\"queues\":{\"q\":{\"tags\":{\"a\":1}}}}"}`, "sqs:GetQueueAttributes@q sqs:ListQueueTags@q sqs:SetQueueAttributes@q sqs:TagQueue@q"},
 	"listCalls":          {"GET /calls", "queue:Operate"},
 }
 
@@ -68,7 +70,7 @@ func TestPermissionMatrix(t *testing.T) {
 	for id, row := range matrix {
 		t.Run(id, func(t *testing.T) {
 			t.Parallel()
-			e := setup{keys: true}.start(t)
+			e := setup{keys: true, api: withFiles}.start(t)
 			e.create("dlq")
 			e.create("q", redrive("dlq", 5))
 			sent, task := e.send("q", `{"a":"private"}`, `{"a":"private"}`), ""
