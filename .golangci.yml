@@ -1,7 +1,7 @@
 # golangci-lint v2, pinned in .ci/tools.mod. Run by `make lint`.
 version: "2"
 run:
-  build-tags: [packages, promtool, browser, postgres, pgbouncer, consumers]
+  build-tags: [packages, promtool, browser, postgres, pgbouncer, consumers, testbench]
 linters:
   default: none
   enable:

@@ -118,6 +118,10 @@ clients: build ## install real clients and run them against the build (ARGS="-li
 consumers-test: build ## run real Lambda functions and the recipes for push receivers; needs Node, Python and g++
 	ric=$$(.ci/lambda-ric) && LAMBDA_RIC=$$ric $(TEST) -tags consumers -count=1 -parallel 32 ./integration/consumers $(ARGS)
 
+.PHONY: testbench-test
+testbench-test: build ## run users' test suites against the test bench; needs Node, Python and a JDK
+	$(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
+
 .PHONY: postgres-test postgres-all postgres-bench cluster-example
 postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
