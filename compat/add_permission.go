@@ -10,15 +10,15 @@ import (
 	"queues/protocol"
 )
 
-// grantable is every action that a permission can name. A permission for a
-// single form holds for its batch form.
+// grantable lists the actions that a permission can name. Granting an action also
+// grants its batch form.
 var grantable = []protocol.Operation{
 	"*",
 	protocol.ChangeMessageVisibility, protocol.DeleteMessage, protocol.GetQueueAttributes, protocol.GetQueueURL,
 	protocol.ListDeadLetterSourceQueues, protocol.PurgeQueue, protocol.ReceiveMessage, protocol.SendMessage,
 }
 
-// ownersOnly is every action that cannot be granted to anybody.
+// ownersOnly lists the actions that cannot be granted.
 var ownersOnly = []protocol.Operation{
 	protocol.AddPermission, protocol.CancelMessageMoveTask, protocol.CreateQueue, protocol.DeleteQueue,
 	protocol.ListMessageMoveTasks, protocol.ListQueueTags, protocol.ListQueues, protocol.RemovePermission,
@@ -41,7 +41,7 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *protocol.AddP
 	})
 }
 
-// checkPermission refuses a permission by its form.
+// checkPermission rejects a malformed permission.
 func checkPermission(in *protocol.AddPermissionInput) *protocol.Error {
 	const member = "ActionName"
 	if err := checkLabel(in.Label); err != nil {
@@ -73,7 +73,7 @@ func checkPermission(in *protocol.AddPermissionInput) *protocol.Error {
 	return nil
 }
 
-// checkLabel refuses what cannot be the label of a permission.
+// checkLabel validates a permission's label.
 func checkLabel(label *string) *protocol.Error {
 	switch {
 	case deref(label) == "":
@@ -98,8 +98,8 @@ func permission(queue engine.QueueName, in *protocol.AddPermissionInput) string 
 		`,"Resource":"` + queueARN(queue) + `"}`
 }
 
-// oneOrList is the JSON form of texts that need no escaping: one is a string,
-// several are an array.
+// oneOrList encodes one text as a JSON string and several as an array. It escapes
+// nothing.
 func oneOrList(texts []string) string {
 	if len(texts) == 1 {
 		return `"` + texts[0] + `"`

@@ -11,8 +11,8 @@ func queueARN(name engine.QueueName) string {
 	return "arn:" + Partition(name.Region) + ":sqs:" + name.Region + ":" + name.Account + ":" + name.Name
 }
 
-// partitions are the parts of AWS but for the main one, by what their regions
-// begin with. No beginning is the beginning of another.
+// partitions maps region prefixes to the AWS partitions other than "aws". The prefixes
+// do not overlap.
 var partitions = []struct{ prefix, name string }{
 	{"cn-", "aws-cn"},
 	{"us-gov-", "aws-us-gov"},
@@ -23,7 +23,7 @@ var partitions = []struct{ prefix, name string }{
 	{"eusc-", "aws-eusc"},
 }
 
-// Partition returns the part of AWS that a region belongs to.
+// Partition returns the AWS partition of a region.
 func Partition(region string) string {
 	for _, p := range partitions {
 		if strings.HasPrefix(region, p.prefix) {
@@ -33,10 +33,10 @@ func Partition(region string) string {
 	return "aws"
 }
 
-// arn is a resource name in its six parts, the first of which is "arn".
+// arn holds the five fields that follow "arn:" in a resource name.
 type arn struct{ Partition, Service, Region, Account, Resource string }
 
-// parseARN splits a resource name. False means that it is none.
+// parseARN splits an ARN and reports whether it is well formed.
 func parseARN(s string) (arn, bool) {
 	parts := strings.Split(s, ":")
 	if len(parts) != 6 || parts[0] != "arn" {
@@ -50,8 +50,7 @@ func parseARN(s string) (arn, bool) {
 	return arn{parts[1], parts[2], parts[3], parts[4], parts[5]}, true
 }
 
-// QueueNamed returns the name of the queue that an ARN stands for. False means that
-// no queue can have it.
+// QueueNamed returns the queue name in an ARN, or false if it is not a valid queue ARN.
 func QueueNamed(text string) (engine.QueueName, bool) {
 	a, ok := parseARN(text)
 	if !ok {
@@ -60,8 +59,7 @@ func QueueNamed(text string) (engine.QueueName, bool) {
 	return a.queue()
 }
 
-// queue is the name of the queue that a resource name stands for. False means
-// that no queue can have it.
+// queue returns the queue name in a, or false if a is not a valid queue ARN.
 func (a arn) queue() (engine.QueueName, bool) {
 	name := engine.QueueName{Namespace: engine.Namespace{Account: a.Account, Region: a.Region}, Name: a.Resource}
 	ok := a.Service == "sqs" && a.Partition == Partition(a.Region) && engine.IsAccount(a.Account) && possibleName(a.Resource)

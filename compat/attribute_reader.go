@@ -17,13 +17,13 @@ type attributeReader struct {
 	// queue is the queue that gets the attributes.
 	queue engine.QueueName
 	kind  engine.Kind
-	// creating is true for CreateQueue. existing is then the queue that has the
-	// name already, nil for none.
+	// creating is true for CreateQueue. existing is the queue that already has the name,
+	// if any.
 	creating bool
 	existing *engine.Queue
-	// guarded is true when policies are obeyed.
+	// guarded is true when policies are enforced.
 	guarded bool
-	// warning is what an operator may not expect of the values; empty for nothing.
+	// warning describes effects of the values that may surprise an operator.
 	warning string
 }
 
@@ -33,8 +33,7 @@ type edit struct {
 	settings []setting
 }
 
-// apply changes the settings to the values, and refuses what does not go
-// together with the values that stay.
+// apply writes the values to s. It fails if they conflict with the other settings.
 func (e edit) apply(s *engine.Settings) *protocol.Error {
 	for _, set := range e.settings {
 		set(s)
@@ -42,9 +41,8 @@ func (e edit) apply(s *engine.Settings) *protocol.Error {
 	return checkThroughput(s)
 }
 
-// read checks all names, then all values, then what the values mean together.
-// Names come in alphabetical order, so that of several mistakes always the
-// same is told.
+// read checks all names, then all values, then their combination. It sorts the names so
+// that a request with several mistakes always gets the same error.
 func (r *attributeReader) read(given map[string]string) (edit, *protocol.Error) {
 	names := slices.Sorted(maps.Keys(given))
 	for _, name := range names {
@@ -78,8 +76,7 @@ func (r *attributeReader) checkName(name string) *protocol.Error {
 // textTwoEncryptions refuses two kinds of encryption at once.
 const textTwoEncryptions = "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."
 
-// checkTogether refuses values that are right one by one but exclude each
-// other in one request.
+// checkTogether rejects values that are mutually exclusive within one request.
 func checkTogether(given map[string]string) *protocol.Error {
 	managed, _ := boolean(given[attrSqsManagedSseEnabled])
 	if managed && given[attrKmsMasterKeyID] != "" {

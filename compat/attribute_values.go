@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// wholeNumber reads a decimal number of the range: digits and nothing else.
-// Leading zeros do no harm.
+// wholeNumber parses a string of decimal digits within the allowed range. Leading zeros
+// are accepted.
 func wholeNumber(s string, allowed span) (int64, bool) {
 	for i := range len(s) {
 		if s[i] < '0' || s[i] > '9' {
@@ -21,7 +21,7 @@ func wholeNumber(s string, allowed span) (int64, bool) {
 	return n, err == nil && allowed.holds(n)
 }
 
-// boolean reads true or false, with a capital first letter or without.
+// boolean parses true, True, false or False.
 func boolean(s string) (value, ok bool) {
 	switch s {
 	case "true", "True":

@@ -8,7 +8,7 @@ import (
 	"queues/protocol"
 )
 
-// The names of queue attributes that more than the catalogue speaks of.
+// Names of queue attributes that are also used outside the catalogue.
 const (
 	attrAll                  = "All"
 	attrFifoQueue            = "FifoQueue"
@@ -34,8 +34,8 @@ type attribute struct {
 	Get func(q *engine.Queue, n engine.Counts) (string, bool)
 	// Counted is true when Get needs the counts.
 	Counted bool
-	// FIFOOnly is the text that refuses the attribute on a standard queue;
-	// empty for an attribute of both kinds.
+	// FIFOOnly is the error text for using the attribute on a standard queue. It is empty
+	// if both kinds of queue have the attribute.
 	FIFOOnly string
 }
 
@@ -67,16 +67,15 @@ var attributes = map[string]attribute{
 	attrFifoThroughputLimit: fifoChoice(attrFifoThroughputLimit, limitQueue, limitGroup),
 }
 
-// unknownAttribute is the text of a name that is no attribute, or not one that
-// can be used there.
+// unknownAttribute returns the error text for an unknown or inapplicable attribute.
 func unknownAttribute(name string) string { return "Unknown Attribute " + clip(name) + "." }
 
-// badAttribute is the error of an attribute's unacceptable value.
+// badAttribute returns the error for an invalid attribute value.
 func badAttribute(name string) *protocol.Error {
 	return protocol.InvalidAttributeValue.New("Invalid value for the parameter " + name + ".")
 }
 
-// count is a read-only attribute for one of the sizes of a queue.
+// count returns a read-only attribute for one of a queue's message counts.
 func count(of func(engine.Counts) int64) attribute {
 	return attribute{
 		Counted: true,
@@ -86,12 +85,12 @@ func count(of func(engine.Counts) int64) attribute {
 	}
 }
 
-// readOnly is an attribute that nobody sets.
+// readOnly returns an attribute that cannot be set.
 func readOnly(of func(*engine.Queue) string) attribute {
 	return attribute{Get: func(q *engine.Queue, _ engine.Counts) (string, bool) { return of(q), true }}
 }
 
-// seconds is an attribute for a length of time in whole seconds.
+// seconds returns an attribute for a duration in whole seconds.
 func seconds(name string, allowed span, field func(*engine.Settings) *time.Duration) attribute {
 	return attribute{
 		Parse: func(_ *attributeReader, value string) (setting, *protocol.Error) {
@@ -107,8 +106,7 @@ func seconds(name string, allowed span, field func(*engine.Settings) *time.Durat
 	}
 }
 
-// extra shows a value that is kept as it is for this wire; one that is not set
-// is not shown.
+// extra returns a getter for an SQS-only value in Extra. Unset values are omitted.
 func extra(name string) func(*engine.Queue, engine.Counts) (string, bool) {
 	return func(q *engine.Queue, _ engine.Counts) (string, bool) {
 		value, ok := q.Extra[name]
@@ -116,7 +114,7 @@ func extra(name string) func(*engine.Queue, engine.Counts) (string, bool) {
 	}
 }
 
-// setExtra keeps a value for this wire; the empty one removes it.
+// setExtra stores an SQS-only value in Extra. An empty value removes it.
 func setExtra(name, value string) setting {
 	return func(s *engine.Settings) {
 		if value == "" {
@@ -142,7 +140,7 @@ func getMaximumMessageSize(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return strconv.Itoa(q.MaxMessageBytes), true
 }
 
-// defaultSettings are those of a queue created without attributes.
+// defaultSettings returns the settings of a queue created without attributes.
 func defaultSettings() engine.Settings {
 	return engine.Settings{
 		MaxMessageBytes:   defaultMaximumMessageSize,

@@ -9,9 +9,8 @@ import (
 // textBadEntryID refuses a whole batch for the id of one entry.
 const textBadEntryID = "A batch entry id can only contain alphanumeric characters, hyphens and underscores. It can be at most 80 letters long."
 
-// checkBatch refuses a whole batch before any of its entries has an effect. A
-// nil slice means that the member was not given at all. The entry's name is
-// that of its type, for the texts.
+// checkBatch validates a batch as a whole, before any entry takes effect. A nil slice
+// means the member was absent. entry is the entry type's name, for error texts.
 func checkBatch[E any](entry string, entries []E, id func(*E) *string) *protocol.Error {
 	switch {
 	case entries == nil:
@@ -42,12 +41,12 @@ func checkBatch[E any](entry string, entries []E, id func(*E) *string) *protocol
 	return nil
 }
 
-// entryMember names a member of the entry at an index, which counts from zero.
+// entryMember returns the wire name of a member of entry i, counting from zero.
 func entryMember(entry string, i int, member string) string {
 	return fmt.Sprintf("%s.%d.%s", entry, i+1, member)
 }
 
-// failedEntry is the result of an entry that failed by itself.
+// failedEntry returns the result for a single failed entry.
 func failedEntry(id *string, err *protocol.Error) protocol.BatchResultErrorEntry {
 	text := err.Message
 	if text == "" {

@@ -6,24 +6,23 @@ import (
 	"queues/engine"
 )
 
-// Caller is who sends a request and how it reached us, as far as semantics
-// need it. The gateway makes it before anything is decoded.
+// Caller describes who sent a request and how it arrived. The gateway fills it in.
 type Caller struct {
-	// Account and Region are the namespace that the request speaks of by
-	// default. Both are always set.
+	// Account and Region are the request's default namespace. Both are always set.
 	Account, Region string
 	// Principal names the sender, as the SenderId of messages shows it.
 	Principal string
-	// Identity and Request are what the engine's authorizer asks about; nil while
-	// everybody may do everything. Identity is nil for an anonymous caller too.
+	// Identity and Request go to the engine's authorizer. They may be nil when
+	// authorization is off. Identity is also nil for an anonymous caller.
 	Identity any
 	Request  engine.RequestInfo
-	// BaseURL is what queue URLs begin with, for example
-	// "http://localhost:9324", without a slash at the end.
+	// BaseURL is the prefix of queue URLs, such as "http://localhost:9324", with no
+	// trailing slash.
 	BaseURL string
 	// TraceID is the request's X-Amzn-Trace-Id header; empty for none.
 	TraceID string
-	// Receiver is the request as a receive needs it; nil for nobody to ask or tell.
+	// Receiver lets a receive reserve memory and report that it is waiting. It may be
+	// nil.
 	Receiver engine.Receiver
 }
 
@@ -37,12 +36,12 @@ type Result struct {
 	// Output points to the operation's typed output; nil for an operation
 	// without one.
 	Output any
-	// Undo takes back what the operation did for an answer that never reached
-	// its caller: messages claimed by a receive become visible again as if they
-	// had not been received. It is nil for operations with nothing to undo.
+	// Undo reverts the operation if the response never reached the caller. Messages
+	// claimed by a receive become visible as if never received. Undo is nil if there is
+	// nothing to revert.
 	Undo func(context.Context)
-	// Created is true when CreateQueue made a queue, and did not just find it.
+	// Created is true if CreateQueue created the queue rather than found it.
 	Created bool
-	// Warning is what an operator may not expect of what was done; empty for nothing.
+	// Warning describes effects that may surprise an operator, if any.
 	Warning string
 }

@@ -7,11 +7,11 @@ import (
 	"queues/protocol"
 )
 
-// textBadTask is the whole text of what is no task handle.
+// textBadTask is the error text for a malformed task handle.
 const textBadTask = "Value for parameter TaskHandle is invalid."
 
-// cancelMessageMoveTask makes a running task stop and tells how many messages
-// it has moved so far. They stay where they are.
+// cancelMessageMoveTask stops a running task and returns the number of messages moved
+// so far. They are not moved back.
 func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *protocol.CancelMessageMoveTaskInput) (Result, *protocol.Error) {
 	if deref(in.TaskHandle) == "" {
 		return Result{}, missing("TaskHandle")

@@ -8,14 +8,13 @@ import (
 	"queues/protocol"
 )
 
-// changeMessageVisibility gives one message a new timeout, which counts from
-// now.
+// changeMessageVisibility sets a message's visibility timeout, counted from now.
 func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *protocol.ChangeMessageVisibilityInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {
 		return Result{}, err
 	}
-	// The number is judged before the handle's own form.
+	// An invalid timeout takes precedence over a malformed handle.
 	handleErr := checkHandle(in.ReceiptHandle)
 	switch {
 	case handleErr != nil && handleErr.Kind == protocol.MissingParameter:
@@ -40,10 +39,9 @@ type hiding struct {
 	Seconds int32
 }
 
-// hide sets new timeouts and gives the outcome of each; nil for success. On a
-// standard queue every handle of a message acts on it, and one that is visible
-// again is hidden again. On a FIFO queue a message that is visible again is no
-// longer its former holder's to change.
+// hide sets new timeouts and returns one outcome for each, nil on success. On a
+// standard queue any handle of a message works, even after its timeout has expired. On
+// a FIFO queue an expired handle fails.
 func hide(ctx context.Context, q engine.Grant, list []hiding) ([]*protocol.Error, *protocol.Error) {
 	changes := make([]engine.HandleChange, len(list))
 	for i, h := range list {

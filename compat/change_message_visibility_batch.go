@@ -10,8 +10,7 @@ import (
 // changeEntry is the name of the entries of ChangeMessageVisibilityBatch.
 const changeEntry = "ChangeMessageVisibilityBatchRequestEntry"
 
-// changeMessageVisibilityBatch gives messages new timeouts and reports each by
-// its id.
+// changeMessageVisibilityBatch sets new timeouts and reports each result by entry id.
 func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in *protocol.ChangeMessageVisibilityBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {
@@ -48,10 +47,10 @@ func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in
 	return Result{Output: out}, nil
 }
 
-// inBatch gives the failure of an entry for that of a single call. They differ
-// for a message that is no longer there to hide: gocloud.dev's recording of AWS
-// (pubsub/awssnssqs, TestDoubleAck) has another code and a shorter text, and its
-// driver goes by that code.
+// inBatch converts the error of a single call to that of a batch entry. They differ
+// only if the message is no longer available. gocloud.dev's recording of AWS
+// (pubsub/awssnssqs, TestDoubleAck) shows another code and a shorter text, and its
+// driver relies on that code.
 func inBatch(err *protocol.Error) *protocol.Error {
 	if err == nil {
 		return nil
@@ -65,7 +64,7 @@ func inBatch(err *protocol.Error) *protocol.Error {
 	return err
 }
 
-// checkChange refuses the entry at an index by its form.
+// checkChange validates entry i.
 func checkChange(i int, e protocol.ChangeMessageVisibilityBatchRequestEntry) *protocol.Error {
 	err := checkHandle(e.ReceiptHandle)
 	switch {

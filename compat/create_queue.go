@@ -10,8 +10,8 @@ import (
 	"queues/protocol"
 )
 
-// createQueue makes a queue, or finds the one of that name when none of the
-// attributes given differs from its own. Tags are not compared.
+// createQueue creates a queue, or returns the existing one if all given attributes
+// match. Tags are not compared.
 func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.CreateQueueInput) (Result, *protocol.Error) {
 	fifo, _ := boolean(in.Attributes[attrFifoQueue])
 	if err := checkName(in.QueueName, fifo); err != nil {
@@ -64,7 +64,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.Create
 	return result, nil
 }
 
-// existingQueue gives the queue that has the name already, nil for none.
+// existingQueue returns the queue with that name, or nil.
 func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.QueueName, tags map[string]string) (*engine.Queue, *protocol.Error) {
 	q, err := s.engine.OpenWith(ctx, engine.Access{Who: c.principal(), Action: engine.ActionCreate, Name: name, Tags: tags})
 	switch {
@@ -82,8 +82,7 @@ func created(c Caller, name engine.QueueName) Result {
 	return Result{Output: &protocol.CreateQueueOutput{QueueURL: &url}}
 }
 
-// differs names the first attribute of the edit that would change the queue,
-// empty for none.
+// differs returns the first attribute that the edit would change, or "".
 func (e edit) differs(q *engine.Queue) string {
 	wanted := *q
 	wanted.Extra = maps.Clone(q.Extra)
@@ -100,12 +99,12 @@ func (e edit) differs(q *engine.Queue) string {
 	return ""
 }
 
-// sameValue compares two values of an attribute as what they mean.
+// sameValue reports whether two values of an attribute are equivalent.
 func sameValue(name, a, b string) bool {
 	return a == b || name == attrPolicy && sameJSON(a, b)
 }
 
-// sameJSON compares two JSON texts apart from the order of keys.
+// sameJSON reports whether two JSON texts are equal, ignoring key order.
 func sameJSON(a, b string) bool {
 	var x, y any
 	return json.Unmarshal([]byte(a), &x) == nil && json.Unmarshal([]byte(b), &y) == nil && reflect.DeepEqual(x, y)

@@ -24,7 +24,7 @@ func (s *Service) deleteMessage(ctx context.Context, c Caller, in *protocol.Dele
 	return Result{}, err
 }
 
-// checkHandle refuses what cannot be a receipt handle by its form.
+// checkHandle rejects a missing or oversized receipt handle.
 func checkHandle(handle *string) *protocol.Error {
 	switch {
 	case strings.TrimSpace(deref(handle)) == "":
@@ -35,10 +35,10 @@ func checkHandle(handle *string) *protocol.Error {
 	return nil
 }
 
-// acknowledge removes messages by their handles and gives the outcome of each;
-// nil for success. A message that is gone already counts as removed. On a
-// standard queue a handle that is not the latest removes nothing and succeeds;
-// on a FIFO queue a handle is good for as long as its timeout runs.
+// acknowledge deletes messages by handle and returns one outcome for each, nil on
+// success. A message that is already gone counts as deleted. On a standard queue a
+// stale handle succeeds but deletes nothing. On a FIFO queue a handle is valid until
+// its timeout expires.
 func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*protocol.Error, *protocol.Error) {
 	p := engine.SettleParams{Handles: handles, Stale: engine.StaleIgnored}
 	if q.Kind == engine.FIFO {

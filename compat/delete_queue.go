@@ -7,8 +7,8 @@ import (
 	"queues/protocol"
 )
 
-// deleteQueue removes a queue, whatever is in it and whoever names it as a
-// dead-letter queue.
+// deleteQueue deletes a queue, even if it holds messages or serves as a dead-letter
+// queue.
 func (s *Service) deleteQueue(ctx context.Context, c Caller, in *protocol.DeleteQueueInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDelete, in.QueueURL)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"queues/protocol"
 )
 
-// deliveryAttributes is every system attribute of a received message, by name.
-// A function gives the empty text for what the message does not have.
+// deliveryAttributes holds a getter for each system attribute of a received message. A
+// getter returns "" if the message lacks the attribute.
 var deliveryAttributes = map[string]func(*engine.Queue, *engine.Delivery) string{
 	"ApproximateFirstReceiveTimestamp": func(_ *engine.Queue, d *engine.Delivery) string { return milliseconds(d.FirstReceived) },
 	"ApproximateReceiveCount":          func(_ *engine.Queue, d *engine.Delivery) string { return strconv.Itoa(d.Receives) },
@@ -23,7 +23,7 @@ var deliveryAttributes = map[string]func(*engine.Queue, *engine.Delivery) string
 	"SequenceNumber":                   func(q *engine.Queue, d *engine.Delivery) string { return deref(sequenceNumber(q, d.Sequence)) },
 }
 
-// sourceARN names the queue whose redrive brought a message; empty for none.
+// sourceARN returns the ARN of the queue that a dead letter came from, or "".
 func sourceARN(source engine.QueueName) string {
 	if source.Name == "" {
 		return ""
@@ -34,8 +34,8 @@ func sourceARN(source engine.QueueName) string {
 // milliseconds is the wire form of a message's times.
 func milliseconds(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
 
-// systemAttributes are those asked for that the message has; nil for none.
-// Names that are no such attribute are ignored.
+// systemAttributes returns the requested attributes that the message has, or nil.
+// Unknown names are ignored.
 func systemAttributes(q *engine.Queue, d *engine.Delivery, asked selection) map[string]string {
 	var m map[string]string
 	for name, of := range deliveryAttributes {
@@ -54,8 +54,8 @@ func systemAttributes(q *engine.Queue, d *engine.Delivery, asked selection) map[
 	return m
 }
 
-// attributeValue is the wire form of a message attribute: its type as it was
-// given and the one value that such a type has.
+// attributeValue returns the wire form of a message attribute. The base type selects
+// the string or the binary field.
 func attributeValue(a engine.Attribute) protocol.MessageAttributeValue {
 	v := protocol.MessageAttributeValue{DataType: &a.Type}
 	if base, _, _ := strings.Cut(a.Type, "."); base == typeBinary {

@@ -8,10 +8,10 @@ import (
 	"queues/protocol"
 )
 
-// textNoAccess does not tell a queue that is closed to the caller from none.
+// textNoAccess does not reveal whether the queue exists.
 const textNoAccess = "The specified queue does not exist or you do not have access to it."
 
-// denialReasons are the ends of the text of a denial, in which %s is the action.
+// denialReasons are the endings of denial texts. %s is the action.
 var denialReasons = map[policy.Reason]string{
 	policy.NoIdentityAllows: "because no identity-based policy allows the %s action",
 	policy.NoQueueAllows:    "because no resource-based policy allows the %s action",
@@ -20,7 +20,7 @@ var denialReasons = map[policy.Reason]string{
 	policy.QueueDenies:      "with an explicit deny in a resource-based policy",
 }
 
-// denied says in AWS's words why somebody may not do something.
+// denied translates a denial into AWS's wording.
 func denied(d *access.DeniedError, a about) *protocol.Error {
 	e := &protocol.Error{Kind: protocol.AccessDenied, Cause: d, Hint: func() string { return d.Hint }}
 	switch {

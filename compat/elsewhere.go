@@ -8,12 +8,12 @@ import (
 	"queues/engine"
 )
 
-// maxElsewhere bounds the places that a hint names.
+// maxElsewhere limits the number of namespaces in a hint.
 const maxElsewhere = 3
 
-// elsewhere is a hint for the log of where queues of a name are, for a request
-// that found none: most often its client is set up for another region. It
-// looks only when it is called.
+// elsewhere returns a log hint that lists the namespaces with a queue of this name. A
+// queue that is not found usually means the client uses the wrong region. The lookup
+// runs only when the hint is called.
 func (s *Service) elsewhere(name string) func() string {
 	name = strings.Clone(name) // not the whole request that it is cut from
 	return func() string {
@@ -34,7 +34,7 @@ func (s *Service) elsewhere(name string) func() string {
 	}
 }
 
-// place names a namespace for people.
+// place formats a namespace for display.
 func place(space engine.Namespace) string {
 	return "region " + space.Region + " of account " + space.Account
 }

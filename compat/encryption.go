@@ -12,7 +12,7 @@ import (
 // as AWS shows them. Choosing a KMS key turns the service's key off, and the
 // reverse.
 
-// parseKmsMasterKeyID takes any key: whether it exists is not asked.
+// parseKmsMasterKeyID accepts any key without checking that it exists.
 func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.Error) {
 	if len(value) > maxKmsMasterKeyID || !protocol.ValidText(value) {
 		return nil, badAttribute(attrKmsMasterKeyID)

@@ -10,9 +10,9 @@ import (
 	"queues/protocol"
 )
 
-// about is what a domain error is said of, for the texts that name it.
+// about holds the request values that error texts quote.
 type about struct {
-	// Queue is the name of the queue, and URL where it is, or what else is asked for.
+	// Queue is the queue's name. URL identifies the queue or other requested resource.
 	Queue, URL string
 	// Handle is the receipt handle, as given.
 	Handle string
@@ -24,18 +24,18 @@ type about struct {
 	Redrive string
 }
 
-// translation is how one code of the engine looks on the wire.
+// translation is the wire form of an engine error code.
 type translation struct {
 	Kind *protocol.Kind
-	// Text is nil where the kind's own text serves.
+	// Text is nil to use the kind's default text.
 	Text func(about) string
 }
 
 // text is a translation's constant text.
 func text(s string) func(about) string { return func(about) string { return s } }
 
-// translations has a row for each code that a caller can do something about.
-// A code without one is a fault of ours.
+// translations has a row for each code that a caller can act on. Other codes are
+// internal errors.
 var translations = map[engine.Code]translation{
 	engine.QueueNotFound:        {protocol.QueueDoesNotExist, nil},
 	engine.QueueDeletedRecently: {protocol.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},
@@ -79,12 +79,12 @@ func badTarget(reason string) func(about) string {
 	return func(a about) string { return badValue(a.Redrive, attrRedrivePolicy, reason) }
 }
 
-// notAvailable is the text of a handle whose message cannot be hidden or freed.
+// notAvailable returns the error text for a message whose visibility cannot be changed.
 func notAvailable(a about) string {
 	return badValue(a.Handle, "ReceiptHandle", "Message does not exist or is not available for visibility timeout change.")
 }
 
-// handleExpired is the text of a handle whose time is over.
+// handleExpired returns the error text for an expired handle.
 func handleExpired(a about) string {
 	if a.Hiding {
 		return notAvailable(a)
@@ -92,8 +92,7 @@ func handleExpired(a about) string {
 	return badValue(a.Handle, "ReceiptHandle", "The receipt handle has expired.")
 }
 
-// translate turns an error of the engine into the wire's words. An error that
-// is one of the wire's already stays itself.
+// translate converts an engine error to a wire error. Wire errors pass through.
 func translate(err error, a about) *protocol.Error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		return e
@@ -115,26 +114,25 @@ func translate(err error, a about) *protocol.Error {
 	return e
 }
 
-// internal is a fault of ours. Its text stays inside.
+// internal returns an InternalFailure. The cause is not sent to the caller.
 func internal(cause error) *protocol.Error {
 	return &protocol.Error{Kind: protocol.InternalFailure, Cause: cause}
 }
 
-// missing is the error of a required member that was not given.
+// missing returns the error for an absent required member.
 func missing(member string) *protocol.Error {
 	return protocol.MissingParameter.New(fmt.Sprintf("The request must contain the parameter %s.", member))
 }
 
-// badValue is the text of a member's unacceptable value. The reason brings its
-// own full stop.
+// badValue returns the error text for an invalid value. reason includes its period.
 func badValue(value any, member, reason string) string {
 	return fmt.Sprintf("Value %s for parameter %s is invalid. Reason: %s", clip(fmt.Sprint(value)), member, reason)
 }
 
-// invalid is the error of a member's unacceptable value.
+// invalid returns the error for an invalid member value.
 func invalid(value any, member, reason string) *protocol.Error {
 	return protocol.InvalidParameterValue.New(badValue(value, member, reason))
 }
 
-// clip bounds a caller's text that an error repeats.
+// clip truncates input that an error quotes.
 func clip(text string) string { return protocol.Clip(text, maxEchoed) }

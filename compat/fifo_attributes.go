@@ -8,11 +8,11 @@ import (
 	"queues/protocol"
 )
 
-// A FIFO queue has four attributes more. The engine knows the kind of a queue
-// and the scope that it was created with, which stays in effect; what is shown
-// is kept for this wire. The throughput limit limits nothing.
+// A FIFO queue has four more attributes. The engine keeps using the deduplication scope
+// that the queue was created with. The reported values are stored separately, for SQS
+// only. The throughput limit is not enforced.
 
-// The words of DeduplicationScope and FifoThroughputLimit, the default first.
+// Values of DeduplicationScope and FifoThroughputLimit, the default first.
 const (
 	scopeQueue = "queue"
 	scopeGroup = "messageGroup"
@@ -20,7 +20,7 @@ const (
 	limitGroup = "perMessageGroupId"
 )
 
-// The texts of values that a FIFO queue cannot take.
+// Error texts for invalid FIFO attribute values.
 const (
 	textKindIsFixed     = "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported."
 	textThroughputScope = "Invalid value for the parameter FifoThroughputLimit. Reason: To set FifoThroughputLimit to perMessageGroupId, the DeduplicationScope must be messageGroup."
@@ -31,7 +31,7 @@ func onlyOnFIFO(name string) string {
 	return "You can specify the " + name + " only when FifoQueue is set to true."
 }
 
-// parseFIFOQueue takes what the queue is anyway.
+// parseFIFOQueue accepts only true, because a queue's kind cannot change.
 func parseFIFOQueue(_ *attributeReader, value string) (setting, *protocol.Error) {
 	switch fifo, ok := boolean(value); {
 	case !ok:
@@ -73,7 +73,7 @@ func fifoChoice(name string, words ...string) attribute {
 	}
 }
 
-// fifoExtra shows on FIFO queues a value that is kept for this wire.
+// fifoExtra returns a getter for an SQS-only value that has a default on FIFO queues.
 func fifoExtra(name, otherwise string) func(*engine.Queue, engine.Counts) (string, bool) {
 	return func(q *engine.Queue, _ engine.Counts) (string, bool) {
 		if value, ok := q.Extra[name]; ok {
@@ -83,9 +83,8 @@ func fifoExtra(name, otherwise string) func(*engine.Queue, engine.Counts) (strin
 	}
 }
 
-// checkThroughput refuses a limit by group where ids are not unique by group.
-// It looks at the settings as they would be, so that neither can be set without
-// the other.
+// checkThroughput rejects a per-group limit without per-group deduplication. It checks
+// the resulting settings, so it catches a change to either attribute.
 func checkThroughput(s *engine.Settings) *protocol.Error {
 	if s.Extra[attrFifoThroughputLimit] == limitGroup && s.Extra[attrDeduplicationScope] != scopeGroup {
 		return protocol.InvalidAttributeValue.New(textThroughputScope)

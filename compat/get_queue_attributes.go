@@ -7,8 +7,8 @@ import (
 	"queues/protocol"
 )
 
-// getQueueAttributes shows the attributes asked for that have a value. Without
-// names it shows none.
+// getQueueAttributes returns the requested attributes that have a value. A request
+// without names gets none.
 func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *protocol.GetQueueAttributesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionInspect, in.QueueURL)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"queues/protocol"
 )
 
-// getQueueURL finds a queue by its name, which is looked up and not judged.
+// getQueueURL looks up a queue by name. An invalid name is simply not found.
 func (s *Service) getQueueURL(ctx context.Context, c Caller, in *protocol.GetQueueURLInput) (Result, *protocol.Error) {
 	if deref(in.QueueName) == "" {
 		return Result{}, protocol.InvalidParameterValue.New(textNoQueueName)

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// compactJSON is a JSON text without the white space between its tokens. False
-// means that it is too long or no JSON.
+// compactJSON removes white space between tokens. It returns false if text is too long
+// or not valid JSON.
 func compactJSON(text string, longest int) ([]byte, bool) {
 	var b bytes.Buffer
 	if len(text) > longest || json.Compact(&b, []byte(text)) != nil {
@@ -16,8 +16,7 @@ func compactJSON(text string, longest int) ([]byte, bool) {
 	return b.Bytes(), true
 }
 
-// object reads a compact JSON object that has no keys but the allowed ones, spelled
-// exactly so.
+// object parses a compact JSON object with only the allowed, case-sensitive keys.
 func object(raw []byte, allowed ...string) (map[string]json.RawMessage, bool) {
 	var m map[string]json.RawMessage
 	if json.Unmarshal(raw, &m) != nil || m == nil {
@@ -62,7 +61,7 @@ func stringOrStrings(raw json.RawMessage) ([]string, bool) {
 	return list, true
 }
 
-// either gives the value of one of two keys; false when none or both are there.
+// either returns the value of key a or b, or false unless exactly one is present.
 func either(m map[string]json.RawMessage, a, b string) (json.RawMessage, bool) {
 	first, one := m[a]
 	second, other := m[b]

@@ -2,7 +2,7 @@ package compat
 
 import "time"
 
-// span is a range of whole numbers, both ends included.
+// span is an inclusive range of integers.
 type span struct{ Min, Max int64 }
 
 // holds reports whether n lies in the range.

@@ -7,7 +7,7 @@ import (
 	"queues/protocol"
 )
 
-// textMoveResults is the whole text of a bad number of tasks.
+// textMoveResults is the error text for an invalid MaxResults.
 const textMoveResults = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10."
 
 // listMessageMoveTasks shows the newest tasks of a source, newest first.
@@ -37,8 +37,8 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protoc
 	return Result{Output: out}, nil
 }
 
-// moveTaskEntry is the wire form of a task. What was not given at its start is
-// left out, and only a running task has a handle.
+// moveTaskEntry is the wire form of a task. Options not given at its start are omitted,
+// and only a running task has a handle.
 func moveTaskEntry(t engine.MoveTask) protocol.ListMessageMoveTasksResultEntry {
 	status, source, started := moveStatuses[t.Status], queueARN(t.Source), t.Started.UnixMilli()
 	e := protocol.ListMessageMoveTasksResultEntry{

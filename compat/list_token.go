@@ -10,33 +10,32 @@ import (
 	"queues/protocol"
 )
 
-// A NextToken is, in URL-safe base64, a check of 8 bytes, the length of the
-// subject in one byte, the subject, and the last name of the page. It carries
-// all it needs, so that it works on any node and after a restart. The check
-// keeps tokens of other listings and damaged ones out; it is no secret, as a
-// token gives nothing that its holder could not ask for.
+// A NextToken is the URL-safe base64 of an 8-byte checksum, a 1-byte subject length,
+// the subject, and the last name on the page. It is self-contained, so it works on any
+// node and after a restart. The checksum rejects damaged tokens and those of other
+// listings. It needs no secret, because a token grants no access.
 
-// tokenCheck is the length of a token's check.
+// tokenCheck is the length of a token's checksum.
 const tokenCheck = 8
 
-// The texts of listings that cannot be.
+// Error texts for invalid paging parameters.
 const (
 	textMaxResults = "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer between 1 and 1000."
 	textBadToken   = "Invalid or expired next token."
 	textTokenMoved = "Invalid NextToken value. If you are passing in NextToken, you must not change the other request parameters."
 )
 
-// listing is a list of queues that is given page by page.
+// listing is a paginated list of queues.
 type listing struct {
 	operation protocol.Operation
 	engine.Namespace
-	// subject is what the request asks for: the prefix of names, or the name of
-	// a queue. At most 80 characters where there is a further page.
+	// subject is the requested name prefix or queue name. If there is a next page, it is
+	// at most 80 characters long.
 	subject string
 }
 
-// pageSize reads MaxResults. Without it, or with zero, the one page is as long
-// as can be and has no token.
+// pageSize reads MaxResults. Absent or zero means one page of maximum size, with no
+// token.
 func pageSize(n *int32) (limit int, paged bool, err *protocol.Error) {
 	switch {
 	case n == nil || *n == 0:
@@ -47,8 +46,7 @@ func pageSize(n *int32) (limit int, paged bool, err *protocol.Error) {
 	return int(*n), true, nil
 }
 
-// page gives the URLs of a page, and the token for the next one if there is one
-// and pages were asked for.
+// page returns the URLs of a page, and a token if paged is set and more follow.
 func (l listing) page(c Caller, res engine.ListQueuesResult, paged bool) (urls []string, next *string) {
 	for _, q := range res.Queues {
 		urls = append(urls, queueURL(c, q.Name))
@@ -66,7 +64,7 @@ func (l listing) token(last string) string {
 	return base64.RawURLEncoding.EncodeToString(append(l.check(content), content...))
 }
 
-// open gives the last name of the page before: empty without a token.
+// open returns the last name of the previous page, or "" without a token.
 func (l listing) open(token *string) (string, *protocol.Error) {
 	if deref(token) == "" {
 		return "", nil
@@ -92,7 +90,7 @@ func (l listing) open(token *string) (string, *protocol.Error) {
 	return string(content[1+size:]), nil
 }
 
-// check is the check of a token's content.
+// check returns the checksum of a token's content.
 func (l listing) check(content []byte) []byte {
 	h := sha256.New()
 	h.Write([]byte(string(l.operation) + "\x00" + l.Account + "\x00" + l.Region + "\x00"))

@@ -8,8 +8,7 @@ import (
 	"queues/protocol"
 )
 
-// outgoing is a message to be sent, as SendMessage and an entry of
-// SendMessageBatch give it alike.
+// outgoing is the message in a SendMessage request or a SendMessageBatch entry.
 type outgoing struct {
 	Body             *string
 	DelaySeconds     *int32
@@ -24,10 +23,10 @@ type sendWords struct {
 	Operation protocol.Operation
 	// Body names the member of the message body.
 	Body string
-	// BadID refuses the form of an id: the value of a member. NotThisKind
-	// refuses an id that the queue's kind does not take.
+	// BadID returns the error for a malformed id. NotThisKind returns the error for an id
+	// that this kind of queue does not accept.
 	BadID, NotThisKind func(value, member string) *protocol.Error
-	// TooLong is the beginning of the text that refuses a message by its size.
+	// TooLong is the prefix of the error text for an oversized message.
 	TooLong string
 }
 
@@ -37,7 +36,7 @@ const (
 	memberDedup = "MessageDeduplicationId"
 )
 
-// The texts of message contents that cannot be.
+// Error texts for invalid messages.
 const (
 	textValidCharacters = "Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to #xFFFD | #x10000 to #x10FFFF"
 	textBadBody         = "Invalid characters found. " + textValidCharacters
@@ -46,8 +45,8 @@ const (
 	textNoDedup         = "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided explicitly"
 )
 
-// newMessage checks a message for a queue and builds it. The engine checks its
-// own rules again when the message is sent; here they come in AWS's order.
+// newMessage checks a message for a queue and builds it. The engine checks its own
+// rules again when the message is sent; checking here reports errors in AWS's order.
 func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewMessage, *protocol.Error) {
 	var none engine.NewMessage
 	switch {
@@ -79,7 +78,7 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 	if msg.Trace, err = traceHeader(c, m.SystemAttributes); err != nil {
 		return none, err
 	}
-	// Messages of a FIFO queue have the queue's delay, whatever it is then.
+	// FIFO messages always use the queue's delay.
 	if m.DelaySeconds != nil && q.Kind != engine.FIFO {
 		delay := time.Duration(*m.DelaySeconds) * time.Second
 		msg.Delay = &delay
@@ -87,8 +86,7 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 	return msg, nil
 }
 
-// checkIDs refuses ids that the queue cannot take, and the lack of those that
-// it needs. An empty id counts as given.
+// checkIDs rejects invalid, inapplicable or missing ids. An empty id counts as present.
 func checkIDs(q *engine.Queue, m outgoing, w sendWords) *protocol.Error {
 	err := q.CheckIDs(m.GroupID, m.DedupID)
 	if err == nil {
@@ -123,14 +121,13 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 	return nil
 }
 
-// digests are the digests of what a request sent; nil where there is nothing
-// to digest.
+// digests returns the MD5 digests of the message's parts, nil for absent parts.
 func (m outgoing) digests() (body, attributes, system *string) {
 	sum := protocol.MD5OfBody(*m.Body)
 	return &sum, optional(protocol.MD5OfAttributes(m.Attributes)), optional(protocol.MD5OfAttributes(m.SystemAttributes))
 }
 
-// optional is a member that is left out when it is empty.
+// optional returns a pointer to s, or nil if s is empty.
 func optional(s string) *string {
 	if s == "" {
 		return nil

@@ -11,15 +11,15 @@ import (
 	"queues/protocol"
 )
 
-// The base types of message attributes. A label may follow, parted by a dot.
+// The base types of message attributes. A label may follow after a dot.
 const (
 	typeString = "String"
 	typeNumber = "Number"
 	typeBinary = "Binary"
 )
 
-// checkMessageAttributes checks a sender's attributes and returns them in the
-// order of their names. The operation is for the text that refuses list values.
+// checkMessageAttributes validates attributes and returns them sorted by name. op
+// appears in the error for list values.
 func checkMessageAttributes(given map[string]protocol.MessageAttributeValue, op protocol.Operation) ([]engine.Attribute, *protocol.Error) {
 	names := sortedNames(given)
 	for _, name := range names {
@@ -45,9 +45,8 @@ func checkMessageAttributes(given map[string]protocol.MessageAttributeValue, op 
 	return list, nil
 }
 
-// sortedNames gives the names of attributes in their order. Most messages have
-// none, and to sort nothing costs six allocations of the sixteen of a send:
-// BenchmarkSend.
+// sortedNames returns the sorted attribute names. Most messages have none, and the
+// early return saves six of a send's sixteen allocations (BenchmarkSend).
 func sortedNames(given map[string]protocol.MessageAttributeValue) []string {
 	if len(given) == 0 {
 		return nil
@@ -55,8 +54,7 @@ func sortedNames(given map[string]protocol.MessageAttributeValue) []string {
 	return slices.Sorted(maps.Keys(given))
 }
 
-// attributeNameFault is what is wrong with an attribute's name, empty for
-// nothing.
+// attributeNameFault returns the error text for an invalid name, or "".
 func attributeNameFault(name string) string {
 	lower := strings.ToLower(clip(name))
 	switch {
@@ -78,14 +76,14 @@ func attributeNameFault(name string) string {
 	return ""
 }
 
-// notInAttributeNames reports whether a character may not stand in a name.
-// Letters of every alphabet may.
+// notInAttributeNames reports whether r is invalid in a name. All Unicode letters are
+// valid.
 func notInAttributeNames(r rune) bool {
 	return !unicode.IsLetter(r) && !unicode.IsMark(r) && !unicode.IsNumber(r) && !strings.ContainsRune("_-.", r)
 }
 
-// attributeValueFault is what is wrong with an attribute's type or value, empty
-// for nothing. The kind is "message (user)" or "message (system)".
+// attributeValueFault returns the error text for an invalid type or value, or "". The
+// kind is "message (user)" or "message (system)".
 func attributeValueFault(kind, name string, v protocol.MessageAttributeValue) string {
 	name = clip(name)
 	dataType := deref(v.DataType)
@@ -125,8 +123,8 @@ func attributeBytes(v protocol.MessageAttributeValue) []byte {
 	return []byte(deref(v.StringValue))
 }
 
-// messageSize is what counts against the limit of a batch, before its messages
-// are known to be right: body and attributes, with their names and types.
+// messageSize returns the bytes that an unvalidated message counts against the batch
+// limit: its body and its attributes' names, types and values.
 func messageSize(body *string, given map[string]protocol.MessageAttributeValue) int {
 	n := len(deref(body))
 	for name, v := range given {

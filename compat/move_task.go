@@ -18,7 +18,7 @@ const (
 	memberDestinationARN = "DestinationArn"
 )
 
-// moveStatuses are the words for where a task stands.
+// moveStatuses maps task statuses to their wire names.
 var moveStatuses = map[engine.MoveStatus]string{
 	engine.MoveRunning:    "RUNNING",
 	engine.MoveCancelling: "CANCELLING",
@@ -27,16 +27,15 @@ var moveStatuses = map[engine.MoveStatus]string{
 	engine.MoveCancelled:  "CANCELLED",
 }
 
-// moveFailures are the words for why a task failed.
+// moveFailures maps failure reasons to their wire names.
 var moveFailures = map[engine.MoveFailure]string{
 	engine.NoFailure:     "",
 	engine.TargetGone:    protocol.QueueDoesNotExist.QueryCode,
 	engine.SourceUnknown: "CouldNotDetermineMessageSource",
 }
 
-// openARN opens the queue that a member's resource name stands for. It does
-// not tell a queue of another region, or of an account that is none of the
-// caller's business, from one that does not exist.
+// openARN opens the queue that an ARN member names. A queue in another region, or in an
+// account that the caller cannot access, is reported as nonexistent.
 func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, text, member string) (engine.Grant, *protocol.Error) {
 	a, ok := parseARN(text)
 	if !ok {
@@ -62,7 +61,7 @@ func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, t
 	return engine.Grant{}, failure
 }
 
-// noResource is the error of a resource name that no queue has.
+// noResource returns the error for an ARN that matches no queue.
 func noResource(member string) *protocol.Error {
 	return protocol.ResourceNotFound.New(fmt.Sprintf("The resource that you specified for the %s parameter doesn't exist.", member))
 }
@@ -76,16 +75,16 @@ func translateMove(err error) *protocol.Error {
 	return translate(err, about{})
 }
 
-// taskHandle is what callers name a task by: the base64 form of a JSON object
-// with the task's id and its source. It is no secret and anybody may make one.
+// taskHandle returns a task's handle: a base64-encoded JSON object with its id and
+// source. Handles are not secret, and anyone can construct one.
 func taskHandle(t engine.MoveTask) string {
 	// Neither an id nor an ARN has anything that needs escaping.
 	text := `{"taskId":"` + t.ID.String() + `","sourceArn":"` + queueARN(t.Source) + `"}`
 	return base64.StdEncoding.EncodeToString([]byte(text))
 }
 
-// readTaskHandle takes a handle apart. Whether the task and the source exist,
-// or could, is not its matter. False means that it is no handle.
+// readTaskHandle parses a handle and reports whether it is well formed. It does not
+// validate the task or the source.
 func readTaskHandle(handle string) (task, source string, ok bool) {
 	const keyTask, keySource = "taskId", "sourceArn"
 	if len(handle) > maxTaskHandle {
@@ -102,8 +101,7 @@ func readTaskHandle(handle string) (task, source string, ok bool) {
 	return scalar(m[keyTask]), scalar(m[keySource]), true
 }
 
-// moveID reads a task's id in its canonical form. False means that no task has
-// it.
+// moveID parses a task id and reports whether it is in canonical form.
 func moveID(text string) (engine.MoveID, bool) {
 	id, err := uuid.Parse(text)
 	return engine.MoveID(id), err == nil && id.String() == text

@@ -2,10 +2,9 @@ package compat
 
 import "strings"
 
-// isNumber reports whether s is a decimal number that a Number attribute may
-// have: a sign, digits with or without a point, an exponent; at most 38 digits
-// besides leading and trailing zeros; between -10^128 and 10^126. The text is
-// only looked at, never turned into a number.
+// isNumber reports whether s is a decimal number that a Number attribute may have: a
+// sign, digits with or without a point, an exponent; at most 38 digits besides leading
+// and trailing zeros; between -10^128 and 10^126. It does not compute the value.
 func isNumber(s string) bool {
 	negative := strings.HasPrefix(s, "-")
 	if negative || strings.HasPrefix(s, "+") {
@@ -23,7 +22,7 @@ func isNumber(s string) bool {
 	if digits == "" {
 		return true
 	}
-	// The number is d.ddd times ten to the power of this.
+	// The value is d.ddd × 10^power.
 	power := len(whole) - (len(whole) + len(fraction) - len(digits)) - 1 + exponent
 	digits = strings.TrimRight(digits, "0")
 	limit := maxNumberExponent
@@ -33,8 +32,8 @@ func isNumber(s string) bool {
 	return len(digits) <= maxNumberDigits && (power < limit || power == limit && digits == "1")
 }
 
-// splitExponent parts a number at its "e". An exponent of more digits than
-// could matter is refused.
+// splitExponent splits a number at its "e". It rejects an exponent with too many
+// digits.
 func splitExponent(s string) (mantissa string, exponent int, ok bool) {
 	at := strings.IndexAny(s, "eE")
 	if at < 0 {

@@ -28,7 +28,7 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 		}
 		return nil, protocol.OverLimit.New(excess)
 	}
-	// Nobody can obey what is not understood.
+	// A policy must compile to be enforced.
 	if r.guarded {
 		compiled, err := policy.CompileQueue(p.document)
 		if err != nil {
@@ -44,22 +44,21 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 // PolicyOf returns the document of a queue's policy, empty for none.
 func PolicyOf(q *engine.Queue) string { return q.Extra[attrPolicy] }
 
-// policyForm is an access policy as far as its form and size matter.
+// policyForm holds what is needed to check a policy's syntax and size.
 type policyForm struct {
-	// document is the whole of it, in compact JSON.
+	// document is the whole policy in compact JSON.
 	document   string
 	statements []statement
 }
 
-// statement is one statement of a policy, as far as its size matters.
+// statement holds the sizes of one policy statement.
 type statement struct {
 	actions, principals, conditions int
-	// wildcard is true if it allows something to principals that it does not name.
+	// wildcard is true for an Allow that covers unnamed principals.
 	wildcard bool
 }
 
-// excess is the text of the first limit that the policy passes, empty for
-// none.
+// excess returns the error text for the first limit that the policy exceeds, or "".
 func (p policyForm) excess() string {
 	if n := len(p.statements); n > maxPolicyStatements {
 		return fmt.Sprintf("%d statements were found in the submitted policy, max allowed is %d", n, maxPolicyStatements)
@@ -77,8 +76,7 @@ func (p policyForm) excess() string {
 	return ""
 }
 
-// readPolicy reads a policy document. False means that it is none, or too
-// long.
+// readPolicy parses a policy. It returns false if text is malformed or too long.
 func readPolicy(text string) (policyForm, bool) {
 	document, ok := compactJSON(text, maxPolicy)
 	if !ok || !protocol.ValidText(text) {
@@ -109,8 +107,8 @@ func readPolicy(text string) (policyForm, bool) {
 	return p, true
 }
 
-// readStatement checks one statement: an effect, whom it is for, what it is
-// about. Resources and conditions may be anything.
+// readStatement checks a statement's effect, principals and actions. Resources and
+// conditions may have any value.
 func readStatement(raw json.RawMessage) (statement, bool) {
 	m, ok := object(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
 	if !ok {
@@ -146,20 +144,20 @@ func readStatement(raw json.RawMessage) (statement, bool) {
 	return s, true
 }
 
-// hasWildcard reports whether a "*" stands among principals, however it is escaped.
+// hasWildcard reports whether the principals contain a "*", escaped or not.
 func hasWildcard(principals json.RawMessage) bool {
 	var who any
 	return json.Unmarshal(principals, &who) == nil && strings.Contains(fmt.Sprint(who), "*")
 }
 
-// isAction reports whether a names actions of this service, in AWS's words or in
-// those that only this server has, or all actions.
+// isAction reports whether a is "*", an "sqs:" action, or one of our own "queue:"
+// actions.
 func isAction(a string) bool {
 	service, name, _ := strings.Cut(a, ":")
 	return a == "*" || name != "" && (strings.EqualFold(service, "sqs") || strings.EqualFold(service, "queue"))
 }
 
-// countPrincipals counts those a statement is for: "*", or names by their kind.
+// countPrincipals counts a statement's principals: "*", or names grouped by kind.
 func countPrincipals(raw json.RawMessage) (int, bool) {
 	if string(raw) == `"*"` {
 		return 1, true

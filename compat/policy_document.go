@@ -10,16 +10,16 @@ import (
 	"queues/protocol"
 )
 
-// policyDocument is a queue's policy taken apart at its statements, so that one
-// can be added or removed and all else stays as it is written.
+// policyDocument is a queue's policy split into statements, so that adding or removing
+// one leaves the rest as written.
 type policyDocument struct {
 	// version and id are JSON values; nil where the document has none.
 	version, id json.RawMessage
 	statements  []json.RawMessage
 }
 
-// changePolicy changes the policy of a queue in one step. A policy without
-// statements is none.
+// changePolicy atomically changes a queue's policy. A policy left without statements is
+// removed.
 func changePolicy(ctx context.Context, q engine.Grant, change func(*policyDocument) *protocol.Error) *protocol.Error {
 	failure := q.Update(ctx, true, func(q *engine.Queue) error {
 		p, err := openPolicy(q)
@@ -42,8 +42,8 @@ func changePolicy(ctx context.Context, q engine.Grant, change func(*policyDocume
 	return nil
 }
 
-// openPolicy takes the policy of a queue apart. A queue without one gets the
-// head of the policy that AWS begins for it.
+// openPolicy splits a queue's policy into statements. A queue without a policy gets
+// AWS's default version and id.
 func openPolicy(q *engine.Queue) (policyDocument, error) {
 	text := q.Extra[attrPolicy]
 	if text == "" {
@@ -72,7 +72,7 @@ func sid(statement json.RawMessage) string {
 	return scalar(m["Sid"])
 }
 
-// add appends a statement, under a label that no other has.
+// add appends a statement. Its label must be unique.
 func (p *policyDocument) add(label, statement string) *protocol.Error {
 	for _, s := range p.statements {
 		if sid(s) == label {
@@ -86,7 +86,7 @@ func (p *policyDocument) add(label, statement string) *protocol.Error {
 	return nil
 }
 
-// remove takes out what has the label.
+// remove deletes the statements with the label.
 func (p *policyDocument) remove(label string) *protocol.Error {
 	var rest []json.RawMessage
 	for _, s := range p.statements {
@@ -104,8 +104,8 @@ func (p *policyDocument) remove(label string) *protocol.Error {
 	return nil
 }
 
-// render is the whole document, whose statements are always an array; empty
-// without any. The values are compact JSON already and stay as they are.
+// render returns the document, or "" if it has no statements. Statement is always an
+// array. The values are already compact JSON and are copied verbatim.
 func (p *policyDocument) render() string {
 	if len(p.statements) == 0 {
 		return ""

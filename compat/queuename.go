@@ -9,7 +9,7 @@ import (
 // fifoSuffix ends the name of every FIFO queue and of no other.
 const fifoSuffix = ".fifo"
 
-// The texts of names that cannot be given to a queue.
+// Error texts for invalid queue names.
 const (
 	textNoQueueName = "Value for parameter QueueName is invalid. Reason: Must specify a queue name."
 	textEmptyName   = "Queue name cannot be empty"
@@ -17,7 +17,7 @@ const (
 	textBadFIFOName = "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, must end with .fifo suffix and be 1 to 80 in length."
 )
 
-// checkName refuses what cannot be the name of a new queue of the kind.
+// checkName validates the name of a new queue.
 func checkName(name *string, fifo bool) *protocol.Error {
 	switch {
 	case name == nil:

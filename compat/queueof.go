@@ -6,8 +6,8 @@ import (
 	"queues/protocol"
 )
 
-// QueueOf is what a call names its queue by, for the log: its URL or name as
-// given, or the last part of its resource name. Empty for a call without one.
+// QueueOf returns a call's queue for the log: the URL or name as given, or the last
+// part of the ARN. It returns "" if the call names no queue.
 func QueueOf(call protocol.Call) string {
 	var arn string
 	switch in := call.Input.(type) {

@@ -11,9 +11,9 @@ func queueURL(c Caller, name engine.QueueName) string {
 	return c.BaseURL + "/" + name.Account + "/" + name.Name
 }
 
-// parseQueueURL reads a QueueUrl as anybody may write it: only the path counts,
-// and of it the last two segments; one segment is a name of the caller's own
-// account. False means that it can name no queue.
+// parseQueueURL parses a QueueUrl leniently. Only the last two path segments count. A
+// single segment names a queue in the caller's account. It returns false if the URL
+// cannot name a queue.
 func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 	if len(url) > maxQueueURL {
 		return engine.QueueName{}, false

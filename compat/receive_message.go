@@ -9,8 +9,8 @@ import (
 	"queues/protocol"
 )
 
-// receiveMessage claims messages, waiting for a first one if asked to. What the
-// request leaves out is the queue's to say; a zero is not left out.
+// receiveMessage claims messages, optionally waiting for the first. Absent members
+// default to the queue's settings; an explicit zero does not.
 func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.ReceiveMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionReceive, in.QueueURL)
 	if err != nil {
@@ -38,12 +38,12 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 		out.Messages[i] = received(q.Queue, &res.Messages[i], system, user)
 	}
 	return Result{Output: out, Undo: func(ctx context.Context) {
-		// A message that cannot be given back comes back when its timeout ends.
+		// If the release fails, the messages return when their timeout expires.
 		_ = q.Release(ctx, res.Messages)
 	}}, nil
 }
 
-// receiveParams checks the members of a receive and fills in the queue's.
+// receiveParams validates a receive and fills in the queue's defaults.
 func receiveParams(q *engine.Queue, in *protocol.ReceiveMessageInput) (engine.ReceiveParams, *protocol.Error) {
 	p := engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait}
 	if n := in.MaxNumberOfMessages; n != nil {
@@ -65,7 +65,7 @@ func receiveParams(q *engine.Queue, in *protocol.ReceiveMessageInput) (engine.Re
 		hide := time.Duration(*n) * time.Second
 		p.Visibility = &hide
 	}
-	// A standard queue ignores it: there are clients that always send one.
+	// Standard queues ignore the attempt id, because some clients always send one.
 	if id := in.ReceiveRequestAttemptID; id != nil && q.Kind == engine.FIFO {
 		if !engine.ValidID(*id) {
 			const member = "ReceiveRequestAttemptId"

@@ -5,7 +5,7 @@ import (
 	"queues/protocol"
 )
 
-// The texts of redrive allow policies that cannot be.
+// Error texts for invalid redrive allow policies.
 const (
 	textAllowFormat   = "Invalid value for the parameter RedriveAllowPolicy. Reason: Amazon SQS can't create the redrive allow policy, as it’s in an unsupported format."
 	textAllowNotByARN = "Amazon SQS can't create the redrive allow policy. To specify one or more source queue ARNs, you must set redrivePermission to byQueue."
@@ -13,7 +13,7 @@ const (
 	textAllowManyARNs = "Amazon SQS can't create the redrive allow policy. The maximum number of source queue ARNs you can specify is 10."
 )
 
-// allowWords are the words for which queues may redrive here.
+// allowWords holds the wire values of redrivePermission.
 var allowWords = map[engine.AllowedSources]string{
 	engine.AllowAll:    "allowAll",
 	engine.AllowNone:   "denyAll",
@@ -40,7 +40,7 @@ func parseRedriveAllowPolicy(_ *attributeReader, value string) (setting, *protoc
 	return func(s *engine.Settings) { s.RedriveAllow = &p }, nil
 }
 
-// readRedriveAllow reads the JSON form. False means that it is none.
+// readRedriveAllow parses the JSON form and reports whether it is valid.
 func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 	document, ok := compactJSON(text, maxRedrivePolicyBytes)
 	if !ok {
@@ -82,7 +82,7 @@ func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 	return p, true
 }
 
-// getRedriveAllowPolicy renders the policy; a queue that has none shows none.
+// getRedriveAllowPolicy renders the policy, if the queue has one.
 func getRedriveAllowPolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 	if q.RedriveAllow == nil {
 		return "", false

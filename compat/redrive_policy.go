@@ -14,12 +14,11 @@ const (
 	keyDeadLetterARN   = "deadLetterTargetArn"
 )
 
-// textNotAMap refuses what is no JSON object at all.
+// textNotAMap is the error text for a value that is not a JSON object.
 const textNotAMap = "Invalid value for the parameter RedrivePolicy. Reason: Redrive policy is not a valid JSON map."
 
-// parseRedrivePolicy checks where messages shall go that were received too
-// often. The target must exist and take messages of this queue. The empty
-// value removes the policy.
+// parseRedrivePolicy validates a redrive policy. The target must exist and accept
+// messages from this queue. The empty value removes the policy.
 func parseRedrivePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 	if value == "" {
 		return func(s *engine.Settings) { s.Redrive = nil }, nil
@@ -34,13 +33,13 @@ func parseRedrivePolicy(r *attributeReader, value string) (setting, *protocol.Er
 	return func(s *engine.Settings) { s.Redrive = &redrive }, nil
 }
 
-// badRedrive is the error of a redrive policy of the right shape.
+// badRedrive returns the error for a JSON object that is not a valid redrive policy.
 func badRedrive(value, reason string) *protocol.Error {
 	return invalid(value, attrRedrivePolicy, reason)
 }
 
-// readRedrivePolicy reads the JSON form of a redrive policy of a queue that
-// belongs to the account. Whether the target exists is not its matter.
+// readRedrivePolicy parses the redrive policy of a queue in account. It does not check
+// that the target exists.
 func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) {
 	var m map[string]json.RawMessage
 	document, ok := compactJSON(value, maxRedrivePolicyBytes)
@@ -85,13 +84,12 @@ func scalar(raw json.RawMessage) string {
 	return string(raw)
 }
 
-// textNoTarget refuses a target that no queue is, or can be.
+// textNoTarget is the error text for a nonexistent target.
 const textNoTarget = "Dead letter target does not exist."
 
-// checkTarget refuses a dead-letter queue that the queue cannot have. The engine
-// checks it again; here it comes in AWS's order. A queue may be its own target.
-// CreateQueue may name the target that the queue has already, whatever has
-// become of that: it sets nothing.
+// checkTarget validates the dead-letter queue. The engine checks it again; checking
+// here reports errors in AWS's order. A queue may be its own target. The current target
+// of an existing queue is accepted unchecked, because naming it changes nothing.
 func (r *attributeReader) checkTarget(target engine.QueueName, value string) *protocol.Error {
 	if r.creating && target == r.queue {
 		return nil

@@ -7,8 +7,8 @@ import (
 	"queues/protocol"
 )
 
-// removePermission removes from the queue's policy the statement that has the
-// label, whoever put it there.
+// removePermission removes the policy statement with the label, even if AddPermission
+// did not add it.
 func (s *Service) removePermission(ctx context.Context, c Caller, in *protocol.RemovePermissionInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDisallow, in.QueueURL)
 	if err != nil {

@@ -2,15 +2,15 @@ package compat
 
 import "strings"
 
-// selection is which message attributes a receiver asked for.
+// selection is the set of attributes that a receiver requested.
 type selection struct {
 	all             bool
 	exact, prefixes map[string]bool
 }
 
-// selectNames reads names and patterns: "All", ".*" and "*" mean every
-// attribute, "prefix.*" those whose name begins with the prefix, everything
-// else one name. What names nothing is no mistake.
+// selectNames reads names and patterns: "All", ".*" and "*" mean every attribute,
+// "prefix.*" those whose name begins with the prefix, everything else one name. A name
+// that matches nothing is not an error.
 func selectNames(names []string) selection {
 	if len(names) == 0 {
 		return selection{}
@@ -29,8 +29,8 @@ func selectNames(names []string) selection {
 	return s
 }
 
-// has reports whether an attribute was asked for. Its cost does not depend on
-// how many names were.
+// has reports whether an attribute was requested. Its cost is independent of the number
+// of requested names.
 func (s selection) has(name string) bool {
 	if s.all || s.exact[name] {
 		return true

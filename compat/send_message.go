@@ -20,8 +20,8 @@ var singleWords = sendWords{
 	TooLong: "One or more parameters are invalid",
 }
 
-// sendMessage stores one message. A duplicate on a FIFO queue is answered with
-// the id and the number of the first, and with the digests of what came now.
+// sendMessage stores one message. A FIFO duplicate gets the original's id and sequence
+// number, but its own digests.
 func (s *Service) sendMessage(ctx context.Context, c Caller, in *protocol.SendMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {

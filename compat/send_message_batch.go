@@ -11,7 +11,7 @@ import (
 // sendEntry is the name of the entries of SendMessageBatch.
 const sendEntry = "SendMessageBatchRequestEntry"
 
-// batchWords are the texts of the entry at an index.
+// batchWords returns the texts for entry i.
 func batchWords(i int) sendWords {
 	return sendWords{
 		Operation: protocol.SendMessageBatch,
@@ -95,8 +95,8 @@ func SendBatch(
 	return out, sent, nil
 }
 
-// wholeBatch is the error of a batch for a FIFO queue of which one entry is
-// bad: what an entry lacks counts as a bad value of the batch.
+// wholeBatch converts an entry's error to the error for a whole FIFO batch. A missing
+// parameter becomes an invalid value.
 func wholeBatch(err *protocol.Error) *protocol.Error {
 	if err.Kind == protocol.MissingParameter {
 		return protocol.InvalidParameterValue.New(err.Message)

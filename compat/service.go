@@ -16,8 +16,8 @@ type Service struct {
 // New gives a service over the engine.
 func New(e *engine.Engine) *Service { return &Service{engine: e} }
 
-// Do performs one call. The call's input must be of its operation's type. What
-// went wrong inside is in the error's Cause.
+// Do performs one call. The input type must match the operation. Internal details of a
+// failure are in the error's Cause.
 func (s *Service) Do(ctx context.Context, c Caller, call protocol.Call) (Result, *protocol.Error) {
 	run, ok := operations[call.Operation]
 	if !ok {
@@ -26,8 +26,8 @@ func (s *Service) Do(ctx context.Context, c Caller, call protocol.Call) (Result,
 	return run(s, ctx, c, call.Input)
 }
 
-// open opens the queue that a QueueUrl member names, for one action. An absent,
-// empty or unusable URL names none.
+// open opens the queue that a QueueUrl member names, for one action. An absent, empty
+// or unusable URL results in QueueDoesNotExist.
 func (s *Service) open(ctx context.Context, c Caller, action engine.Action, url *string) (engine.Grant, *protocol.Error) {
 	return s.openWith(ctx, c, engine.Access{Action: action}, url)
 }

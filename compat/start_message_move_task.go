@@ -7,7 +7,7 @@ import (
 	"queues/protocol"
 )
 
-// The texts of move tasks that cannot be started.
+// Error texts of StartMessageMoveTask.
 const (
 	textNoDeadLetters = "Source queue must be configured as a Dead Letter Queue."
 	textSameQueue     = "Source queue arn and destination queue arn cannot be the same."
@@ -55,8 +55,7 @@ func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *protoc
 	return Result{Output: &protocol.StartMessageMoveTaskOutput{TaskHandle: &handle}}, nil
 }
 
-// moveTarget finds the queue that a task is to move messages to, which must be
-// another one of the same kind.
+// moveTarget opens a task's destination, which must be another queue of the same kind.
 func (s *Service) moveTarget(ctx context.Context, c Caller, source *engine.Queue, text string) (engine.Grant, *protocol.Error) {
 	if text == queueARN(source.Name) {
 		return engine.Grant{}, protocol.InvalidParameterValue.New(textSameQueue)

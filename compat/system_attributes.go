@@ -9,8 +9,8 @@ import (
 // attrTraceHeader is the one system attribute that a sender may give.
 const attrTraceHeader = "AWSTraceHeader"
 
-// traceHeader checks a sender's system attributes and gives the message's trace
-// header: the one given, else the request's own, else none.
+// traceHeader validates a sender's system attributes and returns the message's trace
+// header. It falls back to the request's header, if any.
 func traceHeader(c Caller, given map[string]protocol.MessageAttributeValue) (string, *protocol.Error) {
 	for _, name := range sortedNames(given) {
 		if text := systemAttributeFault(name, given[name]); text != "" {
@@ -26,8 +26,7 @@ func traceHeader(c Caller, given map[string]protocol.MessageAttributeValue) (str
 	return c.TraceID, nil
 }
 
-// systemAttributeFault is what is wrong with a system attribute, empty for
-// nothing.
+// systemAttributeFault returns the error text for an invalid system attribute, or "".
 func systemAttributeFault(name string, v protocol.MessageAttributeValue) string {
 	if name != attrTraceHeader {
 		return fmt.Sprintf("Message system attribute name '%s' is invalid.", clip(name))

@@ -8,7 +8,7 @@ import (
 	"queues/protocol"
 )
 
-// tagQueue adds tags and overwrites those that are there under the same keys.
+// tagQueue adds tags, overwriting those with the same keys.
 func (s *Service) tagQueue(ctx context.Context, c Caller, in *protocol.TagQueueInput) (Result, *protocol.Error) {
 	q, err := s.openWith(ctx, c, engine.Access{Action: engine.ActionTag, Tags: in.Tags}, in.QueueURL)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"queues/protocol"
 )
 
-// The texts of tags that cannot be.
+// Error texts for invalid tags.
 const (
 	textTagKeyLength   = "Tag keys must be between 1 and 128 characters in length."
 	textTagValueLength = "Tag values must be between 0 and 256 characters in length."
@@ -19,8 +19,7 @@ const (
 	textTagReserved    = "Tag keys must not begin with 'aws:'. This prefix is reserved for internal use."
 )
 
-// checkTags refuses tags that no queue may have, one by one in the order of
-// their keys.
+// checkTags validates tags in key order.
 func checkTags(tags map[string]string) *protocol.Error {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		if text := tagFault(key, tags[key]); text != "" {
@@ -30,7 +29,7 @@ func checkTags(tags map[string]string) *protocol.Error {
 	return nil
 }
 
-// tagFault is what is wrong with a tag, empty for nothing.
+// tagFault returns the error text for an invalid tag, or "".
 func tagFault(key, value string) string {
 	const reserved = "aws:"
 	switch {
@@ -48,13 +47,12 @@ func tagFault(key, value string) string {
 	return ""
 }
 
-// notInTags reports whether a character may stand neither in the key nor in
-// the value of a tag.
+// notInTags reports whether r is invalid in tag keys and values.
 func notInTags(r rune) bool {
 	return !unicode.IsLetter(r) && !unicode.IsMark(r) && !unicode.IsNumber(r) && !unicode.IsSpace(r) && !strings.ContainsRune("_.:/=+-@", r)
 }
 
-// tooManyTags is the error of a queue that would have more tags than it may.
+// tooManyTags returns the error for exceeding a queue's tag limit.
 func tooManyTags(queue string) *protocol.Error {
 	return protocol.InvalidParameterValue.New("Too many tags added for queue " + queue + ".")
 }

@@ -7,8 +7,8 @@ import (
 	"queues/engine"
 )
 
-// Update is what SetQueueAttributes, TagQueue and UntagQueue do, and a hold, as one
-// change. It is for other doors that want SQS's rules.
+// Update combines SetQueueAttributes, TagQueue, UntagQueue and a hold in one change. It
+// lets other doors apply SQS's rules.
 type Update struct {
 	Attributes, Tags map[string]string
 	Untag            []string

@@ -1,6 +1,6 @@
 package gateway
 
-// advice tells whoever reads the recent calls what to do about a refusal.
+// advice suggests a fix for each refusal, for the list of recent calls.
 var advice = map[Reason]string{
 	Internal:            "This is a fault of the server. Its log has the cause; report it.",
 	Stopping:            "The server was stopping. Nothing was done, and SDKs retry by themselves.",

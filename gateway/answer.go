@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Answer is a whole answer but for the headers that are the API's own.
+// Answer is a complete response, except for API-specific headers.
 type Answer struct {
 	Status int
 	// ContentType is empty for an answer without a body.
@@ -15,8 +15,8 @@ type Answer struct {
 	Body        []byte
 }
 
-// SetHeader sets a header of the answer, spelled as it is. http.Header.Set would
-// make a slice for each value and respell the name.
+// SetHeader sets a response header. Unlike http.Header.Set, it keeps the name's
+// spelling and avoids allocating a slice per value.
 func (x *Exchange) SetHeader(name, value string) {
 	if x.set == len(x.headers) {
 		x.w.Header()[name] = []string{value}
@@ -27,10 +27,9 @@ func (x *Exchange) SetHeader(name, value string) {
 	x.w.Header()[name] = x.headers[x.set-1 : x.set : x.set]
 }
 
-// Write sends a whole answer, head and body in one go. When nobody is there to get
-// it, it takes back what the request claimed. A client that closes its connection
-// between this write and its own read cannot be noticed. When there is no memory
-// for the answer, the door is asked to refuse the request instead.
+// Write sends a complete response. If the client is gone, it undoes the request's
+// claim. It cannot detect a client that disconnects between this write and its own
+// read. If there is no memory for the response, it calls the door's Refuse instead.
 func (x *Exchange) Write(a Answer) {
 	if x.refusal == nil { // a refusal is short, and its connection may linger
 		if refusal := x.HoldAnswer(len(a.Body)); refusal != nil {
@@ -43,8 +42,8 @@ func (x *Exchange) Write(a Answer) {
 		x.GiveWay() // who does not read it, or goes on sending, takes connections too
 	}
 	x.status = a.Status
-	// A body that came too late ends the context too, with the client still
-	// there. What was claimed for a client is worth a look at its connection.
+	// A body timeout also cancels the context, though the client is still there. If
+	// messages were claimed, it is worth checking the socket too.
 	if x.Request.Context().Err() != nil && x.refusal != slowBody || x.Undo != nil && x.conn.hungUp() {
 		x.gone = true
 		x.takeBack()
@@ -59,8 +58,8 @@ func (x *Exchange) Write(a Answer) {
 	x.mayPass(a.Status)
 	rc := http.NewResponseController(x.w)
 	if x.unread {
-		// Answer at once, not when the body has been read, and not for the next
-		// request: where that begins is unknown.
+		// Respond without waiting for the body. The connection cannot be reused, because
+		// the start of the next request is unknown.
 		_ = rc.EnableFullDuplex()
 	}
 	if x.unread || x.s.draining.Load() {
@@ -72,8 +71,8 @@ func (x *Exchange) Write(a Answer) {
 	if len(a.Body) > 0 && x.Request.Method != http.MethodHead {
 		_, err = x.w.Write(a.Body)
 	}
-	// net/http keeps small answers back until the handler returns, when it is
-	// too late to learn that they could not be written.
+	// net/http buffers small responses until the handler returns, which is too late to
+	// notice a failed write.
 	if flushed := rc.Flush(); !errors.Is(flushed, http.ErrNotSupported) {
 		err = errors.Join(err, flushed)
 	}
@@ -88,17 +87,17 @@ func (x *Exchange) Write(a Answer) {
 	}
 }
 
-// Stream returns a writer for an answer that comes piece by piece. Its size does
-// not count in the memory budget. Each piece has Limits.WriteTimeout to be read.
+// Stream returns a writer for a streamed response, which does not count against the
+// memory budget. Limits.WriteTimeout applies to each write.
 func (x *Exchange) Stream() http.ResponseWriter {
 	if x.unread {
-		// What the door leaves of the body net/http reads before the answer.
+		// net/http drains any unread body before it responds.
 		_ = http.NewResponseController(x.w).SetReadDeadline(time.Now().Add(x.s.limits.BodyTimeout))
 	}
 	return &stream{x.w, x}
 }
 
-// stream notes the status of an answer.
+// stream records the status of a response.
 type stream struct {
 	http.ResponseWriter
 	x *Exchange
@@ -113,7 +112,7 @@ func (s *stream) WriteHeader(status int) {
 	s.ResponseWriter.WriteHeader(status)
 }
 
-// Write begins the answer too.
+// Write sends the header first if necessary.
 func (s *stream) Write(p []byte) (int, error) {
 	if !s.x.written {
 		s.WriteHeader(http.StatusOK)

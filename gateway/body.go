@@ -9,31 +9,31 @@ import (
 )
 
 const (
-	// firstRoom is the room reserved for a body of which nothing has come yet,
-	// in bytes. Most are no longer.
+	// firstRoom is the initial size of a body's buffer, in bytes. Most bodies fit.
 	firstRoom = 8 << 10
 	// largeBody is the size, in bytes, from which a body may be refused unread.
 	largeBody = 64 << 10
-	// mostPayload is what a large body stands for at most, in bytes: the rest of
-	// it is how the messages are written.
+	// mostPayload is the largest payload of a body, in bytes. The rest is encoding
+	// overhead.
 	mostPayload = 1 << 20
 	// lingerTimeout bounds the reading of a body after its request was refused.
 	lingerTimeout = 5 * time.Second
-	// maxUnheld is the size of an answer, in bytes, that is always let out.
+	// maxUnheld is the largest response, in bytes, that is sent even over the memory
+	// budget.
 	maxUnheld = 64 << 10
 )
 
-// Body reads the whole body. Doors call it for every request, also for one without
-// a body: from here on the server works on the request. It returns the body once: what is decoded of it need
-// not be in memory twice.
+// Body reads the whole body. Doors must call it even for a request without one, because
+// it marks the start of the server's work. Only the first call returns the body, so
+// that it can be freed after decoding.
 func (x *Exchange) Body() ([]byte, *Refusal) {
 	body, refusal := x.Peek()
 	x.body = nil
 	return body, refusal
 }
 
-// Peek is Body for those who only look whose the request is: Body still returns it
-// afterwards. A refused request has no body.
+// Peek is like Body but leaves the body for a later call. It is meant for routing. A
+// refused request has no body.
 func (x *Exchange) Peek() ([]byte, *Refusal) {
 	if x.read || x.refusal != nil {
 		return x.body, x.refusal
@@ -49,9 +49,8 @@ func (x *Exchange) Peek() ([]byte, *Refusal) {
 	return x.body, refusal
 }
 
-// readBody reads the whole body. Room for it is reserved before a byte is
-// read, a little at first and more as the body comes: a peer holds no more than
-// a few times what it has sent.
+// readBody reads the whole body. It reserves memory in growing steps ahead of each
+// read, so a peer holds at most a few times what it has sent.
 func (x *Exchange) readBody() ([]byte, *Refusal) {
 	length, limit := x.Request.ContentLength, x.s.limits.MaxBody
 	if length == 0 {
@@ -60,14 +59,14 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	if length > limit {
 		return nil, tooLarge(limit)
 	}
-	// To find out after a megabyte has been read and decoded costs the others
-	// the time of the processor, again and again.
+	// Refuse early. Reading and decoding a megabyte on every retry would take CPU from
+	// other requests.
 	if isBusy := x.s.o.Busy; length > largeBody && isBusy != nil && isBusy(min(length, mostPayload)) {
 		return nil, busy
 	}
 	if x.s.o.Signatures != nil {
-		// Until the body is there nobody has shown a key, and ids of keys are no secret:
-		// bodies that do not come must not take all connections.
+		// The signature cannot be verified without the body, and key ids are not secret.
+		// Stalled bodies must not use up all connections.
 		x.GiveWay()
 		defer x.conn.stay()
 	}
@@ -77,20 +76,21 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	if err != nil {
 		return nil, err
 	}
-	// From here on net/http reads ahead to notice when the client closes the
-	// connection; a deadline would look like that.
+	// net/http now reads ahead to detect a disconnect, and would mistake an expired
+	// deadline for one.
 	_ = rc.SetReadDeadline(time.Time{})
 	x.unread = false
 	return body, nil
 }
 
-// isStranger reports whether the caller has no signature or token where others do.
+// isStranger reports whether the port authenticates callers and this one has sent no
+// credentials.
 func (x *Exchange) isStranger() bool {
 	return (x.s.o.Signatures != nil || x.s.o.Tokens != nil) && x.Caller.proof == nil
 }
 
-// readAll reads a body of known length, or of at most limit bytes when the
-// length is negative. The room of the buffer is held until the request ends.
+// readAll reads a body of known length, or of at most limit bytes when the length is
+// negative. The buffer's memory stays reserved until the request ends.
 func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
 	most := length
 	if length < 0 {
@@ -126,9 +126,8 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
 	}
 }
 
-// Skip reads what is left of the body, up to so many bytes, and drops it: many
-// clients look at the answer only when they have sent everything, and a connection
-// closed in their face takes the answer with it.
+// Skip discards up to most bytes of the remaining body. Many clients read the response
+// only after sending everything, and would lose it if the connection closed early.
 func (x *Exchange) Skip(most int64) { x.skip(most, x.s.limits.BodyTimeout) }
 
 func (x *Exchange) skip(most int64, within time.Duration) {
@@ -150,12 +149,12 @@ func (x *Exchange) linger() {
 	}
 }
 
-// answerCopies is how often the messages of an answer are in memory at once:
-// as they were read, as they are encoded, and grown or escaped on the way.
+// answerCopies is the number of copies of a response's messages in memory at once: as
+// read, as encoded, and an allowance for growth and escaping.
 const answerCopies = 3
 
-// Take reserves memory for the messages of an answer before they are read. It
-// reports false when there is no room, or nobody to answer any more.
+// Take reserves memory for a response's messages before they are read. It returns false
+// if the budget is exhausted or the request has ended.
 func (x *Exchange) Take(size int64) bool {
 	x.room.Lock()
 	defer x.room.Unlock()
@@ -171,10 +170,10 @@ func (x *Exchange) Take(size int64) bool {
 	return true
 }
 
-// HoldAnswer reserves memory for an answer of that size, as far as Take has not.
-// Write does so too: it is for those who know the size before they make the answer.
-// When there is no room it takes back what the request claimed. An answer that is
-// small, or whose effect cannot be taken back, always has room.
+// HoldAnswer reserves memory for a response of the given size, beyond what Take has
+// reserved. Write calls it; call it earlier if the size is known before encoding. On
+// failure it undoes the request's claim. It never fails for a small response or for a
+// request that cannot be undone.
 func (x *Exchange) HoldAnswer(size int) *Refusal {
 	n := max(0, int64(size)-x.prepaid)
 	if n > maxUnheld && x.Undo != nil {
@@ -191,7 +190,7 @@ func (x *Exchange) HoldAnswer(size int) *Refusal {
 	return nil
 }
 
-// Borrow reserves memory for what is needed for a while; Return gives it back.
+// Borrow reserves n bytes of the memory budget until Return.
 func (x *Exchange) Borrow(n int64) *Refusal {
 	if !x.s.memory.reserve(n) {
 		x.refusal = noMemory
@@ -201,7 +200,7 @@ func (x *Exchange) Borrow(n int64) *Refusal {
 	return nil
 }
 
-// Return gives back what Borrow reserved.
+// Return releases memory reserved by Borrow.
 func (x *Exchange) Return(n int64) {
 	x.held -= n
 	x.s.memory.release(n)

@@ -8,12 +8,11 @@ type budget struct {
 	used  atomic.Int64
 }
 
-// reserve takes n bytes, or none and reports false when they do not fit.
+// reserve reserves n bytes if they fit, and reports whether they did.
 func (b *budget) reserve(n int64) bool { return b.reserveWithin(b.limit, n) }
 
-// reserveBody is reserve for a part of a body. Large bodies leave half of the
-// limit to others: senders without a pause would else keep out those who receive
-// and delete, and the queues would only grow.
+// reserveBody is like reserve, but large bodies may use only half the limit. Otherwise
+// busy senders would starve receives and deletes, and queues would only grow.
 func (b *budget) reserveBody(n int64) bool {
 	if n > largeBody {
 		return b.reserveWithin(b.limit/2, n)
@@ -21,8 +20,8 @@ func (b *budget) reserveBody(n int64) bool {
 	return b.reserve(n)
 }
 
-// reserveUnsigned is reserveBody for a caller who does not sign where others do: it
-// leaves most of the limit to those, so that nobody without a key fills the memory.
+// reserveUnsigned is reserveBody for unauthenticated callers. They get an eighth of the
+// limit, so they cannot starve callers with keys.
 func (b *budget) reserveUnsigned(n int64) bool { return b.reserveWithin(b.limit/8, n) }
 
 func (b *budget) reserveWithin(limit, n int64) bool {
@@ -33,9 +32,9 @@ func (b *budget) reserveWithin(limit, n int64) bool {
 	return true
 }
 
-// force takes n bytes whether they fit or not: for what is in memory already
-// and cannot be refused any more. Later reservations feel it.
+// force reserves n bytes even over the limit, for memory that is already allocated.
+// They count against later reservations.
 func (b *budget) force(n int64) { b.used.Add(n) }
 
-// release gives n bytes back.
+// release frees n reserved bytes.
 func (b *budget) release(n int64) { b.used.Add(-n) }

@@ -12,31 +12,31 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// Caller is who sends a request. A front without [Options.Signatures] believes what
-// the request says.
+// Caller identifies a request's sender. Without [Options.Signatures] it is not
+// verified.
 type Caller struct {
-	// Account (12 digits) and Region are the namespace that the request speaks of
-	// by default. Both are always set.
+	// Account (12 digits) and Region are the request's default namespace. Both are always
+	// set.
 	Account, Region string
 	// Principal names the sender.
 	Principal string
-	// Signed is true when the head of the request says who sends it.
+	// Signed is true if the headers or the URL carry a credential.
 	Signed bool
-	// key is the access key id of a caller who is believed.
+	// key is the access key id of an unverified caller.
 	key string
-	// proof is nil for somebody who proves nothing, which costs no memory then.
+	// proof is a pointer to keep Caller small. It is nil if there is nothing to verify.
 	proof *proof
 }
 
 // proof is a signature or token.
 type proof struct {
-	// claim is what a signature says; empty for a token.
+	// claim is the parsed signature. It is empty for a token.
 	claim sigv4.Claim
 	// identity is nil until the signature is verified.
 	identity *Identity
 }
 
-// Identity is who has proved who it is; nil for others.
+// Identity returns the caller's verified identity, or nil.
 func (c *Caller) Identity() *Identity {
 	if c.proof == nil {
 		return nil
@@ -44,8 +44,8 @@ func (c *Caller) Identity() *Identity {
 	return c.proof.identity
 }
 
-// IsFor reports whether the request may be for a service of AWS, such as "sqs": what is
-// signed, and verified, is for one alone.
+// IsFor reports whether the request is valid for an AWS service, such as "sqs". A
+// verified signature is valid only for the service in its scope.
 func (c *Caller) IsFor(service string) bool {
 	return c.proof == nil || c.proof.claim.Key == nil || c.proof.claim.Service == service
 }
@@ -58,8 +58,7 @@ func (c *Caller) Name() string {
 	return c.Principal
 }
 
-// callerOf makes the caller of a credential: what that leaves out gets the
-// server's defaults.
+// callerOf builds a Caller from a credential and the server's defaults.
 func (x *Exchange) callerOf(c credential) Caller {
 	caller := Caller{Account: x.s.o.Account, Region: x.s.o.Region, Signed: c.signed, key: c.key}
 	if engine.IsAccount(c.key) {
@@ -72,9 +71,8 @@ func (x *Exchange) callerOf(c credential) Caller {
 	return caller
 }
 
-// SignedForm looks for the caller in the parameters of a form, where signatures of
-// version 2 have it, unless the head of the request has said who it is. Where
-// signatures are verified it refuses them.
+// SignedForm reads a Signature Version 2 access key from a form, unless the caller is
+// already known. A server that verifies signatures refuses such a form.
 func (x *Exchange) SignedForm(form []byte) *Refusal {
 	if x.Caller.Signed {
 		return nil
@@ -88,16 +86,14 @@ func (x *Exchange) SignedForm(form []byte) *Refusal {
 	return nil
 }
 
-// credential is what a request says about its sender. It is believed, not
-// verified, and read leniently: whatever is missing or malformed leaves its
-// field empty.
+// credential is a request's unverified claim about its sender. Missing or malformed
+// parts leave their fields empty.
 type credential struct {
 	// key is the access key id; empty for an unsigned request.
 	key string
-	// region is from the credential scope; empty when the scope has none that
-	// looks like one.
+	// region comes from the credential scope. It is empty if absent or invalid.
 	region string
-	// signed is true when the request says anything about its sender.
+	// signed is true if the request carries a credential, even a malformed one.
 	signed bool
 }
 
@@ -151,9 +147,9 @@ func credentialOfParams(query string) credential {
 	return credential{}
 }
 
-// credentialOfScope parts KEY/DATE/REGION/SERVICE/aws4_request. The region may
-// be empty, the service may be another: some clients guess it from the host. A
-// scope of fewer parts, as signatures for several regions have, names none.
+// credentialOfScope parses KEY/DATE/REGION/SERVICE/aws4_request. It accepts an empty
+// region and any service, because some clients guess from the host. The shorter scope
+// of a multi-region signature has no region.
 func credentialOfScope(scope string) credential {
 	key, rest, _ := strings.Cut(scope, "/")
 	c := credential{key: cleanKey(key)}
@@ -167,8 +163,8 @@ func credentialOfScope(scope string) credential {
 	return c
 }
 
-// IsRegion reports whether text can be the name of a region, real or made up.
-// The pseudo-region of global services is none.
+// IsRegion reports whether text can be the name of a region, real or made up. The
+// pseudo-region of global services does not count.
 func IsRegion(text string) bool {
 	if text == "" || len(text) > 32 || text[0] == '-' || text == "aws-global" {
 		return false
@@ -181,7 +177,7 @@ func IsRegion(text string) bool {
 	return true
 }
 
-// cleanKey gives an access key id, or nothing for text that cannot be one.
+// cleanKey returns text if it can be an access key id, or else "".
 func cleanKey(text string) string {
 	if len(text) > maxAccessKey {
 		return ""
@@ -194,11 +190,10 @@ func cleanKey(text string) string {
 	return text
 }
 
-// principalOf names the holder of an access key, as receivers see it in
-// SenderId: "AIDA" and 17 characters of A-Z and 2-7, the form of AWS's user
-// ids. It is a digest of the access key id: always the same for one key, and
-// no way back to the key. An unsigned request acts for the account itself,
-// whose id on AWS is the account number.
+// principalOf returns the SenderId for an access key. Like AWS user ids, it is "AIDA"
+// plus 17 characters of A-Z and 2-7. It is a hash of the key id, so it is stable and
+// does not reveal the key. An unsigned request acts as the account, whose id on AWS is
+// its number.
 func principalOf(key, account string) string {
 	if key == "" {
 		return account
@@ -207,8 +202,8 @@ func principalOf(key, account string) string {
 	return "AIDA" + base32.StdEncoding.EncodeToString(sum[:])[:17]
 }
 
-// Param returns the first parameter of that name in form-encoded text, without
-// decoding the rest. What is malformed, or longer than any credential, is skipped.
+// Param returns the first parameter of that name in form-encoded text, without decoding
+// the rest. It skips values that are malformed or longer than maxCredential.
 func Param(encoded []byte, name string) (string, bool) {
 	for len(encoded) > 0 {
 		var pair []byte
@@ -224,7 +219,7 @@ func Param(encoded []byte, name string) (string, bool) {
 	return "", false
 }
 
-// isEscapeOf reports whether escaped stands for name.
+// isEscapeOf reports whether escaped decodes to name.
 func isEscapeOf(escaped []byte, name string) bool {
 	if len(escaped) <= len(name) || len(escaped) > 3*len(name) {
 		return string(escaped) == name
@@ -233,7 +228,7 @@ func isEscapeOf(escaped []byte, name string) bool {
 	return err == nil && text == name
 }
 
-// untilAny is where the first of chars stands in text, or its end.
+// untilAny returns the index of the first of chars in text, or len(text).
 func untilAny(text, chars string) int {
 	if i := strings.IndexAny(text, chars); i >= 0 {
 		return i

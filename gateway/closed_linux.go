@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// peerClosed reports whether the peer of a socket has ended its side, or the
-// connection is broken, whatever has come before that and was not read.
+// peerClosed reports whether the peer has closed its side or the connection is broken,
+// even if unread data is pending.
 func peerClosed(c syscall.Conn) bool {
 	raw, err := c.SyscallConn()
 	if err != nil {

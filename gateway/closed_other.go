@@ -4,5 +4,5 @@ package gateway
 
 import "syscall"
 
-// peerClosed knows only of a peer that said nothing before.
+// peerClosed detects a closed peer only if no unread data is pending.
 func peerClosed(c syscall.Conn) bool { return peekHungUp(c) }

@@ -13,11 +13,12 @@ import (
 	"time"
 )
 
-// countedConn is a connection that leaves the count when it is closed, and that
-// sets its deadlines late. In a request net/http and the front ask for some ten
-// deadlines, and most never matter, as what they are to bound has come already;
-// but each moves a timer. So a deadline for reading is set when a read is about
-// to begin, and one for writing holds for many answers.
+// countedConn is a connection that counts against the limit until closed.
+//
+// It sets deadlines lazily. net/http and the front ask for about ten per request. Each
+// would move a timer, yet most never matter because the data has already arrived. So a
+// read deadline is applied only when a read starts, and one write deadline covers many
+// responses.
 type countedConn struct {
 	net.Conn
 	conns  *connections
@@ -25,59 +26,57 @@ type countedConn struct {
 	closed sync.Once
 	// remote is the peer's address without its port.
 	remote string
-	// writeTimeout is the least time that a write has, and writeBy the deadline
-	// that is set. Writes follow each other, on one goroutine.
+	// writeTimeout is the minimum time allowed for a write. writeBy is the current
+	// deadline. Only one goroutine writes.
 	writeTimeout time.Duration
 	writeBy      time.Time
 
-	// lastKey is the access key of the last request and lastPrincipal its holder.
+	// lastKey and lastPrincipal cache the last result of principalOf.
 	lastKey, lastPrincipal string
-	// lastPeer is how the last request came and lastBaseURL what its URLs
-	// begin with.
+	// lastPeer and lastBaseURL cache the last result of baseURLOf.
 	lastPeer    peer
 	lastBaseURL string
 
-	// unwatched is true while the next read of a single byte has nothing to do;
-	// see unwatch.
+	// unwatched makes the next one-byte read a no-op; see unwatch.
 	unwatched atomic.Bool
-	// opened is when the connection was, and since how many nanoseconds later the
-	// unwatched request under way began, zero for none. looking is true while
-	// somebody looks after it; see look.
+	// opened is when the connection was accepted. since is the start of the current
+	// unwatched request in nanoseconds after opened, or zero. checking is true while a
+	// call to checkClient is scheduled.
 	opened  time.Time
 	since   atomic.Int64
 	looking atomic.Bool
-	// idle is how many nanoseconds after opened the connection began to wait for a
-	// request: zero while one is under way, and negative if it has had no answer since
-	// it was opened or gave way, unused before the first request.
+	// idle is when the connection became idle, in nanoseconds after opened. It is zero
+	// during a request, negated after giveWay, and the constant unused before the first
+	// request.
 	idle atomic.Int64
-	// cancel ends the contexts of the connection's requests. Closing it does so too:
-	// nobody may be reading who would notice.
+	// cancel cancels the contexts of the connection's requests. Close calls it, because
+	// there may be no reader to notice the close.
 	cancel context.CancelFunc
 	// life is the context that cancel ends.
 	life context.Context
 
-	// noteFirst is told how the first read went; nil for nobody.
+	// noteFirst, if set, receives the result of the first read.
 	noteFirst func(remote string, read []byte, err error)
 
-	// inHead is true while the head of a request may come, and lines how many of it have.
-	// Reads follow each other, and no head is read while a request is under way.
+	// inHead is true while request headers are expected, and lines counts them. They need
+	// no lock: reads are sequential, and no headers are read during a request.
 	inHead bool
 	lines  int
 
 	mu sync.Mutex
 	// heard is true once the first read has ended.
 	heard bool
-	// reading counts the reads under way, readBy is the deadline that was asked
-	// for, and readSet the one that is set.
+	// reading counts the reads in progress. readBy is the requested deadline, and readSet
+	// is the one applied to the socket.
 	reading         int
 	readBy, readSet time.Time
 }
 
-// unused is when the wait for the first request began.
+// unused is the value of idle before the first request.
 const unused = -1
 
-// maxLines is how many lines a head may have and go on. Net/http bounds its bytes, but
-// makes a hundred of each line, however short.
+// maxLines is the number of header lines after which further reads fail. net/http
+// limits header bytes, but allocates about a hundred per line, however short.
 const maxLines = 256
 
 var errManyLines = errors.New("the head of the request has too many lines")
@@ -92,7 +91,7 @@ func newConn(c net.Conn, l *limitedListener, over bool) *countedConn {
 	return conn
 }
 
-// Read reads within the deadline asked for last.
+// Read applies the most recently requested deadline and reads.
 func (c *countedConn) Read(p []byte) (int, error) {
 	if len(p) == 1 && c.unwatched.CompareAndSwap(true, false) {
 		return 0, nil
@@ -134,8 +133,7 @@ func (c *countedConn) setRead() error {
 	return c.Conn.SetReadDeadline(c.readBy)
 }
 
-// SetReadDeadline ends the read under way and later ones at t; the zero time
-// is never.
+// SetReadDeadline sets the deadline for current and future reads. Zero means none.
 func (c *countedConn) SetReadDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,8 +152,7 @@ func (c *countedConn) SetDeadline(t time.Time) error {
 	return c.SetWriteDeadline(t)
 }
 
-// Write gives the peer at least the time for an answer, and at most a tenth
-// more.
+// Write allows the peer writeTimeout to read p, or up to 10% more.
 func (c *countedConn) Write(p []byte) (int, error) {
 	if now := time.Now(); c.writeBy.Sub(now) < c.writeTimeout {
 		c.writeBy = now.Add(c.writeTimeout + c.writeTimeout/10)
@@ -185,10 +182,10 @@ func (c *countedConn) CloseWrite() error {
 	return nil
 }
 
-// connKey finds the connection in the context of its requests.
+// connKey is the context key for a request's connection.
 type connKey struct{}
 
-// connContext hands a connection to its requests.
+// connContext stores a connection in the context of its requests.
 func connContext(ctx context.Context, c net.Conn) context.Context {
 	if counted, ok := c.(*countedConn); ok {
 		counted.life, counted.cancel = context.WithCancel(ctx)
@@ -203,8 +200,7 @@ func connOf(r *http.Request) *countedConn {
 	return c
 }
 
-// principalOf is the function of that name, which need not work out again what
-// it gave for the last request: a connection mostly has one sender.
+// principalOf caches the function principalOf. A connection usually has one sender.
 func (c *countedConn) principalOf(key, account string) string {
 	if c == nil || key == "" {
 		return principalOf(key, account)
@@ -215,8 +211,7 @@ func (c *countedConn) principalOf(key, account string) string {
 	return c.lastPrincipal
 }
 
-// baseURLOf is the server's function baseURL, which need not put together again
-// what it gave for the last request: a connection mostly has one Host.
+// baseURLOf caches Server.baseURL. A connection usually has one Host.
 func (c *countedConn) baseURLOf(s *Server, p peer) string {
 	if c == nil {
 		return s.baseURL(p)
@@ -229,22 +224,22 @@ func (c *countedConn) baseURLOf(s *Server, p peer) string {
 	return c.lastBaseURL
 }
 
-// lookAfter is how long a request that is not watched may take before somebody
-// looks whether its client is still there, and how often.
+// checkAfter is how long an unwatched request runs before checkClient starts polling
+// for a disconnect.
 const lookAfter = time.Second
 
-// unwatch says that the request that is about to be read is usually too short
-// for anybody to watch its connection meanwhile. From the end of a body on
-// net/http reads a byte ahead on a goroutine of its own, to learn that the client
-// hangs up; with nothing to read that is a call to the system, a goroutine that
-// waits, and its end, at the price of a tenth of a send: 57.1 µs of CPU before,
-// 51.0 without ("queues bench --action=send", medians in turns). So the first
-// such read says that nothing happened, as a Reader may, and net/http leaves it at
-// that. Should it read in another way one day, it watches again.
+// unwatch turns off disconnect detection for the next request, which is expected to be
+// short.
 //
-// What is done at once is then done for a client that has hung up, too, as it was
-// for one that hung up a moment later. What waits for messages, or takes any, must
-// always be watched, and so is whatever comes without a body.
+// After the body, net/http starts a goroutine that reads one byte ahead to detect a
+// disconnect. That system call and the blocked goroutine cost a tenth of a send: 57.1
+// µs of CPU with them, 51.0 without ("queues bench --action=send", medians of
+// alternating runs). After unwatch that read returns 0, nil, as a Reader may, and
+// net/http does not retry. If net/http changes how it reads, detection simply stays on.
+//
+// A short request thus completes even if its client is gone, just as if the client had
+// left a moment later. Requests that wait for or claim messages must stay watched.
+// Requests without a body always are.
 func (c *countedConn) unwatch(since time.Time) {
 	if c == nil {
 		return
@@ -256,7 +251,7 @@ func (c *countedConn) unwatch(since time.Time) {
 	}
 }
 
-// watch says that the request has ended.
+// watch undoes unwatch when the request ends.
 func (c *countedConn) watch() {
 	if c != nil {
 		c.unwatched.Store(false)
@@ -264,10 +259,9 @@ func (c *countedConn) watch() {
 	}
 }
 
-// look ends a request that takes long, while the disk does not answer for
-// example, once its client has hung up: clients that try again would pile up
-// with what they left. It runs once in a while on a connection at work, so that
-// requests need not begin and end a timer each.
+// checkClient cancels a slow unwatched request if its client has disconnected.
+// Otherwise retries would pile up, for example while the disk hangs. It runs
+// periodically on a busy connection, so requests need no timers of their own.
 func (c *countedConn) look() {
 	since := c.since.Load()
 	took := time.Since(c.opened) - time.Duration(since)
@@ -285,9 +279,9 @@ func (c *countedConn) look() {
 	}
 }
 
-// hungUp asks the kernel whether the client has closed its connection. net/http
-// learns of that in a goroutine of its own, which on a busy machine may come
-// long after another client's send woke a receive whose caller is gone.
+// hungUp asks the kernel whether the client has disconnected. net/http notices in a
+// separate goroutine, which on a busy machine may run long after a send has woken the
+// abandoned receive.
 func (c *countedConn) hungUp() bool {
 	if c == nil {
 		return false

@@ -4,14 +4,14 @@ package gateway
 type Door interface {
 	// Serve answers a request that the front let in.
 	Serve(x *Exchange)
-	// Refuse answers one that the front refuses, in the words and the form of the
-	// API. The body has not been read, or only in part. It may come after Serve has
-	// begun, when there is no memory for the answer or Serve panicked.
+	// Refuse reports the front's refusal in the API's own format. The body may be unread
+	// or partly read. Refuse may be called after Serve has begun, if Serve panics or
+	// there is no memory for the response.
 	Refuse(x *Exchange, r *Refusal)
 }
 
-// Choice makes one door of several that share a port: it returns the door that a
-// request is for. It is asked again when the request is refused.
+// Choice routes each request to one of several doors that share a port. It is called
+// again if the request is refused.
 type Choice func(x *Exchange) Door
 
 // Serve lets the chosen door serve the request.

@@ -14,27 +14,25 @@ import (
 	"queues/gateway/calls"
 )
 
-// undoTimeout bounds how long giving back a claim may take. The client is gone
-// by then, so its context does not count.
+// undoTimeout limits the time to undo a claim. The request's context is of no use by
+// then, because the client is gone.
 const undoTimeout = 5 * time.Second
 
-// Exchange is one request and its answer: all that a door needs to serve it. It
-// must not be used when Serve has returned, but for Take.
+// Exchange is one request and its response. After Serve returns, only Take may be
+// called.
 type Exchange struct {
-	// Request is the request as it came. Its body is read by Body.
+	// Request is the original request. Use Body to read its body.
 	Request *http.Request
 	// ID is the request id, a UUID.
 	ID string
-	// Caller is who sends the request.
+	// Caller identifies the sender.
 	Caller Caller
-	// Entry is what the log says of the request. The door fills it in as it finds
-	// things out.
+	// Entry is the request's log entry. The door fills it in.
 	Entry Entry
-	// Undo takes back what the request claimed for its answer, if that cannot be
-	// written; nil for nothing to take back. What cannot be taken back, such as the
-	// removal of a message, belongs after Write.
+	// Undo, if set, releases the request's claim when the response cannot be written.
+	// Irreversible steps, such as deleting a message, belong after Write.
 	Undo func(context.Context)
-	// State is the door's own. It lets Refuse know what Serve had found out.
+	// State lets the door pass its own data from Serve to Refuse.
 	State any
 
 	s *Server
@@ -43,37 +41,38 @@ type Exchange struct {
 	conn  *countedConn
 	start time.Time
 	peer  peer
-	// refusal is why the front refused the request; nil for not, or not yet.
+	// refusal is set once the front has refused the request.
 	refusal *Refusal
 	// body is what Peek has read and Body has not returned.
 	body []byte
-	// resumed is when the server last began to work on the request, and worked for how
-	// long it did before.
+	// resumed is when work on the request last resumed. worked is the total working time
+	// before that.
 	resumed, worked time.Duration
-	// room guards held, prepaid and ended for what a store still asks when the
-	// request has ended: a receive goes on for a while after its client is gone.
+	// room guards held, prepaid and ended. A store may call Take after the request has
+	// ended, because a receive can briefly outlive its client.
 	room sync.Mutex
 	// held is how many bytes of the memory budget the request holds, and prepaid how
 	// many of them are for the encoded answer.
 	held, prepaid int64
-	// headers are values of the answer's headers, and set how many; see SetHeader.
+	// headers backs the response's header values, and set counts them; see SetHeader.
 	headers [5]string
 	set     int
-	// status is that of the answer.
+	// status is the response's HTTP status.
 	status int
 	// trace follows the request for Options.Calls; see traced.
 	trace calls.Trace
 
-	// listed is true for a page whose origin is listed.
+	// listed is true if the request's origin is in Options.AllowOrigins.
 	listed bool
-	// unread is true while there may be a body on the wire that nobody read, and read
-	// once it has been read whole.
+	// unread is true while body bytes may remain on the wire. read is true once the whole
+	// body has been read.
 	unread, read bool
 	// working is true while the server works on the request.
 	working bool
-	// written is true once the answer has begun, and gone when nobody was there for it.
+	// written is true once the response has begun. gone is true if the client
+	// disconnected before getting it.
 	written, gone bool
-	// ended is true once held was given back; nothing may be added any more.
+	// ended is true once held has been released. Later calls to Take fail.
 	ended bool
 }
 
@@ -110,7 +109,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.o.Door.Serve(x)
 }
 
-// admit refuses what must be refused before it costs anything.
+// admit applies the cheap checks that precede any work on a request.
 func (x *Exchange) admit() *Refusal {
 	s := x.s
 	if !s.o.DoorChecksPages {
@@ -137,22 +136,21 @@ func (x *Exchange) admit() *Refusal {
 	return nil
 }
 
-// refuse lets the door say no.
+// refuse has the door write the refusal.
 func (x *Exchange) refuse(r *Refusal) {
 	x.refusal = r
 	x.s.o.Door.Refuse(x, r)
 }
 
-// Host is the host, with its port if it has one, by which the caller knows the
-// server.
+// Host returns the host[:port] that the caller used to reach the server.
 func (x *Exchange) Host() string { return x.peer.host }
 
-// BaseURL is what URLs of this server begin with for the caller, for example
-// "http://localhost:9324", without a slash at the end.
+// BaseURL returns the prefix of this server's URLs for the caller, such as
+// "http://localhost:9324", with no trailing slash.
 func (x *Exchange) BaseURL() string { return x.conn.baseURLOf(x.s, x.peer) }
 
-// Waiting is told when the server has nothing to do for the request, true, since
-// that waits for messages, and when it has again.
+// Waiting records that the request starts or stops waiting, for example for messages.
+// Waiting does not count as working time.
 func (x *Exchange) Waiting(waits bool) {
 	if x.working != waits {
 		return
@@ -168,16 +166,15 @@ func (x *Exchange) Waiting(waits bool) {
 	x.s.work.enter(now)
 }
 
-// Unwatch says, before the body is read, that the request claims nothing and does
-// not wait for messages: it goes on when its client hangs up, and costs less.
+// Unwatch declares that the request neither claims nor waits for messages. It then
+// costs less, and continues if the client disconnects. Call it before reading the body.
 func (x *Exchange) Unwatch() {
 	if x.Request.ContentLength != 0 {
 		x.conn.unwatch(x.start)
 	}
 }
 
-// GiveWay lets the connection of the request make room for a new one from here on,
-// as if it had no request.
+// GiveWay lets a new connection evict this request's connection as if it were idle.
 func (x *Exchange) GiveWay() { x.conn.giveWay() }
 
 // Stay ends GiveWay.
@@ -212,8 +209,8 @@ func (x *Exchange) rescue() {
 		slog.String("account", x.Caller.Account),
 		slog.Any("panic", v),
 		slog.String("stack", string(debug.Stack())))
-	// A second panic, in taking back or in the answer, is left to net/http,
-	// which closes the connection.
+	// A second panic, in the undo or the refusal, is left to net/http, which closes the
+	// connection.
 	x.takeBack()
 	if x.written {
 		panic(http.ErrAbortHandler)
@@ -221,7 +218,7 @@ func (x *Exchange) rescue() {
 	x.refuse(internal)
 }
 
-// finish gives back what the request held, and logs it.
+// finish releases the request's resources and logs it.
 func (x *Exchange) finish() {
 	x.conn.watch()
 	x.Waiting(true) // a panic came in between
@@ -232,8 +229,8 @@ func (x *Exchange) finish() {
 	x.record()
 	x.log()
 	if x.gone {
-		// Otherwise net/http would make up a success without a body, and a
-		// client that has closed only its own side would believe it.
+		// Otherwise net/http would send an empty 200, which a half-closed client would take
+		// for success.
 		panic(http.ErrAbortHandler)
 	}
 }

@@ -4,8 +4,8 @@ package gateway
 
 import "syscall"
 
-// peekHungUp does not know here.
+// peekHungUp cannot detect a disconnect on this platform.
 func peekHungUp(syscall.Conn) bool { return false }
 
-// writeAtOnce cannot here.
+// writeAtOnce is a no-op on this platform.
 func writeAtOnce(syscall.Conn, []byte) {}

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// peekHungUp reports whether the peer of a socket has ended its side, or the
-// connection is broken. What has come and was not read stays there.
+// peekHungUp reports whether the peer has closed its side or the connection is broken.
+// It consumes no data.
 func peekHungUp(c syscall.Conn) bool {
 	raw, err := c.SyscallConn()
 	if err != nil {
@@ -23,7 +23,7 @@ func peekHungUp(c syscall.Conn) bool {
 	return gone || err != nil
 }
 
-// writeAtOnce writes what a socket takes without waiting.
+// writeAtOnce writes as much of p as the socket accepts without blocking.
 func writeAtOnce(c syscall.Conn, p []byte) {
 	if raw, err := c.SyscallConn(); err == nil {
 		_ = raw.Write(func(fd uintptr) bool {

@@ -16,13 +16,12 @@ import (
 // anonymous is the id of callers who do not sign.
 const anonymous = "anonymous"
 
-// Identity is who an access key or a token belongs to. It is the Holder of every key
-// that [Options.Signatures] finds.
+// Identity is the owner of an access key or a token. It is the Holder of every key that
+// [Options.Signatures] finds.
 type Identity struct {
-	// Account has 12 digits. ID stays with the principal, whatever becomes of its
-	// keys; ARN is its name.
+	// Account has 12 digits. ID is stable across key changes. ARN names the principal.
 	Account, ID, ARN string
-	// Principal is what the engine's authorizer knows it by.
+	// Principal is passed to the engine's authorizer.
 	Principal any
 	// Rate limits the requests that the access key signs.
 	Rate engine.Rate
@@ -33,7 +32,7 @@ func (x *Exchange) Token() (token string, sent bool) {
 	return strings.CutPrefix(x.Request.Header.Get("Authorization"), "Bearer ")
 }
 
-// readToken finds out who has sent a token or a session, if there is one.
+// readToken identifies the caller by token or session, if the request has one.
 func (s *Server) readToken(x *Exchange) *Refusal {
 	token, sent := x.Token()
 	if !sent {
@@ -67,8 +66,8 @@ func (x *Exchange) RequireToken() *Refusal {
 	return refusal
 }
 
-// Reidentify reads the caller's token or session again, for a request that has lasted.
-// It reports false if that is no longer accepted.
+// Reidentify reports whether the token or session of a long-running request is still
+// valid, and refreshes the caller.
 func (x *Exchange) Reidentify() bool {
 	before := x.Caller.proof
 	return before == nil || x.s.readToken(x) == nil && x.Caller.proof != before
@@ -79,8 +78,8 @@ func (x *Exchange) identify(id *Identity) {
 	x.Caller = Caller{Account: id.Account, Region: x.s.o.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}
 }
 
-// readSignature refuses a signature that cannot be right whatever the body may be. The
-// caller is anonymous until the body has shown that it is right.
+// readSignature applies the signature checks that do not need the body. The caller
+// stays anonymous until verify succeeds.
 func (s *Server) readSignature(x *Exchange) *Refusal {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
@@ -121,8 +120,8 @@ func (x *Exchange) verify(body []byte) *Refusal {
 	return x.s.throttle(claim.KeyID, id.Rate)
 }
 
-// throttle counts a request of a key. The signature must be verified: the id of a key
-// is no secret, and whoever knows it could use up its rate.
+// throttle counts a request against a key's rate. Verify the signature first: key ids
+// are not secret, so anyone could otherwise use up the rate.
 func (s *Server) throttle(key string, rate engine.Rate) *Refusal {
 	if rate.PerSecond == 0 {
 		return nil
@@ -133,8 +132,8 @@ func (s *Server) throttle(key string, rate engine.Rate) *Refusal {
 	return nil
 }
 
-// signedHosts are the hosts that the client may have signed beside the one in the
-// request.
+// signedHosts returns the hosts, other than the request's, that the client may have
+// signed.
 func (s *Server) signedHosts(p peer, arrived string) (hosts []string) {
 	if p.trusted && p.host != arrived {
 		hosts = append(hosts, p.host)
@@ -145,8 +144,8 @@ func (s *Server) signedHosts(p peer, arrived string) (hosts []string) {
 	return hosts
 }
 
-// hasDots reports whether a path has segments that a signature does not cover:
-// clients sign it as if they were not there.
+// hasDots reports whether path has "." or ".." segments. Clients remove these before
+// signing, so the signature does not cover them.
 func hasDots(path string) bool {
 	if !strings.Contains(path, "/.") {
 		return false
@@ -168,11 +167,11 @@ var signatureFaults = map[sigv4.Code]Refusal{
 	sigv4.Outdated:     {Reason: OutdatedSignature, Status: http.StatusForbidden},
 }
 
-// maxUnknownKey is how much the log has of the id of an unknown key, in bytes: AWS's ids
-// are no longer, and what is may be a secret in the wrong place.
+// maxUnknownKey limits the logged bytes of an unknown key id. AWS's ids fit, and
+// anything longer may be a misplaced secret.
 const maxUnknownKey = 20
 
-// badSignature refuses a signature made with a key, which is in the log.
+// badSignature returns the refusal for a bad signature. key appears in the log.
 func badSignature(err *sigv4.Error, key string) *Refusal {
 	r := signatureFaults[err.Code]
 	r.Text = err.Message
@@ -180,11 +179,11 @@ func badSignature(err *sigv4.Error, key string) *Refusal {
 	return &r
 }
 
-// Info is what policies may ask about the request.
+// Info returns the request's properties for policy conditions.
 func (x *Exchange) Info() engine.RequestInfo { return (*requestInfo)(x) }
 
-// requestInfo answers for the condition keys that follow from the request alone.
-// Those of services are not among them: no header may set them.
+// requestInfo provides the condition keys that derive from the request alone. It omits
+// the keys that AWS services set, which no header may forge.
 type requestInfo Exchange
 
 // Time is when the request came.

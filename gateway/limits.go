@@ -5,27 +5,24 @@ import (
 	"time"
 )
 
-// Limits bound what peers can make the server hold. Zero fields take the
-// defaults of [DefaultLimits].
+// Limits caps the resources that peers can hold. Zero fields default to
+// [DefaultLimits].
 type Limits struct {
 	// MaxBody bounds the body of one request, in bytes. The largest legal
 	// request, 1 MiB of payload, can grow to 6 MiB in JSON, where every byte
 	// may be written as \u00XX.
 	MaxBody int64
-	// MaxMemory bounds the bytes of all request bodies and answers held at
-	// once: an answer's messages are counted before they are read, three times
-	// over for what becomes of them. The decoded forms of requests come on top,
-	// and what the collector has not freed yet.
+	// MaxMemory limits the total bytes of request bodies and responses in memory. A
+	// response's messages are counted before they are read, at three times their size to
+	// allow for encoding. Decoded requests and garbage awaiting GC are not counted.
 	MaxMemory int64
-	// MaxConnections bounds the open connections. Past it the one that has been
-	// idle longest makes room for a new one. While none is idle,
-	// [SpareConnections] more are accepted, to be told that there is no room, and
-	// what comes beyond those is closed at once.
+	// MaxConnections limits the open connections. At the limit, a new connection evicts a
+	// long-idle one. If none is idle, up to [SpareConnections] more are accepted only to
+	// be refused. Any beyond those are closed immediately.
 	MaxConnections int
-	// HearNewcomers lets a new connection always take the place of an idle one past
-	// MaxConnections, however short that was idle, those first that have had an
-	// answer. No more are accepted than that. It is for a port where a short question
-	// must be answered beside any number of callers.
+	// HearNewcomers lets a new connection over MaxConnections evict any idle one, however
+	// briefly idle, starting with those already served. No spare connections are
+	// accepted. Use it for a port that must answer short probes under any load.
 	HearNewcomers bool
 	// MaxHeader bounds the request line and headers, in bytes. A GET carries
 	// its parameters there.
@@ -35,9 +32,8 @@ type Limits struct {
 	HeaderTimeout time.Duration
 	// BodyTimeout is how long a peer may take to send its body.
 	BodyTimeout time.Duration
-	// WriteTimeout is how long a peer may take to read its answer, or up to a
-	// tenth longer. It begins when the answer is there, so it does not touch a
-	// receive that waits.
+	// WriteTimeout is how long a peer may take to read its response, plus up to 10%. It
+	// starts when the response is ready, so it does not affect long polls.
 	WriteTimeout time.Duration
 	// IdleTimeout is how long a connection is kept without a request.
 	IdleTimeout time.Duration
@@ -45,7 +41,7 @@ type Limits struct {
 	StopTimeout time.Duration
 }
 
-// DefaultLimits are the limits of a server that was told nothing else.
+// DefaultLimits returns the limits used for zero fields.
 func DefaultLimits() Limits {
 	return Limits{
 		MaxBody:        16 << 20,

@@ -9,41 +9,40 @@ import (
 	"time"
 )
 
-// SpareConnections are accepted over the limit only to be answered that there
-// is no room: a client that is told so waits and tries again, one that is left
-// hanging does not know what to think.
+// SpareConnections is the number of connections accepted over the limit, only to be
+// refused. A refused client backs off and retries instead of hanging.
 const SpareConnections = 64
 
-// restedFor is how long a connection must have waited for a request before it
-// makes room for a new one. A client at work rests less between two requests.
+// minIdle is how long a connection must be idle before a new one may evict it. Active
+// clients pause for less between requests.
 const restedFor = time.Second
 
 // limitedListener bounds the open connections of a listener.
 type limitedListener struct {
 	net.Listener
 	conns *connections
-	// writeTimeout is how long a peer may take to read, at the least.
+	// writeTimeout is the minimum time that a peer gets to read.
 	writeTimeout time.Duration
-	// tls is how the port speaks TLS, nil for not, and handshakeTimeout how long a
-	// peer may take to read the server's part of a handshake.
+	// tls is nil for plain HTTP. handshakeTimeout limits the server's writes during the
+	// handshake.
 	tls              *tls.Config
 	handshakeTimeout time.Duration
-	// parted is true once the port was let go, and closed is closed with the listener.
+	// parted is true once part has released the port. Close closes the channel closed.
 	parted atomic.Bool
 	closed chan struct{}
 	once   sync.Once
-	// noteFirst is told how the first read of each connection went; nil for nobody.
+	// noteFirst, if set, receives the result of each connection's first read.
 	noteFirst func(remote string, read []byte, err error)
 }
 
 // connections are the open connections of a server.
 type connections struct {
-	// max are allowed, and spare more are accepted to be told that there is no room.
+	// max is the limit. Up to spare more connections are accepted only to be refused.
 	max, spare int64
-	// rest is how long a connection must have been idle to make room within spare.
+	// rest is the minimum idle time for eviction while spare connections remain.
 	rest time.Duration
-	// answeredFirst is true if those that have had an answer make room first: the
-	// others may be about to ask something.
+	// answeredFirst evicts connections that were already served first. The others may be
+	// about to send a request.
 	answeredFirst bool
 	open          atomic.Int64
 
@@ -75,15 +74,13 @@ func (c *connections) remove(conn *countedConn) {
 	delete(c.all, conn)
 }
 
-// lookedAt is how many connections are compared, whichever they are, to find one
-// that has been idle long: with all of them a flood would cost the more the more
-// there are.
+// evictionSample is the number of arbitrary connections compared to find a long-idle
+// one. Scanning them all would make a flood quadratic.
 const lookedAt = 64
 
-// closeIdle closes a connection that has been idle for so long, and reports
-// whether it found one. Clients open a new one, as they do when the idle timeout
-// closes theirs. A request that comes at that moment is not done: its context has
-// ended.
+// closeIdle closes a connection that has been idle for atLeast, and reports whether it
+// found one. The client reconnects, as after an idle timeout. A request that races with
+// the close has a canceled context and is not executed.
 func (c *connections) closeIdle(atLeast time.Duration) bool {
 	var found *countedConn
 	var longest time.Duration
@@ -124,8 +121,8 @@ func (c *connections) closeUnused() {
 	}
 }
 
-// rested is how long the connection has waited for a request, zero while one is
-// under way, and whether it has had an answer before.
+// idleFor returns how long the connection has been idle, or zero during a request, and
+// whether it has been served before.
 func (c *countedConn) rested() (waited time.Duration, answered bool) {
 	since := time.Duration(c.idle.Load())
 	if since == 0 {
@@ -134,7 +131,7 @@ func (c *countedConn) rested() (waited time.Duration, answered bool) {
 	return time.Since(c.opened) - since.Abs(), since > 0
 }
 
-// noteState is told by net/http when a request has come and when it has ended.
+// noteState is the ConnState hook. It tracks the start and end of requests.
 func noteState(c net.Conn, state http.ConnState) {
 	if conn, ok := c.(*countedConn); ok {
 		switch state {
@@ -148,7 +145,7 @@ func noteState(c net.Conn, state http.ConnState) {
 	}
 }
 
-// giveWay counts the connection as one that waits for a request, though it has one.
+// giveWay marks the connection as idle during a request, so that it can be evicted.
 func (c *countedConn) giveWay() {
 	if c != nil {
 		c.idle.Store(min(unused-1, -int64(time.Since(c.opened))))
@@ -162,7 +159,7 @@ func (c *countedConn) stay() {
 	}
 }
 
-// Accept gives the next connection that is worth an answer.
+// Accept returns the next connection that fits the limits.
 func (l *limitedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
@@ -173,8 +170,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if n > l.conns.max && l.conns.closeIdle(l.conns.rest) {
 			n--
 		}
-		// Whoever comes now may have something to say; of those who do not, the first
-		// go.
+		// Prefer the new connection to an idle one: it probably has a request.
 		if n > l.conns.max+l.conns.spare && !l.conns.closeIdle(0) {
 			l.conns.open.Add(-1)
 			_ = c.Close()

@@ -13,10 +13,9 @@ import (
 )
 
 const (
-	// statusGone is the status in the log of an answer that nobody was there for.
+	// statusGone is the logged status if the client left before the response.
 	statusGone = 499
-	// slowCall is how long the server may work on a request before that has a line
-	// of its own, however it ends.
+	// slowCall is the working time from which even a successful request is logged.
 	slowCall = time.Second
 	// maxLoggedName and maxLoggedCause bound a queue's name and an error's cause in
 	// the log, in bytes.
@@ -24,39 +23,35 @@ const (
 	maxLoggedCause = 400
 )
 
-// Entry is what the log says of a request, besides who sent it and how it ended.
+// Entry holds the API-specific fields of a request's log line.
 type Entry struct {
-	// Action is what the request asked for, by a name of the API's own when it
-	// succeeds; successes are summed up by it. Empty for none.
+	// Action is the requested action, if any. Successes are summarized by it, so for them
+	// it must be a name that the API defines.
 	Action string
 	// Protocol is the wire form of the request.
 	Protocol string
-	// Queue names the queue that the request speaks of. It is asked only when a line
-	// is written. Nil for none.
+	// Queue optionally names the request's queue. It is evaluated only for logging.
 	Queue fmt.Stringer
-	// Code is the error's; empty for none.
+	// Code is the error code, if any.
 	Code string
-	// Text is what the caller is told of the error, and Partial the first failed entry
-	// of a batch that succeeds. They are for [Options.Calls], not for the log.
+	// Text is the error text sent to the caller, and Partial the first failed entry of a
+	// batch that succeeds. They are for [Options.Calls], not for the log.
 	Text    string
 	Partial *calls.Failure
-	// Cause is why, if the code does not say it, or a warning about a success; nil for no
-	// more.
+	// Cause optionally explains an error, or holds a warning about a success.
 	Cause error
-	// Hint finds out more where that costs something, and is called only when a line
-	// is written. Nil for no more.
+	// Hint optionally returns details that are costly to compute. It is called only when
+	// a line is written.
 	Hint func() string
-	// Changes is true for what changes a queue, unless it is refused: that always has
-	// a line.
+	// Changes marks a request that changes a queue. Unless refused, it is always logged.
 	Changes bool
-	// Unlogged is true for requests that have no line and do not count, such as
-	// those of probes.
+	// Unlogged marks requests that are neither logged nor counted, such as probes.
 	Unlogged bool
 }
 
-// log puts the request into the log. A change to a queue always has a line. At
-// the level debug every other request has one too. Above it successes are summed
-// up, and only errors and slow calls have lines: the same one once a minute.
+// log logs the request. Changes to queues always get a line, and at debug level so does
+// every request. Otherwise successes are summarized, and each distinct error or slow
+// call is logged once a minute.
 func (x *Exchange) log() {
 	if x.Entry.Unlogged {
 		return
@@ -64,7 +59,7 @@ func (x *Exchange) log() {
 	log, sum, ctx := x.s.log, x.s.summary, x.Request.Context()
 	isError := x.Entry.Code != ""
 	failed, slow := isError || x.gone, x.worked >= slowCall
-	// A refusal has changed nothing: it must not take the room of real changes.
+	// A refusal changes nothing, and must not crowd real changes out of the log.
 	change := x.Entry.Changes && (!isError || x.status >= 500)
 	if x.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
 		sum.succeeded(x.Entry.Action, x.worked)
@@ -88,7 +83,7 @@ func (x *Exchange) log() {
 	}
 }
 
-// level is that of the request's line.
+// level returns the request's log level.
 func (x *Exchange) level(failed, slow bool) slog.Level {
 	switch {
 	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
@@ -101,15 +96,15 @@ func (x *Exchange) level(failed, slow bool) slog.Level {
 	return slog.LevelDebug
 }
 
-// event is what happened to whom. Two that are equal are the same for the log.
+// event is the key by which the log detects repeats.
 type event struct {
 	action string
-	// code is the error's; empty for none.
+	// code is the error code, if any.
 	code       string
 	slow, gone bool
 	// cause tells errors of the same code apart; see gist.
 	cause uint32
-	// many is true for those of callers and queues that are not told apart.
+	// many marks an event that merges callers and queues; see maxRepeats.
 	many                                      bool
 	queue, region, account, principal, remote string
 }
@@ -141,7 +136,7 @@ func gist(cause string) uint32 {
 	return crc32.ChecksumIEEE(words)
 }
 
-// clone has none of the memory of the request that the event is cut from.
+// clone returns a copy that shares no memory with the request.
 func (e event) clone() event {
 	for _, text := range []*string{&e.queue, &e.region, &e.account, &e.principal, &e.remote} {
 		*text = strings.Clone(*text)
@@ -149,7 +144,7 @@ func (e event) clone() event {
 	return e
 }
 
-// attrs are what the log says of an event, whenever it says it.
+// attrs returns the log attributes that all repeats of an event share.
 func (x *Exchange) attrs(e event) []slog.Attr {
 	attrs := make([]slog.Attr, 0, 16) // with the details
 	attrs = append(attrs,
@@ -188,7 +183,7 @@ func (x *Exchange) attrs(e event) []slog.Attr {
 	return attrs
 }
 
-// details are what only this request has.
+// details returns the log attributes specific to this request.
 func (x *Exchange) details() []slog.Attr {
 	return []slog.Attr{
 		milliseconds("duration_ms", time.Since(x.start)),
@@ -201,15 +196,14 @@ func milliseconds(key string, d time.Duration) slog.Attr {
 	return slog.Float64(key, float64(d.Microseconds())/1000)
 }
 
-// writeLine goes straight to the handler: the logger would look up which line of
-// the program this is, and nobody shows it.
+// writeLine calls the handler directly, to skip the logger's unused source lookup.
 func writeLine(log *slog.Logger, level slog.Level, text string, attrs []slog.Attr) {
 	line := slog.NewRecord(time.Now(), level, text, 0)
 	line.AddAttrs(attrs...)
 	_ = log.Handler().Handle(context.Background(), line) // nobody is left to tell
 }
 
-// clip cuts text to at most so many bytes.
+// clip truncates text to most bytes of valid UTF-8.
 func clip(text string, most int) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }

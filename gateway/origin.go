@@ -9,10 +9,9 @@ import (
 // maxCORSHeaders bounds what a preflight may ask for, in bytes.
 const maxCORSHeaders = 2 << 10
 
-// admitOrigin reports false for requests that a browser sends for a page of another
-// site, whatever their method: a form or an image can send them without
-// asking. An origin that is listed gets through, and its answer the headers
-// that let the page read it. What is no browser sends none of these headers.
+// admitOrigin returns false for cross-site browser requests of any method, because
+// forms and images need no preflight. It admits a listed origin and sets its CORS
+// header. Clients other than browsers send none of the headers checked here.
 func (x *Exchange) admitOrigin() bool {
 	origins := x.Request.Header["Origin"]
 	sites := x.Request.Header["Sec-Fetch-Site"]
@@ -39,8 +38,8 @@ func (x *Exchange) admitOrigin() bool {
 	return sites[0] != "same-origin" || x.s.isOwnOrigin("http://"+x.peer.host, x.peer)
 }
 
-// followsLink reports whether a person has followed a link on another site to "/".
-// What names no action can do nothing but see the page, or that there is none.
+// followsLink reports whether a person has followed a link on another site to "/". Such
+// a request names no action, so at most it gets the welcome page.
 func followsLink(r *http.Request) bool {
 	h := r.Header
 	return r.Method == http.MethodGet && r.URL.Path == "/" && r.URL.RawQuery == "" && r.ContentLength == 0 && h.Get("X-Amz-Target") == "" &&
@@ -54,10 +53,9 @@ func (x *Exchange) Expose(names string) {
 	}
 }
 
-// isOwnOrigin reports whether a page's origin is this server itself. The
-// scheme does not count: a proxy that is not trusted may have changed it. A
-// name proves nothing, since whoever owns it can point it at this machine: it
-// has to be the public URL's, or localhost, or an address.
+// isOwnOrigin reports whether origin is this server. It ignores the scheme, which an
+// untrusted proxy may have changed. To prevent DNS rebinding, the host must be the
+// public URL's, localhost, or an IP address.
 func (s *Server) isOwnOrigin(origin string, p peer) bool {
 	if s.o.PublicURL != "" && strings.EqualFold(origin, originOf(s.o.PublicURL)) {
 		return true
@@ -87,10 +85,9 @@ func originOf(url string) string {
 	return scheme + "://" + host
 }
 
-// Preflight reports whether the request is a browser's question before the request
-// proper, and prepares the answer, which has no content: what the page asks for is
-// allowed, since its origin was admitted, by the methods that the API knows. The
-// header names are repeated only if they look like such.
+// Preflight reports whether the request is a CORS preflight, and if so sets the
+// response headers. The origin is already admitted, so it allows the given methods and
+// any well-formed list of requested headers.
 func (x *Exchange) Preflight(methods string) bool {
 	r := x.Request
 	if r.Method != http.MethodOptions || r.Header.Get("Origin") == "" || r.Header.Get("Access-Control-Request-Method") == "" {

@@ -7,21 +7,21 @@ import (
 )
 
 const (
-	// partAfter is how long a connection must have been idle to be closed by a server that
-	// stops: a client at work has used it by then.
+	// partAfter is how long a connection must be idle before a stopping server closes it.
+	// An active client sends its next request sooner.
 	partAfter = 100 * time.Millisecond
-	// partTimeout bounds the waiting for that.
+	// partTimeout limits the total wait for connections to go idle.
 	partTimeout = time.Second
 )
 
-// KeepPort says that somebody keeps the port open when the server stops, for the next
-// one, and clients that connect meanwhile wait for that. So nobody is refused any more:
-// each connection has one more request answered, and is closed.
+// KeepPort declares that the port stays open for a successor when this server stops.
+// New clients wait for the successor. Shutdown then refuses no requests: it serves one
+// more on each connection and closes it.
 func (s *Server) KeepPort() { s.portStays.Store(true) }
 
-// part tells the clients that are at work to leave, each by the answer to its next
-// request. A connection that is closed just when a request comes, and a port that is
-// closed when the client then connects again, are errors that say nothing.
+// part gives active clients time to send one more request, whose response closes the
+// connection. Closing it under a request, with the port closed too, would leave the
+// client with an unhelpful network error.
 func (s *Server) part(ctx context.Context) {
 	if l := s.listener.Load(); l != nil && s.portStays.Load() {
 		l.part()
@@ -42,8 +42,8 @@ func (s *Server) part(ctx context.Context) {
 	}
 }
 
-// mayBeUsed reports whether a connection has waited for a request for less than that.
-// Those with a request under way end with its answer.
+// mayBeUsed reports whether any connection has been idle for less than within. Busy
+// connections do not count, because they close after their response.
 func (c *connections) mayBeUsed(within time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,13 +55,13 @@ func (c *connections) mayBeUsed(within time.Duration) bool {
 	return false
 }
 
-// part closes the port without a word to net/http, which would close connections too.
+// part closes the port without telling net/http, which would also close connections.
 func (l *limitedListener) part() {
 	l.parted.Store(true)
 	_ = l.Listener.Close() // whoever keeps the port has another descriptor of it
 }
 
-// Close ends Accept.
+// Close unblocks Accept.
 func (l *limitedListener) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	if l.parted.Load() {
@@ -70,7 +70,8 @@ func (l *limitedListener) Close() error {
 	return l.Listener.Close()
 }
 
-// acceptError is the end of Accept. It comes when net/http expects it.
+// acceptError returns Accept's error. After part it blocks until Close, when net/http
+// expects one.
 func (l *limitedListener) acceptError(err error) error {
 	if l.parted.Load() {
 		<-l.closed

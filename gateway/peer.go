@@ -18,8 +18,8 @@ type peer struct {
 	host string
 }
 
-// peerOf reads the request's connection and, if a trusted proxy has it, its
-// forwarding headers. From anyone else these headers mean nothing.
+// peerOf describes how r arrived. It honors forwarding headers only from trusted
+// proxies.
 func (s *Server) peerOf(r *http.Request) peer {
 	p := peer{scheme: "http", host: r.Host}
 	p.trusted = len(s.o.TrustedProxies) > 0 && s.trusts(addrOf(r.RemoteAddr))
@@ -65,8 +65,8 @@ func (s *Server) trusts(addr netip.Addr) bool {
 	return false
 }
 
-// remote is the address of who really sent the request: the last one in
-// X-Forwarded-For that is not a trusted proxy's.
+// remote returns the client's address: the last one in X-Forwarded-For that is not a
+// trusted proxy's.
 func (s *Server) remote(r *http.Request) string {
 	if len(s.o.TrustedProxies) == 0 {
 		if c := connOf(r); c != nil {
@@ -88,7 +88,7 @@ func (s *Server) remote(r *http.Request) string {
 	return addr.String()
 }
 
-// baseURL is what URLs of this server begin with for a caller.
+// baseURL returns the prefix of this server's URLs for a caller.
 func (s *Server) baseURL(p peer) string {
 	if s.o.PublicURL != "" {
 		return s.o.PublicURL
@@ -102,8 +102,8 @@ func (s *Server) baseURL(p peer) string {
 	return p.scheme + "://" + strings.TrimSuffix(p.host, ":")
 }
 
-// portSuffix is the port of a listener as it stands in a URL: empty when there
-// is none, or when it is the one that the scheme implies.
+// portSuffix returns a listener's ":port" for URLs, or "" if it has no port or the
+// scheme implies it.
 func portSuffix(l net.Listener, implied int) string {
 	if addr, ok := l.Addr().(*net.TCPAddr); ok && addr.Port != implied {
 		return ":" + strconv.Itoa(addr.Port)
@@ -111,9 +111,9 @@ func portSuffix(l net.Listener, implied int) string {
 	return ""
 }
 
-// splitHost parts host[:port] and reports whether it is one: a name of letters,
-// digits, dots, hyphens and underscores of at most 253 bytes, an IPv4 address,
-// or an IPv6 address in brackets; the port is 1 to 65535, or nothing.
+// splitHost splits host[:port] and reports whether it is valid: a name of letters,
+// digits, dots, hyphens and underscores of at most 253 bytes, an IPv4 address, or an
+// IPv6 address in brackets; the port is 1 to 65535, or nothing.
 func splitHost(text string) (host, port string, ok bool) {
 	if strings.HasPrefix(text, "[") {
 		inside, rest, closed := strings.Cut(text[1:], "]")
@@ -149,8 +149,7 @@ func isPort(text string) bool {
 	return err == nil && n > 0 && text[0] != '+'
 }
 
-// addrOf reads an address with or without a port; the zero Addr when it is
-// none.
+// addrOf parses an address with an optional port. It returns the zero Addr on error.
 func addrOf(text string) netip.Addr {
 	if ap, err := netip.ParseAddrPort(text); err == nil {
 		return ap.Addr().Unmap()
@@ -162,7 +161,7 @@ func addrOf(text string) netip.Addr {
 	return addr.Unmap()
 }
 
-// hostOf is the address in a text of address and port, as the log shows it.
+// hostOf strips the port from an address, for the log.
 func hostOf(text string) string {
 	if addr := addrOf(text); addr.IsValid() {
 		return addr.String()

@@ -9,37 +9,37 @@ import (
 // Reason is why the front refuses a request.
 type Reason int
 
-// The reasons. What may pass is a 503 or 429, which clients try again; what cannot
-// pass is a 4xx.
+// The reasons. Temporary ones map to 503 or 429, which clients retry. Permanent ones
+// map to another 4xx.
 const (
-	// Internal is a panic, which is in the log.
+	// Internal means a panic, which is logged.
 	Internal Reason = iota
-	// Stopping is a server that has begun to stop.
+	// Stopping means the server is shutting down.
 	Stopping
-	// Full is a server that has too many connections.
+	// Full means there are too many connections.
 	Full
-	// NoMemory is a server without room for the request or its answer.
+	// NoMemory means the request or its response does not fit the memory budget.
 	NoMemory
-	// Busy is a server in which too much work waits, or a key over its rate.
+	// Busy means too much work is waiting, or a key is over its rate.
 	Busy
-	// SlowBody and BrokenBody are bodies that did not arrive in time, or not whole.
+	// SlowBody means the body timed out. BrokenBody means it was incomplete.
 	SlowBody
 	BrokenBody
 	// TooLarge and LongURL are bodies and request lines over the limit.
 	TooLarge
 	LongURL
-	// BadHost is a Host header that is none.
+	// BadHost means the Host header is malformed.
 	BadHost
-	// ForeignPage is a page of another site, which made a browser send the request.
+	// ForeignPage means a browser sent the request for another site's page.
 	ForeignPage
-	// Exposed is a request in the clear where TLS is asked for.
+	// Exposed means a plaintext request arrived where TLS is required.
 	Exposed
-	// Unavailable is a server that cannot store anything. The front never says so.
+	// Unavailable means the server cannot store anything. The front never refuses for
+	// this reason itself.
 	Unavailable
-	// IncompleteSignature to OutdatedSignature are signatures that are not accepted:
-	// one that lacks something, one that is not right for this request, server or
-	// time, one of a key or session that is not known, or has ended, and one of
-	// another version.
+	// IncompleteSignature and the following reject a signature. In order: a part is
+	// missing; it does not match the request, server or time; the key or session is
+	// unknown; the session has expired; the signature version is unsupported.
 	IncompleteSignature
 	WrongSignature
 	UnknownKey
@@ -47,14 +47,14 @@ const (
 	OutdatedSignature
 )
 
-// Refusal is the front's refusal of a request, in words that suit every API.
+// Refusal describes, independently of any API, why the front refused a request.
 type Refusal struct {
 	Reason Reason
-	// Status is the HTTP status for it. APIs that have one of their own use that.
+	// Status is the default HTTP status. An API may use its own.
 	Status int
-	// Text is for people: whole sentences.
+	// Text is the explanation for the caller, in full sentences.
 	Text string
-	// Detail is for the log alone; mostly it is empty.
+	// Detail is optional and goes only to the log.
 	Detail string
 	// RetryAfter is how long the client should wait; zero if that is not known.
 	RetryAfter time.Duration
@@ -86,7 +86,7 @@ func longURL(limit int) *Refusal {
 	return &Refusal{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
 }
 
-// overRate refuses a request of a key that has made too many.
+// overRate refuses a request over its key's rate limit.
 func overRate(key string, limit int, sharing string, wait time.Duration) *Refusal {
 	return &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
 		"The access key %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", key, limit, sharing)}

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// rests are from and until when after a refusal a client should try again, by the
-// reason. Each is told a time of its own, so that they do not all come back at once.
-// The SDKs of AWS wait for 5 s at most.
+// retryDelays holds the range of retry delays for each reason. Each client gets a
+// random delay, so they do not all return at once. AWS SDKs wait at most 5 s.
 var rests = map[Reason][2]time.Duration{
 	Stopping:    {time.Second, 3 * time.Second}, // another server has to start
 	Full:        {time.Second, 3 * time.Second},
@@ -19,9 +18,8 @@ var rests = map[Reason][2]time.Duration{
 	Unavailable: {time.Second, 5 * time.Second}, // somebody has to make room on the disk
 }
 
-// RetryAfter lets the answer say when the client may try again: after the given time,
-// or, for zero, after one that suits the reason. Answers with status 503 or 429 say so
-// by themselves.
+// RetryAfter sets the response's retry headers. If after is zero, it picks a delay that
+// suits the reason. Responses with status 503 or 429 get the headers automatically.
 func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
 	if after == 0 {
 		rest, ok := rests[r]
@@ -35,7 +33,7 @@ func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
 	x.SetHeader("Retry-After", strconv.Itoa(int((after+time.Second-1)/time.Second)))
 }
 
-// mayPass adds when to try again to an answer of that status, if that makes sense.
+// addRetryAfter sets the retry headers on a 503 or 429 response that lacks them.
 func (x *Exchange) mayPass(status int) {
 	switch {
 	case status != http.StatusServiceUnavailable && status != http.StatusTooManyRequests || x.w.Header()["Retry-After"] != nil:

@@ -17,40 +17,38 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// Options configure a [Server]. Door and Log are required, and Account and Region
-// for a door that asks who calls.
+// Options configure a [Server]. Door and Log are required. So are Account and Region if
+// the door uses Exchange.Caller.
 type Options struct {
 	// Door is the API that the port serves.
 	Door Door
-	// DoorChecksPages leaves it to the door which pages in browsers, and which names
-	// in Host, it trusts. Otherwise the front refuses every page of another site, and
-	// a Host that is none.
+	// DoorChecksPages leaves the checks of Origin and Host to the door. Otherwise the
+	// front refuses cross-site requests and malformed hosts.
 	DoorChecksPages bool
 	Log             *slog.Logger
-	// Audit takes the lines of changes to queues, which Log's level must not hide.
-	// Nil for Log.
+	// Audit logs changes to queues, which Log's level must not hide. It defaults to Log.
 	Audit *slog.Logger
-	// Calls remembers the requests. Nil to remember nothing.
+	// Calls, if set, records recent requests.
 	Calls *calls.Log
-	// Signatures verifies who calls; the Holder of each of its keys is an
-	// [*Identity]. Nil to believe what requests say.
+	// Signatures authenticates callers. The Holder of each key must be an [*Identity]. If
+	// nil, credentials are not verified.
 	Signatures *sigv4.Verifier
-	// Tokens finds who has sent a token, as "Authorization: Bearer TOKEN". Nil for a port
-	// that takes none. Beside Signatures a token counts only after [Exchange.RequireToken].
+	// Tokens, if set, returns the owner of a bearer token. If Signatures is also set,
+	// tokens count only after [Exchange.RequireToken].
 	Tokens func(token string) (*Identity, error)
-	// Sessions finds the owner of a session cookie, for requests without a token. Nil for a
-	// port that takes none.
+	// Sessions, if set, returns the owner of a session cookie. It is used for requests
+	// without a token.
 	Sessions func(session string) (*Identity, error)
 	// Account (12 digits) and Region are the namespace of requests that name
 	// none.
 	Account, Region string
-	// PublicURL is what URLs of this server begin with, whatever host the caller used:
-	// scheme, host and port. Empty to go by the caller's Host.
+	// PublicURL fixes the scheme, host and port of this server's URLs. If empty, they
+	// follow the caller's Host.
 	PublicURL string
 	// Certificate lets the port speak TLS. Nil for plain HTTP.
 	Certificate Certificate
-	// RequireTLS refuses requests that a trusted proxy got in the clear, and all that
-	// come in the clear themselves.
+	// RequireTLS refuses requests that the client sent in plaintext, directly or through
+	// a trusted proxy.
 	RequireTLS bool
 	// TrustedProxies are the addresses whose X-Forwarded-Proto, -Host and -For
 	// are believed.
@@ -59,12 +57,11 @@ type Options struct {
 	// web pages may use the server.
 	AllowOrigins []string
 	Limits       Limits
-	// Drain makes the receives that wait return at once, empty, and all later
-	// ones not wait. Shutdown calls it. Nil for nothing to drain.
+	// Drain, if set, is called by Shutdown. It ends waiting receives with no messages and
+	// keeps later ones from waiting.
 	Drain func()
-	// Busy reports that work with a body of so many bytes would be refused now
-	// because too much waits; it must not block. Large bodies are then refused
-	// unread. Nil for never.
+	// Busy, if set, reports whether a payload of this size would now be refused for
+	// overload. Large bodies are then refused unread. It must not block.
 	Busy func(bytes int64) bool
 	// Nodes share the rate of each access key equally.
 	Nodes engine.NodeCount
@@ -82,7 +79,7 @@ type Server struct {
 	memory  budget
 	conns   *connections
 	http    *http.Server
-	// port is the listener's port as it stands in a URL, with its colon.
+	// port is the listener's ":port" for URLs.
 	port string
 
 	draining atomic.Bool
@@ -96,7 +93,7 @@ type Server struct {
 	keyRates engine.Limiter[string]
 }
 
-// New gives a server that listens nowhere yet.
+// New returns a server that is not yet listening.
 func New(o Options) *Server {
 	s := &Server{
 		o:       o,
@@ -117,7 +114,7 @@ func New(o Options) *Server {
 	s.conns = newConnections(s.limits)
 	s.http = &http.Server{
 		Handler: s,
-		// A little more than what is refused in the protocol's own form.
+		// Leave a margin, so that the door can refuse a long URL in its own format.
 		MaxHeaderBytes:               s.limits.MaxHeader + s.limits.MaxHeader/4,
 		ReadHeaderTimeout:            s.limits.HeaderTimeout,
 		IdleTimeout:                  s.limits.IdleTimeout,
@@ -153,7 +150,7 @@ func (s *Server) Serve(l net.Listener) error {
 // Draining reports whether the server has begun to stop.
 func (s *Server) Draining() bool { return s.draining.Load() }
 
-// Running is how many requests are under way, waiting receives included.
+// Running returns the number of requests in progress, including waiting receives.
 func (s *Server) Running() int64 { return s.running.Load() }
 
 // Connections is how many connections are open.
@@ -162,11 +159,10 @@ func (s *Server) Connections() int64 { return s.conns.open.Load() }
 // Reserved is how many bytes of Limits.MaxMemory are in use.
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
-// Shutdown stops the server: it refuses new requests with 503, ends the
-// receives that wait with an empty answer and lets every other request finish.
-// What has not finished when ctx ends, or within Limits.StopTimeout, is cut
-// off, and an error returned. No request is running when it returns, unless it
-// does not heed its context.
+// Shutdown stops the server gracefully. It refuses new requests with 503, ends waiting
+// receives with no messages, and lets other requests finish. If ctx ends or
+// Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
+// requests that ignore their context can outlive it.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.draining.Store(true)
 	if s.o.Drain != nil {
@@ -184,7 +180,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// Close cuts everything off at once.
+// Close aborts all requests and connections.
 func (s *Server) Close() error {
 	s.draining.Store(true)
 	err := s.http.Close()
@@ -193,11 +189,11 @@ func (s *Server) Close() error {
 	return err
 }
 
-// await waits until no request is running, or for that long.
+// await waits up to atMost for all requests to end.
 func (s *Server) await(atMost time.Duration) {
 	timer := time.NewTimer(atMost)
 	defer timer.Stop()
-	// Another may wait too, when a server is closed while it shuts down.
+	// Pass the signal on: Close and Shutdown may both be waiting.
 	defer s.tellEnded()
 	for s.running.Load() > 0 {
 		select {
@@ -218,8 +214,7 @@ func (s *Server) end() {
 	}
 }
 
-// tellEnded wakes one who waits for the last request to end, now or later. Whoever
-// is woken looks whether it has.
+// signalEnded wakes one current or future caller of await, which rechecks the count.
 func (s *Server) tellEnded() {
 	select {
 	case s.ended <- struct{}{}:

@@ -43,7 +43,7 @@ func (s *Server) readSession(x *Exchange) *Refusal {
 // isFromOwnPage reports whether a browser says that the user, or a page with this
 // server's origin, made the request. SameSite is not enough: other ports and sibling
 // domains are the same site. Browsers send Sec-Fetch-Site only over TLS and to
-// localhost. Elsewhere a page can hide where it is, so silence proves nothing.
+// localhost. Otherwise a page can hide its origin, so missing headers prove nothing.
 func (x *Exchange) isFromOwnPage() bool {
 	h := x.Request.Header
 	if site := h.Get("Sec-Fetch-Site"); site != "" {

@@ -12,21 +12,20 @@ import (
 )
 
 const (
-	// summaryEvery is how often the log says what happened meanwhile, if anything.
+	// summaryEvery is the interval between log summaries.
 	summaryEvery = time.Minute
-	// maxRepeats bounds the events that are told apart within that time. Beyond it
-	// they are, by action and code, of which there are some hundreds.
+	// maxRepeats limits the distinct events tracked per interval. Further events are
+	// merged by action and code, which have only a few hundred combinations.
 	maxRepeats = 1000
 )
 
-// summary is what the log says once a minute: how many requests succeeded and how
-// long the server worked on them, and how often the same event came again. Its
-// timer runs only while there is something to say.
+// summary logs, once a minute, the count and latency of successful requests and the
+// count of repeated events. Its timer runs only while there is something to report.
 type summary struct {
 	log       *slog.Logger
 	successes successes
 	armed     atomic.Bool
-	// mu guards the rest. It is never held over a line of the log.
+	// mu guards the fields below. It is never held while logging.
 	mu      sync.Mutex
 	timer   *time.Timer
 	since   time.Time
@@ -34,7 +33,7 @@ type summary struct {
 	repeats map[event]*repeat
 }
 
-// successes are how long requests took that succeeded since the last line, by
+// successes holds the latencies of successful requests since the last summary, by
 // action.
 type successes struct {
 	mu   sync.Mutex
@@ -52,7 +51,7 @@ func (s *successes) add(action string, took time.Duration) {
 	h.Add(took)
 }
 
-// take returns what was counted, and starts anew.
+// take returns and resets the histograms.
 func (s *successes) take() map[string]*latency.Histogram {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,13 +60,12 @@ func (s *successes) take() map[string]*latency.Histogram {
 	return took
 }
 
-// repeat is an event that has its line in the log already.
+// repeat is an event that has already been logged.
 type repeat struct {
 	began time.Time
 	level slog.Level
 	attrs []slog.Attr // nil until keep
-	// again is how often it came since its last line, last the id of the last such
-	// request.
+	// again counts the repeats since the last line. last is the latest request's id.
 	again int
 	last  string
 }
@@ -76,7 +74,7 @@ func newSummary(log *slog.Logger) *summary {
 	return &summary{log: log, successes: successes{took: make(map[string]*latency.Histogram)}, repeats: make(map[event]*repeat)}
 }
 
-// succeeded counts a request that ended well.
+// succeeded counts a successful request.
 func (s *summary) succeeded(action string, took time.Duration) {
 	s.successes.add(action, took)
 	if !s.armed.Load() {
@@ -86,8 +84,8 @@ func (s *summary) succeeded(action string, took time.Duration) {
 	}
 }
 
-// first gives an event that is to have its line now, for keep, and nil for one
-// that had it within the last minute, which is counted.
+// first returns a new repeat if e should be logged now; pass it to keep. If e was
+// logged within the last minute, first counts it and returns nil.
 func (s *summary) first(e event, id string) *repeat {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +111,7 @@ func (s *summary) first(e event, id string) *repeat {
 	return r
 }
 
-// keep remembers what the log says of an event, for when it comes again.
+// keep saves an event's level and attributes for logging its repeats.
 func (s *summary) keep(r *repeat, level slog.Level, attrs []slog.Attr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +131,7 @@ func (s *summary) arm() {
 	s.armed.Store(true)
 }
 
-// end writes what there is to say when the server ends.
+// end writes the final summary.
 func (s *summary) end() {
 	s.mu.Lock()
 	s.ended = true
@@ -141,7 +139,7 @@ func (s *summary) end() {
 	s.write()
 }
 
-// write says what happened since the last time.
+// write logs the summary of the current interval.
 func (s *summary) write() {
 	for _, l := range s.take() {
 		writeLine(s.log, l.level, l.text, l.attrs)
@@ -155,8 +153,7 @@ type summaryLine struct {
 	attrs []slog.Attr
 }
 
-// take makes the lines, and starts anew. What is counted from here on sets the
-// timer again.
+// take builds the lines and resets the counts. The next event restarts the timer.
 func (s *summary) take() (lines []summaryLine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

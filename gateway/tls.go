@@ -11,33 +11,32 @@ import (
 	"syscall"
 )
 
-// Certificate returns the certificate to show to a client. It is asked for every
-// connection, so that a new one can take the place of an old one.
+// Certificate returns the server's certificate. It is called for every connection,
+// which allows rotation.
 type Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 
 // handshakeRecord is the first byte of every TLS connection, and of no HTTP request.
 const handshakeRecord = 0x16
 
-// newTLSConfig lets a port speak TLS with HTTP/1.1 in it: hang-ups, limits and
-// deadlines rest on one request at a time on a connection.
+// newTLSConfig offers only HTTP/1.1. Disconnect detection, limits and deadlines all
+// assume one request at a time per connection.
 func newTLSConfig(certificate Certificate) *tls.Config {
 	return &tls.Config{
 		GetCertificate: certificate,
 		MinVersion:     tls.VersionTLS12,
 		NextProtos:     []string{"http/1.1"},
-		// An answer is there as a whole: small first records would only be more calls
-		// to the system.
+		// Responses are written whole, so small first records would only add system calls.
 		DynamicRecordSizingDisabled: true,
 	}
 }
 
-// secureConn is a connection to a port that speaks TLS. It understands plain HTTP
-// too, so that who speaks that can be told what is wrong, in his own protocol. The
-// handshake is a part of the first read, and has the time of that.
+// secureConn is a connection to a TLS port. It also accepts plain HTTP, so that such a
+// client gets an error it can read. The handshake runs within the first read, under its
+// deadline.
 type secureConn struct {
 	*tls.Conn
 	raw *rawConn
-	// heard is true once the first byte has come, and plain if it was not of TLS.
+	// heard is true once the first byte has arrived. plain is true if it was not TLS.
 	heard, plain bool
 }
 
@@ -46,7 +45,7 @@ func newSecureConn(c net.Conn, config *tls.Config) *secureConn {
 	return &secureConn{Conn: tls.Server(raw, config), raw: raw}
 }
 
-// Read reads what the client says, whichever way.
+// Read reads TLS or plaintext, depending on the connection's first byte.
 func (c *secureConn) Read(p []byte) (int, error) {
 	if !c.heard {
 		if err := c.raw.hear(); err != nil {
@@ -60,7 +59,7 @@ func (c *secureConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// Write answers in the way that the client speaks.
+// Write uses TLS unless the client sent plaintext.
 func (c *secureConn) Write(p []byte) (int, error) {
 	if c.plain {
 		return c.raw.Write(p)
@@ -68,30 +67,30 @@ func (c *secureConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Close tells the client, unless it would have to wait for that: whoever closes a
-// connection may hold up others.
+// Close sends close_notify only if that does not block, because the caller may be
+// holding up other connections.
 func (c *secureConn) Close() error {
 	c.raw.closing.Store(true)
 	return c.Conn.Close()
 }
 
-// hungUp reports whether the client has closed the connection. There may be a last
-// word of it that nobody has read.
+// hungUp reports whether the client has disconnected, even if its close_notify is still
+// unread.
 func (c *secureConn) hungUp() bool {
 	raw, ok := c.raw.Conn.(syscall.Conn)
 	return ok && peerClosed(raw)
 }
 
-// rawConn is what is below TLS.
+// rawConn is the connection underneath TLS.
 type rawConn struct {
 	net.Conn
-	// first is the first byte, and unread true while only hear has read it.
+	// first is the first byte. unread is true until Read has returned it.
 	first   byte
 	unread  bool
 	closing atomic.Bool
 }
 
-// hear reads the first byte.
+// peekFirst reads the first byte and saves it for Read.
 func (c *rawConn) hear() error {
 	var first [1]byte
 	_, err := io.ReadFull(c.Conn, first[:])
@@ -126,8 +125,8 @@ func (c *countedConn) isSecure() bool {
 	return ok && !secure.plain
 }
 
-// isExposed reports whether a request came in the clear to a server that does not
-// want that. What a trusted proxy says of its client counts.
+// isExposed reports whether a plaintext request reached a server that requires TLS. It
+// honors the scheme that a trusted proxy forwards.
 func (x *Exchange) isExposed() bool {
 	if x.peer.scheme == "https" {
 		return false
@@ -135,8 +134,8 @@ func (x *Exchange) isExposed() bool {
 	return x.s.o.RequireTLS || x.s.o.Certificate != nil && !x.conn.isSecure()
 }
 
-// noteFirst looks at how the first read of a connection went: where one side speaks
-// TLS and the other does not, the client's own error seldom says so.
+// noteFirst logs TLS problems in a connection's first read. The client's own error
+// rarely explains them.
 func (s *Server) noteFirst(remote string, read []byte, err error) {
 	var alert *net.OpError
 	switch {

@@ -10,22 +10,21 @@ import (
 // meanwhile, before it counts as stuck.
 const stuckAfter = 3 * time.Second
 
-// work knows whether requests get on. The server works on a request from when
-// its body has arrived until its answer begins, but for the time that a receive
-// waits for messages. It costs a request a few atomic steps, and no clock of its
-// own: whoever calls says what time it is.
+// work tracks whether requests make progress. Work on a request lasts from the arrival
+// of its body to the start of its response, excluding waits for messages. Tracking
+// costs a few atomic operations; callers supply the time.
 type work struct {
 	began time.Time
-	// count is how many requests are being worked on. rose is when that last rose
-	// from zero, and ended when the work on one last ended, both since began.
+	// count is the number of requests being worked on. rose is when it last rose from
+	// zero, and ended is when it last fell. Both are relative to began.
 	count, rose, ended atomic.Int64
 }
 
 // now is the time since the server was made.
 func (w *work) now() time.Duration { return time.Since(w.began) }
 
-// enter says that the work on a request begins. The time is stored before the
-// count rises, so that who sees the one sees the other.
+// enter marks the start of work. It stores the time first, so a reader that sees the
+// new count also sees the new time.
 func (w *work) enter(now time.Duration) {
 	if w.count.Load() == 0 {
 		w.rose.Store(int64(now))
@@ -33,23 +32,23 @@ func (w *work) enter(now time.Duration) {
 	w.count.Add(1)
 }
 
-// leave says that the work on a request has ended.
+// leave marks the end of work.
 func (w *work) leave(now time.Duration) {
 	w.ended.Store(int64(now))
 	w.count.Add(-1)
 }
 
-// stuck is how many requests are being worked on and for how long none has
-// ended; ok is false while they get on.
+// stuck returns the number of requests being worked on and the time without progress.
+// ok is true if they are stuck.
 func (w *work) stuck() (requests int64, silent time.Duration, ok bool) {
 	requests = w.count.Load()
 	silent = w.now() - time.Duration(max(w.rose.Load(), w.ended.Load()))
 	return requests, silent, requests > 0 && silent >= stuckAfter
 }
 
-// Stuck is an error, in words for an operator, while the server has been working
-// on a request for three seconds and has finished none meanwhile. Requests that
-// wait for messages, or for their client, do not count.
+// Stuck returns an error for operators if requests have been in progress for three
+// seconds and none has finished. Requests waiting for messages or for their client do
+// not count.
 func (s *Server) Stuck() error {
 	requests, silent, ok := s.work.stuck()
 	if !ok {

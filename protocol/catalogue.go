@@ -1,7 +1,7 @@
 package protocol
 
-// The catalogue: every kind of error that either protocol can carry. The
-// variable is the JSON shape without its "Exception".
+// The catalogue: every kind of error that either protocol can carry. Each variable is
+// named after its JSON shape, less any "Exception" suffix.
 var (
 	QueueDoesNotExist = &Kind{
 		Shape: "QueueDoesNotExist", Namespace: nsSQS,

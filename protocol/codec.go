@@ -2,8 +2,8 @@ package protocol
 
 import "reflect"
 
-// Request is one HTTP request as far as a codec needs it. The gateway fills
-// it, so that this package stays free of net/http.
+// Request holds the parts of an HTTP request that a codec needs. The gateway fills it,
+// so that this package stays free of net/http.
 type Request struct {
 	// Method is GET or POST; anything else is refused by the codec.
 	Method string
@@ -15,8 +15,8 @@ type Request struct {
 	RawQuery string
 	// ContentType, Target (X-Amz-Target) and Accept are headers, verbatim.
 	ContentType, Target, Accept string
-	// Body is the whole request body. What is decoded may share its memory, so
-	// it must never change afterwards.
+	// Body is the whole request body. Decoded values may share its memory, so it must
+	// never change afterwards.
 	Body []byte
 }
 
@@ -28,8 +28,8 @@ type Call struct {
 	Input any
 }
 
-// Queue gives what the call names its queue by, its QueueUrl or QueueName as
-// given; empty for a call that names none or could not be decoded.
+// Queue returns the call's QueueUrl or QueueName as given. It returns "" if the call
+// has neither or was not decoded.
 func (c Call) Queue() string {
 	s, ok := specOf[c.Operation]
 	if !ok || s.queueName < 0 || c.Input == nil {
@@ -58,8 +58,8 @@ type Response struct {
 type Codec interface {
 	// Name is "json" or "query", for logs and metrics.
 	Name() string
-	// Decode reads the action and its members. On an error the Call still
-	// carries the operation as far as it is known, for the log.
+	// Decode reads the action and its members. On an error the Call still carries the
+	// operation if known, for the log.
 	Decode(*Request) (Call, *Error)
 	// EncodeOutput renders the output of a successful operation: a pointer to
 	// the operation's output type, or nil for an operation without output.

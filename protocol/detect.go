@@ -6,10 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// Detect chooses the protocol of a request, by its Content-Type: some Query
-// clients send X-Amz-Target as well, with a form body, and want XML. Only
-// where the Content-Type is neither JSON nor a form does the target decide.
-// A GET without a target is Query whatever it says about its empty body.
+// Detect chooses a request's protocol by its Content-Type. X-Amz-Target decides only if
+// that is neither JSON nor a form, because some Query clients also send a target. A GET
+// without a target is always Query.
 func Detect(r *Request) Codec {
 	media, _, _ := strings.Cut(r.ContentType, ";")
 	media = strings.ToLower(strings.TrimSpace(media))
@@ -31,9 +30,8 @@ func Detect(r *Request) Codec {
 	}
 }
 
-// MayWait reports whether a request that c decodes may be a receive, which waits
-// for messages and takes them, as far as its headers tell. In Query only the body
-// does.
+// MayWait reports, from the headers alone, whether the request could be a receive. Any
+// Query request could, because its action may be in the body.
 func MayWait(c Codec, r *Request) bool {
 	action, _ := strings.CutPrefix(r.Target, targetPrefix)
 	return c != JSON || Operation(action) == ReceiveMessage
@@ -49,9 +47,8 @@ func wantsJSON(accept string) bool {
 // onQueuePath reports whether a request path can name a queue.
 func onQueuePath(path string) bool { return strings.Trim(path, "/") != "" }
 
-// queueURLFromPath lets the request path name the queue for an operation that
-// wants one and was given none: several old clients post to the queue's URL
-// and send no QueueUrl.
+// queueURLFromPath fills in a missing QueueUrl from the request path. Several old
+// clients post to the queue's URL and omit the parameter.
 func queueURLFromPath(s *spec, v reflect.Value, path string) {
 	if s.queueURL < 0 || !onQueuePath(path) {
 		return
@@ -61,17 +58,18 @@ func queueURLFromPath(s *spec, v reflect.Value, path string) {
 	}
 }
 
-// unknownAction is the error for an action that does not exist, or not here.
+// unknownAction returns the error for an action that this endpoint does not have.
 func unknownAction(action string) *Error {
 	return UnknownOperation.New("The action " + clip(action) + " is not valid for this endpoint.")
 }
 
-// maxEchoed bounds what an error of a decoder repeats of a request, in bytes.
+// maxEchoed limits the bytes of input that a decoding error quotes.
 const maxEchoed = 256
 
 func clip(text string) string { return Clip(text, maxEchoed) }
 
-// Clip cuts text that an error repeats to so many bytes, between two characters.
+// Clip shortens text for quoting in an error. It keeps up to most bytes, cuts at a
+// character boundary, and marks the cut with "...".
 func Clip(text string, most int) string {
 	if len(text) <= most {
 		return text

@@ -25,11 +25,10 @@ const (
 	transportBinary = 2
 )
 
-// MD5OfAttributes is the digest of user or of system attributes, in the same
-// form as MD5OfBody; empty for no attributes. It covers, sorted by name, each
-// attribute's name, full data type, a byte for the way the value travels, and
-// the value; all but the byte preceded by their length. Absent parts count as
-// empty.
+// MD5OfAttributes returns the hex digest of user or system attributes, or "" if there
+// are none. For each attribute in name order, it hashes the name, the full data type, a
+// transport byte and the value. All but the byte are length-prefixed. Absent parts
+// count as empty.
 func MD5OfAttributes(attributes map[string]MessageAttributeValue) string {
 	if len(attributes) == 0 {
 		return ""

@@ -23,7 +23,7 @@ const (
 type Kind struct {
 	// Shape is the short name in the JSON __type member.
 	Shape string
-	// Namespace stands before the shape, parted by "#".
+	// Namespace precedes the shape, separated by "#".
 	Namespace string
 	// QueryCode is the <Code> of Query and the first half of the JSON
 	// x-amzn-query-error header.
@@ -34,21 +34,21 @@ type Kind struct {
 	Fault Fault
 	// Message is the text used when the error has none of its own.
 	Message string
-	// QueryMessage replaces Message on Query where AWS words it otherwise.
+	// QueryMessage replaces Message on Query where AWS uses a different text.
 	QueryMessage string
 }
 
-// Error is an operation's failure in the vocabulary of the wire.
+// Error is an operation's failure as reported on the wire.
 type Error struct {
 	// Kind is never nil.
 	Kind *Kind
-	// Message is the text for the caller; empty means the kind's own.
+	// Message is the text for the caller; empty means the kind's default.
 	Message string
-	// Cause is what went wrong inside, for the log; nil for none. It never
-	// reaches the caller, and Error leaves it out.
+	// Cause is the optional underlying error, for the log. It never reaches the caller,
+	// and Error omits it.
 	Cause error
-	// Hint finds out more for the log, where that costs something: it is called
-	// only when a line is written. Nil for no more. It never reaches the caller.
+	// Hint optionally returns details that are costly to compute. It is called only when
+	// a log line is written, and never reaches the caller.
 	Hint func() string
 	// RetryAfter is how long a throttled caller should wait; zero if that is not known.
 	RetryAfter time.Duration

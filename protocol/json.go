@@ -62,7 +62,7 @@ func (jsonCodec) EncodeError(err *Error, _ string) Response {
 	b = append(b, '#')
 	b = append(b, k.Shape...)
 	if k.Shape == AccessDenied.Shape {
-		// The one error that AWS spells so.
+		// AWS capitalizes the key for this error only.
 		b = append(b, `","Message":`...)
 	} else {
 		b = append(b, `","message":`...)
@@ -75,9 +75,8 @@ func (jsonCodec) EncodeError(err *Error, _ string) Response {
 	return Response{Status: k.Status, ContentType: jsonType, QueryError: k.QueryCode + ";" + string(k.Fault), Body: b}
 }
 
-// outputOf finds the operation's plan and the output struct, which is the zero
-// Value when the output is nil. Any other type than the operation's own is a
-// mistake in the program.
+// outputOf returns the operation's plan and the output struct, or the zero Value if
+// output is nil. It panics if output has the wrong type.
 func outputOf(op Operation, output any) (*spec, reflect.Value) {
 	s, ok := specOf[op]
 	if !ok {
@@ -99,9 +98,9 @@ const maxScratch = 64 << 10
 
 var scratch = sync.Pool{New: func() any { b := make([]byte, 0, 4<<10); return &b }}
 
-// render collects an answer in a shared buffer and returns a copy of the right
-// size: answers differ too much in length to guess one. For a large one, room is
-// its size, zero for unknown.
+// render encodes a response into a pooled buffer and returns an exact copy, because
+// sizes vary too much to guess. If room is positive, it encodes directly into a new
+// buffer of that size.
 func render(room int, appendTo func([]byte) []byte) []byte {
 	if room > 0 {
 		return appendTo(make([]byte, 0, room))

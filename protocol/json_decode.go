@@ -9,18 +9,17 @@ import (
 // body of `{},{},{}` cannot grow twentyfold in memory.
 const maxValues = 10_000
 
-// maxTexts bounds the room made for the texts of members at once.
+// maxTexts limits how many string members share one allocation.
 const maxTexts = 64
 
-// jsonDecoder reads a JSON request into a typed input by its plan. Members
-// that the plan does not know are skipped, and of repeated members the last one
-// counts. A member that is null is absent; a null in a map or a list is refused,
-// since what it stands for would be lost in silence.
+// jsonDecoder decodes a JSON request into a typed input by its plan. It skips unknown
+// members, and the last duplicate wins. A null member is absent. A null in a map or
+// list is an error, because the entry would otherwise be dropped silently.
 type jsonDecoder struct {
 	jsonReader
 	values int
-	// texts is where the texts of members stand. What points there stays: a full
-	// one is left, and another begun.
+	// texts backs the *string members. When full it is replaced rather than grown, so
+	// existing pointers stay valid.
 	texts []string
 }
 
@@ -40,7 +39,7 @@ func decodeJSON(body []byte, s *shape, v reflect.Value) *Error {
 	return d.end()
 }
 
-// value reads the value that next has found to be of that kind.
+// value reads a value of the kind that next returned.
 func (d *jsonDecoder) value(kind jsonKind, s *shape, v reflect.Value) *Error {
 	switch s.kind {
 	case kindStruct:
@@ -90,7 +89,7 @@ func (d *jsonDecoder) structure(kind jsonKind, s *shape, v reflect.Value) *Error
 
 // member reads the value of one member of a struct.
 func (d *jsonDecoder) member(s *shape, v reflect.Value, name []byte) *Error {
-	// Names are found before the value is read: the bytes do not last.
+	// Look up the name first: reading the value may overwrite its bytes.
 	var f *field
 	for i := range s.fields {
 		if s.fields[i].accepts(name, false) {
@@ -185,7 +184,7 @@ func (d *jsonDecoder) list(kind jsonKind, s *shape, v reflect.Value) *Error {
 	}
 }
 
-// appendItem makes a slice longer by one zero item and returns that item.
+// appendItem appends a zero item to slice and returns that item.
 func appendItem(slice reflect.Value) reflect.Value {
 	n := slice.Len()
 	slice.Grow(1)
@@ -193,7 +192,7 @@ func appendItem(slice reflect.Value) reflect.Value {
 	return slice.Index(n)
 }
 
-// refuseNull reads a null where a value has to be.
+// refuseNull consumes a null where a value is required and returns the error.
 func (d *jsonDecoder) refuseNull() *Error {
 	if err := d.literal(jsonNull); err != nil {
 		return err
@@ -208,8 +207,7 @@ func (d *jsonDecoder) count() *Error {
 	return nil
 }
 
-// skip reads a value of that kind and forgets it. It is as strict as if the
-// value were kept.
+// skip validates and discards a value.
 func (d *jsonDecoder) skip(kind jsonKind) *Error {
 	var err *Error
 	switch kind {

@@ -29,7 +29,7 @@ func appendJSONStruct(b []byte, s *shape, v reflect.Value) []byte {
 	return append(b, '}')
 }
 
-// isAbsent reports whether a member has nothing to be written.
+// isAbsent reports whether a member is omitted from the output.
 func isAbsent(s *shape, v reflect.Value) bool {
 	switch s.kind {
 	case kindList, kindMap, kindBlob:
@@ -109,8 +109,8 @@ func visitSorted[V any](m map[string]V, visit func(key string, elem reflect.Valu
 	}
 }
 
-// AppendJSONString writes a quoted string. Only what must be escaped is; bytes
-// that are not UTF-8 become U+FFFD.
+// AppendJSONString appends s as a JSON string with minimal escaping. Invalid UTF-8
+// becomes U+FFFD.
 func AppendJSONString(b []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	b = append(b, '"')

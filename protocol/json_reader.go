@@ -6,7 +6,7 @@ import "strconv"
 // of the model nests six.
 const maxJSONDepth = 64
 
-// jsonKind is the kind of a JSON value, told from its first byte.
+// jsonKind is the kind of a JSON value, determined by its first byte.
 type jsonKind byte
 
 const (
@@ -19,16 +19,16 @@ const (
 	jsonNull   jsonKind = 'n'
 )
 
-// jsonReader reads one JSON text (RFC 8259) strictly, value by value. It is
-// our own because the standard one matches names in any case, turns broken
-// UTF-8 and lone surrogates into U+FFFD, which is legal text, and cannot tell what it found where
-// it expected something else. Numbers keep their exact text.
+// jsonReader is a strict RFC 8259 pull parser. Numbers keep their exact text.
+// encoding/json does not fit: it matches names case-insensitively, repairs invalid
+// UTF-8 and lone surrogates to the legal U+FFFD, and does not report which token it
+// found in place of the expected one.
 type jsonReader struct {
 	data  []byte
 	pos   int
 	depth int
-	// scratch holds the last string or name that had escapes in it; escaped is
-	// true while that is the last one read.
+	// scratch holds the last string or name that contained escapes. escaped is true if
+	// the most recent string is in scratch.
 	scratch []byte
 	escaped bool
 }
@@ -67,7 +67,7 @@ func (r *jsonReader) end() *Error {
 	return nil
 }
 
-// next tells the kind of the value that follows, without reading it.
+// next peeks at the kind of the next value.
 func (r *jsonReader) next() (jsonKind, *Error) {
 	switch c := r.space(); c {
 	case '{', '[', '"', 't', 'f', 'n':
@@ -88,8 +88,8 @@ func (r *jsonReader) enter() *Error {
 	return nil
 }
 
-// more reads up to the next item of an array or object, or past its closing
-// bracket, when it returns false.
+// more advances to the next item of an array or object. At the end it consumes the
+// closing bracket and returns false.
 func (r *jsonReader) more(first bool, closing byte) (bool, *Error) {
 	c := r.space()
 	switch {
@@ -127,7 +127,7 @@ func (r *jsonReader) name() ([]byte, *Error) {
 	return name, nil
 }
 
-// literal reads the word that next has seen the first byte of.
+// literal consumes null, true or false.
 func (r *jsonReader) literal(kind jsonKind) *Error {
 	word := "null"
 	switch kind {

@@ -18,7 +18,8 @@ const (
 // textNull is AWS's text for a null in a map.
 const textNull = "the parameter 'value' may not be null"
 
-// wrongKind is the error for a value that cannot become what the plan wants.
+// wrongKind returns the error for a value that cannot be converted to the member's
+// type.
 func wrongKind(kind jsonKind, to string) *Error {
 	found := "STRING_VALUE"
 	switch kind {
@@ -38,8 +39,8 @@ func wrongKind(kind jsonKind, to string) *Error {
 	return Serialization.New(found + " can not be converted to " + to)
 }
 
-// text reads a string. A number or a boolean counts by its text, except for
-// strict members.
+// text reads a string. Unless the member is strict, it also accepts the text of a
+// number or boolean.
 func (d *jsonDecoder) text(kind jsonKind, s *shape, v reflect.Value) *Error {
 	start := d.pos
 	switch kind {
@@ -116,8 +117,7 @@ func (d *jsonDecoder) boolean(kind jsonKind, v reflect.Value) *Error {
 	return nil
 }
 
-// maxIntText bounds the text of an integer, in bytes, so that a number of
-// megabytes is not computed.
+// maxIntText limits an integer's length in bytes, to avoid parsing huge numbers.
 const maxIntText = 64
 
 // integer reads a whole number, or a string that holds one in decimal.

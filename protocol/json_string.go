@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// plainJSON marks the bytes that stand for themselves in a JSON string and
-// need no second look: ASCII without controls, the quote and the backslash.
+// plainJSON marks the bytes that need no escaping or validation in a JSON string: ASCII
+// without controls, the quote and the backslash.
 var plainJSON = func() (plain [256]bool) {
 	for c := byte(' '); c < utf8.RuneSelf; c++ {
 		plain[c] = c != '"' && c != '\\'
@@ -16,20 +16,19 @@ var plainJSON = func() (plain [256]bool) {
 	return plain
 }()
 
-// noText stands for half of a surrogate pair, which is good JSON and no text.
-// It is a noncharacter: no member that is stored may have it, so the check of
-// the member refuses it by its own error, and one bad body of a batch does not
-// fail the others.
+// noText replaces a lone surrogate, which is valid JSON but not valid Unicode. No
+// stored member may contain this noncharacter, so the member's own validation rejects
+// it. That way one bad body does not fail a whole batch.
 const noText = '\uffff'
 
-// str reads a string and returns its text as UTF-8. The bytes are valid until
-// the next string is read. Text that is not Unicode is never repaired: a
-// repaired body would be stored and digested as something that the caller did
-// not send. Broken UTF-8 is refused; for half of a pair see noText.
+// str reads a string and returns its text as UTF-8. The bytes are valid until the next
+// string is read. Text that is not Unicode is never repaired: a repaired body would be
+// stored and digested as something that the caller did not send. Broken UTF-8 is
+// refused; for lone surrogates see noText.
 func (r *jsonReader) str() ([]byte, *Error) {
 	start := r.pos + 1
-	// out is the text so far once there was an escape; kept is where in the
-	// data the part begins that out does not have yet.
+	// out collects the text after the first escape. kept is the offset of the first input
+	// byte not yet copied to out.
 	var out []byte
 	kept, ascii := start, true
 	r.pos = start + plainRun(r.data[start:])
@@ -71,12 +70,11 @@ func (r *jsonReader) str() ([]byte, *Error) {
 	return nil, r.unexpected()
 }
 
-// own makes a string of what str has just read, to be kept. Text that takes half
-// of the memory that it stands in, or more, is not copied: the string then keeps
-// no more than twice its size alive, however long it lives. Such is the body of
-// most messages, which would otherwise be copied whole, up to a megabyte. Decoding
-// a send of 1 KB takes 0.9 of the time and 0.6 of the bytes that way, with escapes
-// in it: BenchmarkDecode. Nothing writes into that memory any more: see [Request].
+// own converts the result of str to a string that may be retained. Text that fills at
+// least half of its buffer is not copied, so a string pins at most twice its size. This
+// covers most message bodies, which can reach a megabyte. For a 1 KB send with escapes
+// it saves 10% of the time and 40% of the bytes (BenchmarkDecode). The buffer is never
+// written again; see [Request].
 func (r *jsonReader) own(text []byte) string {
 	in := r.data
 	if r.escaped {

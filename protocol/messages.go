@@ -108,7 +108,7 @@ type SendMessageBatchRequestEntry struct {
 	MessageGroupID          *string                          `json:"MessageGroupId"`
 }
 
-// SendMessageBatchResultEntry answers for one message that was stored.
+// SendMessageBatchResultEntry is the result for one message that was stored.
 type SendMessageBatchResultEntry struct {
 	ID                           *string `json:"Id"`
 	MessageID                    *string `json:"MessageId"`
@@ -125,7 +125,7 @@ type DeleteMessageBatchRequestEntry struct {
 	ReceiptHandle *string `json:"ReceiptHandle"`
 }
 
-// DeleteMessageBatchResultEntry answers for one message that was deleted.
+// DeleteMessageBatchResultEntry is the result for one message that was deleted.
 type DeleteMessageBatchResultEntry struct {
 	ID *string `json:"Id"`
 }
@@ -139,15 +139,14 @@ type ChangeMessageVisibilityBatchRequestEntry struct {
 	VisibilityTimeout *int32  `json:"VisibilityTimeout"`
 }
 
-// ChangeMessageVisibilityBatchResultEntry answers for one message whose timeout
+// ChangeMessageVisibilityBatchResultEntry is the result for one message whose timeout
 // was changed.
 type ChangeMessageVisibilityBatchResultEntry struct {
 	ID *string `json:"Id"`
 }
 
-// BatchResultErrorEntry answers for one entry of a batch that failed. Code is a
-// Kind's QueryCode in both protocols; SenderFault is true for the caller's
-// mistakes.
+// BatchResultErrorEntry is the result for one entry of a batch that failed. Code is a
+// Kind's QueryCode in both protocols; SenderFault is true for the caller's mistakes.
 type BatchResultErrorEntry struct {
 	ID          *string `json:"Id"`
 	Code        *string `json:"Code"`

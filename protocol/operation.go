@@ -111,8 +111,8 @@ func Lookup(name string) (Operation, bool) {
 	return s.op, true
 }
 
-// Operations lists all operations in alphabetical order. The slice is the
-// caller's own.
+// Operations lists all operations in alphabetical order. The caller may modify the
+// slice.
 func Operations() []Operation {
 	ops := make([]Operation, 0, len(specs))
 	for _, s := range specs {
@@ -132,8 +132,8 @@ func (op Operation) NewInput() any {
 	return s.newInput()
 }
 
-// HasOutput says whether a successful answer carries an output, be it an empty
-// one. It is false for an operation that does not exist.
+// HasOutput reports whether a successful response carries an output, even an empty one.
+// It is false for unknown operations.
 func (op Operation) HasOutput() bool {
 	s, ok := specOf[op]
 	return ok && s.output != nil

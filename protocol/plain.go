@@ -1,17 +1,16 @@
 package protocol
 
-// Message bodies are mostly printable ASCII, and to check them byte by byte is
-// the dearest part of decoding. The runs below take eight bytes at a time; what
-// comes after a run needs a look at each byte. In each word below a byte that
-// ends a run has its high bit set. What such a byte borrows from those above it
-// can do no harm: the run ends here already.
+// Message bodies are mostly printable ASCII, and checking them byte by byte dominates
+// decoding. The functions below check eight bytes at a time, and the caller checks the
+// rest singly. Their arithmetic sets the high bit of any byte that ends the run. A
+// borrow from a higher byte is harmless, because the run ends in this word anyway.
 const (
 	everyByte = 0x0101010101010101
 	everyHigh = everyByte << 7
 )
 
-// printableRun is how many bytes at the beginning of text are printable ASCII,
-// or a few less.
+// printableRun returns the length of the printable ASCII prefix of text, rounded down
+// to a multiple of eight.
 func printableRun[T string | []byte](text T) int {
 	n := 0
 	for ; len(text)-n >= 8; n += 8 {
@@ -36,7 +35,7 @@ func plainRun[T string | []byte](text T) int {
 	return n
 }
 
-// load8 gives eight bytes as a number; the compiler makes one load of it.
+// load8 returns eight bytes as a little-endian word. It compiles to a single load.
 func load8[T string | []byte](b T) uint64 {
 	_ = b[7]
 	return uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |

@@ -28,8 +28,8 @@ const (
 // always byte slices.
 type shape struct {
 	kind shapeKind
-	// strict strings take JSON strings only; others also take numbers and
-	// booleans, by their text.
+	// strict members accept only JSON strings. Others also accept the text of numbers and
+	// booleans.
 	strict bool
 	// elem is the shape of a list's items or of a map's values. Map keys are
 	// always strings.
@@ -43,8 +43,8 @@ type field struct {
 	// index is the member's place in the Go struct.
 	index int
 	shape *shape
-	// name is the member name of the model: the JSON name, and for leaves the
-	// Query name. alias is another name taken in requests, mostly empty.
+	// name is the member name of the model: the JSON name, and for leaves the Query name.
+	// alias is an optional second name accepted in requests.
 	name, alias string
 	// query is the name in Query parameters and XML. For lists and maps it
 	// names one item, because both are flattened.
@@ -67,8 +67,8 @@ func (f *field) accepts(name []byte, query bool) bool {
 		(f.alias != "" && string(name) == f.alias)
 }
 
-// shapeOf builds the plan of a type. It panics on a type that no codec can
-// handle, which every start of the program would show.
+// shapeOf builds the plan of a type. It runs at startup and panics on unsupported
+// types.
 func shapeOf(t reflect.Type) *shape {
 	switch t.Kind() {
 	case reflect.Pointer:

@@ -8,10 +8,9 @@ import (
 	"strconv"
 )
 
-// decodeParams reads parameters into a struct by its plan. Parameters that the
-// plan does not know are ignored; of repeated ones the last counts. A list of
-// structs that no parameter names is given empty: on Query a batch without
-// entries and a batch of no entries are the same request.
+// decodeParams decodes parameters into a struct by its plan. It ignores unknown
+// parameters, and the last duplicate wins. An absent list of structs decodes as empty,
+// because Query cannot distinguish the two.
 func decodeParams(s *shape, v reflect.Value, params []param) *Error {
 	for i := range s.fields {
 		f := &s.fields[i]
@@ -34,7 +33,7 @@ func decodeParams(s *shape, v reflect.Value, params []param) *Error {
 	return nil
 }
 
-// lastOf finds the parameter that gives a scalar member, nil for none.
+// lastOf returns the last parameter for a scalar member, or nil.
 func lastOf(f *field, params []param) *param {
 	for i := range slices.Backward(params) {
 		if f.accepts(params[i].name, true) {
@@ -44,10 +43,9 @@ func lastOf(f *field, params []param) *param {
 	return nil
 }
 
-// membersOf picks the parameters of a list or map member, without its name,
-// sorted by index. The un-numbered form comes first, as index 1 would. A lone
-// empty "Name=" is how some clients send an empty list: it makes the member
-// given, and is no item.
+// membersOf returns the parameters of a list or map member, sorted by index and with
+// the member's name stripped. Unnumbered ones come first. Some clients send an empty
+// list as a lone "Name=", which sets given but adds no item.
 func membersOf(f *field, params []param) (members []param, given bool) {
 	for _, p := range params {
 		head, rest, _ := bytes.Cut(p.name, []byte("."))
@@ -88,7 +86,7 @@ func trimZeros(number []byte) []byte {
 	return number
 }
 
-// cutItem parts the parameters of the first item from the rest.
+// cutItem splits the parameters of the first item from the rest.
 func cutItem(members []param) (item, rest []param) {
 	n := 1
 	for n < len(members) && bytes.Equal(members[n].index, members[0].index) {
@@ -164,9 +162,9 @@ func decodeParamMap(f *field, v reflect.Value, params []param) *Error {
 	panic("protocol: no decoder for " + v.Type().String())
 }
 
-// decodeEntries fills a new map. A missing key is the empty key, which no map
-// of the API allows; a missing value is not the empty value, which may erase a
-// queue attribute.
+// decodeEntries fills a new map. A missing key is the empty key, which no map of the
+// API allows. A missing value is an error, because an empty value could erase a queue
+// attribute.
 func decodeEntries[V any](f *field, out *map[string]V, members []param) *Error {
 	m := make(map[string]V)
 	*out = m

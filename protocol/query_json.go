@@ -2,10 +2,10 @@ package protocol
 
 import "reflect"
 
-// QueryJSON is Query with JSON answers, for callers that ask for them by
-// "Accept: application/json" (API Gateway does). The JSON is not that of the
-// JSON protocol: absent members are null, maps are lists of pairs, and answer
-// and result are wrapped as in the XML. Its name is "query", as Query's.
+// QueryJSON is Query with JSON answers, for callers that ask for them by "Accept:
+// application/json" (API Gateway does). The JSON is not that of the JSON protocol:
+// absent members are null, maps are lists of pairs, and answer and result are wrapped
+// as in the XML. Its Name is also "query".
 var QueryJSON Codec = queryJSONCodec{}
 
 type queryJSONCodec struct{}
@@ -60,7 +60,7 @@ func appendWrapped(b []byte, s *shape, v reflect.Value) []byte {
 			b = append(b, ',')
 		}
 		if f.query == "Message" && f.shape.kind == kindList {
-			// The one member that this form names in its own way.
+			// This is the only member that this format renames.
 			b = append(b, `"messages":`...)
 		} else {
 			b = append(b, f.jsonPrefix...)

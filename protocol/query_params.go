@@ -12,7 +12,7 @@ const maxParams = 10_000
 
 // param is one parameter of a Query request.
 type param struct {
-	// full is the whole name, and name what the decoder has not used of it.
+	// full is the whole name. name is the part not yet consumed.
 	full, name []byte
 	// index is the list index that the decoder has cut off the name, without
 	// leading zeros; empty for the un-numbered form.
@@ -20,9 +20,9 @@ type param struct {
 	value string
 }
 
-// parseParams reads the parameters of the form body and of the query string.
-// A name given in the body hides the same name in the query string; within
-// each the order is kept and repetitions too.
+// parseParams reads the parameters of the form body and of the query string. A name
+// given in the body hides the same name in the query string. Within each, order and
+// duplicates are preserved.
 func parseParams(body []byte, query string) ([]param, *Error) {
 	count := min(1+bytes.Count(body, []byte("&"))+strings.Count(query, "&")+1, maxParams)
 	params, err := appendParams(make([]param, 0, count), body)
@@ -47,7 +47,7 @@ func parseParams(body []byte, query string) ([]param, *Error) {
 	return kept, nil
 }
 
-// appendParams reads name=value pairs parted by "&".
+// appendParams reads name=value pairs separated by "&".
 func appendParams(params []param, form []byte) ([]param, *Error) {
 	for len(form) > 0 {
 		var pair []byte
@@ -72,8 +72,7 @@ func appendParams(params []param, form []byte) ([]param, *Error) {
 	return params, nil
 }
 
-// unescapeName is unescape for a parameter's name, which mostly has no escapes
-// and then is not copied.
+// unescapeName is like unescape but avoids the copy if there are no escapes.
 func unescapeName(raw []byte) ([]byte, bool) {
 	if bytes.IndexByte(raw, '%') < 0 && bytes.IndexByte(raw, '+') < 0 {
 		return raw, utf8.Valid(raw)

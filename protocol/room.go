@@ -2,10 +2,9 @@ package protocol
 
 import "strings"
 
-// Room is how many bytes the answer of a receive takes, or a few more, so that
-// memory can be had for it before it is encoded: escapes make a text up to six
-// times as long. It is zero for messages that are small together, and for every
-// other output.
+// Room returns an upper bound on the encoded size of a receive's response, so that
+// memory can be reserved first. Escaping can make a text six times as long. Room
+// returns zero for small responses and for other operations.
 func Room(c Codec, output any) int {
 	received, ok := output.(*ReceiveMessageOutput)
 	if !ok || received == nil {
@@ -20,9 +19,9 @@ func Room(c Codec, output any) int {
 	return received.room(jsonLength)
 }
 
-// room adds up the texts of the messages, each as long as length says.
+// room sums the sizes of the messages, measuring each text with length.
 func (o *ReceiveMessageOutput) room(length func(string) int) int {
-	// Tags, handles and digests around a text take less than these.
+	// Upper bounds for the tags, handles and digests around a text.
 	const eachMessage, eachAttribute = 4 << 10, 512
 	n := 0
 	for i := range o.Messages {
@@ -41,8 +40,8 @@ func (o *ReceiveMessageOutput) room(length func(string) int) int {
 	return n
 }
 
-// jsonLength and xmlLength are how long a text is once it is escaped. Stored text
-// has no other characters that need it.
+// jsonLength and xmlLength return the escaped length of s. Stored text contains no
+// other characters that need escaping.
 func jsonLength(s string) int {
 	return len(s) + counts(s, "\"\\\n\r\t")
 }
@@ -51,7 +50,7 @@ func xmlLength(s string) int {
 	return len(s) + 5*counts(s, `"`) + 4*counts(s, "&\r") + 3*counts(s, "<>")
 }
 
-// counts is how many bytes of s are among some.
+// counts returns the number of bytes in s that occur in some.
 func counts(s, some string) int {
 	n := 0
 	for i := range len(some) {

@@ -12,12 +12,12 @@ const (
 	xmlNamespace = ` xmlns="http://queue.amazonaws.com/doc/2012-11-05/">`
 )
 
-// xmlFrame is what stands around the members of one operation's answer.
+// xmlFrame is the XML envelope of an operation's response.
 type xmlFrame struct {
 	// head goes up to and includes the opening tag of the result, if any.
 	head string
-	// full and empty close the result, which has members or has none; both go
-	// up to the request id. Without an output they are the same.
+	// full and empty close a result with and without members, up to the request id. They
+	// are equal if the operation has no output.
 	full, empty string
 	// tail comes after the request id.
 	tail string
@@ -145,8 +145,7 @@ func appendXMLText(b []byte, s string) []byte {
 	return append(b, s[start:]...)
 }
 
-// plainXML marks the bytes that stand for themselves in character data and
-// need no second look.
+// plainXML marks the bytes that need no escaping or validation in character data.
 var plainXML = func() (plain [256]bool) {
 	for c := byte(' '); c < utf8.RuneSelf; c++ {
 		plain[c] = c != '&' && c != '<' && c != '>' && c != '"'

@@ -12,8 +12,8 @@ import (
 	"queues/protocol"
 )
 
-// Service does what a decoded request asks for; [compat.Service] is the one.
-// It must give up soon after the context ends.
+// Service executes decoded calls. [compat.Service] implements it. Do must return soon
+// after its context ends.
 type Service interface {
 	Do(ctx context.Context, caller compat.Caller, call protocol.Call) (compat.Result, *protocol.Error)
 }
@@ -27,12 +27,12 @@ type Options struct {
 	Like Like
 	// Account is the only account under [ElasticMQ].
 	Account string
-	// Region is that of requests that name none.
+	// Region is the default region.
 	Region string
-	// Keys is true when callers need access keys, which that page says.
+	// Keys is true if callers need access keys. The welcome page mentions it.
 	Keys bool
-	// HealthURL gives the URL of the health check to a caller who knows this server
-	// by that Host; empty, or nil, for none.
+	// HealthURL returns the health check's URL for a caller who used that Host. It may be
+	// nil or return "".
 	HealthURL func(host string) string
 }
 
@@ -48,7 +48,7 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	c.write(d.answer(c))
 }
 
-// Refuse says no in the protocol that was asked.
+// Refuse writes the refusal in the request's protocol.
 func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 	c, ok := x.State.(*call)
 	if !ok {
@@ -62,13 +62,12 @@ type call struct {
 	*gateway.Exchange
 	req   protocol.Request
 	codec protocol.Codec
-	// decoded is what the request asks for.
 	decoded protocol.Call
 	// listing is true for a request to LocalStack's message listing.
 	listing bool
 }
 
-// begin finds out which protocol the request speaks.
+// begin starts a call and detects its protocol.
 func begin(x *gateway.Exchange) *call {
 	r := x.Request
 	c := &call{Exchange: x, req: protocol.Request{
@@ -85,7 +84,7 @@ func begin(x *gateway.Exchange) *call {
 	return c
 }
 
-// answer works out the answer: everything but writing it.
+// answer computes the response without writing it.
 func (d *Door) answer(c *call) protocol.Response {
 	const methods = "GET, POST"
 	if c.Preflight(methods) {
@@ -145,7 +144,7 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 	return c.codec.EncodeOutput(c.decoded.Operation, result.Output, c.ID)
 }
 
-// caller says who sends the request, and how it came.
+// caller describes the sender for package compat.
 func (c *call) caller() compat.Caller {
 	return compat.Caller{
 		Account:   c.Caller.Account,
@@ -159,7 +158,7 @@ func (c *call) caller() compat.Caller {
 	}
 }
 
-// identity is who has signed the request, as the engine's authorizer knows it.
+// identity returns the verified signer for the engine's authorizer, or nil.
 func (c *call) identity() any {
 	if id := c.Caller.Identity(); id != nil {
 		return id.Principal
@@ -167,12 +166,11 @@ func (c *call) identity() any {
 	return nil
 }
 
-// largeBody is the size, in bytes, from which it counts that a body is decoded.
+// largeBody is the body size, in bytes, above which decoding reserves memory.
 const largeBody = 64 << 10
 
-// decode makes the call of the request's body. A large body can become as much
-// again meanwhile, for which memory is reserved, unless its texts are used where
-// they stand.
+// decode decodes the request. Unescaping can double a large body's memory, so it
+// reserves that much. JSON without escapes is used in place and needs none.
 func (c *call) decode() (err *protocol.Error) {
 	if n := int64(len(c.req.Body)); n > largeBody && (c.codec != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0) {
 		if refusal := c.Borrow(n); refusal != nil {

@@ -5,17 +5,16 @@ import (
 	"queues/protocol"
 )
 
-// maxSkipped is how much of a body is dropped before the answer, in bytes. It is more
-// than the longest spelling of the largest message.
+// maxSkipped limits the body bytes discarded before responding. It exceeds the longest
+// encoding of the largest message.
 const maxSkipped = 8 << 20
 
-// Elsewhere is a door for calls of the SQS API that came to a port without it. It
-// answers as SQS answers errors, and says where the right port is.
+// Elsewhere is a door for SQS calls that reach the wrong port. It responds with an SQS
+// error that names the right one.
 type Elsewhere struct {
-	// Port is what the port is instead, for people.
+	// Port describes this port in the error text.
 	Port string
-	// Endpoint gives the endpoint of the SQS API to a caller who knows this server by
-	// that Host.
+	// Endpoint returns the SQS endpoint for a caller who used that Host.
 	Endpoint func(host string) string
 }
 
@@ -27,5 +26,5 @@ func (e Elsewhere) Serve(x *gateway.Exchange) {
 		e.Endpoint(x.Request.Host) + " instead.")))
 }
 
-// Refuse does the same: it would be refused there too, but not for long.
+// Refuse is like Serve. The wrong port matters more than a temporary refusal.
 func (e Elsewhere) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { e.Serve(x) }

@@ -7,13 +7,13 @@ import (
 	"queues/protocol"
 )
 
-// errMethod refuses what is neither GET nor POST.
+// errMethod refuses methods other than GET and POST.
 var errMethod = refusal(methodNotAllowed, "The method of the request must be GET or POST.")
 
-// service is that of the API in the scope of signatures.
+// service is the API's name in a signature's scope.
 const service = "sqs"
 
-// errService refuses what is signed for another service of this server.
+// errService refuses a request signed for another service of this server.
 var errService = refusal(protocol.InvalidSignature, "Credential should be scoped to correct service: '"+service+"'. ")
 
 // errNoAction is why a request that names no action was refused, for the log.
@@ -42,9 +42,8 @@ var signatureKinds = map[gateway.Reason]*protocol.Kind{
 	gateway.OutdatedSignature:   protocol.InvalidSecurity,
 }
 
-// errorOf says a refusal of the front in SQS's words. What may pass is a 503, or a
-// throttled 403, which every SDK tries again; what cannot is another 4xx, which none
-// does.
+// errorOf converts a refusal to an SQS error. Temporary ones become a 503 or a
+// throttling 403, which all SDKs retry. Permanent ones become a 4xx that none retries.
 func errorOf(r *gateway.Refusal) *protocol.Error {
 	if kind := signatureKinds[r.Reason]; kind != nil {
 		return &protocol.Error{Kind: kind, Message: r.Text, Cause: errors.New(r.Detail)}
@@ -55,8 +54,7 @@ func errorOf(r *gateway.Refusal) *protocol.Error {
 	case gateway.ForeignPage:
 		return protocol.AccessDenied.New(r.Text)
 	case gateway.TooLarge, gateway.LongURL:
-		// As AWS refuses a message that is too long, so that it reads like one to
-		// whoever sent it: an HTTP 413 is nothing that an SQS client knows.
+		// Mimic AWS's error for an oversized message. SQS clients do not expect a 413.
 		return protocol.InvalidParameterValue.New("One or more parameters are invalid. Reason: " + r.Text)
 	case gateway.BadHost:
 		return refusal(protocol.InvalidParameterValue, r.Text)

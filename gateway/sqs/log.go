@@ -9,8 +9,8 @@ import (
 	"queues/protocol"
 )
 
-// changes are the actions that always have a line in the log. CreateQueue has one
-// when it made a queue.
+// changes lists the actions that are always logged. CreateQueue is logged if it created
+// a queue.
 var changes = map[protocol.Operation]bool{
 	protocol.DeleteQueue: true, protocol.PurgeQueue: true, protocol.StartMessageMoveTask: true, protocol.CancelMessageMoveTask: true,
 	protocol.SetQueueAttributes: true, protocol.TagQueue: true, protocol.UntagQueue: true, protocol.AddPermission: true, protocol.RemovePermission: true,

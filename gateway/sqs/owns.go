@@ -7,10 +7,10 @@ import (
 	"queues/gateway"
 )
 
-// Owns reports whether a request is a call of the SQS API, in either protocol and
-// on whatever path. It is if it is signed for SQS, has an X-Amz-Target, or names an
-// Action in its query or in a form. To find the last it reads the body of a form. A
-// form that is refused counts as SQS's too, since nobody can read whose it is.
+// Owns reports whether a request is a call of the SQS API, in either protocol and on
+// whatever path. It is if it is signed for SQS, has an X-Amz-Target, or names an Action
+// in its query or in a form. Owns may read the body to find out. A form that cannot be
+// read counts as an SQS call.
 func Owns(x *gateway.Exchange) bool {
 	r := x.Request
 	const scope = "/sqs/" // in the credential of a signature

@@ -26,10 +26,9 @@ var welcomePolicy = func() string {
 		"'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 }()
 
-// visit answers a browser whose request, as err says, names no action: with the
-// page at "/", and with nothing for the icon that browsers ask every server for.
-// It reports false for everybody else, and for what is signed, by which they
-// see what AWS would say.
+// visit serves browsers when err says that the request names no action. "/" gets the
+// welcome page, and the favicon an empty response. visit returns false for other
+// clients and for signed requests, which get AWS's error.
 func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
 	if err.Kind != protocol.MissingAction || c.req.Method != http.MethodGet || c.Caller.Signed {
 		return protocol.Response{}, false
@@ -51,7 +50,7 @@ func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
 	return protocol.Response{}, false
 }
 
-// healthHint says where health checks are, to whoever looks for them here.
+// healthHint points a misdirected health check to the admin port.
 func (d *Door) healthHint(c *call) string {
 	if d.o.HealthURL == nil || !strings.Contains(c.req.Path, "health") {
 		return ""
@@ -63,8 +62,7 @@ func (d *Door) healthHint(c *call) string {
 	return "health checks are on the admin port: " + url
 }
 
-// welcome fills in the page for the caller: what it says to type works from
-// where the browser is.
+// welcome renders the page with URLs that work from the caller's machine.
 func (d *Door) welcome(c *call) []byte {
 	health := "The admin port, which has the health checks, is off."
 	if d.o.HealthURL != nil {
