@@ -15,7 +15,7 @@ import (
 
 const ownARN = "arn:aws:sqs:us-east-1:000000000000:q"
 
-// fresh is what a queue named q shows that was created without attributes.
+// fresh returns the attributes of a queue named q that was created with defaults.
 func fresh() map[string]string {
 	created := strconv.FormatInt(storetest.Epoch.Unix(), 10)
 	return pairs(
@@ -211,7 +211,7 @@ func TestSetQueueAttributes(t *testing.T) {
 	if diff := cmp.Diff(with(with(fresh(), values...), policy...), e.attributes(url, "All")); diff != "" {
 		t.Errorf("unlike the attributes wanted (-want +got):\n%s", diff)
 	}
-	// A name that cannot be is told before a value that cannot be.
+	// An invalid name is reported before an invalid value.
 	both := pairs("DelaySeconds", "-1", "Zzz", "1")
 	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, "Unknown Attribute Zzz.")
 }

@@ -9,8 +9,8 @@ import (
 	"queues/protocol"
 )
 
-// batchForm is one of the three batch actions, as far as their common rules go:
-// how to make a request of entries that have nothing but an id.
+// batchForm builds requests with id-only entries for one of the three batch actions, to
+// test their common rules.
 type batchForm struct {
 	op    protocol.Operation
 	entry string

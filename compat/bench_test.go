@@ -14,8 +14,7 @@ import (
 	"queues/protocol"
 )
 
-// freeStore has one queue and takes every message without keeping it; all else
-// is another store's.
+// freeStore has one queue and discards sent messages. It delegates all other calls.
 type freeStore struct {
 	engine.Store
 	queue engine.Queue

@@ -147,8 +147,8 @@ func TestCreateQueueKeepsContents(t *testing.T) {
 	e.wantCounts(url, "1 0 1")
 }
 
-// A name is free again at once, or a minute after the deletion where AWS's rule
-// is on. What gets it is another queue.
+// A deleted queue's name is free immediately, or after a minute under AWS's rule.
+// Reusing it creates a new queue.
 func TestCreateQueueAfterDeletion(t *testing.T) {
 	t.Parallel()
 	for name, cooldown := range map[string]time.Duration{"Free": 0, "Blocked": time.Minute} {

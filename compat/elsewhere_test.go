@@ -19,9 +19,8 @@ func (s *askedStore) Namespaces(ctx context.Context, name string, limit int) ([]
 	return s.Store.Namespaces(ctx, name, limit)
 }
 
-// A request that finds no queue brings a hint for the log of where there is one
-// of that name, and its answer is that of any name that does not exist. The
-// store is asked only by the hint.
+// A missing queue yields a log hint that names other namespaces, while the response
+// stays the usual one. Only the hint queries the store for them.
 func TestHintOfAnotherRegion(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})

@@ -11,8 +11,7 @@ import (
 	"queues/protocol"
 )
 
-// Every code of the engine has its form on the wire, and what is ours keeps its
-// text inside.
+// Every engine code has a wire form, and internal errors do not leak their text.
 func TestTranslate(t *testing.T) {
 	t.Parallel()
 	a := about{Queue: "q", Handle: "h", Timeout: 7, Redrive: "{}"}

@@ -23,7 +23,7 @@ func (e *env) fifoAttributes(url *string) map[string]string {
 	return e.attributes(url, "FifoQueue", "ContentBasedDeduplication", "DeduplicationScope", "FifoThroughputLimit")
 }
 
-// fifoShown is what they show.
+// fifoShown returns the expected FIFO attributes.
 func fifoShown(contentBased, scope, limit string) map[string]string {
 	return pairs("FifoQueue", "true", "ContentBasedDeduplication", contentBased, "DeduplicationScope", scope, "FifoThroughputLimit", limit)
 }
@@ -67,7 +67,7 @@ func TestCreateFIFOQueue(t *testing.T) {
 	}
 }
 
-// All of a fresh FIFO queue is that of a standard queue and four more.
+// A new FIFO queue has a standard queue's attributes and four more.
 func TestGetFIFOQueueAttributes(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})

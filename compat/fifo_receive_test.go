@@ -38,8 +38,8 @@ func TestFIFOSystemAttributes(t *testing.T) {
 	}
 }
 
-// A receive can be repeated by its attempt id: the same messages under the same
-// handles, their timeout counted anew and no receive counted.
+// Repeating an attempt id returns the same messages and handles. It restarts their
+// timeout and does not count as a receive.
 func TestReceiveRequestAttemptID(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
@@ -56,7 +56,7 @@ func TestReceiveRequestAttemptID(t *testing.T) {
 	e.clock.Advance(20 * time.Second)
 	e.wantCounts(url, "1 2 0")
 	e.delete(url, first[0].ReceiptHandle)
-	// Changed since, it is a receive like any other.
+	// After a change, the attempt id acts like a new receive.
 	if got := e.receiveAs(in); len(got) != 0 {
 		t.Errorf("received %q behind a message in flight", bodies(got))
 	}
@@ -83,7 +83,7 @@ func TestReceiveRequestAttemptIDFaults(t *testing.T) {
 	}
 }
 
-// A FIFO queue at its limit has nothing to give, and says no more than that.
+// A FIFO queue at its in-flight limit returns no messages and no error.
 func TestFIFOInFlightLimit(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{InFlightLimit: 2})
@@ -155,8 +155,7 @@ func TestFIFOHandles(t *testing.T) {
 	}
 }
 
-// What a timeout of zero gives cannot be deleted; asked for with a timeout it
-// can.
+// A message received with a zero timeout cannot be deleted, but one with a timeout can.
 func TestFIFOZeroTimeout(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})

@@ -29,7 +29,7 @@ func (e *env) put(url *string, body, group, dedup string) *protocol.SendMessageO
 	return do[*protocol.SendMessageOutput](e, protocol.SendMessage, &in)
 }
 
-// badID is the text of an id that cannot be.
+// badID returns the error text for an invalid id.
 func badID(member, value string) string {
 	return "Value " + value + " for parameter " + member + " is invalid. Reason: " + badIDInBatch(member) + "."
 }
@@ -87,8 +87,7 @@ func fifoFaults() map[string]struct {
 	}
 }
 
-// What a FIFO queue refuses it refuses with nothing stored; of a batch it then
-// takes nothing at all.
+// A rejected FIFO send stores nothing. One bad entry rejects a whole batch.
 func TestFIFOSendFaults(t *testing.T) {
 	t.Parallel()
 	for name, test := range fifoFaults() {
@@ -109,7 +108,7 @@ func TestFIFOSendFaults(t *testing.T) {
 				batchEntry("a", fifoSend("good", "g", "1")), batchEntry("b", test.in), batchEntry("c", fifoSend("good", "g", "2")),
 			}}, test.batchCode, test.more)
 			e.wantCounts(url, "0 0 0")
-			// Nothing remembers the ids of what was refused.
+			// The ids of rejected messages are not remembered.
 			e.put(url, "after", "g", "1")
 			e.put(url, "after", "g", "d")
 			e.wantCounts(url, "2 0 0")
@@ -117,7 +116,7 @@ func TestFIFOSendFaults(t *testing.T) {
 	}
 }
 
-// Every printable character of ASCII but the blank may stand in an id.
+// An id may contain any printable ASCII character except space.
 func TestFIFOIDs(t *testing.T) {
 	t.Parallel()
 	const marks = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
@@ -132,8 +131,7 @@ func TestFIFOIDs(t *testing.T) {
 	}
 }
 
-// A duplicate is answered with the id and the number of the first, and with the
-// digests of what was sent just now.
+// A duplicate gets the original's id and sequence number, but its own digests.
 func TestFIFODuplicates(t *testing.T) {
 	t.Parallel()
 	const same, sameHash = "same", "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5"
@@ -232,8 +230,7 @@ func TestFIFOSendMessageBatch(t *testing.T) {
 	}
 }
 
-// A delay of zero is no delay of the message's own: the queue's delay, whatever
-// it is at the time, is for all messages.
+// A zero delay does not override the queue's current delay.
 func TestFIFODelay(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})

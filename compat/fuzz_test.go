@@ -90,8 +90,7 @@ func FuzzPolicy(f *testing.F) {
 	})
 }
 
-// No text opens as a token but those made for this listing, and those give back
-// what was put in.
+// Only tokens made for this listing are accepted, and they survive a round trip.
 func FuzzNextToken(f *testing.F) {
 	n := engine.Namespace{Account: fuzzCaller.Account, Region: fuzzCaller.Region}
 	of := func(prefix string) listing { return listing{protocol.ListQueues, n, prefix} }
@@ -125,8 +124,7 @@ func FuzzNextToken(f *testing.F) {
 	})
 }
 
-// Whatever a task handle is, taking it apart does not fail in an unknown way,
-// and what comes out of a made one is what went in.
+// Parsing any task handle is safe, and valid handles survive a round trip.
 func FuzzTaskHandle(f *testing.F) {
 	f.Add(taskHandle(engine.MoveTask{Source: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: "q"}}))
 	f.Add("foobared")

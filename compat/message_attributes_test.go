@@ -11,7 +11,7 @@ import (
 	"queues/protocol"
 )
 
-// attributeFaults are messages whose attributes cannot be.
+// attributeFaults returns messages with invalid attributes.
 func attributeFaults() map[string]sendFault {
 	const (
 		prefixes = "The type of message (user) attribute 'n' is invalid. You must use only the following supported type prefixes: Binary, Number, String."
@@ -101,7 +101,7 @@ func attributeFaults() map[string]sendFault {
 	return faults
 }
 
-// What is taken is given back verbatim: names, whole types and values.
+// Accepted attributes come back verbatim: names, full types and values.
 func TestMessageAttributesRoundTrip(t *testing.T) {
 	t.Parallel()
 	ten := attrs{}

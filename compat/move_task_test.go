@@ -42,7 +42,7 @@ func (e *env) startMove(in *protocol.StartMessageMoveTaskInput) *string {
 	return do[*protocol.StartMessageMoveTaskOutput](e, protocol.StartMessageMoveTask, in).TaskHandle
 }
 
-// move does what the background does for tasks, as far as it can now.
+// move runs the background work of move tasks that is due now.
 func (e *env) move() {
 	e.t.Helper()
 	for {
@@ -169,7 +169,7 @@ func TestMoveTaskCancelled(t *testing.T) {
 	if moved == 6 || *running.Status != "RUNNING" {
 		t.Fatalf("at a message a second %d moved at once, and the task is %s", moved, *running.Status)
 	}
-	// The handle is made of its two parts, by whoever makes it.
+	// Anyone can construct the handle from its two parts.
 	raw, _ := base64.StdEncoding.DecodeString(*handle)
 	var parts map[string]string
 	if err := json.Unmarshal(raw, &parts); err != nil {
@@ -318,7 +318,7 @@ func TestListMessageMoveTasks(t *testing.T) {
 	}
 }
 
-// Another account's queue is as good as none where accounts are apart.
+// With separated accounts, another account's queue appears not to exist.
 func TestMoveTasksOfOtherAccounts(t *testing.T) {
 	t.Parallel()
 	for name, separate := range map[string]bool{"Open": false, "Separate": true} {

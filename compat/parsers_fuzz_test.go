@@ -8,8 +8,7 @@ import (
 	"queues/engine"
 )
 
-// FuzzAttributes holds that a value that a queue attribute takes is shown in a
-// form that it takes again and that is then the same.
+// FuzzAttributes checks that accepted attribute values survive a round trip.
 func FuzzAttributes(f *testing.F) {
 	for name := range attributes {
 		for _, value := range []string{"", "0", "30", "+1", "true", "perQueue", "messageGroup", "{}", "99999999999999999999", "alias/aws/sqs"} {
@@ -41,7 +40,7 @@ func FuzzAttributes(f *testing.F) {
 	})
 }
 
-// FuzzARN holds that the queue that a resource name stands for has that name.
+// FuzzARN checks that a queue ARN survives a round trip.
 func FuzzARN(f *testing.F) {
 	for _, s := range []string{"", "arn:aws:sqs:us-east-1:000000000000:q", "arn:aws-cn:sqs:cn-north-1:000000000000:q.fifo", "arn:aws:sns:us-east-1:000000000000:q", "arn:::::", "arn:aws:sqs:us-east-1:000000000000:q:r"} {
 		f.Add(s)
@@ -57,8 +56,7 @@ func FuzzARN(f *testing.F) {
 	})
 }
 
-// FuzzNumber holds that what passes for a number is one to the standard library
-// too.
+// FuzzNumber checks that the standard library parses every accepted number.
 func FuzzNumber(f *testing.F) {
 	for _, s := range []string{"", "0", "-1.5e+10", "1e126", "-1E128", ".5", "5.", "+", "1e", "0e99999999", strings.Repeat("9", 38), strings.Repeat("9", 39)} {
 		f.Add(s)

@@ -23,8 +23,7 @@ func TestDeleteQueue(t *testing.T) {
 	e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle}, noQueue, noQueueText)
 }
 
-// A purge takes what is visible, in flight and delayed, for good, and nothing
-// that is sent after it.
+// A purge deletes visible, in-flight and delayed messages, but none sent after it.
 func TestPurgeQueue(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})

@@ -79,7 +79,7 @@ func TestReceiveMessageMax(t *testing.T) {
 	}
 }
 
-// Request over queue over default; zero is a value.
+// The request overrides the queue, which overrides the default. Zero is a value.
 func TestReceiveMessageTimeouts(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

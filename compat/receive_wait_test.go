@@ -63,7 +63,7 @@ func (e *env) took(in *protocol.ReceiveMessageInput) (messages []protocol.Messag
 	return messages, time.Since(start).Seconds()
 }
 
-// Request over queue; an explicit zero does not wait.
+// The request overrides the queue. An explicit zero does not wait.
 func TestReceiveWait(t *testing.T) {
 	for name, test := range map[string]struct {
 		queue string

@@ -76,8 +76,8 @@ func TestRedriveTargetGoneAndBack(t *testing.T) {
 	e.wantCounts(dlq, "1 0 0")
 }
 
-// On a FIFO queue a moved message keeps its group, its id becomes its
-// deduplication id, and its retention begins anew.
+// On a FIFO queue a moved message keeps its group, its id becomes its deduplication id,
+// and its retention restarts.
 func TestRedriveFIFO(t *testing.T) {
 	t.Parallel()
 	e := newStoredEnv(t, engine.Options{})

@@ -84,7 +84,7 @@ func TestSendMessage(t *testing.T) {
 type sendFault struct {
 	in         protocol.SendMessageInput
 	code, text string
-	// batchText is the text in a batch, where it is another.
+	// batchText is the text in a batch, if it differs.
 	batchText string
 }
 
@@ -220,7 +220,7 @@ func TestSendMessageSize(t *testing.T) {
 	}
 }
 
-// A message's own delay, zero included, goes before the queue's.
+// A message's own delay, zero included, overrides the queue's.
 func TestSendMessageDelay(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

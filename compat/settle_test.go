@@ -22,7 +22,7 @@ func foreignHandle(h string) string {
 	return `The receipt handle "` + h + `" is not valid for this queue.`
 }
 
-// gone is the text of a visibility change of a message that is no more.
+// gone returns the error text for changing the visibility of a deleted message.
 func gone(h string) string {
 	return "Value " + h + " for parameter ReceiptHandle is invalid. Reason: Message does not exist or is not available for visibility timeout change."
 }

@@ -12,8 +12,8 @@ import (
 	"queues/protocol"
 )
 
-// brokenStore fails every call that reaches for the data of a queue, once it is
-// told how. Queues are still found.
+// brokenStore can be set to fail every call for a queue's data. Queue lookups still
+// work.
 type brokenStore struct {
 	engine.Store
 	err error
@@ -110,8 +110,8 @@ func (s *brokenStore) ListMoves(ctx context.Context, p engine.ListMovesParams) (
 	return s.Store.ListMoves(ctx, p)
 }
 
-// Whatever call a store fails, the caller gets the error that belongs to it,
-// without the store's words, and the log gets the cause.
+// Every store failure maps to the right wire error. The store's text goes only to the
+// log.
 func TestStoreFaults(t *testing.T) {
 	t.Parallel()
 	clock := storetest.NewManualClock(time.Time{})
@@ -173,7 +173,7 @@ func TestStoreFaults(t *testing.T) {
 			if want == protocol.QueueDoesNotExist && strings.Contains(string(op), "MoveTask") {
 				want, text = protocol.ResourceNotFound, noSource
 			}
-			// Where the wire has words of its own the cause has no more to say.
+			// An error with its own wire text needs no cause.
 			if err.Kind != want || err.Message != text || want == test.want && !errors.Is(err, test.fault) {
 				t.Errorf("%s over %v: %v, want %s %q with the cause", op, test.fault, err, want.Shape, text)
 			}

@@ -20,7 +20,7 @@ import (
 	"queues/protocol"
 )
 
-// pipeListener hands out connections in memory, so that time can be made up.
+// pipeListener provides in-memory connections, which work with fake time.
 type pipeListener struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -65,7 +65,7 @@ func (l *pipeListener) dial() net.Conn {
 	return ours
 }
 
-// suddenClient hangs up without a word: in memory a word that nobody reads takes time.
+// suddenClient closes without close_notify, which would block on an unread pipe.
 type suddenClient struct {
 	*tls.Conn
 	below net.Conn

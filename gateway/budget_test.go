@@ -16,7 +16,7 @@ func TestLargeBodiesLeaveRoom(t *testing.T) {
 	}
 }
 
-// Whoever does not sign leaves seven parts in eight to those who do.
+// Unsigned requests leave seven eighths of the budget to signed ones.
 func TestBudgetOfTheUnsigned(t *testing.T) {
 	t.Parallel()
 	b := budget{limit: 800}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A read of one byte that has nothing to do is the only one of its request.
+// Only the first one-byte read of an unwatched request is a no-op.
 func TestUnwatchedOnce(t *testing.T) {
 	t.Parallel()
 	ours, theirs := net.Pipe()

@@ -47,8 +47,8 @@ func (d paths) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 	x.Write(gateway.Answer{Status: r.Status, Body: []byte(d.name + ": " + r.Text)})
 }
 
-// Doors share a port, answer at once or piece by piece, and a panic costs one
-// answer: one that has begun is cut off, so that nobody takes it for whole.
+// Doors share a port and may stream. A panic fails one response, and aborts it if it
+// has begun, so that it cannot pass for complete.
 func TestDoors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log gatewaytest.Log

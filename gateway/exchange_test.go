@@ -96,7 +96,7 @@ func TestChunkedBody(t *testing.T) {
 	}
 }
 
-// A client that asks whether to go on is told so, and not before there is room.
+// A client gets 100 Continue, but only once memory is reserved.
 func TestExpectContinue(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 100}})

@@ -5,7 +5,7 @@ import (
 	"net"
 )
 
-// What the tests from outside need to know.
+// Exported for the external tests.
 const (
 	SummaryEvery  = summaryEvery
 	MaxRepeats    = maxRepeats
@@ -38,7 +38,7 @@ func (c *countedConn) HungUp() bool { return c.hungUp() }
 // Watched reports whether the next request would be watched.
 func (c *countedConn) Watched() bool { return !c.unwatched.Load() && c.since.Load() == 0 }
 
-// TellConns makes the server tell of its connections. It must not serve yet.
+// TellConns sends each new connection to a channel. Call it before Serve.
 func (s *Server) TellConns(to chan<- *Conn) {
 	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		to <- c.(*Conn)

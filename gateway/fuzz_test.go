@@ -13,8 +13,7 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// Whatever a request says of its sender, what is made of it is bounded and of
-// the right form.
+// Any credential parses to bounded, well-formed values.
 func FuzzCredential(f *testing.F) {
 	f.Add("AWS4-HMAC-SHA256 Credential=AKIA/20260101/eu-west-1/sqs/aws4_request, SignedHeaders=host", "", "")
 	f.Add("AWS 123456789012:sig", "", "")
@@ -55,7 +54,7 @@ func FuzzHost(f *testing.F) {
 	})
 }
 
-// proved is a door that notes who has proved who it is.
+// proved is a door that records the verified identity.
 type proved struct{ who *Identity }
 
 func (p *proved) Serve(x *Exchange) {
@@ -69,8 +68,8 @@ func (p *proved) Serve(x *Exchange) {
 
 func (p *proved) Refuse(x *Exchange, r *Refusal) { x.Write(Answer{Status: r.Status}) }
 
-// Nobody is taken for the holder of a key without its secret, and no signature is our
-// fault.
+// No request authenticates without the secret, and no signature causes an internal
+// error.
 func FuzzSignature(f *testing.F) {
 	now := time.Now().UTC()
 	scope := "KEY/" + now.Format("20060102") + "/us-east-1/sqs/aws4_request"

@@ -21,7 +21,7 @@ var oneKey = &sigv4.Verifier{Services: []string{"sqs"}, IsRegion: gateway.IsRegi
 	return sigv4.NewKey("a secret that nobody finds by chance", &gateway.Identity{})
 }}
 
-// Strangers who keep a request from ending do not take the connections of others.
+// Stalled unauthenticated requests do not use up the connections.
 func TestStrangersMakeRoom(t *testing.T) {
 	const head, noBody = "POST / HTTP/1.1\r\nHost: h\r\n", "Content-Length: 10\r\n\r\n"
 	for name, test := range map[string]struct {

@@ -71,7 +71,7 @@ func TestLongURL(t *testing.T) {
 	for name, test := range map[string]struct{ length, status int }{
 		"Fits":    {8000, 200},
 		"TooLong": {9000, 400},
-		// This one net/http refuses, in its own words.
+		// net/http refuses this one itself.
 		"FarTooLong": {40000, 431},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,9 +87,8 @@ func TestLongURL(t *testing.T) {
 	}
 }
 
-// Each line of a head takes memory beside its text, before anybody can see whose it is: a
-// head with very many is refused before it is whole. A connection has that limit for each
-// request.
+// Each header line costs memory before authentication, so too many are refused early.
+// The limit applies per request.
 func TestManyHeaders(t *testing.T) {
 	inBubble(t, sleeper(0), func(t *testing.T, l *pipeListener) {
 		ask := func(c net.Conn, r *bufio.Reader, request string, want int) {
@@ -170,9 +169,8 @@ func TestMemoryLimit(t *testing.T) {
 	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
 }
 
-// Where too much work waits a large body is refused unread, with an error that
-// every SDK tries again, and to a client that sends everything before it reads
-// too; what is small goes on.
+// Under overload a large body is refused unread, with an error that all SDKs retry.
+// Even a client that sends everything before reading sees it. Small bodies are served.
 func TestLargeWhileBusy(t *testing.T) {
 	t.Parallel()
 	const most = 300 << 10
@@ -258,8 +256,8 @@ func TestMemoryLimitOfAnswers(t *testing.T) {
 	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
 }
 
-// Room for the messages of an answer is reserved before they are read, as
-// often as they will be in memory, and is free again after the answer.
+// Memory for all copies of a response's messages is reserved before they are read, and
+// released afterwards.
 func TestMemoryLimitOfMessages(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("m", 20<<10)
@@ -283,8 +281,8 @@ func TestMemoryLimitOfMessages(t *testing.T) {
 	}
 }
 
-// While all connections are at work, one over the limit is told so, and when
-// others go there is room again.
+// While all connections are busy, one over the limit gets a refusal. Closing others
+// frees the slots.
 func TestConnectionLimit(t *testing.T) {
 	t.Parallel()
 	leave := make(chan struct{})
@@ -323,7 +321,7 @@ func TestConnectionLimit(t *testing.T) {
 	refused(b.Dial(t))
 	gatewaytest.WaitFor(t, "the third connection to go", func() bool { return b.Connections() == 2 })
 
-	// However many more come and say nothing, whoever speaks is told.
+	// Any number of silent connections does not keep a request from getting its refusal.
 	for range gateway.SpareConnections + 10 {
 		b.Dial(t)
 	}
@@ -377,8 +375,8 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 	})
 }
 
-// A store that asks for room when the request has ended, since its client had
-// hung up, gets none: there is nobody left to give it back.
+// A store cannot reserve memory after the request has ended, because nothing would
+// release it.
 func TestNoRoomAfterTheEnd(t *testing.T) {
 	t.Parallel()
 	asked := make(chan func(int64) bool, 1)

@@ -17,8 +17,8 @@ func (l offered) Accept() (net.Conn, error) { return <-l, nil }
 func (l offered) Close() error              { return nil }
 func (l offered) Addr() net.Addr            { return &net.UnixAddr{} }
 
-// Where newcomers are heard, a connection that has had its answer makes room before
-// one that has just come and may be bringing a health check.
+// With HearNewcomers, a served connection is evicted before a new one, which may carry
+// a health check.
 func TestAnsweredMakeRoomFirst(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -82,7 +82,7 @@ func lines(t *testing.T, log *gatewaytest.Log) []map[string]any {
 	return all
 }
 
-// pause waits as long as there is a client.
+// pause waits for d or until the client disconnects.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -250,7 +250,7 @@ func TestRepeatedLate(t *testing.T) {
 	})
 }
 
-// Callers cannot make the log, or what it remembers, as long as they like.
+// Callers cannot grow the log or its state without limit.
 func TestErrorsOfManyQueues(t *testing.T) {
 	t.Parallel()
 	looked := 0
@@ -301,8 +301,8 @@ func TestSlowCalls(t *testing.T) {
 	})
 }
 
-// Changes to queues always have their line, whatever the level and however often
-// they come; what only reads or moves messages has none there.
+// Changes to queues are always audited, at any level and rate. Reads and message
+// operations are not.
 func TestChangesHaveLines(t *testing.T) {
 	t.Parallel()
 	handle := "eyJ0YXNrSWQiOiJ4Iiwic291cmNlQXJuIjoiYXJuOmF3czpzcXM6dXMtZWFzdC0xOjAwMDAwMDAwMDAwMDpqb2JzIn0="
@@ -353,8 +353,7 @@ func TestChangesHaveLines(t *testing.T) {
 	})
 }
 
-// A refusal changed nothing: it is an error like others, and takes no room of the
-// changes.
+// A refused change is logged as an ordinary error, not in the audit log.
 func TestRefusedChanges(t *testing.T) {
 	t.Parallel()
 	refuse := func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {

@@ -6,8 +6,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// net/http leaves a connection that it closes half a second to deliver its
-// last answer.
+// net/http waits half a second when it closes a connection, to deliver the last
+// response.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

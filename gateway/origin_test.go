@@ -8,8 +8,8 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-// A page of another site gets nothing, by whatever method and whatever it
-// sends along; what is no page, or our own, is served.
+// Cross-site pages are refused, with any method or headers. Our own pages and
+// non-browser clients are served.
 func TestCrossSite(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{AllowOrigins: []string{"https://app.example.com"}})
@@ -137,8 +137,7 @@ func TestPublicOrigin(t *testing.T) {
 	}
 }
 
-// A name that is made to point at this machine turns another site's page into
-// one of "the same" site: a name proves nothing unless it is the public one.
+// DNS rebinding makes a foreign page same-origin, so only the public name is trusted.
 func TestReboundName(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{PublicURL: "https://sqs.example.com"})

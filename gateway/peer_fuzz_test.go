@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// FuzzPeer holds that whatever a trusted proxy forwards, the base of queue URLs
-// is a URL of the host that was admitted, and the address in the log is one.
+// FuzzPeer checks that any forwarded headers yield a base URL with the admitted host,
+// and a valid address for the log.
 func FuzzPeer(f *testing.F) {
 	s := New(Options{Log: slog.New(slog.DiscardHandler), TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}})
 	f.Add("localhost", "https", "queue.example", "10.0.0.2, 192.0.2.1")

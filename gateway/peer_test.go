@@ -66,7 +66,7 @@ func TestNoHost(t *testing.T) {
 	}
 }
 
-// Forwarding headers count from trusted proxies only, and a pinned URL before
+// Forwarding headers count only from trusted proxies. A public URL overrides
 // everything.
 func TestBaseURL(t *testing.T) {
 	t.Parallel()
@@ -113,8 +113,7 @@ func TestBaseURL(t *testing.T) {
 	}
 }
 
-// What one request of a connection said of host and scheme does not count for
-// the next.
+// One request's host and scheme do not carry over to the next on its connection.
 func TestBaseURLOfConnection(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})

@@ -11,8 +11,7 @@ import (
 	"queues/protocol"
 )
 
-// What may pass says when to try again, to everybody another time; what cannot pass
-// says nothing.
+// Temporary errors carry a randomized retry delay. Permanent ones carry none.
 func TestRetryAfter(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

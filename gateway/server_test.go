@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// All who wait for the last request hear of its end at once.
+// The end of the last request wakes all waiters.
 func TestAllHearOfTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1"})

@@ -65,7 +65,7 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// A client that has opened a connection ahead of need holds up no stop.
+// An unused connection does not delay shutdown.
 func TestShutdownUnusedConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener(t)
@@ -85,7 +85,7 @@ func TestShutdownUnusedConnection(t *testing.T) {
 	})
 }
 
-// What does not finish in time is cut off, and has ended when Shutdown returns.
+// Requests that miss the timeout are aborted before Shutdown returns.
 func TestShutdownTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newReceiver()
@@ -113,8 +113,8 @@ func TestShutdownTimeout(t *testing.T) {
 	})
 }
 
-// A client at work is told to leave by an answer, not by a connection that is closed
-// in its face. Where the port stays open its request is still done.
+// An active client gets a response before its connection closes. If the port stays
+// open, its request is also executed.
 func TestShutdownSeesClientsOff(t *testing.T) {
 	for name, keepsPort := range map[string]bool{"PortCloses": false, "PortStays": true} {
 		t.Run(name, func(t *testing.T) {

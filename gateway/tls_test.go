@@ -50,8 +50,8 @@ func TestOverTLS(t *testing.T) {
 	}
 }
 
-// Who speaks plain HTTP where TLS is asked for is told so in his own protocol, and
-// what a trusted proxy says of its client counts.
+// A plaintext request to a TLS server is refused in its own protocol. A trusted proxy's
+// forwarded scheme is honored.
 func TestExposed(t *testing.T) {
 	t.Parallel()
 	const secure, plain = "https", "http"

@@ -17,8 +17,8 @@ import (
 	"queues/protocol"
 )
 
-// receiver is a service whose receive waits until it is told to claim one
-// message, and which tells when its claims are given back.
+// receiver is a service whose receive claims one message on command, and reports when
+// the claim is undone.
 type receiver struct {
 	waiting chan struct{}
 	claim   chan struct{}
@@ -83,8 +83,7 @@ func TestClientGoneWhileWaiting(t *testing.T) {
 	}
 }
 
-// A client that has gone when its messages are claimed leaves them to others.
-// The taking back has a context of its own.
+// Messages claimed for a disconnected client are released, under a separate context.
 func TestClientGoneBeforeAnswer(t *testing.T) {
 	t.Parallel()
 	s := newReceiver()
@@ -105,7 +104,7 @@ func TestClientGoneBeforeAnswer(t *testing.T) {
 	}
 }
 
-// An answer that cannot be written is taken back.
+// A failed write undoes the claim.
 func TestWriteFails(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]int{"Small": 5, "Large": 1 << 20} {
@@ -131,7 +130,7 @@ func TestWriteFails(t *testing.T) {
 	}
 }
 
-// An answer that arrives is not taken back.
+// A delivered response keeps its claim.
 func TestNoUndoOfAnswered(t *testing.T) {
 	t.Parallel()
 	s := newReceiver()

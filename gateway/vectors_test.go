@@ -32,7 +32,7 @@ type vector struct {
 	Changes                    []change
 }
 
-// change bends a vector.
+// change modifies a vector.
 type change struct {
 	Name, Expect string
 	Now          time.Time

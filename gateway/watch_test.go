@@ -42,8 +42,8 @@ func (s *blocker) Do(ctx context.Context, _ compat.Caller, call protocol.Call) (
 	return compat.Result{Output: &protocol.SendMessageOutput{}}, nil
 }
 
-// A client that hangs up ends what may be a receive and takes nothing from what
-// is done at once anyway, whatever the connection was used for before.
+// A disconnect cancels a possible receive but not a short request, regardless of the
+// connection's earlier requests.
 func TestWatched(t *testing.T) {
 	for _, test := range []struct {
 		name     string
@@ -124,8 +124,7 @@ func discardAnswer(t *testing.T, from *bufio.Reader) {
 	}
 }
 
-// What does not end in time is told so when the server is closed, though nobody
-// watches its connection.
+// Close cancels running requests, even unwatched ones.
 func TestCloseEndsSends(t *testing.T) {
 	s := newBlocker()
 	for name, end := range map[string]func(*gateway.Server){
@@ -165,8 +164,8 @@ func TestLongSendOfGoneClient(t *testing.T) {
 	discardAnswer(t, bufio.NewReader(stays))
 }
 
-// Nothing is left of a request for the next one on its connection, whatever
-// net/http has read.
+// No watch state carries over to the connection's next request, whatever net/http has
+// read.
 func TestUnwatchedIsOver(t *testing.T) {
 	t.Parallel()
 	empty := strings.Replace(strings.Replace(send, "SendMessage", "ListQueues", 1), "Content-Length: 16\r\n\r\n{\"QueueUrl\":\"q\"}", "Content-Length: 0\r\n\r\n", 1)

@@ -98,8 +98,8 @@ func TestActions(t *testing.T) {
 	}
 }
 
-// requestOf makes a request of a golden text, whose line feeds only part it
-// for the eye.
+// requestOf builds a request from golden text, dropping the line feeds added for
+// readability.
 func requestOf(codec Codec, op Operation, text string) *Request {
 	body := []byte(strings.ReplaceAll(text, "\n", ""))
 	if codec == JSON {

@@ -84,8 +84,7 @@ func TestJSONDecode(t *testing.T) {
 	}
 }
 
-// A null in a map or a list is refused, wherever that stands: what the caller
-// meant by it cannot be stored, and leaving it out would be silent.
+// A null in any map or list is refused rather than dropped silently.
 func TestJSONNullValue(t *testing.T) {
 	t.Parallel()
 	const want = "400 application/x-amz-json-1.0\n" + "x-amzn-query-error: InvalidParameterValue;Sender\n" +
@@ -191,7 +190,7 @@ func TestJSONRefused(t *testing.T) {
 	}
 }
 
-// A batch has more texts than are kept at one place, and each stays its own.
+// Strings stay intact when a batch has more than one allocation holds.
 func TestManyTexts(t *testing.T) {
 	t.Parallel()
 	var body strings.Builder
@@ -210,7 +209,7 @@ func TestManyTexts(t *testing.T) {
 	}
 }
 
-// What is kept of a request does not keep its whole body in memory.
+// A short retained string does not pin the whole request body.
 func TestSmallTextKeepsNoBody(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{"Plain": "/000000000000/q", "Escaped": `\/000000000000\/q`} {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// FuzzWriters holds that what both writers make of any texts, in every place
-// that has one, is read by the standard library, and is as much as was put in.
+// FuzzWriters checks that the standard library parses both writers' output, with
+// nothing lost, for any text in any field.
 func FuzzWriters(f *testing.F) {
 	f.Add("id", "body", "name", "value", []byte("binary"), "message")
 	f.Add("<&>", "]]></Body>", "a\"b", "\r\n", []byte{0, 0xff}, "</Message><Code>")

@@ -12,9 +12,9 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), app.StopSignals(os.Args[1:])...)
-	// The first signal stops the server gracefully, a later one at once. Signals
-	// come in pairs, to a process and to its group, so the next moment's are
-	// taken for the same.
+	// The first signal stops the server gracefully, and a later one kills it. Signals
+	// within a second count as one, because they often go to both a process and its
+	// group.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
 	os.Exit(app.Execute(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }

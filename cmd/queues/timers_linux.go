@@ -1,22 +1,20 @@
 package main
 
-// Go's watcher of its threads, sysmon, wakes up every 20 µs for as long as any
-// thread is in a call to the system or to C for longer, and takes its processor
-// away. Here one always is: a sync takes hundreds of microseconds. With the
-// system's usual slack of 50 µs the watcher ran 14,000 times a second and took
-// 6.6 % of the server's time, and the writer came back from a sync without a
-// processor to go on with.
+// sysmon wakes every 20 µs while any thread is in a longer system call or cgo call, and
+// takes that thread's P. Here one always is, because a sync takes hundreds of
+// microseconds. With the default timer slack of 50 µs, sysmon ran 14,000 times a second
+// and used 6.6% of the server's time. The writer also returned from syncs without a P.
 //
-// The slack is how late the system may end a sleep, so that one interrupt can
-// end several. Threads inherit it from the one that makes them, and the watcher
-// begins before any Go code runs, so it is set in a constructor. What else
-// sleeps for a time in the server, timers above all, counts in milliseconds.
+// Timer slack is how late the kernel may end a sleep, to coalesce wakeups. Threads
+// inherit it, and sysmon starts before any Go code runs, so a C constructor raises it.
+// The server's other timers need only millisecond precision.
 //
-// Who gives Go a number of processors gets no further one for the writer (see
-// addProcessor), and the watcher must be quick then.
+// If GOMAXPROCS is set, the writer gets no extra P (see addProcessor), so sysmon must
+// stay fast.
 //
-// 64 senders of 1 KB: 49.6 µs of CPU a send before, 46.5 after; one sender: p50
-// 326 and 289 µs ("queues bench", medians in turns on a quiet machine).
+// With 64 senders of 1 KB, CPU per send fell from 49.6 to 46.5 µs. With one sender, p50
+// fell from 326 to 289 µs ("queues bench", medians of alternating runs on a quiet
+// machine).
 
 /*
 #include <stdlib.h>

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestTimerSlack holds that the constructor ran before Go did. A thread has its
-// slack from the one that made it.
+// TestTimerSlack checks that the constructor ran before Go did. Threads inherit their
+// slack.
 func TestTimerSlack(t *testing.T) {
 	t.Parallel()
 	runtime.LockOSThread()

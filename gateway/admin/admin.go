@@ -2,8 +2,8 @@
 // admin API and the console. It has a port of its own, so that the API port can be
 // opened to others without it.
 //
-// Liveness says that the process serves, and nothing more: a full disk is not
-// mended by a restart. Readiness says that it can do its work.
+// Liveness means only that the process responds, because a restart does not fix a full
+// disk. Readiness means that it can do its work.
 package admin
 
 import (
@@ -29,35 +29,31 @@ import (
 
 // Options configure the port. Health and Log are required.
 type Options struct {
-	// Health is nil while changes can be stored; engine.Engine's.
+	// Health returns nil while changes can be stored; see engine.Engine.
 	Health func(context.Context) error
-	// Store tells what the store knows of itself, without waiting. It may be nil.
+	// Store, if set, returns the store's status without blocking.
 	Store func() engine.StoreStatus
-	// Stuck is nil while requests get on; gateway.Server's. Nil for never.
+	// Stuck, if set, returns nil while requests make progress; see gateway.Server.
 	Stuck func() error
-	// Draining is true once the API port has begun to stop; nil for never.
+	// Draining, if set, reports whether the API port is shutting down.
 	Draining func() bool
-	// Hosts are the names, without a port, by which callers may speak of this
-	// server besides localhost and addresses. Any other name could be one that
-	// a web page has pointed here, to read what a browser on this machine can.
-	// Health needs none: it says nothing that is worth it. Nor does a request with a
-	// token or a session, which such a page does not have.
+	// Hosts lists the accepted host names, without ports, besides localhost and IP
+	// addresses. This prevents DNS rebinding. Health checks are exempt because they
+	// reveal nothing of value. So are requests with a token or session, which a rebinding
+	// page lacks.
 	Hosts []string
-	// Tokens finds who has sent a token, and MayOperate returns nil for somebody who may
-	// operate the server. Both are nil where there are no tokens.
+	// Tokens returns the owner of a token. MayOperate returns nil if the owner may
+	// operate the server. Both are nil on a server without tokens.
 	Tokens     func(token string) (*gateway.Identity, error)
 	MayOperate func(context.Context, *gateway.Identity, engine.RequestInfo) error
 	Sessions   Sessions
-	// Endpoint gives the endpoint of the SQS API to a caller who knows this
-	// server by that Host. It is required too.
+	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
-	// Counts gives the counts of the API port; nil for none of them. Those of the
-	// process need not be in it.
+	// Counts, if set, returns the API port's counts. The door adds those of the process.
 	Counts func() Counts
-	// Policy returns the policy of the queue that has an ARN; nil for a server that
-	// tells none.
+	// Policy, if set, returns the policy of the queue with that ARN.
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
-	// Backup makes a copy of the data; nil for a server that makes none.
+	// Backup, if set, makes a copy of the data.
 	Backup func(context.Context) (Copy, error)
 	// API serves /api/, and Metrics /metrics, to operators. Either may be nil.
 	API     *api.API
@@ -70,7 +66,7 @@ type Options struct {
 	IsConsole func(path string) bool
 	// Connections bounds the open connections. Zero means [MaxConnections].
 	Connections int
-	// Audit takes a line for each change through the API. Nil for Log.
+	// Audit logs each change made through the API. It defaults to Log.
 	Audit *slog.Logger
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
@@ -79,14 +75,14 @@ type Options struct {
 	Log            *slog.Logger
 }
 
-// The paths of health.
+// The health check paths.
 const (
 	livePath  = "/health/live"
 	readyPath = "/health/ready"
 )
 
-// MaxConnections is how many connections the admin port has at most, unless it is
-// given more: they take no descriptors from the API.
+// MaxConnections is the admin port's default connection limit. It keeps the port from
+// using up the API's file descriptors.
 const MaxConnections = 32
 
 // limits are those of the admin port. A message of 1 MiB can grow to 6 MiB in JSON.
@@ -95,8 +91,8 @@ var limits = gateway.Limits{
 	HeaderTimeout: 5 * time.Second, BodyTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 60 * time.Second,
 }
 
-// New makes the server of the admin port, which listens nowhere yet. It serves this
-// door, and tells SQS clients where theirs is.
+// New returns the admin port's server, not yet listening. It points misdirected SQS
+// clients to the right port.
 func New(o Options) *gateway.Server {
 	var admin, elsewhere gateway.Door = newDoor(o), sqs.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
@@ -138,7 +134,7 @@ type door struct {
 	health  healthCheck
 	// unready is true when the last health check failed.
 	unready atomic.Bool
-	// seats bounds the requests of the API whose connections do not give way.
+	// seats limits the API requests that are protected from eviction.
 	seats chan struct{}
 }
 
@@ -159,8 +155,7 @@ func newDoor(o Options) *door {
 	}
 	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; /health/live, /health/ready, /counts and, for a POST, /backup are"})
 	r.MethodNotAllowedHandler = reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
-	// A page of another site must not make a browser do what changes something
-	// or costs much.
+	// Cross-site pages must not trigger changes or expensive work.
 	ownPages := http.NewCrossOriginProtection()
 	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", textForeign}))
 	d.handler = ownPages.Handler(r)
@@ -191,9 +186,9 @@ func (d *door) Serve(x *gateway.Exchange) {
 	d.handler.ServeHTTP(x.Stream(), r)
 }
 
-// Refuse says why the front refused a request. A server that stops tells of its health
-// to the end, and to those with a wrong token too. Without TLS there is nothing to see
-// on the way to this very machine, and probes know no certificates.
+// Refuse reports the front's refusal, with two exceptions. Health checks are served
+// even during shutdown or with a wrong token. Plaintext is accepted from this machine,
+// where nobody can eavesdrop, and for probes, which have no certificates.
 func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
@@ -226,8 +221,8 @@ func (d *door) live(w http.ResponseWriter, r *http.Request) {
 	reply(http.StatusOK, status{Status: "ok"}).ServeHTTP(w, r)
 }
 
-// knows reports whether a Host header names this server. An address does,
-// whichever it is: only names can be pointed elsewhere.
+// knows reports whether a Host header names this server. Any IP address does, because
+// only names can be rebound.
 func (d *door) knows(hostport string) bool {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {
@@ -259,7 +254,7 @@ func reply(code int, s status) http.Handler {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(code)
-		// An answer that cannot be written has nobody to miss it.
+		// A write error means the client is gone.
 		_ = json.NewEncoder(w).Encode(body)
 	})
 }

@@ -43,8 +43,8 @@ func get(t *testing.T, o Options, method, path, host string) (int, status) {
 	return w.Code, body
 }
 
-// Liveness stands while the process serves; readiness goes with the store, and
-// when the server begins to stop.
+// Liveness holds while the process runs. Readiness fails with the store and at
+// shutdown.
 func TestHealth(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -107,8 +107,8 @@ func TestReadinessIsLogged(t *testing.T) {
 	}
 }
 
-// Only what cannot have been pointed here by a web page may ask. Health is for
-// everybody: a probe calls a container by whatever name the network has for it.
+// Hosts that allow DNS rebinding are refused. Health checks are exempt, because probes
+// use any name that the network has for the container.
 func TestHost(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -155,7 +155,7 @@ func TestMethods(t *testing.T) {
 	}
 }
 
-// What the front refuses, and a panic, are answered as everything is.
+// Refusals and panics use the normal response format.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	o := options()
@@ -174,7 +174,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Health is told until the port is closed.
+// Health checks are served until the port closes.
 func TestHealthWhileStopping(t *testing.T) {
 	t.Parallel()
 	o := options()

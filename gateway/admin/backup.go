@@ -15,18 +15,16 @@ import (
 	"queues/gateway"
 )
 
-// What a backup looks like on the wire: the answer to a POST is the copy, its
-// length is in a header of its own and its hash, in hexadecimal, in a trailer.
-// A copy without its trailer is not whole.
+// The backup protocol. The response to a POST is the copy, with its length in a header
+// and its hex hash in a trailer. A copy without the trailer is incomplete.
 const (
 	BackupPath   = "/backup"
 	BackupSize   = "Queues-Size"
 	BackupSHA256 = "Queues-Sha256"
 )
 
-// backupPart is how much of a copy is sent at once, in bytes: each part must be read
-// within the write timeout, as the copy takes room on the disk for as long as it is
-// read.
+// backupPart is the number of bytes sent per write. The write timeout applies to each
+// part, because a stalled reader would keep the copy on disk.
 const backupPart = 1 << 20
 
 // Copy is a copy of the data at one moment, read once and then closed.
@@ -36,14 +34,14 @@ type Copy struct {
 	Size int64
 }
 
-// isBackup reports whether a request is for a copy, which takes long, and comes from
-// somebody who may get one.
+// isBackup reports whether a request is a backup, which is slow, from a local or
+// authenticated caller.
 func isBackup(x *gateway.Exchange) bool {
 	return x.Request.URL.Path == BackupPath && x.Request.ContentLength == 0 && (x.Caller.Identity() != nil || isLocal(x.Request))
 }
 
-// backup makes a copy and sends it. It is the client who decides where it goes:
-// it may be another user, or on another machine.
+// backup makes a copy and sends it. The client stores it, because it may run as another
+// user or on another machine.
 func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 	begun := time.Now()
 	made, err := d.o.Backup(r.Context())

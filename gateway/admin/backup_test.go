@@ -21,7 +21,7 @@ type madeCopy struct {
 
 func (c *madeCopy) Close() error { c.closed = true; return nil }
 
-// serveBackup runs a server whose backups are what from gives.
+// serveBackup runs a server with the given backup function.
 func serveBackup(t *testing.T, backup func(context.Context) (Copy, error)) string {
 	t.Helper()
 	o := options()

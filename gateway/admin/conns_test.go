@@ -87,7 +87,7 @@ func (l pipes) Accept() (net.Conn, error) {
 func (l pipes) Close() error   { l.close(); return nil }
 func (l pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
-// Nor do those who do not read what they have asked for.
+// Clients that never read their responses do not block health checks either.
 func TestUnreadAnswersMakeRoom(t *testing.T) {
 	for _, path := range []string{livePath, "/counts", BackupPath} {
 		t.Run(path, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testUnread(t, path) }) })

@@ -6,24 +6,21 @@ import (
 	"runtime/metrics"
 )
 
-// Counts say how much of the process is in use at a moment. All but the heap
-// are bounded by its limits.
+// Counts is a snapshot of resource use. The server's limits bound all but the heap.
 type Counts struct {
-	// Goroutines and HeapBytes are of the whole process; the heap includes what
-	// the collector has not freed yet.
+	// Goroutines and HeapBytes cover the whole process. The heap includes garbage
+	// awaiting GC.
 	Goroutines uint64 `json:"goroutines"`
 	HeapBytes  uint64 `json:"heap_bytes"`
-	// Connections are open on the API port, Requests under way there, waiting
-	// receives included.
+	// Connections and Requests are those open on the API port, including waiting
+	// receives.
 	Connections int64 `json:"connections"`
 	Requests    int64 `json:"requests"`
-	// ReservedBytes is what requests and answers hold of the memory that they
-	// may hold together.
+	// ReservedBytes is the part of the memory budget in use.
 	ReservedBytes int64 `json:"reserved_bytes"`
 }
 
-// counts answers with the counts: those of the API port as they were given,
-// those of the process as the runtime has them, without stopping it.
+// counts serves the API port's counts and the runtime's, without stopping the world.
 func (d *door) counts(w http.ResponseWriter, _ *http.Request) {
 	var c Counts
 	if d.o.Counts != nil {
@@ -38,6 +35,6 @@ func (d *door) counts(w http.ResponseWriter, _ *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	// An answer that cannot be written has nobody to miss it.
+	// A write error means the client is gone.
 	_ = json.NewEncoder(w).Encode(c)
 }

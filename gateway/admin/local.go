@@ -7,10 +7,9 @@ import (
 	"strings"
 )
 
-// localOnly serves operators, and callers on this machine. Both addresses of the
-// connection decide: the proxy of a service mesh connects from loopback to the
-// pod's own address. Another proxy on this machine may use loopback for both, so
-// what it says it has passed on is refused too.
+// localOnly admits operators and local callers. Both ends of the connection must be
+// loopback, because a service mesh proxy connects from loopback to the pod's address.
+// Other local proxies may use loopback for both, so forwarded requests are refused too.
 func localOnly(next http.HandlerFunc) http.HandlerFunc {
 	const advice = " Run \"queues backup\" on the machine of the server, in a container by \"docker exec\" or \"kubectl exec\", against 127.0.0.1."
 	remote := reply(http.StatusForbidden, status{"error", "a backup holds every message, and is made only for callers on loopback." + advice})
@@ -43,16 +42,14 @@ func localAddr(r *http.Request) string {
 	return ""
 }
 
-// isLoopback reports whether the address and port of a peer are this machine's
-// loopback. What is no address is not.
+// isLoopback reports whether peer is a valid loopback address and port.
 func isLoopback(peer string) bool {
 	addr, err := netip.ParseAddrPort(peer)
 	return err == nil && addr.Addr().Unmap().IsLoopback()
 }
 
-// isForwarded reports whether a proxy says that it passes on a request of
-// somebody else. Unless it is told to, nginx does not say so, and speaks HTTP/1.0, which
-// nobody else does.
+// isForwarded reports whether r came through a proxy. By default nginx adds no
+// forwarding header, but it is the only client that speaks HTTP/1.0.
 func isForwarded(r *http.Request) bool {
 	for name := range r.Header {
 		switch {

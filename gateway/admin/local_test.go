@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Only the connection says who asks for a backup, and a proxy that it is not he.
+// Only the connection proves that a caller is local. A forwarding header disproves it.
 func TestBackupOnLoopbackOnly(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -58,7 +58,7 @@ func TestBackupOnLoopbackOnly(t *testing.T) {
 	}
 }
 
-// As it comes, nginx says nothing of whom it forwards, and speaks HTTP/1.0.
+// By default nginx adds no forwarding header and speaks HTTP/1.0.
 func TestForwardedByNginx(t *testing.T) {
 	t.Parallel()
 	local := net.TCPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:9325"))

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A call of SQS is told the right port in its own protocol; nothing else is
-// taken for one.
+// An SQS call learns the right port in its own protocol. No other request is mistaken
+// for one.
 func TestSQSCalls(t *testing.T) {
 	t.Parallel()
 	const (

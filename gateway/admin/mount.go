@@ -20,9 +20,8 @@ func (d *door) serveAPI(x *gateway.Exchange) {
 		api.NewError(code, reason).Write(x)
 		return
 	}
-	// A flood of connections must not cut off a change or an export. Requests that wait
-	// for news lose nothing when they give way, so any number of them leaves room for
-	// health checks.
+	// A flood of connections must not cut off a change or an export. Long polls lose
+	// nothing when evicted, so they stay evictable and leave room for health checks.
 	if !r.URL.Query().Has("wait") {
 		select {
 		case d.seats <- struct{}{}:

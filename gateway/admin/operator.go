@@ -8,7 +8,7 @@ import (
 	"queues/gateway/admin/api"
 )
 
-// operatorKey finds in the context of a request the name of the operator who sent it.
+// operatorKey is the context key for the operator's name.
 type operatorKey struct{}
 
 func operatorOf(r *http.Request) string {
@@ -16,12 +16,11 @@ func operatorOf(r *http.Request) string {
 	return name
 }
 
-// isHealth reports whether a request asks for health, which is told to everybody.
+// isHealth reports whether r is a health check, which anyone may make.
 func isHealth(r *http.Request) bool { return r.URL.Path == livePath || r.URL.Path == readyPath }
 
-// authorize lets in whoever has sent the token of an operator. Who sent none is let in
-// on this machine alone, by a name of this server, where there are tokens. It returns
-// the request to serve, or the answer that says no.
+// authorize admits callers with an operator's token, and applies admit to those without
+// a token. It returns the request to serve, or a handler that refuses it.
 func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
 	switch id := x.Caller.Identity(); {
@@ -43,7 +42,8 @@ func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	}
 }
 
-// admit returns why a caller without a token is refused; zero if it is not.
+// admit returns the status and reason for refusing a caller without a token, or zero to
+// admit the caller.
 func (d *door) admit(x *gateway.Exchange) (code int, reason string) {
 	switch r := x.Request; {
 	case x.Caller.Identity() != nil:

@@ -5,10 +5,10 @@ import (
 	"net/http"
 )
 
-// PolicyPath tells the policy of a queue, whose ARN is the parameter "queue".
+// PolicyPath serves the policy of the queue whose ARN is in the "queue" parameter.
 const PolicyPath = "/policy"
 
-// QueuePolicy is what decides about a queue beside the policies of callers.
+// QueuePolicy holds a queue's inputs to an access decision.
 type QueuePolicy struct {
 	Policy string            `json:"policy"` // empty for none
 	Tags   map[string]string `json:"tags"`

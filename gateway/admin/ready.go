@@ -13,8 +13,7 @@ import (
 	"queues/engine"
 )
 
-// checkTimeout is how long a health check may take before the answer is that it
-// hangs. Whoever asks gives up after two seconds or later.
+// checkTimeout is when a health check counts as hung. Probes wait at least two seconds.
 const checkTimeout = 1500 * time.Millisecond
 
 // ready says whether the server can do its work.
@@ -26,7 +25,8 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 	err := d.health.ask(r.Context())
 	var database bool
 	if err != nil && d.o.Store != nil {
-		// A check waits longer for a database than its caller does, but an earlier one knows why.
+		// A check outwaits its caller if the database is down, but the status holds the
+		// cause from an earlier one.
 		store := d.o.Store()
 		if database = store.Nodes != nil; database {
 			err = cmp.Or(store.Trouble, err)
@@ -49,8 +49,8 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 	reply(http.StatusOK, status{Status: "ok"}).ServeHTTP(w, r)
 }
 
-// note logs that readiness has changed. When the disk hangs, nothing else may
-// reach the log.
+// note logs that readiness has changed. When the disk hangs, this may be the only sign
+// in the log.
 func (d *door) note(err error) {
 	switch was := d.unready.Swap(err != nil); {
 	case err != nil && !was:
@@ -60,8 +60,8 @@ func (d *door) note(err error) {
 	}
 }
 
-// healthCheck makes one check at a time, however many ask and however long it
-// hangs: all who come meanwhile wait for that one.
+// healthCheck runs one check at a time. Concurrent callers share it, however long it
+// hangs.
 type healthCheck struct {
 	check func(context.Context) error
 	mu    sync.Mutex
@@ -92,8 +92,8 @@ func (h *healthCheck) ask(ctx context.Context) error {
 	}
 }
 
-// join gives the check under way, or begins one. It has no time limit of its own:
-// what hangs in the system cannot be ended.
+// join returns the running check or starts one. The check has no timeout, because a
+// hung system call cannot be interrupted.
 func (h *healthCheck) join() *checking {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"queues/gateway"
 )
 
-// sessionPath is where a browser trades a token for a cookie, and gives it up.
+// sessionPath is where a browser signs in with a token, and signs out.
 const sessionPath = "/api/session"
 
 // sessionLasts is how long a session lasts. Use does not extend it.

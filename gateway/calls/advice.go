@@ -10,8 +10,8 @@ import (
 	"queues/engine/notice"
 )
 
-// Advice says what to do about a failed call; it is empty for a success. places returns
-// the namespaces in which the reader may know of a queue with a name.
+// Advice suggests a fix for a failed call, or returns "" for a success. places returns
+// the namespaces, visible to the reader, that have a queue with the given name.
 func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 	f := c.Failure
 	switch {

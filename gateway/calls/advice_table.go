@@ -22,7 +22,7 @@ var adviceByText = []struct{ part, advice string }{
 	{"names no action", "This is no SQS call. Health checks belong on the admin port, at /health/ready."},
 }
 
-// adviceByCause is for errors of which the engine knows more than their code says.
+// adviceByCause covers errors whose engine code is more specific than their wire code.
 var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:     "Delete queues that nobody uses, or raise --max-queues.",
 	engine.QueueFull:         "Check whether the queue's receivers run and delete what they receive. Sends work again as soon as there is room.",
@@ -41,7 +41,7 @@ var adviceByCause = map[engine.Code]string{
 	engine.Closed:            "The server was stopping. Nothing was done, and SDKs retry by themselves.",
 }
 
-// adviceByCode has every code of the doors that speak like AWS, without its "Exception".
+// adviceByCode covers every AWS-style error code, without the "Exception" suffix.
 var adviceByCode = map[string]string{
 	"QueueDoesNotExist":            "The queue URL is missing or malformed. Use the one that CreateQueue or GetQueueUrl returns.",
 	"QueueNameExists":              "CreateQueue does not change a queue. Use SetQueueAttributes, or GetQueueUrl to find it.",

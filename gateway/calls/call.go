@@ -43,7 +43,7 @@ type Call struct {
 type Failure struct {
 	// Code is one of the door's fixed codes, never a caller's text.
 	Code string
-	// Text is what the caller was told. The log removes what it repeats of the request.
+	// Text is the error sent to the caller. The log redacts any input that it quotes.
 	Text string
 	// Entries counts the failed entries of a batch; zero if the whole call failed.
 	Entries int
@@ -53,7 +53,7 @@ type Failure struct {
 	Advice string
 }
 
-// Answer says in a few words what a call did, where its action does not.
+// Answer briefly describes a call's outcome, if its action alone does not.
 func (c *Call) Answer() string {
 	switch {
 	case c.Failure != nil && c.Failure.Entries > 0:

@@ -13,8 +13,8 @@ import (
 const (
 	// MaxCallers is how many callers of one queue are kept: the latest.
 	MaxCallers = 16
-	// generation is how many callers of all queues are kept at least. At most twice
-	// as many are.
+	// generation is the minimum number of callers retained across all queues. The maximum
+	// is twice that.
 	generation = 30_000
 	// The last minute is counted in steps of stepMillis.
 	steps      = 6
@@ -28,7 +28,7 @@ type Counts struct{ Sends, Receives, Deletes int64 }
 type Caller struct {
 	Who
 	// Total counts since the caller was first seen. Minute counts the last minute; its
-	// oldest ten seconds count by their share.
+	// oldest ten seconds are prorated.
 	Total, Minute Counts
 	// Last is the time of the last send, receive or delete. LastReceive includes
 	// receives that found nothing or still wait. Zero means never.
@@ -54,7 +54,7 @@ type caller struct {
 
 func (c *caller) latest() int64 { return max(c.last[sent], c.last[received], c.last[deleted]) }
 
-// advance makes the step of now the first.
+// advance shifts recent so that the current step comes first.
 func (c *caller) advance(now int64) {
 	if passed := min(now/stepMillis-c.latest()/stepMillis, steps+1); passed > 0 {
 		copy(c.recent[passed:], c.recent[:])
@@ -163,8 +163,8 @@ func (l *Log) Callers(queue engine.QueueID) []Caller {
 	return list
 }
 
-// LastAsked returns when somebody last asked a queue for messages, even in vain. It is
-// zero if the log is nil or does not know.
+// LastAsked returns when somebody last asked a queue for messages, even if it got none.
+// It is zero if the log is nil or does not know.
 func (l *Log) LastAsked(queue engine.QueueID) time.Time {
 	if l == nil {
 		return time.Time{}

@@ -47,7 +47,7 @@ type fold struct {
 
 // New returns an empty log that goes by the engine's clock.
 func New(clock engine.Clock) *Log {
-	// Numbers begin at the time, so that a reader's from before a restart are smaller.
+	// Start from the time, so that cursors from before a restart are smaller.
 	first := uint64(max(clock.Now().UnixMicro(), 0))
 	return &Log{
 		first: first, last: first,
@@ -101,8 +101,8 @@ func (l *Log) Recent() []Call {
 	return list
 }
 
-// Changed returns a channel that is closed once rev is not the Rev of the latest call.
-// That of an empty log is zero.
+// Changed returns a channel that is closed once the latest Rev differs from rev. An
+// empty log's Rev is zero.
 func (l *Log) Changed(rev uint64) <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()

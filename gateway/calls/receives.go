@@ -11,7 +11,7 @@ import (
 	"queues/engine"
 )
 
-// MaxReceives is how many receives are kept that did not end in a delete.
+// MaxReceives limits the retained receives. Those that end in a delete are not kept.
 const MaxReceives = 100_000
 
 // End is how a receive ended.
@@ -66,7 +66,7 @@ type receives struct {
 	seed   maphash.Seed
 	blocks []*block
 	byRef  map[uint64]int32
-	// used is the highest row ever taken, and free the first of a chain of free ones.
+	// used is the highest row ever allocated. free is the head of the free list.
 	used, free int32
 }
 
@@ -182,8 +182,8 @@ func (l *Log) Release(message engine.MessageID, number int) {
 	})
 }
 
-// FailsAlone reports whether exactly one caller is behind the known receives from a queue
-// that have ended without a delete since a time.
+// FailsAlone reports whether all known receives from queue that ended without a delete
+// since the given time belong to exactly one caller.
 func (l *Log) FailsAlone(queue engine.QueueID, since time.Time) bool {
 	if l == nil {
 		return false

@@ -8,7 +8,7 @@ import (
 const (
 	// maxText bounds a text that is kept, in bytes.
 	maxText = 400
-	// removed stands for what a text repeated of the request.
+	// removed replaces redacted input.
 	removed = "…"
 	// Receipt handles begin with handlePrefix, here as on AWS, and have at least
 	// shortestHandle bytes.
@@ -16,8 +16,8 @@ const (
 	shortestHandle = 40
 )
 
-// redact removes what an error's text repeats of the request. A client that mixes up
-// its arguments puts a body where a handle belongs, or a secret in place of a key id.
+// redact removes quoted input from an error text. A client that mixes up its arguments
+// puts a body where a handle belongs, or a secret in place of a key id.
 func redact(code, text string) string {
 	switch {
 	case strings.HasPrefix(text, "Value "):
@@ -29,7 +29,7 @@ func redact(code, text string) string {
 	case strings.Contains(text, "not a valid key=value pair"):
 		return "A part of the Authorization header is not a valid key=value pair (missing equal-sign)."
 	case strings.Contains(code, "Signature"):
-		// Other quotes name parts of a signature, and help.
+		// Keep other quotes: they name parts of a signature, which is helpful.
 		for _, before := range []string{"'algorithm': '", "got '", "Got '", "not '"} {
 			text = blank(text, before, "'")
 		}
@@ -37,8 +37,8 @@ func redact(code, text string) string {
 	return text
 }
 
-// blank removes what stands between the first before and the last after, since it may
-// contain both. A small number stays: it is a setting out of range.
+// blank redacts the text between the first before and the last after, as that text may
+// contain either. It keeps a small number, which is just an out-of-range setting.
 func blank(text, before, after string) string {
 	head, rest, _ := strings.Cut(text, before)
 	end := strings.LastIndex(rest, after)

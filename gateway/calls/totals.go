@@ -29,15 +29,15 @@ type Action struct {
 	Calls uint64
 	// Took is the sum of the time that the server worked on them.
 	Took time.Duration
-	// Empty counts receives without a message, and FailedEntries the entries that
-	// failed in batches that did not.
+	// Empty counts empty receives. FailedEntries counts failed entries of successful
+	// batches.
 	Empty, FailedEntries uint64
 	// Errors counts failed calls by their code.
 	Errors  map[string]uint64
 	buckets [len(bounds) + 1]uint64
 }
 
-// Buckets returns how many calls took at most so many seconds.
+// Buckets returns cumulative call counts, keyed by upper bound in seconds.
 func (a *Action) Buckets() map[float64]uint64 {
 	buckets := make(map[float64]uint64, len(bounds))
 	var sum uint64
@@ -87,7 +87,7 @@ func (l *Log) Actions() map[string]Action {
 	return actions
 }
 
-// History counts all calls of the seconds up to now, the current one last.
+// History returns the call counts per second, ending with the current second.
 func (l *Log) History(now time.Time) (history [Seconds]Second) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

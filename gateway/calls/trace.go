@@ -16,8 +16,8 @@ import (
 type Trace struct {
 	log *Log
 	who unique.Handle[Who]
-	// queue is the one that the request opened first, or missed the name that it
-	// could not open.
+	// queue is the first queue that the request opened. missed is the name of one that it
+	// failed to open.
 	queue  *engine.Queue
 	missed *engine.QueueName
 	did    engine.Action
@@ -127,7 +127,8 @@ func (t *Trace) isLate(r *receive) bool {
 	return true
 }
 
-// shortestWait is the least that counts as waiting: the clock goes in milliseconds.
+// shortestWait is the minimum that counts as a wait, given the clock's millisecond
+// resolution.
 const shortestWait = 5 * time.Millisecond
 
 // End records the request. The action is one of the door's fixed names, or empty.

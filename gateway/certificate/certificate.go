@@ -1,5 +1,5 @@
-// Package certificate has the certificate of a server that speaks TLS, and takes a new
-// one when its files change. A new one with a fault leaves the old one in use.
+// Package certificate loads a server's TLS certificate and reloads it when its files
+// change. If the new one is invalid, the old one stays in use.
 package certificate
 
 import (
@@ -17,8 +17,8 @@ import (
 
 // Options say where the certificate is. All are required.
 type Options struct {
-	// CertFile has the certificate, and those of the authorities between it and one that
-	// clients know, and KeyFile its private key, both in PEM. They may be one file.
+	// CertFile holds the certificate chain and KeyFile the private key, both in PEM. They
+	// may be the same file.
 	CertFile, KeyFile string
 	Log               *slog.Logger
 }
@@ -50,20 +50,20 @@ func Open(o Options) (*Pair, error) {
 	return p, nil
 }
 
-// Get returns the certificate that there is now, for [tls.Config.GetCertificate].
+// Get returns the current certificate, for [tls.Config.GetCertificate].
 func (p *Pair) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.current.Load(), nil }
 
-// Reload reads the files again. If it fails, the certificate that was there stays in use.
+// Reload reads the files again. On error the old certificate stays in use.
 func (p *Pair) Reload() error { return p.files.Reload() }
 
-// Close ends the watching.
+// Close stops watching the files.
 func (p *Pair) Close() error {
 	defer p.reminder.set(time.Time{})
 	return p.files.Close()
 }
 
-// NameFor returns a name by which clients accept the certificate: host if it is one,
-// or if the certificate has only wildcards.
+// NameFor returns a name that the certificate is valid for. It returns host if host
+// matches or the certificate has only wildcards.
 func (p *Pair) NameFor(host string) string {
 	pair := p.current.Load()
 	if pair.Leaf.VerifyHostname(host) != nil {
@@ -76,13 +76,13 @@ func (p *Pair) NameFor(host string) string {
 	return host
 }
 
-// use shows a certificate to clients from here on.
+// use makes pair the current certificate.
 func (p *Pair) use(pair *tls.Certificate) {
 	p.current.Store(pair)
 	p.reminder.set(pair.Leaf.NotAfter)
 }
 
-// load reads the files and puts them to use if they belong together.
+// load reads the files and uses them if the key matches the certificate.
 func (p *Pair) load(files *secretfile.Watcher) error {
 	certificate, _, err := files.Read(p.options.CertFile) // which everybody may read
 	if err != nil {

@@ -68,7 +68,7 @@ func TestReload(t *testing.T) {
 	gatewaytest.WaitFor(t, "the second certificate", func() bool { return shows("second") })
 }
 
-// A server does not start without what it was told to show.
+// A server does not start without its configured certificate.
 func TestOpenFails(t *testing.T) {
 	t.Parallel()
 	f := files{t, t.TempDir()}

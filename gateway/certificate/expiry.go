@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// From soon before a certificate expires, the log has a line every remindEvery.
+// Once a certificate expires within soon, a warning is logged every remindEvery.
 const (
 	soon        = 7 * 24 * time.Hour
 	remindEvery = 24 * time.Hour
@@ -19,11 +19,11 @@ type reminder struct {
 
 	mu    sync.Mutex
 	timer *time.Timer
-	// expires is zero when there is nothing to remind of.
+	// expires is zero while the reminder is off.
 	expires time.Time
 }
 
-// set replaces the time to remind of. Zero stops the reminder.
+// set sets the expiry time. Zero stops the reminder.
 func (r *reminder) set(expires time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

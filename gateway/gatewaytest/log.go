@@ -43,7 +43,7 @@ func (l *Log) Wait(t *testing.T, text string) string {
 	return l.String()
 }
 
-// WaitFor yields until something is true.
+// WaitFor polls until done returns true.
 func WaitFor(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	tick := time.NewTicker(time.Millisecond)

@@ -24,8 +24,7 @@ import (
 	"queues/protocol"
 )
 
-// Patience is how long a test waits for what must happen, on a machine that has
-// much else to do.
+// Patience is the timeout for expected events. It allows for a heavily loaded machine.
 const Patience = 2 * time.Minute
 
 // Service answers every call by a function of the test.
@@ -106,7 +105,7 @@ func Start(t *testing.T, o Options) *Server {
 		s.Scheme = "https"
 	}
 	o.Log = slog.New(slog.NewJSONHandler(s.Log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	// A test that is kept waiting by the machine is no slow peer.
+	// A loaded machine must not make the test look like a slow peer.
 	o.Limits.HeaderTimeout = cmp.Or(o.Limits.HeaderTimeout, Patience)
 	o.Limits.BodyTimeout = cmp.Or(o.Limits.BodyTimeout, Patience)
 	o.Limits.StopTimeout = cmp.Or(o.Limits.StopTimeout, Patience)
@@ -152,7 +151,7 @@ func (s *Server) Do(t *testing.T, r *http.Request) Answer {
 	return ReadAnswer(t, resp)
 }
 
-// JSON makes a request in AWS JSON, and Form one in AWS Query by POST.
+// JSON makes a request in AWS JSON.
 func (s *Server) JSON(t *testing.T, action, body string) *http.Request {
 	t.Helper()
 	r := s.post(t, "application/x-amz-json-1.0", body)

@@ -16,15 +16,15 @@ import (
 	"time"
 )
 
-// OverTLS is in the names of tests whose servers speak TLS. A test of what holds for
-// every connection runs once as itself and once below one of that name.
+// OverTLS in a test's name makes its server use TLS. Connection tests run twice: alone,
+// and as a subtest of a test with that name.
 const OverTLS = "OverTLS/"
 
 // IsSecure reports whether the server of a test speaks TLS.
 func IsSecure(t testing.TB) bool { return strings.Contains(t.Name(), OverTLS) }
 
-// NewCertificate makes a certificate for localhost and its addresses, which is its
-// own authority, and its key, both in PEM.
+// NewCertificate returns a self-signed certificate for localhost and its addresses, and
+// the key, both in PEM.
 func NewCertificate(commonName string) (certificate, key []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -44,7 +44,7 @@ func NewCertificate(commonName string) (certificate, key []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), err
 }
 
-// secure is what the servers of tests show, and how their clients trust it.
+// secure returns the test certificate and a client configuration that trusts it.
 var secure = sync.OnceValues(func() (*tls.Certificate, *tls.Config) {
 	certificate, key, err := NewCertificate("gatewaytest")
 	if err != nil {
@@ -59,7 +59,7 @@ var secure = sync.OnceValues(func() (*tls.Certificate, *tls.Config) {
 	return &pair, &tls.Config{RootCAs: roots, ServerName: "localhost"}
 })
 
-// ShownCertificate is for the option Certificate of servers that speak TLS.
+// ShownCertificate returns the test certificate. Use it as Options.Certificate.
 func ShownCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	certificate, _ := secure()
 	return certificate, nil

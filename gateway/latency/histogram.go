@@ -1,5 +1,5 @@
-// Package latency counts how long things took: requests, for the log, and the
-// answers that the load generator gets.
+// Package latency provides the latency histogram of the request log and the load
+// generator.
 package latency
 
 import (
@@ -35,8 +35,7 @@ func (h *Histogram) Merge(other *Histogram) {
 	h.max = max(h.max, other.max)
 }
 
-// Quantile gives the value below which the share q of all lies, 0 < q <= 1;
-// zero when nothing was counted.
+// Quantile returns the q-quantile for 0 < q <= 1, or zero if h is empty.
 func (h *Histogram) Quantile(q float64) time.Duration {
 	if h.n == 0 {
 		return 0
@@ -68,5 +67,5 @@ func valueOf(bucket int) uint64 {
 // N is how many durations were counted.
 func (h *Histogram) N() uint64 { return h.n }
 
-// Max is the longest of them, exactly.
+// Max returns the exact maximum.
 func (h *Histogram) Max() time.Duration { return h.max }

@@ -61,7 +61,7 @@ func (c *Claim) appendHeader(b []byte, name string, bodyLength int) []byte {
 	}
 	values := c.r.Header[string(key)]
 	if len(values) == 0 && name == "content-length" {
-		// A proxy may have made chunks of the body.
+		// A proxy may have switched to chunked encoding.
 		return strconv.AppendInt(b, int64(bodyLength), 10)
 	}
 	for i, value := range values {
@@ -73,8 +73,7 @@ func (c *Claim) appendHeader(b []byte, name string, bodyLength int) []byte {
 	return b
 }
 
-// appendFolded appends a header's value without the white space around it, and
-// with one space for each run of it within.
+// appendFolded appends a header value with white space trimmed and collapsed.
 func appendFolded(b []byte, value string) []byte {
 	start, space := len(b), false
 	for i := range len(value) {
@@ -92,9 +91,9 @@ func appendFolded(b []byte, value string) []byte {
 	return b
 }
 
-// splitTarget cuts a request target into path and query string. In its absolute
-// form, which is for proxies, it begins with a scheme and mostly a host. The path
-// must be the one that net/http serves, or the signature of one holds for another.
+// splitTarget splits a request target into path and query. The absolute form, used with
+// proxies, starts with a scheme and usually a host. The path must match the one that
+// net/http serves, or a signature for one path would authorize another.
 func splitTarget(target string) (sent, query string) {
 	sent, query, _ = strings.Cut(target, "?")
 	if !strings.HasPrefix(sent, "/") {

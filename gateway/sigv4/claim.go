@@ -21,8 +21,8 @@ const (
 // Verifier knows which signatures a server accepts. It is safe for concurrent
 // use.
 type Verifier struct {
-	// Services are what a request may be signed for, at least one. Texts name the
-	// first. A door that takes several asks [Claim] which it was.
+	// Services lists the accepted services, at least one. Error texts name the first.
+	// [Claim] reports which one a request used.
 	Services []string
 	// IsRegion reports whether a request may be signed for a region.
 	IsRegion func(region string) bool
@@ -31,8 +31,8 @@ type Verifier struct {
 	Key func(id string) *Key
 }
 
-// Claim is who a request says it is from. Believe nothing of it before
-// [Claim.Verify] returned nil.
+// Claim is a request's claimed identity. Do not trust it until [Claim.Verify] returns
+// nil.
 type Claim struct {
 	// Key is the access key; nil for an anonymous request.
 	Key *Key
@@ -48,9 +48,8 @@ type Claim struct {
 	now   time.Time
 }
 
-// Claim reads the signature of a request and refuses what is wrong with it
-// whatever the body may be. It does not touch the body. An anonymous request is
-// no fault: its claim has no key.
+// Claim parses a request's signature and applies all checks that do not need the body.
+// An anonymous request yields a claim without a key, not an error.
 func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	p, err := partsOf(r)
 	if err != nil || p.algorithm == "" {
@@ -81,9 +80,9 @@ func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	return c, nil
 }
 
-// checkTarget refuses a JSON request whose action or protocol could be
-// exchanged on its way. Not every client signs its Content-Type; without that a
-// message's text could be read as a form, with an action in it.
+// checkTarget refuses a JSON request whose action or protocol could be altered in
+// transit. Some clients do not sign Content-Type. Changing it could get a message body
+// parsed as a form with its own action.
 func (p *parts) checkTarget(h http.Header) *Error {
 	switch {
 	case len(h["X-Amz-Target"]) == 0:
@@ -112,8 +111,8 @@ func (p *parts) checkTime(now time.Time) *Error {
 	return nil
 }
 
-// readScope takes the credential of a claim apart and refuses a scope that is
-// not this server's, with all that is wrong with it.
+// readScope parses a claim's credential. If the scope does not match this server, the
+// error lists every mismatch.
 func (v *Verifier) readScope(c *Claim) *Error {
 	credential := c.parts.credential
 	if strings.Count(credential, "/") != 4 {
@@ -154,9 +153,8 @@ func signs(list, name string) bool {
 	return false
 }
 
-// wellFormed reports whether a list of signed headers is one of lower-case
-// names in ascending order, so that none is there twice and makes the text to
-// hash longer than the request.
+// wellFormed reports whether list holds lower-case header names in strictly ascending
+// order. Duplicates could make the hashed text longer than the request.
 func wellFormed(list string) bool {
 	last := ""
 	for name := range strings.SplitSeq(list, ";") {

@@ -10,8 +10,7 @@ import (
 
 const scope = "AKIAIOSFODNN7EXAMPLE/20261120/us-east-1/sqs/aws4_request"
 
-// Everything that the head of a request can have wrong brings AWS's text, and
-// of several faults the one that AWS looks for first.
+// Every header error gets AWS's text. Multiple errors are reported in AWS's order.
 func TestRefusedByHead(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -151,7 +150,7 @@ func TestRefusedByHead(t *testing.T) {
 	}
 }
 
-// Whoever sends no signature of AWS's is anonymous, not at fault.
+// A request without an AWS signature is anonymous, not an error.
 func TestAnonymous(t *testing.T) {
 	t.Parallel()
 	for _, auth := range []string{"", "Bearer AWS4-HMAC-SHA256", "Basic x"} {
@@ -185,7 +184,7 @@ func TestDateHeader(t *testing.T) {
 	}
 }
 
-// However long a hostile request is, what the server says of it is short.
+// Error texts stay short for any request.
 func TestLongTexts(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("é", 1<<15)

@@ -1,19 +1,18 @@
-// Package sigv4 verifies AWS Signature Version 4 on the server's side: in the
-// Authorization header, and in the query string of a presigned request.
+// Package sigv4 verifies AWS Signature Version 4, in the Authorization header or in the
+// query string of a presigned request.
 //
 // Principles:
 //
-//   - Two steps. [Verifier.Claim] needs the head of a request alone and refuses
-//     all that can be refused without its body, unknown access keys included.
-//     [Claim.Verify] then checks the signature over what arrived. So nobody
-//     without a key makes the server hold a body.
-//   - Order, codes and texts of the checks are those of AWS.
-//   - What the client signed is worked out from the request as it came: the
-//     target byte for byte, and the headers that the signature names.
-//   - What a request can make the server hash or hold is bounded by the length of
-//     its head and body, whatever it names and repeats.
-//   - Signatures and tokens are compared in constant time. No error has a secret.
+//   - Two steps. [Verifier.Claim] applies all checks that do not need the body,
+//     including the key lookup. [Claim.Verify] then checks the signature. So an unknown
+//     key cannot make the server buffer a body.
+//   - The order, codes and texts of the checks follow AWS.
+//   - The canonical request is built from the raw request: the target byte for byte,
+//     and the headers that the signature names.
+//   - Hashing and memory are bounded by the request's size, whatever it names or
+//     repeats.
+//   - Signatures and tokens are compared in constant time. Errors contain no secrets.
 //
-// A signature has no nonce: whoever can read a request can send it once more
-// within its fifteen minutes. TLS is what prevents that.
+// A signature has no nonce. Anyone who can read a request can replay it within its
+// fifteen minutes. Only TLS prevents that.
 package sigv4

@@ -32,9 +32,9 @@ type Error struct {
 	Code Code
 	// Message is AWS's text, for the caller.
 	Message string
-	// Detail says more, for the log alone; mostly it is empty.
+	// Detail is optional and goes only to the log.
 	Detail string
-	// private is a part of the message that no log may have; mostly it is empty.
+	// private is an optional part of Message that must not be logged.
 	private string
 }
 
@@ -50,9 +50,8 @@ func (e *Error) Error() string {
 	return text
 }
 
-// ErrOutdated refuses signatures of version 2. [Verifier.Claim] sees them in
-// the head of a request; in a form they are the parameter AWSAccessKeyId, which
-// only who decodes the form can see.
+// ErrOutdated refuses Signature Version 2. [Verifier.Claim] detects it in the headers
+// and the URL. Code that decodes a form must check for AWSAccessKeyId itself.
 var ErrOutdated = &Error{Code: Outdated, Message: "The request must be signed with Signature Version 4."}
 
 // errTwoForms refuses a request that is signed in its header and in its query
@@ -90,8 +89,8 @@ func errNoPair(part, header string) *Error {
 		"(hashed with SHA-256 and encoded with Base64): '%s'.", clip(part), base64.StdEncoding.EncodeToString(sum[:]))
 }
 
-// errScope refuses a credential that has not five parts, mostly because a secret with
-// slashes was taken for the access key.
+// errScope refuses a credential that does not have five parts. The usual cause is a
+// secret with slashes in place of the key id.
 func errScope(credential string) *Error {
 	err := incomplete("Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, got '%s'", clip(credential))
 	err.private = clip(credential)
@@ -116,7 +115,7 @@ func incomplete(format string, args ...any) *Error {
 	return &Error{Code: Incomplete, Message: fmt.Sprintf(format, args...)}
 }
 
-// clip bounds what an error repeats of a request, in bytes.
+// clip truncates input that an error quotes.
 func clip(text string) string {
 	const limit = 256
 	if len(text) <= limit {

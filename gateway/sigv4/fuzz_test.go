@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// FuzzClaim holds that nothing without a signature gets through, whatever its
-// head looks like, and that what is said of it stays short.
+// FuzzClaim checks that no request passes without a valid signature, and that errors
+// stay short.
 func FuzzClaim(f *testing.F) {
 	const parts = "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20261120/us-east-1/sqs/aws4_request, "
 	f.Add("/", parts+"SignedHeaders=host;x-amz-date, Signature=0", "20261120T120000Z", "host")

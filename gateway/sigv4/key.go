@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// Key is an access key. It never changes, since it keeps the signing keys that
-// were derived from it: another secret is another Key.
+// Key is an access key. It is immutable because it caches derived signing keys. A new
+// secret needs a new Key.
 type Key struct {
-	// Holder is whoever the key belongs to, for the caller's own use.
+	// Holder is the key's owner. This package does not interpret it.
 	Holder any
 
 	secret string
@@ -23,7 +23,7 @@ type Key struct {
 	// empty for a permanent key.
 	token   string
 	expires time.Time
-	// signers are those that were in use last. A client needs one a day and region.
+	// signers caches recent signers. A client needs one per day and region.
 	signers [4]atomic.Pointer[signer]
 	next    atomic.Uint32
 }
@@ -45,8 +45,8 @@ func (k *Key) String() string { return "access key" }
 // GoString is String for the verb %#v.
 func (k *Key) GoString() string { return k.String() }
 
-// checkSession refuses a session token that is not this key's, one that a
-// permanent key does not have, and a session that has ended.
+// checkSession refuses a wrong or expired session token, and any token sent with a
+// permanent key.
 func (k *Key) checkSession(token string, now time.Time) *Error {
 	if subtle.ConstantTimeCompare([]byte(token), []byte(k.token)) == 0 {
 		return errUnknownKey("The session token is not the one of the access key.")
@@ -57,7 +57,7 @@ func (k *Key) checkSession(token string, now time.Time) *Error {
 	return nil
 }
 
-// signer returns the signer for a scope, which it derives when there is none.
+// signer returns the cached signer for a scope, or derives one.
 func (k *Key) signer(scope string) (_ *signer, derived bool) {
 	for i := range k.signers {
 		if s := k.signers[i].Load(); s != nil && s.scope == scope {
@@ -76,11 +76,11 @@ func (k *Key) keep(s *signer) {
 type signer struct {
 	// scope is DATE/REGION/SERVICE/aws4_request.
 	scope string
-	// macs has *mac with the signing key in them.
+	// macs pools *mac values initialized with the signing key.
 	macs sync.Pool
 }
 
-// mac is an HMAC and room for what goes in and out of it.
+// mac is an HMAC with a scratch buffer.
 type mac struct {
 	hash.Hash
 	buf []byte
@@ -99,7 +99,7 @@ func newSigner(secret, scope string) *signer {
 	return s
 }
 
-// signed reports whether signature is that of a canonical request.
+// signed reports whether signature matches the canonical request.
 func (s *signer) signed(date string, canonical []byte, signature string) bool {
 	m := s.macs.Get().(*mac)
 	defer s.macs.Put(m)
@@ -111,7 +111,7 @@ func (s *signer) signed(date string, canonical []byte, signature string) bool {
 	return subtle.ConstantTimeCompare(m.buf[sha256.Size:], []byte(signature)) == 1
 }
 
-// appendStringToSign appends what the signature is the HMAC of.
+// appendStringToSign appends the input of the signature's HMAC.
 func appendStringToSign(b []byte, date, scope string, canonical []byte) []byte {
 	b = append(b, algorithm+"\n"...)
 	b = append(b, date...)

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// parts are what a signature consists of, as they were sent.
+// parts holds a signature's components as sent.
 type parts struct {
 	// presigned is true when they come from the query string.
 	presigned bool
@@ -35,7 +35,7 @@ func partsOf(r *http.Request) (parts, *Error) {
 	case p.presigned:
 		return p, p.complete()
 	case len(headers) > 1:
-		// Two proxies could each believe another one.
+		// Two proxies could each pick a different one.
 		return parts{}, incomplete("Authorization header must not be repeated.")
 	case len(headers) == 1 && strings.HasPrefix(headers[0], "AWS4-"):
 		return partsOfHeader(headers[0], r.Header)
@@ -146,7 +146,7 @@ func (p *parts) complete() *Error {
 	return nil
 }
 
-// joined is the value of a header, which is one text however often it was sent.
+// joined combines the values of a repeated header.
 func joined(values []string) string { return strings.Join(values, ",") }
 
 // cutPart cuts text at its first comma or white space.
@@ -159,8 +159,8 @@ func cutPart(text string) (before, after string) {
 	return text, ""
 }
 
-// unescape decodes a name or value of a query string. One with a broken escape
-// stands for itself.
+// unescape decodes a name or value of a query string. It returns text unchanged if an
+// escape is invalid.
 func unescape(text string) string {
 	if plain, err := url.QueryUnescape(text); err == nil {
 		return plain

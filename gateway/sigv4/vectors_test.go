@@ -155,8 +155,7 @@ func TestAWSVectors(t *testing.T) {
 	}
 }
 
-// Requests as SQS clients make them hold, and each change to one brings the
-// error that AWS answers.
+// Requests from SQS clients verify, and each modification gets AWS's error.
 func TestSQSVectors(t *testing.T) {
 	t.Parallel()
 	var vectors []struct {

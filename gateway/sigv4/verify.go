@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Verify checks the signature over the request and the body that came with it,
-// and then the session token. An anonymous request passes.
+// Verify checks the signature over the request and the body that came with it, and then
+// the session token. An anonymous request passes.
 //
-// The Host is accepted with its port and without, since some clients sign the
-// one and send the other. More hosts are those that a trusted proxy says the
-// client sent.
+// The Host is accepted with its port and without, since some clients sign the one and
+// send the other. hosts lists other acceptable values, such as one forwarded by a
+// trusted proxy.
 //
-// AWS signs a path without its empty and dot segments, so such segments can be
-// added on the way: whoever takes a name from the path must refuse or resolve them.
+// AWS signs a path without its empty and dot segments, so such segments can be added in
+// transit. Code that takes a name from the path must refuse or resolve them.
 func (c *Claim) Verify(body []byte, hosts ...string) *Error {
 	if c.Key == nil {
 		return nil
@@ -103,8 +103,8 @@ func (c *Claim) Explain(body []byte) string {
 	return shown + "\n\n" + signed
 }
 
-// maskQuery leaves out of a canonical request what the query string may have of a
-// message: all values but those that are about the signature or name the action.
+// maskQuery hides the query values in a canonical request, which may contain a message.
+// It keeps the signature parameters and the action.
 func maskQuery(canonical string) string {
 	lines := strings.SplitN(canonical, "\n", 4)
 	if len(lines) < 4 || lines[2] == "" {

@@ -101,8 +101,8 @@ func TestPaths(t *testing.T) {
 	}
 }
 
-// Whoever knows the id of a key can have wrong signatures verified. However many forms
-// a path has, the query string is put in order once.
+// Anyone who knows a key id can trigger verification. The query is sorted only once,
+// however many forms the path has.
 func TestWorkForWrongSignature(t *testing.T) {
 	query := "?" + strings.Repeat("%7E&", 1000)
 	cost := func(path string) float64 {
@@ -209,8 +209,8 @@ func TestSessionTokens(t *testing.T) {
 	}
 }
 
-// A signing key is derived once for a day and region, only a signature that was
-// right can put one in place of another, and none outlives its access key.
+// A signing key is derived once per day and region. Only a valid signature can evict
+// one, and none outlives its access key.
 func TestSigningKeys(t *testing.T) {
 	t.Parallel()
 	r := sign(t, request(t, http.MethodPost, "http://localhost/", ""), "", permanent)
@@ -239,8 +239,7 @@ func TestSigningKeys(t *testing.T) {
 	}
 }
 
-// One key signs for many requests and more regions than it keeps signing keys
-// for, at once.
+// A key verifies concurrent requests for more regions than it caches.
 func TestConcurrentUse(t *testing.T) {
 	t.Parallel()
 	v := sqs()
@@ -261,7 +260,7 @@ func TestConcurrentUse(t *testing.T) {
 	wg.Wait()
 }
 
-// A request of the real SDK holds as net/http hands it to a server.
+// A request from the real SDK verifies as net/http delivers it.
 func TestSDK(t *testing.T) {
 	t.Parallel()
 	refusals := make(chan *Error, 1)
@@ -324,8 +323,7 @@ func TestExplainHidesMessages(t *testing.T) {
 	}
 }
 
-// What a debug log says of a signature is what the client's SDK says of it, but
-// for the session token.
+// The debug output matches the SDK's, except for the session token.
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	for _, form := range []func(testing.TB, *http.Request, string, credentials) *http.Request{sign, presign} {

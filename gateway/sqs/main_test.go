@@ -10,8 +10,8 @@ import (
 // discard is the log of tests that read none.
 var discard = slog.New(slog.DiscardHandler)
 
-// net/http leaves a connection that it closes half a second to deliver its
-// last answer.
+// net/http waits half a second when it closes a connection, to deliver the last
+// response.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

@@ -11,14 +11,14 @@ import (
 	"queues/protocol"
 )
 
-// asked is a door that only asks whose a request is.
+// asked is a door that only records the result of Owns.
 type asked bool
 
 func (a *asked) Serve(x *gateway.Exchange)                      { *a = asked(sqs.Owns(x)) }
 func (a *asked) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { *a = asked(sqs.Owns(x)) }
 
-// FuzzOwns holds that whatever the codecs would act on is SQS's, however it is
-// written, and that the door still finds the body of a form.
+// FuzzOwns checks that Owns accepts every request that the codecs would act on, and
+// leaves a form's body readable.
 func FuzzOwns(f *testing.F) {
 	const form = "application/x-www-form-urlencoded"
 	f.Add("POST", "", form, "a=b&Action=ListQueues")

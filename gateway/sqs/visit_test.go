@@ -89,7 +89,7 @@ func TestVisit(t *testing.T) {
 	}
 }
 
-// What comes from elsewhere stands in the page as text.
+// External values are escaped in the page.
 func TestVisitEscapes(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{PublicURL: `https://a"<b>`, HealthURL: func(string) string { return `http://"><script>` }})
@@ -97,7 +97,7 @@ func TestVisitEscapes(t *testing.T) {
 	if a.StatusCode != 200 || !strings.Contains(a.Text, "https://a&#34;&lt;b&gt; sqs") || strings.Contains(a.Text, "<script") || strings.Contains(a.Text, "<b>") {
 		t.Errorf("got %d %s", a.StatusCode, a.Text)
 	}
-	// A Host that is none never gets there.
+	// A malformed Host never reaches the page.
 	if a := b.Raw(t, "GET", "GET / HTTP/1.1\nHost: a<b>\nAccept: text/html", ""); a.StatusCode != 400 {
 		t.Errorf("got %d %s, want 400", a.StatusCode, a.Text)
 	}

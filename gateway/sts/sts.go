@@ -1,6 +1,5 @@
-// Package sts is the door of the one call of AWS's Security Token Service that
-// clients of SQS make: GetCallerIdentity, by which Terraform and people find out who
-// they are. It speaks the Query protocol of that service.
+// Package sts serves GetCallerIdentity, the only AWS Security Token Service call that
+// SQS clients such as Terraform make. It speaks the Query protocol.
 package sts
 
 import (
@@ -33,7 +32,7 @@ func Owns(r *http.Request) bool {
 	return strings.Contains(credential, scope)
 }
 
-// Door tells callers who they are. Whoever could sign may ask, whatever policies say.
+// Door tells callers who they are. Any valid signer may ask, regardless of policies.
 type Door struct{}
 
 // identity is the answer.
@@ -45,7 +44,7 @@ type identity struct {
 	RequestID string   `xml:"ResponseMetadata>RequestId"`
 }
 
-// failure is an answer that says what is wrong.
+// failure is an error response.
 type failure struct {
 	XMLName   xml.Name `xml:"https://sts.amazonaws.com/doc/2011-06-15/ ErrorResponse"`
 	Type      string   `xml:"Error>Type"`
@@ -82,8 +81,8 @@ func (Door) Serve(x *gateway.Exchange) {
 	answer(x, http.StatusOK, identity{ARN: arnOf(&who), UserID: who.Principal, Account: who.Account, RequestID: x.ID})
 }
 
-// arnOf names a caller. One that is only believed is a user by its id, or the root
-// user.
+// arnOf returns a caller's ARN. An unverified caller is the root user, or a user named
+// by its id.
 func arnOf(c *gateway.Caller) string {
 	if id := c.Identity(); id != nil {
 		return id.ARN
@@ -94,7 +93,7 @@ func arnOf(c *gateway.Caller) string {
 	return "arn:aws:iam::" + c.Account + ":user/" + c.Principal
 }
 
-// codes are those of refusals that clients tell apart.
+// codes holds the error codes for refusals that clients distinguish.
 var codes = map[gateway.Reason]string{
 	gateway.ForeignPage: "AccessDenied", gateway.Busy: "Throttling",
 	gateway.IncompleteSignature: "IncompleteSignature", gateway.WrongSignature: "SignatureDoesNotMatch",

@@ -19,7 +19,7 @@ func door() *gateway.Server {
 
 const signature = "AWS4-HMAC-SHA256 Credential=KEY/20260101/us-east-1/sts/aws4_request, SignedHeaders=host, Signature=0"
 
-// Only what is signed for the service is its.
+// The door owns only requests signed for STS.
 func TestOwns(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

@@ -24,12 +24,12 @@ func keyInEnvironment() bool {
 	return o.Any()
 }
 
-// guarded reports whether there are access keys, so that callers have to prove who
-// they are.
+// guarded reports whether access keys are configured, so that callers must
+// authenticate.
 func (c *Config) guarded() bool { return c.Keys != "" || c.KeyInEnvironment }
 
-// warnOfOpen names each protection that is off on an address that others can reach, be it
-// through a proxy.
+// warnOfOpen logs each disabled protection on an address that others can reach,
+// directly or through a proxy.
 func (a *App) warnOfOpen() {
 	for _, l := range []net.Listener{a.listener, a.adminListener} {
 		if l == nil {
@@ -55,9 +55,8 @@ func (a *App) warnOfOpen() {
 	}
 }
 
-// openKeys reads the access keys, if there are any. What the file has is looked at
-// once more when it changes, but not whether there is one: a file that is emptied
-// lets nobody in, and not everybody.
+// openKeys loads the access keys, if any. The file is reloaded on change, but
+// authentication stays on: an emptied file admits nobody rather than everybody.
 func (a *App) openKeys() (err error) {
 	if !a.config.guarded() {
 		return nil
@@ -71,7 +70,8 @@ func (a *App) openKeys() (err error) {
 	return err
 }
 
-// tokens finds who has a token for the admin port or the Queues API; nil without access keys.
+// tokens returns the token lookup for the admin port and the Queues API, or nil without
+// access keys.
 func (a *App) tokens() func(string) (*gateway.Identity, error) {
 	if a.keys == nil {
 		return nil
@@ -105,7 +105,7 @@ func (a *App) policyOf(ctx context.Context, arn string) (admin.QueuePolicy, erro
 	return admin.QueuePolicy{Policy: compat.PolicyOf(q), Tags: q.Tags}, nil
 }
 
-// prepareKey makes what verifies the signatures of a key.
+// prepareKey builds the sigv4.Key for a key.
 func (a *App) prepareKey(k *keyring.Key) any {
 	id := identityOf(k.Owner)
 	id.Rate = a.config.rateOf(k)
@@ -122,7 +122,7 @@ func identityOf(p *keyring.Principal) *gateway.Identity {
 	}
 }
 
-// signatures verifies who calls; nil without access keys.
+// signatures returns the signature verifier, or nil without access keys.
 func (a *App) signatures() *sigv4.Verifier {
 	if a.keys == nil {
 		return nil

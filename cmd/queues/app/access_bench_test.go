@@ -29,7 +29,7 @@ func tenStatements() string {
 
 const benchSecret = "0123456789012345678901234567890123456789"
 
-// signed makes a request as often as it is asked to, signed as the SDKs do.
+// signed returns a factory for a request signed as the SDKs sign it.
 func signed(action, body string) func() *http.Request {
 	now := time.Now()
 	date, scope := now.UTC().Format("20060102T150405Z"), now.UTC().Format("20060102")+"/us-east-1/sqs/aws4_request"

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// keysFor makes a file with a root key, and a token for an operator and for somebody
-// who is none.
+// keysFor creates a keys file with a root key, an operator's token and a non-operator's
+// token.
 func keysFor(t *testing.T) (file, operator, other string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -131,7 +131,7 @@ func TestReloadAtHangup(t *testing.T) {
 	}
 }
 
-// A token opens the admin port, by whatever name, to those who may operate.
+// An operator's token opens the admin port under any host name.
 func TestTokens(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)

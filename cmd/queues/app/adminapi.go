@@ -7,7 +7,7 @@ import (
 	"queues/gateway/admin/api"
 )
 
-// adminAPI makes what the admin port serves under /api/.
+// adminAPI builds the admin API.
 func (a *App) adminAPI() *api.API {
 	return api.New(api.Options{
 		Engine:        a.engine,
@@ -35,7 +35,7 @@ func (a *App) consoleURL() string {
 	}
 	address := reachable(a.AdminAddr(), "localhost")
 	url := a.urlOf(address)
-	// The certificate's name does not lead to a port on loopback, which needs no TLS.
+	// The certificate's name would not reach a loopback port, which needs no TLS anyway.
 	if at, err := netip.ParseAddrPort(a.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != a.scheme()+address {
 		url = "http://" + address
 	}

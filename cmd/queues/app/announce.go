@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// NewLog gives the log of "queues serve" as the configuration asks for it, and
-// what writes the lines that still wait at the end.
+// NewLog returns the logger of "queues serve" for c, and a function that flushes it at
+// exit.
 func NewLog(c Config) (log *slog.Logger, end func()) {
 	c = c.withDefaults()
 	output := writerOf(c.Output)
@@ -25,17 +25,16 @@ func newLog(c Config, to io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
-// commandLog makes the log of a command that is no server.
+// commandLog returns the logger for commands other than the server.
 func commandLog(to io.Writer) *slog.Logger { return newLog(Config{LogLevel: "info"}, to) }
 
-// newAudit makes the log of changes to queues, which no level hides.
+// newAudit returns the audit logger, which ignores the configured level.
 func newAudit(c Config, to io.Writer) *slog.Logger {
 	c.LogLevel = "info"
 	return newLog(c, to)
 }
 
-// droppedLine makes the line, in the form of the log, that stands where others are
-// missing.
+// droppedLine returns a function that formats the warning about dropped log lines.
 func droppedLine(c Config) func(lines, changes int) []byte {
 	return func(lines, changes int) []byte {
 		var line bytes.Buffer
@@ -45,15 +44,15 @@ func droppedLine(c Config) func(lines, changes int) []byte {
 	}
 }
 
-// promises say in words what the sync modes are.
+// promises describes each sync mode.
 var promises = map[string]string{
 	"full":   "on disk before every answer",
 	"normal": "a crash of the machine may lose the last moments",
 	"off":    "a crash of the machine may ruin it",
 }
 
-// announce tells what is served, where the data is and how to point a client
-// at it: as text for people, or as one log line for machines.
+// announce prints the endpoints, the data location and a client example. With JSON
+// logging it writes one log line instead.
 func (a *App) announce() {
 	c := a.config
 	endpoint := a.endpoint("localhost")
@@ -95,6 +94,6 @@ func (a *App) announce() {
 	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues  (%s)\n", endpoint, credentials)
 	a.describeFunctions(&b)
 	a.describeFirstSteps(&b, endpoint)
-	// Behind what was logged before; two writers at once could break lines.
+	// Go through the log writer, to keep the order and avoid interleaved lines.
 	_, _ = a.output.Write([]byte(b.String()))
 }

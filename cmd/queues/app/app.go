@@ -67,12 +67,12 @@ type App struct {
 	admin         *gateway.Server
 	listener      net.Listener
 	adminListener net.Listener
-	// adminMoved is true when the admin port is another than the usual one.
+	// adminMoved is true if the admin port fell back to a free port.
 	adminMoved bool
 	// firstTime is true when "queues dev" found no earlier data.
 	firstTime bool
 	created   time.Time
-	// fatal gets the error of a store that has failed for good.
+	// fatal receives the store's unrecoverable error.
 	fatal chan error
 	close func() error
 }
@@ -101,8 +101,7 @@ func newUntil(ctx context.Context, c Config) (*App, error) {
 	return a, nil
 }
 
-// open opens everything, in order; what it has opened when it fails is closed
-// by Close.
+// open opens all components in order. After a failure, Close releases the opened ones.
 func (a *App) open(ctx context.Context) error {
 	c := &a.config
 	functions, err := c.checkQueuesFile()
@@ -169,8 +168,8 @@ func (a *App) open(ctx context.Context) error {
 	return nil
 }
 
-// apiDoor serves what is on the API port. A call of the SQS API may have any path, so
-// the Queues API gets on its paths what has a token or is no such call.
+// apiDoor routes requests on the API port. SQS calls may use any path. So the Queues
+// API gets a request on its own paths only if it has a token or is not an SQS call.
 func (a *App) apiDoor() gateway.Door {
 	service := compat.New(a.engine)
 	o := sqs.Options{Service: service, Like: a.config.Like, Account: a.config.Account, Region: a.config.Region, HealthURL: a.health, Keys: a.keys != nil}
@@ -192,8 +191,8 @@ func (a *App) apiDoor() gateway.Door {
 	})
 }
 
-// openPorts takes the ports, before the data: a port that is taken leaves no
-// folder behind, and clients that come early wait for the data to be open.
+// openPorts binds the ports before the store opens. A port conflict then leaves no
+// folder behind, and early clients wait instead of being refused.
 func (a *App) openPorts() (err error) {
 	c := &a.config
 	if a.listener, err = listen("--listen", c.Listen, c.Listener); err != nil || c.Admin == off {
@@ -239,8 +238,8 @@ func listen(flag, address string, given net.Listener) (net.Listener, error) {
 	return &onceListener{Listener: l}, nil
 }
 
-// onceListener closes a listener once, however many parts of the server close
-// it on the way down.
+// onceListener makes Close idempotent, because several components call it during
+// shutdown.
 type onceListener struct {
 	net.Listener
 	once sync.Once
@@ -252,7 +251,7 @@ func (l *onceListener) Close() error {
 	return l.err
 }
 
-// Addr is the address of the SQS API, with the port that was really taken.
+// Addr returns the bound address of the SQS API.
 func (a *App) Addr() string { return a.listener.Addr().String() }
 
 // AdminAddr is the address of the admin port; empty when it is off.
@@ -306,8 +305,8 @@ func (a *App) Run(ctx context.Context) error {
 	return err
 }
 
-// Close ends everything at once and gives up the data folder. It may be called
-// more than once; later calls give the first one's error.
+// Close aborts everything and releases the data folder. Repeated calls return the first
+// call's error.
 func (a *App) Close() error { return a.close() }
 
 // release closes in the reverse order of open.

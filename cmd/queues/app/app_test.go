@@ -51,7 +51,7 @@ func TestServeAndRestart(t *testing.T) {
 	}
 }
 
-// tellingClock closes asked when somebody is about to wait for so long.
+// tellingClock closes asked when a wait of the given length is about to start.
 type tellingClock struct {
 	*engine.SystemClock
 	after time.Duration
@@ -87,7 +87,7 @@ func TestStopEndsWaiting(t *testing.T) {
 	case <-time.After(patience):
 		t.Fatal("the receive does not wait")
 	}
-	// What does not end soon enough is cut off, and gets no answer.
+	// A request that does not end in time is aborted without a response.
 	if err := r.end(t); err != nil {
 		t.Errorf("Run: %v", err)
 	}
@@ -144,7 +144,7 @@ func TestDevKeepsGivenFolder(t *testing.T) {
 	}
 }
 
-// The start tells where the server is, in words or as one log line.
+// Startup prints the server's address, as text or as one log line.
 func TestAnnounce(t *testing.T) {
 	t.Parallel()
 	t.Run("Text", func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestAnnounce(t *testing.T) {
 	})
 }
 
-// "dev" takes any admin port when the usual one is taken, and tells which.
+// "dev" falls back to a free admin port and prints it.
 func TestAnyAdmin(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -211,8 +211,7 @@ func TestReachable(t *testing.T) {
 	}
 }
 
-// What keeps the server from starting is told with what to do, and nothing
-// stays open or locked behind it.
+// A startup error explains the fix, and leaves nothing open or locked.
 func TestCannotStart(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -254,7 +253,7 @@ func TestCannotStart(t *testing.T) {
 				t.Errorf("got %v, code %d; want %q in it and code %d", err, engine.ErrorCode(err), test.want, test.code)
 			}
 			if test.code == engine.Internal && name != "Configuration" {
-				// A port that cannot be had leaves no folder behind.
+				// An unavailable port leaves no folder behind.
 				if _, err := os.Stat(c.Data); !errors.Is(err, fs.ErrNotExist) {
 					t.Errorf("the data folder: %v, want none", err)
 				}
@@ -271,7 +270,7 @@ func TestCannotStart(t *testing.T) {
 	}
 }
 
-// errSync is a disk that can no longer say what is on it.
+// errSync is a failed fsync, after which the disk's state is unknown.
 var errSync = sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync}
 
 // A store that fails for good ends the server with advice.
@@ -323,7 +322,7 @@ func TestExecute(t *testing.T) {
 	}
 }
 
-// Close without Run gives everything up, and may be repeated.
+// Close without Run releases everything, and is idempotent.
 func TestCloseWithoutRun(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)

@@ -24,7 +24,7 @@ func execute(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// wantExit fails the test unless the program ends so and tells that.
+// wantExit runs the program and checks its exit code and output.
 func wantExit(t *testing.T, want int, text string, args ...string) {
 	t.Helper()
 	if code, stdout, stderr := execute(t, args...); code != want || !strings.Contains(stdout+stderr, text) {
@@ -32,8 +32,8 @@ func wantExit(t *testing.T, want int, text string, args ...string) {
 	}
 }
 
-// A copy is made while the server serves, is whole, and serves where it is
-// restored. Nothing is ever overwritten.
+// A copy of a running server is complete, and can be restored and served. Nothing is
+// ever overwritten.
 func TestBackupCheckRestore(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
@@ -141,8 +141,7 @@ func TestBackupCutOff(t *testing.T) {
 	wantExit(t, 1, "cannot be made", "backup", "--admin", nobody, filepath.Join(t.TempDir(), "none", "copy.db"))
 }
 
-// Whoever interrupts a backup is left with nothing, and the server with no
-// traces.
+// An interrupted backup leaves no files on the client or the server.
 func TestBackupInterrupted(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
@@ -163,7 +162,7 @@ func TestBackupInterrupted(t *testing.T) {
 	}
 }
 
-// Progress is shown where there is somebody, in lines where there is not.
+// Progress is redrawn on a terminal, and printed in lines elsewhere.
 func TestProgress(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
@@ -194,7 +193,7 @@ type remoteConn struct{ net.Conn }
 
 func (remoteConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(10, 1, 2, 3), Port: 1} }
 
-// Whoever asks from another machine is told where to ask.
+// A remote caller is told where to run the backup.
 func TestBackupFromElsewhere(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

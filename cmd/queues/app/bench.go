@@ -30,8 +30,7 @@ type benchCommand struct {
 	JSON        bool          `name:"json" help:"Print the result as JSON."`
 }
 
-// options are those of the run. Without credentials to sign with they have no
-// signer.
+// options returns the options for the run. Without credentials the signer is nil.
 func (c benchCommand) options() bench.Options {
 	o := bench.Options{
 		Endpoint: c.Endpoint, FIFO: c.FIFO, Groups: c.Groups, Action: c.Action, Batch: c.Batch, Body: int(c.Body),

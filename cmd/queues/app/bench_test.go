@@ -66,7 +66,7 @@ func wantNoQueue(t *testing.T, r *running) {
 	}
 }
 
-// What is read by people has the same figures.
+// The text report has the same figures.
 func TestBenchForPeople(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "123456789012")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
@@ -85,7 +85,7 @@ func TestBenchForPeople(t *testing.T) {
 	}
 }
 
-// Whoever ends a run finds no queue of it afterwards.
+// A canceled run deletes its queue.
 func TestBenchIsStopped(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))

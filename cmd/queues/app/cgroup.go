@@ -8,13 +8,12 @@ import (
 	"strings"
 )
 
-// unlimited is the least number of bytes that is no limit: version 1 writes "none"
-// as the largest number of pages.
+// unlimited is the threshold, in bytes, from which a limit counts as none. cgroup v1
+// reports no limit as the maximum number of pages.
 const unlimited = 1 << 60
 
-// containerMemory returns the lowest memory limit of the process's control group
-// and of those above it, in bytes, and zero for none. The root is "/" or a copy of
-// what is read there.
+// containerMemory returns the lowest memory limit of the process's cgroup and its
+// ancestors, in bytes, or zero if there is none. root is "/" or a test copy.
 func containerMemory(root fs.FS) int64 {
 	least := int64(math.MaxInt64)
 	mounts := linesOf(root, "proc/self/mountinfo")
@@ -36,8 +35,8 @@ func containerMemory(root fs.FS) int64 {
 	return least
 }
 
-// memoryMount reads a line of mountinfo. It reports whether control groups of
-// memory are there: which group is mounted, and where.
+// memoryMount parses a mountinfo line. For a memory cgroup it returns the mounted group
+// and the mount point.
 func memoryMount(line string, unified bool) (top, at string, ok bool) {
 	mount, kind, _ := strings.Cut(line, " - ")
 	of, is := strings.Fields(mount), strings.Fields(kind)
@@ -48,8 +47,8 @@ func memoryMount(line string, unified bool) (top, at string, ok bool) {
 	return of[3], strings.TrimPrefix(of[4], "/"), ok
 }
 
-// within returns the path of a group below the one that is mounted. In a container
-// the process's own may be the mounted one, under a name that only the host knows.
+// within returns group's path relative to the mounted group top. In a container they
+// may be the same group, under a name that only the host knows.
 func within(top, group string) string {
 	if rest, ok := strings.CutPrefix(group, strings.TrimSuffix(top, "/")+"/"); ok {
 		return rest
@@ -62,7 +61,7 @@ func within(top, group string) string {
 func lowestLimit(root fs.FS, mount, group string) int64 {
 	least := int64(math.MaxInt64)
 	for at := path.Join(mount, path.Clean("/"+group)); ; at = path.Dir(at) {
-		// Past memory.high a process is not killed, but slowed until it hardly moves.
+		// Exceeding memory.high does not kill a process, but throttles it almost to a halt.
 		for _, name := range []string{"memory.limit_in_bytes", "memory.max", "memory.high"} {
 			for _, text := range linesOf(root, path.Join(at, name)) {
 				if n, err := strconv.ParseInt(text, 10, 64); err == nil {
@@ -87,8 +86,7 @@ func machineMemory(root fs.FS) int64 {
 	return 0
 }
 
-// linesOf returns the lines of a file, and none when it cannot be read: other
-// systems have none of these.
+// linesOf returns a file's lines, or nil on error. These files exist only on Linux.
 func linesOf(root fs.FS, name string) []string {
 	text, err := fs.ReadFile(root, name)
 	if err != nil {
@@ -97,7 +95,7 @@ func linesOf(root fs.FS, name string) []string {
 	return strings.Split(strings.TrimSpace(string(text)), "\n")
 }
 
-// hasWord reports whether a list with commas has a word.
+// hasWord reports whether a comma-separated list contains word.
 func hasWord(list, word string) bool {
 	return strings.Contains(","+list+",", ","+word+",")
 }

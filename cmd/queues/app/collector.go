@@ -5,22 +5,19 @@ import (
 	"runtime/debug"
 )
 
-// Tune sets Go up as "queues serve" does, for a server that may hold so many
-// bytes of requests and answers.
+// Tune configures the Go runtime as "queues serve" does for the given memory budget.
 func Tune(budget Size) {
 	tuneCollector(budget)
 	addProcessor()
 }
 
-// garbagePercent is how much garbage there may be, in percent of what is live,
-// before it is collected. Little is live in this server, some megabytes: at
-// Go's 100 the collector runs dozens of times a second under load.
+// gcPercent is the default GOGC. The live heap is only a few megabytes, so at Go's 100
+// the GC would run dozens of times a second under load.
 const garbagePercent = 400
 
-// tuneCollector gives the collector less to do while there is memory, and all
-// it can do near the limit: twice the budget of requests and answers, and 256
-// MiB for everything else, or what the machine or the container has room for.
-// GOGC and GOMEMLIMIT have the last word.
+// tuneGC makes the GC run rarely until memory nears a soft limit. The limit is twice
+// the budget plus 256 MiB, capped to fit the machine or container. GOGC and GOMEMLIMIT
+// take precedence.
 func tuneCollector(budget Size) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(garbagePercent)

@@ -28,7 +28,7 @@ const (
 	exitUnseen = 3
 )
 
-// commands are what the program can do.
+// commands defines the command line.
 type commands struct {
 	Serve serveCommand `cmd:"" help:"Serve SQS, durably: data in ./data or in PostgreSQL, on disk before every answer."`
 	Dev   devCommand   `cmd:"" help:"Serve SQS for development and tests: temporary data, no fsync, no 60-second rules."`
@@ -62,23 +62,21 @@ type (
 	versionCommand struct{}
 )
 
-// command is something the program was told to do.
+// command is a parsed subcommand.
 type command interface {
-	// run does it. What it tells goes to stdout, how it goes on to stderr; the
-	// error is told by the caller.
+	// run writes results to stdout and progress to stderr. The caller prints the error.
 	run(ctx context.Context, stdout, stderr io.Writer) error
 }
 
-// Execute runs the program with its arguments until ctx ends and gives its
-// exit code: 0 when all went well, 1 when the command failed, or found damage,
-// 2 when the command line or the environment is wrong,
-// 3 when a check could not look.
+// Execute runs the program until it finishes or ctx ends. It returns the exit code: 0
+// for success, 1 for a failure or damaged data, 2 for an invalid command line or
+// environment, and 3 if a check could not run.
 func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var warnings bytes.Buffer
 	c, err := parse(args, stdout, &warnings)
 	if _, serves := c.(serveCommand); serves || err != nil {
-		// A server must neither hang at a log that nobody reads, not even when it
-		// cannot start, nor be killed by writing to one that is gone.
+		// A blocked log must not hang the server, even on a startup error, and a closed one
+		// must not kill it.
 		signal.Ignore(syscall.SIGPIPE)
 		log := writerOf(stderr)
 		defer log.close()
@@ -125,16 +123,16 @@ func (versionCommand) run(_ context.Context, stdout, _ io.Writer) error {
 	return err
 }
 
-// complain writes one line for each thing that is wrong.
+// complain prints each line of err with the program's name.
 func complain(w io.Writer, err error) {
 	for line := range strings.Lines(err.Error()) {
-		// There is nobody else to tell.
+		// There is nowhere to report a write error.
 		_, _ = fmt.Fprintf(w, "queues: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 }
 
-// parse reads the command line and the environment: what is to be done, nil
-// when help was asked for and given. Both servers are serveCommands.
+// parse reads the command line and the environment. It returns a nil command if it
+// printed help. Both serve and dev yield a serveCommand.
 func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	var c commands
 	helped := false
@@ -220,8 +218,8 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 // negative matches a number below zero.
 var negative = regexp.MustCompile(`^-[0-9]`)
 
-// joinNegative writes a flag and the negative number that follows it as one, so
-// that the number is refused as a value of the flag and not as another flag.
+// joinNegative rewrites "--flag -1" as "--flag=-1", so that the error reports a bad
+// value instead of an unknown flag.
 func joinNegative(args []string) []string {
 	joined := make([]string, 0, len(args))
 	for i, arg := range args {
@@ -237,8 +235,7 @@ func joinNegative(args []string) []string {
 	return joined
 }
 
-// withUsage adds to an error of a command line without a command how one is
-// written.
+// withUsage adds a usage hint to err if the command is missing.
 func withUsage(err error) error {
 	var wrong *kong.ParseError
 	if errors.As(err, &wrong) && wrong.Context != nil && wrong.Context.Selected() == nil {
@@ -247,8 +244,8 @@ func withUsage(err error) error {
 	return err
 }
 
-// requireCounts refuses a zero that was asked for. In a Config made by a
-// program a zero is the default.
+// requireCounts rejects explicit zeros on the command line. In a Config built by a
+// program, zero means the default.
 func (c Config) requireCounts() error {
 	return errors.Join(
 		require(c.MaxBody != 0, "--max-body: 0: leave it out for the default, or use at least 1MiB"),

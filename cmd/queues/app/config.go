@@ -10,17 +10,15 @@ import (
 	"queues/gateway/sqs"
 )
 
-// off is the admin address that disables the admin port, and the mode of what
-// is not in force.
+// off is the flag value that disables the admin port or a mode.
 const off = "off"
 
 // cooldown is how long AWS blocks the name of a deleted queue, and a second
 // purge of the same queue.
 const cooldown = 60 * time.Second
 
-// Config is everything that can be set. The tags are the command line and the
-// environment; the fields without a flag are for programs and tests that run
-// the server inside themselves.
+// Config holds all settings. The tags define flags and environment variables. Fields
+// without a flag are for programs and tests that embed the server.
 type Config struct {
 	Listen         string   `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
 	Like           sqs.Like `env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
@@ -76,10 +74,10 @@ type Config struct {
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`
-	// KeyInEnvironment is true when variables of the environment have an access key;
-	// see [keyring.Variables].
+	// KeyInEnvironment is true if the environment holds an access key; see
+	// [keyring.Variables].
 	KeyInEnvironment bool `kong:"-"`
-	// Clock is the time of messages; nil for the machine's, or the database's.
+	// Clock, if set, replaces the machine's or the database's clock.
 	Clock engine.Clock `kong:"-"`
 	// Listener and AdminListener are used in place of Listen and Admin unless
 	// nil.
@@ -87,13 +85,11 @@ type Config struct {
 	AdminListener net.Listener `kong:"-"`
 	// LambdaListeners are used for the functions that have their ports.
 	LambdaListeners []net.Listener `kong:"-"`
-	// PortsStay says that Listener and AdminListener stay open when the server ends, for
-	// the next one.
+	// PortsStay declares that Listener and AdminListener stay open for a successor.
 	PortsStay bool `kong:"-"`
-	// Output takes the log and the line that tells where the server is; nil
-	// for nowhere.
+	// Output receives the log and the startup banner. Nil discards them.
 	Output io.Writer `kong:"-"`
-	// Stdout takes the ready line of --like; nil for nowhere.
+	// Stdout receives the ready line of --like. Nil discards it.
 	Stdout io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.
 	InFlightLimit int64 `kong:"-"`
@@ -147,7 +143,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// set gives an empty field its default.
+// set sets an empty field to value.
 func set[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {

@@ -12,8 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// settings are every flag with a value that is not its default, and what it
-// must make of the configuration.
+// settings lists every flag with a non-default value and its expected effect.
 var settings = []struct {
 	flag, env, value string
 	want             func(*Config)
@@ -50,7 +49,7 @@ var settings = []struct {
 	{"--max-account-bytes", "QUEUES_MAX_ACCOUNT_BYTES", "20GiB", func(c *Config) { c.MaxAccountBytes = 20 << 30 }},
 }
 
-// defaults is what the command line makes of nothing.
+// defaults is the configuration without any flags.
 var defaults = Config{
 	LogLevel: "info", LogFormat: "text", MaxBody: 16 << 20, MaxMemory: here().budget(), MaxConnections: here().connections(),
 	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
@@ -100,7 +99,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// What is empty takes the default of its command.
+// Empty fields take their command's defaults.
 func TestDefaults(t *testing.T) {
 	t.Parallel()
 	serve, dev := Config{}.withDefaults(), Config{Dev: true}.withDefaults()
@@ -205,7 +204,7 @@ func TestBadSettings(t *testing.T) {
 	}
 }
 
-// Everything that is wrong is told at once.
+// All mistakes are reported together.
 func TestAllMistakes(t *testing.T) {
 	t.Parallel()
 	var stdout, stderr bytes.Buffer
@@ -215,8 +214,7 @@ func TestAllMistakes(t *testing.T) {
 	}
 }
 
-// Addresses that others can reach are taken when it is said out loud, loopback
-// ones always.
+// Reachable addresses need an explicit opt-in. Loopback addresses do not.
 func TestAddresses(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]Config{
@@ -253,8 +251,7 @@ func TestHelpAndVersion(t *testing.T) {
 	}
 }
 
-// Who writes no command, or flags before it, is told how it is done; who wrote
-// one is not.
+// The usage hint appears only if the command is missing or follows the flags.
 func TestNoCommand(t *testing.T) {
 	t.Parallel()
 	const hint = `: write "queues serve" or "queues dev" and then the flags`

@@ -55,7 +55,8 @@ func (d Database) parse() (*pgconn.Config, error) {
 	}
 	unreadable := errors.New("the URL cannot be read: write it like postgres://USER@HOST:5432/DATABASE?sslmode=verify-full, " +
 		"and escape @ : / ? # % in its values (@ is %40)")
-	// Else a part of the password would be taken for the host or the database, and printed.
+	// Otherwise part of the password could be parsed as the host or database, and
+	// printed.
 	_, rest, _ := strings.Cut(d.Store, "://")
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 && strings.ContainsAny(rest[:at], "/?#@") {
 		return nil, unreadable

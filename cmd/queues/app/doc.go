@@ -1,8 +1,6 @@
-// Package app wires the server together: command line and environment, the
-// store, the engine, the SQS semantics and the two HTTP doors, and the order in
-// which they start and stop.
+// Package app wires the server together: configuration, the store, the engine, the
+// doors and their ports. It owns the order in which they start and stop.
 //
-// The store opens before the port, so that whoever can connect is served. On
-// the way down it is the other way round: the port, the requests under way, the
-// engine, the store.
+// The ports are bound first, and serve once the store is open. Shutdown closes the API
+// port, drains requests, stops the engine and closes the store.
 package app

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// The native API has its paths to itself, but for calls of the SQS API, which are
-// SQS's on whatever path.
+// The native API owns its paths, except for SQS calls, which work on any path.
 func TestWhoseRequest(t *testing.T) {
 	t.Parallel()
 	const (

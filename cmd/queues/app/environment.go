@@ -12,8 +12,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// kubernetes matches the variables that Kubernetes gives every container for a
-// service called "queues", or "queues-" and something.
+// kubernetes matches the variables that Kubernetes injects for a service named "queues"
+// or "queues-*".
 var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`)
 
 // variables are the names of all settings in the environment.
@@ -27,9 +27,8 @@ func variables(parser *kong.Kong) []string {
 	return names
 }
 
-// dropEmpty takes the settings that are set to nothing out of the environment,
-// so that every one of them then has its default: a compose file that passes a
-// variable on sets it to nothing when there is nothing to pass on.
+// dropEmpty unsets empty variables so that their defaults apply. Compose files often
+// pass an unset variable as empty.
 func dropEmpty(names []string) error {
 	var errs []error
 	for _, name := range names {
@@ -40,15 +39,13 @@ func dropEmpty(names []string) error {
 	return errors.Join(errs...)
 }
 
-// warnOfUnknown tells of variables that look like settings and are none, so
-// that a slip of the pen does not start a server with other settings than
-// meant.
+// warnOfUnknown warns about unknown QUEUES_ variables, which are probably typos.
 func warnOfUnknown(known []string, w io.Writer) {
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
 		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
 		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
-			// There is nobody else to tell.
+			// There is nowhere to report a write error.
 			_, _ = fmt.Fprintf(w, "queues: %s is not a setting and is ignored: \"queues serve --help\" lists them\n", name)
 		}
 	}

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// Every variable that is misspelled is told of; what Kubernetes sets for a service
-// of this name is not.
+// Misspelled variables get a warning. Kubernetes' service variables do not.
 func TestUnknownVariables(t *testing.T) {
 	for _, name := range []string{
 		"QUEUES_SYNC", "QUEUES_SERVICE_HOST", "QUEUES_SERVICE_PORT", "QUEUES_SERVICE_PORT_HTTP", "QUEUES_PORT",

@@ -23,7 +23,7 @@ import (
 	"queues/gateway/admin"
 )
 
-// policyCommand has what can be done with policies.
+// policyCommand is "queues policy".
 type policyCommand struct {
 	Explain explainCommand `cmd:"" help:"Tell whether somebody may do something to a queue, and how each statement was judged."`
 }
@@ -76,7 +76,7 @@ func (c explainCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 	return table.Flush()
 }
 
-// request puts the question together.
+// request builds the policy request to evaluate.
 func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	actions, err := actionsOf(c.Action)
 	if err != nil {
@@ -133,7 +133,7 @@ func actionsOf(name string) (policy.Actions, error) {
 	return 0, fmt.Errorf("there is no action %q: write it like SendMessage or queue:Peek", name)
 }
 
-// principal finds who is asked about.
+// principal looks up the principal named on the command line.
 func (c explainCommand) principal() (*access.Identity, error) {
 	principals, _, err := keyring.List(c.Keys)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -151,7 +151,7 @@ func (c explainCommand) principal() (*access.Identity, error) {
 	return &access.Identity{Who: who}, nil
 }
 
-// locate finds out which queue is meant.
+// locate fills in r from the queue's name, URL or ARN.
 func (c explainCommand) locate(r *policy.Resource) {
 	if arn := strings.Split(c.Queue, ":"); len(arn) == 6 && arn[0] == "arn" {
 		r.Partition, r.Region, r.Account, r.Name = arn[1], arn[3], arn[4], arn[5]
@@ -178,7 +178,7 @@ func (c explainCommand) ask(ctx context.Context, arn string) (document string, t
 	return q.Policy, q.Tags, nil
 }
 
-// valuesOf are condition keys, in any case.
+// valuesOf holds case-insensitive condition keys.
 type valuesOf map[string]string
 
 // Value returns the value of a key.

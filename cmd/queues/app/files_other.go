@@ -2,5 +2,5 @@
 
 package app
 
-// openFiles is unknown here.
+// openFiles returns zero, because the limit is unknown on this platform.
 func openFiles() int { return 0 }

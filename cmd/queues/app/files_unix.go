@@ -4,8 +4,8 @@ package app
 
 import "syscall"
 
-// openFiles returns how many files the process may have open, zero for unknown.
-// Go has raised the limit to the highest that is allowed when the process began.
+// openFiles returns the open file limit, or zero if unknown. Go raises the soft limit
+// to the hard limit at startup.
 func openFiles() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

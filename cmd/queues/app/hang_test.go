@@ -28,8 +28,8 @@ func (r *running) ready(t *testing.T) (status int, reason string) {
 	return resp.StatusCode, body.Reason
 }
 
-// While the disk hangs the server is not ready, however often it is asked, and
-// asking costs no more each time. It is ready once the disk answers.
+// The server is not ready while the disk hangs, and repeated checks do not pile up. It
+// is ready again once the disk responds.
 func TestReadinessWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)

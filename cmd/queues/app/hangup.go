@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// StopSignals are the signals that end the program, given its arguments. SIGHUP
-// comes when a terminal is closed; a server without one reads its keys and certificate again.
+// StopSignals returns the signals that stop the program when run with args. SIGHUP
+// normally means a closed terminal, but a server without one reloads its files instead.
 func StopSignals(args []string) []os.Signal {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	ignored := signal.Ignored(syscall.SIGHUP) // as under nohup
@@ -30,8 +30,8 @@ func hasTerminal() bool {
 	return true
 }
 
-// reloadOnHangup reads keys and certificate again at every SIGHUP, until it is told to stop. It
-// does nothing where that ends the program.
+// reloadOnHangup reloads the server's files on each SIGHUP until stop is called. It
+// does nothing if SIGHUP is a stop signal.
 func (a *App) reloadOnHangup() (stop func()) {
 	if slices.Contains(StopSignals([]string{"serve"}), os.Signal(syscall.SIGHUP)) {
 		return func() {}

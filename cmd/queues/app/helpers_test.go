@@ -12,11 +12,10 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for what must happen, on a machine that has
-// much else to do.
+// patience is the timeout for expected events. It allows for a heavily loaded machine.
 const patience = 2 * time.Minute
 
-// output collects what the server tells.
+// output collects the server's output.
 type output struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -34,7 +33,7 @@ func (o *output) String() string {
 	return o.buf.String()
 }
 
-// running is a server under way.
+// running is a started server.
 type running struct {
 	*App
 	output *output
@@ -99,7 +98,7 @@ func (r *running) wait(t *testing.T) error {
 	}
 }
 
-// waitOutput waits until the server has told something, and gives the line.
+// waitOutput waits for an output line that contains text, and returns it.
 func (r *running) waitOutput(t *testing.T, text string) (line string) {
 	t.Helper()
 	look := time.NewTicker(time.Millisecond)

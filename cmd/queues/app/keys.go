@@ -12,7 +12,7 @@ import (
 	"queues/engine/keyring"
 )
 
-// keysCommand has what can be done with the file of keys.
+// keysCommand is "queues keys".
 type keysCommand struct {
 	New     newKeyCommand     `cmd:"" help:"Make an access key or a token, for a principal that is made if it is not there."`
 	List    listKeysCommand   `cmd:"" help:"List principals and their keys, without secrets."`
@@ -27,7 +27,7 @@ func (keysCommand) Help() string {
 		"To change a key while clients use it, make a second one, give it to them, disable the first, and remove it when nobody misses it."
 }
 
-// validate checks the command below this one that was given.
+// validate checks the chosen subcommand.
 func (keysCommand) validate(chosen command) error {
 	if c, ok := chosen.(newKeyCommand); ok {
 		return c.validate()
@@ -35,7 +35,7 @@ func (keysCommand) validate(chosen command) error {
 	return nil
 }
 
-// keysFile is the flag that all of them have.
+// keysFile is the flag that all keys subcommands share.
 type keysFile struct {
 	File string `name:"keys" env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys (./${default})."`
 }
@@ -55,7 +55,7 @@ func (newKeyCommand) Help() string {
 		"In a shell or script: eval \"$(queues keys new NAME | grep ^export)\""
 }
 
-// order is what the flags ask for.
+// order converts the flags to a keyring.Order.
 func (c newKeyCommand) order() (keyring.Order, error) {
 	o := keyring.Order{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
 	var err error
@@ -91,7 +91,7 @@ func (c newKeyCommand) run(_ context.Context, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// describe is a new key as it is pasted where clients look for it.
+// describe formats a new key for pasting into a client's configuration.
 func (c newKeyCommand) describe(issued keyring.Issued) string {
 	secret := issued.Secret.Reveal()
 	if c.Token {
@@ -160,7 +160,7 @@ func state(c *keyring.Credential, now time.Time) string {
 	return "enabled"
 }
 
-// keyID is the argument of those that change one key.
+// keyID is the argument of the subcommands that change one key.
 type keyID struct {
 	ID string `arg:"" name:"id" help:"ID of the key or token, as \"queues keys list\" shows it."`
 }

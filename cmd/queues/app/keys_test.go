@@ -57,7 +57,7 @@ type brokenWriter struct{}
 
 func (brokenWriter) Write([]byte) (int, error) { return 0, errors.New("gone") }
 
-// Whoever cannot see the secret is told which key to remove.
+// If the secret cannot be printed, the error names the key to remove.
 func TestKeyNotPrinted(t *testing.T) {
 	t.Parallel()
 	var stderr strings.Builder

@@ -18,10 +18,11 @@ import (
 const (
 	// temporaryPrefix begins the names of the data folders of "queues dev".
 	temporaryPrefix = "queues-dev-"
-	// leftoverAge is how old a folder must be to be taken for left over: a
-	// server that has just made its own does not have it locked yet.
+	// leftoverAge is the minimum age of a leftover. A newer folder may belong to a server
+	// that has not locked it yet.
 	leftoverAge = time.Hour
-	// maxLeftovers and maxNames bound what one start removes and looks at.
+	// maxLeftovers and maxNames limit the folders removed and the names scanned per
+	// start.
 	maxLeftovers = 100
 	maxNames     = 10_000
 )
@@ -29,9 +30,8 @@ const (
 // temporaryName matches the names that [os.MkdirTemp] makes of the prefix.
 var temporaryName = regexp.MustCompile(`^` + temporaryPrefix + `[0-9]+$`)
 
-// removeLeftovers removes data folders of "queues dev" whose process was
-// killed: those of this user that nobody has locked and that are old enough.
-// What cannot be removed stays; a start does not fail for it.
+// removeLeftovers removes the data folders of killed "queues dev" processes. They must
+// be old, unlocked and owned by this user. Errors are ignored.
 func removeLeftovers(parent string, now time.Time) {
 	dir, err := os.Open(parent)
 	if err != nil {
@@ -50,7 +50,7 @@ func removeLeftovers(parent string, now time.Time) {
 	}
 }
 
-// errNotLeftover keeps a folder.
+// errNotLeftover means that a folder must be kept.
 var errNotLeftover = errors.New("not a folder that was left over")
 
 // removeLeftover removes one folder.

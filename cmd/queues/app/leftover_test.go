@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What a killed "queues dev" left is removed once it is old; what somebody has
-// locked, has put there or that only looks like it stays.
+// Old folders of a killed "queues dev" are removed. Locked folders, those with foreign
+// content and lookalikes stay.
 func TestLeftovers(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()

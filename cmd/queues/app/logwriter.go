@@ -7,60 +7,59 @@ import (
 )
 
 const (
-	// gatherDelay is the longest that a log line waits for company. A line of
-	// its own for each request costs a send about a tenth of its CPU time.
+	// gatherDelay is the longest that a line is buffered. One write per request would
+	// cost a send about a tenth of its CPU time.
 	gatherDelay = 50 * time.Millisecond
 	// gatherSize is how many bytes of log are written together.
 	gatherSize = 64 << 10
-	// lineRoom bounds the lines that wait for a log that hangs, in bytes, and
-	// auditRoom the number of those about changes to queues, beside the others.
+	// lineRoom limits the bytes buffered for a blocked log. auditRoom separately limits
+	// the number of audit lines.
 	lineRoom  = 1 << 20
 	auditRoom = 10_000
-	// endWait is how long the end of the process waits for the log, in all.
+	// endWait limits the total wait for the log at exit.
 	endWait = time.Second
-	// firstPause and lastPause bound the time to the next try after a failure.
+	// firstPause and lastPause bound the backoff after a failed write.
 	firstPause = 100 * time.Millisecond
 	lastPause  = time.Minute
 )
 
-// logWriter writes log lines in their order, together where it can. Nobody waits
-// for it: lines that find no room are dropped, and a line in their place says how
-// many. A log that fails is tried again. What waits when the process is killed is
-// lost.
+// logWriter batches log lines and writes them in order, without blocking callers. If
+// its buffer is full, it drops lines and logs their count in their place. It retries
+// failed writes. Buffered lines are lost if the process is killed.
 type logWriter struct {
 	to io.Writer
 
-	// mu guards the rest. It is never held over a write.
+	// mu guards the fields below. It is never held during a write.
 	mu sync.Mutex
-	// dropped makes the line that says how many lines were dropped, and how many of
-	// them were about changes to queues.
+	// dropped formats the warning with the counts of all dropped lines and of audit
+	// lines.
 	dropped func(lines, changes int) []byte
-	// chunks are what waits, the oldest first; the last one takes new lines.
+	// chunks holds the buffered text, oldest first. New lines go into the last chunk.
 	chunks []*chunk
-	// bytes and audit say how much room is taken: by ordinary lines, and by how many
-	// about changes. Those that are being written count.
+	// bytes is the size of the buffered ordinary lines, and audit is the number of
+	// buffered audit lines. Both include the chunk being written.
 	bytes, audit int
 	// lines and changes count what was dropped since the last line.
 	lines, changes int
-	// writing is true while a goroutine writes, due when it is not to wait for
-	// more lines. timer brings the next write; nil for none.
+	// writing is true while the write goroutine runs. due means to write without waiting
+	// for more lines. timer, if set, triggers the next write.
 	writing, due bool
 	timer        *time.Timer
-	// pause is how long the last failure was waited out; zero when there was none.
+	// pause is the current backoff, or zero if there was no failure.
 	pause time.Duration
-	// until is when the end stops waiting, and rest is closed when nothing is left
-	// to write, or to try.
+	// until is the deadline of close. rest is closed when nothing is left to write or
+	// retry.
 	until time.Time
 	rest  chan struct{}
 }
 
-// chunk is lines to be written together, and the room that they take.
+// chunk is a batch of lines and its share of the buffer limits.
 type chunk struct {
 	text         []byte
 	bytes, audit int
 }
 
-// writerOf gives the writer of a log: w itself if it is one.
+// writerOf wraps w in a logWriter, unless it already is one.
 func writerOf(w io.Writer) *logWriter {
 	if o, ok := w.(*logWriter); ok {
 		return o
@@ -68,14 +67,14 @@ func writerOf(w io.Writer) *logWriter {
 	return &logWriter{to: w, dropped: droppedLine(Config{LogFormat: "text"})}
 }
 
-// speak sets the form of the log.
+// setFormat sets the format of the dropped-lines warning.
 func (o *logWriter) speak(c Config) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.dropped = droppedLine(c)
 }
 
-// Write takes one line or more. It never fails, and never waits.
+// Write buffers one or more lines. It never fails or blocks.
 func (o *logWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -95,11 +94,11 @@ func (o *logWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// auditWriter takes the lines about changes to queues. They have room of their
-// own and are written at once.
+// auditWriter writes the lines about changes to queues. They have their own buffer
+// limit and are flushed immediately.
 type auditWriter struct{ *logWriter }
 
-// Write takes one line. It never fails, and never waits.
+// Write buffers one line. It never fails or blocks.
 func (o auditWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -115,7 +114,7 @@ func (o auditWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// add puts text behind what waits.
+// add appends text to the buffer.
 func (o *logWriter) add(text []byte) *chunk {
 	last := len(o.chunks) - 1
 	if last < 0 || len(o.chunks[last].text) >= gatherSize {
@@ -134,8 +133,7 @@ func (o *logWriter) fillGap() {
 	}
 }
 
-// wake sees to it that what waits is written, now or soon. While somebody writes,
-// or a failure is waited out, that comes by itself.
+// wake starts or schedules a write, unless one is running or backing off.
 func (o *logWriter) wake(now bool) {
 	o.due = o.due || now
 	switch {
@@ -148,7 +146,7 @@ func (o *logWriter) wake(now bool) {
 	}
 }
 
-// flush has what waits written without delay.
+// flush starts writing the buffer immediately.
 func (o *logWriter) flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -175,7 +173,7 @@ func (o *logWriter) write() {
 	}
 }
 
-// next takes the oldest chunk, or ends the writing with nil.
+// next removes and returns the oldest chunk. It returns nil to stop the writer.
 func (o *logWriter) next() *chunk {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -213,7 +211,7 @@ func (o *logWriter) failed(c *chunk, written int) {
 	o.releaseClose()
 }
 
-// releaseClose ends the waiting of close.
+// releaseClose unblocks close.
 func (o *logWriter) releaseClose() {
 	if o.rest != nil {
 		close(o.rest)
@@ -221,8 +219,8 @@ func (o *logWriter) releaseClose() {
 	}
 }
 
-// close writes what waits. When nobody takes it, or that fails, it is lost: all
-// calls together wait for a second at most. What comes later is written at once.
+// close flushes the buffer. All calls together wait at most endWait, so a blocked or
+// failing log loses its lines. Later lines are written without delay.
 func (o *logWriter) close() {
 	o.mu.Lock()
 	if o.until.IsZero() {

@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// pages counts the writes that reach it. While it is held it takes nothing.
+// pages counts its writes, and blocks them while held.
 type pages struct {
 	mu    sync.Mutex
 	text  strings.Builder
 	count int
-	// held is closed when the reader goes on; nil for one that never hangs.
+	// held, if set, blocks writes until it is closed.
 	held chan struct{}
 	// slow is how long each write takes.
 	slow time.Duration
-	// fail gives how much of a write is taken before it fails; nil for all.
+	// fail, if set, returns how many bytes a write accepts, and its error.
 	fail func(n int) (int, error)
 }
 
@@ -75,8 +75,7 @@ func TestLogWriterGathers(t *testing.T) {
 		}
 		time.Sleep(gatherDelay)
 		expect("after the delay", 1)
-		// A lot does not wait for the delay, nor does a line about a change, nor
-		// anything at the end.
+		// Large output, audit lines and lines at exit skip the delay.
 		for range 2 {
 			large := strings.Repeat("x", gatherSize)
 			want.WriteString(large)
@@ -130,8 +129,8 @@ func readNumbered(t *testing.T, text string) (lines, dropped, changes, gaps int)
 	return lines, dropped, changes, gaps
 }
 
-// Nobody waits for a reader that hangs. What finds no room is counted where it is
-// missing; lines about changes have room of their own.
+// A hung reader blocks nobody. Dropped lines are counted in place, and audit lines have
+// their own buffer limit.
 func TestLogWriterHangs(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -189,8 +188,7 @@ func TestLogWriterSlow(t *testing.T) {
 	})
 }
 
-// A log that fails is tried again, ever more seldom, and nothing is lost or broken
-// when it works again.
+// A failing log is retried with backoff. Once it recovers, no line is lost or torn.
 func TestLogWriterFails(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -217,8 +215,7 @@ func TestLogWriterFails(t *testing.T) {
 	})
 }
 
-// The end waits for a reader a second at most, however often it is asked to, and
-// not at all for a log that fails.
+// All calls to close together wait at most a second, and not at all for a failing log.
 func TestLogWriterEnds(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -291,8 +288,7 @@ func TestLogWriterKeepsOrder(t *testing.T) {
 	}
 }
 
-// The line that tells where the server is stands behind what was logged before
-// it, through the one writer.
+// The startup banner follows earlier log lines, through the same writer.
 func TestAnnouncementStandsBehindTheLog(t *testing.T) {
 	t.Parallel()
 	var to pages

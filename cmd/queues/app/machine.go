@@ -10,18 +10,18 @@ import (
 	"queues/gateway/admin"
 )
 
-// machine is what the process may use of the machine that it runs on. The
-// defaults of what callers may take together follow from it.
+// machine describes the resources available to the process. The default limits derive
+// from it.
 type machine struct {
 	// memory is in bytes, zero for unknown. It is a container's limit when
 	// contained is true, else the machine's.
 	memory    int64
 	contained bool
-	// files is how many may be open, zero for unknown.
+	// files is the open file limit, or zero if unknown.
 	files int
 }
 
-// here is the machine as it is when somebody asks first.
+// here returns this machine's resources, measured on first use.
 var here = sync.OnceValue(func() machine {
 	root := os.DirFS("/")
 	m := machine{memory: machineMemory(root), files: openFiles()}
@@ -32,25 +32,24 @@ var here = sync.OnceValue(func() machine {
 })
 
 const (
-	// mostBudget and mostConnections are the defaults where there is plenty.
+	// mostBudget and mostConnections are the defaults on a large machine.
 	mostBudget      = 512 << 20
 	mostConnections = 16384
-	// leastBudget has room for the largest body that is let in by default, twice:
-	// as it came and as it is decoded.
+	// leastBudget fits the default maximum body twice: raw and decoded.
 	leastBudget = 32 << 20
-	// outsideHeap is what a server takes beside Go's heap and SQLite's pages: the
-	// program, what SQLite works with and threads.
+	// outsideHeap is the memory used besides the Go heap and SQLite's page cache: the
+	// binary, SQLite's working memory and threads.
 	outsideHeap = 48 << 20
-	// mostPages is the most memory for the writer's pages of the data file. All other
-	// connections have as much together.
+	// mostPages limits the writer's page cache. The other connections share the same
+	// amount.
 	mostPages = 16 << 20
-	// eachConnection is what a connection takes with a receive that waits on it.
+	// eachConnection is the memory of a connection with a waiting receive.
 	eachConnection = 32 << 10
-	// leastMemory is what a server needs for its least budget.
+	// leastMemory is the memory needed to run with leastBudget.
 	leastMemory = 120 << 20
 )
 
-// pages is how many bytes SQLite's writer may keep of the data file.
+// pages returns the size of the SQLite writer's page cache, in bytes.
 func (m machine) pages() int64 {
 	if m.memory == 0 {
 		return mostPages
@@ -58,9 +57,9 @@ func (m machine) pages() int64 {
 	return min(mostPages, m.memory/32)
 }
 
-// heap is how large Go's heap may be, zero for any size. An eighth of the memory
-// is left for what the kernel keeps of connections, which version 2 of control
-// groups counts: 41 MiB of 200 connections with messages of 1 MiB.
+// heap returns the limit for the Go heap, or zero for no limit. It leaves an eighth of
+// the memory for socket buffers, which cgroup v2 counts. They took 41 MiB for 200
+// connections with 1 MiB messages.
 func (m machine) heap() int64 {
 	if m.memory == 0 {
 		return 0
@@ -68,8 +67,8 @@ func (m machine) heap() int64 {
 	return max(2*leastBudget, m.memory-m.memory/8-outsideHeap-2*m.pages())
 }
 
-// budget is the default of --max-memory: three fifths of the heap, since the
-// collector needs room to work in, and connections and queues some too.
+// budget returns the default of --max-memory, three fifths of the heap. The rest is for
+// GC headroom, connections and queues.
 func (m machine) budget() Size {
 	if m.memory == 0 {
 		return mostBudget
@@ -78,17 +77,16 @@ func (m machine) budget() Size {
 }
 
 const (
-	// storeFiles is how many files the store opens at most, with a backup under way,
-	// and the rest of the server beside its connections.
+	// storeFiles is the most descriptors needed apart from connections, even during a
+	// backup.
 	storeFiles = 64
-	// leastFiles is how many files a server needs to serve somebody.
+	// leastFiles is the smallest usable open file limit.
 	leastFiles = 256
 )
 
-// connectionsByFiles is how many connections may be open to callers of the API when
-// so many files may be open. The others are for the store and the admin port, so
-// that health always answers, and for connections that are told that there is no
-// room.
+// connectionsByFiles returns how many API connections fit the open file limit. It
+// reserves descriptors for the store, the spare connections, and the admin port, so
+// that health checks always work.
 func (m machine) connectionsByFiles() int {
 	if m.files == 0 {
 		return math.MaxInt
@@ -114,7 +112,7 @@ func (m machine) connections() int {
 	return min(most, mostConnections)
 }
 
-// String says in words what there is.
+// String describes the available memory.
 func (m machine) String() string {
 	switch {
 	case m.memory == 0:

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What callers may take together follows from what the machine has.
+// The default limits follow the machine's resources.
 func TestDefaultsFitTheMachine(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -36,7 +36,7 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 	}
 }
 
-// What does not fit is told at the start, with what to do.
+// Settings that do not fit get a startup warning with a fix.
 func TestWarnings(t *testing.T) {
 	t.Parallel()
 	small := machine{memory: 256 << 20, contained: true, files: 1024}

@@ -7,7 +7,7 @@ import (
 	"queues/gateway/admin/metrics"
 )
 
-// onCommit returns what measures the store's commits; nil without an admin port.
+// onCommit returns the hook that measures commits, or nil without an admin port.
 func (a *App) onCommit() engine.CommitFunc {
 	if a.config.Admin == off {
 		return nil
@@ -16,7 +16,7 @@ func (a *App) onCommit() engine.CommitFunc {
 	return a.commits.Observe
 }
 
-// metrics makes what the admin port serves at /metrics.
+// metrics returns the handler for /metrics.
 func (a *App) metrics() http.Handler {
 	return metrics.New(metrics.Options{
 		Survey: a.survey, MaxQueues: a.config.MetricsQueues, Front: a.gateway, Calls: a.calls,

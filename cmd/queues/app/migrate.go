@@ -28,7 +28,7 @@ func (c migrateCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	return err
 }
 
-// renewCommand marks a database that was set back in time.
+// renewCommand marks a database as restored to an earlier state.
 type renewCommand struct {
 	Database Database `embed:""`
 }

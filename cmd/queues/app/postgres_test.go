@@ -38,7 +38,7 @@ func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 	}
 }
 
-// The way of the guide, with a role that may only serve.
+// This follows the guide, with a role that may only serve.
 func TestPostgresFromMigrateToCheck(t *testing.T) {
 	t.Parallel()
 	owner := Database{pgtest.URL(t), pgtest.Schema(t)}

@@ -5,12 +5,11 @@ import (
 	"runtime"
 )
 
-// addProcessor gives Go one processor more than there are cores: the writer
-// sits on one while it syncs, and with that the others are enough for the cores.
-// 64 senders of 1 KB on two cores got 26,600 sends a second through before, and
-// 28,100 after ("queues bench", medians in turns on a quiet machine). GOMAXPROCS
-// has the last word. Go no longer follows a limit of the container that changes
-// while the server runs.
+// addProcessor raises GOMAXPROCS by one, because the writer occupies a P while it
+// syncs. With 64 senders of 1 KB on two cores, sends rose from 26,600 to 28,100 a
+// second ("queues bench", medians of alternating runs on a quiet machine). The
+// GOMAXPROCS variable takes precedence. As a side effect, Go stops tracking changes to
+// the container's CPU limit.
 func addProcessor() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// How often progress is shown: on a terminal a line is written over, elsewhere
-// each stays.
+// Progress intervals. A terminal overwrites one line; other outputs get a new line each
+// time.
 const (
 	terminalPace = 200 * time.Millisecond
 	linePace     = 5 * time.Second
 )
 
-// progress tells how far a transfer is.
+// progress reports the progress of a transfer.
 type progress struct {
 	to       io.Writer
 	total    int64
@@ -34,7 +34,7 @@ func newProgress(to io.Writer, total int64) *progress {
 	return p
 }
 
-// isTerminal reports whether somebody looks at what is written.
+// isTerminal reports whether w is a character device.
 func isTerminal(w io.Writer) bool {
 	file, ok := w.(*os.File)
 	if !ok {
@@ -50,7 +50,7 @@ func (p *progress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// reach notes how much was transferred in all.
+// reach sets the total transferred so far.
 func (p *progress) reach(done int64) {
 	p.done = done
 	if now := time.Now(); !now.Before(p.next) {
@@ -59,8 +59,7 @@ func (p *progress) reach(done int64) {
 	}
 }
 
-// show writes where the transfer stands. Nothing can be done about a terminal
-// that is gone.
+// show prints the progress, ignoring write errors.
 func (p *progress) show(now time.Time) {
 	begin, end := "", "\n"
 	if p.terminal {
@@ -74,19 +73,19 @@ func (p *progress) show(now time.Time) {
 		megabytes(p.done), megabytes(p.total), megabytes(rate(p.done, now.Sub(p.begun))), end)
 }
 
-// clear takes the line off a terminal.
+// clear erases the progress line on a terminal.
 func (p *progress) clear() {
 	if p.terminal {
 		_, _ = fmt.Fprint(p.to, "\r\x1b[K")
 	}
 }
 
-// rate is how many bytes that is in a second.
+// rate returns bytes per second.
 func rate(bytes int64, took time.Duration) int64 {
 	return int64(float64(bytes) / max(took.Seconds(), 0.001))
 }
 
-// megabytes writes bytes for people.
+// megabytes formats a size for display.
 func megabytes(bytes int64) string {
 	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
 }

@@ -7,8 +7,7 @@ import (
 	"queues/gateway"
 )
 
-// endpoint is the URL of the SQS API for a caller who knows this server by a
-// Host header.
+// endpoint returns the URL of the SQS API for a caller who used that Host.
 func (a *App) endpoint(host string) string {
 	if a.config.PublicURL != "" {
 		return strings.TrimSuffix(a.config.PublicURL, "/")
@@ -24,8 +23,8 @@ func (a *App) urlOf(address string) string {
 	return a.scheme() + address
 }
 
-// health is the URL of readiness for such a caller; empty without an admin port. It
-// is answered without TLS too, by which no certificate can be wrong for it.
+// health returns the readiness URL for a caller who used that Host, or "" without an
+// admin port. It uses plain HTTP, which always works and avoids certificate mismatches.
 func (a *App) health(host string) string {
 	if a.adminListener == nil {
 		return ""
@@ -33,9 +32,8 @@ func (a *App) health(host string) string {
 	return "http://" + reachable(a.AdminAddr(), host) + "/health/ready"
 }
 
-// reachable gives the address of a listener that a client can use: one on all
-// addresses is on the host by which the client knows this server already, with
-// or without a port.
+// reachable returns a listener's address in a form that a client can dial. It replaces
+// a wildcard host with the host of known, which may include a port.
 func reachable(address, known string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -32,8 +32,8 @@ func (c *Config) take(ports handover.Ports) error {
 	return nil
 }
 
-// dryRun does all of a start that can be done beside a running server. The command
-// line is checked by then.
+// dryRun performs the startup steps that are safe beside a running server. The command
+// line is already validated.
 func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
 	if err := c.adoptFiles(); err != nil {
 		return err
@@ -69,8 +69,7 @@ func (a *App) closeSecrets() (err error) {
 	return err
 }
 
-// runUntilReplaced is Run, and lets a new version of the program take the place of
-// this one at SIGUSR2.
+// runUntilReplaced is like Run, but execs the new binary on SIGUSR2.
 func (a *App) runUntilReplaced(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
@@ -92,7 +91,7 @@ func (a *App) runUntilReplaced(ctx context.Context) error {
 	case err != nil:
 		complain(a.output, err)
 	}
-	// The new program would be killed by a signal that comes before it listens.
+	// A signal would kill the new program before it installs its handlers.
 	signal.Ignore(syscall.SIGUSR2)
 	if !slices.Contains(StopSignals([]string{"serve"}), os.Signal(syscall.SIGHUP)) {
 		signal.Ignore(syscall.SIGHUP)
@@ -102,8 +101,8 @@ func (a *App) runUntilReplaced(ctx context.Context) error {
 	return next.Start()
 }
 
-// awaitSuccessor returns a new program once one is asked for and can run, or nil when
-// the server ends.
+// awaitSuccessor waits for a restart request whose dry run succeeds. It returns nil if
+// the server stops first.
 func (a *App) awaitSuccessor(ctx context.Context, asked <-chan os.Signal) *handover.Successor {
 	for {
 		select {

@@ -21,7 +21,7 @@ func (p portAt) Addr() net.Addr {
 	return addr
 }
 
-// A port that was opened by somebody else is under the same rules as one of --listen.
+// An inherited port is subject to the same rules as --listen.
 func TestTakePorts(t *testing.T) {
 	t.Parallel()
 	here, everywhere := portAt{address: "127.0.0.1:1"}, portAt{address: "0.0.0.0:2"}

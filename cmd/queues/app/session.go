@@ -8,7 +8,7 @@ import (
 	"queues/gateway/admin"
 )
 
-// sessions begins and finds the sessions of the admin port; empty without access keys.
+// sessions returns the admin port's session hooks, which are nil without access keys.
 func (a *App) sessions() admin.Sessions {
 	if a.keys == nil {
 		return admin.Sessions{}

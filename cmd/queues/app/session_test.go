@@ -8,8 +8,8 @@ import (
 	"queues/engine/keyring"
 )
 
-// browse asks the admin port as a browser on another machine does, which knows it by a
-// name that the server does not. Headers are names and values in turn.
+// browse calls the admin port like a remote browser, using a host name that the server
+// does not know. headers alternates names and values.
 func (r *running) browse(t *testing.T, method, path string, headers ...string) *http.Response {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+r.AdminAddr()+path, nil)

@@ -2,8 +2,7 @@ package app
 
 import "testing"
 
-// FuzzSize holds that a size that is taken is not negative and is written in a
-// form that is the same size.
+// FuzzSize checks that an accepted size is non-negative and survives a round trip.
 func FuzzSize(f *testing.F) {
 	for _, text := range []string{"", "0", "16MiB", " 1 GiB ", "-1", "4611686018427387904", "9999999999GiB", "1kb", "0x10", "1_000", "+5"} {
 		f.Add(text)

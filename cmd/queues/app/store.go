@@ -15,23 +15,23 @@ import (
 	"queues/gateway/admin"
 )
 
-// expiryGrace is how long nothing expires after a start that finds the stored
-// clock far behind: the clock may be what is wrong.
+// expiryGrace suspends expiry after a start that finds the stored time far behind, in
+// case the system clock is wrong.
 const expiryGrace = 10 * time.Minute
 
-// databaseWait is how long a start waits for a database that is away: it may be
-// starting too, or failing over.
+// databaseWait is how long startup waits for a database that may be starting or failing
+// over.
 const databaseWait = time.Minute
 
 // store is what the server needs of either store.
 type store interface {
 	engine.Store
 	Status() engine.StoreStatus
-	// Busy reports that a call with so many bytes of bodies would be refused now.
+	// Busy reports whether a call with this many body bytes would be refused now.
 	Busy(bytes int64) bool
 }
 
-// validateStore checks where the data is to be.
+// validateStore checks the storage flags.
 func (c Config) validateStore() error {
 	if !c.Database.given() {
 		return errors.Join(
@@ -44,8 +44,8 @@ func (c Config) validateStore() error {
 		require(c.Sync == "", "--sync: with --store the database says what an answer promises, by synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
 
-// openStore opens the data, and returns where its commits are reported. From then on
-// the configuration has the store's clock.
+// openStore opens the store and returns the Wakeups that it reports commits to.
+// Afterwards the configuration holds the store's clock.
 func (a *App) openStore(ctx context.Context) (*engine.Wakeups, error) {
 	if !a.config.Database.given() {
 		wakeups := engine.NewWakeups(a.config.Clock)
@@ -114,8 +114,8 @@ func (a *App) onFatal(err error) {
 	}
 }
 
-// drain is called when the server begins to stop: nothing waits for messages, or
-// for a program that has locked the data, from here on.
+// drain runs at the start of shutdown. It ends all waiting for messages and for other
+// programs' locks on the data.
 func (a *App) drain() {
 	if embedded, ok := a.store.(*sqlite.Store); ok {
 		embedded.Hurry()
@@ -136,7 +136,7 @@ func (a *App) backup(ctx context.Context) (admin.Copy, error) {
 	return admin.Copy{ReadCloser: c, Size: c.Size}, nil
 }
 
-// place is where the data is, for people.
+// place describes the data's location for display.
 func (a *App) place() string {
 	if a.config.Database.given() {
 		return a.config.Database.String()

@@ -7,7 +7,7 @@ import (
 	"queues/gateway/certificate"
 )
 
-// validateTLS checks what the ports speak.
+// validateTLS checks the TLS flags.
 func (c Config) validateTLS() error {
 	return errors.Join(
 		require((c.TLSCert == "") == (c.TLSKey == ""), "--tls-cert and --tls-key: one is useless without the other: give both, or neither"),
@@ -24,7 +24,7 @@ func (a *App) openCertificate() (err error) {
 	return err
 }
 
-// shown is the certificate of both ports; nil when they speak plain HTTP.
+// shown returns the certificate of both ports, or nil for plain HTTP.
 func (a *App) shown() gateway.Certificate {
 	if a.certificate == nil {
 		return nil
@@ -32,7 +32,7 @@ func (a *App) shown() gateway.Certificate {
 	return a.certificate.Get
 }
 
-// scheme is that of the URLs of the SQS API.
+// scheme returns "http://" or "https://" for the SQS API.
 func (a *App) scheme() string {
 	if a.certificate == nil {
 		return "http://"

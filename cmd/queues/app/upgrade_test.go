@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What an older release wrote is served by this one.
+// This release serves data written by older ones.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../../../engine/sqlite/testdata/schema-*.db")

@@ -22,13 +22,13 @@ var syncModes = map[string]sqlite.SyncMode{"full": sqlite.Full, "normal": sqlite
 // 1 MiB with every byte escaped, must fit.
 const minMemory = 96 << 20
 
-// leastAllowed is the least that --max-memory may be: that, or the default where
-// the default is less. There a receive of ten of the largest messages is refused when
-// much in them is escaped, and fewer fit.
+// leastAllowed returns the minimum of --max-memory: minMemory, or the default if that
+// is smaller. Below minMemory, a receive of ten large, heavily escaped messages is
+// refused, but a smaller one fits.
 func leastAllowed() Size { return min(minMemory, here().budget()) }
 
-// Validate reports everything that is wrong with the configuration, in words
-// that say what to do. Empty fields are right: they take their defaults.
+// Validate reports every problem in the configuration, with its fix. Empty fields are
+// valid and take their defaults.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	return errors.Join(
@@ -86,8 +86,7 @@ func (c Config) validateAddress(flag, address string, given net.Listener) error 
 	return nil
 }
 
-// isLoopback reports whether a host is this machine only, without asking a
-// name server.
+// isLoopback reports whether host is loopback, without a DNS lookup.
 func isLoopback(host string) bool {
 	if strings.EqualFold(host, "localhost") {
 		return true
@@ -96,7 +95,7 @@ func isLoopback(host string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
-// validateURLs checks what tells of other hosts.
+// validateURLs checks the flags that name other hosts.
 func (c Config) validateURLs() error {
 	var errs []error
 	if c.PublicURL != "" {
@@ -146,7 +145,7 @@ func has[V any](m map[string]V, key string) bool {
 	return ok
 }
 
-// require is nil when ok, else the error.
+// require returns the formatted error unless ok.
 func require(ok bool, format string, args ...any) error {
 	if ok {
 		return nil

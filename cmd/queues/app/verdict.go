@@ -26,11 +26,10 @@ type exitError struct {
 
 func (e *exitError) Unwrap() error { return e.error }
 
-// notLooked is the failure of a check that tells nothing about the data.
+// notLooked marks an error that kept a check from examining the data.
 func notLooked(err error) error { return &exitError{err, exitUnseen} }
 
-// verdict is what a check that failed says of a path: first what it means and
-// what to do, then what was found.
+// verdict explains a failed check of path: the meaning and the fix, then the findings.
 func verdict(path string, folder bool, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -63,7 +62,7 @@ func withFindings(head string, err error) error {
 	return fmt.Errorf("%s\n  %s", head, strings.Join(lines, "\n  "))
 }
 
-// unseen reports whether a failure is of the looking, not of what was seen.
+// unseen reports whether err prevented the check, rather than being a finding.
 func unseen(err error) bool {
 	switch engine.ErrorCode(err) {
 	case engine.DataInUse, engine.DataNewer:
@@ -84,8 +83,8 @@ func unseen(err error) bool {
 	return false
 }
 
-// damaged reports whether data could be read and is wrong: findings, which have
-// no code, or the database's own word for it.
+// damaged reports whether err means corrupt data: a finding, which has no code, or
+// SQLite's own corruption error.
 func damaged(err error) bool {
 	if e, ok := errors.AsType[sqlite3.Error](err); ok && e.Code == sqlite3.ErrCorrupt {
 		return true
@@ -103,15 +102,14 @@ func noData(dir string, err error) bool {
 	return ok && e.Code == sqlite3.ErrCantOpen
 }
 
-// hasLog reports whether a file is in use, or was: such a one is looked at with
-// its folder.
+// hasWAL reports whether path has a non-empty WAL. Such a file must be checked with its
+// folder.
 func hasLog(path string) bool {
 	info, err := os.Stat(path + "-wal")
 	return err == nil && info.Size() > 0
 }
 
-// adviceCheck is what the store advises in many words to do about damage, and
-// who reads this has done.
+// adviceCheck starts the store's advice about damage, which the user has just followed.
 const adviceCheck = `: look at it with "queues check"`
 
 // details are the lines of what a check found.

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// What is damaged is told, by an exit code too.
+// Damage is reported in the output and the exit code.
 func TestCheckFinds(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
@@ -37,8 +37,8 @@ func TestCheckFinds(t *testing.T) {
 	wantExit(t, 0, "Exit status", "check", "--help")
 }
 
-// A check says first what it means for who asks, then what was found, in so
-// many lines and without the advice to check.
+// A check prints its verdict, then a limited number of findings. It omits the advice to
+// run a check.
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
@@ -114,7 +114,7 @@ func brokenFolder(t *testing.T) string {
 	return c.Data
 }
 
-// However much was found, it is told in few lines.
+// The output stays short however many findings there are.
 func TestDetailsAreBounded(t *testing.T) {
 	t.Parallel()
 	var found []error

@@ -15,7 +15,7 @@ import (
 //go:embed VERSION
 var versionFile string
 
-// versionLine tells what somebody needs to know who is asked which build this is.
+// versionLine identifies the build, for bug reports.
 func versionLine() string {
 	return fmt.Sprintf("queues %s, schema %d, %s %s/%s", Version(), sqlite.SchemaVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
@@ -27,8 +27,8 @@ func Version() string {
 	return versionOf(strings.TrimSpace(versionFile), info)
 }
 
-// versionOf adds the commit of a build to a version, marked when files were
-// changed. A build from other than a checkout has none.
+// versionOf appends the build's commit to version, marked if the tree was dirty. Builds
+// outside a checkout have no commit.
 func versionOf(version string, info *debug.BuildInfo) string {
 	if info == nil {
 		return version

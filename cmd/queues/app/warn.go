@@ -2,9 +2,8 @@ package app
 
 import "log/slog"
 
-// fit makes what was asked for fit the machine where nothing else can work, and
-// warns of what will not. The defaults always fit, unless there is too little for
-// any server.
+// fit lowers settings that cannot work on this machine, and warns about risky ones. The
+// defaults always fit unless the machine is too small for any server.
 func (c *Config) fit(m machine, log *slog.Logger) {
 	if m.memory > 0 && m.memory < leastMemory {
 		log.Warn("there is too little memory: the server may be killed; give it more",

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// listener finds the process that listens on a loopback address; 0 for one that
-// cannot be found, as another user's.
+// listener returns the PID listening on a loopback address, or 0 if it cannot be found,
+// for example because another user owns it.
 func listener(addr netip.AddrPort) int {
 	var sockets []string
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
@@ -39,8 +39,8 @@ func listener(addr netip.AddrPort) int {
 	return 0
 }
 
-// listening gives the sockets in a table of /proc/net that listen on an
-// address, or on that port of all, as /proc names them.
+// listening returns the /proc names of the sockets in a /proc/net table that listen on
+// addr or on its wildcard address.
 func listening(table string, addr netip.AddrPort) []string {
 	const stateListen = "0A"
 	var found []string
@@ -59,8 +59,8 @@ func listening(table string, addr netip.AddrPort) []string {
 	return found
 }
 
-// kernelAddr reads an address whose words of four bytes are in the machine's
-// order, taken to be the little-endian one.
+// kernelAddr parses a hex address of 32-bit words in host order, assuming
+// little-endian.
 func kernelAddr(text string) (netip.Addr, bool) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b)%4 != 0 {
@@ -73,7 +73,7 @@ func kernelAddr(text string) (netip.Addr, bool) {
 	return addr.Unmap(), ok
 }
 
-// processName is what the system calls a process.
+// processName returns a process's command name.
 func processName(pid int) string {
 	name, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "comm"))
 	if err != nil {

@@ -11,41 +11,40 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// Actions are what can be loaded, by the names of Options.Action.
+// Actions lists the values of Options.Action.
 var Actions = []string{"send", "receive", "delete", "cycle", "visibility", "attributes"}
 
-// Options say what is loaded and how.
+// Options configure a run.
 type Options struct {
 	// Endpoint is a URL with scheme http or https.
 	Endpoint string
 	Protocol load.Protocol
 	FIFO     bool
-	// Groups is how many message groups sends and cycles have; 0 for none, and
-	// on a FIFO queue for sixteen to a connection.
+	// Groups is the number of message groups for sends and cycles. Zero means none, or 16
+	// per connection on a FIFO queue.
 	Groups int
 	// Action is one of Actions.
 	Action string
-	// Batch is how many messages a request has: 1, the single form, to 10.
+	// Batch is the number of messages per request, 1 to 10. 1 uses the non-batch action.
 	Batch int
 	// Body is the size of a message, in bytes.
 	Body        int
 	Connections int
-	// Duration is how long is measured.
+	// Duration is how long to measure.
 	Duration time.Duration
-	// Region is that of the signature, Signer nil for a signature that proves
-	// nothing.
+	// Region is the signing region. A nil Signer sends a dummy signature.
 	Region string
 	Signer *load.Signer
 	// PID is the server's process; 0 to look for it.
 	PID int
-	// Progress is told how it goes; it may be a terminal.
+	// Progress receives progress output. It may be a terminal.
 	Progress io.Writer
 }
 
 // maxBody bounds a message well above what any server takes, in bytes.
 const maxBody = 16 << 20
 
-// Validate tells everything that cannot be, in words that say what to do.
+// Validate reports every invalid option, with its fix.
 func (o Options) Validate() error {
 	var errs []error
 	need := func(ok bool, format string, args ...any) {

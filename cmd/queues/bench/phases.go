@@ -8,25 +8,24 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// Sizes of what is made ready for an action.
+// Limits for preparing the queue.
 const (
-	// fillConns is how many connections fill the queue, fillBytes what one of
-	// their requests has at most.
+	// fillConns is the number of connections that fill the queue. fillBytes limits each
+	// of their requests.
 	fillConns = 32
 	fillBytes = 256 << 10
-	// maxHeld and maxHeldFIFO are well under what servers let be in flight in a
-	// queue, maxStanding the most bytes that stand in it.
+	// maxHeld and maxHeldFIFO stay well below servers' in-flight limits. maxStanding
+	// limits the bytes in the queue.
 	maxHeld     = 50_000
 	maxHeldFIFO = 15_000
 	maxStanding = 256 << 20
-	// receiveWait lets servers that look at a part of a queue at first look at
-	// the rest, groupWait bounds the time in which all that is left stands
-	// behind locks.
+	// receiveWait makes servers that sample a queue on short polls search all of it.
+	// groupWait limits the wait while all remaining groups are locked.
 	receiveWait = time.Second
 	groupWait   = 5 * time.Second
 )
 
-// work is what the action makes.
+// work returns the action's workload.
 func (r *run) work() load.Work {
 	w := load.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO, Wait: receiveWait}
 	if r.Batch > 1 {
@@ -86,7 +85,7 @@ func (r *run) options(jobs int64) load.Options {
 	return o
 }
 
-// bounded is how many of n messages may stand in the queue, at least one batch.
+// bounded caps n at what the queue may hold, but returns at least one batch.
 func (r *run) bounded(n int) int {
 	held := maxHeld
 	if r.FIFO {
@@ -125,13 +124,13 @@ func (r *run) hold(ctx context.Context, w load.Work, n int) (*load.Handles, erro
 	return held, err
 }
 
-// quietly is load that is not measured.
+// quietly returns the options for an unmeasured load.
 func (r *run) quietly(messages int) load.Options {
 	return load.Options{Conns: r.Connections, Jobs: int64((messages + r.Batch - 1) / r.Batch), Tolerant: true}
 }
 
-// rounds measures receives or deletes, which use messages up: each round makes
-// new ones, measures, and clears away. The first is a warm-up.
+// rounds measures receives or deletes, which consume messages. Each round fills the
+// queue, measures and cleans up. The first is a warm-up.
 func (r *run) rounds(ctx context.Context, w load.Work) (load.Measure, error) {
 	done := r.observe()
 	defer done()
@@ -154,7 +153,7 @@ func (r *run) rounds(ctx context.Context, w load.Work) (load.Measure, error) {
 	return total, nil
 }
 
-// round is one of them with n messages.
+// round runs one round with n messages.
 func (r *run) round(ctx context.Context, w load.Work, n int) (m load.Measure, err error) {
 	held := &load.Handles{}
 	if r.Action == "delete" {
@@ -179,7 +178,7 @@ func (r *run) round(ctx context.Context, w load.Work, n int) (m load.Measure, er
 	return m, err
 }
 
-// memory is what the server holds; nothing when that cannot be read.
+// memory returns the server's memory use, or zero if unknown.
 func (r *run) memory() int64 {
 	if r.server.PID == 0 {
 		return 0
@@ -191,7 +190,7 @@ func (r *run) memory() int64 {
 	return m.Resident
 }
 
-// grown notes what the server holds after a window.
+// grown records the server's memory after a window.
 func (r *run) grown(before int64) {
 	if s := r.result.Server; s != nil {
 		s.MemoryBytes = r.memory()

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// linePace is between lines where nobody looks at a terminal.
+// linePace is the interval between progress lines when the output is not a terminal.
 const linePace = 5 * time.Second
 
-// progress tells how it goes: on a terminal a line is written over, elsewhere
-// each stays. Nothing can be done about an output that is gone.
+// progress prints progress, overwriting one line on a terminal. It ignores write
+// errors.
 type progress struct {
 	*progressState
 }
@@ -39,7 +39,7 @@ func newProgress(to io.Writer) progress {
 	return progress{p}
 }
 
-// observe begins the telling; the function that it gives ends it.
+// observe starts reporting and returns a function that stops it.
 func (p progress) observe() func() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -48,7 +48,7 @@ func (p progress) observe() func() {
 	return p.clear
 }
 
-// tell takes the counts of the turn under way.
+// tell prints the counts of the current run.
 func (p progress) tell(messages, failed int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +70,7 @@ func (p progress) tell(messages, failed int64) {
 	p.shown, p.last = now, messages
 }
 
-// clear takes the line off a terminal.
+// clear erases the progress line on a terminal.
 func (p progress) clear() {
 	if p.terminal {
 		_, _ = fmt.Fprint(p.to, "\r\x1b[K")

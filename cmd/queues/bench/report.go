@@ -48,7 +48,7 @@ func (r Result) Write(to io.Writer) error {
 	return err
 }
 
-// setting tells what was asked for.
+// setting describes the run's options.
 func (r Result) setting() string {
 	queue := "standard queue"
 	if r.FIFO {

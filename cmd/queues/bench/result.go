@@ -10,7 +10,7 @@ import (
 
 var protocolNames = map[load.Protocol]string{load.JSON: "json", load.Query: "query"}
 
-// Result is what came of a run. Its JSON is the output of --json.
+// Result is the outcome of a run. Its JSON is the output of --json.
 type Result struct {
 	Endpoint    string `json:"endpoint"`
 	Protocol    string `json:"protocol"`
@@ -38,10 +38,10 @@ type Result struct {
 	Warnings  []string  `json:"warnings"`
 }
 
-// Counts are failures by their code or, without one, in words.
+// Counts maps error codes, or descriptions if there is no code, to failure counts.
 type Counts map[string]int64
 
-// Latency is that of one action's requests, in microseconds.
+// Latency summarizes one action's latencies, in microseconds.
 type Latency struct {
 	Action   string  `json:"action"`
 	Requests uint64  `json:"requests"`
@@ -51,21 +51,20 @@ type Latency struct {
 	Max      float64 `json:"max_us"`
 }
 
-// Process is the server's.
+// Process holds the server's resource use.
 type Process struct {
 	PID  int    `json:"pid"`
 	Name string `json:"name"`
 	// CPUMicros is CPU time for one request, in microseconds.
 	CPUMicros float64 `json:"cpu_us_per_request"`
-	// MemoryBytes is resident memory at the end, GrownBytes how much more that
-	// became for one request; both in bytes.
+	// MemoryBytes is the final resident memory. GrownBytes is its growth per request.
 	MemoryBytes int64   `json:"resident_bytes"`
 	GrownBytes  float64 `json:"resident_growth_bytes_per_request"`
 
 	grown int64
 }
 
-// Generator is this program's own part; zeroes where it cannot be measured.
+// Generator holds this program's resource use. Unmeasurable values are zero.
 type Generator struct {
 	// CPUMicros is CPU time for one request, in microseconds.
 	CPUMicros float64 `json:"cpu_us_per_request"`
@@ -74,7 +73,7 @@ type Generator struct {
 	CoresOfAll int     `json:"cores"`
 }
 
-// fill takes over what was measured.
+// fill copies the measurements into r.
 func (r *Result) fill(m load.Measure) {
 	r.FailureCounts, r.EmptyAnswers, r.Messages, r.Requests = Counts{}, m.Empty, m.Messages, m.Requests()
 	for kind, n := range m.Failures {
@@ -106,10 +105,10 @@ func (r *Result) fill(m load.Measure) {
 	}
 }
 
-// Measured says whether there is anything to tell.
+// Measured reports whether r holds any measurement.
 func (r Result) Measured() bool { return r.Seconds > 0 }
 
-// Err is why a run that came to its end failed nevertheless; nil if it did not.
+// Err returns an error if a completed run had failures or did no work.
 func (r Result) Err() error {
 	failures := int64(0)
 	for _, n := range r.FailureCounts {

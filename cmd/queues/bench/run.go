@@ -14,16 +14,16 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// prefix is what the names of queues begin with.
+// prefix starts the name of every benchmark queue.
 const prefix = "queues-bench-"
 
 // cleanUpTime bounds the deletion of the queue.
 const cleanUpTime = 10 * time.Second
 
-// hintTime bounds the question whether the other protocol is spoken.
+// hintTime limits the probe for the other protocol.
 const hintTime = 2 * time.Second
 
-// errStopped is the end of a run that was told to end.
+// errStopped means that the run was canceled.
 var errStopped = errors.New("stopped before its end")
 
 // run is one run.
@@ -35,9 +35,8 @@ type run struct {
 	progress
 }
 
-// Run makes a queue, loads it, deletes it and gives what came of it; failures
-// under load are in the result. With an error there is no result, or there is
-// one, which is then Measured, and the queue is left.
+// Run creates a queue, loads it and deletes it. Failures under load are in the result.
+// If it returns both an error and a Measured result, only the deletion failed.
 func Run(ctx context.Context, o Options) (result Result, err error) {
 	if err := o.Validate(); err != nil {
 		return Result{}, err
@@ -60,7 +59,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		return Result{}, err
 	}
 	defer func() {
-		// Also when ctx has ended.
+		// Clean up even if ctx has ended.
 		ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), cleanUpTime, fmt.Errorf("no answer in %v", cleanUpTime))
 		defer cancel()
 		if e := r.server.Once(ctx, wire.DeleteQueue(r.queue)); e != nil {
@@ -80,8 +79,8 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	return r.result, nil
 }
 
-// create makes the queue. A stop does not cut the call off, for grace: one that
-// was sent may make a queue, and only its answer tells which to delete.
+// create creates the queue. After ctx ends it still waits up to grace, because the call
+// may succeed, and only its response says which queue to delete.
 func (r *run) create(ctx context.Context, name string, grace time.Duration) (string, error) {
 	if ctx.Err() != nil {
 		return "", errStopped
@@ -103,8 +102,8 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 	}
 }
 
-// hint says how to reach a server that refused to make a queue but answers to
-// the other protocol; empty for none that is known.
+// hint suggests the other protocol if the server refused this one but accepts that.
+// Otherwise it returns "".
 func (r *run) hint(ctx context.Context, err error) string {
 	if refused := (*load.StatusError)(nil); !errors.As(err, &refused) {
 		return ""
@@ -125,7 +124,7 @@ func (r *run) hint(ctx context.Context, err error) string {
 	return fmt.Sprintf("\nit answers to --protocol=%s", protocolNames[other])
 }
 
-// lookAround finds the server's process, and warns of a server far away.
+// lookAround finds the server's process, and warns if the server is remote.
 func (r *run) lookAround(ctx context.Context) {
 	addr, local := loopback(ctx, r.server.Wire.Addr)
 	if !local {
@@ -148,8 +147,7 @@ func (r *run) lookAround(ctx context.Context) {
 	r.result.Server = &Process{PID: r.server.PID, Name: processName(r.server.PID)}
 }
 
-// loopback says whether an address is on this machine's loopback interface, and
-// which it is.
+// loopback resolves addr and reports whether it is a loopback address.
 func loopback(ctx context.Context, addr string) (netip.AddrPort, bool) {
 	host, service, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -175,7 +173,7 @@ func (r *run) warn(format string, args ...any) {
 	r.result.Warnings = append(r.result.Warnings, fmt.Sprintf(format, args...))
 }
 
-// judge warns where the figures are not the server's.
+// judge warns if the figures may not reflect the server.
 func (r *run) judge(m load.Measure) {
 	g := r.result.Generator
 	if s := r.result.Server; s != nil && s.CPUMicros > 0 && s.PID != os.Getpid() && g.CPUMicros > s.CPUMicros {

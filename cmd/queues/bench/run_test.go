@@ -17,8 +17,8 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// fake is a server whose answers to an action the functions give; without one
-// it answers as if all were well. It gives the names of what was called.
+// fake starts a server that responds with the given functions, or else with success.
+// called counts the calls of an action.
 func fake(t *testing.T, answers map[string]func(w http.ResponseWriter)) (endpoint string, called func(action string) int) {
 	t.Helper()
 	var mu sync.Mutex
@@ -59,8 +59,8 @@ func refuse(status int, body string) func(http.ResponseWriter) {
 	}
 }
 
-// Failures are told by their code, empty answers apart, and either makes the
-// run fail; the queue is deleted all the same.
+// Failures are counted by code, and empty responses separately. Either fails the run,
+// and the queue is still deleted.
 func TestFailures(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -115,8 +115,8 @@ func TestQueueThatCannotBeMade(t *testing.T) {
 	}
 }
 
-// A stop that comes while the queue is made lets the answer come, and deletes
-// it. Where there is none, the name is told.
+// A stop during CreateQueue waits for the response and deletes the queue. Without a
+// response, the error names the queue.
 func TestStopWhileTheQueueIsMade(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())
@@ -209,7 +209,7 @@ func TestBottleneckIsWarnedOf(t *testing.T) {
 	}
 }
 
-// A server that refuses the protocol but speaks the other one is told as such.
+// If the server speaks only the other protocol, the error says so.
 func TestOtherProtocolIsHintedAt(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -1,8 +1,7 @@
-// Package handover lets a server have its ports from the one before it, so that
-// clients who connect in between wait in line and are not refused.
+// Package handover passes listening sockets from one server to the next, so that
+// clients wait during a restart instead of being refused.
 //
-// The ports come from systemd, or another program that speaks its protocol
-// (sd_listen_fds), or from the server itself: it replaces its own program by the new
-// version, in the same process. So there are never two servers at once, whoever
-// supervises the process keeps it, and nothing is left behind when it dies on the way.
+// The sockets come from systemd or another sd_listen_fds supervisor, or from the server
+// itself when it execs its new version. An exec keeps the same process. So two servers
+// never run at once, the supervisor keeps its child, and a crash leaves nothing behind.
 package handover

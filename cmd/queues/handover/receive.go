@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Ports are the listening sockets of a server. Nil is for one that there is not.
+// Ports holds a server's listening sockets. Absent ones are nil.
 type Ports struct {
 	API, Admin net.Listener
 	// Functions are the ports of the Lambda Runtime API.
@@ -20,8 +20,8 @@ type Ports struct {
 	Stay bool
 }
 
-// adminName is the name of the admin port's socket. Another name, or none, is that of
-// the API port, or of the admin port if it comes second.
+// adminName is the name of the admin port's socket. Of the sockets without a known
+// name, the first is the API port and the second the admin port.
 const adminName = "admin"
 
 // functionName is the name of each socket of a function.
@@ -30,19 +30,18 @@ const functionName = "lambda"
 // firstSocket is the number of the first socket that systemd passes on.
 const firstSocket = 3
 
-// The variables of the environment that say which sockets there are.
+// The environment variables that describe the sockets.
 const (
 	pidVariable   = "LISTEN_PID"
 	countVariable = "LISTEN_FDS"
 	namesVariable = "LISTEN_FDNAMES"
-	// ownVariable has what this program passes on to itself: the process, whether the
-	// ports stay, and the numbers of the sockets, the API port's first. That of a function
-	// has a colon and its name behind it. Those that systemd uses may be in use while it still runs.
+	// ownVariable carries state across the server's own exec: the PID, Stay, and the
+	// descriptors, API port first. A function's descriptor has a ":name" suffix.
+	// systemd's fixed numbers cannot be used, because the running server may occupy them.
 	ownVariable = "_QUEUES_PORTS"
 )
 
-// Receive returns the ports that the process was started with. It must be called once,
-// and takes what it reads out of the environment.
+// Receive returns the inherited ports and unsets their variables. Call it only once.
 func Receive() (Ports, error) {
 	var numbers []int
 	var names []string
@@ -80,7 +79,7 @@ func Receive() (Ports, error) {
 	return p, err
 }
 
-// assign makes listeners of sockets and tells them apart.
+// assign converts descriptors to listeners and assigns their roles.
 func assign(numbers []int, names []string) (Ports, error) {
 	var p Ports
 	for i, number := range numbers {

@@ -66,7 +66,7 @@ func TestAssign(t *testing.T) {
 	}
 }
 
-// What is no port is refused, and a server without any has none.
+// A descriptor that is not a listening socket is refused. Inheriting none is fine.
 func TestReceive(t *testing.T) {
 	if p, err := Receive(); p.API != nil || p.Admin != nil || p.Functions != nil || p.Stay || err != nil {
 		t.Errorf("without sockets: %+v, %v", p, err)

@@ -20,8 +20,7 @@ import (
 // tryTimeout is how long a new program may take for its dry run.
 const tryTimeout = 10 * time.Second
 
-// Successor is the program that is to take the place of this one, with the ports that
-// are kept open for it.
+// Successor is the program that will replace this one, and the ports kept open for it.
 type Successor struct {
 	// Stay is true when somebody else keeps the ports open too.
 	Stay    bool
@@ -31,10 +30,9 @@ type Successor struct {
 	firstFunction int
 }
 
-// Prepare finds the program where it was when this one was started, which is another
-// version by now after an upgrade, and runs it with the arguments of this one and the
-// flag dryRun, to see that it would start. From here on the ports stay open
-// when their listeners are closed, until Start or Close.
+// Prepare finds the program at its original path, which may now hold a newer version.
+// It runs it with the current arguments plus the dryRun flag, to check that it would
+// start. The ports then stay open until Start or Close, even if their listeners close.
 func Prepare(ctx context.Context, dryRun string, ports, functions []net.Listener) (*Successor, error) {
 	program, err := exec.LookPath(os.Args[0])
 	if err != nil {
@@ -60,7 +58,7 @@ func Prepare(ctx context.Context, dryRun string, ports, functions []net.Listener
 	return s, nil
 }
 
-// Close gives up the ports.
+// Close releases the ports.
 func (s *Successor) Close() error {
 	var errs []error
 	for _, file := range s.ports {
@@ -69,8 +67,8 @@ func (s *Successor) Close() error {
 	return errors.Join(errs...)
 }
 
-// Start replaces this program, with all that it has open but the ports, by the new one
-// with the same arguments. It returns only an error, and closes the ports then.
+// Start execs the new program with the same arguments, passing on only the ports. It
+// returns only on error, after closing them.
 func (s *Successor) Start() error {
 	value := []string{strconv.Itoa(os.Getpid()), strconv.FormatBool(s.Stay)}
 	for i, file := range s.ports {

@@ -46,14 +46,13 @@ var actionNames = [actionCount]string{
 // String is the name on the wire.
 func (a Action) String() string { return actionNames[a] }
 
-// Errors of answers 200 that are not what was asked for: one has nothing of it,
-// the other something else.
+// Errors for 200 responses with a missing or a wrong result.
 var (
 	ErrEmpty = errors.New("an answer without messages")
 	ErrWrong = errors.New("an answer that is not what was asked for")
 )
 
-// StatusError is an answer with another status than 200.
+// StatusError is a response with a status other than 200.
 type StatusError struct {
 	Status int
 	// Code is the error code in the body, as QueueDoesNotExist; empty for none.
@@ -64,7 +63,7 @@ type StatusError struct {
 
 func (e *StatusError) Error() string { return fmt.Sprintf("status %d: %s", e.Status, e.Body) }
 
-// EntryError is a batch of which not all entries succeeded.
+// EntryError reports a batch with failed entries.
 type EntryError struct {
 	Done, Of int
 	// Code is the error code of the first that failed; empty for none.
@@ -76,8 +75,7 @@ func (e *EntryError) Error() string {
 	return fmt.Sprintf("%d of %d entries succeeded: %s", e.Done, e.Of, e.Body)
 }
 
-// kindOf names a failure in a count of failures. fatal is true where the
-// connection is of no more use.
+// kindOf classifies a failure for counting. fatal means the connection is unusable.
 func kindOf(err error) (kind string, fatal bool) {
 	var status *StatusError
 	var entry *EntryError

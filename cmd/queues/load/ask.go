@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 )
 
-// Ask is a request and what its answer must be.
+// Ask is a request with checks for its response.
 type Ask struct {
 	Request *Request
 	judges  []Judge
 }
 
-// Judged is a request whose answer all judges must find right.
+// Judged returns an Ask whose response must pass all judges.
 func (r *Request) Judged(judges ...Judge) Ask { return Ask{r, judges} }
 
 // do makes the request. An answer that is not right is ErrWrong. The body is
@@ -29,9 +29,8 @@ func (a Ask) do(c *Conn) (body []byte, err error) {
 	return body, nil
 }
 
-// Cycles makes the asks of a cycle one after the other, again and again. A job
-// is a whole cycle, so that each one is left as it was begun. The i-th connection
-// has the cycle i, or shares one where there are fewer. An answer counts as one
+// Cycles returns jobs that each run one whole cycle of asks, leaving its state
+// unchanged. Connection i uses cycle i modulo their number. Each response counts as one
 // message.
 func Cycles(cycles ...[]Ask) func(int) Job {
 	return func(i int) Job {
@@ -47,9 +46,8 @@ func Cycles(cycles ...[]Ask) func(int) Job {
 	}
 }
 
-// InTurn makes each ask once; a job that finds none left is ErrEmpty. What took
-// does with an answer, given with the number of its ask, is done on the
-// connection's time; nil for nothing.
+// InTurn runs each ask once. A job that finds none left returns ErrEmpty. took, if set,
+// receives each ask's index and response, and counts toward the job's time.
 func InTurn(asks []Ask, took func(i int, body []byte)) func(int) Job {
 	var next atomic.Int64
 	return func(int) Job {

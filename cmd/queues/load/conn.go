@@ -14,20 +14,19 @@ import (
 // Conn is one keep-alive connection. It is used by one goroutine at a time.
 type Conn struct {
 	net.Conn
-	// Out and Scratch are for requests that are made on the way.
+	// Out and Scratch are buffers for building requests.
 	Out, Scratch []byte
-	// buf holds what was read and not used yet from start on; joined a chunked
-	// body.
+	// buf[start:end] holds unconsumed input. joined holds a reassembled chunked body.
 	buf, joined []byte
 	start, end  int
 	// ended is true once the server has said that it ends the connection.
 	ended bool
-	// redial opens another one for it then; nil where that is a failure.
+	// redial reconnects once ended is set. If it is nil, the next exchange fails.
 	redial func() (net.Conn, error)
-	// counting tells whether latencies are kept, per action; nil for never.
+	// counting enables recording latencies in actions. Nil means never.
 	counting *atomic.Bool
 	actions  *[actionCount]*Histogram
-	// unhook lets the end of a context pass by; nil for none.
+	// unhook, if set, detaches the connection from its context.
 	unhook func() bool
 }
 
@@ -37,11 +36,10 @@ type Answer struct {
 	Body   []byte
 }
 
-// NewConn makes a connection of one that is open.
+// NewConn wraps an open connection.
 func NewConn(c net.Conn) *Conn { return &Conn{Conn: c, buf: make([]byte, 4096)} }
 
-// Quit ends the connection. Nothing is lost by it: every answer that matters
-// has been read.
+// Quit closes the connection. It ignores errors, because all responses have been read.
 func (c *Conn) Quit() {
 	if c.unhook != nil {
 		c.unhook()
@@ -62,7 +60,7 @@ func (c *Conn) Exchange(request []byte) (Answer, error) {
 	return c.read()
 }
 
-// again puts another connection in the place of one that the server ends.
+// again replaces a connection that the server is closing.
 func (c *Conn) again() error {
 	if c.redial == nil {
 		return errEnded
@@ -95,7 +93,7 @@ func (c *Conn) Do(a Action, request []byte) ([]byte, error) {
 	return got.Body, nil
 }
 
-// Buffered says whether bytes of the server were read and not used yet.
+// Buffered reports whether unconsumed input remains.
 func (c *Conn) Buffered() bool { return c.start < c.end }
 
 // clip bounds what an error shows of a body.
@@ -104,8 +102,7 @@ func clip(body []byte) []byte {
 	return body[:min(len(body), limit)]
 }
 
-// maxAnswer bounds an answer, in bytes: ten messages of the greatest size and
-// what is around them fit well.
+// maxAnswer limits a response, in bytes. Ten maximum-size messages fit easily.
 const maxAnswer = 16 << 20
 
 var (
@@ -162,7 +159,7 @@ func (c *Conn) read() (Answer, error) {
 	}
 }
 
-// until takes what comes before a mark off the connection, and the mark.
+// until consumes input through mark and returns the bytes before it.
 func (c *Conn) until(mark string) ([]byte, error) {
 	for scanned := 0; ; {
 		if i := bytes.Index(c.buf[c.start+scanned:c.end], []byte(mark)); i >= 0 {
@@ -192,7 +189,7 @@ func (c *Conn) take(n int) ([]byte, error) {
 	return got, nil
 }
 
-// fill reads what has come, into a larger buffer if it must.
+// fill reads more input, growing the buffer if needed.
 func (c *Conn) fill() error {
 	switch {
 	case c.start == c.end:

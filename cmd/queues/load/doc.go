@@ -1,19 +1,16 @@
-// Package load loads a server that speaks SQS, and counts what it answers.
+// Package load generates load on an SQS server and counts the results.
 //
 // Principles:
 //
-//   - The generator must not be the bottleneck. It writes bytes made in advance
-//     where it can, reads no more of an answer than its check needs, and its own
-//     CPU time stands beside the server's.
-//   - Only work that was done counts. An error status, a batch with failed
-//     entries, an answer without its results, a receive that finds nothing are
-//     failures, and are told apart.
-//   - Each connection has one request under way and the next one only after its
-//     answer (a closed loop), so latencies are those of that many clients and
-//     say nothing about requests that would have come meanwhile.
-//   - It speaks both protocols, over plain TCP or TLS, to any server: it knows
-//     bodies with a length and chunked ones, and dials anew where a server ends
-//     connections.
+//   - The generator must not be the bottleneck. It prebuilds requests where it can,
+//     parses as little as possible, and reports its own CPU time beside the server's.
+//   - Only completed work counts. Error statuses, failed batch entries, missing results
+//     and empty receives are failures, counted by kind.
+//   - The loop is closed: each connection sends its next request only after a response.
+//     Latencies hold for that number of clients, and omit requests that would have
+//     arrived meanwhile.
+//   - It works with any server: both protocols, TCP or TLS, fixed-length or chunked
+//     bodies. It reconnects if the server closes connections.
 //
-// CPU times and memory of servers are read on Linux only.
+// Server CPU time and memory are read on Linux only.
 package load

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// form writes the body of a request in either protocol. Members come in the
-// order in which they are written; entries of a batch come last but for the
-// queue's URL.
+// form builds a request body in either protocol. Members appear in the order written.
+// Only the queue URL may follow batch entries.
 type form struct {
 	b     []byte
 	query bool
@@ -18,7 +17,7 @@ type form struct {
 	some  bool
 }
 
-// begin starts a body in the room of dst.
+// begin starts a body, reusing dst.
 func (w *Wire) begin(dst []byte, a Action) form {
 	f := form{b: dst[:0], query: w.Protocol == Query}
 	if f.query {
@@ -54,7 +53,7 @@ func (f *form) name(name string) {
 	f.b = append(f.b, '"', ':')
 }
 
-// encoded writes a text that is written as the protocol wants it.
+// encoded writes a value that is already escaped for the protocol.
 func (f *form) encoded(name, value string) {
 	f.name(name)
 	if f.query {
@@ -129,11 +128,11 @@ func (f *form) endEntries() {
 	f.some = true
 }
 
-// attributes writes the names and values of attributes, in turns.
+// attributes writes attributes, given as alternating names and values.
 func (f *form) attributes(pairs ...string) { f.pairs("Attributes", "Attribute", "Name", pairs) }
 
-// pairs writes a map, given as names and values in turns, where Query wants the
-// list's name in the singular and the name of what names a value.
+// pairs writes a map, given as alternating keys and values. query is the map's singular
+// name in Query, and key is the name of its key field.
 func (f *form) pairs(json, query, key string, pairs []string) {
 	if f.query {
 		for i := 0; i+1 < len(pairs); i += 2 {

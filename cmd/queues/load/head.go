@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// head is what matters of an answer's head.
+// head holds the relevant parts of a response header.
 type head struct {
 	status, length   int
 	chunked, closing bool

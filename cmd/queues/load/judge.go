@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// Judge tells whether the body of an answer 200 to a request is right. Judges
-// look for texts and parse nothing: what they cost is the generator's.
+// Judge reports whether the body of a 200 response is correct. Judges search for
+// substrings instead of parsing, to keep the generator cheap.
 type Judge func(r *Request, body []byte) bool
 
-// Nothing is the answer of actions that only say that they have done it.
+// Nothing accepts the response of an action without output.
 func Nothing(r *Request, body []byte) bool {
 	if r.wire.Protocol == JSON {
 		return len(body) == 0
@@ -17,7 +17,7 @@ func Nothing(r *Request, body []byte) bool {
 	return contains(body, []byte("<"+r.Action.String()+"Response")) && !contains(body, []byte("Result"))
 }
 
-// Queue is an answer that names a queue by its URL.
+// Queue accepts a response with the given queue URL.
 func Queue(url string) Judge {
 	return func(r *Request, body []byte) bool {
 		rest, ok := r.wire.Protocol.next(body, memberQueueURL)
@@ -29,37 +29,36 @@ func Queue(url string) Judge {
 	}
 }
 
-// Queues is a list of n queues whose names begin with a prefix, and maybe of
-// others.
+// Queues accepts a list in which exactly n queue names start with prefix.
 func Queues(prefix string, n int) Judge { return Times("/"+prefix, n) }
 
-// Times is an answer in which a text stands n times.
+// Times accepts a response that contains text n times.
 func Times(text string, n int) Judge {
 	wanted := []byte(text)
 	return func(_ *Request, body []byte) bool { return bytes.Count(body, wanted) == n }
 }
 
-// Members is an answer in which a member stands n times.
+// Members accepts a response that contains the member n times.
 func Members(name string, n int) Judge {
 	m := newMember(name)
 	return func(r *Request, body []byte) bool { return r.wire.Protocol.count(body, m) == n }
 }
 
-// Texts is an answer that has members with these texts, given as names and
-// values in turns, and maybe others. This and what follows expects JSON without
-// white space, as SQS writes it, and texts that need no escapes.
+// Texts accepts a response with at least these members, given as alternating names and
+// values. It and the judges below expect compact JSON, as SQS writes it, and values
+// that need no escaping.
 func Texts(members ...string) Judge {
 	return all(members, func(name, value string) string { return "<" + name + ">" + value + "</" + name + ">" })
 }
 
-// Attributes is an answer that has attributes, given as names and values in
-// turns, and maybe others.
+// Attributes accepts a response with at least these attributes, given as alternating
+// names and values.
 func Attributes(attributes ...string) Judge {
 	return all(attributes, func(name, value string) string { return "<Name>" + name + "</Name><Value>" + value + "</Value>" })
 }
 
-// Tags is an answer that has tags, given as keys and values in turns, and no
-// others.
+// Tags accepts a response with exactly these tags, given as alternating keys and
+// values.
 func Tags(tags ...string) Judge {
 	have, n := all(tags, func(key, value string) string { return "<Key>" + key + "</Key><Value>" + value + "</Value>" }), len(tags)/2
 	return func(r *Request, body []byte) bool {
@@ -73,8 +72,8 @@ func Tags(tags ...string) Judge {
 	}
 }
 
-// all is an answer that has all of some names and values, given in turns. In
-// JSON each pair looks the same; xml writes one for Query.
+// all accepts a response that contains all the name-value pairs. xml formats a pair for
+// Query; the JSON form is always the same.
 func all(pairs []string, xml func(name, value string) string) Judge {
 	var wanted [][2][]byte
 	for i := 0; i+1 < len(pairs); i += 2 {

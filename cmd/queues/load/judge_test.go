@@ -11,8 +11,8 @@ func xmlOf(action, result string) string {
 		"<ResponseMetadata><RequestId>r</RequestId></ResponseMetadata></" + action + "Response>"
 }
 
-// Each judge takes what is right in either protocol, and neither an answer
-// about something else nor one of another action.
+// In both protocols, each judge accepts the right response, and rejects those with
+// other values or of another action.
 func TestJudges(t *testing.T) {
 	t.Parallel()
 	const url = "http://h:1/000000000000/q-1"
@@ -23,7 +23,7 @@ func TestJudges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		action Action
 		judge  Judge
-		// right and wrong are the answers, in Query what is in the result.
+		// right and wrong are responses. For Query they hold only the result's content.
 		right map[Protocol]string
 		wrong []map[Protocol]string
 	}{

@@ -9,53 +9,48 @@ import (
 	"time"
 )
 
-// Options say how much work is done. With jobs it ends when they are done, or
-// after the duration if one is given; without, after the duration, before which
-// there is a warm-up.
+// Options configure a run. If Jobs is set, the run ends when they are done or an
+// optional Duration passes. Otherwise it warms up and then runs for Duration.
 type Options struct {
 	Conns    int
 	Duration time.Duration
 	Jobs     int64
-	// During runs beside a load by duration, from the moment at which counting
-	// begins; the load goes on until it is over, for the duration at least. Its
-	// error ends the turn. Nil for nothing.
+	// During, if set, runs concurrently with a timed load, starting with the measurement.
+	// The load lasts until it returns, and at least for Duration. Its error ends the run.
 	During func(context.Context) error
-	// Tolerant counts failures and goes on after them. Without it the first
-	// one ends the turn.
+	// Tolerant counts failures and continues. Otherwise the first one ends the run.
 	Tolerant bool
-	// Progress is told every second how many messages have been moved and how
-	// much has failed; nil for nobody.
+	// Progress, if set, is called every second with the counts of messages and failures.
 	Progress func(messages, failed int64)
 }
 
-// load is one turn under way.
+// load is the state of one run.
 type load struct {
 	server  *Server
 	options Options
 	budget  atomic.Int64
-	// counting is true within the window, over once it has ended; late is true
-	// when it ends as soon as anything has finished.
+	// counting is true during the measured window, and over after it. late means that
+	// time is up and the run ends once any job has finished.
 	counting, over, late     atomic.Bool
 	done, messages, failures atomic.Int64
 	workers                  []*worker
 }
 
-// The times of a turn.
+// Timing of a run.
 const (
-	// maxWarmUp bounds the time before the window of a load by duration.
+	// maxWarmUp limits the warm-up of a timed run.
 	maxWarmUp = 500 * time.Millisecond
 	// maxStall bounds the window of a load in which nothing finishes.
 	maxStall = 30 * time.Second
-	// hang is when a turn by number is given up.
+	// hang is how long a run may exceed its duration before it is aborted.
 	hang = 10 * time.Minute
-	// dialPause is between attempts to reach a server that is away.
+	// dialPause is the delay between reconnection attempts.
 	dialPause = 100 * time.Millisecond
-	// progressPace is how often Progress is told.
+	// progressPace is the interval between calls to Progress.
 	progressPace = time.Second
 )
 
-// Run lets connections to s work side by side. newJob makes the job of the i-th
-// connection.
+// Run runs jobs on concurrent connections to s. newJob returns connection i's job.
 func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Measure, error) {
 	// A server that hangs must not hang us.
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Duration+hang, fmt.Errorf("%s hangs under load", s.Name))
@@ -117,7 +112,7 @@ func Run(ctx context.Context, s *Server, o Options, newJob func(i int) Job) (Mea
 	return l.result(after.since(before))
 }
 
-// window waits until a load by duration has been measured.
+// window waits out the warm-up and the measurement of a timed run.
 func (l *load) window(ctx context.Context) (before, after stock, err error) {
 	d := l.options.Duration
 	err = Pause(ctx, min(d/4, maxWarmUp))
@@ -138,8 +133,8 @@ func (l *load) window(ctx context.Context) (before, after stock, err error) {
 	return before, after, err
 }
 
-// idle tells whether nothing has finished yet. On a machine that is busy
-// elsewhere a short time may see nothing finish: it goes on until something has.
+// idle reports whether no job has finished yet. On a loaded machine a short run may
+// finish none, so it continues until one does.
 func (l *load) idle() bool { return l.done.Load() == 0 && l.failures.Load() == 0 }
 
 // result puts the workers' parts together.
@@ -158,7 +153,7 @@ func (l *load) result(m Measure) (Measure, error) {
 	return m, nil
 }
 
-// tell reports the progress until the function that it gives is called.
+// tell reports progress until the returned function is called.
 func (l *load) tell(ctx context.Context) func() {
 	if l.options.Progress == nil {
 		return func() {}
@@ -185,13 +180,12 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// stock is the state of all counters at one moment.
+// stock is a snapshot of all counters.
 type stock struct {
 	at             time.Time
 	jobs, messages int64
 	server, self   time.Duration
-	// gone is true when the server's process cannot be read, as one that has
-	// ended.
+	// gone is true if the server's process cannot be read, for example after it exits.
 	gone bool
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// against is a server whose answers to sends the function gives, by number.
+// against returns a server that passes its nth send to answer.
 func against(t *testing.T, answer func(n int64, w http.ResponseWriter)) *Server {
 	t.Helper()
 	var n atomic.Int64
@@ -81,8 +81,8 @@ func TestStrictLoadEndsAtAFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := against(t, func(n int64, w http.ResponseWriter) {
-				// From then on each connection comes by it that has a job left: the
-				// first alone might come when the other has done all the rest.
+				// Affect every later request too. With only one, the other connection might
+				// finish all remaining jobs first.
 				if n >= 50 {
 					answer(w)
 					return
@@ -158,8 +158,7 @@ func TestServerWhoseProcessIsGone(t *testing.T) {
 	}
 }
 
-// A server that ends each connection after its answer is loaded all the same,
-// if that is known of it.
+// With Redials, a server that closes each connection can still be loaded.
 func TestServerThatEndsConnections(t *testing.T) {
 	t.Parallel()
 	s := against(t, func(_ int64, w http.ResponseWriter) {

@@ -2,25 +2,23 @@ package load
 
 import "time"
 
-// Measure is what one turn of load gave.
+// Measure is the result of one run.
 type Measure struct {
 	Elapsed        time.Duration
 	Jobs, Messages int64
-	// Latency is that of jobs, Actions that of each action that was made, nil
-	// for others.
+	// Latency covers whole jobs. Actions covers requests, and is nil for unused actions.
 	Latency *Histogram
 	Actions [actionCount]*Histogram
 	// Server and Generator are the CPU time of both sides meanwhile; zero where
 	// it cannot be read.
 	Server, Generator time.Duration
-	// Failures counts what failed by kind, an error code where there is one,
-	// and Empty the answers without their results, over the whole turn, in a
-	// load that tolerates them.
+	// Failures counts failures by error code or kind, and Empty counts responses without
+	// results. Both cover the whole of a Tolerant run.
 	Failures map[string]int64
 	Empty    int64
 }
 
-// Rate is messages per second, JobRate jobs per second.
+// Rate returns messages per second.
 func (m Measure) Rate() float64 { return float64(m.Messages) / m.Elapsed.Seconds() }
 
 // JobRate is jobs per second.
@@ -52,7 +50,7 @@ func (m Measure) Requests() int64 {
 	return n
 }
 
-// Failed is how many failures there were, empty answers not among them.
+// Failed returns the number of failures, excluding empty responses.
 func (m Measure) Failed() int64 {
 	n := int64(0)
 	for _, count := range m.Failures {
@@ -61,7 +59,7 @@ func (m Measure) Failed() int64 {
 	return n
 }
 
-// Add puts another turn of the same load behind this one.
+// Add merges another run of the same load into m.
 func (m *Measure) Add(other Measure) {
 	m.Elapsed += other.Elapsed
 	m.Jobs += other.Jobs

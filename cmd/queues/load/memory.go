@@ -2,6 +2,6 @@ package load
 
 // Memory is what a process holds in RAM, in bytes.
 type Memory struct {
-	// Resident is VmRSS; Anonymous the part of it that is no file's.
+	// Resident is VmRSS. Anonymous is the part not backed by files.
 	Resident, Anonymous int64
 }

@@ -46,8 +46,8 @@ func (f *form) grouped(group, dedup string) {
 	f.text("MessageGroupId", group)
 }
 
-// appendGroupedBatch is AppendGrouped for a message in each group, with
-// deduplication ids in front of which each has its place.
+// appendGroupedBatch is the batch form of AppendGrouped. Entry i uses groups[i] and
+// dedups[i].
 func (w *Wire) appendGroupedBatch(dst []byte, scratch *[]byte, queue string, groups, dedups []string) []byte {
 	f := w.begin(*scratch, SendMessageBatch)
 	for i, group := range groups {

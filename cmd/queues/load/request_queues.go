@@ -1,7 +1,7 @@
 package load
 
-// Hidden is how long a received message stays so in queues that CreateQueue
-// makes, in seconds: the rest of the run.
+// Hidden is the visibility timeout that CreateQueue sets, in seconds. It outlasts the
+// run.
 const Hidden = "43200"
 
 // CreateQueue asks for a queue that hides what was received for the rest of the
@@ -111,8 +111,8 @@ func (w *Wire) ListDeadLetterSourceQueues(queue string) *Request {
 	return w.request(ListDeadLetterSourceQueues, f.end(queue))
 }
 
-// StartMessageMoveTask starts moving messages from one queue to another, both
-// given by their ARNs, so many a second, 1 to 500.
+// StartMessageMoveTask starts moving messages from one queue to another, both given by
+// their ARNs, at a rate of 1 to 500 a second.
 func (w *Wire) StartMessageMoveTask(source, destination string, rate int) *Request {
 	f := w.begin(nil, StartMessageMoveTask)
 	f.text("SourceArn", source)

@@ -2,7 +2,7 @@ package load
 
 import "testing"
 
-// Both protocols say the same of every request that deals with queues.
+// Both protocols encode the same members for every queue request.
 func TestQueueRequests(t *testing.T) {
 	t.Parallel()
 	const queue, account, from, to = "http://h:1/000000000000/q", "123456789012", "arn:aws:sqs:us-east-1:000000000000:q", "arn:aws:sqs:us-east-1:000000000000:p"

@@ -73,7 +73,7 @@ func flatten(into map[string]string, prefix string, value any) {
 	}
 }
 
-// Both protocols say the same of every request.
+// Both protocols encode the same members for every request.
 func TestRequests(t *testing.T) {
 	t.Parallel()
 	const queue, handle = "http://h:1/000000000000/q", "AQEB+/x="
@@ -198,7 +198,7 @@ func TestEndpoints(t *testing.T) {
 	}
 }
 
-// A signature covers what was sent, and is made anew once it is old.
+// A signature covers the request as sent, and is renewed when old.
 func TestSignedRequests(t *testing.T) {
 	t.Parallel()
 	for _, protocol := range []Protocol{JSON, Query} {

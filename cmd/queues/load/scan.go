@@ -22,9 +22,8 @@ var (
 	memberWaiting   = []byte("ApproximateNumberOfMessages")
 )
 
-// next finds the next member in a body and gives what comes after its name:
-// the value and the rest. In JSON a name in a text has escaped quotes and so
-// does not match.
+// next finds member m and returns the rest of body after its name. A name inside a JSON
+// string has escaped quotes and does not match.
 func (p Protocol) next(body []byte, m member) (rest []byte, ok bool) {
 	if p == Query {
 		_, rest, ok = bytes.Cut(body, m.xml)
@@ -42,8 +41,8 @@ func (p Protocol) next(body []byte, m member) (rest []byte, ok bool) {
 	}
 }
 
-// values finds the texts that a member has in a body, in order, up to the end
-// of the body. JSON's stay escaped as they are, ready for another request.
+// values calls each for every value of m in body, in order. JSON values stay escaped,
+// ready for another request.
 func (p Protocol) values(body []byte, m member, each func(value []byte)) {
 	for {
 		rest, ok := p.next(body, m)

@@ -10,20 +10,19 @@ import (
 	"time"
 )
 
-// Server is what is loaded.
+// Server is the server under load.
 type Server struct {
-	// Name is how errors call it.
+	// Name identifies the server in errors.
 	Name string
 	Wire *Wire
 	// PID is its process, whose CPU time is read; 0 for none.
 	PID int
-	// CPU reads its CPU time where that is not the time of one process; nil for
-	// that of PID.
+	// CPU, if set, replaces PID for a server that is not a single process.
 	CPU func() (time.Duration, error)
-	// Redials lets connections be dialed anew where the server ends them after
-	// an answer, as some always do. Without it that is a failure.
+	// Redials allows reconnecting if the server closes a connection after a response, as
+	// some always do. Otherwise that is a failure.
 	Redials bool
-	// Roots are whose certificates are taken; nil for the system's.
+	// Roots holds the trusted CAs. Nil means the system's.
 	Roots *x509.CertPool
 }
 
@@ -65,8 +64,7 @@ func (s *Server) dial(ctx context.Context) (net.Conn, error) {
 	return c, nil
 }
 
-// cpu is the CPU time that the server has used so far; 0 where nothing says
-// which process it is.
+// cpu returns the server's CPU time so far, or 0 if its process is unknown.
 func (s *Server) cpu() (time.Duration, error) {
 	switch {
 	case s.CPU != nil:

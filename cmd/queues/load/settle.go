@@ -14,14 +14,14 @@ type Handles struct {
 	next atomic.Int64
 }
 
-// Len is how many there are.
+// Len returns the number of handles.
 func (h *Handles) Len() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.all)
 }
 
-// Rewind lets them be taken from the first on.
+// Rewind makes all handles available again.
 func (h *Handles) Rewind() { h.next.Store(0) }
 
 func (h *Handles) add(more []string) {
@@ -30,15 +30,14 @@ func (h *Handles) add(more []string) {
 	h.all = append(h.all, more...)
 }
 
-// take gives up to n handles that nobody has taken; none at the end. Nobody
-// adds meanwhile.
+// take returns up to n unused handles. It must not run concurrently with add.
 func (h *Handles) take(n int) []string {
 	end := h.next.Add(int64(n))
 	start := min(end-int64(n), int64(len(h.all)))
 	return h.all[start:min(end, int64(len(h.all)))]
 }
 
-// again is take from the beginning whenever the end is reached.
+// again is like take but wraps around at the end.
 func (h *Handles) again(n int) []string {
 	end := h.next.Add(int64(n))
 	if len(h.all) < n {
@@ -103,8 +102,8 @@ func (w Work) Delete(from *Handles) func(int) Job {
 	return w.over(DeleteMessage, from.take)
 }
 
-// Visibility changes the visibility of what was received from the only queue,
-// of the same messages again and again.
+// Visibility repeatedly changes the visibility of messages received from the only
+// queue.
 func (w Work) Visibility(from *Handles) func(int) Job {
 	return w.over(ChangeMessageVisibility, from.again)
 }

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Signer makes signatures of AWS's version 4, in headers.
+// Signer signs requests with Signature Version 4 headers.
 type Signer struct {
 	KeyID, Secret string
-	// Token is of temporary credentials; empty for lasting ones.
+	// Token is the session token of temporary credentials, if any.
 	Token  string
 	Region string
 

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// The requests, and their signatures, of the test suite that AWS publishes for
-// its signatures of version 4.
+// The cases come from AWS's Signature Version 4 test suite.
 func TestSignatures(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2015, 8, 30, 12, 36, 0, 0, time.UTC)

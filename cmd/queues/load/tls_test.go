@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// An endpoint of https is spoken to over TLS, and its certificate is checked.
+// An https endpoint uses TLS, and its certificate is verified.
 func TestTLS(t *testing.T) {
 	t.Parallel()
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

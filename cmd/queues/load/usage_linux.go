@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CPUTime is the CPU time that a process has used so far, user and system, of
-// all its threads, to the nanosecond; 0 is this one.
+// CPUTime returns the user and system time of all threads of a process, to the
+// nanosecond. A pid of 0 means this process.
 func CPUTime(pid int) (time.Duration, error) {
 	// The kernel derives the number of a process's CPU clock from its id:
 	// clock_getcpuclockid(3).
@@ -27,7 +27,7 @@ func CPUTime(pid int) (time.Duration, error) {
 	return time.Duration(ts.Nano()), nil
 }
 
-// MemoryOf tells what a process holds in RAM.
+// MemoryOf returns a process's resident memory.
 func MemoryOf(pid int) (Memory, error) {
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "status"))
 	if err != nil {

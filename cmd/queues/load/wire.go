@@ -35,11 +35,9 @@ type WireOptions struct {
 	Protocol Protocol
 	// Body is the size of each message, in bytes; 0 for DefaultBody.
 	Body int
-	// Region is in the form of a signature that requests have without a
-	// Signer; empty for us-east-1.
+	// Region goes into the dummy signature. It defaults to us-east-1.
 	Region string
-	// Signer signs each request; nil for none. Without it a request has a
-	// signature of the right form that proves nothing.
+	// Signer signs each request. If nil, requests carry a well-formed dummy signature.
 	Signer *Signer
 }
 
@@ -60,7 +58,7 @@ type Wire struct {
 	signer *Signer
 }
 
-// NewWire makes a Wire. A URL that is none, or not of HTTP, is an error.
+// NewWire returns a Wire. The URL must be a valid HTTP or HTTPS endpoint.
 func NewWire(o WireOptions) (*Wire, error) {
 	u, err := url.Parse(o.URL)
 	if err != nil {
@@ -150,11 +148,11 @@ func (w *Wire) appendSignature(dst []byte, a Action, body []byte, at time.Time) 
 	return append(dst, "Authorization: "+w.signer.authorization("POST", w.path, headers, body, at)+"\r\n"...)
 }
 
-// maxSignatureAge is how long a request that never changes keeps its
-// signature: AWS takes some minutes.
+// maxSignatureAge is how long a prebuilt request reuses its signature. AWS accepts
+// several minutes.
 const maxSignatureAge = time.Minute
 
-// Request is a request that can be made again and again.
+// Request is a prebuilt, reusable request.
 type Request struct {
 	Action Action
 	wire   *Wire
@@ -180,8 +178,7 @@ func (r *Request) sign() []byte {
 	return m.bytes
 }
 
-// Bytes are those of the whole request, with a signature that is still good.
-// They must not be changed.
+// Bytes returns the whole request with a current signature. Do not modify the result.
 func (r *Request) Bytes() []byte {
 	m := r.made.Load()
 	if r.wire.signer != nil && time.Since(m.at) > maxSignatureAge {

@@ -15,12 +15,12 @@ type Job func(c *Conn) (messages int, err error)
 // Work makes jobs on queues. The zero Batch is the single form of an action.
 type Work struct {
 	Wire *Wire
-	// Queues are their URLs; each job takes one by chance.
+	// Queues lists queue URLs. Each job picks one at random.
 	Queues []string
 	// Batch is how many messages each request has, at most 10.
 	Batch int
-	// Groups is how many message groups there are, by chance one for each
-	// message; 0 for none, EachItsOwn for a group for each message.
+	// Groups is the number of message groups, picked at random for each message. It is 0
+	// for no groups, or EachItsOwn.
 	Groups int
 	// FIFO gives each message a deduplication id.
 	FIFO bool
@@ -28,7 +28,7 @@ type Work struct {
 	Wait time.Duration
 }
 
-// EachItsOwn is the number of groups where each message has its own.
+// EachItsOwn as Work.Groups gives each message its own group.
 const EachItsOwn = -1
 
 // batch is how many messages a request has.
@@ -43,7 +43,7 @@ func (w Work) Send() func(int) Job {
 	}
 }
 
-// rng is the chance of one connection; the same in each turn.
+// rng returns connection i's random source, seeded identically in every run.
 func (w Work) rng(i int) *rand.Rand {
 	return rand.New(rand.NewPCG(uint64(i), uint64(max(w.Groups, 0))))
 }
@@ -64,7 +64,7 @@ func (w Work) sender() func(c *Conn, queue int, rng *rand.Rand) (int, error) {
 	return func(c *Conn, queue int, _ *rand.Rand) (int, error) { return w.sent(c, requests[queue].Bytes()) }
 }
 
-// sent makes a send and counts what it gave.
+// sent performs a send and returns the number of messages accepted.
 func (w Work) sent(c *Conn, request []byte) (int, error) {
 	if w.Batch == 0 {
 		return SendOne(c, w.Wire, request)
@@ -90,7 +90,7 @@ func SendOne(c *Conn, w *Wire, request []byte) (int, error) {
 func (w Work) sendGrouped(c *Conn, queue int, rng *rand.Rand) (int, error) {
 	groups, dedups := make([]string, w.batch()), make([]string, w.batch())
 	for i := range groups {
-		// Not of rng: each turn starts that anew.
+		// Do not use rng, which repeats in every run.
 		id := strconv.FormatUint(rand.Uint64(), 36) + "-" + strconv.FormatUint(rand.Uint64(), 36)
 		if groups[i] = id; w.Groups > 0 {
 			groups[i] = "g" + strconv.Itoa(rng.IntN(w.Groups))
@@ -116,8 +116,8 @@ func (w Work) receives() []*Request {
 	return requests
 }
 
-// Attributes asks for the attributes of a queue, each time of another by
-// chance. Each answer counts as one message.
+// Attributes gets the attributes of a random queue. Each response counts as one
+// message.
 func (w Work) Attributes() func(int) Job {
 	requests := make([]*Request, len(w.Queues))
 	for i, q := range w.Queues {
@@ -135,8 +135,8 @@ func (w Work) Attributes() func(int) Job {
 	}
 }
 
-// Cycle sends, receives and deletes, each time on another queue. Something must
-// stand in the queues, so that a receive never depends on the send before it.
+// Cycle sends, receives and deletes on a random queue. The queues need a backlog, so
+// that a receive never depends on the preceding send.
 func (w Work) Cycle() func(int) Job {
 	send, receives := w.sender(), w.receives()
 	return func(i int) Job {

@@ -15,7 +15,7 @@ type worker struct {
 	empty    int64
 }
 
-// use gives a worker a connection.
+// use assigns a connection to w.
 func (w *worker) use(c *Conn, l *load) {
 	w.conn = c
 	c.counting, c.actions = &l.counting, &w.actions
@@ -56,7 +56,7 @@ func (l *load) work(ctx context.Context, w *worker, do Job) error {
 	return nil
 }
 
-// endure counts a failure and sees to it that the worker can go on.
+// endure counts a failure and reconnects the worker if necessary.
 func (l *load) endure(ctx context.Context, w *worker, err error) error {
 	if errors.Is(err, ErrEmpty) {
 		w.empty++
@@ -91,7 +91,7 @@ func (w *worker) failed(kind string, l *load) {
 	l.failures.Add(1)
 }
 
-// renew gives a worker a new connection for one that is of no more use.
+// renew replaces a worker's broken connection.
 func (l *load) renew(ctx context.Context, w *worker) error {
 	w.conn.Quit()
 	c, err := l.server.Dial(ctx)

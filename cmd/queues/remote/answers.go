@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// kept is an object of the API. Tables use the fields that T knows, and programs get
-// all that the server sent.
+// kept is an API object with its raw JSON. Tables use the fields of T; JSON output
+// passes on everything that the server sent.
 type kept[T any] struct {
 	v   T
 	raw []byte

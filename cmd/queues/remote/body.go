@@ -34,14 +34,14 @@ func (m *message) parts() (parts []string) {
 	return parts
 }
 
-// line returns the body for a list, without the parts that are said once for all.
+// line formats the body for a list, omitting the common parts.
 func (m *message) line(common []string) string {
 	own := slices.DeleteFunc(m.parts(), func(part string) bool { return slices.Contains(common, part) })
 	return cmp.Or(strings.Join(own, "  "), m.text())
 }
 
-// commonParts returns the parts that all of several bodies have. A terminal is narrow,
-// and its room is for what tells messages apart.
+// commonParts returns the parts that all bodies share. Omitting them leaves a narrow
+// terminal more room for the differences.
 func commonParts(list []kept[message]) []string {
 	if len(list) < 2 {
 		return nil

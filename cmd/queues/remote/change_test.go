@@ -47,7 +47,7 @@ func TestSend(t *testing.T) {
 	w.run(typed(""), "send q.fifo x --group g --dedup d").ends(0, "is a duplicate")
 }
 
-// Lines go as they come, wait for a queue that is throttled, and Ctrl-C ends the reading.
+// Lines are sent as they arrive, throttled sends are retried, and Ctrl-C stops reading.
 func TestSendLinesOfASlowWriter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, app.Config{StandardRate: 1}, "jobs")
@@ -71,7 +71,7 @@ func TestSendLinesOfASlowWriter(t *testing.T) {
 	w.wantWaiting("jobs", 2)
 }
 
-// Whoever stops a send, or loses its answer, is not told that less was sent than was.
+// An interrupted send or a lost response never understates what was sent.
 func TestInterruptedSend(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, app.Config{}, "jobs")

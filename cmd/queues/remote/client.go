@@ -59,7 +59,7 @@ func codeOf(err error) string {
 	return ""
 }
 
-// mayPass reports whether a later try may succeed.
+// isTemporary reports whether a retry may succeed.
 func mayPass(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	return errors.Is(err, errNoAnswer) && !untrusted || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
@@ -121,8 +121,8 @@ func (c *client) send(ctx context.Context, method, path string, request, answer 
 	return c.call(ctx, method, path, nil, bytes.NewReader(body), answer)
 }
 
-// post repeats a call only when it was throttled. After other errors it may have been done.
-// Ctrl-C waits for a call under way, so that the user learns what came of it.
+// post retries only throttled calls, because after other errors the call may have taken
+// effect. Ctrl-C waits for a running call, so the user sees its outcome.
 func (c *client) post(ctx context.Context, path string, request, answer any) error {
 	for wait := firstRetry; ctx.Err() == nil; wait *= 2 {
 		err := c.send(context.WithoutCancel(ctx), http.MethodPost, path, request, answer)
@@ -166,7 +166,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// useAccount adds an account to the region. The API takes none without a region.
+// useAccount adds an account to the namespace. The API requires a region with it.
 func (c *client) useAccount(ctx context.Context, account string) (err error) {
 	if account == "" {
 		return nil

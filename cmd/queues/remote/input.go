@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// ask puts a question and returns the answer.
+// ask prompts the user and returns the reply.
 func (s *session) ask(format string, args ...any) (string, error) {
 	s.talk.write(s.talk.paint(strong, escape(fmt.Sprintf(format, args...))) + " ")
 	answer, err := s.in.ReadString('\n')
@@ -19,7 +19,7 @@ func (s *session) ask(format string, args ...any) (string, error) {
 	return strings.TrimSpace(answer), nil
 }
 
-// choose puts a question and returns the first letter of the answer in lower case.
+// choose prompts the user and returns the reply's first letter in lower case.
 func (s *session) choose(format string, args ...any) (byte, error) {
 	answer, err := s.ask(format, args...)
 	return strings.ToLower(answer + " ")[0], err

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxPage is the most that the API gives in one answer.
+	// maxPage is the API's largest page size.
 	maxPage = 1000
 	// screenful is how many queues a terminal gets: the worst must not scroll away.
 	screenful = 40

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// maxIndented bounds the length of JSON times its brackets, for it to be indented: a
-// hostile body grows by that much.
+// maxIndented limits which JSON is indented, by its length times its bracket count. A
+// hostile body can grow to that size.
 const maxIndented = 32 << 20
 
 func (c *Show) showMessage(ctx context.Context, s *session) error {

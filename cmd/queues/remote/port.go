@@ -14,8 +14,8 @@ import (
 	"queues/gateway/admin/relay"
 )
 
-// TokenVariable has the token for an admin port. There is no flag for it: other users
-// can see those.
+// TokenVariable holds the admin token. There is no flag, because other users can see
+// command lines.
 const TokenVariable = "QUEUES_TOKEN"
 
 // connectTimeout bounds connecting, and the handshake of TLS.
@@ -44,7 +44,7 @@ func Dial(address, token string) (*Port, error) {
 	if token != "" && u.Scheme == "http" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
 		return nil, fmt.Errorf("--admin: everybody on the way to %s could read the token: begin the address with https://", address)
 	}
-	// Neither a proxy of the environment nor redirects: they would see the token.
+	// Use no proxy and follow no redirects: either would expose the token.
 	return &Port{address, u.String(), token, &http.Transport{
 		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
 		IdleConnTimeout: time.Second, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,

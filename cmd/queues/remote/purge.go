@@ -22,7 +22,7 @@ type Purge struct {
 	DryRun  bool   `help:"Only say what would be deleted."`
 }
 
-// purged is what programs get. Messages were counted before the purge.
+// purged is the JSON output. Messages is counted before the purge.
 type purged struct {
 	Queue    string `json:"queue"`
 	Messages int64  `json:"messages"`

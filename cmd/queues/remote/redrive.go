@@ -59,7 +59,7 @@ type order struct {
 	Expect int64             `json:"expect,omitempty"`
 }
 
-// resend is a redrive under way. Its exported fields are what programs get.
+// resend is a redrive in progress. Its exported fields are the JSON output.
 type resend struct {
 	*session
 	path  string

@@ -65,7 +65,7 @@ type UsageError struct{ error }
 
 func usage(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
 
-// Env is what surrounds a command.
+// Env holds a command's streams and environment.
 type Env struct {
 	In       io.Reader
 	Out, Err io.Writer
@@ -79,7 +79,7 @@ type Env struct {
 	Zone  *time.Location
 }
 
-// ProcessEnv returns the surroundings of this process.
+// ProcessEnv returns the Env of this process.
 func ProcessEnv(stdout, stderr io.Writer) Env {
 	return Env{
 		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: widthOf(stdout), ErrWidth: widthOf(stderr),
@@ -106,7 +106,7 @@ type session struct {
 	in *bufio.Reader
 	// inBytes is the size of the input, if that is a file.
 	inBytes int64
-	// out takes results, and talk what is for the user alone.
+	// out receives results. talk receives prompts and progress.
 	out, talk         *screen
 	json, interactive bool
 }
@@ -135,8 +135,8 @@ func Run(ctx context.Context, c Command, env Env) error {
 	return errors.New(strings.TrimSpace(escape(err.Error()) + "\n" + escape(s.advice(ctx, err))))
 }
 
-// story is where the steps of a change are told: standard output, unless a program or
-// a file would keep them from whoever is asked.
+// story returns the screen that narrates a change. That is standard output, unless it
+// carries JSON or is redirected away from a user who must answer prompts.
 func (s *session) story() *screen {
 	if s.json || s.interactive && s.out.width == 0 {
 		return s.talk

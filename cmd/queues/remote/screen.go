@@ -27,10 +27,10 @@ const (
 // screen is standard output or standard error.
 type screen struct {
 	w io.Writer
-	// width is zero for what is no terminal.
+	// width is zero unless w is a terminal.
 	width int
 	color bool
-	// err is that of the first write that failed.
+	// err is the first write error.
 	err error
 	// drawn is true while a progress bar is on the last line; due is when the next may come.
 	drawn bool
@@ -74,8 +74,8 @@ func (s *screen) say(st style, format string, args ...any) {
 	}
 }
 
-// object writes a line of JSON. That allows some control characters as they are, so
-// they are escaped here.
+// object writes one line of JSON. It also escapes the control characters that JSON
+// allows unescaped.
 func (s *screen) object(v any) {
 	var line strings.Builder
 	e := json.NewEncoder(&line)
@@ -91,7 +91,8 @@ func (s *screen) object(v any) {
 	}) + "\n")
 }
 
-// escape spells out what could command a terminal, begin a line or reorder one.
+// escape escapes characters that could control a terminal, start a line or reorder
+// text.
 func escape(text string) string {
 	return replaceUnseen(text, func(r rune) string { return strings.Trim(strconv.QuoteRuneToASCII(r), "'") })
 }

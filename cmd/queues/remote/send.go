@@ -116,7 +116,7 @@ func (s *sender) sendLines(ctx context.Context) error {
 	return s.out.err
 }
 
-// add puts a message into the batch, after sending one that has no room for it.
+// add appends a message to the batch, flushing first if it does not fit.
 func (s *sender) add(ctx context.Context, body []byte, line int) error {
 	m, size := newMessage{Body: string(body), Delay: s.Delay, Group: s.Group, Dedup: s.Dedup, line: line}, len(body)
 	for _, name := range slices.Sorted(maps.Keys(s.Attribute)) {

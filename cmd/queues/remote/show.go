@@ -79,7 +79,7 @@ func (c *Show) run(ctx context.Context, s *session) error {
 	return nil
 }
 
-// search takes the server's short steps until it has found enough.
+// search pages through the server's results until it has limit messages.
 func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*message) bool) ([]kept[message], error) {
 	defer s.talk.endProgress()
 	found := []kept[message]{}

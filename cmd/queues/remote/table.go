@@ -7,7 +7,7 @@ import (
 
 const (
 	gutter = 2
-	// leastText is the width that a column of free text keeps.
+	// leastText is the minimum width of a free-text column.
 	leastText = 24
 )
 

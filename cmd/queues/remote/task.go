@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// followEvery is how often a task is asked about.
+	// followEvery is the interval for polling a task.
 	followEvery = 200 * time.Millisecond
 	// stopTimeout bounds stopping a task after Ctrl-C.
 	stopTimeout = 5 * time.Second
@@ -30,7 +30,7 @@ func (r *resend) start(ctx context.Context, first bool) (done plan, err error) {
 	return done, err
 }
 
-// follow updates a task for as long as goOn says.
+// follow polls a task while goOn returns true.
 func (r *resend) follow(ctx context.Context, t *kept[task], goOn func() bool) error {
 	defer r.talk.endProgress()
 	for goOn() {
@@ -70,8 +70,8 @@ func (r *resend) tryOne(ctx context.Context, wait time.Duration) error {
 	return nil
 }
 
-// resendAll resends what the dry run has found. The server does a few at once, and
-// makes a task of more.
+// resendAll resends what the dry run has found. The server resends a few immediately
+// and starts a task for more.
 func (r *resend) resendAll(ctx context.Context) error {
 	done, err := r.start(ctx, false)
 	if err != nil {

@@ -8,12 +8,12 @@ import (
 	"queues/engine/notice"
 )
 
-// none stands where there is no such thing, which is not the same as zero.
+// none marks a value that does not apply, as opposed to zero.
 const none = "–"
 
 func number(n int64) string { return notice.Number(n) }
 
-// count writes a number with the words for one, or for several.
+// count formats n with a singular or plural noun.
 func count(n int64, one, several string) string {
 	if n == 1 {
 		return "1 " + one

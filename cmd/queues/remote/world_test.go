@@ -40,7 +40,7 @@ type world struct {
 	app    atomic.Pointer[app.App]
 	stop   func()
 	proxy  *httptest.Server
-	// bend changes answers on their way, unless it is nil.
+	// bend, if set, modifies responses in transit.
 	bend atomic.Pointer[func(*http.Response)]
 }
 
@@ -161,7 +161,7 @@ func typed(input string) remote.Env {
 	return remote.Env{In: strings.NewReader(input), OutWidth: 100, ErrWidth: 100, Interactive: true}
 }
 
-// process is a command under way.
+// process is a running command.
 type process struct {
 	w         *world
 	out, err  gatewaytest.Log

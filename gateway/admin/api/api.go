@@ -28,11 +28,11 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Survey *survey.Survey
-	// Store tells of the store's trouble. It must not block.
+	// Store returns the store's status. It must not block.
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.
 	Calls *calls.Log
-	// Functions lists those of this node. It may be nil.
+	// Functions, if set, lists this node's functions.
 	Functions func() []lambda.Port
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
@@ -62,7 +62,7 @@ type API struct {
 	// serving ends when the server begins to stop.
 	serving context.Context
 	stop    context.CancelFunc
-	// exports counts those that are running.
+	// exports counts the running exports.
 	exports atomic.Int32
 	// Tasks have their own turns, since showing one may wait for the store's writer.
 	messageTurns, taskTurns turns
@@ -81,11 +81,11 @@ func New(o Options) *API {
 // Owns reports whether a path belongs to the API.
 func Owns(path string) bool { return path == "/api" || strings.HasPrefix(path, "/api/") }
 
-// Drain answers the requests that wait, and lets no further one wait.
+// Drain ends waiting requests and keeps later ones from waiting.
 func (a *API) Drain() { a.stop() }
 
-// Serve answers a request that the admin port has let in. A caller without a token is
-// trusted to be on this machine, if there are tokens.
+// Serve answers a request that the admin port has admitted. On a server with tokens, it
+// assumes that a caller without one is local.
 func (a *API) Serve(x *gateway.Exchange) {
 	r := &request{api: a, x: x, ctx: x.Request.Context(), status: http.StatusOK}
 	defer r.endTurn() // after a panic
@@ -108,7 +108,7 @@ func (a *API) Serve(x *gateway.Exchange) {
 	}
 }
 
-// smallAnswer is the size in bytes up to which an answer always has room.
+// smallAnswer is the largest response, in bytes, that is never refused for memory.
 const smallAnswer = 64 << 10
 
 // WriteJSON sends an answer.

@@ -15,7 +15,7 @@ import (
 const (
 	// slowCall is the time past which a call counts as slow.
 	slowCall = 10 * time.Millisecond
-	// maxPlaces bounds where a missing queue is looked for.
+	// maxPlaces limits the namespaces searched for a missing queue.
 	maxPlaces = 100
 )
 
@@ -94,9 +94,9 @@ func (a *API) listCalls(r *request) (any, error) {
 	return list, err
 }
 
-// awaitCalls returns the revision in the parameter after, once there is a newer one or
-// the wait is over. The cursor has its time too, so that a reader who follows a busy
-// server gets one answer a second.
+// awaitCalls waits for a revision newer than the "after" parameter, or for a timeout,
+// and returns the parameter's revision. The cursor also holds a time, which limits a
+// reader of a busy server to one response a second.
 func (a *API) awaitCalls(r *request) (uint64, error) {
 	wait, err := r.wait()
 	if err != nil || r.query.Get("after") == "" {
@@ -124,8 +124,8 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 	return rev, cmp.Or(r.reidentify(), r.operate())
 }
 
-// sum sets the figures of the last minute. Counts are of all calls, durations of those
-// that are kept.
+// sum computes the last minute's figures. Counts cover all calls, and durations only
+// the retained ones.
 func (l *callList) sum(recent []calls.Call, history [calls.Seconds]calls.Second, now time.Time) {
 	for i, s := range history {
 		l.History.Calls[i], l.History.Errors[i] = s.Calls, s.Errors
@@ -149,7 +149,7 @@ func (l *callList) sum(recent []calls.Call, history [calls.Seconds]calls.Second,
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// callMentions reports whether a call has a text, which is in lower case.
+// callMentions reports whether a call contains text, which must be lower case.
 func callMentions(c *calls.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
 	return has(c.Queue.Name) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code)

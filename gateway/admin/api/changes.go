@@ -10,7 +10,7 @@ import (
 	"queues/engine/survey"
 )
 
-// Changes has what is on every page, and the part of one page that has changed.
+// Changes holds the data common to all pages, and the changed part of one page.
 type Changes struct {
 	Rev     string  `json:"rev"`
 	Now     string  `json:"now"`
@@ -60,7 +60,7 @@ func (s *scene) draw(p page) *Changes {
 	return c
 }
 
-// drawOnce draws the page that open returns after it has checked the request.
+// drawOnce calls open, which validates the request, and draws the resulting page.
 func (r *request) drawOnce(open func() (page, error)) (*Changes, error) {
 	p, err := open()
 	if err != nil {
@@ -101,8 +101,8 @@ func (r *request) followedPage() (page, error) {
 const (
 	// changeInterval is the least time between two answers with changes.
 	changeInterval = time.Second
-	// sharedAge is how old a view may be that open pages share, so that a hundred of
-	// them ask the store hardly more than one does.
+	// sharedAge is the maximum age of the view that open pages share. Sharing makes a
+	// hundred pages cost the store little more than one.
 	sharedAge = changeInterval / 2
 )
 
@@ -162,7 +162,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 		if woken { // by a queue that is not on the page
 			next = now.Add(changeInterval)
 		}
-		// No commit tells of time passing, of a full disk, or of a worker that connects.
+		// Wake periodically: elapsed time, a full disk and new workers cause no commit.
 		ctx, cancel := r.park(earliest(s.view.Now.Truncate(survey.Step).Add(survey.Step), end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()

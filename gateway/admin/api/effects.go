@@ -17,7 +17,7 @@ type Effect struct {
 	Warning bool   `json:"warning,omitempty"`
 }
 
-// settingEffects says what changes for a queue that holds these messages.
+// settingEffects describes the effects of new settings on a queue with these counts.
 func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) []Effect {
 	effects := []Effect{}
 	add := func(changes bool, field, format string, args ...any) {

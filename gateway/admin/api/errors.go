@@ -39,14 +39,14 @@ func errorf(status int, code, format string, args ...any) *Error {
 	return &Error{status, code, fmt.Sprintf(format, args...)}
 }
 
-// invalid returns the error of a wrong request.
+// invalid returns the error for a bad request.
 func invalid(format string, args ...any) *Error {
 	return errorf(http.StatusBadRequest, "invalid", format, args...)
 }
 
 var errNoMemory = NewError(http.StatusServiceUnavailable, "The server has no room for this answer. Retry, or ask for less.")
 
-// plainCodes are the codes of errors about which the status says all.
+// plainCodes holds the default error code for each status.
 var plainCodes = map[int]string{
 	401: "unauthorized", 403: "forbidden", 405: "method_not_allowed", 413: "too_large", 429: "throttled", 500: "internal", 503: "unavailable",
 }
@@ -62,8 +62,8 @@ func NewError(status int, text string) *Error {
 // Refused returns a refusal of the front as an error of the API.
 func Refused(r *gateway.Refusal) *Error { return NewError(r.Status, r.Text) }
 
-// translations has the engine's codes that a caller can do something about. A row
-// without a text takes that of the error.
+// translations lists the engine codes that a caller can act on. A row without a text
+// uses the error's own.
 var translations = map[engine.Code]Error{
 	engine.QueueNotFound:        {404, "queue_not_found", "There is no such queue in this region and account."},
 	engine.QueueDeletedRecently: {409, "queue_deleted_recently", ""},
@@ -126,7 +126,7 @@ func Translate(err error) *Error {
 	return NewError(http.StatusInternalServerError, "The server has failed. Its log has the cause.")
 }
 
-// sentence gives a text a capital and a full stop.
+// sentence capitalizes text and ends it with a period.
 func sentence(text string) string {
 	if text != "" && 'a' <= text[0] && text[0] <= 'z' {
 		text = strings.ToUpper(text[:1]) + text[1:]

@@ -135,7 +135,7 @@ func csvLine(b *bytes.Buffer, m *exported) {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		// One that begins with an apostrophe gets another, so that this can be undone.
+		// Double a leading apostrophe too, so that the escaping is reversible.
 		if strings.IndexAny(strings.TrimLeft(cell, " "), "=+-@\t\r\n'＝＋－＠") == 0 {
 			cell = "'" + cell
 		}

@@ -21,7 +21,7 @@ type selection struct {
 	State string   `json:"state"`
 	From  []string `json:"from"`
 	Where []string `json:"where"`
-	// Except narrows a choice. Alone it makes none.
+	// Except narrows a selection. By itself it selects nothing.
 	Except []string `json:"except"`
 }
 

@@ -95,8 +95,8 @@ func (r *request) message(g engine.Grant, bodyBytes int) (*engine.Peeked, error)
 	return &res.Messages[0], nil
 }
 
-// receiveLimit returns after how many receives a message becomes a dead letter. It is
-// zero while there is no queue to take it.
+// receiveLimit returns the number of receives after which a message becomes a dead
+// letter, or zero if there is no dead-letter queue.
 func (r *request) receiveLimit(g engine.Grant) int {
 	if g.Redrive == nil {
 		return 0

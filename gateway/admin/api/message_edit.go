@@ -20,8 +20,8 @@ func (a *API) releaseMessage(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The time line must know which receive ends, and the next may begin at once.
-	// A caller who may not look still releases the message.
+	// Read first: the timeline needs to know which receive ends, and the next may start
+	// immediately. A caller without read access can still release the message.
 	m, err := r.messageHead()
 	if err != nil && engine.ErrorCode(err) != engine.AccessDenied {
 		return nil, err
@@ -90,8 +90,8 @@ func (a *API) resendMessage(r *request) (any, error) {
 	}{name.Name, resultOf(sent)}, err
 }
 
-// messageTrace returns the trace header of the message in the path. It is empty for a
-// caller who may not read it, and could do so in the target.
+// messageTrace returns the trace header of the message in the path. It returns "" if
+// the caller may not read it, because the target queue could leak it.
 func (r *request) messageTrace(edit engine.Grant) (string, error) {
 	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
 		return "", nil

@@ -10,7 +10,7 @@ import (
 	"queues/gateway/calls"
 )
 
-// maxShownReceives is how many of a message's last receives its time line has.
+// maxShownReceives limits a message's timeline to its latest receives.
 const maxShownReceives = 50
 
 // event is a point on a message's time line.
@@ -34,7 +34,7 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 		known[m.Receives] = event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
 	}
 	known[1] = event{At: stamp(m.FirstReceived), What: "received", Count: 1}
-	// Who receives from another queue is told only to those who may look at that queue.
+	// Name another queue's receivers only if the caller may look at that queue.
 	mayName := map[engine.QueueID]bool{g.ID: true}
 	if m.Source.Name != "" {
 		if source, err := r.api.engine.OpenToLook(r.ctx, r.who, m.Source); err == nil {
@@ -80,8 +80,8 @@ func receiverName(who calls.Who) string {
 	return cmp.Or(who.Name, who.Address)
 }
 
-// timeLine returns what has happened to a message and what will. It counts the
-// receives of which nothing is known, and guesses nothing.
+// timeLine returns a message's past and future events. Unknown receives are counted,
+// not guessed at.
 func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]event, expires time.Time) []event {
 	events, told := []event{{At: stamp(m.Sent), What: "sent", Who: sender}}, 0
 	skipTo := func(number int) {

@@ -9,8 +9,8 @@ import (
 	"queues/engine/survey"
 )
 
-// place is where a queue stands in a list. A cursor is the place of a page's last row,
-// so it holds when that queue is deleted.
+// place is a queue's position in a list. A cursor is the place of a page's last row, so
+// it stays valid if that queue is deleted.
 type place struct {
 	first, second int64
 	name          string
@@ -42,7 +42,7 @@ type pager struct {
 	limit int
 	// total counts the queues that match.
 	total int
-	// best are the candidates. Once it is cut, the first limit of them are sorted.
+	// best holds the candidates. Once cut is set, the first limit of them are sorted.
 	best []placed
 	cut  bool
 }

@@ -61,7 +61,7 @@ func leftOutOf(counts map[triage.Reason]int64) []leftOut {
 	return list
 }
 
-// addNotices says of each target whether it still fails.
+// addNotices adds each target's notice, which shows whether it is still failing.
 func (r *request) addNotices(targets []planTarget) error {
 	s, err := r.scene(0)
 	if err != nil {

@@ -78,7 +78,7 @@ func (s *scene) detail(q *survey.Queue) *QueueDetail {
 	return d
 }
 
-// queuePage draws one queue, or that it is gone.
+// queuePage draws one queue, or reports that it is gone.
 func (r *request) queuePage() (page, error) {
 	if _, err := r.open(engine.ActionInspect); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
 		return nil, err

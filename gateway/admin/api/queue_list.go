@@ -34,7 +34,7 @@ type Summary struct {
 	DeadLetters int64 `json:"dead_letters"`
 }
 
-// showNames are the values of the parameter show, and shownBy tells which of them
+// showNames are the values of the parameter show, and shownBy reports which of them
 // select a queue.
 var showNames = [...]string{"all", "main", "need_you", "fifo", "on_hold", "idle"}
 
@@ -59,7 +59,7 @@ func (s *scene) summary() Summary {
 	return Summary{n[0], n[1], n[2], n[3], n[4], n[5], dead}
 }
 
-// orderKeys returns what a queue is sorted by before its name.
+// orderKeys returns a queue's sort keys. Its name breaks ties.
 func orderKeys(q *survey.Queue, order string, now time.Time) (first, second int64) {
 	oldest := int64(math.MaxInt64)
 	if since := q.WaitsSince(now); !since.IsZero() {

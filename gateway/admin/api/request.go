@@ -26,13 +26,13 @@ type request struct {
 	// space is the namespace that the call is about.
 	space engine.Namespace
 	who   engine.Principal
-	// operator is true for a caller with queue:Operate or its like, and readOnly for a
-	// caller without a token where there are tokens.
+	// operator is true if the caller has queue:Operate or equivalent access. readOnly is
+	// true if the server has tokens and the caller sent none.
 	operator, readOnly bool
-	// status is that of a successful answer.
+	// status is the HTTP status on success.
 	status    int
 	streaming bool
-	// turn is where the request has a turn; nil for nowhere.
+	// turn is the semaphore that the request holds, if any.
 	turn turns
 }
 
@@ -60,8 +60,8 @@ func (r *request) changes() bool { return r.x.Request.Method != http.MethodGet }
 // String names the request's queue in the log.
 func (r *request) String() string { return r.vars["name"] }
 
-// audit adds a detail to the line that every change has in the audit log, and gives a
-// GET such a line. The detail must hold nothing of a message's content.
+// audit adds a detail to the request's audit line, and forces a line even for a GET.
+// The detail must not contain message content.
 func (r *request) audit(format string, args ...any) {
 	r.x.Entry.Changes, r.x.Entry.Unlogged = true, false
 	r.x.Entry.Hint = func() string { return fmt.Sprintf(format, args...) }
@@ -83,7 +83,7 @@ func (r *request) open(action engine.Action) (engine.Grant, error) {
 	return r.api.engine.Open(r.ctx, r.who, action, r.queue())
 }
 
-// confirm refuses to destroy unless the caller has typed the queue's name.
+// confirm refuses a destructive call unless the caller typed the queue's name.
 func (r *request) confirm(typed string) error {
 	if typed != r.vars["name"] {
 		return errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the queue's name.")
@@ -146,8 +146,8 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 	return ctx, func() { timer.Stop(); cancel() }
 }
 
-// stream begins an answer that is a file to save. The handler then returns no value.
-// If it returns an error, the connection is cut, so that nobody takes a part for the whole.
+// stream starts a file download. The handler must then return no value. If it returns
+// an error, the connection is aborted, so a partial file cannot pass for complete.
 func (r *request) stream(contentType, filename string) http.ResponseWriter {
 	r.endTurn()
 	r.streaming = true

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// revision tells what a client has of a page: checksums of the whole and of each row.
-// The client carries it, so the server remembers nothing about open pages, and a
-// revision holds after a restart and on another node.
+// revision identifies a client's copy of a page: checksums of the whole and of each
+// row. The client carries it, so the server remembers nothing about open pages, and a
+// revision stays valid after a restart and on another node.
 type revision struct {
 	at    time.Time
 	whole uint32

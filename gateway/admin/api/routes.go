@@ -157,8 +157,8 @@ func match(pattern, path string) map[string]string {
 	return vars
 }
 
-// check refuses what the operation would ignore: a misspelled filter must not choose
-// everything, and a dry run that is not offered must not be run for real.
+// check rejects parameters that the operation would ignore: a misspelled filter must
+// not choose everything, and a dry run that is not offered must not be run for real.
 func (r *request) check(op operation) error {
 	for name, values := range r.query {
 		i := slices.IndexFunc(op.Parameters, func(p parameter) bool { return p.In == "query" && p.Name == name })

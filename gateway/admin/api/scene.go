@@ -71,7 +71,7 @@ func (s *scene) canAny(page []*survey.Queue) Can {
 	return s.can(queues...)
 }
 
-// Notice says what needs somebody.
+// Notice describes a problem that needs attention.
 type Notice struct {
 	Code  notice.Code `json:"code"`
 	Text  string      `json:"text"`
@@ -101,7 +101,7 @@ func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
 	return &Notice{n.Code, n.Text, stamp(n.Since), link}
 }
 
-// trouble returns the notice that stands over every page, or nil.
+// trouble returns the notice shown on every page, or nil.
 func (r *request) trouble() *Notice {
 	var n *notice.Notice
 	status := r.api.o.Store()

@@ -1,6 +1,6 @@
 package api
 
-// Server tells about the server and the caller.
+// Server describes the server and the caller.
 type Server struct {
 	Version    string      `json:"version"`
 	Now        string      `json:"now"`

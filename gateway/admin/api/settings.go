@@ -11,8 +11,8 @@ import (
 	"queues/engine"
 )
 
-// Settings are those of a queue, with durations in seconds. In a request nil leaves a
-// setting as it is.
+// Settings holds a queue's settings, with durations in seconds. In a request, nil means
+// unchanged.
 type Settings struct {
 	VisibilityTimeout *int    `json:"visibility_timeout,omitempty"`
 	Retention         *int    `json:"retention,omitempty"`

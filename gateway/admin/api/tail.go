@@ -48,7 +48,7 @@ func (a *API) tailMessages(r *request) (any, error) {
 			return nil, err
 		}
 	}
-	// A wait that was ended has found nothing, and keeps its cursor.
+	// An interrupted wait returns no messages and the same cursor.
 	page := tailPage{Messages: make([]tailRow, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
 	page.OtherNodes = a.engine.Nodes() - 1
 	for i := range res.Messages {

@@ -64,7 +64,7 @@ func (a *API) resendMessages(r *request) (any, error) {
 	return a.carryOut(r, &in.deleteRequest, o)
 }
 
-// approval checks what both requests have beside their filter.
+// approval validates the fields that delete and resend share, except the filter.
 func (in *deleteRequest) approval() (triage.Approval, error) {
 	ok := triage.Approval{Count: in.Expect, Name: in.Confirm}
 	switch {
@@ -93,7 +93,7 @@ func (a *API) carryOut(r *request, in *deleteRequest, o triage.Order) (any, erro
 		return nil, err
 	}
 	o.Queue, o.Filter, o.InFlight = r.queue(), filter, in.InFlight
-	// This comes first: an error after the change would say that nothing was done.
+	// Do this first: an error after the change would suggest that nothing happened.
 	g, err := a.engine.OpenToLook(r.ctx, r.who, o.Queue)
 	if err != nil {
 		return nil, err

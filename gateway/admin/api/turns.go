@@ -3,8 +3,9 @@ package api
 // maxTurns is how many answers of one kind are made at once.
 const maxTurns = 2
 
-// turns bound the memory of large answers while they are made. The port's budget counts
-// an answer only once its size is known, and a message can grow sixfold in JSON.
+// turns is a semaphore that limits the memory of large responses under construction.
+// The port's budget counts a response only once its size is known, and a message can
+// grow sixfold in JSON.
 type turns chan struct{}
 
 // takeTurn waits for a turn. It lasts until the answer is ready to be written, so no

@@ -16,7 +16,7 @@ const nameless = "admin"
 
 const textReadOnly = `Without a token you can only look. Make one with "queues keys new NAME --token --policy FILE" and sign in with it.`
 
-// identify works out who calls and about which namespace.
+// identify determines the caller and the namespace.
 func (r *request) identify() error {
 	id := r.x.Caller.Identity()
 	if r.space = r.api.o.Home; id != nil {
@@ -50,8 +50,8 @@ func (r *request) identify() error {
 	return nil
 }
 
-// reidentify is for a request that has waited. Its token may be gone by now, or have
-// other policies.
+// reidentify checks the caller again after a wait. The token may have been revoked, or
+// its policies changed.
 func (r *request) reidentify() error {
 	if !r.x.Reidentify() {
 		return NewError(http.StatusUnauthorized, "The token or session is no longer accepted.")

@@ -35,7 +35,7 @@ type Wire struct {
 	Notice      *Notice  `json:"notice,omitempty"`
 }
 
-// Fault is something that is wired wrongly.
+// Fault is a mistake in the wiring.
 type Fault struct {
 	Code  survey.FaultCode `json:"code"`
 	Queue string           `json:"queue"`
@@ -43,7 +43,7 @@ type Fault struct {
 	Fix   Fix              `json:"fix"`
 }
 
-// Fix is the request that mends a fault.
+// Fix is the request that fixes a fault.
 type Fix struct {
 	Label  string       `json:"label"`
 	Queue  string       `json:"queue"`

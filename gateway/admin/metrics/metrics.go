@@ -1,9 +1,9 @@
 // Package metrics serves the server's figures in Prometheus' formats.
 //
-// A scrape reads what is counted anyway: the store's totals, and those of the log of
-// calls. It never goes through the store's writer, so it answers while that hangs.
-// The number of series is bounded: actions and error codes are the doors' fixed names,
-// and only so many queues have series of their own.
+// A scrape reads existing counters: the store's totals, and those of the log of calls.
+// It never goes through the store's writer, so it answers while that hangs. The number
+// of series is bounded: actions and error codes are the doors' fixed names, and at most
+// MaxQueues queues have series of their own.
 package metrics
 
 import (
@@ -20,12 +20,12 @@ import (
 	"queues/gateway/calls"
 )
 
-// maxScrapes bounds the scrapes under way, and so their memory. Further ones get 503.
+// maxScrapes limits concurrent scrapes, and thus their memory. Others get 503.
 const maxScrapes = 4
 
 // Options say where the figures come from. All are required.
 type Options struct {
-	// Survey is the one that the admin API reads, so both say the same.
+	// Survey is shared with the admin API, so that both agree.
 	Survey *survey.Survey
 	// MaxQueues is how many queues have series of their own.
 	MaxQueues int
@@ -42,7 +42,7 @@ type Options struct {
 }
 
 // New returns the handler of /metrics. It has a registry of its own and does nothing
-// between scrapes. Who may scrape is for the admin port to decide.
+// between scrapes. The admin port controls access.
 func New(o Options) http.Handler {
 	r := prometheus.NewRegistry()
 	r.MustRegister(

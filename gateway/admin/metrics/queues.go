@@ -11,14 +11,14 @@ import (
 	"queues/engine/survey"
 )
 
-// readTimeout bounds the reading of the queues. It is longer than Prometheus waits: once
-// a first read of very many queues is through, the next scrape reads only what changed.
+// readTimeout limits the time to read the queues. It exceeds Prometheus' timeout on
+// purpose: once a slow first read completes, later scrapes read only the changes.
 const readTimeout = time.Minute
 
 type queue = *survey.Queue
 
-// queues collects the figures of queues. If they cannot be read it has none of them:
-// zeros would look like empty queues.
+// queues collects per-queue metrics. On a read error it emits none, because zeros would
+// look like empty queues.
 func (o *Options) queues(s sink) {
 	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 	defer cancel()

@@ -66,7 +66,7 @@ type Commits struct {
 	sync, size   prometheus.Histogram
 }
 
-// NewCommits returns measures that have seen no commit.
+// NewCommits returns empty commit metrics.
 func NewCommits() *Commits {
 	return &Commits{
 		done:   prometheus.NewCounter(prometheus.CounterOpts{Name: "queues_store_commits_total", Help: "Commits that wrote something."}),
