@@ -84,7 +84,7 @@ func checkLabel(label *string) *protocol.Error {
 	return nil
 }
 
-// permission is the statement for a permission. Nothing in it needs escaping:
+// permission returns the statement for a permission. Nothing in it needs escaping:
 // labels, accounts, actions and ARNs have been checked.
 func permission(queue engine.QueueName, in *protocol.AddPermissionInput) string {
 	var principals, actions []string

@@ -6,7 +6,7 @@ import (
 	"queues/engine"
 )
 
-// queueARN is the Amazon Resource Name of a queue.
+// queueARN returns the Amazon Resource Name of a queue.
 func queueARN(name engine.QueueName) string {
 	return "arn:" + Partition(name.Region) + ":sqs:" + name.Region + ":" + name.Account + ":" + name.Name
 }

@@ -34,7 +34,7 @@ func fresh() map[string]string {
 	)
 }
 
-// with is a copy of m with further values; an empty one removes.
+// with returns a copy of m with further values; an empty one removes.
 func with(m map[string]string, more ...string) map[string]string {
 	for name, value := range pairs(more...) {
 		m[name] = value

@@ -19,14 +19,14 @@ type Caller struct {
 	// BaseURL is the prefix of queue URLs, such as "http://localhost:9324", with no
 	// trailing slash.
 	BaseURL string
-	// TraceID is the request's X-Amzn-Trace-Id header; empty for none.
+	// TraceID is the request's X-Amzn-Trace-Id header, or empty if there is none.
 	TraceID string
 	// Receiver lets a receive reserve memory and report that it is waiting. It may be
 	// nil.
 	Receiver engine.Receiver
 }
 
-// principal is the caller as the engine knows it.
+// principal returns the caller as the engine knows it.
 func (c Caller) principal() engine.Principal {
 	return engine.Principal{Account: c.Account, ID: c.Principal, Identity: c.Identity, Request: c.Request}
 }

@@ -76,7 +76,7 @@ func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.Queue
 	return nil, translate(err, about{Queue: name.Name, URL: queueURL(c, name)})
 }
 
-// created is the answer with the URL of a queue.
+// created returns the answer with the URL of a queue.
 func created(c Caller, name engine.QueueName) Result {
 	url := queueURL(c, name)
 	return Result{Output: &protocol.CreateQueueOutput{QueueURL: &url}}

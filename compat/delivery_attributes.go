@@ -31,7 +31,7 @@ func sourceARN(source engine.QueueName) string {
 	return queueARN(source)
 }
 
-// milliseconds is the wire form of a message's times.
+// milliseconds returns the wire form of a message's times.
 func milliseconds(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
 
 // systemAttributes returns the requested attributes that the message has, or nil.

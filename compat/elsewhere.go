@@ -15,7 +15,7 @@ const maxElsewhere = 3
 // queue that is not found usually means the client uses the wrong region. The lookup
 // runs only when the hint is called.
 func (s *Service) elsewhere(name string) func() string {
-	name = strings.Clone(name) // not the whole request that it is cut from
+	name = strings.Clone(name) // do not pin the whole request
 	return func() string {
 		spaces, err := s.engine.Namespaces(context.Background(), name, maxElsewhere+1)
 		if err != nil || len(spaces) == 0 {

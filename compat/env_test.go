@@ -49,8 +49,8 @@ func newStoredEnv(t *testing.T, o engine.Options) *env {
 	return &env{t: t, clock: clock, store: store, service: newService(t, store, clock, wakeups, o), caller: home}
 }
 
-// newService gives a service over any store. The sweeper is not started: the
-// stores settle what they are asked about.
+// newService returns a service over any store. The sweeper is not started: the stores
+// settle what they are asked about.
 func newService(t *testing.T, store engine.Store, clock engine.Clock, wakeups *engine.Wakeups, o engine.Options) *compat.Service {
 	t.Helper()
 	o.Clock, o.Log, o.Wakeups = clock, slog.New(slog.DiscardHandler), wakeups
@@ -59,7 +59,7 @@ func newService(t *testing.T, store engine.Store, clock engine.Clock, wakeups *e
 	return compat.New(e)
 }
 
-// separated are the options of an engine that may deny a principal the queues of
+// separated returns the options of an engine that may deny a principal the queues of
 // other accounts.
 func separated(separate bool) engine.Options {
 	if separate {
@@ -87,7 +87,7 @@ func (e *env) run(op protocol.Operation, input any) compat.Result {
 	return res
 }
 
-// do performs a call that must succeed and gives its output.
+// do performs a call that must succeed and returns its output.
 func do[O any](e *env, op protocol.Operation, input any) O {
 	e.t.Helper()
 	out, ok := e.run(op, input).Output.(O)
@@ -127,14 +127,13 @@ func faultOf(err *protocol.Error, wanted string) fault {
 	return f
 }
 
-// create makes a queue with attributes, given as name and value in turn, and
-// gives its URL.
+// create makes a queue with attributes, given as name-value pairs, and returns its URL.
 func (e *env) create(name string, attributes ...string) *string {
 	e.t.Helper()
 	return do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: &name, Attributes: pairs(attributes...)}).QueueURL
 }
 
-// pairs is a map from names and values in turn; nil for none.
+// pairs returns a map from name-value pairs, or nil if there is none.
 func pairs(list ...string) map[string]string {
 	var m map[string]string
 	for i := 0; i+1 < len(list); i += 2 {
@@ -173,7 +172,7 @@ func (e *env) one(url *string) protocol.Message {
 	return got[0]
 }
 
-// attributes gives the named attributes of a queue.
+// attributes returns the named attributes of a queue.
 func (e *env) attributes(url *string, names ...string) map[string]string {
 	e.t.Helper()
 	return do[*protocol.GetQueueAttributesOutput](e, protocol.GetQueueAttributes, &protocol.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}).Attributes
@@ -189,7 +188,7 @@ func (e *env) wantCounts(url *string, want string) {
 	}
 }
 
-// bodies are the bodies of messages, parted by blanks.
+// bodies returns the bodies of messages, separated by spaces.
 func bodies(messages []protocol.Message) string {
 	var list []string
 	for _, m := range messages {

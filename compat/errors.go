@@ -31,7 +31,7 @@ type translation struct {
 	Text func(about) string
 }
 
-// text is a translation's constant text.
+// text wraps a constant text for a translation.
 func text(s string) func(about) string { return func(about) string { return s } }
 
 // translations has a row for each code that a caller can act on. Other codes are
@@ -74,7 +74,7 @@ var translations = map[engine.Code]translation{
 	engine.Closed:            {protocol.ServiceUnavailable, text("The server is shutting down.")},
 }
 
-// badTarget is the text of a redrive policy whose target cannot be used.
+// badTarget returns the text of a redrive policy whose target cannot be used.
 func badTarget(reason string) func(about) string {
 	return func(a about) string { return badValue(a.Redrive, attrRedrivePolicy, reason) }
 }

@@ -26,7 +26,7 @@ const (
 	textThroughputScope = "Invalid value for the parameter FifoThroughputLimit. Reason: To set FifoThroughputLimit to perMessageGroupId, the DeduplicationScope must be messageGroup."
 )
 
-// onlyOnFIFO is the text of an attribute that needs a FIFO queue.
+// onlyOnFIFO returns the text of an attribute that needs a FIFO queue.
 func onlyOnFIFO(name string) string {
 	return "You can specify the " + name + " only when FifoQueue is set to true."
 }
@@ -58,8 +58,8 @@ func getContentBasedDedup(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return strconv.FormatBool(q.ContentDedup), q.Kind == engine.FIFO
 }
 
-// fifoChoice is an attribute of FIFO queues whose value is one of a few words,
-// the default first.
+// fifoChoice returns an attribute of FIFO queues whose value is one of a few words, the
+// default first.
 func fifoChoice(name string, words ...string) attribute {
 	return attribute{
 		Parse: func(_ *attributeReader, value string) (setting, *protocol.Error) {

@@ -17,7 +17,7 @@ func (e *env) createFIFO(name string, attributes ...string) *string {
 	return e.create(name+".fifo", append([]string{"FifoQueue", "true"}, attributes...)...)
 }
 
-// fifoAttributes are the four attributes that only FIFO queues have.
+// fifoAttributes returns the four attributes that only FIFO queues have.
 func (e *env) fifoAttributes(url *string) map[string]string {
 	e.t.Helper()
 	return e.attributes(url, "FifoQueue", "ContentBasedDeduplication", "DeduplicationScope", "FifoThroughputLimit")

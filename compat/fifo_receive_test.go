@@ -13,7 +13,7 @@ import (
 	"queues/protocol"
 )
 
-// handleExpired is the text of a handle whose timeout is over.
+// handleExpired returns the text of a handle whose timeout is over.
 func handleExpired(h *string) string {
 	return "Value " + *h + " for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired."
 }

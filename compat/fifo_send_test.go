@@ -13,7 +13,7 @@ import (
 
 const notThisKind = "The request include parameter that is not valid for this queue type"
 
-// fifoSend is a message for a FIFO queue: its body, group and deduplication id.
+// fifoSend returns a message for a FIFO queue: its body, group and deduplication id.
 func fifoSend(body, group, dedup string) protocol.SendMessageInput {
 	return protocol.SendMessageInput{MessageBody: &body, MessageGroupID: &group, MessageDeduplicationID: &dedup}
 }

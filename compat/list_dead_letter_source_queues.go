@@ -7,9 +7,9 @@ import (
 	"queues/protocol"
 )
 
-// listDeadLetterSourceQueues gives the URLs of the queues whose redrive policy
-// names the queue, in the order of their names. Only a request that sets
-// MaxResults gets a token for the rest.
+// listDeadLetterSourceQueues returns the URLs of the queues whose redrive policy names
+// the queue, in the order of their names. Only a request that sets MaxResults gets a
+// token for the rest.
 func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *protocol.ListDeadLetterSourceQueuesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionListSources, in.QueueURL)
 	if err != nil {

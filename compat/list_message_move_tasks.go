@@ -37,8 +37,8 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protoc
 	return Result{Output: out}, nil
 }
 
-// moveTaskEntry is the wire form of a task. Options not given at its start are omitted,
-// and only a running task has a handle.
+// moveTaskEntry returns the wire form of a task. Options not given at its start are
+// omitted, and only a running task has a handle.
 func moveTaskEntry(t engine.MoveTask) protocol.ListMessageMoveTasksResultEntry {
 	status, source, started := moveStatuses[t.Status], queueARN(t.Source), t.Started.UnixMilli()
 	e := protocol.ListMessageMoveTasksResultEntry{

@@ -7,8 +7,8 @@ import (
 	"queues/protocol"
 )
 
-// listQueues gives the URLs of the caller's queues in the order of their
-// names. Only a request that sets MaxResults gets a token for the rest.
+// listQueues returns the URLs of the caller's queues in the order of their names. Only
+// a request that sets MaxResults gets a token for the rest.
 func (s *Service) listQueues(ctx context.Context, c Caller, in *protocol.ListQueuesInput) (Result, *protocol.Error) {
 	limit, paged, err := pageSize(in.MaxResults)
 	if err != nil {

@@ -16,7 +16,7 @@ func (e *env) list(in *protocol.ListQueuesInput) *protocol.ListQueuesOutput {
 	return do[*protocol.ListQueuesOutput](e, protocol.ListQueues, in)
 }
 
-// names are the queue names of URLs, parted by blanks.
+// names returns the queue names of URLs, separated by spaces.
 func names(urls []string) string {
 	var list []string
 	for _, url := range urls {

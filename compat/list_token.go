@@ -58,7 +58,7 @@ func (l listing) page(c Caller, res engine.ListQueuesResult, paged bool) (urls [
 	return urls, next
 }
 
-// token gives the token for the page after the last name.
+// token returns the token for the page after the last name.
 func (l listing) token(last string) string {
 	content := append([]byte{byte(len(l.subject))}, l.subject+last...)
 	return base64.RawURLEncoding.EncodeToString(append(l.check(content), content...))

@@ -136,7 +136,7 @@ func optional(s string) *string {
 	return &given
 }
 
-// sequenceNumber is the wire form of a message's number, which only FIFO queues
+// sequenceNumber returns the wire form of a message's number, which only FIFO queues
 // show: 20 digits.
 func sequenceNumber(q *engine.Queue, n uint64) *string {
 	if q.Kind != engine.FIFO {

@@ -115,7 +115,7 @@ func attributeValueFault(kind, name string, v protocol.MessageAttributeValue) st
 	return ""
 }
 
-// attributeBytes is the value of an attribute that passed the checks.
+// attributeBytes returns the value of an attribute that passed the checks.
 func attributeBytes(v protocol.MessageAttributeValue) []byte {
 	if len(v.BinaryValue) > 0 {
 		return v.BinaryValue

@@ -24,7 +24,7 @@ const (
 	unknownTask = "10f57157-fb1b-4ac1-8b09-6d8e43fa5a7e"
 )
 
-// handleOf is the handle of a task as anybody can make it.
+// handleOf returns the handle of a task as anybody can make it.
 func handleOf(task, source string) string {
 	return base64.StdEncoding.EncodeToString([]byte(`{"taskId":"` + task + `","sourceArn":"` + source + `"}`))
 }
@@ -36,7 +36,7 @@ func (e *env) tasks(source string, n int32) []protocol.ListMessageMoveTasksResul
 	return do[*protocol.ListMessageMoveTasksOutput](e, protocol.ListMessageMoveTasks, in).Results
 }
 
-// startMove starts a task and gives its handle.
+// startMove starts a task and returns its handle.
 func (e *env) startMove(in *protocol.StartMessageMoveTaskInput) *string {
 	e.t.Helper()
 	return do[*protocol.StartMessageMoveTaskOutput](e, protocol.StartMessageMoveTask, in).TaskHandle

@@ -17,7 +17,7 @@ func FuzzAttributes(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name, value string) {
 		a, ok := attributes[name]
-		if !ok || a.Parse == nil || name == attrRedrivePolicy { // which looks for its queue, and has a target of its own
+		if !ok || a.Parse == nil || name == attrRedrivePolicy { // needs a queue lookup, and has its own fuzz test
 			return
 		}
 		q := &engine.Queue{Name: engine.QueueName{Namespace: engine.Namespace{Account: fuzzCaller.Account, Region: fuzzCaller.Region}, Name: "q"}}

@@ -11,17 +11,17 @@ import (
 	"queues/protocol"
 )
 
-// allow grants actions to accounts, each a list parted by blanks.
+// allow grants actions to accounts, each a list separated by spaces.
 func (e *env) allow(url *string, label, accounts, actions string) *protocol.AddPermissionInput {
 	return &protocol.AddPermissionInput{QueueURL: url, Label: &label, AWSAccountIDs: strings.Fields(accounts), Actions: strings.Fields(actions)}
 }
 
-// policyOf is the policy of the queue named q with these statements.
+// policyOf returns the policy of the queue named q with these statements.
 func policyOf(statements ...string) string {
 	return `{"Version":"2008-10-17","Id":"` + ownARN + `/SQSDefaultPolicy","Statement":[` + strings.Join(statements, ",") + `]}`
 }
 
-// grant is a statement of such a policy; principals and actions are as written.
+// grant returns a statement of such a policy; principals and actions are as written.
 func grant(label, principals, actions string) string {
 	return `{"Sid":"` + label + `","Effect":"Allow","Principal":{"AWS":` + principals + `},"Action":` + actions + `,"Resource":"` + ownARN + `"}`
 }

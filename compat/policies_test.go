@@ -17,18 +17,18 @@ const (
 	goodPolicyReordered = `{"Statement":[{"Resource":"*","Action":"sqs:SendMessage","Effect":"Allow","Principal":{"AWS":"*"},"Sid":"s"}],"Version":"2012-10-17"}`
 )
 
-// redrive is a redrive policy; the count stands in it as written.
+// redrive returns a redrive policy; the count stands in it as written.
 func redrive(target, count string) string {
 	return `{"deadLetterTargetArn":"` + target + `","maxReceiveCount":` + count + `}`
 }
 
-// statements is a policy of n statements.
+// statements returns a policy of n statements.
 func statements(n int) string {
 	one := `{"Effect":"Allow","Principal":"*","Action":"sqs:*"}`
 	return `{"Statement":[` + strings.TrimSuffix(strings.Repeat(one+",", n), ",") + `]}`
 }
 
-// list is a JSON array of n strings.
+// list returns a JSON array of n strings.
 func list(n int, form string) string {
 	items := make([]string, n)
 	for i := range items {

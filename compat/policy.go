@@ -41,7 +41,7 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 	return setExtra(attrPolicy, p.document), nil
 }
 
-// PolicyOf returns the document of a queue's policy, empty for none.
+// PolicyOf returns the document of a queue's policy, or empty if there is none.
 func PolicyOf(q *engine.Queue) string { return q.Extra[attrPolicy] }
 
 // policyForm holds what is needed to check a policy's syntax and size.

@@ -63,7 +63,7 @@ func openPolicy(q *engine.Queue) (policyDocument, error) {
 	return policyDocument{version: m["Version"], id: m["Id"], statements: statements}, nil
 }
 
-// sid is the label of a statement, empty for none.
+// sid returns the label of a statement, or empty if there is none.
 func sid(statement json.RawMessage) string {
 	var m map[string]json.RawMessage
 	if json.Unmarshal(statement, &m) != nil || m["Sid"] == nil {

@@ -6,7 +6,7 @@ import (
 	"queues/engine"
 )
 
-// queueURL is the URL that names the queue to this caller.
+// queueURL returns the URL that names the queue to this caller.
 func queueURL(c Caller, name engine.QueueName) string {
 	return c.BaseURL + "/" + name.Account + "/" + name.Name
 }

@@ -23,7 +23,7 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 	p.Receiver = c.Receiver
 	res, failure := q.Receive(ctx, p)
 	if failure != nil && q.Kind == engine.FIFO && engine.ErrorCode(failure) == engine.InFlightLimit {
-		failure = nil // a full FIFO queue has nothing to give
+		failure = nil // a FIFO queue at its limit returns no messages
 	}
 	if failure != nil {
 		return Result{}, translate(failure, about{Queue: q.Name.Name})
@@ -76,7 +76,7 @@ func receiveParams(q *engine.Queue, in *protocol.ReceiveMessageInput) (engine.Re
 	return p, nil
 }
 
-// received is the wire form of one delivery.
+// received returns the wire form of one delivery.
 func received(q *engine.Queue, d *engine.Delivery, system, user selection) protocol.Message {
 	id, sum := d.ID.String(), protocol.MD5OfBody(d.Body)
 	m := protocol.Message{

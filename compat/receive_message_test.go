@@ -183,7 +183,7 @@ func TestReceiveMessageSystemAttributes(t *testing.T) {
 	}
 }
 
-// flat gives names and values in turn.
+// flat returns name-value pairs.
 func flat(m map[string]string) []string {
 	var list []string
 	for name, value := range m {

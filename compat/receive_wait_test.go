@@ -55,7 +55,7 @@ func after(d time.Duration, f func()) (wait func()) {
 	return func() { <-done }
 }
 
-// took is how long a receive takes in the bubble.
+// took returns how long a receive takes in the bubble.
 func (e *env) took(in *protocol.ReceiveMessageInput) (messages []protocol.Message, seconds float64) {
 	e.t.Helper()
 	start := time.Now()

@@ -90,7 +90,7 @@ func getRedriveAllowPolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return renderRedriveAllow(*q.RedriveAllow), true
 }
 
-// renderRedriveAllow is the compact JSON form. Its words and ARNs need no
+// renderRedriveAllow returns the compact JSON form. Its words and ARNs need no
 // escaping.
 func renderRedriveAllow(p engine.RedriveAllow) string {
 	text := `{"redrivePermission":"` + allowWords[p.Who] + `"`

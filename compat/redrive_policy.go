@@ -74,8 +74,8 @@ func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) 
 	return engine.Redrive{Target: name, MaxReceives: int(n)}, nil
 }
 
-// scalar is the text of a JSON value: a string without its quotes, anything
-// else as it is written.
+// scalar returns the text of a JSON value: a string without its quotes, anything else
+// as it is written.
 func scalar(raw json.RawMessage) string {
 	var s string
 	if json.Unmarshal(raw, &s) == nil {
@@ -111,8 +111,8 @@ func getRedrivePolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return renderRedrivePolicy(*q.Redrive), true
 }
 
-// renderRedrivePolicy is the JSON form of a redrive policy. Nothing in a
-// queue's ARN needs escaping.
+// renderRedrivePolicy returns the JSON form of a redrive policy. Nothing in a queue's
+// ARN needs escaping.
 func renderRedrivePolicy(r engine.Redrive) string {
 	return `{"deadLetterTargetArn":"` + queueARN(r.Target) + `","maxReceiveCount":` + strconv.Itoa(r.MaxReceives) + `}`
 }

@@ -14,7 +14,7 @@ import (
 	"queues/protocol"
 )
 
-// arnOf is the resource name of a queue in the caller's namespace.
+// arnOf returns the resource name of a queue in the caller's namespace.
 func arnOf(name string) string { return "arn:aws:sqs:us-east-1:000000000000:" + name }
 
 // A message is received as often as the policy says; the next receive finds it

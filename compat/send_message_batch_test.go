@@ -10,7 +10,7 @@ import (
 	"queues/protocol"
 )
 
-// batchEntry is an entry of a batch with the contents of a single send.
+// batchEntry returns an entry of a batch with the contents of a single send.
 func batchEntry(id string, in protocol.SendMessageInput) protocol.SendMessageBatchRequestEntry {
 	return protocol.SendMessageBatchRequestEntry{
 		ID: &id, MessageBody: in.MessageBody, DelaySeconds: in.DelaySeconds, MessageAttributes: in.MessageAttributes,

@@ -13,7 +13,7 @@ type Service struct {
 	engine *engine.Engine
 }
 
-// New gives a service over the engine.
+// New returns a service over the engine.
 func New(e *engine.Engine) *Service { return &Service{engine: e} }
 
 // Do performs one call. The input type must match the operation. Internal details of a

@@ -37,9 +37,9 @@ func (x *Exchange) Write(a Answer) {
 			return
 		}
 	}
-	x.Waiting(true) // from here on for the client
+	x.Waiting(true) // now waiting for the client
 	if x.isStranger() {
-		x.GiveWay() // who does not read it, or goes on sending, takes connections too
+		x.GiveWay() // a client that never reads or keeps sending holds a connection too
 	}
 	x.status = a.Status
 	// A body timeout also cancels the context, though the client is still there. If
@@ -55,7 +55,7 @@ func (x *Exchange) Write(a Answer) {
 	if a.ContentType != "" {
 		x.SetHeader("Content-Type", a.ContentType)
 	}
-	x.mayPass(a.Status)
+	x.addRetryAfter(a.Status)
 	rc := http.NewResponseController(x.w)
 	if x.unread {
 		// Respond without waiting for the body. The connection cannot be reused, because
@@ -106,7 +106,7 @@ type stream struct {
 // WriteHeader begins the answer.
 func (s *stream) WriteHeader(status int) {
 	if !s.x.written && status >= http.StatusOK {
-		s.x.mayPass(status)
+		s.x.addRetryAfter(status)
 		s.x.status, s.x.written = status, true
 	}
 	s.ResponseWriter.WriteHeader(status)

@@ -16,7 +16,7 @@ import (
 	"queues/protocol"
 )
 
-// benchRequest is a SendMessage of 1 KB as the SDKs send it.
+// benchRequest returns a SendMessage of 1 KB as the SDKs send it.
 func benchRequest() string {
 	body := `{"MessageBody":"` + strings.Repeat("m", 1024) + `","QueueUrl":"http://127.0.0.1:9324/000000000000/jobs"}`
 	return "POST / HTTP/1.1\r\nHost: 127.0.0.1:9324\r\nUser-Agent: aws-sdk-go-v2/1.48.0\r\nContent-Length: " + strconv.Itoa(len(body)) +

@@ -94,7 +94,7 @@ func (x *Exchange) isStranger() bool {
 func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
 	most := length
 	if length < 0 {
-		most = limit + 1 // one byte more tells that it is too long
+		most = limit + 1 // the extra byte detects an oversized body
 	}
 	reserve := x.s.memory.reserveBody
 	if x.isStranger() {

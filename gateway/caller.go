@@ -50,7 +50,7 @@ func (c *Caller) IsFor(service string) bool {
 	return c.proof == nil || c.proof.claim.Key == nil || c.proof.claim.Service == service
 }
 
-// Name is the caller's name in the log.
+// Name returns the caller's name in the log.
 func (c *Caller) Name() string {
 	if id := c.Identity(); id != nil {
 		return id.ARN

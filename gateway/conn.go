@@ -42,9 +42,9 @@ type countedConn struct {
 	// opened is when the connection was accepted. since is the start of the current
 	// unwatched request in nanoseconds after opened, or zero. checking is true while a
 	// call to checkClient is scheduled.
-	opened  time.Time
-	since   atomic.Int64
-	looking atomic.Bool
+	opened   time.Time
+	since    atomic.Int64
+	checking atomic.Bool
 	// idle is when the connection became idle, in nanoseconds after opened. It is zero
 	// during a request, negated after giveWay, and the constant unused before the first
 	// request.
@@ -79,7 +79,7 @@ const unused = -1
 // limits header bytes, but allocates about a hundred per line, however short.
 const maxLines = 256
 
-var errManyLines = errors.New("the head of the request has too many lines")
+var errManyLines = errors.New("the request has too many header lines")
 
 func newConn(c net.Conn, l *limitedListener, over bool) *countedConn {
 	conn := &countedConn{Conn: c, conns: l.conns, over: over, writeTimeout: l.writeTimeout, opened: time.Now(), noteFirst: l.noteFirst, inHead: true}
@@ -194,7 +194,7 @@ func connContext(ctx context.Context, c net.Conn) context.Context {
 	return ctx
 }
 
-// connOf is the connection that a request came on; nil in tests without one.
+// connOf returns the connection that a request came on; nil in tests without one.
 func connOf(r *http.Request) *countedConn {
 	c, _ := r.Context().Value(connKey{}).(*countedConn)
 	return c
@@ -218,7 +218,7 @@ func (c *countedConn) baseURLOf(s *Server, p peer) string {
 	}
 	if p != c.lastPeer {
 		c.lastBaseURL = s.baseURL(p)
-		p.host = strings.Clone(p.host) // not the whole header that it is cut from
+		p.host = strings.Clone(p.host) // do not pin the whole header
 		c.lastPeer = p
 	}
 	return c.lastBaseURL
@@ -226,7 +226,7 @@ func (c *countedConn) baseURLOf(s *Server, p peer) string {
 
 // checkAfter is how long an unwatched request runs before checkClient starts polling
 // for a disconnect.
-const lookAfter = time.Second
+const checkAfter = time.Second
 
 // unwatch turns off disconnect detection for the next request, which is expected to be
 // short.
@@ -246,8 +246,8 @@ func (c *countedConn) unwatch(since time.Time) {
 	}
 	c.unwatched.Store(true)
 	c.since.Store(max(1, int64(since.Sub(c.opened))))
-	if c.looking.CompareAndSwap(false, true) {
-		time.AfterFunc(lookAfter, c.look)
+	if c.checking.CompareAndSwap(false, true) {
+		time.AfterFunc(checkAfter, c.checkClient)
 	}
 }
 
@@ -262,20 +262,20 @@ func (c *countedConn) watch() {
 // checkClient cancels a slow unwatched request if its client has disconnected.
 // Otherwise retries would pile up, for example while the disk hangs. It runs
 // periodically on a busy connection, so requests need no timers of their own.
-func (c *countedConn) look() {
+func (c *countedConn) checkClient() {
 	since := c.since.Load()
 	took := time.Since(c.opened) - time.Duration(since)
 	switch {
-	case since != 0 && took >= lookAfter && c.hungUp():
+	case since != 0 && took >= checkAfter && c.hungUp():
 		c.cancel()
 		return
 	case since != 0:
-		time.AfterFunc(max(lookAfter-took, lookAfter/10), c.look)
+		time.AfterFunc(max(checkAfter-took, checkAfter/10), c.checkClient)
 		return
 	}
-	c.looking.Store(false)
-	if c.since.Load() != 0 && c.looking.CompareAndSwap(false, true) {
-		time.AfterFunc(lookAfter, c.look) // it began meanwhile
+	c.checking.Store(false)
+	if c.since.Load() != 0 && c.checking.CompareAndSwap(false, true) {
+		time.AfterFunc(checkAfter, c.checkClient) // a request started meanwhile
 	}
 }
 

@@ -221,7 +221,7 @@ func (x *Exchange) rescue() {
 // finish releases the request's resources and logs it.
 func (x *Exchange) finish() {
 	x.conn.watch()
-	x.Waiting(true) // a panic came in between
+	x.Waiting(true) // in case a panic skipped Write
 	x.room.Lock()
 	x.ended = true
 	x.s.memory.release(x.held)

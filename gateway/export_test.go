@@ -12,14 +12,14 @@ const (
 	MaxLoggedName = maxLoggedName
 	SlowCall      = slowCall
 	StuckAfter    = stuckAfter
-	RestedFor     = restedFor
+	RestedFor     = minIdle
 	LargeBody     = largeBody
 )
 
 // ServePlain serves connections as they are.
 func (s *Server) ServePlain(l net.Listener) error { return s.http.Serve(l) }
 
-// Remembered is how many events the log tells apart.
+// Remembered returns how many events the log tells apart.
 func (s *Server) Remembered() int {
 	s.summary.mu.Lock()
 	defer s.summary.mu.Unlock()

@@ -27,7 +27,7 @@ func peekHungUp(c syscall.Conn) bool {
 func writeAtOnce(c syscall.Conn, p []byte) {
 	if raw, err := c.SyscallConn(); err == nil {
 		_ = raw.Write(func(fd uintptr) bool {
-			_, _ = syscall.Write(int(fd), p) // nobody waits for it
+			_, _ = syscall.Write(int(fd), p) // best effort
 			return true
 		})
 	}

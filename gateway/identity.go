@@ -186,7 +186,7 @@ func (x *Exchange) Info() engine.RequestInfo { return (*requestInfo)(x) }
 // the keys that AWS services set, which no header may forge.
 type requestInfo Exchange
 
-// Time is when the request came.
+// Time returns when the request came.
 func (i *requestInfo) Time() time.Time { return i.start }
 
 // Value returns the value of a condition key.

@@ -19,8 +19,8 @@ import (
 
 const jsonHead = "POST / HTTP/1.1\nHost: h:1\nContent-Type: application/x-amz-json-1.0\nX-Amz-Target: AmazonSQS."
 
-// A body over the limit is refused in the protocol's form with an error that
-// no SDK tries again, and without being read; one at the limit is taken.
+// A body over the limit is refused in the protocol's form with an error that no SDK
+// retries, and without being read; one at the limit is taken.
 func TestBodyLimit(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 64}})
@@ -118,8 +118,8 @@ func TestManyHeaders(t *testing.T) {
 	})
 }
 
-// The bodies of all requests together have a limit, and past it a request is
-// refused before its body is read, with an error that every SDK tries again.
+// The bodies of all requests together have a limit, and past it a request is refused
+// before its body is read, with an error that every SDK retries.
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()
 	entered, leave := make(chan struct{}), make(chan struct{})

@@ -15,7 +15,7 @@ const SpareConnections = 64
 
 // minIdle is how long a connection must be idle before a new one may evict it. Active
 // clients pause for less between requests.
-const restedFor = time.Second
+const minIdle = time.Second
 
 // limitedListener bounds the open connections of a listener.
 type limitedListener struct {
@@ -39,8 +39,8 @@ type limitedListener struct {
 type connections struct {
 	// max is the limit. Up to spare more connections are accepted only to be refused.
 	max, spare int64
-	// rest is the minimum idle time for eviction while spare connections remain.
-	rest time.Duration
+	// minIdle is the minimum idle time for eviction while spare connections remain.
+	minIdle time.Duration
 	// answeredFirst evicts connections that were already served first. The others may be
 	// about to send a request.
 	answeredFirst bool
@@ -51,9 +51,9 @@ type connections struct {
 }
 
 func newConnections(l Limits) *connections {
-	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, rest: restedFor, all: make(map[*countedConn]struct{})}
+	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle, all: make(map[*countedConn]struct{})}
 	if l.HearNewcomers {
-		c.spare, c.rest, c.answeredFirst = 0, 0, true
+		c.spare, c.minIdle, c.answeredFirst = 0, 0, true
 	}
 	return c
 }
@@ -76,7 +76,7 @@ func (c *connections) remove(conn *countedConn) {
 
 // evictionSample is the number of arbitrary connections compared to find a long-idle
 // one. Scanning them all would make a flood quadratic.
-const lookedAt = 64
+const evictionSample = 64
 
 // closeIdle closes a connection that has been idle for atLeast, and reports whether it
 // found one. The client reconnects, as after an idle timeout. A request that races with
@@ -88,12 +88,12 @@ func (c *connections) closeIdle(atLeast time.Duration) bool {
 	c.mu.Lock()
 	looked := 0
 	for conn := range c.all {
-		rested, answered := conn.rested()
+		idle, answered := conn.idleFor()
 		answered = answered && c.answeredFirst
-		if rested > 0 && rested >= atLeast && (answered && !foundAnswered || answered == foundAnswered && rested >= longest) {
-			found, longest, foundAnswered = conn, rested, answered
+		if idle > 0 && idle >= atLeast && (answered && !foundAnswered || answered == foundAnswered && idle >= longest) {
+			found, longest, foundAnswered = conn, idle, answered
 		}
-		if looked++; looked == lookedAt {
+		if looked++; looked == evictionSample {
 			break
 		}
 	}
@@ -101,7 +101,7 @@ func (c *connections) closeIdle(atLeast time.Duration) bool {
 	if found == nil {
 		return false
 	}
-	_ = found.Close() // whoever reads from it closes it too
+	_ = found.Close() // its reader closes it too
 	return true
 }
 
@@ -117,13 +117,13 @@ func (c *connections) closeUnused() {
 	}
 	c.mu.Unlock()
 	for _, conn := range found {
-		_ = conn.Close() // it was told nothing that could be lost
+		_ = conn.Close() // no response can be lost
 	}
 }
 
 // idleFor returns how long the connection has been idle, or zero during a request, and
 // whether it has been served before.
-func (c *countedConn) rested() (waited time.Duration, answered bool) {
+func (c *countedConn) idleFor() (waited time.Duration, answered bool) {
 	since := time.Duration(c.idle.Load())
 	if since == 0 {
 		return 0, false
@@ -167,7 +167,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			return nil, l.acceptError(err)
 		}
 		n := l.conns.open.Add(1)
-		if n > l.conns.max && l.conns.closeIdle(l.conns.rest) {
+		if n > l.conns.max && l.conns.closeIdle(l.conns.minIdle) {
 			n--
 		}
 		// Prefer the new connection to an idle one: it probably has a request.

@@ -64,7 +64,7 @@ func (x *Exchange) log() {
 	if x.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
 		sum.succeeded(x.Entry.Action, x.worked)
 	}
-	if x.gone && !change { // of a change it matters more what came of it
+	if x.gone && !change { // for a change, the real status matters more
 		x.status = statusGone
 	}
 	level := x.level(failed, slow)
@@ -76,7 +76,7 @@ func (x *Exchange) log() {
 	case (failed || slow) && log.Enabled(ctx, level):
 		e := x.event()
 		if r := sum.first(e, x.ID); r != nil {
-			attrs := x.attrs(e.clone()) // they stay
+			attrs := x.attrs(e.clone()) // they outlive the request
 			sum.keep(r, level, attrs)
 			writeLine(log, level, "request", append(attrs, x.details()...))
 		}
@@ -123,8 +123,8 @@ func (x *Exchange) event() event {
 	return e
 }
 
-// gist is a checksum of a cause without its numbers, times and hashes, which differ
-// each time that the same thing goes wrong.
+// gist returns a checksum of a cause without its numbers, times and hashes, which
+// differ each time that the same thing goes wrong.
 func gist(cause string) uint32 {
 	const shortestHash = 40
 	var words []byte
@@ -200,7 +200,7 @@ func milliseconds(key string, d time.Duration) slog.Attr {
 func writeLine(log *slog.Logger, level slog.Level, text string, attrs []slog.Attr) {
 	line := slog.NewRecord(time.Now(), level, text, 0)
 	line.AddAttrs(attrs...)
-	_ = log.Handler().Handle(context.Background(), line) // nobody is left to tell
+	_ = log.Handler().Handle(context.Background(), line) // nowhere to report an error
 }
 
 // clip truncates text to most bytes of valid UTF-8.

@@ -67,7 +67,7 @@ func (s *logged) call(action, body, region string) {
 	synctest.Wait() // for its line
 }
 
-// lines gives the lines that a log has gained, and empties it.
+// lines returns the lines that a log has gained, and empties it.
 func lines(t *testing.T, log *gatewaytest.Log) []map[string]any {
 	t.Helper()
 	synctest.Wait()

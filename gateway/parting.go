@@ -28,11 +28,11 @@ func (s *Server) part(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
-	look := time.NewTicker(partAfter / 10)
-	defer look.Stop()
+	tick := time.NewTicker(partAfter / 10)
+	defer tick.Stop()
 	for s.conns.open.Load() > 0 {
 		select {
-		case <-look.C: // what was answered just before counts as idle by now
+		case <-tick.C: // connections just served are idle by now
 		case <-ctx.Done():
 			return
 		}
@@ -48,7 +48,7 @@ func (c *connections) mayBeUsed(within time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for conn := range c.all {
-		if rested, _ := conn.rested(); rested > 0 && rested < within {
+		if idle, _ := conn.idleFor(); idle > 0 && idle < within {
 			return true
 		}
 	}
@@ -58,7 +58,7 @@ func (c *connections) mayBeUsed(within time.Duration) bool {
 // part closes the port without telling net/http, which would also close connections.
 func (l *limitedListener) part() {
 	l.parted.Store(true)
-	_ = l.Listener.Close() // whoever keeps the port has another descriptor of it
+	_ = l.Listener.Close() // another descriptor keeps the port open
 }
 
 // Close unblocks Accept.

@@ -169,7 +169,7 @@ func hostOf(text string) string {
 	return text
 }
 
-// firstOf is the first element of a comma-separated header.
+// firstOf returns the first element of a comma-separated header.
 func firstOf(header string) string {
 	first, _, _ := strings.Cut(header, ",")
 	return strings.TrimSpace(first)

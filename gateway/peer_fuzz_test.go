@@ -36,8 +36,8 @@ func FuzzPeer(f *testing.F) {
 	})
 }
 
-// FuzzOrigin holds that a page is admitted only if its origin is listed, or is
-// an address or a name of this machine by which it was called.
+// FuzzOrigin checks that a page is admitted only if its origin is listed, or is an
+// address or a name of this machine by which it was called.
 func FuzzOrigin(f *testing.F) {
 	const listed = "https://app.example.com"
 	s := New(Options{Log: slog.New(slog.DiscardHandler), AllowOrigins: []string{listed}})

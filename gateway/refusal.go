@@ -56,7 +56,7 @@ type Refusal struct {
 	Text string
 	// Detail is optional and goes only to the log.
 	Detail string
-	// RetryAfter is how long the client should wait; zero if that is not known.
+	// RetryAfter is how long the client should wait; zero if unknown.
 	RetryAfter time.Duration
 }
 

@@ -9,7 +9,7 @@ import (
 
 // retryDelays holds the range of retry delays for each reason. Each client gets a
 // random delay, so they do not all return at once. AWS SDKs wait at most 5 s.
-var rests = map[Reason][2]time.Duration{
+var retryDelays = map[Reason][2]time.Duration{
 	Stopping:    {time.Second, 3 * time.Second}, // another server has to start
 	Full:        {time.Second, 3 * time.Second},
 	NoMemory:    {100 * time.Millisecond, time.Second},
@@ -22,11 +22,11 @@ var rests = map[Reason][2]time.Duration{
 // suits the reason. Responses with status 503 or 429 get the headers automatically.
 func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
 	if after == 0 {
-		rest, ok := rests[r]
+		delay, ok := retryDelays[r]
 		if !ok {
-			rest = rests[Unavailable]
+			delay = retryDelays[Unavailable]
 		}
-		after = (rest[0] + rand.N(rest[1]-rest[0])).Truncate(time.Millisecond)
+		after = (delay[0] + rand.N(delay[1]-delay[0])).Truncate(time.Millisecond)
 	}
 	after = (after + time.Millisecond - 1).Truncate(time.Millisecond) // never too early
 	x.SetHeader("x-amz-retry-after", strconv.FormatInt(after.Milliseconds(), 10))
@@ -34,7 +34,7 @@ func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
 }
 
 // addRetryAfter sets the retry headers on a 503 or 429 response that lacks them.
-func (x *Exchange) mayPass(status int) {
+func (x *Exchange) addRetryAfter(status int) {
 	switch {
 	case status != http.StatusServiceUnavailable && status != http.StatusTooManyRequests || x.w.Header()["Retry-After"] != nil:
 	case x.refusal != nil:

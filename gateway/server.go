@@ -153,10 +153,10 @@ func (s *Server) Draining() bool { return s.draining.Load() }
 // Running returns the number of requests in progress, including waiting receives.
 func (s *Server) Running() int64 { return s.running.Load() }
 
-// Connections is how many connections are open.
+// Connections returns how many connections are open.
 func (s *Server) Connections() int64 { return s.conns.open.Load() }
 
-// Reserved is how many bytes of Limits.MaxMemory are in use.
+// Reserved returns how many bytes of Limits.MaxMemory are in use.
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
 // Shutdown stops the server gracefully. It refuses new requests with 503, ends waiting
@@ -194,7 +194,7 @@ func (s *Server) await(atMost time.Duration) {
 	timer := time.NewTimer(atMost)
 	defer timer.Stop()
 	// Pass the signal on: Close and Shutdown may both be waiting.
-	defer s.tellEnded()
+	defer s.signalEnded()
 	for s.running.Load() > 0 {
 		select {
 		case <-s.ended:
@@ -210,12 +210,12 @@ func (s *Server) begin() { s.running.Add(1) }
 
 func (s *Server) end() {
 	if s.running.Add(-1) == 0 && s.draining.Load() {
-		s.tellEnded()
+		s.signalEnded()
 	}
 }
 
 // signalEnded wakes one current or future caller of await, which rechecks the count.
-func (s *Server) tellEnded() {
+func (s *Server) signalEnded() {
 	select {
 	case s.ended <- struct{}{}:
 	default:

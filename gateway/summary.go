@@ -186,7 +186,7 @@ func (s *summary) take() (lines []summaryLine) {
 		r.again = 0
 	}
 	if len(s.repeats) > 0 {
-		s.arm() // until they have not come again for a minute
+		s.arm() // until they stop repeating for a minute
 	}
 	return lines
 }

@@ -48,7 +48,7 @@ func newSecureConn(c net.Conn, config *tls.Config) *secureConn {
 // Read reads TLS or plaintext, depending on the connection's first byte.
 func (c *secureConn) Read(p []byte) (int, error) {
 	if !c.heard {
-		if err := c.raw.hear(); err != nil {
+		if err := c.raw.peekFirst(); err != nil {
 			return 0, err
 		}
 		c.heard, c.plain = true, c.raw.first != handshakeRecord
@@ -91,7 +91,7 @@ type rawConn struct {
 }
 
 // peekFirst reads the first byte and saves it for Read.
-func (c *rawConn) hear() error {
+func (c *rawConn) peekFirst() error {
 	var first [1]byte
 	_, err := io.ReadFull(c.Conn, first[:])
 	c.first, c.unread = first[0], err == nil
@@ -144,7 +144,7 @@ func (s *Server) noteFirst(remote string, read []byte, err error) {
 			"use http:// in the client's endpoint, or give the server a certificate with --tls-cert and --tls-key")
 	case s.o.Certificate == nil || err == nil || errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET):
 	case errors.As(err, &alert) && alert.Op == "remote error":
-		s.noteFault(remote, err, "the client does not accept the certificate: it must be for the name in the client's endpoint, and of an authority that the client trusts")
+		s.noteFault(remote, err, "the client does not accept the certificate: it must match the name in the client's endpoint, and come from a CA that the client trusts")
 	default:
 		s.noteFault(remote, err, "the client may not trust the certificate, or the client and the server have no version of TLS in common")
 	}

@@ -63,7 +63,7 @@ func waitRecv[T any](t *testing.T, what string, c <-chan T) T {
 	case v := <-c:
 		return v
 	case <-time.After(gatewaytest.Patience):
-		t.Fatalf("waited in vain for %s", what)
+		t.Fatalf("timed out waiting for %s", what)
 		panic("unreachable")
 	}
 }
@@ -153,7 +153,7 @@ func TestNoUndoOfAnswered(t *testing.T) {
 	}
 }
 
-// brokenListener gives connections that can be read and not written.
+// brokenListener returns connections that can be read and not written.
 type brokenListener struct{ net.Listener }
 
 func (l brokenListener) Accept() (net.Conn, error) {

@@ -55,7 +55,7 @@ func loadVectors(t *testing.T) map[string]vector {
 	return all
 }
 
-// knowingVectors is a server that has the keys of the vectors. It denies anonymous
+// knowingVectors returns a server that has the keys of the vectors. It denies anonymous
 // callers, and tells all others that their queue does not exist.
 func knowingVectors(rate engine.Rate) gatewaytest.Options {
 	const secret, token = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", "FwoGZXIvYXdzEXAMPLE//token+with/odd==characters"

@@ -20,7 +20,7 @@ type work struct {
 	count, rose, ended atomic.Int64
 }
 
-// now is the time since the server was made.
+// now returns the time since the server was made.
 func (w *work) now() time.Duration { return time.Since(w.began) }
 
 // enter marks the start of work. It stores the time first, so a reader that sees the

@@ -260,7 +260,7 @@ func waitUntil(t *testing.T, what string, done func() bool) {
 		select {
 		case <-look.C:
 		case <-deadline:
-			t.Fatalf("waited in vain for %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
@@ -291,7 +291,7 @@ func TestBrokenUpgrade(t *testing.T) {
 	} {
 		fault()
 		restart()
-		waitUntil(t, "the refusal", func() bool { return strings.Count(r.text(), "goes on as it is") > i })
+		waitUntil(t, "the refusal", func() bool { return strings.Count(r.text(), "keeps running unchanged") > i })
 		g.do(t, g.sign(t, wireJSON, root, time.Now(), "CreateQueue", args{"QueueName": "jobs"})).wantOK(t)
 	}
 	writeKeys(keysFile(everybody))

@@ -47,7 +47,7 @@ func (c Call) Queue() string {
 type Response struct {
 	Status      int
 	ContentType string
-	// QueryError is the value of x-amzn-query-error, empty for none.
+	// QueryError is the value of x-amzn-query-error, or empty if there is none.
 	QueryError string
 	Body       []byte
 }

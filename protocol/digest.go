@@ -10,8 +10,8 @@ import (
 	"unsafe"
 )
 
-// MD5OfBody is the digest of a message body: 32 lower-case hex digits of the
-// MD5 of its bytes.
+// MD5OfBody returns the digest of a message body: 32 lower-case hex digits of the MD5
+// of its bytes.
 func MD5OfBody(body string) string {
 	// md5 reads the bytes and keeps none. A conversion would copy the whole body,
 	// up to a megabyte, for every message sent and received: BenchmarkDigest.

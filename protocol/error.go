@@ -50,17 +50,17 @@ type Error struct {
 	// Hint optionally returns details that are costly to compute. It is called only when
 	// a log line is written, and never reaches the caller.
 	Hint func() string
-	// RetryAfter is how long a throttled caller should wait; zero if that is not known.
+	// RetryAfter is how long a throttled caller should wait; zero if unknown.
 	RetryAfter time.Duration
 }
 
 // New makes an error of this kind with its own text for the caller.
 func (k *Kind) New(message string) *Error { return &Error{Kind: k, Message: message} }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Error gives the short name and the text, for logs and tests.
+// Error returns the short name and the text, for logs and tests.
 func (e *Error) Error() string {
 	if e.Message == "" {
 		return e.Kind.Shape + ": " + e.Kind.Message

@@ -202,8 +202,8 @@ func refusedOnPurpose(err *Error) bool {
 	return strings.Contains(err.Message, "nesting too deep") || strings.Contains(err.Message, "invalid UTF-8")
 }
 
-// mayHaveHalf tells whether a value was read from a text with half of a
-// surrogate pair, which the standard library reads as U+FFFD.
+// mayHaveHalf reports whether a value was read from a text with half of a surrogate
+// pair, which the standard library reads as U+FFFD.
 func mayHaveHalf(text []byte, value any) bool {
 	return surrogate.Match(text) && strings.ContainsRune(fmt.Sprint(value), noText)
 }

@@ -38,7 +38,7 @@ func (r *jsonReader) errorAt(pos int, what string) *Error {
 	return Serialization.New("The request body is not valid JSON: " + what + " at byte " + strconv.Itoa(pos) + ".")
 }
 
-// unexpected is the error for the byte at the reader's position.
+// unexpected returns the error for the byte at the reader's position.
 func (r *jsonReader) unexpected() *Error {
 	if r.pos >= len(r.data) {
 		return r.errorAt(r.pos, "unexpected end")

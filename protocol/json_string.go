@@ -137,7 +137,7 @@ func (r *jsonReader) unicode(at int, out []byte) ([]byte, *Error) {
 		if pair := utf16.DecodeRune(c, low); pair != utf8.RuneError {
 			return utf8.AppendRune(out, pair), nil
 		}
-		r.pos = next // it stands for itself
+		r.pos = next // not a pair: read the next escape separately
 	}
 	return utf8.AppendRune(out, noText), nil
 }
@@ -158,7 +158,7 @@ func (r *jsonReader) hex4() (rune, bool) {
 	return c, true
 }
 
-// unhex gives the value of a hexadecimal digit.
+// unhex returns the value of a hexadecimal digit.
 func unhex(c byte) (byte, bool) {
 	switch {
 	case c >= '0' && c <= '9':

@@ -11,7 +11,7 @@ type SendMessageInput struct {
 	MessageGroupID          *string                          `json:"MessageGroupId"`
 }
 
-// SendMessageOutput is the answer of SendMessage.
+// SendMessageOutput is the response of SendMessage.
 type SendMessageOutput struct {
 	MD5OfMessageBody             *string `json:"MD5OfMessageBody"`
 	MD5OfMessageAttributes       *string `json:"MD5OfMessageAttributes"`
@@ -26,7 +26,7 @@ type SendMessageBatchInput struct {
 	Entries  []SendMessageBatchRequestEntry `json:"Entries" query:"SendMessageBatchRequestEntry"`
 }
 
-// SendMessageBatchOutput is the answer of SendMessageBatch.
+// SendMessageBatchOutput is the response of SendMessageBatch.
 type SendMessageBatchOutput struct {
 	Successful []SendMessageBatchResultEntry `json:"Successful" query:"SendMessageBatchResultEntry"`
 	Failed     []BatchResultErrorEntry       `json:"Failed" query:"BatchResultErrorEntry"`
@@ -44,7 +44,7 @@ type ReceiveMessageInput struct {
 	ReceiveRequestAttemptID     *string  `json:"ReceiveRequestAttemptId"`
 }
 
-// ReceiveMessageOutput is the answer of ReceiveMessage.
+// ReceiveMessageOutput is the response of ReceiveMessage.
 type ReceiveMessageOutput struct {
 	Messages []Message `json:"Messages" query:"Message"`
 }
@@ -61,7 +61,7 @@ type DeleteMessageBatchInput struct {
 	Entries  []DeleteMessageBatchRequestEntry `json:"Entries" query:"DeleteMessageBatchRequestEntry"`
 }
 
-// DeleteMessageBatchOutput is the answer of DeleteMessageBatch.
+// DeleteMessageBatchOutput is the response of DeleteMessageBatch.
 type DeleteMessageBatchOutput struct {
 	Successful []DeleteMessageBatchResultEntry `json:"Successful" query:"DeleteMessageBatchResultEntry"`
 	Failed     []BatchResultErrorEntry         `json:"Failed" query:"BatchResultErrorEntry"`
@@ -80,7 +80,7 @@ type ChangeMessageVisibilityBatchInput struct {
 	Entries  []ChangeMessageVisibilityBatchRequestEntry `json:"Entries" query:"ChangeMessageVisibilityBatchRequestEntry"`
 }
 
-// ChangeMessageVisibilityBatchOutput is the answer of ChangeMessageVisibilityBatch.
+// ChangeMessageVisibilityBatchOutput is the response of ChangeMessageVisibilityBatch.
 type ChangeMessageVisibilityBatchOutput struct {
 	Successful []ChangeMessageVisibilityBatchResultEntry `json:"Successful" query:"ChangeMessageVisibilityBatchResultEntry"`
 	Failed     []BatchResultErrorEntry                   `json:"Failed" query:"BatchResultErrorEntry"`

@@ -7,7 +7,7 @@ type StartMessageMoveTaskInput struct {
 	MaxNumberOfMessagesPerSecond *int32  `json:"MaxNumberOfMessagesPerSecond"`
 }
 
-// StartMessageMoveTaskOutput is the answer of StartMessageMoveTask.
+// StartMessageMoveTaskOutput is the response of StartMessageMoveTask.
 type StartMessageMoveTaskOutput struct {
 	TaskHandle *string `json:"TaskHandle"`
 }
@@ -17,7 +17,7 @@ type CancelMessageMoveTaskInput struct {
 	TaskHandle *string `json:"TaskHandle"`
 }
 
-// CancelMessageMoveTaskOutput is the answer of CancelMessageMoveTask.
+// CancelMessageMoveTaskOutput is the response of CancelMessageMoveTask.
 type CancelMessageMoveTaskOutput struct {
 	ApproximateNumberOfMessagesMoved *int64 `json:"ApproximateNumberOfMessagesMoved"`
 }
@@ -28,7 +28,7 @@ type ListMessageMoveTasksInput struct {
 	MaxResults *int32  `json:"MaxResults"`
 }
 
-// ListMessageMoveTasksOutput is the answer of ListMessageMoveTasks.
+// ListMessageMoveTasksOutput is the response of ListMessageMoveTasks.
 type ListMessageMoveTasksOutput struct {
 	Results []ListMessageMoveTasksResultEntry `json:"Results" query:"ListMessageMoveTasksResultEntry"`
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestRuns holds that a run ends before the first byte that needs a look, for
-// every byte at every place of a word, and at most seven bytes too early.
+// TestRuns checks that a run ends before the first byte that needs a look, for every
+// byte at every place of a word, and at most seven bytes too early.
 func TestRuns(t *testing.T) {
 	t.Parallel()
 	printable := func(c byte) bool { return c >= ' ' && c < 0x80 }

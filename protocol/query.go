@@ -47,7 +47,7 @@ func (queryCodec) EncodeError(err *Error, requestID string) Response {
 	return resp
 }
 
-// queryMessage is an error's text on Query.
+// queryMessage returns an error's text on Query.
 func queryMessage(err *Error) string {
 	switch {
 	case err.Message != "":

@@ -201,7 +201,7 @@ func decodeEntries[V any](f *field, out *map[string]V, members []param) *Error {
 	return nil
 }
 
-// missingValue is the error for a map entry without a value. It names the
+// missingValue returns the error for a map entry without a value. It names the
 // parameter without the number of the entry.
 func missingValue(f *field) *Error {
 	return MissingParameter.New("The request must contain the parameter " + f.query + "." + f.value + ".")
@@ -238,7 +238,7 @@ func setParam(s *shape, v reflect.Value, p *param) *Error {
 	return nil
 }
 
-// badParam is the error for a value that a parameter cannot have.
+// badParam returns the error for a value that a parameter cannot have.
 func badParam(p *param, reason string) *Error {
 	return InvalidParameterValue.New("Value " + clip(p.value) + " for parameter " + clip(string(p.full)) +
 		" is invalid. Reason: " + reason + ".")

@@ -7,7 +7,7 @@ type CreateQueueInput struct {
 	Tags       map[string]string `json:"tags" query:"Tag,Key,Value" alias:"Tags"`
 }
 
-// CreateQueueOutput is the answer of CreateQueue.
+// CreateQueueOutput is the response of CreateQueue.
 type CreateQueueOutput struct {
 	QueueURL *string `json:"QueueUrl"`
 }
@@ -23,7 +23,7 @@ type GetQueueURLInput struct {
 	QueueOwnerAWSAccountID *string `json:"QueueOwnerAWSAccountId"`
 }
 
-// GetQueueURLOutput is the answer of GetQueueUrl.
+// GetQueueURLOutput is the response of GetQueueUrl.
 type GetQueueURLOutput struct {
 	QueueURL *string `json:"QueueUrl"`
 }
@@ -35,7 +35,7 @@ type ListQueuesInput struct {
 	MaxResults      *int32  `json:"MaxResults"`
 }
 
-// ListQueuesOutput is the answer of ListQueues.
+// ListQueuesOutput is the response of ListQueues.
 type ListQueuesOutput struct {
 	QueueURLs []string `json:"QueueUrls" query:"QueueUrl"`
 	NextToken *string  `json:"NextToken"`
@@ -52,7 +52,7 @@ type GetQueueAttributesInput struct {
 	AttributeNames []string `json:"AttributeNames" query:"AttributeName"`
 }
 
-// GetQueueAttributesOutput is the answer of GetQueueAttributes.
+// GetQueueAttributesOutput is the response of GetQueueAttributes.
 type GetQueueAttributesOutput struct {
 	Attributes map[string]string `json:"Attributes" query:"Attribute,Name,Value"`
 }
@@ -70,7 +70,7 @@ type ListDeadLetterSourceQueuesInput struct {
 	MaxResults *int32  `json:"MaxResults"`
 }
 
-// ListDeadLetterSourceQueuesOutput is the answer of ListDeadLetterSourceQueues.
+// ListDeadLetterSourceQueuesOutput is the response of ListDeadLetterSourceQueues.
 type ListDeadLetterSourceQueuesOutput struct {
 	QueueURLs []string `json:"queueUrls" query:"QueueUrl"`
 	NextToken *string  `json:"NextToken"`

@@ -17,7 +17,7 @@ type ListQueueTagsInput struct {
 	QueueURL *string `json:"QueueUrl"`
 }
 
-// ListQueueTagsOutput is the answer of ListQueueTags.
+// ListQueueTagsOutput is the response of ListQueueTags.
 type ListQueueTagsOutput struct {
 	Tags map[string]string `json:"Tags" query:"Tag,Key,Value"`
 }

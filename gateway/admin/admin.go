@@ -153,7 +153,7 @@ func newDoor(o Options) *door {
 	if o.Backup != nil {
 		r.Path(BackupPath).Methods(http.MethodPost).HandlerFunc(localOnly(d.backup))
 	}
-	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; /health/live, /health/ready, /counts and, for a POST, /backup are"})
+	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; try /health/live, /health/ready, /counts or POST /backup"})
 	r.MethodNotAllowedHandler = reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
 	// Cross-site pages must not trigger changes or expensive work.
 	ownPages := http.NewCrossOriginProtection()

@@ -60,7 +60,7 @@ func TestHealth(t *testing.T) {
 		"Ready":        {"/health/ready", nil, false, 200, status{Status: "ok"}},
 		"FullDisk":     {"/health/ready", errors.New("the disk is full"), false, 503, status{"unavailable", "the disk is full"}},
 		"Draining":     {"/health/ready", nil, true, 503, status{"unavailable", "the server is shutting down"}},
-		"NotFound":     {"/metricks", nil, false, 404, status{"error", "there is nothing here; /health/live, /health/ready, /counts and, for a POST, /backup are"}},
+		"NotFound":     {"/metricks", nil, false, 404, status{"error", "there is nothing here; try /health/live, /health/ready, /counts or POST /backup"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -58,7 +58,7 @@ func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 	h.Set("Trailer", BackupSHA256)
 	if err := sendCopy(w, made); err != nil {
 		d.o.Log.Warn("a backup was cut off", slog.Any("error", err))
-		panic(http.ErrAbortHandler) // so that the client sees that it is not whole
+		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
 	d.o.Log.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
 }

@@ -34,7 +34,7 @@ func isLocal(r *http.Request) bool {
 	return isLoopback(r.RemoteAddr) && isLoopback(localAddr(r)) && !isForwarded(r)
 }
 
-// localAddr is the address and port that the caller connected to.
+// localAddr returns the address and port that the caller connected to.
 func localAddr(r *http.Request) string {
 	if addr, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
 		return addr.String()

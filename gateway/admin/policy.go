@@ -17,7 +17,7 @@ type QueuePolicy struct {
 // policy answers for "queues policy explain".
 func (d *door) policy(w http.ResponseWriter, r *http.Request) {
 	if !isLocal(r) && operatorOf(r) == "" {
-		reply(http.StatusForbidden, status{"error", "policies are told to callers on loopback and to operators"}).ServeHTTP(w, r)
+		reply(http.StatusForbidden, status{"error", "only operators and callers on loopback may read policies"}).ServeHTTP(w, r)
 		return
 	}
 	q, err := d.o.Policy(r.Context(), r.URL.Query().Get("queue"))
@@ -27,5 +27,5 @@ func (d *door) policy(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(q) // an answer that cannot be written has nobody to miss it
+	_ = json.NewEncoder(w).Encode(q) // a write error means the client is gone
 }

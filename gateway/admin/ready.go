@@ -16,7 +16,7 @@ import (
 // checkTimeout is when a health check counts as hung. Probes wait at least two seconds.
 const checkTimeout = 1500 * time.Millisecond
 
-// ready says whether the server can do its work.
+// ready reports whether the server can do its work.
 func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 	if d.o.Draining != nil && d.o.Draining() {
 		reply(http.StatusServiceUnavailable, status{"unavailable", "the server is shutting down"}).ServeHTTP(w, r)
@@ -65,7 +65,7 @@ func (d *door) note(err error) {
 type healthCheck struct {
 	check func(context.Context) error
 	mu    sync.Mutex
-	// running is the check under way, nil for none.
+	// running is the check in progress, or nil if there is none.
 	running *checking
 }
 
@@ -76,7 +76,7 @@ type checking struct {
 	err   error
 }
 
-// ask gives the result of a check, or an error when it takes too long.
+// ask returns the result of a check, or an error when it takes too long.
 func (h *healthCheck) ask(ctx context.Context) error {
 	c := h.join()
 	timer := time.NewTimer(checkTimeout - time.Since(c.begun))

@@ -19,7 +19,7 @@ var adviceByText = []struct{ part, advice string }{
 	{"Signature expired", wrongClock},
 	{"Signature not yet current", wrongClock},
 	{"scoped to correct service", "The client signs for another service. Set its signing name to the one in the error."},
-	{"names no action", "This is no SQS call. Health checks belong on the admin port, at /health/ready."},
+	{"names no action", "This is not an SQS call. Health checks belong on the admin port, at /health/ready."},
 }
 
 // adviceByCause covers errors whose engine code is more specific than their wire code.

@@ -7,5 +7,5 @@
 //
 // The front of a port gives each request a [Trace], which the engine fills in, so
 // every door is covered alike. A successful call of a known caller allocates
-// nothing. Sorting, filtering and wording are left to whoever reads.
+// nothing. Sorting, filtering and wording are left to the reader.
 package calls

@@ -53,7 +53,7 @@ type receive struct {
 
 const blockSize = 1024
 
-// block has its pointers first, so that the collector need not scan the rest.
+// block has its pointers first, so that the GC need not scan the rest.
 type block struct {
 	who  [blockSize]unique.Handle[Who]
 	rows [blockSize]receive

@@ -38,7 +38,7 @@ func Open(o Options) (*Pair, error) {
 	p.files, err = secretfile.Watch(secretfile.Options{
 		Load: p.load,
 		Failed: func(err error) {
-			o.Log.LogAttrs(context.Background(), slog.LevelError, "the new certificate cannot be used, and the one from before stays in use", slog.Any("error", err))
+			o.Log.LogAttrs(context.Background(), slog.LevelError, "the new certificate cannot be used, so the old one stays in use", slog.Any("error", err))
 		},
 		Unwatched: func(err error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "a new certificate may go unnoticed until the server starts again", slog.Any("error", err))
@@ -94,7 +94,7 @@ func (p *Pair) load(files *secretfile.Watcher) error {
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return fmt.Errorf("%s and %s are no certificate with its key: %w", p.options.CertFile, p.options.KeyFile, err)
+		return fmt.Errorf("%s and %s are not a valid certificate and key: %w", p.options.CertFile, p.options.KeyFile, err)
 	}
 	p.use(&pair)
 	level := slog.LevelInfo

@@ -73,7 +73,7 @@ func TestOpenFails(t *testing.T) {
 	t.Parallel()
 	f := files{t, t.TempDir()}
 	f.version("broken", false)
-	for name, want := range map[string]string{"..data/tls.crt": "no certificate with its key", "none": "none"} {
+	for name, want := range map[string]string{"..data/tls.crt": "not a valid certificate and key", "none": "none"} {
 		p, err := certificate.Open(certificate.Options{CertFile: f.at(name), KeyFile: f.at("..data/tls.key"), Log: slog.New(slog.DiscardHandler)})
 		if err == nil {
 			p.Close()

@@ -57,14 +57,14 @@ func bucketOf(v uint64) int {
 	return shift<<subBits + int(v>>shift)
 }
 
-// valueOf is the middle of a bucket.
+// valueOf returns the middle of a bucket.
 func valueOf(bucket int) uint64 {
 	shift := max(bucket>>subBits-1, 0)
 	low := uint64(bucket-shift<<subBits) << shift
 	return low + (uint64(1)<<shift)/2
 }
 
-// N is how many durations were counted.
+// N returns how many durations were counted.
 func (h *Histogram) N() uint64 { return h.n }
 
 // Max returns the exact maximum.

@@ -106,7 +106,7 @@ func splitTarget(target string) (sent, query string) {
 	return sent, query
 }
 
-// signedPaths are the forms in which clients sign a path, AWS's first. For most
+// signedPaths returns the forms in which clients sign a path, AWS's first. For most
 // paths they are the same.
 func signedPaths(sent string) [3]string {
 	// AWS encodes a path once more than it was sent, and removes empty and dot

@@ -35,8 +35,8 @@ func FuzzClaim(f *testing.F) {
 	})
 }
 
-// FuzzSigner holds that what AWS's signer signs is verified, in both forms, and
-// not with another body.
+// FuzzSigner checks that what AWS's signer signs is verified, in both forms, and not
+// with another body.
 func FuzzSigner(f *testing.F) {
 	f.Add("/111122223333/jobs", "x", "a/b", "x", "a-b", " a   b ", "{}")
 	f.Add("/ü %2F;~", "a-b", "", "a", "+ %", "\"", "")

@@ -94,7 +94,7 @@ func newSigner(secret, scope string) *signer {
 		h.Write([]byte(part))
 		key = h.Sum(nil)
 	}
-	s := &signer{scope: strings.Clone(scope)} // not to hold the whole header
+	s := &signer{scope: strings.Clone(scope)} // do not pin the whole header
 	s.macs.New = func() any { return &mac{Hash: hmac.New(sha256.New, key)} }
 	return s
 }

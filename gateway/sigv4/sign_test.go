@@ -19,8 +19,7 @@ var (
 	session   = credentials{AccessKeyID: "ASIAIOSFODNN7EXAMPLE", SecretAccessKey: exampleSecret, SessionToken: exampleToken}
 )
 
-// request makes a request as a client does, with headers as name and value in
-// turn.
+// request makes a request as a client does, with headers as name-value pairs.
 func request(t testing.TB, method, url, body string, headers ...string) *http.Request {
 	t.Helper()
 	r, err := http.NewRequest(method, url, strings.NewReader(body))

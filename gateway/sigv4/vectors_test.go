@@ -43,7 +43,7 @@ func (v *Verifier) check(r *http.Request, body string, now time.Time, hosts ...s
 	return c.Verify([]byte(body), hosts...)
 }
 
-// codeOf is the code of an error, 0 for none.
+// codeOf returns the code of an error, or 0 if there is none.
 func codeOf(err *Error) Code {
 	if err == nil {
 		return 0

@@ -60,8 +60,8 @@ func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 // call is one request of the API.
 type call struct {
 	*gateway.Exchange
-	req   protocol.Request
-	codec protocol.Codec
+	req     protocol.Request
+	codec   protocol.Codec
 	decoded protocol.Call
 	// listing is true for a request to LocalStack's message listing.
 	listing bool
@@ -179,18 +179,18 @@ func (c *call) decode() (err *protocol.Error) {
 		defer c.Return(n)
 	}
 	c.decoded, err = c.codec.Decode(&c.req)
-	c.req.Body = nil // what was decoded keeps what it needs of it
+	c.req.Body = nil // the decoded call retains what it needs
 	c.Entry.Action, c.Entry.Changes = string(c.decoded.Operation), changes[c.decoded.Operation]
 	return err
 }
 
-// fail gives the answer for an error and keeps the error for the log.
+// fail returns the answer for an error and keeps the error for the log.
 func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case protocol.RequestThrottled, protocol.Throttling, protocol.KmsThrottled:
-		c.RetryAfter(gateway.Busy, err.RetryAfter) // their status does not say that this may pass
+		c.RetryAfter(gateway.Busy, err.RetryAfter) // their status does not mark them as temporary
 	}
 	return c.codec.EncodeError(err, c.ID)
 }

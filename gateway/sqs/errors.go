@@ -27,7 +27,7 @@ var methodNotAllowed = func() *protocol.Kind {
 	return &k
 }()
 
-// refusal is an error whose text is in the log too: its code alone does not say
+// refusal returns an error whose text is in the log too: its code alone does not say
 // which limit was met.
 func refusal(k *protocol.Kind, text string) *protocol.Error {
 	return &protocol.Error{Kind: k, Message: text, Cause: errors.New(text)}

@@ -26,8 +26,8 @@ func (c *queueName) String() string {
 	return name[strings.LastIndexByte(name, '/')+1:]
 }
 
-// failedEntries describes the entries that failed in the output of a batch; nil for
-// none. Clients often overlook them, since the status is 200.
+// failedEntries describes the entries that failed in the output of a batch, or nil if
+// there is none. Clients often overlook them, since the status is 200.
 func failedEntries(output any) *calls.Failure {
 	var failed []protocol.BatchResultErrorEntry
 	switch out := output.(type) {

@@ -20,7 +20,7 @@ const (
 // Owns reports whether a request is signed for this service.
 func Owns(r *http.Request) bool {
 	if len(r.Header["X-Amz-Target"]) > 0 {
-		return false // all of SQS's in JSON end here
+		return false // fast path for SQS JSON calls
 	}
 	if strings.Contains(r.Header.Get("Authorization"), scope) {
 		return true
@@ -127,7 +127,7 @@ func fail(x *gateway.Exchange, status int, code, message string) {
 
 func answer(x *gateway.Exchange, status int, body any) {
 	x.Entry.Protocol = "query"
-	text, _ := xml.Marshal(body) // these types always can be
+	text, _ := xml.Marshal(body) // these types always marshal
 	x.SetHeader("x-amzn-RequestId", x.ID)
 	x.Write(gateway.Answer{Status: status, ContentType: "text/xml", Body: text})
 }

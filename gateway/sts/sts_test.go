@@ -12,7 +12,7 @@ import (
 	"queues/gateway/sts"
 )
 
-// door is the front of a server that has nothing but this door.
+// door returns the front of a server that has nothing but this door.
 func door() *gateway.Server {
 	return gateway.New(gateway.Options{Door: sts.Door{}, Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1"})
 }
@@ -57,7 +57,7 @@ func TestBelieved(t *testing.T) {
 	}
 }
 
-// FuzzDoor holds that every answer is XML, whatever was asked.
+// FuzzDoor checks that every answer is XML, whatever was asked.
 func FuzzDoor(f *testing.F) {
 	f.Add(signature, "", "Action=GetCallerIdentity&Version=2011-06-15")
 	f.Add(signature, "Action=%00<&>", "")

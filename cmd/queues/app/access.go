@@ -50,7 +50,7 @@ func (a *App) warnOfOpen() {
 			warn("whoever reaches the admin port may read and change every queue: there are no access keys; name their file with --keys")
 		}
 		if a.certificate == nil && !a.config.RequireTLS && !here {
-			warn("what is sent can be read and repeated on its way: the connections are not encrypted; use --tls-cert and --tls-key")
+			warn("requests can be read and replayed in transit: the connections are not encrypted; use --tls-cert and --tls-key")
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (a *App) prepareKey(k *keyring.Key) any {
 	return sigv4.NewKey(k.Secret.Reveal(), id)
 }
 
-// identityOf is a principal as the front and the engine's authorizer know it.
+// identityOf returns a principal as the front and the engine's authorizer know it.
 func identityOf(p *keyring.Principal) *gateway.Identity {
 	return &gateway.Identity{
 		Account: p.Who.Account, ID: p.Who.ID, ARN: p.Who.ARN, Principal: &access.Identity{Who: p.Who, Policies: p.Policies},

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// tenStatements is a policy of which the last statement lets the caller send.
+// tenStatements returns a policy of which the last statement lets the caller send.
 func tenStatements() string {
 	var b strings.Builder
 	b.WriteString(`{"Version":"2012-10-17","Statement":[`)

@@ -27,8 +27,8 @@ func (a *App) adminAPI() *api.API {
 	})
 }
 
-// consoleURL is where a browser on this machine finds the console; empty without an
-// admin port.
+// consoleURL returns the console's URL for a local browser; empty without
+// an admin port.
 func (a *App) consoleURL() string {
 	if a.adminListener == nil {
 		return ""

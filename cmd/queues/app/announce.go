@@ -38,7 +38,7 @@ func newAudit(c Config, to io.Writer) *slog.Logger {
 func droppedLine(c Config) func(lines, changes int) []byte {
 	return func(lines, changes int) []byte {
 		var line bytes.Buffer
-		newAudit(c, &line).Warn("log lines are missing here: they came faster than they were taken",
+		newAudit(c, &line).Warn("log lines are missing here: the output could not keep up",
 			slog.Int("lines", lines), slog.Int("of_changes", changes))
 		return line.Bytes()
 	}

@@ -41,7 +41,7 @@ type App struct {
 	config Config
 	output *logWriter
 	log    *slog.Logger
-	// temporary is the data folder to remove at the end; empty for none.
+	// temporary is the data folder to remove at the end, or empty if there is none.
 	temporary  string
 	store      store
 	engine     *engine.Engine
@@ -91,7 +91,7 @@ func newUntil(ctx context.Context, c Config) (*App, error) {
 	}
 	c = c.withDefaults()
 	a := &App{config: c, output: writerOf(c.Output), fatal: make(chan error, 1), firstTime: c.isFirstTime(), created: time.Now()}
-	a.output.speak(c)
+	a.output.setFormat(c)
 	a.log = newLog(c, a.output)
 	a.config.fit(here(), a.log)
 	a.close = sync.OnceValue(a.release)
@@ -206,12 +206,12 @@ func (a *App) openPorts() (err error) {
 	return err
 }
 
-// counts are the counts of the API port.
+// counts returns the counts of the API port.
 func (a *App) counts() admin.Counts {
 	return admin.Counts{Connections: a.gateway.Connections(), Requests: a.gateway.Running(), ReservedBytes: a.gateway.Reserved()}
 }
 
-// adminHosts are the names of the admin port beside localhost and addresses.
+// adminHosts returns the names of the admin port beside localhost and addresses.
 func (c *Config) adminHosts() []string {
 	host, _, err := net.SplitHostPort(c.Admin)
 	if err != nil {
@@ -229,9 +229,9 @@ func listen(flag, address string, given net.Listener) (net.Listener, error) {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("%s: the address %s is in use, by another process or by connections that are just ending: "+
-			"choose another port, such as %s 127.0.0.1:0 for any that is free: %w", flag, address, flag, err)
+			"choose another port, such as %s 127.0.0.1:0 for any free port: %w", flag, address, flag, err)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("%s: %s is not allowed to this user: choose a port from 1024 on: %w", flag, address, err)
+		return nil, fmt.Errorf("%s: %s is not allowed for this user: choose a port of 1024 or higher: %w", flag, address, err)
 	case err != nil:
 		return nil, fmt.Errorf("%s: cannot listen on %s: choose an address of this machine: %w", flag, address, err)
 	}
@@ -254,7 +254,7 @@ func (l *onceListener) Close() error {
 // Addr returns the bound address of the SQS API.
 func (a *App) Addr() string { return a.listener.Addr().String() }
 
-// AdminAddr is the address of the admin port; empty when it is off.
+// AdminAddr returns the address of the admin port; empty when it is off.
 func (a *App) AdminAddr() string {
 	if a.adminListener == nil {
 		return ""
@@ -262,10 +262,9 @@ func (a *App) AdminAddr() string {
 	return a.adminListener.Addr().String()
 }
 
-// Run serves until ctx ends, Close is called or the store fails for good, then
-// lets the requests under way finish and closes everything. It must be called
-// at most once. The error is nil when ctx ended it and everything finished in
-// time.
+// Run serves until ctx ends, Close is called or the store fails for good, then lets the
+// requests in progress finish and closes everything. It must be called at most once.
+// The error is nil when ctx ended it and everything finished in time.
 func (a *App) Run(ctx context.Context) error {
 	a.engine.Start()
 	a.triage.Start()
@@ -289,8 +288,8 @@ func (a *App) Run(ctx context.Context) error {
 	case err = <-ended:
 		running--
 	case fatal := <-a.fatal:
-		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: what was answered is kept; "+
-			"mend what the error names and start again: %w", a.place(), fatal)
+		err = fmt.Errorf("the store has failed and nothing more can be stored in %s: acknowledged requests are safe; "+
+			"fix the cause and start again: %w", a.place(), fatal)
 	}
 	giveUpStart()
 	a.stopConsumers(consumersStop)

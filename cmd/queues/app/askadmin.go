@@ -45,7 +45,7 @@ func askAdminWith(ctx context.Context, token, address, method, path, refused str
 	var refusal struct{ Reason string }
 	err = json.NewDecoder(io.LimitReader(resp.Body, maxRefusal)).Decode(&refusal)
 	if err != nil || refusal.Reason == "" {
-		return nil, fmt.Errorf("what answers at %s is no admin port of this version: it says %s", address, resp.Status)
+		return nil, fmt.Errorf("the server at %s is not an admin port of this version: it says %s", address, resp.Status)
 	}
 	if path == admin.BackupPath && resp.StatusCode == http.StatusNotImplemented {
 		return nil, fmt.Errorf("%s: %w: %s", address, backup.ErrNoCopies, refusal.Reason)

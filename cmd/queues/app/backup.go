@@ -99,12 +99,12 @@ func makeFolder(path string) (made bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("the folder %s cannot be made: check what is above it: %w", path, err)
+		return false, fmt.Errorf("the folder %s cannot be made: check its parent folder: %w", path, err)
 	}
 	return true, nil
 }
 
-// destination is the file to make.
+// destination returns the file to make.
 func (c backupCommand) destination(now time.Time) (string, error) {
 	path := c.To
 	info, err := os.Stat(path)

@@ -15,8 +15,8 @@ import (
 	"queues/gateway/admin"
 )
 
-// execute runs the program as a command line would, and gives its exit code and
-// what it wrote.
+// execute runs the program as a command line would, and returns its exit code and what
+// it wrote.
 func execute(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -86,7 +86,7 @@ func TestBackupCutOff(t *testing.T) {
 		serve http.HandlerFunc
 		want  string
 	}{
-		"NotOurs": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, "no admin port of this version"},
+		"NotOurs": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, "not an admin port of this version"},
 		"NoCopy": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(503)
 			w.Write([]byte(`{"status":"unavailable","reason":"the disk has no room"}`))

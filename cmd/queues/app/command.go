@@ -39,11 +39,11 @@ type commands struct {
 	Backup  backupCommand  `cmd:"" help:"Copy the data of a running server: once, to a pipe, or by schedule."`
 	Check   checkCommand   `cmd:"" help:"Look for damage in a copy, in the data folder of a server that is stopped, or in PostgreSQL."`
 	Restore restoreCommand `cmd:"" help:"Make a data folder from a copy."`
-	Migrate migrateCommand `cmd:"" help:"Make or upgrade the schema in PostgreSQL, and give roles their rights."`
-	Move    moveCommand    `cmd:"" help:"Take the queues and messages of a data folder into PostgreSQL."`
-	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database that was set back in time."`
+	Migrate migrateCommand `cmd:"" help:"Create or upgrade the schema in PostgreSQL, and grant privileges to roles."`
+	Move    moveCommand    `cmd:"" help:"Move the queues and messages of a data folder into PostgreSQL."`
+	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database as restored to an earlier state."`
 	Keys    keysCommand    `cmd:"" help:"Make, list, disable and remove access keys and tokens."`
-	Policy  policyCommand  `cmd:"" help:"Tell who may do what, and why."`
+	Policy  policyCommand  `cmd:"" help:"Explain who may do what, and why."`
 	Guide   guideCommand   `cmd:"" help:"List the built-in guides, or print one."`
 	Bench   benchCommand   `cmd:"" help:"Put load on a server that speaks SQS and measure how fast it answers."`
 	Version versionCommand `cmd:"" help:"Print the version."`
@@ -82,7 +82,7 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		defer log.close()
 		stderr = log
 	}
-	_, _ = warnings.WriteTo(stderr) // there is nobody else to tell
+	_, _ = warnings.WriteTo(stderr) // nowhere to report an error
 	switch {
 	case err != nil:
 		complain(stderr, err)

@@ -90,7 +90,7 @@ func FuzzDatabasePassword(f *testing.F) {
 
 func TestDatabaseIsAway(t *testing.T) {
 	t.Parallel()
-	wantExit(t, exitUnseen, "could not be looked at", "check", "--store", nowhere)
+	wantExit(t, exitUnseen, "could not be checked", "check", "--store", nowhere)
 	wantExit(t, exitFailed, "refused", "serve", "--dry-run", "--store", nowhere)
 
 	ctx, stop := context.WithCancel(t.Context())

@@ -16,7 +16,7 @@ import (
 // or "queues-*".
 var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`)
 
-// variables are the names of all settings in the environment.
+// variables returns the names of all settings in the environment.
 func variables(parser *kong.Kong) []string {
 	var names []string
 	for _, command := range parser.Model.Leaves(true) {

@@ -25,7 +25,7 @@ import (
 
 // policyCommand is "queues policy".
 type policyCommand struct {
-	Explain explainCommand `cmd:"" help:"Tell whether somebody may do something to a queue, and how each statement was judged."`
+	Explain explainCommand `cmd:"" help:"Show whether a principal may perform an action, and the result of each statement."`
 }
 
 type explainCommand struct {
@@ -33,13 +33,13 @@ type explainCommand struct {
 	Action string            `arg:"" help:"Action, such as SendMessage, sqs:SendMessage or queue:Operate."`
 	Queue  string            `arg:"" optional:"" help:"Name, URL or ARN of the queue. Not for ListQueues and queue:Operate."`
 	Keys   string            `env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys, with the policies of principals (./${default})."`
-	Policy string            `placeholder:"FILE" help:"Policy of the queue. Without it the server is asked for the one that the queue has."`
+	Policy string            `placeholder:"FILE" help:"Policy of the queue. By default it is fetched from the server."`
 	Admin  string            `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
 	Region string            `env:"QUEUES_REGION" default:"us-east-1" placeholder:"NAME" help:"Region of the queue (${default})."`
 	With   map[string]string `placeholder:"KEY=VALUE" help:"Condition keys of the request, such as aws:SourceIp=10.0.0.1."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (explainCommand) Help() string {
 	return "Example: queues policy explain worker SendMessage jobs --with aws:SourceIp=10.0.0.1\n\n" + tokenHelp
 }
@@ -99,7 +99,7 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 	}
 	c.locate(&r.Resource)
 	if r.Resource.Account == "" {
-		return nil, fmt.Errorf("%q does not tell the account: give the queue's URL or ARN", c.Queue)
+		return nil, fmt.Errorf("%q does not name the account: give the queue's URL or ARN", c.Queue)
 	}
 	document := ""
 	if c.Policy != "" {
@@ -115,7 +115,7 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 		return nil, err
 	}
 	if document != "" {
-		r.Queue, _ = policy.CompileQueue(document) // what is stored counts whatever is wrong with it
+		r.Queue, _ = policy.CompileQueue(document) // a stored policy applies even if it has errors
 	}
 	return r, nil
 }
@@ -146,7 +146,7 @@ func (c explainCommand) principal() (*access.Identity, error) {
 	}
 	who, err := policy.ParsePrincipal(c.Who)
 	if err != nil {
-		return nil, fmt.Errorf("%s has no principal %q, and it is no ARN: \"queues keys list\" shows them", c.Keys, c.Who)
+		return nil, fmt.Errorf("%s has no principal %q, and it is not an ARN: \"queues keys list\" shows them", c.Keys, c.Who)
 	}
 	return &access.Identity{Who: who}, nil
 }
@@ -166,7 +166,7 @@ func (c explainCommand) locate(r *policy.Resource) {
 
 // ask asks the server for the policy and the tags of a queue.
 func (c explainCommand) ask(ctx context.Context, arn string) (document string, tags map[string]string, err error) {
-	resp, err := askAdmin(ctx, c.Admin, http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(arn), "does not tell the queue's policy")
+	resp, err := askAdmin(ctx, c.Admin, http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(arn), "did not return the queue's policy")
 	if err != nil {
 		return "", nil, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
 	}

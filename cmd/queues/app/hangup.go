@@ -26,7 +26,7 @@ func hasTerminal() bool {
 	if err != nil {
 		return false
 	}
-	_ = tty.Close() // it was only to be opened
+	_ = tty.Close() // only the open matters
 	return true
 }
 

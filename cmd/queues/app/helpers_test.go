@@ -42,7 +42,7 @@ type running struct {
 	client *http.Client
 }
 
-// onFreePorts is a configuration for tests.
+// onFreePorts returns a configuration for tests.
 func onFreePorts(t *testing.T) Config {
 	t.Helper()
 	return Config{Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: filepath.Join(t.TempDir(), "data"), Sync: "off", LogLevel: "debug"}
@@ -117,7 +117,7 @@ func (r *running) waitOutput(t *testing.T, text string) (line string) {
 	}
 }
 
-// call sends a JSON request and gives status and body.
+// call sends a JSON request and returns status and body.
 func (r *running) call(t *testing.T, action, body string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+r.Addr()+"/", strings.NewReader(body))

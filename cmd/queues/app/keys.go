@@ -14,14 +14,14 @@ import (
 
 // keysCommand is "queues keys".
 type keysCommand struct {
-	New     newKeyCommand     `cmd:"" help:"Make an access key or a token, for a principal that is made if it is not there."`
+	New     newKeyCommand     `cmd:"" help:"Create an access key or a token, and its principal if needed."`
 	List    listKeysCommand   `cmd:"" help:"List principals and their keys, without secrets."`
 	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
 	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
 	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (keysCommand) Help() string {
 	return "The keys are in a file that you can also write yourself: your comments and the order stay. " +
 		"To change a key while clients use it, make a second one, give it to them, disable the first, and remove it when nobody misses it."
@@ -44,14 +44,14 @@ type newKeyCommand struct {
 	keysFile
 	Name    string `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a policy."`
 	Account string `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
-	Token   bool   `help:"Make a token, sent as \"Authorization: Bearer TOKEN\", in place of an access key, which signs as for AWS."`
+	Token   bool   `help:"Make a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
 	Policy  string `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`
-	Expires string `placeholder:"DATE" help:"When the keys of a new principal end, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
+	Expires string `placeholder:"DATE" help:"When the keys of a new principal expire, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (newKeyCommand) Help() string {
-	return "The secret is printed once, to standard output, and can not be shown again. " +
+	return "The secret is printed once, to standard output, and cannot be shown again. " +
 		"In a shell or script: eval \"$(queues keys new NAME | grep ^export)\""
 }
 

@@ -68,7 +68,7 @@ func writerOf(w io.Writer) *logWriter {
 }
 
 // setFormat sets the format of the dropped-lines warning.
-func (o *logWriter) speak(c Config) {
+func (o *logWriter) setFormat(c Config) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.dropped = droppedLine(c)

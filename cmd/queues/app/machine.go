@@ -103,7 +103,7 @@ func (m machine) adminConnections() int {
 	return 256
 }
 
-// connections is the default of --max-connections.
+// connections returns the default of --max-connections.
 func (m machine) connections() int {
 	most := m.connectionsByFiles()
 	if m.memory > 0 {

@@ -55,7 +55,7 @@ func TestWarnings(t *testing.T) {
 			Config{MaxMemory: 512 << 20, MaxConnections: 1000},
 			"--max-connections is more than the limit of open files allows", 140,
 		},
-		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "few files may be open", 1},
+		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "the open file limit is low", 1},
 	} {
 		var out bytes.Buffer
 		c := test.config

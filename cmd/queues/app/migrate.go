@@ -15,7 +15,7 @@ type migrateCommand struct {
 	SendRole  string   `env:"QUEUES_SEND_ROLE" placeholder:"ROLE" help:"Role of applications: it may only call the function send."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (migrateCommand) Help() string {
 	return "Connect as the role that owns the schema. The other roles must exist. It is safe to run again, and while servers run."
 }
@@ -33,9 +33,9 @@ type renewCommand struct {
 	Database Database `embed:""`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (renewCommand) Help() string {
-	return "Then no sequence number is given out twice, and receipt handles from the lost time touch no other message. Servers notice most " +
+	return "Then no sequence number is given out twice, and receipt handles issued after the backup match no other message. Servers notice most " +
 		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It never does harm."
 }
 

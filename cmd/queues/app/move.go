@@ -19,7 +19,7 @@ type moveCommand struct {
 	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues). One that has queues or running nodes is refused."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (moveCommand) Help() string {
 	return "Messages keep their ids, order, deadlines and receipt handles. All of it moves in one transaction, or nothing."
 }

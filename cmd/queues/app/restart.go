@@ -24,7 +24,7 @@ func (c *Config) take(ports handover.Ports) error {
 	if ports.Admin != nil {
 		c.Admin = ports.Admin.Addr().String()
 	}
-	if err := c.Validate(); err != nil { // who can reach them counts as ever
+	if err := c.Validate(); err != nil { // inherited ports get the usual address checks
 		return err
 	}
 	c.Listener, c.AdminListener, c.PortsStay = ports.API, ports.Admin, ports.Stay
@@ -86,7 +86,7 @@ func (a *App) runUntilReplaced(ctx context.Context) error {
 	switch {
 	case next == nil:
 		return err
-	case ctx.Err() != nil: // somebody wants it to end after all
+	case ctx.Err() != nil: // a stop overrides the restart
 		return errors.Join(err, next.Close())
 	case err != nil:
 		complain(a.output, err)
@@ -112,11 +112,11 @@ func (a *App) awaitSuccessor(ctx context.Context, asked <-chan os.Signal) *hando
 		}
 		next, err := handover.Prepare(ctx, "--dry-run", sockets(a.listener, a.adminListener), sockets(a.functionListeners()...))
 		if err == nil {
-			a.log.LogAttrs(ctx, slog.LevelInfo, "restarting: clients that come wait until the new program serves")
+			a.log.LogAttrs(ctx, slog.LevelInfo, "restarting: new clients wait until the new program serves")
 			a.gateway.KeepPort()
 			return next
 		}
-		a.log.LogAttrs(ctx, slog.LevelError, "the server was told to restart and goes on as it is", slog.Any("error", err))
+		a.log.LogAttrs(ctx, slog.LevelError, "the restart failed, so the server keeps running unchanged", slog.Any("error", err))
 	}
 }
 

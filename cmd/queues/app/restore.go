@@ -22,8 +22,8 @@ type checkCommand struct {
 
 // Help appears below the usage.
 func (checkCommand) Help() string {
-	return "Exit status: 0, nothing wrong was found; 1, it is damaged or not whole; 2, the command line is wrong; " +
-		"3, it could not be looked at: it is in use, is not there, or may not be read."
+	return "Exit status: 0, nothing wrong was found; 1, it is damaged or incomplete; 2, the command line is wrong; " +
+		"3, it could not be checked: it is in use, is not there, or may not be read."
 }
 
 func (c checkCommand) validate() error {
@@ -32,7 +32,7 @@ func (c checkCommand) validate() error {
 	}
 	return errors.Join(
 		require(c.Path != "", "the name of the file or folder is empty: give one, or a database with --store"),
-		require(!isDatabaseURL(c.Path), "that is a database and no file: name it with --store"))
+		require(!isDatabaseURL(c.Path), "that is a database, not a file: name it with --store"))
 }
 
 func (c checkCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
@@ -42,16 +42,16 @@ func (c checkCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	info, err := os.Stat(c.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return notLooked(fmt.Errorf("%s does not exist", c.Path))
+		return notChecked(fmt.Errorf("%s does not exist", c.Path))
 	case err != nil:
-		return notLooked(err)
+		return notChecked(err)
 	}
 	check, path := sqlite.CheckFile, c.Path
 	dir, folder := dataFolderOf(c.Path, info)
 	if folder {
 		check, path = sqlite.Check, dir
 		if untouched(dir) {
-			return notLooked(fmt.Errorf("there is no data in %s", dir))
+			return notChecked(fmt.Errorf("there is no data in %s", dir))
 		}
 	}
 	if err := check(ctx, path); err != nil {
@@ -68,7 +68,7 @@ func (c checkCommand) checkDatabase(ctx context.Context, stdout, stderr io.Write
 		return err
 	}
 	if _, coded := errors.AsType[*engine.Error](err); coded || ctx.Err() != nil { // findings have no code
-		return notLooked(fmt.Errorf("%s could not be looked at: %w", c.Database, err))
+		return notChecked(fmt.Errorf("%s could not be checked: %w", c.Database, err))
 	}
 	return withFindings(c.Database.String()+" is damaged: restore a backup of the database, and run \"queues renew\"", err)
 }

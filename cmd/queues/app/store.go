@@ -36,12 +36,12 @@ func (c Config) validateStore() error {
 	if !c.Database.given() {
 		return errors.Join(
 			require(has(syncModes, c.Sync), "--sync: %q is not a mode: use full, normal or off", c.Sync),
-			require(!isDatabaseURL(c.Data), "--data: that is a database and no folder: name it with --store"),
+			require(!isDatabaseURL(c.Data), "--data: that is a database, not a folder: name it with --store"),
 			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"))
 	}
 	return errors.Join(c.Database.validate("--store"),
 		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues move\" takes a folder there"),
-		require(c.Sync == "", "--sync: with --store the database says what an answer promises, by synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
+		require(c.Sync == "", "--sync: with --store the database controls durability, through synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
 
 // openStore opens the store and returns the Wakeups that it reports commits to.

@@ -45,7 +45,7 @@ func (c Config) Validate() error {
 		require(c.Cooldowns == "on" || c.Cooldowns == off, "--cooldowns: %q is not a mode: use on or off", c.Cooldowns),
 		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),
-		require(c.MaxBody >= 1<<20, "--max-body: %s is less than a message may have: use at least 1MiB", c.MaxBody),
+		require(c.MaxBody >= 1<<20, "--max-body: %s is smaller than the largest message: use at least 1MiB", c.MaxBody),
 		require(c.MaxMemory >= max(leastAllowed(), 2*c.MaxBody), "--max-memory: %s is too little with --max-body %s: use at least %s, or a smaller body", c.MaxMemory, c.MaxBody, max(leastAllowed(), 2*c.MaxBody)),
 		require(c.MaxConnections >= 1, "--max-connections: %d: use at least 1", c.MaxConnections),
 		require(c.MaxWaiting >= 1, "--max-waiting: %d: use at least 1", c.MaxWaiting),
@@ -81,7 +81,7 @@ func (c Config) validateAddress(flag, address string, given net.Listener) error 
 	if !isLoopback(host) && !c.Insecure && !c.guarded() {
 		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
 			"make an access key with \"queues keys new root\" and name its file with --keys, "+
-			"listen on 127.0.0.1, or say --insecure if whoever reaches it may do everything", flag, address)
+			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
 	}
 	return nil
 }

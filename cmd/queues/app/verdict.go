@@ -26,29 +26,29 @@ type exitError struct {
 
 func (e *exitError) Unwrap() error { return e.error }
 
-// notLooked marks an error that kept a check from examining the data.
-func notLooked(err error) error { return &exitError{err, exitUnseen} }
+// notChecked marks an error that kept a check from examining the data.
+func notChecked(err error) error { return &exitError{err, exitUnseen} }
 
 // verdict explains a failed check of path: the meaning and the fix, then the findings.
 func verdict(path string, folder bool, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
-		return notLooked(fmt.Errorf("%s: the check was stopped before its end, and nothing is known", path))
+		return notChecked(fmt.Errorf("%s: the check was stopped before it had a result", path))
 	case folder && noData(path, err):
-		return notLooked(fmt.Errorf("there is no data in %s", path))
-	case unseen(err), !folder && hasLog(path):
-		return notLooked(fmt.Errorf("%s could not be looked at: %w", path, err))
+		return notChecked(fmt.Errorf("there is no data in %s", path))
+	case unseen(err), !folder && hasWAL(path):
+		return notChecked(fmt.Errorf("%s could not be checked: %w", path, err))
 	}
 	var head string
 	switch {
 	case folder && damaged(err):
-		head = "is damaged: serve from it no more, and restore a backup with \"queues restore\" into another folder"
+		head = "is damaged: stop serving from it, and restore a backup with \"queues restore\" into another folder"
 	case folder:
-		head = "is not whole, and no server starts with it"
+		head = "is incomplete, and a server cannot start with it"
 	case damaged(err):
 		head = "is damaged: do not use it; take another copy"
 	default:
-		head = "is no whole copy: do not use it; take another"
+		head = "is not a complete copy: do not use it; take another"
 	}
 	return withFindings(path+" "+head, err)
 }
@@ -104,7 +104,7 @@ func noData(dir string, err error) bool {
 
 // hasWAL reports whether path has a non-empty WAL. Such a file must be checked with its
 // folder.
-func hasLog(path string) bool {
+func hasWAL(path string) bool {
 	info, err := os.Stat(path + "-wal")
 	return err == nil && info.Size() > 0
 }
@@ -112,7 +112,7 @@ func hasLog(path string) bool {
 // adviceCheck starts the store's advice about damage, which the user has just followed.
 const adviceCheck = `: look at it with "queues check"`
 
-// details are the lines of what a check found.
+// details returns the lines of what a check found.
 func details(err error) []string {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		var lines []string

@@ -59,16 +59,16 @@ func TestVerdicts(t *testing.T) {
 		"HolesInACopy": {func(path string) error { return os.WriteFile(path, holes(whole), 0o600) }, 1, "%s is damaged: do not use it; take another copy"},
 		"HolesInData": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "queues.db"), holes(whole), 0o600))
-		}, 1, "%s is damaged: serve from it no more, and restore a backup with \"queues restore\" into another folder"},
-		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is no whole copy: do not use it; take another"},
-		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is no whole copy: do not use it; take another"},
+		}, 1, "%s is damaged: stop serving from it, and restore a backup with \"queues restore\" into another folder"},
+		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is not a complete copy: do not use it; take another"},
+		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is not a complete copy: do not use it; take another"},
 		"EmptyFolder": {func(path string) error { return os.Mkdir(path, 0o700) }, 3, "there is no data in %s"},
 		"OnlyALock": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "lock"), nil, 0o600))
 		}, 3, "there is no data in %s"},
 		"WithLog": {func(path string) error {
 			return errors.Join(os.WriteFile(path, whole, 0o600), os.WriteFile(path+"-wal", []byte("x"), 0o600))
-		}, 3, "%s could not be looked at: the file %s has a WAL next to it"},
+		}, 3, "%s could not be checked: the file %s has a WAL next to it"},
 		"Nothing": {func(string) error { return nil }, 3, "%s does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -95,13 +95,13 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// holes is a database with all but its first pages overwritten.
+// holes returns a database with all but its first pages overwritten.
 func holes(whole []byte) []byte {
 	const first = 2 * 4096
 	return append(slices.Clone(whole[:first]), bytes.Repeat([]byte{0xff}, len(whole)-first)...)
 }
 
-// brokenFolder is a data folder without its data.
+// brokenFolder returns a data folder without its data.
 func brokenFolder(t *testing.T) string {
 	t.Helper()
 	c := onFreePorts(t)

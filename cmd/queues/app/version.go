@@ -20,7 +20,7 @@ func versionLine() string {
 	return fmt.Sprintf("queues %s, schema %d, %s %s/%s", Version(), sqlite.SchemaVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// Version is the version and the commit that the program was built from, as
+// Version returns the version and the commit that the program was built from, as
 // "v1.2.3 (0123456789ab)".
 func Version() string {
 	info, _ := debug.ReadBuildInfo()

@@ -13,7 +13,7 @@ func (c *Config) fit(m machine, log *slog.Logger) {
 			slog.String("max_memory", c.MaxMemory.String()), slog.String("fits", m.budget().String()), slog.String("found", m.String()))
 	}
 	if m.files > 0 && m.files < leastFiles {
-		log.Warn("few files may be open, and every connection is one; raise the limit (ulimit -n, LimitNOFILE, docker run --ulimit nofile)",
+		log.Warn("the open file limit is low, and each connection needs one; raise it (ulimit -n, LimitNOFILE, docker run --ulimit nofile)",
 			slog.Int("open_files", m.files), slog.Int("needed", leastFiles))
 	}
 	if most := m.connectionsByFiles(); c.MaxConnections > most {

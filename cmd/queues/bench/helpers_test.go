@@ -9,7 +9,7 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// far is a server that no test reaches.
+// far returns a server that no test reaches.
 func far(t *testing.T) *load.Server {
 	t.Helper()
 	w, err := load.NewWire(load.WireOptions{URL: "http://192.0.2.1"})

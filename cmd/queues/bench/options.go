@@ -58,7 +58,7 @@ func (o Options) Validate() error {
 	need(o.Batch >= 1 && o.Batch <= 10, "--batch: %d: use 1 to 10", o.Batch)
 	need(o.Body >= 1 && o.Body <= maxBody, "--body: %d: use 1 byte to 16MiB", o.Body)
 	need(o.Connections >= 1 && o.Connections <= 60_000, "--connections: %d: use 1 to 60000", o.Connections)
-	need(o.Duration > 0, "--duration: %v: use more than nothing, such as 10s", o.Duration)
+	need(o.Duration > 0, "--duration: %v: use a positive duration, such as 10s", o.Duration)
 	need(o.Groups >= 0, "--groups: %d: use 0 for none, or more", o.Groups)
 	need(o.PID >= 0, "--pid: %d is not a process", o.PID)
 	return errors.Join(errs...)

@@ -98,7 +98,7 @@ func (r *run) bounded(n int) int {
 func (r *run) fill(ctx context.Context, n int) error {
 	w := load.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO}
 	if r.FIFO {
-		w.Groups = load.EachItsOwn // so that none locks others
+		w.Groups = load.EachItsOwn // so that no message blocks another
 	}
 	size := max(min(10, fillBytes/r.Body), 1)
 	if size > 1 {

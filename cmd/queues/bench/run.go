@@ -128,7 +128,7 @@ func (r *run) hint(ctx context.Context, err error) string {
 func (r *run) lookAround(ctx context.Context) {
 	addr, local := loopback(ctx, r.server.Wire.Addr)
 	if !local {
-		r.warn("%s is not on this machine: the network is measured too, and who runs the server may charge for requests", r.server.Wire.Addr)
+		r.warn("%s is not on this machine: the network is measured too, and the server's operator may charge for requests", r.server.Wire.Addr)
 	}
 	if r.PID == 0 && local {
 		r.server.PID = listener(addr)

@@ -122,7 +122,7 @@ func TestStopWhileTheQueueIsMade(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	endpoint, called := fake(t, map[string]func(http.ResponseWriter){"CreateQueue": func(w http.ResponseWriter) {
 		stop()
-		<-time.After(20 * time.Millisecond) // whoever hangs up at a stop has done so
+		<-time.After(20 * time.Millisecond) // time for a canceled client to disconnect
 		_, _ = io.WriteString(w, `{"QueueUrl": "http://elsewhere/q"}`)
 	}})
 	got, err := Run(ctx, optionsFor(endpoint, "send"))

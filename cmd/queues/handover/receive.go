@@ -105,7 +105,7 @@ func assign(numbers []int, names []string) (Ports, error) {
 func listener(number int) (net.Listener, error) {
 	listens, err := unix.GetsockoptInt(number, unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
 	if err != nil {
-		return nil, fmt.Errorf("file %d was passed on as a port and is none: %w", number, err)
+		return nil, fmt.Errorf("file %d was passed on as a port but is not a socket: %w", number, err)
 	}
 	if listens == 0 {
 		return nil, fmt.Errorf("file %d was passed on as a port and does not listen: a socket of systemd needs ListenStream= and Accept=no", number)

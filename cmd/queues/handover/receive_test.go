@@ -76,7 +76,7 @@ func TestReceive(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	if _, err := listener(int(file.Fd())); err == nil || !strings.Contains(err.Error(), "is none") {
+	if _, err := listener(int(file.Fd())); err == nil || !strings.Contains(err.Error(), "is not a socket") {
 		t.Errorf("a file: %v", err)
 	}
 }

@@ -47,7 +47,7 @@ func Prepare(ctx context.Context, dryRun string, ports, functions []net.Listener
 	for _, l := range slices.Concat(ports, functions) {
 		filer, ok := l.(interface{ File() (*os.File, error) })
 		if !ok {
-			return nil, errors.Join(fmt.Errorf("a port is no socket but a %T", l), s.Close())
+			return nil, errors.Join(fmt.Errorf("a port is a %T, not a socket", l), s.Close())
 		}
 		file, err := filer.File()
 		if err != nil {

@@ -43,7 +43,7 @@ var actionNames = [actionCount]string{
 	"StartMessageMoveTask", "CancelMessageMoveTask", "ListMessageMoveTasks",
 }
 
-// String is the name on the wire.
+// String returns the name on the wire.
 func (a Action) String() string { return actionNames[a] }
 
 // Errors for 200 responses with a missing or a wrong result.
@@ -55,7 +55,8 @@ var (
 // StatusError is a response with a status other than 200.
 type StatusError struct {
 	Status int
-	// Code is the error code in the body, as QueueDoesNotExist; empty for none.
+	// Code is the error code in the body, as QueueDoesNotExist, or empty if there is
+	// none.
 	Code string
 	// Body is the beginning of the body.
 	Body string
@@ -66,7 +67,7 @@ func (e *StatusError) Error() string { return fmt.Sprintf("status %d: %s", e.Sta
 // EntryError reports a batch with failed entries.
 type EntryError struct {
 	Done, Of int
-	// Code is the error code of the first that failed; empty for none.
+	// Code is the error code of the first that failed, or empty if there is none.
 	Code string
 	Body string
 }

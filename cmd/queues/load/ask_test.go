@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// recording is a server that keeps the requests of each connection and answers
-// as told by their actions.
+// recording returns a server that keeps the requests of each connection and answers as
+// told by their actions.
 func recording(t *testing.T, answers map[string]string) (s *Server, seen func() map[string][]string) {
 	t.Helper()
 	var mu sync.Mutex

@@ -74,7 +74,7 @@ func (c *Conn) again() error {
 	return nil
 }
 
-// Do is an exchange that must succeed: any status but 200 is a *StatusError.
+// Do performs an exchange that must succeed: any status but 200 is a *StatusError.
 func (c *Conn) Do(a Action, request []byte) ([]byte, error) {
 	begun := time.Now()
 	got, err := c.Exchange(request)

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// serveBytes gives a connection on which the chunks arrive one by one.
+// serveBytes returns a connection on which the chunks arrive one by one.
 func serveBytes(t *testing.T, chunks ...string) *Conn {
 	t.Helper()
 	client, server := net.Pipe()

@@ -87,6 +87,6 @@ func all(pairs []string, xml func(name, value string) string) Judge {
 
 var memberTaskHandle = newMember("TaskHandle")
 
-// TaskHandleIn gives the handle in the answer to the start of a move task; empty
-// for none.
+// TaskHandleIn returns the handle in the answer to the start of a move task, or empty
+// if there is none.
 func (w *Wire) TaskHandleIn(body []byte) string { return w.Protocol.first(body, memberTaskHandle) }

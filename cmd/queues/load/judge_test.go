@@ -2,7 +2,7 @@ package load
 
 import "testing"
 
-// xmlOf is an answer as Query writes it.
+// xmlOf returns an answer as Query writes it.
 func xmlOf(action, result string) string {
 	if result != "" {
 		result = "<" + action + "Result>" + result + "</" + action + "Result>"

@@ -24,22 +24,22 @@ func (m Measure) Rate() float64 { return float64(m.Messages) / m.Elapsed.Seconds
 // JobRate is jobs per second.
 func (m Measure) JobRate() float64 { return float64(m.Jobs) / m.Elapsed.Seconds() }
 
-// CPU is the server's CPU time for one job, in microseconds.
+// CPU returns the server's CPU time for one job, in microseconds.
 func (m Measure) CPU() float64 { return Micros(m.Server) / float64(m.Jobs) }
 
-// GenCPU is the generator's CPU time for one job, in microseconds.
+// GenCPU returns the generator's CPU time for one job, in microseconds.
 func (m Measure) GenCPU() float64 { return Micros(m.Generator) / float64(m.Jobs) }
 
-// P50 is the median latency of jobs, in microseconds.
+// P50 returns the median latency of jobs, in microseconds.
 func (m Measure) P50() float64 { return Micros(m.Latency.Quantile(0.5)) }
 
-// P99 is the latency that 99 of 100 jobs stay under, in microseconds.
+// P99 returns the latency that 99 of 100 jobs stay under, in microseconds.
 func (m Measure) P99() float64 { return Micros(m.Latency.Quantile(0.99)) }
 
-// P999 is the latency that 999 of 1000 jobs stay under, in microseconds.
+// P999 returns the latency that 999 of 1000 jobs stay under, in microseconds.
 func (m Measure) P999() float64 { return Micros(m.Latency.Quantile(0.999)) }
 
-// Requests is how many requests were answered.
+// Requests returns how many requests were answered.
 func (m Measure) Requests() int64 {
 	n := int64(0)
 	for _, h := range m.Actions {
@@ -93,5 +93,5 @@ func merged(a, b *Histogram) *Histogram {
 	return a
 }
 
-// Micros is a duration in microseconds.
+// Micros returns a duration in microseconds.
 func Micros(d time.Duration) float64 { return float64(d) / 1e3 }

@@ -2,14 +2,14 @@ package load
 
 import "time"
 
-// Send is a SendMessage of one body.
+// Send returns a SendMessage of one body.
 func (w *Wire) Send(queue string) *Request {
 	f := w.begin(nil, SendMessage)
 	f.encoded("MessageBody", w.payload)
 	return w.request(SendMessage, f.end(queue))
 }
 
-// SendBatch is a SendMessageBatch of n bodies.
+// SendBatch returns a SendMessageBatch of n bodies.
 func (w *Wire) SendBatch(queue string, n int) *Request {
 	f := w.begin(nil, SendMessageBatch)
 	for i := range n {
@@ -20,8 +20,7 @@ func (w *Wire) SendBatch(queue string, n int) *Request {
 	return w.request(SendMessageBatch, f.end(queue))
 }
 
-// Receive is a ReceiveMessage of up to n that waits up to wait, in whole
-// seconds.
+// Receive returns a ReceiveMessage of up to n that waits up to wait, in whole seconds.
 func (w *Wire) Receive(queue string, n int, wait time.Duration) *Request {
 	f := w.begin(nil, ReceiveMessage)
 	f.number("MaxNumberOfMessages", n)
@@ -46,8 +45,8 @@ func (f *form) grouped(group, dedup string) {
 	f.text("MessageGroupId", group)
 }
 
-// appendGroupedBatch is the batch form of AppendGrouped. Entry i uses groups[i] and
-// dedups[i].
+// appendGroupedBatch is the batch form of AppendGrouped. Entry i uses groups[i]
+// and dedups[i].
 func (w *Wire) appendGroupedBatch(dst []byte, scratch *[]byte, queue string, groups, dedups []string) []byte {
 	f := w.begin(*scratch, SendMessageBatch)
 	for i, group := range groups {

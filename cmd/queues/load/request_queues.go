@@ -13,8 +13,7 @@ func (w *Wire) CreateQueue(name string, fifo bool) *Request {
 	return w.CreateQueueWith(name, "VisibilityTimeout", Hidden)
 }
 
-// CreateQueueWith asks for a queue with attributes, given as names and values in
-// turns.
+// CreateQueueWith asks for a queue with attributes, given as name-value pairs.
 func (w *Wire) CreateQueueWith(name string, attributes ...string) *Request {
 	f := w.begin(nil, CreateQueue)
 	f.text("QueueName", name)
@@ -55,7 +54,7 @@ func (w *Wire) GetQueueURL(name string) *Request {
 	return w.request(GetQueueURL, f.end(""))
 }
 
-// SetQueueAttributes sets attributes, given as names and values in turns.
+// SetQueueAttributes sets attributes, given as name-value pairs.
 func (w *Wire) SetQueueAttributes(queue string, attributes ...string) *Request {
 	f := w.begin(nil, SetQueueAttributes)
 	f.attributes(attributes...)
@@ -84,7 +83,7 @@ func (w *Wire) RemovePermission(queue, label string) *Request {
 	return w.request(RemovePermission, f.end(queue))
 }
 
-// TagQueue sets tags, given as keys and values in turns.
+// TagQueue sets tags, given as key-value pairs.
 func (w *Wire) TagQueue(queue string, tags ...string) *Request {
 	f := w.begin(nil, TagQueue)
 	f.pairs("Tags", "Tag", "Key", tags)

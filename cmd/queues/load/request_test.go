@@ -26,7 +26,7 @@ func newTestWire(t *testing.T, o WireOptions) *Wire {
 	return w
 }
 
-// parsed is a request as a server reads it: the members of JSON, nested names
+// parsed returns a request as a server reads it: the members of JSON, nested names
 // joined by dots as Query writes them.
 func parsed(t *testing.T, request []byte) (*http.Request, map[string]string) {
 	t.Helper()

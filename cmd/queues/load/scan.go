@@ -70,7 +70,7 @@ func (p Protocol) values(body []byte, m member, each func(value []byte)) {
 	}
 }
 
-// count is how often a body has a member.
+// count returns how often a body has a member.
 func (p Protocol) count(body []byte, m member) int {
 	n := 0
 	for rest, ok := p.next(body, m); ok; rest, ok = p.next(rest, m) {
@@ -79,7 +79,7 @@ func (p Protocol) count(body []byte, m member) int {
 	return n
 }
 
-// first is the first text of a member; empty for none.
+// first returns the first text of a member, or empty if there is none.
 func (p Protocol) first(body []byte, m member) string {
 	got := ""
 	p.values(body, m, func(value []byte) {
@@ -99,8 +99,7 @@ func errorCode(body []byte) string {
 	return code[strings.LastIndexByte(code, '#')+1:]
 }
 
-// entries counts what succeeded in a batch of n and gives an error unless all
-// did.
+// entries counts what succeeded in a batch of n and returns an error unless all did.
 func (p Protocol) entries(body []byte, n int) (int, error) {
 	failed := p.count(body, memberFailed)
 	if done := p.count(body, memberEntryID) - failed; done != n {

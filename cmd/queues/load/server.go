@@ -15,7 +15,7 @@ type Server struct {
 	// Name identifies the server in errors.
 	Name string
 	Wire *Wire
-	// PID is its process, whose CPU time is read; 0 for none.
+	// PID is its process, whose CPU time is read, or 0 if there is none.
 	PID int
 	// CPU, if set, replaces PID for a server that is not a single process.
 	CPU func() (time.Duration, error)
@@ -82,8 +82,7 @@ func (s *Server) Once(ctx context.Context, r *Request) error {
 	return err
 }
 
-// Create makes a queue by a request for each number below n, and gives their
-// URLs.
+// Create makes a queue by a request for each number below n, and returns their URLs.
 func (s *Server) Create(ctx context.Context, n int, request func(i int) *Request) ([]string, error) {
 	bodies, err := s.each(ctx, n, request)
 	if err != nil {
@@ -115,7 +114,7 @@ func (s *Server) each(ctx context.Context, n int, request func(i int) *Request) 
 		r := request(i)
 		body, err := c.Do(r.Action, r.Bytes())
 		if cause := context.Cause(ctx); err != nil && cause != nil {
-			err = cause // what became of the connection follows from it
+			err = cause // the connection error is only a consequence
 		}
 		if err != nil {
 			return nil, err

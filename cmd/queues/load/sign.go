@@ -36,8 +36,8 @@ const (
 // header is a header that is signed, its name in lower case.
 type header struct{ name, value string }
 
-// authorization is the value of the Authorization header of a request with
-// these headers, in the order of their names.
+// authorization returns the value of the Authorization header of a request with these
+// headers, in the order of their names.
 func (s *Signer) authorization(method, path string, headers []header, body []byte, at time.Time) string {
 	at = at.UTC()
 	names := make([]string, len(headers))

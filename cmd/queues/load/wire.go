@@ -103,7 +103,7 @@ func NewWire(o WireOptions) (*Wire, error) {
 	return w, nil
 }
 
-// bodyOf is a body as services send them: JSON, so that it has quotes for the
+// bodyOf returns a body as services send them: JSON, so that it has quotes for the
 // codecs to escape and unescape. A small one is only letters.
 func bodyOf(size int) string {
 	const head, tail = `{"type":"order.created","version":3,"payload":"`, `"}`

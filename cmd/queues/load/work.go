@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// Job is one unit of work of one connection: one exchange or a few. It gives
-// the number of messages that it moved; none without an error counts as
-// ErrEmpty.
+// Job is one unit of work of one connection: one exchange or a few. It returns the
+// number of messages that it moved; none without an error counts as ErrEmpty.
 type Job func(c *Conn) (messages int, err error)
 
 // Work makes jobs on queues. The zero Batch is the single form of an action.
@@ -31,7 +30,7 @@ type Work struct {
 // EachItsOwn as Work.Groups gives each message its own group.
 const EachItsOwn = -1
 
-// batch is how many messages a request has.
+// batch returns how many messages a request has.
 func (w Work) batch() int { return max(w.Batch, 1) }
 
 // Send sends messages.
@@ -80,7 +79,7 @@ func (w Work) sent(c *Conn, request []byte) (int, error) {
 	return n, err
 }
 
-// SendOne makes a SendMessage and gives how many messages were sent.
+// SendOne makes a SendMessage and returns how many messages were sent.
 func SendOne(c *Conn, w *Wire, request []byte) (int, error) {
 	body, err := c.Do(SendMessage, request)
 	return w.Protocol.count(body, memberMessageID), err
@@ -107,7 +106,7 @@ func (w Work) sendGrouped(c *Conn, queue int, rng *rand.Rand) (int, error) {
 	return w.sent(c, c.Out)
 }
 
-// receives are a receive for each queue.
+// receives returns a receive for each queue.
 func (w Work) receives() []*Request {
 	requests := make([]*Request, len(w.Queues))
 	for i, q := range w.Queues {

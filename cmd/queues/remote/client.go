@@ -43,7 +43,7 @@ type refusedError struct {
 
 func (e *refusedError) Error() string { return e.Text + " (" + e.Code + ")" }
 
-// statusOf returns the HTTP status of an error, zero for none.
+// statusOf returns the HTTP status of an error, or zero if there is none.
 func statusOf(err error) int {
 	if e, ok := errors.AsType[*refusedError](err); ok {
 		return e.status
@@ -51,7 +51,7 @@ func statusOf(err error) int {
 	return 0
 }
 
-// codeOf returns the API's code of an error, empty for none.
+// codeOf returns the API's code of an error, or empty if there is none.
 func codeOf(err error) string {
 	if e, ok := errors.AsType[*refusedError](err); ok {
 		return e.Code
@@ -60,7 +60,7 @@ func codeOf(err error) string {
 }
 
 // isTemporary reports whether a retry may succeed.
-func mayPass(err error) bool {
+func isTemporary(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	return errors.Is(err, errNoAnswer) && !untrusted || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
 }
@@ -82,7 +82,7 @@ func (c *client) open(ctx context.Context, method, path string, query url.Values
 	defer func() { _ = resp.Body.Close() }()
 	e := &refusedError{status: resp.StatusCode}
 	if json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(e) != nil || e.Text == "" {
-		e.Code, e.Text = resp.Status, "What answers at "+c.address+" is no admin port of this version."
+		e.Code, e.Text = resp.Status, "The server at "+c.address+" is not an admin port of this version."
 	}
 	return nil, e
 }
@@ -103,7 +103,7 @@ func (c *client) call(ctx context.Context, method, path string, query url.Values
 		return nil // 204
 	}
 	if err := json.Unmarshal(data, answer); err != nil {
-		return fmt.Errorf("what answers at %s is no admin port of this version: %w", c.address, err)
+		return fmt.Errorf("the server at %s is not an admin port of this version: %w", c.address, err)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func (s *session) getAgain(ctx context.Context, path string, query url.Values, a
 		if err == nil && wait > firstRetry {
 			s.talk.say(plain, "The server answers again.")
 		}
-		if !mayPass(err) || ctx.Err() != nil {
+		if !isTemporary(err) || ctx.Err() != nil {
 			return err
 		}
 		if wait == firstRetry {
@@ -179,7 +179,7 @@ func (c *client) useAccount(ctx context.Context, account string) (err error) {
 	return err
 }
 
-// advice says what to do about an error in terms of the command line; empty for nothing.
+// advice says what to do about an error in terms of the command line, if anything.
 func (c *client) advice(ctx context.Context, err error) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return "Set SSL_CERT_FILE to the certificate of your authority."
@@ -200,7 +200,8 @@ func (c *client) advice(ctx context.Context, err error) string {
 	return ""
 }
 
-// elsewhere names a few other regions and accounts that have queues; empty for none.
+// elsewhere names a few other regions and accounts that have queues, or empty if there
+// is none.
 func (s *server) elsewhere() string {
 	var others []string
 	for _, n := range s.Namespaces {

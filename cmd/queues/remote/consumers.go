@@ -86,7 +86,7 @@ func (s *session) findConsumers(ctx context.Context, name, which string) ([]cons
 	}
 	var q queue
 	err := s.get(ctx, queuePath(name), nil, &q)
-	if len(q.Consumers) > 0 || mayPass(err) {
+	if len(q.Consumers) > 0 || isTemporary(err) {
 		return q.Consumers, err
 	}
 	all, _ := s.listConsumers(ctx, name) // the queue's error says more

@@ -23,7 +23,7 @@ type List struct {
 	Find  string  `arg:"" optional:"" name:"text" help:"Only queues with this in their name."`
 	Only  string  `enum:"all,need-you,fifo,on-hold,idle" default:"all" placeholder:"WHICH" help:"need-you, fifo, on-hold or idle (${default})."`
 	Order string  `enum:"worst,name,waiting,oldest,sent" default:"worst" placeholder:"BY" help:"worst, name, waiting, oldest or sent (${default})."`
-	Limit *uint32 `short:"n" placeholder:"N" help:"Most queues to list, 0 for all (40 in a table on a terminal, else all)."`
+	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum queues to list, 0 for all (40 in a table on a terminal, else all)."`
 }
 
 type queueList struct {

@@ -29,7 +29,7 @@ type Listen struct {
 	Format      string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
 	Secret      string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
 	Header      []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
-	Concurrency int      `default:"1" placeholder:"N" help:"Most requests at once (${default})."`
+	Concurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
 	RetryDelay  Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
 	Work
 }

@@ -18,7 +18,7 @@ type Purge struct {
 	Flags
 	Name    string `arg:"" help:"The queue."`
 	Confirm string `placeholder:"NAME" help:"The queue's name once more, in place of typing it."`
-	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. What is sent while it is written is purged unsaved."`
+	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. Messages sent meanwhile are purged unsaved."`
 	DryRun  bool   `help:"Only say what would be deleted."`
 }
 

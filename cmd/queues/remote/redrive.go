@@ -17,16 +17,16 @@ type Redrive struct {
 	Name string   `arg:"" help:"The dead-letter queue."`
 	IDs  []string `arg:"" optional:"" name:"id" help:"Only these messages, by their IDs in \"queues show\"."`
 	Filter
-	To     string        `placeholder:"QUEUE" help:"Where they go (each to where it came from)."`
+	To     string        `placeholder:"QUEUE" help:"Target queue (each message's source queue)."`
 	Set    string        `placeholder:"PATH=VALUE" help:"Change one field of the JSON in all of them."`
-	Rate   uint          `placeholder:"N" help:"Most messages a second (no limit)."`
+	Rate   uint          `placeholder:"N" help:"Maximum messages a second (no limit)."`
 	DryRun bool          `help:"Only say what would happen."`
 	First  bool          `help:"Try one, and follow it. With --yes the rest go if a receiver deletes it."`
 	Wait   time.Duration `default:"5m" placeholder:"TIME" help:"How long to follow the one that is tried (${default})."`
 	Yes    bool          `short:"y" help:"Do not ask."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (*Redrive) Help() string {
 	return "It says what would happen, and asks. Messages that arrive after that stay. The server does the work and goes on after a restart; Ctrl-C stops it.\n\n" +
 		"Example: queues redrive payments-dead --where provider=acme --first --yes"

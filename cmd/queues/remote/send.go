@@ -27,7 +27,7 @@ type Send struct {
 	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
 	Lines     bool              `xor:"dedup" help:"Send each line of standard input as a message, and skip empty ones."`
 	Attribute map[string]string `short:"a" mapsep:"none" placeholder:"NAME=VALUE" help:"A message attribute of type String. Can be repeated."`
-	Delay     *int              `placeholder:"SECONDS" help:"Delay the message (as the queue says)."`
+	Delay     *int              `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
 	Group     string            `placeholder:"ID" help:"Message group. FIFO queues need one."`
 	Dedup     string            `xor:"dedup" placeholder:"ID" help:"Deduplication id. FIFO queues need one, unless they deduplicate by content."`
 }

@@ -29,7 +29,7 @@ type Show struct {
 	Filter
 	State  string `enum:",waiting,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are waiting, in-flight or delayed."`
 	Newest bool   `help:"List the newest messages, not the oldest."`
-	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Most messages to list (${default})."`
+	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
 }
 
 func (c *Show) run(ctx context.Context, s *session) error {

@@ -14,11 +14,11 @@ type Subscribe struct {
 	NewSecret     bool     `json:"-" help:"With --update: make a new signing secret. The old one also signs for a day."`
 	Format        string   `json:"format,omitempty" enum:",queues,lambda,sqsd" default:"" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
 	Header        []string `json:"-" short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
-	BatchSize     *int     `json:"batch_size,omitempty" placeholder:"N" help:"Most messages in a batch (10)."`
+	BatchSize     *int     `json:"batch_size,omitempty" placeholder:"N" help:"Maximum messages in a batch (10)."`
 	BatchWindow   *Seconds `json:"batch_window,omitempty" placeholder:"TIME" help:"How long a message waits for its batch to fill (5s)."`
-	Concurrency   *int     `json:"max_concurrency,omitempty" placeholder:"N" help:"Most requests at once (10)."`
+	Concurrency   *int     `json:"max_concurrency,omitempty" placeholder:"N" help:"Maximum requests at once (10)."`
 	Timeout       *Seconds `json:"timeout,omitempty" placeholder:"TIME" help:"How long a request may take (30s)."`
-	MaxRetries    *int     `json:"max_retries,omitempty" placeholder:"N" help:"Most retries of a message (-1: as the queue's redrive policy says)."`
+	MaxRetries    *int     `json:"max_retries,omitempty" placeholder:"N" help:"Maximum retries of a message (-1: as the queue's redrive policy says)."`
 	RetryDelay    *Seconds `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits (0s)."`
 	Backoff       *bool    `json:"backoff,omitempty" negatable:"" help:"Double that wait with each receive."`
 	MaxRetryDelay *Seconds `json:"max_retry_delay,omitempty" placeholder:"TIME" help:"Where the doubling ends (1h)."`

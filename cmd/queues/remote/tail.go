@@ -14,7 +14,7 @@ type Tail struct {
 	Full  bool   `help:"Print bodies as sent, not cut at the edge of the terminal."`
 }
 
-// Help is told below the usage.
+// Help appears below the usage.
 func (*Tail) Help() string {
 	return "It shows each send from now on, even if a consumer deletes the message at once, with up to 64 KiB of its body. " +
 		"Dead letters and moved messages are not sends. When the server restarts it goes on, and says that it may have missed some. " +

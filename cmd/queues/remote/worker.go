@@ -35,7 +35,7 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 
 // Work are the flags that listen and function share.
 type Work struct {
-	BatchSize   *int          `placeholder:"N" help:"Most messages in a batch (10)."`
+	BatchSize   *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
 	BatchWindow *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
 	Timeout     *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
 	Grace       time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may go on after Ctrl-C, before it is given back (${default})."`
@@ -91,7 +91,7 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 func (w *worker) persist(ctx context.Context, call func() error) error {
 	err := call()
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
-		if mayPass(err) || statusOf(err) == http.StatusInternalServerError || codeOf(err) == relay.CodeNoQueueYet {
+		if isTemporary(err) || statusOf(err) == http.StatusInternalServerError || codeOf(err) == relay.CodeNoQueueYet {
 			w.feed.reached(err)
 		} else if codeOf(err) != relay.CodeNoWorker {
 			break

@@ -29,7 +29,7 @@ func (f *follower) ask() {
 	synctest.Wait()
 }
 
-// after checks that the answer comes after so many seconds and no sooner.
+// after checks that the answer comes after the given seconds and no sooner.
 func (f *follower) after(seconds int) answer {
 	f.t.Helper()
 	for i := range seconds {

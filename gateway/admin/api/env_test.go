@@ -175,7 +175,7 @@ func ownerOf(token string) (*gateway.Identity, error) {
 }
 
 // request makes a request from this machine. The body is nil, JSON text, or a value to
-// encode; header has names and values in turn.
+// encode; header has name-value pairs.
 func (e *env) request(method, path string, body any, header ...string) *http.Request {
 	text, ok := body.(string)
 	if !ok && body != nil {

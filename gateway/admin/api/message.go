@@ -115,7 +115,7 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 	if err != nil {
 		return whyNot{}, err
 	}
-	// Whoever may see the message may learn why it waits.
+	// Anyone who may see the message may learn why it waits.
 	view, err := r.api.o.Survey.Look(r.ctx)
 	if err != nil {
 		return whyNot{}, err

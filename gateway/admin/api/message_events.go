@@ -100,7 +100,7 @@ func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]e
 	}
 	if m.Source.Name != "" {
 		if kind == engine.FIFO {
-			events[0].At = "" // its send time started anew with the move
+			events[0].At = "" // the move reset its send time
 		}
 		tellUpTo(m.Receives - m.ReceivesHere)
 		events = append(events, event{At: stamp(m.Arrived), What: "died"})

@@ -41,7 +41,7 @@ type History struct {
 	Arrived  []int64 `json:"arrived,omitzero"`
 }
 
-// Pace says whether receivers keep up.
+// Pace reports whether receivers keep up.
 type Pace struct {
 	State   notice.State `json:"state"`
 	Text    string       `json:"text"`

@@ -56,7 +56,7 @@ func (a *API) listMessages(r *request) (any, error) {
 	return list, cmp.Or(err, r.takeTurn(a.messageTurns))
 }
 
-// messagesIn returns the size of a queue. Whoever may look at its messages can count them.
+// messagesIn returns the size of a queue. Anyone who may look at its messages can count them.
 func (r *request) messagesIn(g engine.Grant) (int64, error) {
 	res, err := r.api.engine.OperatorStats(r.ctx, engine.StatsParams{Queue: g.ID})
 	if err != nil {

@@ -64,7 +64,7 @@ func (o *Options) queues(s sink) {
 
 	consumers(s, shown)
 
-	notices := s.gauge("queues_notice", "1 for the worst that is wrong with a queue; absent if nothing is.", append(labels, "code")...)
+	notices := s.gauge("queues_notice", "1 for a queue's worst problem; absent if it has none.", append(labels, "code")...)
 	for _, q := range shown {
 		if name := q.Queue.Name; q.Notice != nil {
 			notices(1, name.Account, name.Region, name.Name, string(q.Notice.Code))

@@ -18,7 +18,7 @@ func (o *Options) server(s sink) {
 	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
 	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Front.Connections()))
-	s.gauge("queues_requests_running", "Requests under way, waiting receives included.")(float64(o.Front.Running()))
+	s.gauge("queues_requests_running", "Requests in progress, including waiting receives.")(float64(o.Front.Running()))
 	s.gauge("queues_request_memory_bytes", "The part of --max-memory that is in use.")(float64(o.Front.Reserved()))
 	size := func(name, help string, bytes int64) {
 		if bytes >= 0 {

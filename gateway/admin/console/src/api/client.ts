@@ -27,7 +27,7 @@ type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameter
     : unknown) &
   (Op extends { requestBody: Json<infer B> } ? { body: B } : unknown)
 
-/** The server's refusal, or with status 0 its silence. */
+/** An error from the server. Status 0 means no response. */
 export class ApiError extends Error {
   constructor(
     readonly code: string,

@@ -12,7 +12,7 @@ function kindOf(body: string): string {
   return /^\s*[[{]/.test(body) ? 'text, not valid JSON' : 'text'
 }
 
-/** Tells size and validity of a message while somebody types it. Attributes count, as in SQS. */
+/** Shows the size and validity of a message as it is typed. Attributes count, as in SQS. */
 export function check(
   { body, attributes = [] }: Schema['NewMessage'],
   limit = 2 ** 20,

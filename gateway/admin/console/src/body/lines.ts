@@ -18,7 +18,7 @@ export const plainLines = (text: string): Line[] => text.split('\n').map(line =>
 
 export const textOf = (lines: Line[]) => lines.map(line => line.map(span => span.text).join('')).join('\n')
 
-/** Returns the lines that hold the first so many characters. */
+/** Returns the leading lines, up to a number of characters. */
 export function firstOf(lines: Line[], characters: number): Line[] {
   const kept: Line[] = []
   let left = characters

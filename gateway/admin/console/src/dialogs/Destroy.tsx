@@ -1,4 +1,4 @@
-// What destroys asks for the queue's name, and saves the messages first.
+// Destructive actions ask for the queue's name, and save the messages first.
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'

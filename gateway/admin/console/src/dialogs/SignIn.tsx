@@ -1,4 +1,4 @@
-// The token becomes a cookie that no script can read. Signing in or out loads the page anew,
+// The token becomes a cookie that no script can read. Signing in or out reloads the page,
 // so that nothing stays of what the previous reader saw.
 
 import { useState } from 'preact/hooks'

@@ -8,7 +8,7 @@ import { outage } from '../state/live'
 import { useStore } from '../state/store'
 import { age, clock } from '../text/format'
 
-/** What is wrong with the server itself. It stands over every page. */
+/** A banner on every page for problems of the server itself. */
 export function Alarms() {
   const down = useStore(outage)
   const trouble = useStore(status)?.trouble
@@ -47,7 +47,7 @@ function NoAnswer({ since, retryAt, reason }: { since: number; retryAt: number; 
   )
 }
 
-/** What the reader cannot do is not drawn. This line says how to get it. */
+/** Forbidden actions are hidden. This line says how to get permission. */
 export function Rights({ server }: { server?: Schema['Server'] }) {
   const can = useStore(status)?.can
   if (!can || !server) return null

@@ -16,7 +16,7 @@ interface Props {
   /** None stands for an hour of zeros. */
   values?: number[]
   label: string
-  /** Bars are for what happens, an area for what is there. */
+  /** Bars show rates, and an area shows levels. */
   bars?: boolean
   /** The chart is at least this high, so that small changes look small. */
   least?: number

@@ -15,7 +15,7 @@ import {
   type Moment,
 } from '../text/format'
 
-/** A zero is soft. */
+/** A zero is dimmed. */
 export const Figure = ({ n, tone }: { n: number; tone?: string }) => (
   <span class={n ? tone : 'soft'} title={n >= 1e6 ? exact(n) : undefined}>
     {figure(n)}
@@ -71,7 +71,7 @@ export const nameClass = (name: string) => `row-link name ${name.length > LONG_N
 
 const MAX_BARS = 10
 
-/** How often a message was received, of how often it may be. */
+/** A message's receive count and its limit. */
 export function Receives({ n, max }: { n: number; max?: number }) {
   if (!n) return <span class="soft">never</span>
   const tone = max && n >= max ? 'dead' : ''

@@ -1,4 +1,4 @@
-// What lies around and over every page.
+// State of the frame and overlays that all pages share.
 
 import type { VNode } from 'preact'
 import type { Schema } from '../api/client'

@@ -17,7 +17,7 @@ export const outage = new Store<
   { since: number; retryAt: number; tries: number; reason?: string } | undefined
 >(undefined)
 
-/** Counts the reader's own changes. Each loads the page's data anew, even on a still page. */
+/** Counts the reader's own changes. Each reloads the page's data, even while paused. */
 export const edits = new Store(0)
 
 /** The server's time in milliseconds. It stops with the page, so that ages fit the figures. */

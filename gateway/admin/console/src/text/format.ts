@@ -27,14 +27,14 @@ export function age(seconds: number): string {
   return unbroken(parts.filter(Boolean).join(' '))
 }
 
-/** A setting in the largest unit that tells it exactly: 4 days, 90 s. */
+/** A setting in the largest unit that expresses it exactly: 4 days, 90 s. */
 export function period(seconds: number): string {
   if (seconds === 0 || seconds % MINUTE) return unbroken(`${exact(seconds)} s`)
   if (seconds % HOUR) return unbroken(`${exact(seconds / MINUTE)} min`)
   return unbroken(seconds % DAY ? `${seconds / HOUR} h` : count(seconds / DAY, 'day'))
 }
 
-/** A limit in the largest unit that tells it exactly: 1 MiB. */
+/** A limit in the largest unit that expresses it exactly: 1 MiB. */
 export function size(bytes: number): string {
   if (bytes === 0 || bytes % 1024) return count(bytes, 'byte')
   return bytes % 2 ** 20 ? `${exact(bytes / 1024)} KiB` : `${exact(bytes / 2 ** 20)} MiB`

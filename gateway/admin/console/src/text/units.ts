@@ -15,6 +15,6 @@ export const SIZE_UNITS: Units = [
   [2 ** 20, 'MiB'],
 ]
 
-/** The size of the largest unit that tells a value exactly. */
+/** The size of the largest unit that expresses a value exactly. */
 export const unitOf = (value: number, units: Units) =>
   Math.max(1, ...units.map(([size]) => size).filter(size => value > 0 && value % size === 0))

@@ -12,7 +12,7 @@ import { SETTINGS, sizeOf, type Queue } from './queue'
 
 type Caller = Schema['Caller']
 
-/** What stands beside a queue's messages. */
+/** The sidebar beside a queue's messages. */
 export function About({ queue }: { queue: Queue }) {
   const { name, can, settings, dead_letters } = queue
   const tags = Object.entries(queue.tags)

@@ -16,7 +16,7 @@ export interface Page {
   next?: string
   /** The page's own time when this load began. */
   started: number
-  /** The same until the list is loaded anew: the queue's size and the sends seen at that time. */
+  /** The same until the list is reloaded: the queue's size and the sends seen at that time. */
   origin: { size: number; sends: number }
   /** Keeps new messages off the top of a long list. */
   pin?: string

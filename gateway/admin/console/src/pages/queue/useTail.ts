@@ -16,7 +16,7 @@ interface Sends {
   /** The latest, oldest first. `seen` is the page's own time. */
   rows: (Schema['MessageRow'] & { seen: number })[]
   total: number
-  /** How many nodes serve whose sends are not among them. */
+  /** The number of other nodes, whose sends are not included. */
   others?: number
 }
 

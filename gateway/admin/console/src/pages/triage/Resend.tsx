@@ -58,7 +58,7 @@ export function Resend({ queue, chosen, sample, onCount, onDone }: Props) {
     return () => onCount()
   }, [matched])
 
-  // What goes is what the dry run saw: later arrivals stay.
+  // Only messages that the dry run saw are affected. Later arrivals stay.
   const post = (how: Schema['Resend']) =>
     api('post', '/api/queues/{name}/resend', { name, body: { ...request, until: plan?.until, ...how } })
   const tryOne = () =>
