@@ -105,8 +105,7 @@ func New(o Options) *gateway.Server {
 			if !isBackup(x) {
 				x.GiveWay() // a body may take long to arrive, and an answer to be read
 			}
-			// This comes before the check of Host: the name is as right as the port is
-			// wrong.
+			// Do this before checking Host: an SQS client has the right name but the wrong port.
 			if !isAPI(x.Request.URL.Path) && sqs.Owns(x) {
 				return elsewhere
 			}

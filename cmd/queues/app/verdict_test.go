@@ -90,7 +90,7 @@ func TestVerdicts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var out bytes.Buffer
-	if code := Execute(ctx, []string{"check", good}, &out, &out); code != 3 || !strings.Contains(out.String(), "stopped before its end") {
+	if code := Execute(ctx, []string{"check", good}, &out, &out); code != 3 || !strings.Contains(out.String(), "stopped before it had a result") {
 		t.Errorf("stopped: exit %d: %s", code, &out)
 	}
 }
