@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// Heartbeat is how often a worker repeats its [Join]. After Silence without one the
-	// server takes it for dead.
-	Heartbeat, Silence = 3 * time.Second, 15 * time.Second
+	// Heartbeat is how often a worker repeats its [Join].
+	Heartbeat = 3 * time.Second
+	// Silence is how long the server keeps a worker that sends no heartbeat.
+	Silence = 15 * time.Second
 	// MaxConcurrency bounds the batches of one worker. Each takes a connection of the
 	// admin port, which has few.
 	MaxConcurrency = 16
