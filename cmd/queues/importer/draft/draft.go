@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"queues/cmd/queues/queuefile"
 	"queues/compat"
@@ -114,6 +116,21 @@ func (d *Draft) URL(region, name string) string {
 
 // Find returns a declared queue, or nil.
 func (d *Draft) Find(region, name string) *Queue { return d.queues[d.ARN("sqs", region, name)] }
+
+// URLs lists the declared queues of a region whose names start with prefix.
+func (d *Draft) URLs(at Place, region, prefix string) (urls []string) {
+	if !d.Spend(at, len(d.queues)) {
+		return nil
+	}
+	start := d.ARN("sqs", region, prefix)
+	for arn, q := range d.queues {
+		if strings.HasPrefix(arn, start) {
+			urls = append(urls, q.URL)
+		}
+	}
+	slices.Sort(urls)
+	return urls
+}
 
 // Declare returns a queue, and adds it if it is new.
 func (d *Draft) Declare(at Place, region, name string) *Queue {

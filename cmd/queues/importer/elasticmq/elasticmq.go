@@ -9,8 +9,10 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-akka/configuration/hocon"
@@ -74,21 +76,28 @@ func (r *reader) each(n *node) iter.Seq2[string, *node] {
 	}
 }
 
+var hyphen = regexp.MustCompile(`-[a-z]`)
+
+// camelCase turns a key of ElasticMQ 2, such as copy-to, into its older spelling.
+func camelCase(key string) string {
+	return hyphen.ReplaceAllStringFunc(key, func(s string) string { return strings.ToUpper(s[1:]) })
+}
+
 func (r *reader) queue(q *draft.Queue, n *node) {
 	for key, v := range r.each(n) {
-		switch key {
+		switch camelCase(key) {
 		case "defaultVisibilityTimeout":
 			q.Set(v.at, "VisibilityTimeout", r.seconds(v))
 		case "delay":
 			q.Set(v.at, "DelaySeconds", r.seconds(v))
 		case "receiveMessageWait":
 			q.Set(v.at, "ReceiveMessageWaitTimeSeconds", r.seconds(v))
+		case "messageRetentionPeriod":
+			q.Set(v.at, "MessageRetentionPeriod", r.seconds(v))
+		case "maximumMessageSize":
+			q.Set(v.at, "MaximumMessageSize", r.bytes(v))
 		case "fifo":
-			if v.kind == object {
-				r.Fail(v.at, "a name with a dot needs quotes: %q", q.Name+".fifo")
-			} else {
-				q.Set(v.at, "FifoQueue", strconv.FormatBool(r.boolean(v)))
-			}
+			r.fifo(q, v)
 		case "contentBasedDeduplication":
 			if r.boolean(v) { // SQS refuses even false on a standard queue
 				q.Set(v.at, "ContentBasedDeduplication", "true")
@@ -108,10 +117,21 @@ func (r *reader) queue(q *draft.Queue, n *node) {
 	}
 }
 
+func (r *reader) fifo(q *draft.Queue, n *node) {
+	switch {
+	case n.kind == object:
+		r.Fail(n.at, "a name with a dot needs quotes: %q", q.Name+".fifo")
+	case r.boolean(n) && !strings.HasSuffix(q.Name, ".fifo"):
+		r.Fail(n.at, "the name of a FIFO queue must end in .fifo: write %q, with the quotes; ElasticMQ gives the queue that name too", q.Name+".fifo")
+	default:
+		q.Set(n.at, "FifoQueue", strconv.FormatBool(r.boolean(n)))
+	}
+}
+
 func (r *reader) deadLetters(q *draft.Queue, n *node) {
 	var name, count *node
 	for key, v := range r.each(n) {
-		switch key {
+		switch camelCase(key) {
 		case "name":
 			name = v
 		case "maxReceiveCount":
@@ -146,6 +166,16 @@ func (r *reader) number(n *node) int {
 
 func (r *reader) boolean(n *node) bool {
 	return convert(r, n, "true or false", (*hocon.HoconValue).GetBoolean)
+}
+
+func (r *reader) bytes(n *node) string {
+	if _, err := strconv.Atoi(n.text); err == nil { // the library needs a unit
+		return n.text
+	}
+	if strings.Contains(n.text, ".") { // the library would drop the fraction
+		r.Fail(n.at, "expected a size without a fraction, such as 256 KiB")
+	}
+	return convert(r, n, "a size such as 256 KiB", (*hocon.HoconValue).GetByteSize).String()
 }
 
 // seconds rounds up, so that a short delay does not vanish.

@@ -18,7 +18,7 @@ func (r *reader) server() *Server {
 	s := &Server{}
 	texts := map[string]*string{
 		"node-address.protocol": &s.Protocol, "node-address.host": &s.Host, "node-address.context-path": &s.ContextPath,
-		"rest-sqs.bind-hostname": &s.BindHost, "aws.accountId": &s.Account, "aws.region": &s.Region,
+		"rest-sqs.bind-hostname": &s.BindHost, "aws.accountId": &s.Account, "aws.account-id": &s.Account, "aws.region": &s.Region,
 	}
 	ports := map[string]*int{"node-address.port": &s.Port, "rest-sqs.bind-port": &s.BindPort, "rest-stats.bind-port": &s.StatsPort}
 	for _, section := range []struct{ name, flag string }{

@@ -60,7 +60,7 @@ func (s *shell) aws(args []string) status {
 	case "sqs create-queue", "sqs set-queue-attributes", "sqs tag-queue", "sqs get-queue-url", "sqs get-queue-attributes":
 		return s.sqs(r, region)
 	case "sqs list-queues":
-		s.print(unknown)
+		s.print(s.listQueues(r, region))
 		return succeeded
 	case "configure set":
 		if len(r.words) == 4 && strings.TrimPrefix(r.words[2], "default.") == "region" {
@@ -70,6 +70,19 @@ func (s *shell) aws(args []string) status {
 	}
 	s.skip("%q: only queues and their settings are imported", action)
 	return succeeded // so that a chain of && goes on to the queues
+}
+
+// listQueues serves scripts that create a queue only if the list lacks it.
+func (s *shell) listQueues(r request, region string) string {
+	prefix := r.options["--queue-name-prefix"]
+	if s.stdout == nil || !known(region+prefix) || r.options["--query"] != "" {
+		return unknown
+	}
+	urls := s.URLs(s.at, region, prefix)
+	if len(urls) == 0 {
+		return ""
+	}
+	return r.answer(map[string]any{"QueueUrls": urls}, "QUEUEURLS\t"+strings.Join(urls, "\nQUEUEURLS\t"))
 }
 
 func (s *shell) sqs(r request, region string) status {

@@ -84,13 +84,56 @@ func (s *shell) builtin(name string, args []string) status {
 		}
 		return s.skip("source: the file cannot be read")
 	default:
-		output := s.output(name, args)
-		if !known(output) {
-			return s.skip("%q: scripts are read, not run", name)
-		}
-		s.print(output)
+		return s.program(name, args)
 	}
 	return succeeded
+}
+
+// program imitates the simple uses of a text tool, and skips all else.
+func (s *shell) program(name string, args []string) status {
+	output := unknown
+	switch name {
+	case "grep":
+		if result := s.grep(args); result != undecided {
+			return result
+		}
+	case "tr":
+		output = s.translate(args)
+	default:
+		output = s.output(name, args)
+	}
+	if !known(output) {
+		return s.skip("%q: scripts are read, not run", name)
+	}
+	s.print(output)
+	return succeeded
+}
+
+// namePattern matches the patterns that mean the same to grep and to Go.
+var namePattern = regexp.MustCompile(`^[\w/"][\w/".-]{0,100}\$?$`)
+
+// grep decides grep -q NAME.
+func (s *shell) grep(args []string) status {
+	if len(args) != 2 || args[0] != "-q" || !namePattern.MatchString(args[1]) || !known(s.stdin) || !s.Spend(s.at, len(s.stdin)) {
+		return undecided
+	}
+	return statusOf(regexp.MustCompile("(?m)" + args[1]).MatchString(s.stdin))
+}
+
+// translate replaces or deletes one character, as in tr , '\n' and tr -d '"'.
+func (s *shell) translate(args []string) string {
+	if len(args) != 2 || !known(s.stdin+args[0]+args[1]) || !s.Spend(s.at, len(s.stdin)) {
+		return unknown
+	}
+	escapes := strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t")
+	switch first, second := escapes.Replace(args[0]), escapes.Replace(args[1]); {
+	case len(second) != 1:
+	case first == "-d":
+		return strings.ReplaceAll(s.stdin, second, "")
+	case len(first) == 1:
+		return strings.ReplaceAll(s.stdin, first, second)
+	}
+	return unknown
 }
 
 func (s *shell) shift(count string) status {
