@@ -86,12 +86,12 @@ func (a *App) announce() {
 		fmt.Fprintf(&b, "  console %s\n", a.consoleURL())
 		fmt.Fprintf(&b, "  health  %s%s\n", a.health("localhost"), moved)
 	}
-	access, credentials := "everybody may do everything, since there are no access keys (--keys)", "any credentials and region will do"
+	access, credentials := "everybody may do everything, since there are no access keys (--keys)", "with any credentials"
 	if a.keys != nil {
-		access, credentials = "callers sign with access keys, and policies say what they may do", "with one of the access keys, in any region"
+		access, credentials = "callers sign with access keys, and policies say what they may do", "with one of the access keys"
 	}
 	fmt.Fprintf(&b, "  access  %s\n", access)
-	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues  (%s)\n", endpoint, credentials)
+	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues --region %s  (%s)\n", endpoint, c.Region, credentials)
 	a.describeFunctions(&b)
 	a.describeFirstSteps(&b, endpoint)
 	// Go through the log writer, to keep the order and avoid interleaved lines.

@@ -155,7 +155,7 @@ func TestAnnounce(t *testing.T) {
 			"serves SQS on http://" + r.Addr() + " (account 000000000000, region us-east-1)",
 			c.Data + " (sync=off: ",
 			"http://" + r.AdminAddr() + "/health/ready",
-			"aws --endpoint-url http://" + r.Addr() + " sqs list-queues",
+			"aws --endpoint-url http://" + r.Addr() + " sqs list-queues --region us-east-1",
 		} {
 			r.waitOutput(t, want)
 		}
