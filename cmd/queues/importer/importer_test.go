@@ -158,3 +158,14 @@ func FuzzImport(f *testing.F) {
 		}
 	})
 }
+
+func TestRegionVariableOverridesConfigure(t *testing.T) {
+	const script = "aws configure set region eu-central-1; awslocal sqs create-queue --queue-name a"
+	for variable, want := range map[string]string{"": "eu-central-1", "eu-west-1": "eu-west-1"} {
+		t.Setenv("AWS_DEFAULT_REGION", variable)
+		r, err := convert(Options{}.draft(), "init.sh", []byte(script), nil)
+		if err != nil || r.File.Region != want {
+			t.Errorf("with %q: got %+v, %v, want region %s", variable, r.File, err, want)
+		}
+	}
+}

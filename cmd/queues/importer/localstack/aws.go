@@ -64,7 +64,8 @@ func (s *shell) aws(args []string) status {
 		return succeeded
 	case "configure set":
 		if len(r.words) == 4 && strings.TrimPrefix(r.words[2], "default.") == "region" {
-			s.configuredRegion = r.words[3]
+			inherited, _ := s.LookupEnv("AWS_DEFAULT_REGION") // the CLI prefers it to its configuration
+			s.configuredRegion = cmp.Or(inherited, r.words[3])
 			return succeeded
 		}
 	}
