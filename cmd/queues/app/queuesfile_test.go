@@ -153,3 +153,34 @@ func TestQueuesFileWithCycles(t *testing.T) {
 	t.Parallel()
 	startOnRing(t, onFreePorts(t))
 }
+
+func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
+	t.Parallel()
+	c := withQueuesFile(t, "queues: {a: , b: }\n")
+	c.MaxQueues, c.Output = 1, io.Discard
+	if a, err := New(c); err == nil {
+		t.Fatal("a first start went on without its queues", a.Close())
+	}
+	c.MaxQueues = 2
+	r := run(t, c)
+	r.want(t, "DeleteQueue", `{"QueueUrl":"b"}`, 200, "")
+	r.want(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
+	allDone(t, r.end(t), r.Close())
+
+	c.Cooldowns = off // the limit stands in for the cooldown, which would take a minute
+	r = run(t, c)
+	r.wantFileFailing(t, 1)
+	r.want(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
+	r.waitOutput(t, "create b")
+	r.wantFileFailing(t, 0)
+}
+
+func TestSkippedQueueIsNotPruned(t *testing.T) {
+	t.Parallel()
+	r, script := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "init.sh")
+	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
+	wantExit(t, 0, "create", "apply", script, "--admin", r.AdminAddr())
+	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
+	wantExit(t, 1, "queues import", "apply", script, "--prune", "--admin", r.AdminAddr())
+	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
+}

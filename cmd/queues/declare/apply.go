@@ -25,6 +25,11 @@ func (p *plan) apply(ctx context.Context) error {
 			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
 		}
 	}
+	for _, q := range p.shared {
+		if err := p.release(ctx, q); err != nil {
+			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+		}
+	}
 	for _, key := range p.orphans {
 		if err := p.write(ctx, key, nil); err != nil {
 			return err

@@ -13,5 +13,8 @@
 // shows the same differences, and pruning never takes a queue that somebody else created
 // under the same name. The records hold no secret.
 //
+// Only a file that names its owner may prune. File names repeat, and an importer may skip a
+// queue that is still wanted. Imported files have no owner.
+//
 // Functions open ports on a node. Only that node's own file declares them: see [Follower].
 package declare

@@ -43,17 +43,33 @@ type Follower struct {
 }
 
 // Start applies the file, unless ctx ends first, and then watches it until Close.
+//
+// A good file can fail for the store's state, such as a name that was just deleted. That stops
+// only a first start. Later the store has queues that clients need, so Start keeps retrying.
 func (f *Follower) Start(ctx context.Context) (err error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, stop)()
 	f.stop, f.retry = stop, time.NewTimer(lastRetry)
+	earlier, err := f.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
+	if err != nil {
+		stop()
+		return err
+	}
+	failed := func(err error) {
+		if old := f.trouble.Swap(&err); life.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
+			f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
+		}
+	}
 	f.watcher, err = secretfile.Watch(secretfile.Options{
-		Load: func(w *secretfile.Watcher) error { return f.apply(life, w) },
-		Failed: func(err error) {
-			if old := f.trouble.Swap(&err); life.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
-				f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
+		Load: func(w *secretfile.Watcher) error {
+			err := f.apply(life, w)
+			if err != nil && len(earlier) > 0 && life.Err() == nil {
+				failed(err)
+				return nil
 			}
+			return err
 		},
+		Failed: failed,
 		Unwatched: func(err error) {
 			f.Log.Warn("changes of the queues file may go unnoticed", slog.Any("error", err))
 		},

@@ -1,7 +1,6 @@
 package declare
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -22,16 +21,18 @@ type plan struct {
 	caller  api.FileCaller
 	request api.FileRequest
 	// owner and home identify the file. home is the namespace at its top.
-	owner   string
-	home    engine.Namespace
+	owner string
+	home  engine.Namespace
+	// unnamed is true if owner is only the name of the file, which others may have too.
+	unnamed bool
 	records map[string]record
 
 	steps []*step
 	named map[engine.QueueName]*step
-	// dropped are the queues that have left the file. orphans are the keys of records
-	// whose queues are gone.
-	dropped []*engine.Queue
-	orphans []string
+	// dropped are the queues that have left the file, and shared those that stay for
+	// other files. orphans are the keys of records whose queues are gone.
+	dropped, shared []*engine.Queue
+	orphans         []string
 
 	out      api.FilePlan
 	problems []string
@@ -162,8 +163,23 @@ func (p *plan) compare(ctx context.Context, s *step) error {
 	if s.creates || change.Differences != nil {
 		p.out.Changes = append(p.out.Changes, change)
 	}
-	p.claim(s, want, left)
-	return nil
+	p.claim(ctx, s, want, left)
+	return p.checkRetention(ctx, s)
+}
+
+// checkRetention refuses a retention that would delete messages at once. Somebody may have
+// raised it by hand to save them.
+func (p *plan) checkRetention(ctx context.Context, s *step) error {
+	if s.creates || s.after.Retention >= s.before.Retention {
+		return nil
+	}
+	p.note(s.Name, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
+	n, err := p.counts(ctx, s.before)
+	if !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention && !p.request.DeleteMessages {
+		p.refuse(s.Name, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
+			s.after.Retention, s.before.Retention.Seconds())
+	}
+	return err
 }
 
 // left returns the settings that this file once named, and that still have an effect.
@@ -208,9 +224,6 @@ func (p *plan) project(s *step, keys []string) map[string]string {
 	default:
 		p.refuse(s.Name, "%s", wrong.Message)
 	}
-	if !s.creates && s.after.Retention < s.before.Retention {
-		p.note(s.Name, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
-	}
 	return attributes
 }
 
@@ -242,25 +255,5 @@ func (s *step) set(key, attribute string) {
 		s.setsSubscription = true
 	default:
 		s.update.Attributes[key] = attribute
-	}
-}
-
-// claim makes the queue's new record.
-func (p *plan) claim(s *step, want settings, left []string) {
-	old, r := p.records[s.before.ID.String()], record{Owner: p.owner, Home: p.home, Queue: s.Name, Settings: settings{}, Left: left}
-	for _, key := range s.keys() {
-		r.Settings[key] = want[key]
-	}
-	if len(left) > 0 {
-		p.note(s.Name, `the file no longer names %s. That stays until "queues apply --prune".`, strings.Join(left, ", "))
-	}
-	if cmp.Or(old.Owner, p.owner) != p.owner && !old.Dropped {
-		if len(r.Settings) == 0 { // so that files can share a dead-letter queue
-			return
-		}
-		p.note(s.Name, "%s takes this queue over from %s.", p.owner, old.Owner)
-	}
-	if jsonOf(r) != jsonOf(old) {
-		s.record = &r
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"queues/engine"
 	"queues/gateway/admin/api"
@@ -12,7 +13,7 @@ import (
 // findDropped finds the queues that this file declared earlier and no longer names.
 func (p *plan) findDropped(ctx context.Context) error {
 	for key, r := range p.records {
-		if s := p.named[r.Queue]; r.Owner != p.owner || !p.reaches(r.Queue) || s != nil && s.before.ID.String() == key {
+		if s := p.named[r.Queue]; !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) || s != nil && s.before.ID.String() == key {
 			continue
 		}
 		switch q, err := p.Engine.LookupName(ctx, r.Queue); {
@@ -21,14 +22,23 @@ func (p *plan) findDropped(ctx context.Context) error {
 		case err != nil || q.ID.String() != key:
 			p.orphans = append(p.orphans, key)
 		// The same file may be applied once for each region. Those runs leave each other alone.
-		case r.Home == p.home && p.Engine.MayInspect(ctx, p.caller.Who, q):
+		case r.Home != p.home || !p.Engine.MayInspect(ctx, p.caller.Who, q):
+		case len(r.Sharers) > 0:
+			p.shared = append(p.shared, q)
+			p.note(q.Name, "the file no longer names this queue. It stays for %s.", strings.Join(without(r.owners(), p.owner), ", "))
+		default:
 			p.dropped = append(p.dropped, q)
 		}
 	}
+	return p.checkDropped(ctx)
+}
+
+// checkDropped plans the deletions, and refuses those that would lose messages.
+func (p *plan) checkDropped(ctx context.Context) error {
 	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.title(a.Name), p.title(b.Name)) })
 	for _, q := range p.dropped {
 		if !p.request.Prune {
-			p.note(q.Name, `the file no longer names this queue. It stays until "queues apply --prune".`)
+			p.noteLeft(q.Name, "this queue")
 			continue
 		}
 		n, err := p.messages(ctx, q)
@@ -47,12 +57,16 @@ func (p *plan) open(ctx context.Context, action engine.Action, q *engine.Queue) 
 	return p.Engine.OpenQueue(ctx, engine.Access{Who: p.caller.Who, Action: action}, q)
 }
 
-func (p *plan) messages(ctx context.Context, q *engine.Queue) (int64, error) {
+func (p *plan) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
 	g, err := p.open(ctx, engine.ActionInspect, q)
 	if err != nil {
-		return 0, err
+		return engine.Counts{}, err
 	}
-	n, err := g.Counts(ctx)
+	return g.Counts(ctx)
+}
+
+func (p *plan) messages(ctx context.Context, q *engine.Queue) (int64, error) {
+	n, err := p.counts(ctx, q)
 	return n.Visible + n.InFlight + n.Delayed, err
 }
 
@@ -76,14 +90,8 @@ func (p *plan) checkUnused(ctx context.Context, q *engine.Queue) error {
 
 // drop deletes a queue that has left the file if told to, and else only gives it up.
 func (p *plan) drop(ctx context.Context, q *engine.Queue) error {
-	key := q.ID.String()
 	if !p.request.Prune {
-		if !p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) {
-			return nil
-		}
-		r := p.records[key]
-		r.Dropped = true
-		return p.write(ctx, key, []byte(jsonOf(r)))
+		return p.release(ctx, q)
 	}
 	n, err := p.messages(ctx, q)
 	if n > 0 && !p.request.DeleteMessages {
@@ -96,5 +104,5 @@ func (p *plan) drop(ctx context.Context, q *engine.Queue) error {
 	if except(err, engine.QueueNotFound) != nil {
 		return err
 	}
-	return p.write(ctx, key, nil)
+	return p.write(ctx, q.ID.String(), nil)
 }

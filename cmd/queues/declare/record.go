@@ -58,6 +58,10 @@ type record struct {
 	Home     engine.Namespace `json:"home"`
 	Queue    engine.QueueName `json:"queue"`
 	Settings settings         `json:"settings,omitempty"`
+	// Unnamed is true if Owner is only the name of the file.
+	Unnamed bool `json:"unnamed,omitempty"`
+	// Sharers are the owners of other files that name the queue. They keep it from being pruned.
+	Sharers []string `json:"sharers,omitempty"`
 	// Left are settings that the file no longer names, and Dropped says the same of the
 	// queue. Pruning removes them.
 	Left    []string `json:"left,omitempty"`

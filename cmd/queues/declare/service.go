@@ -35,6 +35,10 @@ func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileReques
 	if err != nil {
 		return api.FilePlan{}, invalid("%v", err)
 	}
+	if in.Prune && f.Owner == "" {
+		return api.FilePlan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
+			`Convert another tool's file with "queues import" first.`)
+	}
 	out, err := s.run(ctx, c, in, f)
 	running := map[string]lambda.Function{}
 	for _, p := range s.Functions() {
@@ -50,7 +54,7 @@ func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileReques
 
 func (s *Service) run(ctx context.Context, c api.FileCaller, in api.FileRequest, f *queuefile.File) (api.FilePlan, error) {
 	p := &plan{
-		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name),
+		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name), unnamed: f.Owner == "",
 		home:  engine.Namespace{Account: cmp.Or(f.Account, c.Home.Account), Region: cmp.Or(f.Region, c.Home.Region)},
 		named: map[engine.QueueName]*step{}, out: api.FilePlan{Changes: []api.FileChange{}},
 	}

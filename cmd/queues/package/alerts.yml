@@ -74,7 +74,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot apply its queues file."
-          description: "The server keeps serving, but it would not start with this file. The console and the log name the mistake."
+          description: "The server keeps serving, but it would not start with a mistake in the file. The console and the log name the cause."
 
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0

@@ -79,7 +79,7 @@ func grammar() *shape {
 	account := matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's.")
 	region := matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
 	return &shape{kind: mapping, help: "The queues of a Queues server.", fields: fields{
-		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Tells this file from others on the same server. Default: the name of the file."),
+		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Tells this file from others on the same server. Pruning needs it."),
 		"account": account, "region": region, "queues": queues,
 		"namespaces": {kind: list, help: "Queues of more accounts and regions.", each: &shape{
 			kind: mapping, fields: fields{"account": account, "region": region, "queues": queues},

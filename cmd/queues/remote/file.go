@@ -18,8 +18,8 @@ import (
 type FileFlags struct {
 	Flags
 	File           string `arg:"" default:"queues.yaml" help:"The queues file, or anything that \"queues import\" reads (${default})."`
-	Prune          bool   `help:"Delete the queues and settings that this file declared earlier and no longer names."`
-	DeleteMessages bool   `help:"Let --prune delete queues that still have messages."`
+	Prune          bool   `help:"Delete the queues and settings that this file declared earlier and no longer names. The file must name its owner."`
+	DeleteMessages bool   `help:"Let --prune delete queues that still have messages, and a shorter retention delete old messages."`
 }
 
 // Plan is "queues plan".

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/cmd/queues/declare"
 	"queues/engine"
@@ -65,7 +66,7 @@ func TestFileRoundTrip(t *testing.T) {
 
 func TestFileOwnsWhatItNames(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
-	const file = "queues: {a: {attributes: {DelaySeconds: %d}}}"
+	const file = "owner: shop\nqueues: {a: {attributes: {DelaySeconds: %d}}}"
 	e.apply(fmt.Sprintf(file, 1)).status(200)
 	e.do("PATCH", "/api/queues/a", `{"settings":{"delay":2,"receive_wait":3},"tags":{"x":"y"}}`).
 		has("queue.declared.settings", "[DelaySeconds]", "queue.declared.differences", "[map[file:1 server:2 setting:DelaySeconds]]")
@@ -73,21 +74,22 @@ func TestFileOwnsWhatItNames(t *testing.T) {
 	e.get("/api/queues/a").has("declared.differences.#", 0)
 	e.apply(fmt.Sprintf(file, 1), "prune").has("changes.#", 1)
 	e.apply("{owner: other, queues: {a: }}").status(200)
-	e.get("/api/queues/a").has("settings.delay", 1, "settings.receive_wait", 3, "tags.x", "y", "declared.owner", "queues.yaml")
+	e.get("/api/queues/a").has("settings.delay", 1, "settings.receive_wait", 3, "tags.x", "y", "declared.owner", "shop")
 	e.apply("{owner: other, queues: {a: {attributes: {MessageRetentionPeriod: 60}}}}").mentions("takes this queue over", "deletes messages")
 }
 
 func TestFileDeletesOnlyWhenTold(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
-	e.apply(`queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
+	e.apply(`owner: shop
+queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
   redrive: {deadLetterQueue: dead, maxReceiveCount: 1}, subscription: {endpoint: "https://example.com"}}}`).status(200)
 	e.apply("{owner: other, queues: {theirs: }}").status(200)
-	e.apply("{region: eu-west-1, queues: {far: }}").status(200)
+	e.apply("{owner: shop, region: eu-west-1, queues: {far: }}").status(200)
 	e.must(e.open("again", engine.ActionDelete).Delete(t.Context()))
 	e.create("again")
 	e.send("dead", "m")
 
-	const file = "queues: {a: }"
+	const file = "{owner: shop, queues: {a: }}"
 	e.apply(file).has("changes.#", 0).mentions("DelaySeconds, RedrivePolicy, subscription, tags.x", "dead: the file no longer")
 	e.get("/api/queues/dead").has("declared", nil)
 	e.do("PATCH", "/api/queues/again", `{"settings":{"dead_letter_queue":"dead","max_receives":1}}`).status(200)
@@ -103,7 +105,7 @@ func TestFileDeletesOnlyWhenTold(t *testing.T) {
 func TestRefusedFileChangesNothing(t *testing.T) {
 	e := setup{keys: true, api: withFiles}.start(t)
 	t.Setenv("SERVER_SECRET", "https://example.com/hunter2")
-	const two, pushed = "queues: {a: , b: }", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
+	const two, pushed = "{owner: shop, queues: {a: , b: }}", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
 	operator, author := e.as("sqs:*", "queue:Operate"), e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
 	e.apply(two).fails(403, "read_only")
 	e.as("sqs:*@a").apply(two, "dry_run").fails(403, "forbidden")
@@ -121,7 +123,7 @@ func TestRefusedFileChangesNothing(t *testing.T) {
 
 	operator.apply(two).status(200)
 	operator.apply("{account: 111111111111, queues: {a: }}").status(200)
-	author.apply("queues: {}", "prune").fails(403, "forbidden")
+	author.apply("{owner: shop, queues: {}}", "prune").fails(403, "forbidden")
 	author.apply("{owner: me, queues: {b: {attributes: {DelaySeconds: 0}}}}").fails(403, "forbidden")
 	e.as("sqs:ListQueues").do("GET", "/api/file", nil).fails(403, "forbidden")
 	e.get("/api/queues").has("queues.#", 2)
@@ -130,4 +132,38 @@ func TestRefusedFileChangesNothing(t *testing.T) {
 func TestFileSaysWhereItStopped(t *testing.T) {
 	e := setup{api: withFiles, engine: engine.Options{MaxQueues: 1}}.start(t)
 	e.apply("queues: {a: , b: }").mentions(`"b: `, "A part of the file may be applied")
+}
+
+func TestFilePrunesOnlyWithAnOwner(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	e.apply("queues: {theirs: }").status(200)
+	e.apply("queues: {ours: }").status(200)
+	e.apply("queues: {ours: }", "prune").status(400).mentions("owner: shop")
+	e.apply("{owner: shop, queues: {ours: }}", "prune").has("changes.#", 0)
+	e.apply("{owner: shop, queues: {}}", "prune").has("changes.*.queue", "[ours]")
+}
+
+func TestFileLeavesSharedQueueToTheLast(t *testing.T) {
+	for _, second := range []string{"{}", "{tags: {takes: over}}"} {
+		for _, leave := range [][2]string{{"a", "b"}, {"b", "a"}} {
+			e := setup{api: withFiles}.start(t)
+			e.apply("{owner: a, queues: {q: }}").status(200)
+			e.apply("{owner: b, queues: {q: " + second + "}}").status(200)
+			e.apply("{owner: a, queues: {q: }}").status(200)
+			e.apply("queues: {}\nowner: "+leave[0], "prune").has("changes.#", 0).mentions("stays for " + leave[1] + ".")
+			e.apply("queues: {}\nowner: "+leave[1], "prune").has("changes.*.action", "[delete]")
+		}
+	}
+}
+
+func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	const file, day = "{owner: shop, queues: {a: {attributes: {MessageRetentionPeriod: %d}}}}", 86400
+	e.apply(fmt.Sprintf(file, 14*day)).status(200)
+	e.send("a", "m")
+	e.clock.Advance(5 * day * time.Second)
+	e.apply(fmt.Sprintf(file, 6*day)).status(200)
+	e.apply(fmt.Sprintf(file, day)).status(400).mentions("would delete messages", "518400")
+	e.apply("{owner: shop, queues: {a: }}", "prune").status(400).mentions("would delete messages") // the default is 4 days
+	e.apply(fmt.Sprintf(file, day), "delete_messages").has("changes.#", 1)
 }

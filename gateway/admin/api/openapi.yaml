@@ -809,8 +809,8 @@ components:
         name: {type: string, description: The name of the file. It is the owner unless the file names one.}
         text: {type: string, description: YAML or JSON of at most 2 MiB. Secrets must be values.}
         dry_run: {type: boolean}
-        prune: {type: boolean, description: Delete what this file declared earlier and no longer names.}
-        delete_messages: {type: boolean, description: Prune also queues that have messages.}
+        prune: {type: boolean, description: Delete what this file declared earlier and no longer names. The file must name its owner.}
+        delete_messages: {type: boolean, description: Prune also queues that have messages. Allow a shorter retention that deletes messages.}
     FilePlan:
       type: object
       additionalProperties: false
