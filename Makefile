@@ -3,25 +3,25 @@
 GO        ?= go
 ARGS      ?=
 FUZZTIME  ?= 30s
-# The package that waits most comes first: the others have the processors meanwhile.
+# The package that waits most starts first, so the others can use the CPUs meanwhile.
 PKG       ?= ./integration ./...
 COVERFILE ?= coverage.out
 REF       ?=
 COUNT     ?= 8
 BENCH     ?= .
-# What make regression compares with.
+# The baseline of make regression.
 RELEASE    = $(if $(REF),$(REF),$(shell git describe --tags --abbrev=0 2>/dev/null))
 LINT       = $(GO) tool -modfile=.ci/tools.mod golangci-lint
 # In CI a skipped test fails, unless .ci/skips has it.
 TEST       = $(GO) $(if $(CI),run ./integration/noskips,test)
-# All that is built is built alike: otherwise SQLite would be compiled once for
+# All builds use the same flags. Otherwise SQLite would be compiled once for
 # the binary and once more for the tests.
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 
-# How SQLite is compiled, beside the driver's own settings. fdatasync writes the
-# time of a file's last change only together with its data: on a file system with
-# a journal a lone sender gets a fifth more through. And nobody asks SQLite how
-# much memory it has in use. Without these all is right too, and slower.
+# How SQLite is compiled, beside the driver's own settings. fdatasync does not flush
+# a file's modification time by itself: on a journaling file system that gives a lone
+# sender a fifth more throughput. We never read SQLite's memory statistics.
+# Without these flags the server is still correct, but slower.
 ifeq ($(shell uname -s),Linux)
 CGO_CPPFLAGS ?= -DHAVE_FDATASYNC=1 -DSQLITE_DEFAULT_MEMSTATUS=0
 export CGO_CPPFLAGS
@@ -85,7 +85,7 @@ fuzz: ## run every fuzz target for FUZZTIME each
 bench: ## measure the server against a null handler, at depth and beside big jobs; fails when a target is missed (ARGS="-short -report-only")
 	$(GO) run ./integration/bench $(ARGS)
 
-bench-peers: ## the server beside SQS servers from npm and Go modules under the same load (installs them in the user's cache; ARGS="-run goaws")
+bench-peers: ## compare the server with SQS servers from npm and Go modules under the same load (installs them in the user's cache; ARGS="-run goaws")
 	$(GO) run ./integration/bench peers $(ARGS)
 
 bench-compare: ## compare the micro-benchmarks with those of a revision (REF=main, BENCH=Decode, COUNT=8)
@@ -102,7 +102,7 @@ torture: ## kill the server, cut its power, break its disk, overload it, and che
 litestream-test: ## run Litestream beside a loaded server, with kills and restores; needs litestream on the PATH
 	$(GO) run ./integration/torture -part=litestream $(ARGS)
 
-soak: ## a mixed load for three hours, watching that nothing grows (ARGS="-duration 10m")
+soak: ## run a mixed load for three hours and check that nothing grows (ARGS="-duration 10m")
 	$(GO) run ./integration/torture -part=soak $(ARGS)
 
 mutants: ## put 100 small faults into the code, one at a time, and list those that no test notices (ARGS="-seed REVISION -n 20")
@@ -126,7 +126,7 @@ testbench-test: build ## run users' test suites against the test bench; needs No
 postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
 
-postgres-all: build ## the same in full, and real clients, pgbouncer and the cluster example too; needs root and Debian's packages
+postgres-all: build ## run postgres-test in full, plus real clients, pgbouncer and the cluster example; needs root and Debian's packages
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test full $(ARGS)
 
 postgres-bench: ## measure the PostgreSQL store against its targets, in a quarter of an hour (ARGS="-run cycle")
@@ -153,14 +153,14 @@ console-test: build ## test the console in Chromium, which it installs as root (
 console-demo: ## serve the console over a made-up shop whose queues are in trouble
 	$(GO) run ./integration/console/demo $(ARGS)
 
-cover: ## test coverage by package
+cover: ## show test coverage by package
 	$(GO) test -coverpkg=./... -coverprofile=$(COVERFILE) ./...
 	$(GO) tool cover -func=$(COVERFILE) | tail -1
 
-compatibility: ## run the tests of what SQS does and write COMPATIBILITY.md (CLIENTS=results of make clients)
+compatibility: ## run the SQS compatibility tests and write COMPATIBILITY.md (CLIENTS=results of make clients)
 	$(GO) run ./integration/compatibility $(if $(CLIENTS),-clients $(CLIENTS),-without-clients) $(ARGS)
 
-ci: ## what CI runs
+ci: ## run the whole CI
 	bash .ci/run
 
 # For .ci/run, which calls go by itself too.

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// abortable polls in the background until the poll is aborted, by which its
-// connection is cut. The channel tells the bodies that it got, or closes.
+// abortable polls in the background until abort closes its connection. The
+// channel delivers the received bodies, or closes.
 func (e *env) abortable(t *testing.T, url string) (abort func(), got <-chan string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -50,8 +50,8 @@ func TestAbortedPollsTakeNothing(t *testing.T) {
 	})
 }
 
-// A hundred clients that hung up, of which the server may not know yet when a
-// message comes, neither take it nor count.
+// A hundred clients hang up, perhaps unnoticed, before a message arrives. They
+// neither take it nor count as receives.
 func TestPollsAbortedAllAtOnceTakeNothing(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

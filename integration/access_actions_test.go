@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// permissionsOf are the permissions that each action takes on its queue.
+// permissionsOf are the permissions that each action requires on its queue.
 var permissionsOf = map[string]string{
 	"AddPermission": "AddPermission", "CancelMessageMoveTask": "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
 	"ChangeMessageVisibility": "ChangeMessageVisibility", "ChangeMessageVisibilityBatch": "ChangeMessageVisibility",
@@ -19,8 +19,8 @@ var permissionsOf = map[string]string{
 	"TagQueue": "TagQueue", "UntagQueue": "UntagQueue",
 }
 
-// Each action is open to whoever has its permissions and no other, and closed to
-// whoever has all but those.
+// Each action is allowed with exactly its permissions, and denied with all
+// others.
 func TestPermissionsOfActions(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		var all []holder

@@ -24,7 +24,7 @@ type decision struct {
 	Values                         map[string]any
 	Refused                        bool
 
-	// These say the case in the terms of a request.
+	// These express the case in the terms of a request.
 	caller, owner   holder
 	header          http.Header
 	tags, queueTags map[string]string
@@ -46,9 +46,9 @@ func policyDocument(raw json.RawMessage) string {
 	return string(raw)
 }
 
-// prepare reports whether a request can say the case. It cannot speak for roles and
-// services, list another account, set the server's clock, or store a policy that the
-// server refuses.
+// prepare reports whether a request can express the case. It cannot speak for
+// roles and services, list another account, set the server's clock, or store a
+// policy that the server refuses.
 func (d *decision) prepare(account string) bool {
 	who := keyHolder.FindStringSubmatch(cmp.Or(d.Who, "arn:aws:iam::"+account+":user/alice"))
 	if who == nil || d.Refused || strings.HasPrefix(d.Action, "queue:") || d.Action == "ListQueues" && who[1] != account {
@@ -126,7 +126,8 @@ func (d *decision) ask(t *testing.T, g *guarded, w wire) *reply {
 	return g.do(t, r)
 }
 
-// loadDecisions returns the cases that requests can say, each with accounts of its own.
+// loadDecisions returns the cases that requests can express, each with accounts
+// of its own.
 func loadDecisions(t *testing.T) (cases []*decision, holders []holder) {
 	t.Helper()
 	var all []json.RawMessage
@@ -152,7 +153,7 @@ func loadDecisions(t *testing.T) (cases []*decision, holders []holder) {
 	return cases, holders
 }
 
-// What the evaluator decides in its own tests, the server decides for real requests.
+// The server decides real requests as the evaluator decides its own test cases.
 func TestDecisionsOnTheWire(t *testing.T) {
 	t.Parallel()
 	cases, holders := loadDecisions(t)

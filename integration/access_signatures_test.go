@@ -104,8 +104,8 @@ func TestSignatureFaults(t *testing.T) {
 	})
 }
 
-// Behind a trusted proxy, or under a public URL, the host that the client called
-// counts, and from anybody else only the one that arrived.
+// Behind a trusted proxy or a public URL, the signature covers the host that
+// the client called. Otherwise only the request's Host counts.
 func TestSignedHosts(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -160,7 +160,8 @@ func TestPresignedURL(t *testing.T) {
 	wantBodies(t, g.as(t, wireQuery, ann).receive(t, url), "b c")
 }
 
-// Nothing is asked for the body of a request whose signature cannot be right.
+// The server does not ask for the body of a request whose signature cannot be
+// valid.
 func TestBodyOfAStranger(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
@@ -178,7 +179,8 @@ func TestBodyOfAStranger(t *testing.T) {
 	readReply(t, res).wantCode(t, "InvalidClientTokenId")
 }
 
-// Whoever can sign is told who it is, as Terraform asks first of all.
+// Any caller with a valid signature can ask for its identity, which Terraform
+// does first.
 func TestCallerIdentity(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)

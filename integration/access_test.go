@@ -16,7 +16,7 @@ func policyOf(statements ...string) attrs {
 	return attrs{"Policy": `{"Version":"2012-10-17","Statement":[` + strings.Join(statements, ",") + `]}`}
 }
 
-// Who may send is decided as on AWS, and a refusal is in its words.
+// Sends are authorized as on AWS, and denials use its texts.
 func TestWhoMaySend(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		const openToAll = `{"Effect":"Allow","Principal":"*","Action":"sqs:SendMessage"}`
@@ -61,7 +61,7 @@ func TestWhoMaySend(t *testing.T) {
 	})
 }
 
-// Batches take the permission of the single action.
+// Batches require the permission of the single action.
 func TestBatchPermission(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		url := g.as(t, w, root).create(t, nil)
@@ -74,8 +74,8 @@ func TestBatchPermission(t *testing.T) {
 	})
 }
 
-// What cannot be shared stays with the owner's account, whatever a queue's policy
-// says.
+// Actions that cannot be shared stay with the owner's account, whatever a
+// queue's policy says.
 func TestOwnerOnly(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		url := g.as(t, w, root).create(t, policyOf(`{"Effect":"Allow","Principal":"*","Action":"sqs:*"}`))
@@ -129,8 +129,8 @@ func TestQueuesOfAccounts(t *testing.T) {
 	})
 }
 
-// A queue with tags takes one more permission, and so does a move for the queues
-// that get the messages.
+// A queue with tags requires one more permission, and so does a move for the
+// queues that get the messages.
 func TestPermissionsOfCreationsAndMoves(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
@@ -226,7 +226,7 @@ func TestRotation(t *testing.T) {
 	}
 }
 
-// A receive that was let in ends as it would have, and is the last of its key.
+// An admitted receive completes normally, but its key makes no further calls.
 func TestKeyRemovedDuringALongPoll(t *testing.T) {
 	forEachGuarded(t, func(t *testing.T, g *guarded, w wire) {
 		url := g.as(t, w, root).create(t, nil)
@@ -243,7 +243,7 @@ func TestKeyRemovedDuringALongPoll(t *testing.T) {
 		g.write(t, []holder{root})
 		g.as(t, w, root).send(t, url, "b")
 		if err := <-received; err != nil {
-			t.Errorf("the receive under way: %v", err)
+			t.Errorf("the receive in progress: %v", err)
 		}
 		_, err := e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &url})
 		var api smithy.APIError

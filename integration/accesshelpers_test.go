@@ -91,7 +91,7 @@ func (g *guarded) write(t *testing.T, of []holder) {
 	g.writeText(t, keysFile(of), len(of))
 }
 
-// writeText is write for a file with so many principals.
+// writeText is write for a file with the given number of principals.
 func (g *guarded) writeText(t *testing.T, text string, principals int) {
 	t.Helper()
 	g.log.Take()
@@ -142,7 +142,8 @@ func forEachGuarded(t *testing.T, body func(t *testing.T, g *guarded, w wire)) {
 	}
 }
 
-// as gives a client that signs as somebody. The holder without a name does not sign.
+// as returns a client that signs as somebody. The holder without a name does
+// not sign.
 func (g *guarded) as(t *testing.T, w wire, h holder) *env {
 	t.Helper()
 	e := g.client(t, w, h.account, "us-east-1")
@@ -168,7 +169,8 @@ func wantDenied(t *testing.T, what string, err error, code, text string) {
 	}
 }
 
-// sign makes a call signed as somebody at a time, to be bent and sent by hand.
+// sign makes a call signed as somebody at a time, to be altered and sent by
+// hand.
 func (g *guarded) sign(t *testing.T, w wire, h holder, at time.Time, action string, in args) *http.Request {
 	t.Helper()
 	body, header, err := request.Encode(action, in, w.query)

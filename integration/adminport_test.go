@@ -84,8 +84,8 @@ func TestSQSOnTheAdminPort(t *testing.T) {
 	}
 }
 
-// "dev" takes another admin port when the usual one is taken, and says so; one
-// that was asked for, and "serve", do not.
+// "dev" picks another admin port if the default is in use, and says so. "serve"
+// does not, and neither replaces an explicit port.
 func TestAdminPortTaken(t *testing.T) {
 	const usual = "127.0.0.1:9325"
 	if l, err := net.Listen("tcp", usual); err == nil {

@@ -53,9 +53,9 @@ func TestBackupUnderLoad(t *testing.T) {
 	}
 }
 
-// Handles that were given out before the copy was made work where it is
-// restored; those that the original gave out afterwards touch nothing there,
-// neither what they were for nor what came since; and no number is given twice.
+// Handles issued before the backup work in the restored store. Later handles of
+// the original affect no message there, old or new. No sequence number is
+// reused.
 func TestHandlesFromBeforeARestore(t *testing.T) {
 	t.Parallel()
 	for _, w := range wires {

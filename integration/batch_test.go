@@ -42,7 +42,7 @@ func failures(t *testing.T, failed []types.BatchResultErrorEntry) []string {
 	return got
 }
 
-// Entries stand and fall alone.
+// Entries succeed or fail independently.
 func TestSendMessageBatchFailsInPart(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"MaximumMessageSize": "1024"})

@@ -14,8 +14,8 @@ import (
 )
 
 // args are the members of a request as the JSON protocol names them. The SDK
-// cannot say a zero where zero is its "absent", and refuses by itself what a
-// server should refuse; a call can say anything.
+// omits some zero values and rejects invalid input itself. A raw call can send
+// anything.
 type args = request.Args
 
 // list is a list member of args.
@@ -84,7 +84,7 @@ func (e *env) request(t *testing.T, method, path string, header http.Header, bod
 	return readReply(t, res)
 }
 
-// readReply reads an answer, whose protocol its Content-Type tells.
+// readReply reads a response and detects its protocol by Content-Type.
 func readReply(t *testing.T, res *http.Response) *reply {
 	t.Helper()
 	body, err := io.ReadAll(res.Body)

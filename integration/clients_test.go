@@ -27,7 +27,7 @@ var (
 	wires     = []wire{wireJSON, wireQuery}
 )
 
-// other gives the protocol that w is not.
+// other returns the protocol that w is not.
 func (w wire) other() wire {
 	if w.query {
 		return wireJSON
@@ -46,7 +46,7 @@ type env struct {
 	http    *http.Client
 }
 
-// newEnv gives an env with an account of its own, which an access key of 12
+// newEnv returns an env with an account of its own, which an access key of 12
 // digits names.
 func newEnv(t *testing.T, s *server, w wire) *env {
 	t.Helper()
@@ -57,7 +57,7 @@ func newEnv(t *testing.T, s *server, w wire) *env {
 	return s.client(t, w, fmt.Sprint(100_000_000_000+n.Int64()), "us-east-1")
 }
 
-// client gives a client of an account and a region.
+// client returns a client of an account and a region.
 func (s *server) client(t *testing.T, w wire, account, region string) *env {
 	t.Helper()
 	transport := &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: 64}
@@ -80,10 +80,10 @@ func (s *server) client(t *testing.T, w wire, account, region string) *env {
 	})}
 }
 
-// plainBodies hides that the SDK's request bodies can write themselves. The SDK
-// closes a body when the head of the answer is there; one that writes itself
-// answers the transport's last look at it with an error then, for which the
-// transport cuts the connection and loses the rest of a long answer.
+// plainBodies hides the WriteTo method of the SDK's request bodies. The SDK
+// closes a body when the response header arrives. WriteTo then fails the
+// transport's last read, so the transport closes the connection and loses the
+// rest of a long response.
 type plainBodies struct{ next http.RoundTripper }
 
 // RoundTrip sends the request with a body that can only be read.
@@ -96,7 +96,7 @@ func (p plainBodies) RoundTrip(r *http.Request) (*http.Response, error) {
 	return p.next.RoundTrip(r)
 }
 
-// speaking gives the same account through the other protocol.
+// speaking returns the same account through the other protocol.
 func (e *env) speaking(t *testing.T, w wire) *env {
 	t.Helper()
 	return e.client(t, w, e.account, e.region)

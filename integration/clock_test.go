@@ -25,7 +25,7 @@ type wrongClock struct {
 
 func newWrongClock() *wrongClock { return &wrongClock{started: time.Now()} }
 
-// set moves the wall clock by so much.
+// set moves the wall clock.
 func (c *wrongClock) set(by time.Duration) { c.skew.Add(int64(by)) }
 
 // clock is the time of messages on such a machine.
@@ -98,7 +98,7 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 	case <-time.After(100 * time.Millisecond):
 		t.Error("a waiting receive did not wake for a send")
 	}
-	// What is remembered is so for as long as it should be.
+	// Deduplication ids last as long as they should.
 	again := e.send(t, fifo, "g-1", inGroup("g"), as("g-1"))
 	stored := ahead > 5*time.Minute
 	if r := e.call(t, "PurgeQueue", args{"QueueUrl": purged}); (r.Code == "") != (ahead >= time.Minute) {
@@ -168,7 +168,7 @@ func jumped(t *testing.T, e *env, leap func(), jump time.Duration) {
 	e.wantCounts(t, letters, counts{"0", "0", "0"})
 }
 
-// count gives how many messages of a queue are visible.
+// count returns how many messages of a queue are visible.
 func count(t *testing.T, e *env, url string) int {
 	t.Helper()
 	n := 0

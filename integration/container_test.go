@@ -24,7 +24,7 @@ import (
 var containerTime = flag.Duration("container.time", 5*time.Second, "how long each load of the tests in a small container lasts; with -short a third of it")
 
 // A server in a small container takes what fits it and refuses the rest, with
-// errors that clients repeat. 100 clients send the largest messages and 100
+// errors that clients retry. 100 clients send the largest messages and 100
 // receive them, without a pause.
 func TestSmallContainer(t *testing.T) {
 	if raceEnabled {
@@ -120,7 +120,7 @@ type largeLoad struct {
 	slow bool
 
 	sent, received atomic.Int64
-	// wrong is the first answer that clients do not repeat.
+	// wrong is the first answer that clients do not retry.
 	wrong atomic.Pointer[string]
 }
 

@@ -2,7 +2,7 @@ package integration
 
 import "testing"
 
-// A repeated CreateQueue sets nothing, so it is answered by what the queue is,
+// A repeated CreateQueue sets nothing, so its result depends only on the queue,
 // whatever has become of its dead-letter queue since.
 func TestCreateQueueAgainWithItsRedrivePolicy(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {

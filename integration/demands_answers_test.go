@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// demandsOfAnswers are about what must be said.
+// demandsOfAnswers concern the server's responses.
 var demandsOfAnswers = []demand{
 	{5, "DigestsOfBodies", "the SDKs of JavaScript, Go, Java, Ruby, .NET, PHP", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
@@ -117,8 +117,8 @@ var demandsOfAnswers = []demand{
 			synctest.Wait() // the server has seen it
 		}
 		e.send(t, u, "next")
-		// Elsewhere nothing tells when the server has seen it, and an answer that
-		// was out before counts as a receive.
+		// Outside a bubble we cannot know when the server has noticed, and a
+		// response sent before then counts as a receive.
 		if m := e.receiveOne(t, u, waitFor(20)); e.bubble && receiveCount(m) != "1" {
 			t.Errorf("receive count %s, want 1", receiveCount(m))
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // demand is one thing that clients in use need of a server, with the clients
-// that break without it. They are in the order of how many do.
+// that break without it. Demands are ordered by the number of such clients.
 type demand struct {
 	number int
 	name   string
@@ -39,7 +39,7 @@ func TestDemands(t *testing.T) {
 	}
 }
 
-// demandsOfRequests are about what must be understood.
+// demandsOfRequests concern the requests that the server must accept.
 var demandsOfRequests = []demand{
 	{1, "ContentTypeChoosesTheProtocol", "Amazon::SQS::Simple", func(t *testing.T, e *env) {
 		u := e.create(t, nil)

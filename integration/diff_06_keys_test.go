@@ -29,7 +29,8 @@ func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 	})
 }
 
-// DIFFERENCES 6: without access keys a queue's policy is stored and shown, but nobody asks it.
+// DIFFERENCES 6: without access keys a queue's policy is stored and shown, but
+// not enforced.
 func TestDiff06PolicyIsNotEvaluated(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"Policy": `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"sqs:*","Resource":"*"}]}`})

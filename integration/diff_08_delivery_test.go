@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// DIFFERENCES 8: a standard queue gives messages in the order they were sent,
+// DIFFERENCES 8: a standard queue returns messages in the order they were sent,
 // a short poll finds whatever is there, and nothing comes twice without a
 // timeout. AWS promises none of that.
 func TestDiff08StandardQueuesAreStricterThanPromised(t *testing.T) {

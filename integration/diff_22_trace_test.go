@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// DIFFERENCES 22: a trace header is text and is not looked into.
+// DIFFERENCES 22: a trace header is text and is not parsed.
 func TestDiff22AnyTraceHeader(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

@@ -2,8 +2,8 @@ package integration
 
 import "testing"
 
-// DIFFERENCES 24: a server has a most of queues. One more is refused and the
-// others can be used; when one is deleted there is room again.
+// DIFFERENCES 24: a server limits the number of queues. One more is refused and
+// the others can be used; when one is deleted there is room again.
 func TestDiff24MostQueues(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, append(serveArgs(t.TempDir()), "--max-queues=2")...)

@@ -52,7 +52,7 @@ func typed[E error](err error) bool {
 	return ok
 }
 
-// missing makes every call that names a queue with a URL of none.
+// missing makes every call that names a queue with the URL of a missing queue.
 var missing = map[string]func(e *env, t *testing.T, url *string) error{
 	"SendMessage": func(e *env, t *testing.T, url *string) error {
 		_, err := e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: url, MessageBody: aws.String("b")})

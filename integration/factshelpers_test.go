@@ -124,7 +124,7 @@ func (m received) checkDigests(t *testing.T) {
 	}
 }
 
-// sdkValues gives values in the form that attributeDigest takes.
+// sdkValues returns values in the form that attributeDigest takes.
 func sdkValues(t *testing.T, values map[string]receivedValue) map[string]messageAttribute {
 	t.Helper()
 	all := map[string]messageAttribute{}
@@ -150,7 +150,7 @@ func wantNames[V any](t *testing.T, got map[string]V, want ...string) {
 	}
 }
 
-// bodiesOf gives the bodies of messages as one text, in their order.
+// bodiesOf returns the bodies of messages as one text, in their order.
 func bodiesOf(ms []received) string {
 	var list []string
 	for _, m := range ms {

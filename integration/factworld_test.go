@@ -91,9 +91,9 @@ var withoutQueue = map[string]bool{
 	"StartMessageMoveTask": true, "CancelMessageMoveTask": true, "ListMessageMoveTasks": true,
 }
 
-// world makes what the arguments of facts speak of: the standard queue "q" and
+// world creates the fixtures that facts refer to: the standard queue "q" and
 // the FIFO queue "q.fifo"; %ACCOUNT is the account, %ARN the resource name of
-// "q" and %HANDLE the handle of a message received from "q". It gives the
+// "q" and %HANDLE the handle of a message received from "q". It returns the
 // arguments with all that in place, and with QueueUrl "q" if they name none.
 func (e *env) world(t *testing.T, action string, in args) args {
 	t.Helper()
@@ -165,7 +165,7 @@ func accepted(action, name string, in args) fact {
 	return fact{action, name, "", func(t *testing.T, e *env) { e.call(t, action, e.world(t, action, in)).wantOK(t) }}
 }
 
-// about is a fact as one of another action, or of all.
+// about returns the fact filed under another action, or under all.
 func (f fact) about(action, name string) fact { f.action, f.name = action, name; return f }
 
 // only is a fact of one protocol alone.

@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// createFIFO makes a fresh FIFO queue and gives its URL.
+// createFIFO makes a fresh FIFO queue and returns its URL.
 func (e *env) createFIFO(t *testing.T, a attrs) string {
 	t.Helper()
 	all := attrs{"FifoQueue": "true"}
@@ -24,7 +24,7 @@ func inGroup(group string) func(*sqs.SendMessageInput) {
 	return func(in *sqs.SendMessageInput) { in.MessageGroupId = &group }
 }
 
-// as gives a message a deduplication id.
+// as sets a message's deduplication id.
 func as(dedup string) func(*sqs.SendMessageInput) {
 	return func(in *sqs.SendMessageInput) { in.MessageDeduplicationId = &dedup }
 }
@@ -39,7 +39,7 @@ func (e *env) put(t *testing.T, url string, list ...string) {
 	}
 }
 
-// peek receives up to so many messages that stay visible.
+// peek receives up to most messages that stay visible.
 func (e *env) peek(t *testing.T, url string, most int) []string {
 	t.Helper()
 	var list []string
@@ -57,7 +57,7 @@ func wantList(t *testing.T, got []string, want string) {
 	}
 }
 
-// arn gives a queue's resource name.
+// arn returns a queue's resource name.
 func (e *env) arn(t *testing.T, url string) string {
 	t.Helper()
 	return e.attributes(t, url, types.QueueAttributeNameQueueArn)["QueueArn"]
@@ -68,8 +68,8 @@ func redriveTo(arn string, times int) string {
 	return fmt.Sprintf(`{"deadLetterTargetArn":"%s","maxReceiveCount":%d}`, arn, times)
 }
 
-// sendQuietly is send for other goroutines than the test's own: it gives the id
-// of the message, nil for a failure.
+// sendQuietly is send for other goroutines than the test's own: it returns the
+// id of the message, nil for a failure.
 func (e *env) sendQuietly(t *testing.T, url, body, dedup string) *string {
 	group := "g"
 	out, err := e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: &body, MessageGroupId: &group, MessageDeduplicationId: &dedup})

@@ -18,9 +18,9 @@ import (
 )
 
 // TestNeighbourFillsDisk lets another program take whatever is free on the
-// server's disk, without pause. What is there can be received, deleted and
-// purged to the end, also after a kill, a stop and starts on the full disk. When
-// the other has gone, all is as before.
+// server's disk, without pause. All stored messages can be received, deleted
+// and purged, even after a kill, a stop and starts on the full disk. When the
+// other has gone, all is as before.
 func TestNeighbourFillsDisk(t *testing.T) {
 	t.Parallel()
 	systems := []string{"ext4", "tmpfs"}
@@ -210,7 +210,7 @@ func (e *env) untilFull(t *testing.T, url string) {
 	t.Fatal("the server goes on storing on a full disk")
 }
 
-// consume receives and deletes everything, which must be so many messages.
+// consume receives and deletes everything, which must be want messages.
 func (e *env) consume(t *testing.T, url string, want int) {
 	t.Helper()
 	for got := 0; got < want; {
@@ -231,7 +231,7 @@ func (e *env) consume(t *testing.T, url string, want int) {
 	}
 }
 
-// ready tells what the readiness check of a server answers.
+// ready reports whether a server's readiness check passes.
 func ready(t *testing.T, p *process) bool {
 	t.Helper()
 	res, err := http.Get("http://" + p.admin + "/health/ready")

@@ -19,9 +19,9 @@ import (
 	"queues/cmd/queues/app"
 )
 
-// FuzzRequest sends whatever it likes to a whole server. Each answer is one that
-// a client can read, without headers that are not the server's own and without
-// an error of the server's, and the connection ends when the client is done.
+// FuzzRequest sends arbitrary bytes to a whole server. Each response must be
+// readable, have no injected headers and be no server error. The connection
+// must end when the client is done.
 func FuzzRequest(f *testing.F) {
 	l, err := (&net.ListenConfig{}).Listen(f.Context(), "unix", filepath.Join(f.TempDir(), "s"))
 	if err != nil {
@@ -97,8 +97,8 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
-// checkAnswer checks what is true of every answer. Those that net/http gives by
-// itself, to what is no HTTP, are plain text.
+// checkAnswer checks the invariants of every response. net/http answers
+// malformed HTTP itself, in plain text.
 func checkAnswer(t *testing.T, res *http.Response, body []byte) {
 	t.Helper()
 	if res.StatusCode == http.StatusContinue || strings.HasPrefix(res.Header.Get("Content-Type"), "text/plain") {

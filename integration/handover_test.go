@@ -251,7 +251,7 @@ func TestRestartsUnnoticed(t *testing.T) {
 	}
 }
 
-// waitUntil looks again and again whether something is true.
+// waitUntil polls until a condition is true.
 func waitUntil(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	look := time.NewTicker(time.Millisecond)

@@ -54,8 +54,8 @@ func startUnread(t *testing.T, args ...string) (p *process, log *bufio.Reader, h
 	}
 }
 
-// send makes as many sends from 16 clients at once, and fails the test unless
-// all are answered.
+// send makes total sends from 16 clients at once, and fails the test unless all
+// are answered.
 func (p *process) send(t *testing.T, total int) {
 	t.Helper()
 	const clients = 16

@@ -46,7 +46,7 @@ var atTarget = place{name: "Target", run: func(t *testing.T, body func(t *testin
 	body(t, serverAt(t, *targetURL))
 }}
 
-// places gives where a test runs.
+// places returns where a test runs.
 func places() []place {
 	if *targetURL != "" {
 		return []place{atTarget}
@@ -80,8 +80,8 @@ func forServers(t *testing.T, body func(t *testing.T, s *server)) {
 	}
 }
 
-// binaryWires are the protocols in which a test speaks to the binary: in short
-// the first of them, as bubbles have all.
+// binaryWires are the protocols in which a test speaks to the binary: with
+// -short the first of them, as bubbles have all.
 func binaryWires(in []wire) []wire {
 	if testing.Short() {
 		return in[:1]

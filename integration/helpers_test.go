@@ -14,20 +14,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// patience is how long a test waits for what must happen, on a machine that has
-// much else to do.
+// patience is how long a test waits for what must happen, on a busy machine.
 const patience = 3 * time.Minute
 
 // queueNumber makes queue names unique within a run.
 var queueNumber atomic.Int64
 
-// freshName gives a queue name that no other test has.
+// freshName returns a queue name that no other test has.
 func freshName() string { return "queue-" + strconv.FormatInt(queueNumber.Add(1), 10) }
 
 // attrs are queue attributes by name.
 type attrs = map[string]string
 
-// create makes a fresh queue and gives its URL.
+// create makes a fresh queue and returns its URL.
 func (e *env) create(t *testing.T, a attrs) string {
 	t.Helper()
 	return e.createNamed(t, freshName(), a)
@@ -87,12 +86,12 @@ func (e *env) receiveOne(t *testing.T, url string, opts ...func(*sqs.ReceiveMess
 	return got[0]
 }
 
-// waitFor makes a receive wait for so many seconds.
+// waitFor makes a receive wait for the given seconds.
 func waitFor(seconds int32) func(*sqs.ReceiveMessageInput) {
 	return func(in *sqs.ReceiveMessageInput) { in.WaitTimeSeconds = seconds }
 }
 
-// hideFor hides what a receive returns for so many seconds, at least 1.
+// hideFor hides what a receive returns for the given seconds, at least 1.
 func hideFor(seconds int32) func(*sqs.ReceiveMessageInput) {
 	return func(in *sqs.ReceiveMessageInput) { in.VisibilityTimeout = seconds }
 }
@@ -102,7 +101,7 @@ func upTo(n int32) func(*sqs.ReceiveMessageInput) {
 	return func(in *sqs.ReceiveMessageInput) { in.MaxNumberOfMessages = n }
 }
 
-// delayed delays a send by so many seconds, at least 1.
+// delayed delays a send by the given seconds, at least 1.
 func delayed(seconds int32) func(*sqs.SendMessageInput) {
 	return func(in *sqs.SendMessageInput) { in.DelaySeconds = seconds }
 }
@@ -155,7 +154,7 @@ func (e *env) wantCounts(t *testing.T, url string, want counts) {
 	}
 }
 
-// bodies gives the bodies of messages, in their order.
+// bodies returns the bodies of messages, in their order.
 func bodies(ms []types.Message) []string {
 	b := make([]string, len(ms))
 	for i, m := range ms {
@@ -172,7 +171,7 @@ func wantBodies(t *testing.T, got []types.Message, want ...string) {
 	}
 }
 
-// wantNothing checks that a queue has nothing to give right now.
+// wantNothing checks that a queue has no receivable message right now.
 func (e *env) wantNothing(t *testing.T, url string) {
 	t.Helper()
 	if got := e.receive(t, url); len(got) != 0 {
@@ -180,7 +179,7 @@ func (e *env) wantNothing(t *testing.T, url string) {
 	}
 }
 
-// receiveCount gives a message's ApproximateReceiveCount.
+// receiveCount returns a message's ApproximateReceiveCount.
 func receiveCount(m types.Message) string { return m.Attributes["ApproximateReceiveCount"] }
 
 // took checks how long something took: exactly want in a bubble, where nothing
@@ -199,7 +198,7 @@ func (e *env) took(t *testing.T, since time.Time, want time.Duration) {
 	}
 }
 
-// names gives the keys of a map, sorted.
+// names returns the keys of a map, sorted.
 func names[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // sqsMessage is short for the SDK's name of it.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ours are the headers that answers have, but for those of CORS.
+// ours are the headers that answers have, except those of CORS.
 var ours = map[string]bool{
 	"Connection": true, "Content-Length": true, "Content-Type": true, "Date": true, "Allow": true,
 	http.CanonicalHeaderKey("x-amzn-RequestId"): true, http.CanonicalHeaderKey("x-amzn-query-error"): true,

@@ -24,7 +24,7 @@ type ledger struct {
 	next              int
 	acknowledged      int64
 	target            int64
-	// reached is closed when as much was acknowledged as was asked for.
+	// reached is closed when the target number of calls is acknowledged.
 	reached chan struct{}
 }
 
@@ -114,8 +114,8 @@ func (l *ledger) produce(ctx context.Context, e *env, url string, random *rand.R
 const loadTimeout = 2
 
 // consume deletes some of what it receives, and lets the rest come back. A
-// delete is only sure to have deleted if the timeout cannot have passed: after
-// it the message may have another holder, whom a late delete leaves it to.
+// delete is certain only before the timeout: after it the message may have
+// another holder, and a late delete has no effect.
 func (l *ledger) consume(ctx context.Context, e *env, url string, random *rand.Rand) {
 	for {
 		begin := time.Now()

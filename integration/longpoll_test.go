@@ -49,7 +49,7 @@ func TestAPollWaitsForALaterDelay(t *testing.T) {
 	})
 }
 
-// What is there comes at once, and only what is returned is claimed.
+// Available messages come at once, and only the returned ones are claimed.
 func TestAPollWithABacklogReturnsAtOnce(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

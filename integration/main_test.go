@@ -6,7 +6,7 @@
 //   - A test body runs in both protocols, and against the server in two places:
 //     in the test's own process inside a time bubble, where every wait is over
 //     at once and time is exact, and as the real binary in a process of its
-//     own. What waits long runs in bubbles only.
+//     own. Tests that wait long run in bubbles only.
 //   - Tests speak to the server through its sockets alone.
 //   - Nothing sleeps outside a bubble. A test that waits, waits for an event.
 //   - Names of accounts and queues are the test's own, so that tests can share

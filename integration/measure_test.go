@@ -19,7 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// cpu gives the processor time that a process has used, in steps of 10 ms. It
+// cpu returns the processor time that a process has used, in steps of 10 ms. It
 // needs Linux, as does memory.
 func (p *process) cpu(t *testing.T) time.Duration {
 	t.Helper()
@@ -39,7 +39,7 @@ func (p *process) cpu(t *testing.T) time.Duration {
 	return time.Duration(ticks) * 10 * time.Millisecond
 }
 
-// memory gives how many bytes of memory a process holds.
+// memory returns how many bytes of memory a process holds.
 func (p *process) memory(t *testing.T) int64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
@@ -54,7 +54,7 @@ func (p *process) memory(t *testing.T) int64 {
 	return n << 10
 }
 
-// adminCounts is what the admin port tells of the server.
+// adminCounts holds the counters from the admin port.
 type adminCounts struct {
 	Requests int
 	Reserved int64 `json:"reserved_bytes"`
@@ -78,7 +78,7 @@ func countsAt(t *testing.T, address string) (c adminCounts) {
 	return c
 }
 
-// sizeOf gives the bytes of a file in a folder.
+// sizeOf returns the bytes of a file in a folder.
 func sizeOf(t *testing.T, dir, name string) int64 {
 	t.Helper()
 	info, err := os.Stat(filepath.Join(dir, name))
@@ -88,7 +88,7 @@ func sizeOf(t *testing.T, dir, name string) int64 {
 	return info.Size()
 }
 
-// idle parks polls of 20 seconds over some queues, and gives how much of a
+// idle parks polls of 20 seconds over some queues, and returns how much of a
 // processor the server uses while they wait.
 func idle(t *testing.T, w wire, queues, polls int) float64 {
 	t.Helper()
@@ -117,14 +117,14 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 			}
 		})
 	}
-	// A busy machine takes a while to bring them all, and those that have waited to
-	// their end begin anew: what counts is a time in which they do nothing but wait.
+	// A busy machine needs time to start all polls, and expired ones restart.
+	// Measure only a period in which they all just wait.
 	var used float64
 	for deadline := time.Now().Add(patience); !t.Failed(); {
 		before := ended.Load()
 		all := countsAt(t, p.admin).Requests == polls
 		if all {
-			// Polls that take their time are the clock of what must not sleep.
+			// A long poll serves as the timer, since tests must not sleep.
 			e.receive(t, "beacon", waitFor(2))
 			from, start := p.cpu(t), time.Now()
 			e.receive(t, "beacon", waitFor(3))
@@ -143,9 +143,9 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 	return used
 }
 
-// scaled gives a number of rounds or messages: all of it, or a tenth in the short
-// form, and where the race detector makes everything slow and no measurement means
-// much.
+// scaled returns a number of rounds or messages: all of it, or a tenth in the
+// short form, and where the race detector makes everything slow and no
+// measurement means much.
 func scaled(n int) int {
 	if raceEnabled || testing.Short() {
 		return n / 10
@@ -153,8 +153,8 @@ func scaled(n int) int {
 	return n
 }
 
-// fill sends n messages to a FIFO queue in so many groups, with several
-// batches under way.
+// fill sends n messages to a FIFO queue in the given number of groups, with
+// several batches in progress.
 func (e *env) fill(t *testing.T, url string, n, groups int) {
 	t.Helper()
 	var work sync.WaitGroup
@@ -176,7 +176,7 @@ func (e *env) fill(t *testing.T, url string, n, groups int) {
 	work.Wait()
 }
 
-// take receives and deletes a number of tens.
+// take receives and deletes batches of ten messages.
 func (e *env) take(t *testing.T, url string, tens int) {
 	t.Helper()
 	for range tens {

@@ -12,8 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// deadLettered makes a source of a dead-letter queue and brings messages from
-// it into that.
+// deadLettered creates a source queue and moves messages from it into the
+// dead-letter queue.
 func (e *env) deadLettered(t *testing.T, dlq string, list ...string) string {
 	t.Helper()
 	url := e.withDeadLetters(t, dlq, 1)
@@ -27,7 +27,7 @@ func (e *env) deadLettered(t *testing.T, dlq string, list ...string) string {
 	return url
 }
 
-// startMove starts a task and gives its handle.
+// startMove starts a task and returns its handle.
 func (e *env) startMove(t *testing.T, in *sqs.StartMessageMoveTaskInput) string {
 	t.Helper()
 	out, err := e.sqs.StartMessageMoveTask(t.Context(), in)

@@ -2,5 +2,6 @@
 
 package integration
 
-// raceEnabled tells whether the tests, and so the binary, look for data races.
+// raceEnabled reports whether the tests, and so the binary, look for data
+// races.
 const raceEnabled = false

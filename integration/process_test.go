@@ -18,8 +18,7 @@ import (
 	"time"
 )
 
-// startDeadline bounds the start of a server, on a machine that has much else
-// to do.
+// startDeadline bounds the start of a server, on a busy machine.
 const startDeadline = 60 * time.Second
 
 // stopDeadline bounds its orderly end.
@@ -28,8 +27,8 @@ const stopDeadline = 30 * time.Second
 // binaryDir is where the product is built to; TestMain makes and removes it.
 var binaryDir string
 
-// builtBinary builds the product once, with the race detector if the tests have it,
-// and gives the path of its executable.
+// builtBinary builds the product once, with the race detector if the tests have
+// it, and returns the path of its executable.
 var builtBinary = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(binaryDir, "queues")
 	args := []string{"build", "-o", path}
@@ -68,7 +67,7 @@ func startAfter(setUp string, args ...string) (*process, error) {
 	}
 	args = append([]string{"-c", setUp + ` && exec "$0" "$@"`, path}, args...)
 	p := &process{cmd: exec.Command("sh", append(args, "--log-format=json")...), log: make(chan struct{}), text: &strings.Builder{}}
-	// What a killed server leaves behind goes with the binary.
+	// A killed server's temporary files are removed with the binary.
 	p.cmd.Env = append(os.Environ(), "GORACE=halt_on_error=1", "TMPDIR="+binaryDir)
 	output, err := p.cmd.StderrPipe()
 	if err != nil {
@@ -151,7 +150,7 @@ func queues(t *testing.T, args ...string) {
 	}
 }
 
-// server gives what clients need to know about a process.
+// server returns what clients need to know about a process.
 func (p *process) server() *server {
 	return &server{url: p.url, host: strings.TrimPrefix(p.url, "http://")}
 }
@@ -183,7 +182,7 @@ type sharedProcess struct {
 
 var shared sharedProcess
 
-// get gives the shared server.
+// get returns the shared server.
 func (s *sharedProcess) get(t *testing.T) *server {
 	t.Helper()
 	if *storeURL != "" {
@@ -205,7 +204,7 @@ func (s *sharedProcess) stop() error {
 	return s.process.stop()
 }
 
-// serverAt gives the server at a URL that somebody else started.
+// serverAt returns the server at a URL that somebody else started.
 func serverAt(t *testing.T, base string) *server {
 	t.Helper()
 	u, err := url.Parse(base)

@@ -6,7 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// listed gives the queue URLs of one ListQueues call.
+// listed returns the queue URLs of one ListQueues call.
 func (e *env) listed(t *testing.T, in *sqs.ListQueuesInput) []string {
 	t.Helper()
 	out, err := e.sqs.ListQueues(t.Context(), in)

@@ -133,7 +133,7 @@ func TestAbsurdHeaders(t *testing.T) {
 			"ForeignTraceHeader": {"POST / HTTP/1.1\r\n" + good + "X-Amzn-Trace-Id: \xff\xfe<&>\r\nContent-Length: 2\r\n\r\n{}", true},
 		} {
 			res := s.raw(t, tt.request)
-			// A body that says to be compressed may be refused as well.
+			// A body that claims to be compressed may be refused as well.
 			if ok := res.StatusCode == 200; ok != tt.ok && name != "EncodingOfTheBody" {
 				t.Errorf("%s: status %d", name, res.StatusCode)
 			}

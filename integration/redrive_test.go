@@ -8,7 +8,7 @@ import (
 )
 
 // withDeadLetters makes a queue whose messages are visible again at once and
-// move to the dead-letter queue after so many receives.
+// move to the dead-letter queue after the given number of receives.
 func (e *env) withDeadLetters(t *testing.T, dlq string, times int) string {
 	t.Helper()
 	return e.create(t, attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), times)})

@@ -78,7 +78,7 @@ var reportsOfLifecycle = []report{
 			wantMessage(t, "You must wait 60 seconds after deleting a queue before you can create another with the same name.")
 		time.Sleep(60 * time.Second)
 		e.createNamed(t, "q", nil)
-	}, func(t *testing.T, w wire) { // the server of development has the rule off
+	}, func(t *testing.T, w wire) { // dev mode has the rule off
 		e := newEnv(t, shared.get(t), w)
 		e.deleteQueue(t, e.createNamed(t, "q", nil))
 		e.createNamed(t, "q", nil)

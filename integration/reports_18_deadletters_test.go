@@ -63,7 +63,8 @@ var reportsOfDeadLetters = []report{
 		u := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true", "VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 		e.send(t, u, "same", inGroup("g"), as("d1"))
 		e.send(t, u, "same", inGroup("g"), as("d2"))
-		// What the dead-letter queue was sent itself drops nothing that is moved.
+		// Messages sent directly to the dead-letter queue do not deduplicate moved
+		// ones.
 		e.send(t, dlq, "its own", inGroup("h"), as("d1"))
 		e.delete(t, dlq, e.receiveOne(t, dlq))
 		sent := e.receive(t, u)

@@ -30,7 +30,7 @@ var reportsOfCounters = []report{
 		time.Sleep(61 * time.Second)
 		e.purge(t, u)
 		e.wantCounts(t, u, counts{"0", "0", "0"})
-	}, func(t *testing.T, w wire) { // the server of development has the rule off
+	}, func(t *testing.T, w wire) { // dev mode has the rule off
 		e := newEnv(t, shared.get(t), w)
 		u := e.create(t, nil)
 		e.purge(t, u)

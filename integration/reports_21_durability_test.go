@@ -41,7 +41,7 @@ func (k *kept) again(t *testing.T, kill bool) {
 	k.env = k.p.server().client(t, k.wire, k.account, k.region)
 }
 
-// total gives how many messages a queue holds.
+// total returns how many messages a queue holds.
 func (e *env) total(t *testing.T, url string) int {
 	t.Helper()
 	n := 0
@@ -75,7 +75,8 @@ var reportsOfDurability = []report{
 				t.Errorf("received %q", bodies(got))
 			}
 		}
-		// A move that a kill meets: every message is in exactly one of the two.
+		// A kill during a move leaves every message in exactly one of the two
+		// queues.
 		const n = 200
 		k.flood(t, "q", "m", n)
 		var receives atomic.Int64
@@ -163,7 +164,7 @@ var reportsOfDurability = []report{
 			k.put(t, "order.fifo", "g-1", "g-2", "g-3", "h-1")
 			locked := k.receive(t, "order.fifo", upTo(1))
 			first := k.send(t, "order.fifo", "other", inGroup("g"), as("g-1"))
-			// A deadline of which the restart is a part, in the time of the wall.
+			// The deadline spans the restart, in wall-clock time.
 			start := time.Now()
 			twice("short", "held", 3)
 			k.send(t, "short", "delayed", delayed(3))

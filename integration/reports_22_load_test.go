@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/mattn/go-sqlite3" // the driver of what looks at the data from outside
+	_ "github.com/mattn/go-sqlite3" // for reading the data file directly
 )
 
 var reportsOfLoad = []report{
@@ -35,10 +35,10 @@ var reportsOfLoad = []report{
 				e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": entries}).wantOK(t)
 				e.take(t, u, 1)
 			}
-			// The same ids are new ones then, and what goes on beside the calls, as
-			// the copying of the log, is done.
+			// By then the deduplication ids have expired, and background work such as
+			// checkpoints is done.
 			time.Sleep(6 * time.Minute)
-			// The log has a bound of its own, which it comes near in its own time.
+			// The WAL has its own limit and approaches it at its own pace.
 			log := sizeOf(t, e.data, "queues.db-wal")
 			if log > 17e6 {
 				t.Errorf("the log has %d bytes", log)
@@ -66,8 +66,8 @@ var reportsOfLoad = []report{
 			t.Errorf("the memory grows: %v", held)
 		}
 	}},
-	// What is measured does not know the protocol, so each fills the queues that
-	// the other does not.
+	// The measurement does not depend on the protocol, so the two protocols split
+	// the queues.
 	{22, "B188", "DepthCostsNothing", nil, func(t *testing.T, w wire) {
 		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
 		e := newEnv(t, p.server(), w)
@@ -224,8 +224,8 @@ var reportsOfLoad = []report{
 		over := make(chan struct{})
 		var checkpoints sync.WaitGroup
 		checkpoints.Go(func() {
-			// The first waits for the reader, and has writers wait so long; then
-			// it gives up.
+			// The first checkpoint waits for the reader and blocks writers until it
+			// gives up.
 			_, _ = checkpointer.ExecContext(t.Context(), "PRAGMA wal_checkpoint(TRUNCATE)")
 			for {
 				select {

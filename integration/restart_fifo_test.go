@@ -9,8 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// The order of groups, their locks and the memory of what was sent hold over a
-// kill.
+// The order of groups, their locks and the deduplication ids survive a kill.
 func TestKilledServerKeepsOrder(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()

@@ -30,7 +30,7 @@ func checkArgs(data string) []string {
 	return []string{"check", data}
 }
 
-// newSeed gives the seed of a randomised test, and prints it.
+// newSeed returns the seed of a randomised test, and prints it.
 func newSeed(t *testing.T) *rand.Rand {
 	t.Helper()
 	seed := *seedFlag
@@ -62,7 +62,7 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 
 	l := newLedger()
 	for round := range restartRounds {
-		// The load says when it has done so much: no clock decides.
+		// The kill comes after a number of calls, not after a time.
 		killAt := int64(50 + random.IntN(400))
 		done := l.run(t, p.server(), e, "load", killAt, random)
 		<-l.reached

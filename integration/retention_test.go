@@ -24,7 +24,7 @@ func TestMessagesExpire(t *testing.T) {
 	})
 }
 
-// A new retention is for the messages that are there as well, either way.
+// A new retention, longer or shorter, also applies to existing messages.
 func TestChangedRetentionIsRetroactive(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

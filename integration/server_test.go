@@ -11,7 +11,7 @@ import (
 	"queues/cmd/queues/app"
 )
 
-// apiAddr is where a server in a bubble believes to listen.
+// apiAddr is the address that a server in a bubble reports.
 var apiAddr = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9324}
 
 // pipeListener is a listener whose connections are pipes in memory, so that
@@ -26,7 +26,7 @@ func newPipeListener() *pipeListener {
 	return &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
 }
 
-// Accept gives the server's end of the next connection.
+// Accept returns the server's end of the next connection.
 func (l *pipeListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conns:
@@ -45,7 +45,7 @@ func (l *pipeListener) Close() error {
 // Addr is a TCP address, as that of a real listener.
 func (l *pipeListener) Addr() net.Addr { return apiAddr }
 
-// dial gives the client's end of a new connection.
+// dial returns the client's end of a new connection.
 func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	client, server := net.Pipe()
 	select {
@@ -58,9 +58,9 @@ func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) 
 	}
 }
 
-// vanishing gives the client's end of a connection to a host that can vanish,
-// as by a power cut: nothing comes from it any more, not even an end, and that
-// it is gone shows when something is written to it.
+// vanishing returns the client's end of a connection to a host that can vanish,
+// as by a power cut: it sends nothing more, not even a close, and only a write
+// reveals that it is gone.
 func (l *pipeListener) vanishing() (c net.Conn, vanish func()) {
 	client, server := net.Pipe()
 	s := &unreachable{Conn: server}

@@ -148,7 +148,7 @@ func (c *stormWorker) any() string {
 func (c *stormWorker) dead() string  { return c.one([]string{"dead", "dead.fifo"}) }
 func (c *stormWorker) label() string { return fmt.Sprint("l", c.random.IntN(4)) }
 
-// task gives one of the move tasks.
+// task returns one of the move tasks.
 func (c *stormWorker) task() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,7 +159,7 @@ func (c *stormWorker) task() string {
 	return all[max(0, len(all)-1-c.random.IntN(3))]
 }
 
-// known gives some of the newest messages that came from a queue.
+// known returns some of the newest messages that came from a queue.
 func (c *stormWorker) known(queue string, most int) []message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -198,7 +198,7 @@ func (c *stormWorker) gone(queue string) []string {
 	return nil
 }
 
-// fifoOnly are codes that only FIFO queues give.
+// fifoOnly are codes that only FIFO queues return.
 func fifoOnly(queue string, codes ...string) []string {
 	if strings.HasSuffix(queue, ".fifo") {
 		return codes
@@ -209,8 +209,8 @@ func fifoOnly(queue string, codes ...string) []string {
 var failedEntries = regexp.MustCompile(`"Code":"([^"]+)"|<Code>([^<]+)</Code>`)
 
 // call makes a call about a queue, and checks that the answer is a success or
-// has one of some codes; so must what failed of a batch. A queue that comes and
-// goes may also be gone, or another one than the handle's.
+// has one of some codes; so must each failed entry of a batch. A queue that
+// comes and goes may also be gone, or another one than the handle's.
 func (c *stormWorker) call(action, queue string, in args, may ...string) *reply {
 	if queue != "" {
 		all := args{"QueueUrl": c.e.url + "/" + c.e.account + "/" + queue}

@@ -59,8 +59,8 @@ func stored(numbers ...string) (a answer) {
 
 var good, counting, purging = answer{}, step{do: "count"}, step{do: "purge"}
 
-// The checker explains what may be, and does not explain what a queue would
-// give that forgets, doubles, reorders, miscounts or brings back.
+// The checker accepts valid histories. It rejects those of a queue that loses,
+// duplicates, reorders, miscounts or resurrects messages.
 func TestStormCheckerCanFail(t *testing.T) {
 	t.Parallel()
 	runScripts(t, map[string]scripted{

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// emptyLives takes what the queues that come and go have, and gives how often
-// each body came.
+// emptyLives drains the short-lived queues, and returns how often each body
+// came.
 func (s *storm) emptyLives() map[string]int {
 	s.t.Helper()
 	c, came := s.worker[0], map[string]int{}
@@ -61,8 +61,8 @@ func (c *stormWorker) outlive(queue string) {
 	c.call("DeleteMessage", queue, args{"ReceiptHandle": handles[1]}).wantOK(c.t)
 }
 
-// What outlives its queue, and what is lost after a deletion, is a fault; what
-// goes on beside the deletion may be either.
+// Data that outlives its queue, or is lost after a deletion, is a fault. Calls
+// concurrent with the deletion may go either way.
 func TestStormJudgesLives(t *testing.T) {
 	t.Parallel()
 	const q = "life-1"

@@ -14,8 +14,8 @@ type line struct {
 
 	// turns are the groups in line: those whose oldest message is visible.
 	turns []string
-	// sent is what the deduplication ids were answered with, tries what the
-	// attempts took, in its order; number is the greatest number.
+	// sent holds the result for each deduplication id, and tries the messages of
+	// each attempt, in order. number is the highest sequence number.
 	sent   map[string]result
 	tries  map[string][]tried
 	number string
@@ -106,7 +106,8 @@ func (q *line) send(s step, a answer) bool {
 	return true
 }
 
-// orders are the line with those that came together in every order.
+// orders returns the line for every permutation of the groups that joined
+// together.
 func (q *line) orders() (all []single) {
 	if q.together < 2 {
 		return []single{q}
@@ -161,8 +162,8 @@ func (q *line) putRight(group string) {
 	}
 }
 
-// settle deletes a message or changes for how long it is hidden, and gives the
-// code of the answer. Only who holds it may.
+// settle deletes a message or changes for how long it is hidden, and returns
+// the code of the answer. Only its holder may do so.
 func (q *line) settle(s step, handle int) string {
 	refused := badParam
 	if s.do == "change" && len(s.handles) > 1 {
@@ -193,8 +194,8 @@ func (q *line) settle(s step, handle int) string {
 	return ""
 }
 
-// receive checks that the right messages came, and notes that they did. It comes
-// by the dead letters that stand before what it takes from each group.
+// receive checks that the right messages came, and notes that they did. It
+// moves the dead letters ahead of the messages that it takes from each group.
 func (q *line) receive(s step, a answer) bool {
 	if before, ok := q.tries[s.attempt]; ok && q.untouched(before) {
 		return q.again(s, before, a.got)

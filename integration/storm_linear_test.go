@@ -21,7 +21,7 @@ import (
 // one of each kind of queue, and takes some 50 ms.
 var stormRounds = flag.Int("storm.rounds", 40, "rounds of histories of the test of linearizability; with -short a third of them")
 
-// What bounds a history: how many clients make it, how many calls each, and how
+// Limits of a history: how many clients make it, how many calls each, and how
 // long it may take to explain.
 const (
 	stormClients  = 3
@@ -29,11 +29,10 @@ const (
 	stormPatience = 30 * time.Second
 )
 
-// What many clients see of a queue at once is what they would see if their
-// calls came one at a time, in an order that agrees with the times at which they
-// were made and answered; see linear for what is demanded. One thing is weaker:
-// of what a receive has taken it gives only what is still there when it is read,
-// so what is removed beside it may have counted as in flight and never come.
+// Concurrent calls on a queue are linearizable; see linear for the model. One
+// rule is weaker: a receive returns only the claimed messages that still exist
+// when it reads them. So a concurrently removed message may count as in flight
+// and never be delivered.
 func TestStormIsLinearizable(t *testing.T) {
 	t.Parallel()
 	random := newSeed(t)
@@ -135,8 +134,8 @@ func resourceName(e *env, queue string) string {
 	return "arn:aws:sqs:" + e.region + ":" + e.account + ":" + queue
 }
 
-// overlapping counts the calls that were under way together with another of the
-// same queue.
+// overlapping counts the calls that were in progress together with another of
+// the same queue.
 func overlapping(history []porcupine.Operation) (n int) {
 	for i, a := range history {
 		if slices.ContainsFunc(history[:i], func(b porcupine.Operation) bool {

@@ -14,7 +14,7 @@ type lives struct {
 	removals, ends map[string][]span
 	sends          map[string][]lifeSend
 	deliveries     []lifeDelivery
-	// came tells when each handle was given out.
+	// came records when each handle was given out.
 	came    map[string]span
 	settles []lifeSettle
 }
@@ -22,11 +22,11 @@ type lives struct {
 // span is when a call was made and when it was answered.
 type span struct{ called, answered int64 }
 
-// before tells whether one call was answered before the other was made.
+// before reports whether one call was answered before the other was made.
 func (s span) before(other span) bool { return s.answered < other.called }
 
-// between tells whether one of some calls was made after a and answered before
-// b.
+// between reports whether one of some calls was made after a and answered
+// before b.
 func between(a span, all []span, b span) bool {
 	return slices.ContainsFunc(all, func(s span) bool { return a.before(s) && s.before(b) })
 }
@@ -51,7 +51,7 @@ func newLives() *lives {
 	return &lives{removals: map[string][]span{}, ends: map[string][]span{}, sends: map[string][]lifeSend{}, came: map[string]span{}}
 }
 
-// tick gives the next moment.
+// tick returns the next moment.
 func (s *storm) tick() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,16 +130,16 @@ func (s *storm) judgeLives() {
 	}
 	s.t.Logf("queues that come and go: %d deletions and purges, %d deliveries, %d uses of handles of deleted queues, %d sends of what was forgotten, %d messages there at the end",
 		removals, len(s.lives.deliveries), old, repeats, len(came))
-	// How much of that there was is chance; this is not.
+	// The storm covers this only by chance, so force it once.
 	for _, queue := range stormPassing {
 		s.worker[0].outlive(queue)
 	}
 }
 
-// faults tells what was seen of a queue after it had been deleted or purged: a
-// message, a duplicate that is known, a handle that is good. What was sent
-// afterwards must have come at the end, unless it was removed. It counts the
-// uses of old handles, and the sends of what had been sent before.
+// faults returns what was seen of a queue after it had been deleted or purged:
+// a message, a duplicate that is known, a handle that is good. Later messages
+// must arrive by the end, unless they were removed. It counts the uses of old
+// handles, and the sends of what had been sent before.
 func (l *lives) faults(came map[string]int, removed map[string]bool) (faults []string, old, repeats int) {
 	add := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
 	for _, d := range l.deliveries {

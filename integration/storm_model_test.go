@@ -15,16 +15,16 @@ type step struct {
 	// entries are what is sent, in one call.
 	entries []parcel
 	delayed bool
-	// most and hidden are of a receive; hidden is of a change too. What is not
-	// hidden is so for no time at all, what is for longer than the test.
+	// most and hidden describe a receive; hidden also a change. The timeout
+	// outlasts the test if hidden is set, and is zero otherwise.
 	most    int
 	hidden  bool
 	attempt string
 	// handles are what to settle, in one call, by the numbers that the recorder
 	// gave them.
 	handles []int
-	// besides is true when something was under way too by which a receive may
-	// have lost what it has taken before it was read.
+	// besides is true if a concurrent call may have removed a claimed message
+	// before the receive read it.
 	besides bool
 }
 
@@ -35,7 +35,7 @@ type parcel struct {
 	bad                bool
 }
 
-// String tells of a step on one line.
+// String formats a step on one line.
 func (s step) String() string {
 	text := s.do + " " + s.queue
 	for _, m := range s.entries {
@@ -69,7 +69,7 @@ type answer struct {
 	task   moving
 }
 
-// String tells of an answer on one line.
+// String formats an answer on one line.
 func (a answer) String() string {
 	text := a.code
 	for _, o := range a.entries {
@@ -87,7 +87,8 @@ func (a answer) String() string {
 // result is what became of one entry; id and number are of what was sent.
 type result struct{ code, id, number string }
 
-// each gives the outcomes of n entries. An answer as a whole is that of each.
+// each returns the outcomes of n entries. An outcome of the whole call applies
+// to each entry.
 func (a answer) each(n int) []result {
 	if len(a.entries) == n {
 		return a.entries
@@ -95,7 +96,7 @@ func (a answer) each(n int) []result {
 	return slices.Repeat([]result{{code: a.code}}, n)
 }
 
-// taken is a message that was received. An empty id is not told.
+// taken is a message that was received. An empty id is unknown.
 type taken struct {
 	body   string
 	handle int
@@ -105,14 +106,14 @@ type taken struct {
 // sequential is what one queue, or a pair, may answer when calls come one at a
 // time. It is never changed.
 type sequential interface {
-	// next gives what the queue is after a step, and whether it may give that
+	// next returns what the queue is after a step, and whether it may give that
 	// answer.
 	next(s step, a answer) (sequential, bool)
-	// text tells it from any other.
+	// text identifies the state uniquely.
 	text() string
 }
 
-// single is one queue. What changes it is for a clone.
+// single is one queue. Call its mutating methods only on a clone.
 type single interface {
 	sequential
 	clone() single
@@ -121,8 +122,8 @@ type single interface {
 	orders() []single
 	// arrive takes a message from another queue.
 	arrive(m held)
-	// movable gives the places of the messages of which a move task may move one
-	// next; leave takes out the one at a place.
+	// movable returns the places of the messages of which a move task may move
+	// one next; leave takes out the one at a place.
 	movable() []int
 	leave(at int) held
 }
@@ -150,14 +151,15 @@ func begin(queue string) sequential {
 // linear is the model of any number of queues, each by itself, and of pairs.
 //
 // It demands what engine.Store and the known differences promise: each call, a
-// batch too, is one step at some moment while it was under way, and its entries
-// are done in their order, each with an outcome of its own. Standard queues give
-// the oldest first; FIFO queues give each group in its order, no group to two at
-// a time, the groups in their turn (those that one batch makes available together
-// in any order), and store nothing twice that has the same
-// deduplication id. Counts are exact. Dead letters move in the receive that comes
-// by them, with their id; a move task goes on by itself from its start to its
-// end, moves one message after the other, each as a new one, and counts them.
+// batch too, is one step at some moment while it was in progress, and its
+// entries are done in their order, each with an outcome of its own. Standard
+// queues return the oldest first; FIFO queues return each group in its order,
+// no group to two at a time, the groups in their turn (those that one batch
+// makes available together in any order), and store nothing twice that has the
+// same deduplication id. Counts are exact. Dead letters move in the receive
+// that meets them, with their id; a move task goes on by itself from its start
+// to its end, moves one message after the other, each as a new one, and counts
+// them.
 //
 // It leaves out time: nothing falls due, expires or is forgotten while a history
 // lasts. Nor has it several sources of one target, sends to a target, tasks that

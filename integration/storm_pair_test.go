@@ -12,7 +12,7 @@ type pair struct {
 	task         moving
 }
 
-// moving is a move task as its list tells of it.
+// moving is a move task as it is listed.
 type moving struct {
 	status        string
 	moved, toMove int
@@ -24,7 +24,7 @@ func (p *pair) text() string {
 	return fmt.Sprint(p.source.text(), "\n-\n", p.dead.text(), p.task)
 }
 
-// deadOf gives the name of the target of a queue's dead letters.
+// deadOf returns the name of the target of a queue's dead letters.
 func deadOf(queue string) string {
 	name, fifo := strings.CutSuffix(queue, ".fifo")
 	if fifo {
@@ -33,10 +33,10 @@ func deadOf(queue string) string {
 	return name + "-dead"
 }
 
-// family gives the name of the queue of whose pair a queue is, or its own.
+// family returns the name of a pair's source queue, or the queue's own name.
 func family(queue string) string { return strings.Replace(queue, "-dead", "", 1) }
 
-// redriven gives how often messages of a queue may be received, as its name
+// redriven returns how often messages of a queue may be received, as its name
 // has it; 0 when it has no dead letters.
 func redriven(queue string) (most int) {
 	if _, rest, ok := strings.Cut(queue, "-most"); ok {

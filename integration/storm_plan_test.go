@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// choose fills in what to do, and gives the handles that it needs. With lives
+// choose fills in what to do, and returns the handles that it needs. With lives
 // a standard queue is deleted and made again too.
 func (s *step) choose(random *rand.Rand, r *recorder, name string, lives bool) (handles []string) {
 	fifo, paired := strings.HasSuffix(s.queue, ".fifo"), redriven(s.queue) > 0

@@ -28,7 +28,7 @@ func newRecorder() *recorder {
 	return &recorder{begun: time.Now(), numbers: map[string]int{}, known: map[string][]int{}}
 }
 
-// number gives the number of a handle, from 1.
+// number returns the number of a handle, from 1.
 func (r *recorder) number(queue, handle string) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,7 +57,7 @@ func (r *recorder) count(did map[string]int) {
 	}
 }
 
-// recent gives one of the newest handles of a queue; 0 for none.
+// recent returns one of the newest handles of a queue; 0 for none.
 func (r *recorder) recent(random *rand.Rand, queue string) (number int, handle string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -69,7 +69,7 @@ func (r *recorder) recent(random *rand.Rand, queue string) (number int, handle s
 	return n, r.handles[n-1]
 }
 
-// take makes a step, writes it down and gives the answer.
+// take makes a step, writes it down and returns the answer.
 func (r *recorder) take(t *testing.T, e *env, client int, s step, handles ...string) (a answer) {
 	call := time.Since(r.begun)
 	reply := e.call(t, s.action(), s.args(e, handles))
@@ -191,7 +191,7 @@ func (r *recorder) finish() {
 		s.besides = s.mayMiss(r.beside(o))
 		r.history[i].Input = s
 		if s.besides {
-			// One that finds nothing of what it took takes again.
+			// A receive that finds all its claimed messages gone claims again.
 			s.do = "again"
 			o.Input, o.Output = s, answer{}
 			again = append(again, o)
@@ -203,7 +203,7 @@ func (r *recorder) finish() {
 	}
 }
 
-// beside counts the steps that were under way together with one, by what they
+// beside counts the steps that were in progress together with one, by what they
 // do.
 func (r *recorder) beside(o porcupine.Operation) map[string]int {
 	beside := map[string]int{}
@@ -215,10 +215,11 @@ func (r *recorder) beside(o porcupine.Operation) map[string]int {
 	return beside
 }
 
-// mayMiss tells whether what a step takes may be gone before it is read. What
-// stays visible is read at once. What is hidden goes with its queue or in a
-// purge; else only when somebody may make it visible, with an older handle of a
-// standard queue, or has the handle already, by a repeated attempt.
+// mayMiss reports whether a step's claimed messages may vanish before they are
+// read. Messages that stay visible are read at once. Hidden ones vanish with
+// their queue or in a purge. Otherwise another client must make them visible
+// with an older handle (standard queues), or already have the handle from a
+// repeated attempt.
 func (s step) mayMiss(beside map[string]int) bool {
 	if s.do != "receive" || !s.hidden {
 		return false

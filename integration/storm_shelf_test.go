@@ -13,13 +13,13 @@ type held struct {
 	// id is its message id, empty while nobody has seen it; was is the one that
 	// it had in another queue, and that it may not keep.
 	id, was string
-	// key tells it from what the same message was in another queue.
+	// key distinguishes it from the same message in an earlier queue.
 	key             string
 	hidden, delayed bool
 	receives        int
 	// handle is the latest.
 	handle int
-	// missed is true when a receive took it and did not give it: it must have
+	// missed is true when a receive took it and did not return it: it must have
 	// been removed meanwhile.
 	missed bool
 	// bound is true when a move task is to move it.
@@ -40,7 +40,7 @@ func (m held) elsewhere(newID bool) held {
 type shelf struct {
 	// messages are all, oldest first.
 	messages []held
-	// handles tells the key of the message for which each handle was given out.
+	// handles maps each issued handle to its message's key.
 	handles map[int]string
 	// most is how often a message may be received before it is a dead letter, 0
 	// for ever; letters are those that the last receive has found.
@@ -56,12 +56,12 @@ func (q *shelf) copy() shelf {
 	return n
 }
 
-// at gives the place of the message with a key, or -1.
+// at returns the place of the message with a key, or -1.
 func (q *shelf) at(key string) int {
 	return slices.IndexFunc(q.messages, func(m held) bool { return m.key == key })
 }
 
-// spent tells whether a message is to be a dead letter.
+// spent reports whether a message is to be a dead letter.
 func (q *shelf) spent(m held) bool { return q.most > 0 && m.receives >= q.most }
 
 // bury takes the messages at some places out, as dead letters.
@@ -75,8 +75,8 @@ func (q *shelf) bury(places []int) {
 	}
 }
 
-// bind makes a move task's of all messages there are, or of none, and gives how
-// many can be received.
+// bind assigns all messages, or none, to a move task, and returns how many can
+// be received.
 func (q *shelf) bind(bound bool) (visible int) {
 	for i := range q.messages {
 		q.messages[i].bound = bound
@@ -84,13 +84,13 @@ func (q *shelf) bind(bound bool) (visible int) {
 	return sizes(q.messages)[0]
 }
 
-// whole tells whether nothing is missing at the end.
+// whole reports whether nothing is missing at the end.
 func (q *shelf) whole() bool {
 	return !slices.ContainsFunc(q.messages, func(m held) bool { return m.missed })
 }
 
-// give checks that what came is what should have, and notes that it did. With
-// besides some of it may be missing.
+// give checks that the expected messages came, and records that. With besides
+// some may be missing.
 func (q *shelf) give(s step, want []*held, got []taken) bool {
 	for _, m := range want {
 		m.receives++
@@ -120,7 +120,7 @@ func (m *held) known(id string) bool {
 	return m.id == id || id == ""
 }
 
-// write appends a text that tells a shelf from any other.
+// write appends a text that identifies the shelf's state.
 func (q *shelf) write(b *strings.Builder) {
 	for i := range q.messages {
 		m := &q.messages[i]

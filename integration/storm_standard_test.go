@@ -76,8 +76,8 @@ func (q *plain) send(s step, a answer) bool {
 	return true
 }
 
-// settle deletes a message or changes for how long it is hidden, and gives the
-// code of the answer.
+// settle deletes a message or changes for how long it is hidden, and returns
+// the code of the answer.
 func (q *plain) settle(s step, handle int) string {
 	key, ok := q.handles[handle]
 	if !ok {
@@ -99,8 +99,8 @@ func (q *plain) settle(s step, handle int) string {
 	return ""
 }
 
-// receive checks that the right messages came, and notes that they did. It comes
-// by the dead letters that stand before what it takes.
+// receive checks that the right messages came, and notes that they did. It
+// moves the dead letters ahead of the messages that it takes.
 func (q *plain) receive(s step, a answer) bool {
 	var order, letters []int
 	for _, late := range []bool{false, true} {

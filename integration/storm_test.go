@@ -51,9 +51,9 @@ type storm struct {
 }
 
 // All actions at once, by many clients in both protocols, on queues that stay
-// and on queues that are deleted and made again: no answer is anything but what
-// its action may say at that moment, nothing is lost or doubled, nothing outlives
-// its queue, the counts add up, the data is whole, and nothing is left running.
+// and on queues that are deleted and made again: every response is valid for
+// its action at that moment, nothing is lost or doubled, nothing outlives its
+// queue, the counts add up, the data is intact, and nothing is left running.
 func TestStormOfAllActions(t *testing.T) { //nolint:paralleltest // it looks for goroutines that are left
 	random := newSeed(t)
 	before := goleak.IgnoreCurrent()
@@ -107,7 +107,7 @@ func (s *storm) build() {
 	}
 }
 
-// attributes are what a queue is made with. What is hidden comes back while the
+// attributes are what a queue is made with. Hidden messages come back while the
 // storm lasts.
 func (s *storm) attributes(queue string) attrs {
 	a := attrs{"VisibilityTimeout": "1"}
@@ -120,7 +120,7 @@ func (s *storm) attributes(queue string) attrs {
 	return a
 }
 
-// named gives the resource name of a queue.
+// named returns the resource name of a queue.
 func (s *storm) named(queue string) string {
 	return "arn:aws:sqs:us-east-1:" + s.base.account + ":" + queue
 }
@@ -167,15 +167,15 @@ func (s *storm) blow(random *rand.Rand) {
 	}
 }
 
-// everything tells whether nothing is missing yet.
+// everything reports whether nothing is missing yet.
 func (s *storm) everything() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.missing()) == 0
 }
 
-// missing gives the actions of which none was answered well. s.mu must be held
-// while clients work.
+// missing returns the actions that never succeeded. s.mu must be held while
+// clients work.
 func (s *storm) missing() (list []string) {
 	for _, a := range stormActions {
 		// Whether a task still runs when it is to be cancelled is chance.
@@ -186,8 +186,8 @@ func (s *storm) missing() (list []string) {
 	return list
 }
 
-// settle waits until nothing goes on any more, compares the counts with what
-// then comes, and that with what was sent.
+// settle waits until the server is idle. It compares the counts with the
+// messages that it then receives, and those with the sent ones.
 func (s *storm) settle() {
 	s.t.Helper()
 	deadline := time.Now().Add(patience)
@@ -201,7 +201,7 @@ func (s *storm) settle() {
 			}
 		}
 	}
-	// What is empty is to say so at once.
+	// An empty queue must answer at once.
 	for _, queue := range slices.Concat(stormLasting, stormLetters) {
 		s.base.call(s.t, "SetQueueAttributes", args{"QueueUrl": queue, "Attributes": attrs{"ReceiveMessageWaitTimeSeconds": "0"}}).wantOK(s.t)
 	}

@@ -35,14 +35,15 @@ func (s *stalled) fault(point string) error {
 // goOn ends the hanging.
 func (s *stalled) goOn() { s.resumed.Do(func() { close(s.resume) }) }
 
-// While the disk hangs, work waits for it up to a bound. Past it a caller is
-// told to try again, in the word that every SDK does so for, and nothing of
-// what it sent is stored; what waited is stored once the disk goes on.
+// While the disk hangs, requests wait up to a limit. Beyond it callers get an
+// error that every SDK retries, and nothing of theirs is stored. The waiting
+// requests are stored once the disk resumes.
 func TestTooMuchWaitsForTheDisk(t *testing.T) {
 	t.Parallel()
 	for _, w := range wires { // one after the other: it is much for a busy machine
 		t.Run(w.name, func(t *testing.T) {
-			// Of 64 MiB 48 may wait in large messages, here of 1 MiB and what belongs to them.
+			// Large messages may use 48 of the 64 MiB. Each one here is 1 MiB plus
+			// overhead.
 			const room, more = 47, 12
 			disk := newStalled()
 			l := newPipeListener()
@@ -77,8 +78,8 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			}
 			group.Go(send)
 			<-disk.reached
-			// One after the other: a server that is kept from reading by all the others
-			// takes a client for one that is too slow.
+			// One at a time: a server that is busy reading the others would take a
+			// client for too slow.
 			for i := range room {
 				group.Go(send)
 				for deadline := time.Now().Add(patience); countsAt(t, a.AdminAddr()).Reserved < int64(i+2)<<20; {
@@ -111,7 +112,7 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			disk.goOn()
 			group.Wait()
 			if n := stored.Load(); n != 1+room {
-				t.Errorf("%d sends were stored, want the one under way and the %d large ones that may wait", n, room)
+				t.Errorf("%d sends were stored, want the one in progress and the %d large ones that may wait", n, room)
 			}
 			e.wantCounts(t, url, counts{fmt.Sprint(stored.Load()), "0", "0"})
 		})

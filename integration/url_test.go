@@ -13,7 +13,7 @@ import (
 // formHeader is the header of a Query request by POST.
 var formHeader = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
 
-// A Host that is no host is not repeated in any URL.
+// An invalid Host is not repeated in any URL.
 func TestOddHostsAreNotRepeated(t *testing.T) {
 	forServers(t, func(t *testing.T, s *server) {
 		e := newEnv(t, s, wireJSON)

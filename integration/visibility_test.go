@@ -33,7 +33,8 @@ func TestExpiredTimeoutsGiveMessagesBackOldestFirst(t *testing.T) {
 	})
 }
 
-// With timeout 0 a message stands once in an answer, however many are asked for.
+// With timeout 0 a message appears once in an answer, however many are asked
+// for.
 func TestNoMessageStandsTwiceInAnAnswer(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"VisibilityTimeout": "0"})

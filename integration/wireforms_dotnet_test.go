@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The heads of requests of the AWS SDK for .NET, of both protocols.
+// The request headers of the AWS SDK for .NET, of both protocols.
 const (
 	dotNetQueryHead = `
 POST $PATH$ HTTP/1.1

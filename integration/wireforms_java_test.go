@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The heads of requests of the AWS SDKs for Java.
+// The request headers of the AWS SDKs for Java.
 const (
 	javaV1Head = `
 POST $PATH$ HTTP/1.1

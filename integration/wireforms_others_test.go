@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The heads of requests of Rust's SDK, of ex_aws and of Go's SDK.
+// The request headers of Rust's SDK, of ex_aws and of Go's SDK.
 const (
 	rustHead = `
 POST $PATH$ HTTP/1.1

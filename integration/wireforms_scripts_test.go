@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The heads of requests of the AWS SDKs for PHP and Ruby, which post JSON to
+// The request headers of the AWS SDKs for PHP and Ruby, which post JSON to
 // the path of the queue.
 const (
 	phpHead = `

@@ -109,7 +109,7 @@ func (c *wireClient) write(t *testing.T, path, action, body string, more []strin
 	return readReply(t, res)
 }
 
-// xpath gives the texts of the elements at a path that begins at the root. A
+// xpath returns the texts of the elements at a path that begins at the root. A
 // message may come twice, and an element that is not there is no text.
 func (r *reply) xpath(t *testing.T, path string) []string {
 	t.Helper()
@@ -214,7 +214,7 @@ func (r *reply) wantNoQueue(t *testing.T) {
 	r.wantFault(t, 400, "com.amazonaws.sqs#QueueDoesNotExist", "AWS.SimpleQueueService.NonExistentQueue;Sender")
 }
 
-// only gives the one message of an answer, with its digests checked.
+// only returns the one message of an answer, with its digests checked.
 func (r *reply) only(t *testing.T) received {
 	t.Helper()
 	ms := r.received(t)

@@ -9,8 +9,8 @@ import (
 	"queues/engine/policy"
 )
 
-// Identity is somebody who has proved who it is, as the engine.Principal of a
-// request has it.
+// Identity is an authenticated caller, as carried by a request's
+// engine.Principal.
 type Identity struct {
 	Who      policy.Principal
 	Policies []*policy.Policy
@@ -39,8 +39,8 @@ func New(o Options) *Authorizer {
 	return &Authorizer{options: o, compiled: policies{compiled: make(map[weak.Pointer[engine.Queue]]*policy.Policy)}}
 }
 
-// operations are the operations of SQS that take the same permissions as the
-// engine's actions.
+// operations maps each engine action to the SQS operation that needs the same
+// permissions.
 var operations = map[engine.Action]string{
 	engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes",
 	engine.ActionConfigure: "SetQueueAttributes", engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue",
@@ -52,7 +52,7 @@ var operations = map[engine.Action]string{
 	engine.ActionListMoves: "ListMessageMoveTasks", engine.ActionList: "ListQueues",
 }
 
-// needs are the permissions that each action takes.
+// needs are the permissions that each action requires.
 var needs = func() map[engine.Action]policy.Needs {
 	all := make(map[engine.Action]policy.Needs, len(operations))
 	for action, operation := range operations {
@@ -88,7 +88,7 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	return z.deny(&r, d)
 }
 
-// request puts the question into the words of policies.
+// request translates an access check into a policy request.
 func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
 	r := policy.Request{
 		Actions:  need.Queue,

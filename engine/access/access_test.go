@@ -69,8 +69,8 @@ func denial(t *testing.T, z *access.Authorizer, a engine.Access) *access.DeniedE
 	return d
 }
 
-// Every action of the engine takes permissions, and the policy that has them is
-// enough.
+// Every engine action requires permissions, and a policy that grants them
+// suffices.
 func TestEveryAction(t *testing.T) {
 	t.Parallel()
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
@@ -103,8 +103,8 @@ func TestEveryAction(t *testing.T) {
 	}
 }
 
-// A queue that is made with tags takes one more permission, whose conditions see
-// the tags.
+// A queue that is created with tags requires one more permission, whose
+// conditions see the tags.
 func TestTagsAtCreation(t *testing.T) {
 	t.Parallel()
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
@@ -152,7 +152,7 @@ func TestStrangersLearnNothing(t *testing.T) {
 	}
 }
 
-// Whoever a queue lets in is told what denies it.
+// A caller with some access to a queue learns which statement denies it.
 func TestDenialOfTheInvited(t *testing.T) {
 	t.Parallel()
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
@@ -164,7 +164,7 @@ func TestDenialOfTheInvited(t *testing.T) {
 	}
 }
 
-// The policy of a queue counts as it is now, and goes with the queue.
+// The queue's current policy applies, and is released with the queue.
 func TestPolicyOfAVersion(t *testing.T) {
 	t.Parallel()
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
@@ -202,7 +202,7 @@ func TestDebugLine(t *testing.T) {
 	}
 }
 
-// What is allowed costs no memory.
+// An allowed request does not allocate.
 func TestAllocations(t *testing.T) {
 	z := newAuthorizer(slog.New(slog.DiscardHandler))
 	q := queueWith(statement("Deny", `"Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:PrincipalAccount":"999999999999"}}`))

@@ -29,7 +29,7 @@ func (p *policies) of(q *engine.Queue, document string) *policy.Policy {
 	if known != nil {
 		return known
 	}
-	// What is stored already can be used whatever is wrong with it.
+	// A stored policy is usable even if it has errors.
 	made, _ := policy.CompileQueue(document)
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -5,8 +5,8 @@ import (
 	"queues/engine/policy"
 )
 
-// DeniedError is why somebody may not do something. It is the cause of an
-// [engine.Error] with the code AccessDenied.
+// DeniedError explains a denial. It is the cause of an [engine.Error] with the
+// code AccessDenied.
 type DeniedError struct {
 	Who policy.Principal
 	// Permission is the one that is missing, or the first of them.
@@ -22,7 +22,7 @@ type DeniedError struct {
 	Hint string
 }
 
-// Error says it to the operator.
+// Error describes the denial for the operator.
 func (d *DeniedError) Error() string {
 	text := d.Permission.String() + " on " + d.Resource + ": " + d.Reason.String()
 	if d.Statement != nil {
@@ -35,8 +35,8 @@ func (d *DeniedError) Error() string {
 func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
 	foreign := r.Principal.Account == "" || r.Principal.Account != r.Resource.Account
 	if foreign && !invited(r) {
-		// Whether the queue exists, what its policy denies, and its tags are nothing to
-		// this caller.
+		// This caller must not learn whether the queue exists, what its policy
+		// denies, or its tags.
 		unknown := *r
 		unknown.Queue, unknown.Resource.Tags = nil, nil
 		d = policy.Decide(&unknown)
@@ -47,8 +47,8 @@ func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
 	}}
 }
 
-// regionHint points at a statement of the caller that fails by its region: clients
-// are often set to another one than their operator thinks.
+// regionHint names a statement of the caller that fails only on its region.
+// Clients often use a different region than their operator expects.
 func regionHint(r *policy.Request, d policy.Decision) string {
 	if d.Reason != policy.NoIdentityAllows {
 		return ""
@@ -62,8 +62,8 @@ func regionHint(r *policy.Request, d policy.Decision) string {
 	return ""
 }
 
-// invited reports whether the queue's policy would allow a permission that the
-// request takes, but for what denies it.
+// invited reports whether the queue's policy would allow a required permission
+// if no statement denied it.
 func invited(r *policy.Request) bool {
 	if r.Queue == nil {
 		return false

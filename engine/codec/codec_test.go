@@ -38,7 +38,7 @@ func TestMessageRoundTrip(t *testing.T) {
 	}
 }
 
-// A new id changes nothing else; what is no message is refused.
+// A new id changes nothing else. An invalid message is refused.
 func TestSetMessageID(t *testing.T) {
 	t.Parallel()
 	m := engine.Message{ID: engine.MessageID{1}, Sender: "s", Dedup: "d"}

@@ -1,6 +1,6 @@
-// Package codec is how values of the domain are stored, for every store alike:
-// messages, references to deliveries, settings of queues.
+// Package codec defines the stored formats that all stores share: messages,
+// references to deliveries, settings of queues.
 //
-// What one version has written every later one reads. What a store reads may be
-// damaged: then decoding fails, and never panics.
+// Every version reads what earlier versions wrote. Decoding damaged data
+// returns an error and never panics.
 package codec

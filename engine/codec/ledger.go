@@ -8,14 +8,14 @@ import (
 	"queues/engine"
 )
 
-// ErrLedger is the error of bytes that are no stored ledger or minute.
+// ErrLedger is returned for bytes that are not a valid ledger or minute.
 var ErrLedger = errors.New("the stored totals cannot be read")
 
 // MinuteMS is a minute in milliseconds.
 const MinuteMS = 60_000
 
-// Ledger is what a store keeps in a queue's state to count. It is stored as one
-// short value, since every commit rewrites it.
+// Ledger holds the counters in a queue's state. It is stored as one short
+// value, since every commit rewrites it.
 type Ledger struct {
 	Totals engine.Totals
 	// LastSend and LastReceive are Unix milliseconds; zero for never.
@@ -108,7 +108,8 @@ func DecodeMinute(b []byte) (m Minute, err error) {
 	return m, nil
 }
 
-// DecodeLedger reads what [Ledger.Append] wrote. No bytes are an empty ledger.
+// DecodeLedger reads what [Ledger.Append] wrote. Empty input is an empty
+// ledger.
 func DecodeLedger(b []byte) (l Ledger, err error) {
 	if len(b) == 0 {
 		return l, nil
@@ -117,7 +118,7 @@ func DecodeLedger(b []byte) (l Ledger, err error) {
 	for _, n := range l.fields() {
 		*n = int64(d.length())
 	}
-	// A reader that has failed has no rest, which is no minute.
+	// A failed reader has no bytes left, so DecodeMinute fails too.
 	if l.Open, err = DecodeMinute(d.rest); err != nil {
 		return Ledger{}, err
 	}

@@ -10,7 +10,7 @@ import (
 // messageVersion is the first byte of every encoded message.
 const messageVersion = 1
 
-// ErrMessage is the error of bytes that [EncodeMessage] never made.
+// ErrMessage is returned for bytes that [EncodeMessage] cannot have produced.
 var ErrMessage = errors.New("the stored message cannot be read")
 
 // EncodeMessage packs everything of a message but its body: a version, the id,
@@ -26,7 +26,7 @@ func EncodeMessage(m *engine.Message) []byte {
 	for _, s := range []string{m.Sender, m.Trace, m.Group, m.Dedup} {
 		b = appendText(b, s)
 	}
-	// One more than the count, to tell nil from empty; so for values.
+	// Store the count plus one to distinguish nil from empty. Values do the same.
 	if m.Attributes == nil {
 		return binary.AppendUvarint(b, 0)
 	}
@@ -58,7 +58,7 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	copy(m.ID[:], b[1:])
 	d := reader{rest: b[17:]}
 	m.Sender, m.Trace, m.Group, m.Dedup = d.text(), d.text(), d.text(), d.text()
-	// Each attribute takes three bytes at least, which bounds what is made.
+	// Each attribute takes three bytes at least, which bounds the allocation.
 	if n := d.length(); n > 0 && n-1 <= uint64(len(d.rest))/3 {
 		m.Attributes = make([]engine.Attribute, 0, n-1)
 		for range n - 1 {
@@ -77,7 +77,7 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	return m, nil
 }
 
-// SetMessageID gives a message another id as it is stored.
+// SetMessageID replaces the id of an encoded message in place.
 func SetMessageID(stored []byte, id engine.MessageID) error {
 	if len(stored) < 1+len(id) {
 		return ErrMessage
@@ -86,7 +86,7 @@ func SetMessageID(stored []byte, id engine.MessageID) error {
 	return nil
 }
 
-// reader reads lengths and texts until the first that is not there.
+// reader reads lengths and strings, and stops at the first missing one.
 type reader struct {
 	rest   []byte
 	failed bool
@@ -135,7 +135,7 @@ func (r Ref) Encode() engine.Ref {
 	return engine.Ref(b[:])
 }
 
-// DecodeRef reads a reference; false when it is none of ours.
+// DecodeRef decodes a reference. It returns false for a malformed one.
 func DecodeRef(ref engine.Ref) (Ref, bool) {
 	if len(ref) != refBytes {
 		return Ref{}, false

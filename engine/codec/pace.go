@@ -14,8 +14,8 @@ type Pace struct {
 	Due int64
 }
 
-// Begin returns how many messages a step may move now, up to most. A task that was kept
-// waiting does not make up for it. A rate of zero is no bound.
+// Begin returns how many messages a step may move now, up to most. A delayed
+// task does not catch up. A rate of zero means no limit.
 func (p *Pace) Begin(now int64, rate int, moved, most int64) int64 {
 	p.From += max(0, now-p.Due-lateStep)
 	return p.allowance(now, rate, moved, most)

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-// storedSettings is how settings lie in the database. Spans are nanoseconds.
+// storedSettings is the stored form of settings. Durations are in nanoseconds.
 type storedSettings struct {
 	Delay             time.Duration     `json:"delay"`
 	MaxMessageBytes   int               `json:"max_message_bytes"`
@@ -67,7 +67,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	return string(s), string(t), err
 }
 
-// DecodeSettings reads into q what [EncodeSettings] made of it.
+// DecodeSettings decodes the output of [EncodeSettings] into q.
 func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	var stored storedSettings
 	if err := json.Unmarshal([]byte(settings), &stored); err != nil {

@@ -9,8 +9,8 @@ import (
 	"queues/engine"
 )
 
-// FuzzDecodeSettings holds that what a database says of a queue is read or
-// refused, and that what was read is written and read again as it is.
+// FuzzDecodeSettings checks that stored settings are decoded or refused, and
+// that decoded settings round-trip.
 func FuzzDecodeSettings(f *testing.F) {
 	f.Add(`{"max_message_bytes":1048576,"redrive":{"account":"000000000000","region":"us-east-1","name":"d","max_receives":3},"extra":{"Policy":"{}"}}`, `{"a":"b"}`)
 	f.Add(`{}`, `null`)

@@ -10,9 +10,9 @@ import (
 	"queues/engine"
 )
 
-// The bounds of what may wait for the writer; past them a call is told that
-// the store is overloaded. Large requests may not take all the bytes, so that
-// small ones find room beside any number of them.
+// Limits on the requests that wait for the writer. Beyond them a call fails as
+// overloaded. Large requests cannot use all the bytes, so they never crowd out
+// small ones.
 const (
 	maxWaiting           = 16384
 	maxWaitingBytes      = 64 << 20
@@ -23,8 +23,8 @@ const (
 const (
 	maxBatch      = 256
 	maxBatchBytes = 8 << 20
-	// maxSharedBytes bounds what a transaction with small requests in it has of
-	// large ones; one of them is always there.
+	// maxSharedBytes limits the bytes of large requests in a transaction that
+	// also has small ones. One large request is always admitted.
 	maxSharedBytes = 1 << 20
 )
 
@@ -57,7 +57,8 @@ type Ticket struct {
 
 func (t *Ticket) ticket() *Ticket { return t }
 
-// Begin gives the request to the writer. It returns false if its caller has left.
+// Begin claims the request for the writer. It returns false if the caller has
+// left.
 func (t *Ticket) Begin() bool { return t.phase.CompareAndSwap(waiting, taken) }
 
 // Answer hands the caller its outcome. It returns false if the caller has left.
@@ -91,18 +92,17 @@ func (t *Ticket) Await(ctx context.Context, name string, patient bool) error {
 	return t.err
 }
 
-// Inbox is what waits for the writer. Small requests overtake large ones: the
-// writer takes bytes of bodies much slower than callers can send them, and a
-// caller with a hundred bytes, or one who only deletes, would wait for all the
-// megabytes before it. Calls that wait at the same time have no order among
-// each other, so that nobody can tell.
+// Inbox queues requests for the writer. Small requests overtake large ones:
+// callers can send bodies much faster than the writer stores them, so a small
+// send or a delete would otherwise wait behind megabytes. Concurrent calls have
+// no defined order, so callers cannot observe this.
 type Inbox[R Request] struct {
 	mu           sync.Mutex
 	small, large lane[R]
 	closed       error
-	// nudged is true when the writer should look after its files.
+	// nudged is true when the writer should maintain its files.
 	nudged bool
-	// wake has room for one token; there is one when the writer should look.
+	// wake holds one token when the writer should check for work.
 	wake chan struct{}
 }
 
@@ -132,7 +132,7 @@ func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
 	return nil
 }
 
-// refusal tells why a request may not come in, nil when it may.
+// refusal returns the error that rejects a request, or nil.
 func (b *Inbox[R]) refusal(size int, urgent bool) error {
 	bytes, large := b.small.bytes+b.large.bytes, b.large.bytes
 	full := b.rest() >= maxWaiting ||
@@ -147,7 +147,7 @@ func (b *Inbox[R]) refusal(size int, urgent bool) error {
 	return nil
 }
 
-// laneOf tells where a request waits.
+// laneOf returns the lane for a request of the given size.
 func (b *Inbox[R]) laneOf(size int) *lane[R] {
 	if size > smallBytes {
 		return &b.large
@@ -155,8 +155,8 @@ func (b *Inbox[R]) laneOf(size int) *lane[R] {
 	return &b.small
 }
 
-// Busy reports that a call with so many bytes of bodies would be refused now
-// because too much waits for the disk. It does not block.
+// Busy reports whether a call with the given body size would be refused because
+// too much work is waiting for the disk. It does not block.
 func (b *Inbox[R]) Busy(bytes int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,7 +170,7 @@ func (b *Inbox[R]) notify() {
 	}
 }
 
-// Idle reports that the writer has nothing to do and that requests may come in.
+// Idle reports whether the inbox is open and the writer has nothing to do.
 func (b *Inbox[R]) Idle() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -180,7 +180,7 @@ func (b *Inbox[R]) Idle() bool {
 // rest is how many requests wait. b.mu must be held.
 func (b *Inbox[R]) rest() int { return len(b.small.queue) + len(b.large.queue) }
 
-// Nudge wakes the writer to look after its files.
+// Nudge wakes the writer to maintain its files.
 func (b *Inbox[R]) Nudge() {
 	b.mu.Lock()
 	b.nudged = true
@@ -188,7 +188,7 @@ func (b *Inbox[R]) Nudge() {
 	b.notify()
 }
 
-// Wait blocks until there is something for the writer to do. It gives false
+// Wait blocks until there is something for the writer to do. It returns false
 // when there never will be.
 func (b *Inbox[R]) Wait() bool {
 	for {
@@ -204,8 +204,8 @@ func (b *Inbox[R]) Wait() bool {
 	}
 }
 
-// Take returns what is waiting, at most one transaction's worth, into batch.
-// Those whose callers have given up are dropped.
+// Take moves at most one transaction's worth of requests into batch. It drops
+// those whose callers have left.
 func (b *Inbox[R]) Take(batch []R) []R {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -225,8 +225,8 @@ func (b *Inbox[R]) share(batch []R) []R {
 	return b.large.take(batch, maxBatch, maxBatchBytes)
 }
 
-// take moves requests into the batch, until it has most or these would have
-// more than so many bytes together; one is taken whatever its size.
+// take moves requests into batch until it holds most requests or the moved ones
+// would exceed mostBytes. The first is taken whatever its size.
 func (l *lane[R]) take(batch []R, most, mostBytes int) []R {
 	n, bytes := 0, 0
 	for _, r := range l.queue {
@@ -257,7 +257,7 @@ func (b *Inbox[R]) Close(err error) {
 	b.notify()
 }
 
-// Len returns how many requests wait, and how many of them were given up.
+// Len returns how many requests wait, and how many of them were abandoned.
 func (b *Inbox[R]) Len() (all, left int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

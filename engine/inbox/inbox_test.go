@@ -68,8 +68,8 @@ func TestOverload(t *testing.T) {
 	}
 }
 
-// TestSmallOvertake holds that what is small does not wait behind what is
-// large, and that neither keeps the other out.
+// TestSmallOvertake checks that small requests do not wait behind large ones,
+// and that neither kind starves.
 func TestSmallOvertake(t *testing.T) {
 	t.Parallel()
 	const large = 1 << 20
@@ -95,7 +95,7 @@ func TestSmallOvertake(t *testing.T) {
 	}
 }
 
-// TestOverloadOfBoth holds that small and large requests share the room.
+// TestOverloadOfBoth checks that small and large requests share the room.
 func TestOverloadOfBoth(t *testing.T) {
 	t.Parallel()
 	b := New[*Ticket]()

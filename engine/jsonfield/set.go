@@ -21,9 +21,9 @@ type Change struct {
 	Before, After string
 }
 
-// Set gives a field a new value and leaves every other byte alone. A string stays a
-// string. Any other field takes a number, true, false or null as it is written, and
-// becomes a string otherwise.
+// Set replaces a field's value and leaves every other byte alone. A string
+// stays a string. Any other field takes a number, true, false or null as it is
+// written, and becomes a string otherwise.
 func Set(body, path, value string) (Change, error) {
 	var field Field
 	found := 0

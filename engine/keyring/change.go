@@ -25,9 +25,9 @@ const template = `# Who may use the server, and with which keys. "queues keys" c
 principals:
 `
 
-// change changes a file, or makes it if it may, and returns what is in it then.
-// The new file takes the place of the old one at once. Of several who change it
-// through here each waits for the one before.
+// change edits a file, creating it if create is set, and returns the new
+// contents. It replaces the file atomically. Concurrent calls run one at a
+// time.
 func change(path string, create bool, edit func(*document) error) (_ *reader, err error) {
 	t, err := secretfile.Follow(path)
 	if err != nil {
@@ -94,7 +94,7 @@ func replace(path string, data []byte) (err error) {
 	return err
 }
 
-// keepAccess gives a file the owner and the mode of the one at path.
+// keepAccess copies the owner and mode of the file at path to file.
 func keepAccess(file *os.File, path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -111,8 +111,8 @@ func keepAccess(file *os.File, path string) error {
 	return file.Chmod(info.Mode().Perm())
 }
 
-// giveToFolderOwner gives a new file of root to the owner of its folder, who is
-// mostly the user that the server runs as, and could replace the file anyway.
+// giveToFolderOwner transfers a file that root created to the owner of its
+// folder. That is usually the server's user, who could replace the file anyway.
 func giveToFolderOwner(file *os.File) error {
 	if os.Geteuid() != 0 {
 		return nil

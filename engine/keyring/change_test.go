@@ -76,7 +76,7 @@ func TestChangeKeepsLines(t *testing.T) {
 	}
 }
 
-// What is written within brackets is changed too.
+// YAML in flow style can be changed too.
 func TestChangeBrackets(t *testing.T) {
 	t.Parallel()
 	path := write(t, "principals: # ours\n  - {name: root, account: '000000000000', keys: [{id: AKIA1, disabled: 'false', secret: "+hidden+"}, {id: AKIA2, secret: "+hidden+"}]}\n")
@@ -99,8 +99,7 @@ func TestChangeBrackets(t *testing.T) {
 	}
 }
 
-// Several who change a file at once lose nothing. Links to it stay links, and
-// those who may read it stay the same.
+// Concurrent changes lose nothing, and preserve symlinks and permissions.
 func TestChangeAtOnce(t *testing.T) {
 	t.Parallel()
 	path := write(t, root)
@@ -129,7 +128,7 @@ func TestChangeAtOnce(t *testing.T) {
 	}
 }
 
-// What cannot be done says why, and changes nothing.
+// A failed change says why and changes nothing.
 func TestChangeRefused(t *testing.T) {
 	t.Parallel()
 	path := write(t, byHand+`- {name: worker, account: "111122223333", id: AIDA2}`)
@@ -160,7 +159,8 @@ func TestChangeRefused(t *testing.T) {
 	}
 }
 
-// Whoever can read the folder or the file can lock them. That must not keep a key enabled.
+// Any user who can read the folder or the file can lock them. That must not
+// keep a key enabled.
 func TestReadersCannotHoldUpAChange(t *testing.T) {
 	t.Parallel()
 	path := write(t, byHand)

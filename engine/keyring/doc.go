@@ -5,10 +5,10 @@
 //
 //   - They are in a file that people write and programs change ([Issue],
 //     [SetDisabled], [Remove]), and there can be one root key in the environment.
-//   - What somebody else can write is refused. What is wrong in a new version of
-//     the file is told with its line, and the version before it stays in use.
-//   - Nothing is looked at without a reason: the file is read again when the
-//     system tells of a change, or when somebody asks ([Keyring.Reload]).
+//   - A file that other users can write is refused. Errors in a new version are
+//     reported with their line, and the previous version stays in use.
+//   - There is no polling. The file is reloaded when the OS reports a change, or
+//     on [Keyring.Reload].
 //   - No error, warning or log line has a secret, and no [Secret] prints itself.
-//   - Who calls is found without allocating. The caller gives the time.
+//   - Lookups do not allocate. The caller supplies the time.
 package keyring

@@ -10,9 +10,9 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// document is a file that is being changed. A change is made twice, to the lines
-// and to the tree, so that all other lines stay as somebody wrote them and the
-// result can be checked. There can be one change.
+// document is a file that is being changed. A change is made twice, to the
+// lines and to the tree, so that all other lines stay as somebody wrote them
+// and the result can be checked. A document supports only one change.
 type document struct {
 	*reader
 	lines []string
@@ -33,8 +33,8 @@ func newDocument(path string, data []byte) (*document, error) {
 	return d, nil
 }
 
-// text returns the changed file. Where the lines could not be changed alone, as
-// within brackets, all of it is written anew, with its comments.
+// text returns the changed file. If the lines cannot be edited in place, as
+// within brackets, it rewrites the whole file and keeps the comments.
 func (d *document) text() ([]byte, error) {
 	want := appendJSON(nil, d.tree)
 	text := []byte(strings.Join(d.lines, ""))
@@ -66,7 +66,7 @@ func (d *document) node(p *Principal) *yaml.Node {
 	return field(d.tree, "principals").Content[slices.Index(d.principals, p)]
 }
 
-// credential returns the list in which a key or token is, and its place there.
+// credential returns the list that holds a key or token, and its index.
 func (d *document) credential(id string) (list *yaml.Node, at int) {
 	for _, p := range d.principals {
 		for _, name := range []string{"keys", "tokens"} {
@@ -128,7 +128,7 @@ func (d *document) cut(list *yaml.Node, i int) {
 	}
 }
 
-// setDisabled sets the field of a key or token that says so.
+// setDisabled sets the disabled field of a key or token.
 func (d *document) setDisabled(n *yaml.Node, disabled bool) {
 	const name = "disabled"
 	value := strconv.FormatBool(disabled)
@@ -145,8 +145,8 @@ func (d *document) setDisabled(n *yaml.Node, disabled bool) {
 	n.Content = slices.Insert(n.Content, id+1, &yaml.Node{Kind: yaml.ScalarNode, Value: name}, &yaml.Node{Kind: yaml.ScalarNode, Value: value})
 }
 
-// end returns the number of lines up to the last one of n. Comments belong to it
-// if they are as far to the right.
+// end returns the number of lines up to the last one of n. Comments belong to
+// it if they are indented as far.
 func (d *document) end(n *yaml.Node) int {
 	end, passed := len(d.lines), false
 	last := n
@@ -182,5 +182,5 @@ func indent(text string, columns int) string {
 	return b.String()
 }
 
-// item makes lines an item of a list.
+// item formats lines as a list item.
 func item(text string) string { return "- " + indent(text, 2)[2:] }

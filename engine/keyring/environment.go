@@ -7,8 +7,8 @@ import (
 	"queues/engine/secretfile"
 )
 
-// The variables of the environment that have a key pair. With _FILE at its end,
-// each has the name of a file with the value, as Docker mounts secrets.
+// The environment variables for a key pair. With the suffix _FILE, each names a
+// file that holds the value, as with Docker secrets.
 const (
 	idVariable     = "QUEUES_ACCESS_KEY_ID"
 	secretVariable = "QUEUES_SECRET_ACCESS_KEY"

@@ -23,7 +23,7 @@ func newKeyID() string       { return "AKIA" + rand.Text()[:16] }
 func newPrincipalID() string { return "AIDA" + rand.Text()[:17] }
 func newTokenID() string     { return "TOKN" + rand.Text()[:tokenIDLength-4] }
 
-// newSecret makes 40 characters, as AWS has them, of 200 random bits.
+// newSecret returns 200 random bits as 40 characters, the length that AWS uses.
 func newSecret() string { return (rand.Text() + rand.Text())[:40] }
 
 // newToken makes a token of 32 random bytes, which begins with its ID.
@@ -33,13 +33,13 @@ func newToken(id string) string {
 	return id + "_" + base64.RawURLEncoding.EncodeToString(random[:])
 }
 
-// Order is what is to be issued.
+// Order describes the key or token to issue.
 type Order struct {
 	Account, Name string
 	// Token asks for a token in place of an access key.
 	Token bool
-	// PolicyFile has the policy of a principal that is not there yet, in JSON or
-	// YAML, and Expires is when it ends; both may be empty.
+	// PolicyFile names the JSON or YAML policy of a new principal, and Expires is
+	// its expiry. Both are optional.
 	PolicyFile string
 	Expires    time.Time
 	Now        time.Time
@@ -66,8 +66,7 @@ type Issued struct {
 	Warnings []string
 }
 
-// Issue adds a key or a token to a file, for a principal that it makes if it is
-// not there.
+// Issue adds a key or a token to a file. It creates the principal if needed.
 func Issue(path string, o Order) (Issued, error) {
 	var issued Issued
 	if err := o.Validate(); err != nil {
@@ -95,8 +94,8 @@ func Issue(path string, o Order) (Issued, error) {
 	return issued, nil
 }
 
-// entry makes a key or token, and returns the field to which it belongs and how
-// it is written there.
+// entry creates a key or token, and returns the name of its list and its YAML
+// text.
 func (i *Issued) entry(o Order) (field, text string) {
 	created := "\ncreated: " + o.Now.UTC().Format(time.DateOnly)
 	if o.Token {
@@ -112,7 +111,7 @@ func (i *Issued) entry(o Order) (field, text string) {
 	return "keys", item("id: " + i.ID + created + "\nsecret: " + secret + "\n")
 }
 
-// plainForm is that of names that need no quotes in YAML.
+// plainForm matches names that need no quotes in YAML.
 var plainForm = regexp.MustCompile(`^[A-Za-z][\w.@-]*$`)
 
 // describe writes all fields of a new principal but its keys.
@@ -137,8 +136,7 @@ func (o *Order) describe(policy string) string {
 	return text
 }
 
-// readPolicy returns the policy of an order in the form in which the file has
-// its others.
+// readPolicy returns an order's policy, formatted for the keys file.
 func (i *Issued) readPolicy(o Order) (string, error) {
 	if o.PolicyFile == "" {
 		return "", nil

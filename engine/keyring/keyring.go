@@ -8,25 +8,25 @@ import (
 	"queues/engine/secretfile"
 )
 
-// Options are where the keys are.
+// Options say where to find the keys.
 type Options struct {
 	// File has principals and their keys; empty for none.
 	File string
-	// Getenv returns a variable of the environment, which can have one key of the
-	// root user of Account; nil for no environment.
+	// Getenv reads the environment, which may hold one key for the root user of
+	// Account. Nil ignores the environment.
 	Getenv  func(name string) string
 	Account string
-	// Prepare makes what the caller needs beside each key, once for every time the
-	// keys are read; nil for nothing.
+	// Prepare derives the caller's data for each key whenever the keys are
+	// loaded. It may be nil.
 	Prepare func(*Key) any
-	// Log gets warnings about the keys, and what is wrong with a new version.
+	// Log receives warnings about the keys and reload errors.
 	Log *slog.Logger
 }
 
 // Any reports whether there are keys anywhere. It does not look into the file.
 func (o *Options) Any() bool { return o.File != "" || o.inEnvironment() }
 
-// Keyring has the principals that there are now. It is safe for concurrent use.
+// Keyring holds the current principals. It is safe for concurrent use.
 type Keyring struct {
 	options Options
 	ring    atomic.Pointer[ring]
@@ -55,13 +55,13 @@ func Open(o Options) (*Keyring, error) {
 	return k, nil
 }
 
-// Reload reads the keys again. If it fails, those that were there stay in use.
+// Reload reads the keys again. If it fails, the old keys stay in use.
 func (k *Keyring) Reload() error { return k.files.Reload() }
 
-// Close ends the watching. The keys that were read last can still be found.
+// Close stops watching. The last loaded keys remain available.
 func (k *Keyring) Close() error { return k.files.Close() }
 
-// load reads everything and puts it to use if nothing is wrong.
+// load reads all keys and activates them if they are valid.
 func (k *Keyring) load(files *secretfile.Watcher) error {
 	r := newReader(k.options.File)
 	if k.options.File != "" {

@@ -68,7 +68,7 @@ func issue(t *testing.T, path, name string, token bool) keyring.Issued {
 	return issued
 }
 
-// Whoever has a key is found by it, and told why not.
+// A key resolves to its principal, or to the reason for its refusal.
 func TestFind(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "keys.yaml")
@@ -118,7 +118,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// Every request is found its principal, without allocating.
+// Finding a request's principal does not allocate.
 func TestFindAllocates(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "keys.yaml")
 	key, token := issue(t, path, "root", false), issue(t, path, "root", true).Secret.Reveal()
@@ -244,8 +244,8 @@ func TestReloadSwappedFolder(t *testing.T) {
 	}
 }
 
-// What others can write is refused, wherever the path leads. What they can read
-// is not, since containers have their secrets like that.
+// A file writable by others is refused, wherever the path leads. A readable one
+// is accepted, since containers mount secrets that way.
 func TestAccess(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

@@ -42,8 +42,8 @@ func lock(path string) (unlock func() error, err error) {
 	}
 }
 
-// hold locks a file. False without an error means to try again: mostly the holder
-// before has removed the file.
+// hold locks a file. False without an error means retry: usually the previous
+// holder has removed the file.
 func hold(file *os.File) (bool, error) {
 	// This refuses a file that another user has put into a folder like /tmp.
 	if _, err := secretfile.Follow(file.Name()); err != nil {

@@ -25,11 +25,11 @@ type Principal struct {
 	Expires time.Time
 	Keys    []*Key
 	Tokens  []*Token
-	// Limit holds for each of its keys that has none; nil if the file gives none.
+	// Limit is the default for its keys; nil if the file sets none.
 	Limit *Limit
 }
 
-// Name is that in the file.
+// Name returns the name used in the file.
 func (p *Principal) Name() string {
 	if p.Who.Kind == policy.Root {
 		return rootName
@@ -70,20 +70,19 @@ type Key struct {
 	Prepared any
 }
 
-// Token is sent as it is. Only its hash is known here.
+// Token is a bearer token. Only its hash is stored.
 type Token struct {
 	Credential
 	hash [sha256.Size]byte
 }
 
-// tokenIDLength and tokenLength are those of a token's ID, with which it begins,
-// and of the whole.
+// The lengths of a token's ID prefix and of the whole token.
 const (
 	tokenIDLength = 20
 	tokenLength   = tokenIDLength + 1 + 43 // 32 bytes in Base64
 )
 
-// ring has the principals of one moment. It never changes.
+// ring is an immutable snapshot of the principals.
 type ring struct {
 	keys   map[string]*Key
 	tokens map[string]*Token
@@ -112,7 +111,8 @@ func (k *Keyring) Key(id string, now time.Time) (*Key, error) {
 	return key, key.Refused(now)
 }
 
-// Token finds whoever sends a token. The error is that of [Keyring.Key].
+// Token returns the owner of a token. It returns the same errors as
+// [Keyring.Key].
 func (k *Keyring) Token(text string, now time.Time) (*Principal, error) {
 	token, err := k.token(text, now)
 	if err != nil {

@@ -34,21 +34,20 @@ var (
 	flagForm    = regexp.MustCompile(`^(true|false)$`)
 )
 
-// reader reads a file of principals and gathers all that is wrong with it. What
-// it tells has the line and never the text that is there, which may be a secret
-// in the wrong place.
+// reader parses a file of principals and collects all errors. An error names
+// the line but never quotes it, since it may hold a misplaced secret.
 type reader struct {
 	path       string
 	principals []*Principal
 	warnings   []string
 	faults     []error
-	// taken has what must be there once: names, and IDs of all kinds.
+	// taken holds the names and IDs seen so far, which must be unique.
 	taken map[string]bool
 }
 
 func newReader(path string) *reader { return &reader{path: path, taken: make(map[string]bool)} }
 
-// place is where a node is, for people.
+// place returns a node's file and line as a message prefix.
 func (r *reader) place(n *yaml.Node) string { return fmt.Sprintf("%s:%d: ", r.path, n.Line) }
 
 func (r *reader) wrong(n *yaml.Node, format string, args ...any) {
@@ -140,7 +139,7 @@ func (r *reader) list(n *yaml.Node, read func(*yaml.Node)) {
 	}
 }
 
-// text returns a function that reads a text of a form into a variable.
+// text returns a function that reads a string matching form into a variable.
 func (r *reader) text(into *string, form *regexp.Regexp, hint string) func(*yaml.Node) {
 	return func(n *yaml.Node) {
 		if n.Kind != yaml.ScalarNode || !form.MatchString(n.Value) {
@@ -166,7 +165,7 @@ func (r *reader) date(into *time.Time) func(*yaml.Node) {
 	}
 }
 
-// What is to be in place of a text of another form.
+// Hints that describe the expected form of a value.
 const (
 	nameHint    = "1 to 64 letters, digits and +=,.@_-"
 	accountHint = "12 digits"
@@ -232,7 +231,7 @@ func whoIs(account, name, id string) policy.Principal {
 	return policy.Principal{Kind: policy.User, Account: account, ARN: "arn:aws:iam::" + account + ":user/" + name, Name: name, ID: id}
 }
 
-// once refuses what is there already.
+// once rejects duplicates.
 func (r *reader) once(n *yaml.Node, what, text string) {
 	if r.taken[text] {
 		r.wrong(n, "%s %s belongs to another one already", what, text)

@@ -33,8 +33,8 @@ principals:
 `
 )
 
-// TestFaults has files with something wrong in them. The error tells where, and
-// never what is there: it may be a secret in the wrong place.
+// TestFaults reads invalid files. The error names the place but never quotes
+// the text, which may be a misplaced secret.
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ text, want string }{

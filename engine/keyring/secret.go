@@ -8,7 +8,7 @@ import (
 // Secret is a text that does not print: not by any verb of fmt, in slog or in
 // JSON.
 type Secret struct {
-	// text is a pointer because fmt cannot call the methods of what is in an
+	// text is a pointer because fmt cannot call methods on a value in an
 	// unexported field of another type. It then prints an address.
 	text *string
 }

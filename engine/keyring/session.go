@@ -24,7 +24,8 @@ type Sessions struct {
 	Secret [32]byte
 }
 
-// Begin returns a session that lasts from now on. The error is that of [Keyring.Token].
+// Begin starts a session of the given duration. It returns the same errors as
+// [Keyring.Token].
 func (s *Sessions) Begin(token string, now time.Time, lasts time.Duration) (string, error) {
 	t, err := s.Keys.token(token, now)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// nodes are those of a tree, in the order of the text.
+// nodes yields the nodes of a tree in source order.
 func nodes(n *yaml.Node) iter.Seq[*yaml.Node] {
 	return func(yield func(*yaml.Node) bool) { walk(n, yield) }
 }
@@ -27,9 +27,9 @@ func walk(n *yaml.Node, yield func(*yaml.Node) bool) bool {
 // isNull reports whether a field has no value.
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
 
-// appendJSON appends a tree as JSON. Every value is a text, as it was written:
-// policies take numbers and truth values so too, and YAML would make a date of
-// their version.
+// appendJSON appends a tree as JSON. Every scalar becomes a string, as written:
+// policies accept numbers and booleans in that form, and YAML would parse their
+// version as a date.
 func appendJSON(b []byte, n *yaml.Node) []byte {
 	switch n.Kind {
 	case yaml.MappingNode:

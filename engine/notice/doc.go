@@ -1,7 +1,8 @@
-// Package notice says in words how a queue fares: what is wrong with it and since when,
-// whether its receivers keep up, and why one message is not delivered. The console, the
-// command line and alerts show what it says, so that all say the same.
+// Package notice describes a queue's health in words: what is wrong with it and
+// since when, whether its receivers keep up, and why one message is not
+// delivered. The console, the command line and alerts share its texts, so they
+// agree.
 //
-// It asks nobody: its functions turn figures into an answer. A time in a text is in
-// RFC 3339 and UTC; whoever shows the text to people replaces it by their local time.
+// Its functions do no I/O. Times in texts are RFC 3339 in UTC; the user
+// interface converts them to local time.
 package notice

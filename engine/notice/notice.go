@@ -53,7 +53,7 @@ func (n *Notice) Rank() int {
 	return slices.Index(order, n.Code)
 }
 
-// Queue is what has to be known of a queue to judge it.
+// Queue holds the facts needed to judge a queue.
 type Queue struct {
 	FIFO, OnHold bool
 	// HasDeadLetters is true when other queues send their dead letters here.
@@ -81,13 +81,14 @@ type Queue struct {
 	OneReceiver bool
 	// DeadHandled is how many of them an operator has resent or removed since.
 	DeadHandled int64
-	// ReturnedBeforeResend is how many came back in the last minute in which the queue
-	// failed, if resent dead letters can explain its better figures since; else zero.
+	// ReturnedBeforeResend is the number of messages returned in the queue's last
+	// failing minute. It is zero unless resent dead letters can explain the
+	// improvement since.
 	ReturnedBeforeResend int64
 	// WaitingBefore is how many messages were waiting at times a minute apart. The last
 	// is a minute ago.
 	WaitingBefore []int64
-	// Blocked is a message group that stands still; nil for none.
+	// Blocked is a message group that is stuck; nil for none.
 	Blocked *Group
 	// Consumers are its subscription and functions.
 	Consumers []Consumer
@@ -96,13 +97,15 @@ type Queue struct {
 // Activity counts what happened to messages.
 type Activity struct{ Sent, Received, Deleted, Returned, Dead int64 }
 
-// Fails reports whether enough was received to tell, and most of it came back.
+// Fails reports whether there were enough receives to judge, and more messages
+// came back than were deleted.
 func (a Activity) Fails() bool { return a.Received >= Few && a.Returned > a.Deleted }
 
 // Usage is what counts towards a limit of bytes. MaxBytes is zero for no limit.
 type Usage struct{ Messages, Bytes, MaxBytes int64 }
 
-// full holds from 90 % of the limit on, or when a message of average size no longer fits.
+// full is true at 90 % of the limit or more, or when a message of average size
+// no longer fits.
 func (u Usage) full() bool {
 	return u.MaxBytes > 0 && u.Messages > 0 && u.MaxBytes-u.Bytes < max(u.MaxBytes/10, u.Bytes/u.Messages)
 }
@@ -115,13 +118,13 @@ type Group struct {
 	// Receives of MaxReceives is how often the first message was received. MaxReceives
 	// is zero for a queue without dead letters.
 	Receives, MaxReceives int
-	// Behind messages have waited for it since a time.
+	// Behind counts the messages that wait for the first one.
 	Behind int64
 	OrMore bool
 	Since  time.Time
 }
 
-// From when on something is worth a notice.
+// Thresholds for notices.
 const (
 	soon     = time.Hour
 	recent   = 24 * time.Hour
@@ -154,13 +157,13 @@ func NextChange(q Queue, now time.Time) time.Time {
 	return next
 }
 
-// warnsFrom returns when the oldest message is near its end. That is later in a queue
-// that keeps messages for minutes, or it would always be.
+// warnsFrom returns when to start warning that the oldest message will expire.
+// The lead time is shorter for a short retention, or the warning would never
+// end.
 func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
 
-// Judge returns the worst that is wrong with a queue at a time, nil for nothing.
-// A queue that is on hold, idle or that nobody has ever received from is not wrong,
-// unless it is full.
+// Judge returns a queue's most severe notice, or nil. A queue that is on hold,
+// idle or has never been received from gets none unless it is full.
 func Judge(q Queue, now time.Time) *Notice {
 	if n := full(q); n != nil || q.OnHold {
 		return n
@@ -204,8 +207,8 @@ func OfHoldup(kind, who, remedy string) *Notice {
 		" has held it for over a minute: " + who + ". " + remedy + "."}
 }
 
-// full spares a dead-letter queue its own limit: dead letters are never refused. But they
-// take room from the account.
+// full ignores a dead-letter queue's own limit: dead letters are never refused.
+// But they count towards the account's limit.
 func full(q Queue) *Notice {
 	own := Usage{Messages: q.Waiting + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
 	switch all := q.Account; {
@@ -232,7 +235,8 @@ func expiring(q Queue, now time.Time) *Notice {
 		"Messages are lost from %s on: the oldest has been here for %s.", clock(ends), Age(now.Sub(q.Oldest)))}
 }
 
-// fails also holds while the deletes of resent dead letters outnumber failures that go on.
+// fails stays true while deletes of resent dead letters mask continuing
+// failures.
 func fails(q Queue) bool {
 	return q.Minute.Fails() || q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(Few, q.ReturnedBeforeResend/2)
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// State says in a word how a queue's receivers get on.
+// State summarizes how well a queue's receivers keep up.
 type State string
 
 // The states of a queue.
@@ -38,8 +38,8 @@ func (p Pace) String() string {
 	return strings.ReplaceAll(string(p.State), "_", " ")
 }
 
-// paceMinutes is over how many minutes the growth is measured, so that a single burst
-// says nothing.
+// paceMinutes is the period over which growth is measured. It smooths out
+// single bursts.
 const paceMinutes = 5
 
 // PaceOf returns the pace of a queue.

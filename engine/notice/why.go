@@ -32,10 +32,10 @@ type Why struct {
 	Until time.Time
 }
 
-// Message is what has to be known of a message to say why it is not delivered.
+// Message holds the facts needed to explain why a message is not delivered.
 type Message struct {
 	Sequence uint64
-	// InFlight and Delayed tell its state, and Until when that ends.
+	// InFlight and Delayed are its state, and Until when that ends.
 	InFlight, Delayed bool
 	Until             time.Time
 	// Holder received it at Received; empty for somebody unknown.

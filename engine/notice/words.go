@@ -31,7 +31,7 @@ func Age(d time.Duration) string {
 			continue
 		}
 		text := fmt.Sprintf("%d %s", d/unit.size, unit.name)
-		// Seconds beside minutes say nothing after the first few.
+		// Omit the seconds from ten minutes on.
 		if i+1 < len(units)-1 || d < 10*time.Minute && i+1 < len(units) {
 			if rest := d % unit.size / units[i+1].size; rest > 0 {
 				text += fmt.Sprintf(" %d %s", rest, units[i+1].name)
@@ -42,7 +42,8 @@ func Age(d time.Duration) string {
 	return "" // not reached: the last unit takes every span
 }
 
-// Period writes a setting in the largest unit that tells it exactly: 4 days, 90 s.
+// Period writes a setting in the largest unit that expresses it exactly: 4
+// days, 90 s.
 func Period(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

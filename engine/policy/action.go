@@ -7,7 +7,7 @@ import (
 
 // Actions is a set of actions that a policy can allow or deny. Each constant is
 // a set of one. Where an operation needs several, they are decided in the order
-// of the constants, and the first that is missing is the one that is named.
+// of the constants, and the first missing one is reported.
 type Actions uint32
 
 // The actions of SQS, then those that only this server has. A batch has no
@@ -45,12 +45,12 @@ const (
 	everyAction = Operate<<1 - 1
 	ofSQS       = Peek - 1
 
-	// shared can be granted to others than the queue's own account. All else
-	// stays with the owner, also what AWS does not have: a policy written for
-	// AWS gives away here what it gives away there.
+	// shared can be granted to other accounts. All other actions, including those
+	// that AWS lacks, stay with the owner, so a policy grants the same here as on
+	// AWS.
 	shared = SendMessage | ReceiveMessage | DeleteMessage | ChangeMessageVisibility |
 		GetQueueAttributes | GetQueueURL | ListDeadLetterSourceQueues | PurgeQueue
-	// withoutQueue are about no queue that exists, so no queue's policy counts.
+	// withoutQueue concern no existing queue, so no queue policy applies.
 	withoutQueue = CreateQueue | ListQueues | Operate
 	// repairs are open to the account's root user whatever the queue's policy
 	// denies, so that a policy which locks everybody out can be replaced.
@@ -77,7 +77,7 @@ var groups = []struct {
 	{"queue:Admin", ofSQS &^ (SendMessage | ReceiveMessage | ChangeMessageVisibility | DeleteMessage)},
 }
 
-// String returns the names as they stand in policies.
+// String returns the names as they appear in policies.
 func (a Actions) String() string {
 	var names []string
 	for ; a != 0; a &= a - 1 {
@@ -86,8 +86,8 @@ func (a Actions) String() string {
 	return strings.Join(names, ", ")
 }
 
-// actionsLike returns the actions that a pattern of a policy stands for, in any
-// case. It may be none: policies of users also speak of other services.
+// actionsLike returns the actions that match a pattern, ignoring case. There
+// may be none: user policies also cover other services.
 func actionsLike(text string) (Actions, error) {
 	p, err := parsePattern(strings.ToLower(text), wildcards)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"queues/engine/policy"
 )
 
-// tenStatements is a policy as a team has it, whose last statement allows to
-// send to the queue jobs.
+// tenStatements is a realistic policy, whose last statement allows sending to
+// the queue jobs.
 const tenStatements = `{"Version":"2012-10-17","Statement":[
 	{"Effect":"Allow","Action":["sqs:ListQueues","sqs:GetQueueUrl"],"Resource":"*"},
 	{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::photos/*"},

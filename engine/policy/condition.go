@@ -76,8 +76,8 @@ func (c *condition) holds(r *Request) bool {
 	return c.passes(r, value)
 }
 
-// holdForList is holds for a key with several values. Without a word on how
-// many of them must pass, none does.
+// holdForList is holds for a multivalued key. Without a quantifier no value
+// passes.
 func (c *condition) holdForList(r *Request) bool {
 	values := r.TagKeys
 	if values == nil {
@@ -96,8 +96,8 @@ func (c *condition) holdForList(r *Request) bool {
 	return false
 }
 
-// holdsFor reports whether the condition holds where only that counts: whether
-// the request has a value. There is none, unless the operator is Null.
+// holdsFor evaluates the condition when only the presence of a value matters.
+// present is false unless the operator is Null.
 func (c *condition) holdsFor(present bool) bool {
 	switch {
 	case c.null:

@@ -21,7 +21,7 @@ type Request struct {
 	// TagKeys are the names of the tags that the request is about. They need to
 	// be given only if it has no values for them, as when it removes tags.
 	TagKeys []string
-	// Values answers for the other condition keys. Nil knows none.
+	// Values supplies the other condition keys. It may be nil.
 	Values Values
 }
 
@@ -98,12 +98,12 @@ func (r *Request) decide(a Actions) Decision {
 	allow := func(why Reason, s *Statement) Decision { return Decision{true, why, a, s} }
 	owner := r.owner()
 
-	// What cannot be shared stays with the owner, whatever policies say.
+	// Actions that cannot be shared stay with the owner, whatever policies say.
 	if !owner && a&(shared|Operate) == 0 {
 		return deny(OwnerOnly, nil)
 	}
 
-	// A statement that denies wins, on whichever side it is.
+	// An explicit deny in any policy wins.
 	var identity, queue *Statement
 	for _, p := range r.Identity {
 		if identity = r.ask(p, a, identity); identity != nil && identity.Deny {
@@ -117,7 +117,7 @@ func (r *Request) decide(a Actions) Decision {
 		return deny(QueueDenies, queue)
 	}
 
-	// Something must allow. What that is depends on who calls.
+	// Some policy must allow the action. Which one depends on the caller.
 	switch kind := r.Principal.Kind; {
 	case owner && kind == Root && a != Operate:
 		return allow(RootUser, nil)
@@ -150,8 +150,9 @@ func (r *Request) owner() bool {
 	return r.EveryAccount || r.Principal.Account != "" && r.Principal.Account == r.Resource.Account
 }
 
-// ask returns the first statement of a policy that denies the action, or else
-// the first that allows it, which is the given one if there is one already.
+// ask returns the first statement of p that denies the action. Otherwise it
+// returns allowed if that is set, or else the first statement that allows the
+// action.
 func (r *Request) ask(p *Policy, a Actions, allowed *Statement) *Statement {
 	for i := range p.statements {
 		s := &p.statements[i]

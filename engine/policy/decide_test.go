@@ -13,8 +13,8 @@ import (
 	"queues/engine/policy"
 )
 
-// decision is a case of testdata/decisions.json. What it leaves out is that the
-// user alice of account 111122223333 sends to the queue jobs of the same account.
+// decision is a case of testdata/decisions.json. By default the user alice of
+// account 111122223333 sends to the queue jobs of the same account.
 type decision struct {
 	Name, Want string
 	Who        string
@@ -25,7 +25,8 @@ type decision struct {
 	Policy   json.RawMessage
 	// Values has condition keys; those with several values have a list.
 	Values map[string]any
-	// Refused tells that a policy may not be written, only be there already.
+	// Refused is true if the policy is invalid: it may already be stored, but
+	// must not be written.
 	Refused bool
 	// Missing is the action that the decision has to name, if that matters.
 	Missing string
@@ -165,7 +166,7 @@ func TestDecisions(t *testing.T) {
 	}
 }
 
-// TestExplain holds that each statement is told with what came of it.
+// TestExplain checks that each statement is listed with its verdict.
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	r := sending(t)
@@ -251,8 +252,8 @@ func TestResourceARN(t *testing.T) {
 	}
 }
 
-// TestNothingAsked holds that a request for no action is denied, so that whoever
-// forgets to say it does not open a door.
+// TestNothingAsked checks that a request without an action is denied, so
+// forgetting the action grants nothing.
 func TestNothingAsked(t *testing.T) {
 	t.Parallel()
 	r := sending(t)

@@ -3,14 +3,13 @@
 //
 // Principles:
 //
-//   - A document is compiled once, when it is written or loaded ([Compile]).
+//   - A document is compiled once, when it is written or loaded ([CompileQueue]).
 //     A decision ([Decide]) then compares, and mostly allocates nothing.
 //   - Nothing is allowed unless a statement allows it, and a statement that
 //     denies wins over all that allow.
-//   - What is not understood is refused when it is written. If it is stored
+//   - An unknown construct is refused when it is written. If it is stored
 //     already, it never allows and always denies.
 //   - The package knows no HTTP and no clock. The time is part of the request;
-//     what else a condition asks about is worked out only then ([Values]).
-//   - Texts for callers are the business of the door that they came through. A
-//     [Decision] has what those need.
+//     other condition values are computed on demand ([Values]).
+//   - Each API writes its own error texts. A [Decision] has the facts for them.
 package policy

@@ -9,16 +9,16 @@ import (
 	"unicode/utf8"
 )
 
-// Policy is a policy document, ready for decisions. It never changes, so many
-// may use it at once.
+// Policy is a compiled policy document. It is immutable and safe for concurrent
+// use.
 type Policy struct{ statements []Statement }
 
 // CompileIdentity reads a policy that belongs to a principal: it says what the
 // principal may do.
 //
-// The error tells what is wrong or not known in the document, and is a reason
-// not to store it. The policy is never nil. If it is stored already, it can be
-// used: whatever is wrong in it allows nothing, and denies as if it applied.
+// The error describes invalid or unknown parts; do not store such a document.
+// The policy is never nil, so a stored document stays usable: an invalid part
+// allows nothing, and denies as if it applied.
 func CompileIdentity(document string) (*Policy, error) { return compile(document, wildcards) }
 
 // CompileQueue reads a policy that belongs to a queue: it says who may do what
@@ -78,9 +78,9 @@ func readDocument(document string, s syntax) ([]json.RawMessage, syntax, error) 
 }
 
 // readObject reads a JSON object whose names are among the allowed ones, if any
-// are given. encoding/json, and with it the parser of policies, would take names
-// in any case, and of two that are the same the last. An error leaves out of the
-// result what is wrong.
+// are given. encoding/json, and with it the parser of policies, would ignore
+// case and keep the last duplicate. After an error the result omits the invalid
+// members.
 func readObject(raw []byte, allowed ...string) (map[string]json.RawMessage, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {

@@ -11,7 +11,7 @@ import (
 // Where one is stored already it lets nobody in, and if it could deny, it does.
 func TestRefused(t *testing.T) {
 	t.Parallel()
-	// These come in place of the parts of a statement that is right.
+	// These are the parts of a valid statement.
 	const who, what, where = `"Principal":"*"`, `"Action":"sqs:*"`, `"Resource":"*"`
 	statement := func(parts ...string) string {
 		return `{"Version":"2012-10-17","Statement":{` + strings.Join(parts, ",") + `}}`
@@ -109,8 +109,8 @@ func TestIdentityPolicyNamesNobody(t *testing.T) {
 	}
 }
 
-// TestOtherServices holds that a policy may speak of other services in words that
-// only they know.
+// TestOtherServices checks that a policy may use other services' own keys in
+// statements about them.
 func TestOtherServices(t *testing.T) {
 	t.Parallel()
 	p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":[
@@ -185,8 +185,8 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// FuzzCompile holds that any text is a policy or refused, and that what comes of
-// it can be used either way.
+// FuzzCompile checks that any text compiles or is refused, and that the result
+// is usable either way.
 func FuzzCompile(f *testing.F) {
 	f.Add(tenStatements)
 	f.Add(`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*"}}`)

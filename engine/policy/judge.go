@@ -12,8 +12,8 @@ const (
 	NotUnderstood
 	// OtherPrincipal: it is for others.
 	OtherPrincipal
-	// OnlyAccount: it names the queue's own account. That lets the account decide
-	// who of it may, by their own policies.
+	// OnlyAccount: it names the queue's own account. That delegates the decision
+	// to the policies of the account's principals.
 	OnlyAccount
 	// OtherResource: it is about other queues.
 	OtherResource
@@ -38,8 +38,8 @@ func (v Verdict) String() string {
 	}[v]
 }
 
-// judge tells whether the statement applies to one action of a request, and if
-// not for a condition, for which.
+// judge reports whether the statement applies to one action of a request. If a
+// condition fails, it returns that condition.
 func (s *Statement) judge(r *Request, a Actions) (Verdict, *condition) {
 	if s.actions&a == 0 {
 		return OtherAction, nil
@@ -69,8 +69,9 @@ func (s *Statement) judgeWho(r *Request) Verdict {
 		c = max(c, s.who[i].claims(&r.Principal))
 	}
 	switch {
-	// To spare somebody from a denial it takes the name: in AWS's own example
-	// the account is listed beside its one user, and the others stay denied.
+	// Only a principal listed by name is exempt from a denial: in AWS's own
+	// example the account is listed beside its one user, and the others stay
+	// denied.
 	case s.exceptWho && s.Deny && c != named, s.exceptWho && !s.Deny && c == notNamed:
 		return Applies
 	case s.exceptWho || c == notNamed:

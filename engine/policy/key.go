@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Values answers for the condition keys that follow neither from who asks nor
-// from what is asked: aws:SourceIp, aws:SecureTransport, aws:UserAgent,
-// aws:Referer; of temporary credentials aws:TokenIssueTime,
-// aws:MultiFactorAuthPresent and aws:MultiFactorAuthAge; of services
-// aws:SourceArn and aws:SourceAccount, which must never come from a header.
+// Values supplies the condition keys that do not derive from the caller or the
+// action: aws:SourceIp, aws:SecureTransport, aws:UserAgent, aws:Referer; of
+// temporary credentials aws:TokenIssueTime, aws:MultiFactorAuthPresent and
+// aws:MultiFactorAuthAge; of services aws:SourceArn and aws:SourceAccount,
+// which must never come from a header.
 type Values interface {
 	// Value returns the value of a key, spelled as above. False means that the
 	// request has none.
@@ -30,7 +30,7 @@ type trait uint8
 
 const (
 	plain  trait = iota
-	caller       // tells who calls or from where: a condition on it keeps others out
+	caller       // identifies the caller or its origin: a condition on it keeps others out
 	tagged       // the name goes on with that of a tag
 	list         // has several values
 	absent       // AWS knows it, and no request here has it
@@ -75,8 +75,8 @@ var keys = []key{
 	{name: "aws:VpcSourceIp", trait: absent},
 }
 
-// findKey finds a key by its name, in any case. The tags of a queue are there
-// for the policies of principals only.
+// findKey finds a key by name, ignoring case. Queue tags are available only to
+// identity policies.
 func findKey(name string, s syntax) (key, error) {
 	for _, k := range keys {
 		if k.trait != tagged && strings.EqualFold(name, k.name) {
@@ -150,8 +150,8 @@ var principalTypes = [...]string{
 	Anonymous: "Anonymous", Root: "Account", User: "User", Session: "AssumedRole", Federated: "FederatedUser", Service: "",
 }
 
-// findTag finds a tag by its name in any case. Of several that differ in case
-// only it takes the one that is spelled so, or else the first in order.
+// findTag finds a tag by name, ignoring case. Among several matches it prefers
+// the exact spelling, then the first in sort order.
 func findTag(tags map[string]string, name string) (string, bool) {
 	if v, ok := tags[name]; ok {
 		return v, true

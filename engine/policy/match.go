@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// Bytes that stand for something else in the text of a pattern. No valid UTF-8
-// has them, so they cannot be meant as text.
+// Marker bytes in a pattern. They never occur in valid UTF-8, so they cannot be
+// literal text.
 const (
 	anyText  = "\xff" // a "*": any characters, also none
 	anyOne   = "\xfe" // a "?": one character
@@ -17,9 +17,9 @@ const (
 // bytes. See find.
 const maxSearched = 64
 
-// match reports whether a text with wildcards covers the whole of s. What
-// stands between two "*" is taken where it is found first, which leaves the most
-// for the rest: so there is no going back, and the time is linear.
+// match reports whether a wildcard pattern matches all of s. Each part between
+// two "*" matches at its first occurrence, which leaves the most for the rest.
+// So there is no backtracking, and the time is linear.
 func match(text, s string) bool {
 	if text == s || text == anyText {
 		return true
@@ -40,7 +40,7 @@ func match(text, s string) bool {
 	return s == ""
 }
 
-// begin returns how many bytes of s the part covers from the start, or -1.
+// begin returns the length of the prefix of s that part matches, or -1.
 func begin(s, part string) int {
 	n := 0
 	for i := range len(part) {
@@ -69,9 +69,8 @@ func end(s, part string) bool {
 	return begin(s[start:], part) == len(s)-start
 }
 
-// find returns where the first place in s that the part covers ends, or -1. With
-// a "?" in the part it keeps, in one bit for each byte of the part, whether a
-// place that ends here could go that far.
+// find returns the end of the first match of part in s, or -1. If part has a
+// "?", it tracks partial matches with one bit per byte of part (shift-and).
 func find(s, part string) int {
 	if !strings.Contains(part, anyOne) {
 		if i := strings.Index(s, part); i >= 0 {

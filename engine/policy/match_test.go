@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// slowMatch is match as one would define it.
+// slowMatch is the naive reference implementation of match.
 func slowMatch(text, s []rune) bool {
-	// covers[j] tells whether the text so far covers s[:j].
+	// covers[j] reports whether the text so far covers s[:j].
 	covers := make([]bool, len(s)+1)
 	covers[0] = true
 	for _, t := range text {

@@ -1,6 +1,6 @@
 package policy
 
-// Needs is what somebody must be allowed for an operation of SQS.
+// Needs lists the permissions that an SQS operation requires.
 type Needs struct {
 	// Queue is needed on the queue that the operation is about.
 	Queue Actions
@@ -12,8 +12,8 @@ type Needs struct {
 }
 
 // operations has the needs of the 23 operations of SQS, by their names.
-// Dead-letter queues are not among them: who may use one is said by its redrive
-// allow policy.
+// Dead-letter queues are not among them: their redrive allow policy controls
+// who may use them.
 var operations = map[string]Needs{
 	"AddPermission":                {Queue: AddPermission},
 	"CancelMessageMoveTask":        {Queue: CancelMessageMoveTask | ReceiveMessage | DeleteMessage | GetQueueAttributes},

@@ -17,7 +17,7 @@ type operator struct {
 	negated bool
 }
 
-// operators are the condition operators but for Null, by their names in lower
+// operators are the condition operators except Null, by their names in lower
 // case.
 var operators = map[string]operator{
 	"stringequals":              {parse: parseExact},
@@ -84,7 +84,7 @@ const (
 // return it, is in the set.
 func (o order) has(sign int) bool { return o&(1<<(sign+1)) != 0 }
 
-// equal reports whether a value of the request is what the operand says.
+// equal reports whether a value of the request matches the operand.
 func equal(r *Request, o operand, value string) bool {
 	switch o := o.(type) {
 	case exact:
@@ -201,7 +201,8 @@ func parseNumber(text string) (float64, error) {
 	return n, nil
 }
 
-// layouts are the forms of a date. What a form leaves out is the earliest.
+// layouts are the accepted date formats. Omitted fields take their lowest
+// value.
 var layouts = []string{"2006", "2006-01", "2006-01-02", "2006-01-02T15:04Z07:00", time.RFC3339}
 
 // parseTime reads a date, or seconds since 1970.

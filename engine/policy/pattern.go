@@ -70,7 +70,7 @@ func parsePattern(text string, s syntax) (pattern, error) {
 	return p, nil
 }
 
-// parsePlaceholder reads what stands between "${" and "}".
+// parsePlaceholder reads the text between "${" and "}".
 func parsePlaceholder(inner string, s syntax) (placeholder, error) {
 	name, fallback, optional := strings.Cut(inner, ",")
 	k, err := findKey(strings.TrimSpace(name), s)
@@ -90,8 +90,8 @@ func parsePlaceholder(inner string, s syntax) (placeholder, error) {
 	return placeholder{key: k, fallback: fallback, optional: optional}, nil
 }
 
-// expand puts the values of the request in place of the variables. False means
-// that one has none. What a value contains is text and never a wildcard.
+// expand substitutes the request's values for the variables. It returns false
+// if one has no value. Substituted text is literal, never a wildcard.
 func (p *pattern) expand(r *Request) (string, bool) {
 	if p.variables == nil {
 		return p.text, true

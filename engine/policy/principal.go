@@ -18,7 +18,7 @@ const (
 	Service   // such as sns.amazonaws.com, on behalf of a resource
 )
 
-// Principal is who wants to do something. The zero value is an anonymous caller.
+// Principal is the caller of a request. The zero value is an anonymous caller.
 type Principal struct {
 	Kind Kind
 	// Account is empty for services and anonymous callers.
@@ -31,14 +31,14 @@ type Principal struct {
 	Name string
 	// Role is the ARN of a session's role, with its path.
 	Role string
-	// ID stays with a principal and never becomes another's.
+	// ID is stable and never reused.
 	ID   string
 	Tags map[string]string
 }
 
-// ParsePrincipal makes a principal of its ARN, of a service's name, or of
-// "anonymous". It has no ID and no tags, and a role has no path: a session's ARN
-// does not tell it.
+// ParsePrincipal parses an ARN, a service name or "anonymous". The result has
+// no ID and no tags, and a role has no path: a session's ARN does not include
+// it.
 func ParsePrincipal(text string) (Principal, error) {
 	if text == "anonymous" {
 		return Principal{}, nil
@@ -77,13 +77,13 @@ func lastName(s string) string { return s[strings.LastIndexByte(s, '/')+1:] }
 // isAccount reports whether s is the number of an account.
 func isAccount(s string) bool { return len(s) == 12 && strings.Trim(s, "0123456789") == "" }
 
-// claim is how a policy's element Principal speaks of somebody.
+// claim is how a policy's Principal element matches a caller.
 type claim uint8
 
 const (
 	notNamed claim = iota
-	// accountNamed is named with everybody of the account. A queue leaves it to
-	// the account then who of them may.
+	// accountNamed matches through the caller's account. The queue then delegates
+	// the decision to that account.
 	accountNamed
 	named
 )
@@ -106,7 +106,7 @@ const (
 	nobody
 )
 
-// parseWhom reads an entry under "AWS". A wildcard is no part of a name, so an
+// parseWhom reads an entry under "AWS". Names cannot contain wildcards, so an
 // ARN with one names nobody.
 func parseWhom(text string) whom {
 	arn := strings.Split(text, ":")
@@ -125,7 +125,7 @@ func parseWhom(text string) whom {
 	return whom{kind: onePrincipal, name: text}
 }
 
-// claims returns how the entry speaks of the principal.
+// claims returns how the entry matches the principal.
 func (w *whom) claims(p *Principal) claim {
 	var is bool
 	switch w.kind {

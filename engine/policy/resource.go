@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Resource is the queue that somebody wants to do something to. For
-// [CreateQueue] it is the queue to be; for [ListQueues] it is the caller's
-// account and region, with an empty name. For [Operate] all is empty but the
-// partition, so that a grant for one account's queues does not cover it.
+// Resource is the queue that a request acts on. For [CreateQueue] it is the new
+// queue; for [ListQueues] it is the caller's account and region, with an empty
+// name. For [Operate] all is empty but the partition, so that a grant for one
+// account's queues does not cover it.
 type Resource struct {
 	// Partition is the part of AWS that the region belongs to, mostly "aws".
 	Partition string
@@ -27,15 +27,15 @@ func (r *Resource) ARN() string {
 // resourcePattern is a resource of a policy that may be a queue.
 type resourcePattern struct{ partition, region, account, name pattern }
 
-// covers reports whether the pattern stands for the request's resource. The name
+// covers reports whether the pattern matches the request's resource. The name
 // tells most queues apart, so it comes first.
 func (p *resourcePattern) covers(r *Request) bool {
 	return p.name.matches(r, r.Resource.Name) && match(p.region.text, r.Resource.Region) &&
 		match(p.account.text, r.Resource.Account) && match(p.partition.text, r.Resource.Partition)
 }
 
-// parseResource reads a resource of a policy. False means that no queue can be
-// meant. Only the last part may have variables.
+// parseResource reads a resource of a policy. False means that it cannot match
+// a queue. Only the last part may have variables.
 func parseResource(text string, s syntax) (resourcePattern, bool, error) {
 	arn, err := parseARN(text, s)
 	if err != nil || arn == nil {
@@ -50,9 +50,9 @@ func parseResource(text string, s syntax) (resourcePattern, bool, error) {
 	return resourcePattern{arn[1], arn[3], arn[4], arn[5]}, possible, nil
 }
 
-// parseARN reads a resource name in its six parts, each a pattern by itself. The
-// last keeps its colons. One that is too short and ends with "*" goes on with
-// "*"; any other that is too short is nil, as it can match nothing.
+// parseARN splits an ARN into six patterns. The last keeps its colons. A short
+// ARN that ends with "*" is padded with "*". Any other short ARN matches
+// nothing and yields nil.
 func parseARN(text string, s syntax) ([]pattern, error) {
 	parts := make([]pattern, 0, 6)
 	for rest, more := text, true; more; {
@@ -77,7 +77,7 @@ func parseARN(text string, s syntax) ([]pattern, error) {
 	return parts, nil
 }
 
-// cutAtColon cuts at the first colon that is not the one within a variable.
+// cutAtColon cuts at the first colon outside a variable.
 func cutAtColon(text string, s syntax) (before, after string, found bool) {
 	for i := 0; i < len(text); i++ {
 		if s&variables != 0 && strings.HasPrefix(text[i:], "${") {

@@ -19,16 +19,16 @@ type Statement struct {
 	Number int
 	// Sid is its label, if it has one.
 	Sid string
-	// Deny tells a statement that denies from one that allows.
+	// Deny is true if the effect is Deny.
 	Deny bool
 
-	// unclear: something is wrong in the statement or not known.
+	// unclear is true if the statement has an invalid or unknown part.
 	unclear bool
 	actions Actions
-	// who is nil where it does not matter; exceptWho turns it round.
+	// who is nil where it does not matter; exceptWho negates it.
 	who       []whom
 	exceptWho bool
-	// resources is nil where they do not matter; exceptResources turns it round.
+	// resources is nil where they do not matter; exceptResources negates it.
 	resources       []resourcePattern
 	exceptResources bool
 	conditions      []condition
@@ -47,15 +47,15 @@ func unreadable(number int) Statement {
 	return Statement{Number: number, Deny: true, unclear: true, actions: everyAction}
 }
 
-// compileStatement reads a statement. Of one with an error the parts that are
-// wrong are left out, so that a denial reaches further rather than less far.
+// compileStatement reads a statement. It omits invalid parts, so an error
+// widens a denial and never narrows it.
 func compileStatement(raw json.RawMessage, number int, s syntax) (Statement, error) {
 	c := compiler{Statement: unreadable(number), syntax: s}
 	if in, ok := c.parse(raw); ok {
 		c.Sid = in.Sid
 		c.compileActions(in)
-		// What is only about other services never applies here. It may have
-		// conditions that only those know.
+		// A statement only about other services never applies here. It may use
+		// condition keys that we do not know.
 		if c.actions != 0 {
 			c.compileWho(in)
 			c.compileResources(in)
@@ -81,7 +81,8 @@ func (c *compiler) ok(err error) bool {
 	return err == nil
 }
 
-// parse checks the form, which the parser does not, and has it parsed then.
+// parse validates the structure, which the parser does not do, and then parses
+// it.
 func (c *compiler) parse(raw json.RawMessage) (*iam.Statement, bool) {
 	m, err := readObject(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
 	c.Deny = string(m["Effect"]) != `"Allow"`
@@ -142,7 +143,7 @@ func (c *compiler) compileActions(in *iam.Statement) {
 	if except {
 		found = everyAction &^ found
 	} else if c.Deny && found&ofSQS == ofSQS {
-		// Whoever denies sqs:* means to close the queue, to the console too.
+		// Denying sqs:* is meant to close the queue, to the console too.
 		found |= Peek | Edit
 	}
 	if !operate {
@@ -172,7 +173,7 @@ func (c *compiler) compileWho(in *iam.Statement) {
 		for _, text := range textsOf(of.Service()) {
 			c.who = append(c.who, whom{kind: aService, name: text})
 		}
-		// Users of directories and canonical ids are not known here.
+		// Federated and canonical users do not exist here.
 		for range slices.Concat(textsOf(of.Federated()), textsOf(of.CanonicalUser())) {
 			c.who = append(c.who, whom{kind: nobody})
 		}

@@ -65,8 +65,8 @@ func (s *Statement) warnings() []string {
 	return all
 }
 
-// open reports whether the statement speaks of everybody and has no condition on
-// who calls or from where.
+// open reports whether the statement applies to everybody and has no condition
+// on who calls or from where.
 func (s *Statement) open() bool {
 	everybody := s.exceptWho || slices.ContainsFunc(s.who, func(w whom) bool { return w.kind == anybody })
 	return everybody && !slices.ContainsFunc(s.conditions, func(c condition) bool {
@@ -88,7 +88,7 @@ func matchesAll(o operand) bool {
 	return false
 }
 
-// demands reports whether a condition is that the key has a value.
+// demands reports whether a condition requires the key to have a value.
 func (s *Statement) demands(k key) bool {
 	return slices.ContainsFunc(s.conditions, func(c condition) bool {
 		return c.key == k && c.null && !c.holdsFor(false)

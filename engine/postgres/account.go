@@ -16,11 +16,11 @@ const accountBytesSQL = `select q.number, s.bytes from queue q
 const (
 	// ampleRoom is more than a node stores while it reuses the size of an account.
 	ampleRoom = 512 << 20
-	// accountSizeMS is how long that is.
+	// accountSizeMS is how long a node reuses the size of an account.
 	accountSizeMS = 1000
 )
 
-// accounts has the sizes of the accounts that were lately asked for.
+// accounts caches the sizes of recently used accounts.
 type accounts struct {
 	mu     sync.Mutex
 	byName map[string]*account
@@ -63,8 +63,9 @@ func (all *accounts) get(name string, now int64) *account {
 	return a
 }
 
-// accountBytes returns the size of the other queues of a queue's account. Near the limit
-// it has all that was committed before the call. Far from it, it may be a second old.
+// accountBytes returns the size of the other queues of a queue's account. Near
+// the limit it includes everything committed before the call. Far from it, it
+// may be a second old.
 func (s *Store) accountBytes(ctx context.Context, e *entry, limit int64) (others int64, err error) {
 	a := s.accounts.get(e.Name.Account, s.now())
 	begun := a.reads.Load()
@@ -79,7 +80,8 @@ func (s *Store) accountBytes(ctx context.Context, e *entry, limit int64) (others
 			return 0, ctx.Err()
 		}
 		if !usable(a.size.Load()) {
-			// Others share the result, so it must not be the end of this caller's context.
+			// Other callers share the result, so this caller must not cancel the
+			// read.
 			a.size.Store(s.readAccount(context.WithoutCancel(ctx), e.Name.Account, a.reads.Add(1)))
 		}
 	}

@@ -22,7 +22,7 @@ const (
 			a.group_id, a.deduplication_id, a.delay_seconds, coalesce(a.attributes, '{}'),
 			coalesce((select a.number <= last_number and pg_visible_in_snapshot(a.xid, seen) from cleared where queue = a.queue), false)
 		from unnest($1::bigint[]) n cross join lateral (select * from arrival where number = n and queue = any($2) limit 1) a`
-	// removeArrivalsSQL keeps those that have a reason.
+	// removeArrivalsSQL moves the refused arrivals to the table undelivered.
 	removeArrivalsSQL = `with gone as (delete from arrival where ctid = any(array(
 			select a.ctid from unnest($1::bigint[]) n cross join lateral (select ctid from arrival where number = n limit 1) a)) returning *)
 		insert into undelivered select ($3::text[])[array_position($2::bigint[], number)], now(), * from gone where number = any($2)`
@@ -44,8 +44,9 @@ type arrival struct {
 	Cleared bool
 }
 
-// message returns what to send, or why that cannot be. The settings of the queue do not
-// count: they did when the application could still be told.
+// message returns the message to send, or why it is invalid. It ignores the
+// queue's settings: the SQL function checked them while it could still fail the
+// application's call.
 func (a *arrival) message(w *window.Window) (m engine.NewMessage, err error) {
 	if w == nil {
 		return m, errors.New("the queue was deleted before the transaction committed")
@@ -83,8 +84,8 @@ type refusals struct {
 	names, reasons []string
 }
 
-// takeArrivals moves those of the arrivals that are for the queues and still there, in
-// one transaction.
+// takeArrivals moves the listed arrivals into the given queues in one
+// transaction. It skips those that are gone or belong to other queues.
 func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error {
 	var refused refusals
 	err := s.transact(ctx, queues, func(x *exchange) error {
@@ -101,7 +102,7 @@ func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error
 		refused = deliver(x, all)
 		return nil
 	})
-	// A warning too many is better than none, so an unknown outcome gets one.
+	// Warn after an unknown outcome too: a spurious warning is better than none.
 	if len(refused.numbers) > 0 && (err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown) {
 		s.log.Warn("messages sent in SQL were put into the table undelivered", slog.Int("messages", len(refused.numbers)),
 			slog.String("queue", refused.names[0]), slog.String("reason", refused.reasons[0]))

@@ -13,7 +13,7 @@ import (
 	"queues/engine/postgres/window"
 )
 
-// beatSQL is all that a node asks while nothing happens. The snapshot changes whenever a
+// beatSQL is the only query of an idle node. The snapshot changes whenever a
 // transaction that wrote has ended.
 const beatSQL = `select ` + databaseNow + `, pg_current_snapshot()::text,
 		array_agg(id), array_agg(name), array_agg(version), coalesce(bool_or(listens), false), ` + overdueColumns + `
@@ -22,21 +22,21 @@ const beatSQL = `select ` + databaseNow + `, pg_current_snapshot()::text,
 // beatPause is the time between two beats.
 const beatPause = time.Second
 
-// heart is what a node remembers from beat to beat.
+// heart holds a node's state between heartbeats.
 type heart struct {
 	*node
 	// now is the database's time at the last beat, and renewed that of the node's row.
 	now, renewed int64
-	// listened and knows are what that row says.
+	// listened and knows mirror that row.
 	listened bool
 	knows    int64
 	// snapshot is that of the last beat, and caughtUp the last one that was followed up.
 	snapshot, caughtUp string
 	// peers has the names of the other nodes.
 	peers map[int64]string
-	// tokens has what the last look saw of the queues that receives wait on.
+	// tokens holds the last seen token of each queue with waiting receives.
 	tokens map[int64]int64
-	// stamps has what the last look saw of each kind of records.
+	// stamps holds the last seen stamp of each record kind.
 	stamps map[string]int64
 	away   bool
 }
@@ -118,7 +118,7 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 	return nil
 }
 
-// meet takes the list of the other living nodes.
+// meet records the other live nodes.
 func (h *heart) meet(ids []int64, names, versions []string) {
 	peers, living := map[int64]string{}, members{len(ids) + 1, map[string]int{h.store.o.Version: 1}}
 	for i, id := range ids {
@@ -138,7 +138,8 @@ func (h *heart) meet(ids []int64, names, versions []string) {
 	h.living.Store(&living)
 }
 
-// takeOver looks at everything again, after a node has gone or the database was away.
+// takeOver rechecks everything after a node has left or the database was
+// unavailable.
 func (h *heart) takeOver() {
 	h.tokens, h.caughtUp = nil, ""
 	h.revisions.setSuspect(true)
@@ -150,8 +151,9 @@ func (h *heart) takeOver() {
 	}
 }
 
-// catchUp finds the commits that no news has told of: it was lost, its node died first,
-// the commit's outcome was unknown, or this node cannot listen.
+// catchUp finds the commits that were not announced: the notification was lost,
+// its node died first, the commit's outcome was unknown, or this node cannot
+// listen.
 func (h *heart) catchUp(ctx context.Context) error {
 	s := h.store
 	if h.snapshot != h.caughtUp {
@@ -175,8 +177,9 @@ func (h *heart) catchUp(ctx context.Context) error {
 	return s.with(ctx, func(ctx context.Context, c *conn) error { return h.holdups.look(ctx, c, h.now, s.log) })
 }
 
-// scanForWatchers closes the channels of Changed if another node has changed a queue.
-// News alone must not: Stats may have seen that commit already.
+// scanForWatchers closes the channels of Changed if another node has changed a
+// queue. A notification alone must not close them: Stats may have seen that
+// commit already.
 func (h *heart) scanForWatchers(ctx context.Context) error {
 	if !h.revisions.wantScan(h.store.now()) {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"queues/engine"
 )
 
-// The bounds of package window: on what time does in one transaction, and on the rows
-// between two fresh messages.
+// The bounds of package window: on the messages settled in one transaction, and
+// on the rows between two fresh messages.
 const settleStep, freshGap = 2000, 10_000
 
 func (b *backstage) configure(q *entry, change func(*engine.Queue)) {

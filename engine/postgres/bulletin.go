@@ -19,11 +19,11 @@ const (
 	aboutCommits topics = 1 << iota
 	// aboutQueues: a queue was created, changed or deleted.
 	aboutQueues
-	// aboutNodes: the sender has come, has gone, or listens again.
+	// aboutNodes: the sender has joined, has left, or listens again.
 	aboutNodes
 	// aboutRecords: a record was stored or removed.
 	aboutRecords
-	// aboutLeases: a lease was given back.
+	// aboutLeases: a lease was released.
 	aboutLeases
 )
 
@@ -38,7 +38,8 @@ const (
 	// maxBulletinReports keeps a payload below PostgreSQL's 8,000 bytes.
 	maxBulletinReports = 200
 	signatureBytes     = 16
-	// bulletinFormat is signed too, so a node ignores other formats and goes by its beat.
+	// bulletinFormat is signed too, so a node ignores other formats and relies on
+	// its heartbeat.
 	bulletinFormat = "news 1"
 )
 

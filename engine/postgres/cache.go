@@ -2,18 +2,19 @@ package postgres
 
 import "queues/engine/postgres/window"
 
-// maxWindowBytes bounds what is kept of one queue.
+// maxWindowBytes limits the size of one queue's cached window.
 const maxWindowBytes = 2 << 20
 
-// windowCache keeps the windows of a lane between its exchanges. It is never the truth: each
-// exchange compares them with the states in the database.
+// windowCache keeps the windows of a lane between its exchanges. It is never
+// authoritative: each exchange compares them with the states in the database.
 type windowCache struct {
 	kept          map[int64]*window.Window
 	weight, limit int
 }
 
-// take removes windows from the cache, so that they are lost if their exchange fails. It
-// reports whether all are there and probably right. A wrong guess costs a trip.
+// take removes windows from the cache, so that they are lost if their exchange
+// fails. It reports whether all are cached and probably current. A wrong guess
+// costs a round trip.
 func (c *windowCache) take(numbers []int64) (windows map[int64]*window.Window, trusted bool) {
 	windows, trusted = make(map[int64]*window.Window, len(numbers)), true
 	for _, number := range numbers {
@@ -32,7 +33,7 @@ func (c *windowCache) remove(number int64) *window.Window {
 	return w
 }
 
-// keep takes a window after its commit, and drops some at random to make room.
+// keep caches a committed window, evicting random ones to make room.
 func (c *windowCache) keep(w *window.Window) {
 	c.remove(w.Number)
 	w.Committed(min(maxWindowBytes, max(c.limit-c.weight, c.limit/64)))

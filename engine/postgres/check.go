@@ -13,10 +13,11 @@ const patient = `; set local statement_timeout = 0; set local idle_in_transactio
 
 const schemaVersionSQL = `select max(number) from migration`
 
-// Check looks for broken rules in one snapshot of a schema, and returns all that it finds,
-// joined. It changes nothing and holds up no node. Its time grows with the data.
+// Check verifies the invariants in one snapshot of a schema and returns all
+// violations, joined. It changes nothing and blocks no node. Its run time grows
+// with the data.
 //
-// It returns an [engine.Error] only if it could not look.
+// It returns an [engine.Error] only if the check could not run.
 func Check(ctx context.Context, o Options) error {
 	var findings []error
 	err := alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) (err error) {

@@ -12,11 +12,13 @@ import (
 const (
 	// A clock that is off by more than clockDoubt, or leaps by more, may be wrong.
 	clockDoubt = time.Hour
-	// leapDoubt is how long nothing expires after a leap. A wrong clock is usually set right by then.
+	// leapDoubt is how long nothing expires after a leap. A wrong clock is
+	// usually corrected by then.
 	leapDoubt = 10 * time.Minute
 	// Between answers the clock loses one part in clockLag, more than two machines drift apart.
 	clockLag = 2000
-	// clockSlack is the smallest step of the database's clock that the nodes make up for, in milliseconds.
+	// clockSlack is the smallest step of the database's clock that the nodes
+	// compensate for, in milliseconds.
 	clockSlack = 1000
 
 	lastCommitSQL = `select coalesce(max((select latest from state where queue = number order by version desc limit 1)), 0) from queue where number > 0`
@@ -25,18 +27,19 @@ const (
 // databaseNow is the database's time as an SQL expression.
 const databaseNow = `floor(extract(epoch from clock_timestamp()) * 1000)::bigint`
 
-// clock follows the database's. Each answer pushes it on, and between answers it runs a
-// little slow, so it is never ahead and never goes back. When the database's clock is set
-// back, this one goes on, and the nodes agree in meta by how much they are ahead.
+// clock follows the database's clock. Each response advances it. Between
+// responses it runs slightly slow, so it is never ahead and never goes back. If
+// the database's clock is set back, this one keeps running, and the nodes share
+// the offset in meta.
 type clock struct {
 	mu sync.Mutex
-	// It was base at the moment seen.
+	// The clock read base at the local time seen.
 	base, seen time.Time
 	// ahead and doubted are as in meta.
 	ahead, doubted int64
-	// shared is what this node has last agreed ahead to be.
+	// shared is the value of ahead that this node last agreed to.
 	shared int64
-	// opened is the time of the last commit before the opening.
+	// opened is the time of the last commit before Open.
 	opened int64
 	warned atomic.Bool
 }
@@ -60,7 +63,7 @@ func (c *clock) advance(ms int64) {
 	}
 }
 
-// saw takes the database's time from an answer.
+// saw records the database's time from a response.
 func (c *clock) saw(databaseMS int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,8 +81,9 @@ func (c *clock) follow(databaseMS int64) {
 	c.advance(databaseMS + c.ahead)
 }
 
-// learn takes what meta says and returns what it should say. The clock showed asked before
-// meta was read: a later reading would take a slow answer for a clock that was set back.
+// learn applies m and returns the values that meta should hold. asked is the
+// clock's time before m was read: with a later reading, a slow response would
+// look like a clock that was set back.
 func (c *clock) learn(m meta, asked int64) (ahead, doubted int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,7 +99,8 @@ func (c *clock) learn(m meta, asked int64) (ahead, doubted int64) {
 	return c.ahead, c.doubted
 }
 
-// newlyDoubtful reports whether the clock has lost its trust since the last call.
+// newlyDoubtful reports whether the clock has become untrusted since the last
+// call.
 func (c *clock) newlyDoubtful() bool {
 	doubtful := !c.Trusted()
 	return !c.warned.Swap(doubtful) && doubtful
@@ -158,10 +163,11 @@ func (s *Store) Clock() engine.Clock {
 // now is the store's time in Unix milliseconds.
 func (s *Store) now() int64 { return s.Clock().Now().UnixMilli() }
 
-// mayExpire reports whether the time is sure enough to remove messages by it.
+// mayExpire reports whether the time is reliable enough to remove messages by
+// it.
 func (s *Store) mayExpire() bool { return s.Clock().Trusted() && !s.clock.doubts(s.now()) }
 
-// sawTime takes [databaseNow] from an answer that has just come.
+// sawTime records [databaseNow] from a response that has just arrived.
 func (s *Store) sawTime(databaseMS int64) {
 	if s.o.Clock == nil {
 		s.clock.saw(databaseMS)

@@ -25,7 +25,7 @@ type conn struct {
 	pooler bool
 	// unconfirmed is the database's warning that it has stopped waiting for its standby.
 	unconfirmed error
-	// onCommit tells the registry of the change of a queue that the open transaction has made.
+	// onCommit applies the open transaction's queue change to the registry.
 	onCommit func()
 	// used is when the connection last came back to its pool.
 	used time.Time
@@ -78,9 +78,9 @@ func rolledBack(err error) bool {
 	return ok && (e.Code == stateIdleTooLong || e.SeverityUnlocalized == "ERROR" && sqlClass(err) != "08")
 }
 
-// confirm makes a batch write, so that its commit waits until all that it has seen is on the
-// standby. A call needs that if it answers "done already": what it has found may be from a
-// commit whose wait for the standby was cancelled.
+// confirm adds a write to a batch, so that its commit waits until the standby
+// has everything the batch has read. A call that answers "already done" needs
+// this: it may have seen a commit whose wait for the standby was cancelled.
 func confirm(b *pgx.Batch) {
 	id := rand.Int64()
 	b.Queue(insertPulseSQL, id)
@@ -94,8 +94,8 @@ func (c *conn) socket() net.Conn {
 	return c.PgConn().Conn()
 }
 
-// hungUp reports whether the server has closed the connection or said its last words. It
-// costs no trip. No answer must be outstanding.
+// hungUp reports whether the server has closed the connection or sent a final
+// error. It needs no round trip. No response may be outstanding.
 func (c *conn) hungUp() bool {
 	socket, ok := c.socket().(syscall.Conn)
 	if !ok {
@@ -113,7 +113,8 @@ func (c *conn) hungUp() bool {
 	return err != nil || !errors.Is(peeked, syscall.EAGAIN)
 }
 
-// answers asks the server whether it is still there. It leaves a call the time to connect anew.
+// answers pings the server. Its timeout leaves the call enough time to
+// reconnect.
 func (c *conn) answers() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), connectionWait/2)
 	defer cancel()

@@ -40,7 +40,7 @@ type tracked struct {
 	queue *entry
 }
 
-// move is a call, and what judges its result after the exchange.
+// move is a call, and the function that checks its result after the exchange.
 type move struct {
 	call  func(*Store) error
 	judge func()

@@ -25,7 +25,8 @@ type dialer struct {
 	unnamed atomic.Bool
 }
 
-// config reads the password file and the certificates anew, so they can change while the node runs.
+// config reads the password file and the certificates again, so they can change
+// while the node runs.
 func (d *dialer) config() (*pgx.ConnConfig, error) {
 	config, err := pgx.ParseConfig(d.url)
 	if file, ok := errors.AsType[*fs.PathError](err); ok {
@@ -59,7 +60,7 @@ func (d *dialer) dial(ctx context.Context) (*conn, error) {
 	return c, nil
 }
 
-// connect returns a connection to the primary, with the settings that it comes with.
+// connect returns a connection to the primary, with default session settings.
 func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	config, err := d.config()
 	if err != nil {
@@ -73,7 +74,7 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	if err := d.reach(ctx, c, config); err != nil {
 		return nil, err
 	}
-	// A pooler makes up the process id that it tells its client.
+	// A pooler reports a fake process id to its client.
 	var pid uint32
 	err = c.QueryRow(ctx, "select pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
 	c.pooler = pid != c.PgConn().PID()
@@ -116,7 +117,8 @@ func (d *dialer) reach(ctx context.Context, c *conn, config *pgx.ConnConfig) err
 			return nil
 		}
 		if sqlState(err) == stateBadPassword && config.Password == "" {
-			// The driver passes over a password file that it cannot read, and tries an empty password.
+			// The driver ignores a password file that it cannot read, and tries an
+			// empty password.
 			err = fmt.Errorf("%w; no password was found: this user must be able to read PGPASSFILE or ~/.pgpass, and a line there must match", err)
 		}
 		failures = append(failures, err)
@@ -139,7 +141,8 @@ func (c *conn) poolerPrepares(ctx context.Context) (prepares bool, err error) {
 	return prepares, err
 }
 
-// setting is a parameter of a session, with the values that will do. The first is the one to set.
+// setting is a session parameter with its acceptable values. The first is the
+// one to set.
 type setting struct {
 	name   string
 	values []string
@@ -163,13 +166,14 @@ func sessionSettings(schema string) []setting {
 		{"idle_in_transaction_session_timeout", []string{"2s"}},
 		{"lock_timeout", []string{"5s"}},
 		{"synchronous_commit", []string{"on", "remote_apply", "remote_write"}},
-		// Only a warning tells that a commit has not reached the standby.
+		// Only a warning reveals that a commit has not reached the standby.
 		{"client_min_messages", []string{"notice", "warning"}},
 	}
 }
 
-// configure gives the session the store's settings. Behind a pooler they would pass to other
-// clients and not stay with this one, so there the role must have them.
+// configure applies the store's settings to the session. Behind a pooler they
+// would leak to other clients and not stay with this one, so there they must be
+// set on the role.
 func (c *conn) configure(ctx context.Context, schema string) error {
 	settings := sessionSettings(schema)
 	var names, have, changes []string

@@ -45,8 +45,9 @@ func broken(err error) bool {
 	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, pgconn.ErrConnClosed)
 }
 
-// retryable reports whether nothing happened, and a new try on a new connection may work.
-// It takes errors from within [Store.with] and from it. What has waited in vain is not tried again.
+// retryable reports whether nothing happened and a retry on a new connection
+// may succeed. It accepts errors from inside [Store.with] and those it returns.
+// Timeouts are not retried.
 func retryable(err error) bool {
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code != engine.Unavailable {
 		return false
@@ -61,7 +62,8 @@ func retryable(err error) bool {
 	return broken(err) || sqlState(err) == stateReadOnly || sqlState(err) == stateIdleTooLong
 }
 
-// classify gives an error its code. The error must be one after which nothing has happened.
+// classify assigns a code to an error. The failed operation must have had no
+// effect.
 func classify(err error) error {
 	if _, ok := errors.AsType[*engine.Error](err); ok || err == nil {
 		return err
@@ -82,7 +84,8 @@ func classify(err error) error {
 	return &engine.Error{Code: engine.Internal, Text: "the store has failed", Err: err}
 }
 
-// unavailable has a text that anybody may read. Hosts and roles are only in the cause.
+// unavailable returns an error whose text is safe to show. Hosts and roles are
+// only in the cause.
 func unavailable(err error) error {
 	text := "the database cannot do it just now; nothing was done, try again"
 	switch {

@@ -25,7 +25,8 @@ const (
 	putGarbageSQL = `insert into garbage (epoch) values ($1)`
 )
 
-// errAgain ends a try that has changed nothing. The next one knows more.
+// errAgain aborts an attempt that has changed nothing. The retry uses what it
+// has learned.
 var errAgain = &engine.Error{Code: engine.Unavailable, Text: "other nodes keep changing these queues; nothing was done, try again"}
 
 // exchange is one transaction over the windows of some queues.
@@ -35,7 +36,8 @@ type exchange struct {
 	conn *conn
 	// numbers are the queues to lock, in ascending order.
 	numbers []int64
-	// locked is false while the exchange works on kept windows and has made no trip.
+	// locked is false while the exchange works on cached windows and has made no
+	// round trip.
 	locked  bool
 	windows []*window.Window
 	// byNumber and byName have nil for a queue that does not exist.
@@ -43,7 +45,8 @@ type exchange struct {
 	byName   map[engine.QueueName]*window.Window
 	now      int64
 	work     window.Work
-	// last has statements that go with the commit, and written and reports what it has done.
+	// last holds statements to send with the commit. written and reports describe
+	// its effects.
 	last    pgx.Batch
 	written []int64
 	reports []engine.Report
@@ -143,7 +146,8 @@ func (x *exchange) begin(b *pgx.Batch) map[int64]*window.State {
 
 func (x *exchange) send(b *pgx.Batch) error { return x.conn.SendBatch(x.ctx, b).Close() }
 
-// open locks the queues and makes their windows. It uses the kept ones that are still right.
+// open locks the queues and makes their windows. It uses the cached ones that
+// are still current.
 func (x *exchange) open(kept map[int64]*window.Window) error {
 	var b pgx.Batch
 	states := x.begin(&b)
@@ -190,8 +194,9 @@ func (x *exchange) use(w *window.Window) {
 	x.byNumber[w.Number], x.windows = w, append(x.windows, w)
 }
 
-// Read implements [window.Database]. The first read of an exchange over kept windows also takes
-// the locks and finds out whether the windows are still right.
+// Read implements [window.Database]. The first read of an exchange over cached
+// windows also takes the locks and checks whether the windows are still
+// current.
 func (x *exchange) Read(asks []*window.Ask) error {
 	const maxLockWait = 250 // milliseconds; the deadlines count from before
 	var b pgx.Batch
@@ -217,7 +222,8 @@ func (x *exchange) join(number int64) (*window.Window, error) {
 	if w, known := x.byNumber[number]; known {
 		return w, nil
 	}
-	// To wait for a lock out of order could deadlock. The next try takes it in order.
+	// Waiting for a lock out of order could deadlock. The retry takes it in
+	// order.
 	i, _ := slices.BinarySearch(x.numbers, number)
 	x.numbers = slices.Insert(slices.Clone(x.numbers), i, number)
 	var b pgx.Batch
@@ -237,7 +243,8 @@ func (x *exchange) join(number int64) (*window.Window, error) {
 	return x.byNumber[number], err
 }
 
-// window is join for the function of [Store.transact], which an error ends.
+// window is join for the callback of [Store.transact]. An error aborts the
+// callback.
 func (x *exchange) window(number int64) *window.Window {
 	w, err := x.join(number)
 	window.Check(err)
@@ -276,8 +283,8 @@ func (x *exchange) drop(number int64) {
 	x.written, x.reports = append(x.written, number), append(x.reports, engine.Report{Queue: w.Queue.ID, Deleted: true})
 }
 
-// commit writes the windows, for so many calls. With more, the transaction may have written
-// something else.
+// commit writes the windows on behalf of the given number of calls. more means
+// that the transaction may have other writes.
 func (x *exchange) commit(calls int, more bool) error {
 	var rows write
 	for _, w := range x.windows {

@@ -16,8 +16,9 @@ import (
 // garbageRows is how many rows of one table a step deletes.
 const garbageRows = 500
 
-// collectGarbageSQL does a step for the epoch that has waited longest and that no other
-// node is at. Unless that was its last step, the epoch goes to the end of the line.
+// collectGarbageSQL does a step for the epoch that has waited longest and that
+// no other node is collecting. Unless that was its last step, the epoch goes to
+// the end of the line.
 const collectGarbageSQL = `with
 	g as (delete from garbage where ctid = (
 		select ctid from garbage where at >= $1 order by at, epoch limit 1 for update skip locked) returning *),
@@ -45,7 +46,7 @@ func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, err er
 	return found, nil
 }
 
-// Spans of the litter, in milliseconds.
+// Durations for litter collection, in milliseconds.
 const (
 	litterPause    = codec.MinuteMS
 	litterFullLook = 60 * codec.MinuteMS
@@ -73,7 +74,7 @@ const (
 		select at from old offset $1 - 1`
 )
 
-// litterKind is one kind of rows that age alone makes useless.
+// litterKind is a kind of row that expires by age alone.
 type litterKind struct {
 	sql string
 	// kept is the lowest key that must stay.
@@ -83,7 +84,7 @@ type litterKind struct {
 const litterKinds = 4
 
 func litterAt(now int64) [litterKinds]litterKind {
-	now -= lateCommit // an exchange under way goes by an earlier time
+	now -= lateCommit // a running exchange uses an earlier time
 	return [...]litterKind{
 		{oldMemosSQL, []any{now/window.MemoSpan - 1, 0, uuid.Nil}},
 		{oldGroupsSQL, []any{now - keptGroups}},
@@ -92,11 +93,12 @@ func litterAt(now int64) [litterKinds]litterKind {
 	}
 }
 
-// litter deletes old rows, in a round a minute at most.
+// litter deletes old rows, in at most one round per minute.
 type litter struct {
 	// busy is true during a step, which owns from and started.
 	busy atomic.Bool
-	// from has the key at which each kind goes on, as known since the time started.
+	// from holds the key at which each kind resumes. It was last reset at
+	// started.
 	from    [litterKinds][]any
 	started int64
 	// ended is when the last round ended.
@@ -109,7 +111,7 @@ func (l *litter) collect(ctx context.Context, c *conn, now int64) (more bool, er
 		return false, nil
 	}
 	defer l.busy.Store(false)
-	// What was locked, and so skipped, may have stayed.
+	// Start over now and then to find rows that were skipped while locked.
 	if l.started == 0 || elapsed(l.started, now, litterFullLook) {
 		l.started = now
 		for i, kind := range litterAt(0) {

@@ -15,19 +15,20 @@ import (
 )
 
 const (
-	// fullDiskMemory is how long the disk counts as full after the database has said so. It does
-	// not tell its free space, and a small write finds room where a message does not.
+	// fullDiskMemory is how long the disk counts as full after the database has
+	// said so. The database does not report free space, and a small write can
+	// succeed where a message fails.
 	fullDiskMemory = 10 * time.Second
-	// sizeAge is how old the size of the data may get.
+	// sizeAge is how long the data size is cached.
 	sizeAge = 10 * time.Second
 
 	sizeSQL = `select coalesce(sum(pg_total_relation_size(objid)), 0)::bigint from pg_depend
 		where refclassid = 'pg_namespace'::regclass and refobjid = (select oid from pg_namespace where nspname = $1) and classid = 'pg_class'::regclass`
 )
 
-// condition is what a node has seen of its database.
+// condition is the database's health as this node has observed it.
 type condition struct {
-	// failed is for good, trouble until a health check succeeds.
+	// failed is permanent. trouble lasts until a health check succeeds.
 	failed, trouble atomic.Pointer[error]
 	full, measured  atomic.Pointer[time.Time]
 	checking        atomic.Bool
@@ -40,13 +41,13 @@ func within(span time.Duration, since *time.Time) bool {
 	return since != nil && time.Since(*since) < span
 }
 
-// note takes the result of some work.
+// note records the result of an operation.
 func (s *Store) note(err error) {
 	c := &s.condition
 	switch {
 	case err == nil:
 		s.watchdog.answers.Add(1)
-		// Reads succeed also while no commit reaches the standby.
+		// Reads succeed even while no commit reaches the standby.
 		if c.trouble.Load() != nil && c.checking.CompareAndSwap(false, true) {
 			s.pool.background(func(ctx context.Context) {
 				defer c.checking.Store(false)
@@ -77,7 +78,8 @@ func (s *Store) fail(cause error) error {
 	return err
 }
 
-// Health is nil when a write succeeds and reaches the synchronous standby: it makes one.
+// Health performs a write and returns nil if it succeeds and reaches the
+// synchronous standby.
 func (s *Store) Health(ctx context.Context) error {
 	_, err := ask(ctx, s, func(ctx context.Context, c *conn) (any, error) {
 		ctx, cancel := context.WithTimeout(ctx, silence)

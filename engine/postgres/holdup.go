@@ -11,10 +11,10 @@ import (
 	"queues/engine"
 )
 
-// holdersSQL lists what keeps vacuum from removing rows in this database, the oldest
-// first. A transaction that has written does so in every database. It also ages everybody's
-// snapshots, so it comes before them. Any role sees these columns, but for the start
-// and the address of another role's session.
+// holdersSQL lists what keeps vacuum from removing rows in this database, the
+// oldest first. A transaction that has written does so in every database. It
+// also ages everybody's snapshots, so it comes before them. Any role sees these
+// columns, except the start and the address of another role's session.
 const holdersSQL = `select kind, who, remedy, xid::text, hidden,
 		coalesce(extract(epoch from clock_timestamp() - began) * 1000, 0)::bigint from (
 	select case when datid is null then 'standby' else 'transaction' end,
@@ -40,7 +40,8 @@ const holdersSQL = `select kind, who, remedy, xid::text, hidden,
 
 // In milliseconds.
 const (
-	// holdupAge is when a holder is warned of, and holdupPause how often the node looks.
+	// holdupAge is the age at which a holder causes a warning. holdupPause is the
+	// interval between checks.
 	holdupAge   = 60_000
 	holdupPause = 15_000
 	// holdupRepeat is how often the log repeats its warning.
@@ -50,8 +51,9 @@ const (
 // holdups finds what keeps the database from reusing the space of deleted messages.
 type holdups struct {
 	current atomic.Pointer[engine.Holdup]
-	// since has when each holder was first seen with its transaction id. That is the only
-	// age of a slot, a standby or a session that this role may not look at.
+	// since records when each holder was first seen with its transaction id. That
+	// is the only known age of a slot, a standby or a session that this role may
+	// not inspect.
 	since          map[string]int64
 	looked, warned int64
 }

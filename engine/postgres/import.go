@@ -16,18 +16,18 @@ import (
 const (
 	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
 		exists (select from queue) or exists (select from record where kind > '\x00') or exists (select from arrival), nextval('number')`
-	// What deleted queues have left has numbers that the new ones may have too.
+	// Rows left by deleted queues may collide with the imported numbers.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
 		delete from minute; delete from dropped; delete from cleared`
 	importSecretSQL = `update meta set secret = $1 where one`
 	importNumberSQL = `select setval('number', $1)`
 )
 
-// Imported is how much an import has taken.
+// Imported counts what an import has copied.
 type Imported struct{ Queues, Messages, Bytes int64 }
 
-// Import takes all that another store has into a schema, which it makes if need be. The
-// receipt handles of that store then hold here. It writes and checks everything in one
+// Import copies another store into a schema, which it creates if needed. That
+// store's receipt handles stay valid. It writes and checks everything in one
 // transaction. After any error but OutcomeUnknown the schema has none of it.
 //
 // It returns DataInUse if the schema has queues, records or living nodes. It calls progress
@@ -76,7 +76,7 @@ type importer struct {
 	// number is the last one that either store has used.
 	number int64
 
-	// These wait for a flush, and have about so many bytes.
+	// The buffered rows and their approximate size in bytes.
 	rows    map[table][][]any
 	batch   pgx.Batch
 	waiting int
@@ -104,7 +104,7 @@ func (im *importer) refuseUsed() error {
 // table names a table and, with spaces between them, the columns that an import fills.
 type table struct{ name, columns string }
 
-// add takes a row with so many bytes in its long columns.
+// add buffers a row. bytes is the size of its long columns.
 func (im *importer) add(to table, bytes int, row ...any) error {
 	im.rows[to] = append(im.rows[to], row)
 	return im.grow(bytes)

@@ -12,7 +12,7 @@ import (
 // firstVersion is that of [window.NewState].
 const firstVersion = 1
 
-// nullIfZero returns a value for a column that has null in the place of zero.
+// nullIfZero maps the zero value to NULL.
 func nullIfZero[T comparable](v T) any {
 	if v == *new(T) {
 		return nil
@@ -106,7 +106,7 @@ func (qi *queueImport) minute(m codec.Minute) error {
 	return qi.add(table{"minute", "queue minute figures"}, 0, qi.q.Number, m.Number, m.Append(nil))
 }
 
-// countExpired enters the messages that the source has left out into the ledger.
+// countExpired adds the expired messages that the source omitted to the ledger.
 func (qi *queueImport) countExpired() error {
 	ended, keep := qi.state.Ledger.Record(qi.state.Latest, engine.Totals{Expired: qi.q.Expired}, qi.state.Counts().Level())
 	if !keep {
@@ -116,7 +116,7 @@ func (qi *queueImport) countExpired() error {
 	return qi.minute(ended)
 }
 
-// setAlarm asks for a sweep at once, which finds the true time.
+// setAlarm schedules an immediate sweep, which computes the real alarm time.
 func (qi *queueImport) setAlarm() error {
 	if qi.q.Messages == 0 {
 		return nil

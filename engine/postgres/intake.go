@@ -11,11 +11,11 @@ import (
 	"queues/engine/postgres/window"
 )
 
-// arrivalNews is the payload with which the SQL function send rings.
+// arrivalNews is the NOTIFY payload of the SQL function send.
 const arrivalNews = "arrival"
 
-// Commits that closely follow a ring do not ring themselves. So the intake looks again
-// after firstEcho, then after twice as long, up to lastEcho.
+// Commits that closely follow a notification send none of their own. So the
+// intake scans again after firstEcho, doubling the delay up to lastEcho.
 const (
 	firstEcho = 10 * time.Millisecond
 	lastEcho  = 320 * time.Millisecond
@@ -25,8 +25,8 @@ const (
 const (
 	intakeRows  = 500
 	intakeBytes = 4 << 20
-	// cautiousSpan is how many numbers a look covers after one has failed, which may
-	// have been for too many deleted rows.
+	// cautiousSpan is how many numbers a scan covers after a failed one, which
+	// may have met too many deleted rows.
 	cautiousSpan = 200_000
 )
 
@@ -48,8 +48,9 @@ const findArrivalsSQL = `with found as (
 		array_agg(number), array_agg(queue), array_agg(size), pg_try_advisory_xact_lock_shared('arrival'::regclass::int, 0)
 	from found`
 
-// bookmark says which arrivals are gone: all up to a number that a snapshot saw. So no
-// look walks deleted rows again, however long any transaction stays open.
+// bookmark says which arrivals are gone: all up to a number that a snapshot
+// saw. So no scan walks deleted rows again, however long any transaction stays
+// open.
 type bookmark struct {
 	number   int64
 	snapshot string
@@ -58,9 +59,9 @@ type bookmark struct {
 	life string
 }
 
-// arrivals is what one look has found, in the order of the numbers.
+// arrivals is the result of one scan, ordered by number.
 type arrivals struct {
-	// next holds once they are taken.
+	// next is the bookmark to use once they are moved.
 	next                   bookmark
 	numbers, queues, sizes []int64
 	// free is false while another node takes arrivals: see [busyPause].
@@ -70,17 +71,17 @@ type arrivals struct {
 // intake moves what applications have sent in SQL into the queues. Every node has one.
 type intake struct {
 	s *Store
-	// bell tells that an application has committed a message.
+	// bell signals that an application has committed a message.
 	bell bell
-	// glance asks for one look, without echoes.
+	// glance requests a single scan, without follow-up scans.
 	glance bell
 	stop   func()
 
 	// The rest belongs to the goroutine.
 	at bookmark
-	// started is when it last began with the first number.
+	// started is when a scan last began at the first number.
 	started int64
-	// damaged has the queues whose arrivals it passes by until then.
+	// damaged lists the queues to skip until the next full scan.
 	damaged  []int64
 	cautious bool
 }
@@ -138,14 +139,15 @@ func (in *intake) rewind(life string) {
 	in.at, in.started, in.damaged = bookmark{snapshot: "1:1:", life: life}, 0, []int64{}
 }
 
-// step takes the first arrivals. Nodes that do so at once keep the order: each finds all
-// that are before its own, and takes those that are still there under the queues' locks.
+// step moves the oldest arrivals. Concurrent nodes preserve the order: each
+// finds all earlier arrivals and, under the queues' locks, moves those that
+// remain.
 func (in *intake) step(ctx context.Context) (arrivals, error) {
 	if err := in.s.enter(ctx); err != nil {
 		return arrivals{}, err
 	}
 	defer in.s.calls.Done()
-	// A rare look at everything finds rows that a tool has copied in.
+	// An occasional full scan finds rows that a tool has copied in.
 	if now := in.s.now(); elapsed(in.started, now, litterFullLook) || len(in.damaged) > 0 && elapsed(in.started, now, codec.MinuteMS) {
 		in.rewind(in.at.life)
 		in.started = now

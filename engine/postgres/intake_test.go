@@ -200,7 +200,8 @@ func TestIntakeLosesNothing(t *testing.T) {
 	b.wantArrived(damaged, "waits behind")
 }
 
-// A restore makes the tables anew, with lower numbers and the transaction ids of another cluster.
+// A restore makes the tables again, with lower numbers and the transaction ids
+// of another cluster.
 func TestIntakeAfterARestore(t *testing.T) {
 	b := newBackstage(t)
 	q := b.create("q")

@@ -17,20 +17,23 @@ type call struct {
 	since time.Time
 	// expect announces what run will need; nil for nothing.
 	expect func(*window.Window)
-	// run applies the rules. It may run more than once. After an error the window is still right.
+	// run applies the rules. It may run more than once. After an error the window
+	// is still valid.
 	run func(*window.Window) error
-	// undo is the run of a further call if the caller has left. Only a receive has one.
+	// undo runs as a separate call if the caller has left. Only a receive has
+	// one.
 	undo func(*window.Window) error
 	err  error
 }
 
-// lane makes the exchanges of some of a node's queues, one after the other. Each takes all
-// calls that have gathered meanwhile.
+// lane runs the exchanges for a subset of a node's queues, one at a time. Each
+// exchange batches all calls that are waiting.
 type lane struct {
 	s     *Store
 	inbox *inbox.Inbox[*call]
 	cache windowCache
-	// calls are in the exchange under way, and next were taken from the inbox for the next one.
+	// calls are in the exchange in progress, and next were taken from the inbox
+	// for the next one.
 	calls, next []*call
 	// gathered keeps an exchange that is tried again, or split, from growing further.
 	gathered bool
@@ -48,7 +51,7 @@ func (s *Store) startLanes() {
 	}
 }
 
-// stopLanes finishes what was handed over.
+// stopLanes completes the submitted calls and stops the lanes.
 func (s *Store) stopLanes() {
 	for _, l := range s.lanes {
 		l.inbox.Close(errClosed())
@@ -58,8 +61,8 @@ func (s *Store) stopLanes() {
 	}
 }
 
-// Busy reports that a call with so many bytes of bodies may be refused now, because too much
-// waits for the database. It does not block.
+// Busy reports whether a call with the given body size may be refused because
+// too much work is waiting for the database. It does not block.
 func (s *Store) Busy(bytes int64) bool {
 	return slices.ContainsFunc(s.lanes, func(l *lane) bool { return l.inbox.Busy(bytes) })
 }
@@ -123,8 +126,9 @@ func (l *lane) serve(calls []*call) error {
 	return err
 }
 
-// try is one try of an exchange. It takes one trip if the kept windows have all that the calls
-// need and no other node has written their queues.
+// try is one attempt of an exchange. It takes one round trip if the cached
+// windows have all that the calls need and no other node has written their
+// queues.
 func (l *lane) try(x *exchange) error {
 	kept, trusted := l.cache.take(x.numbers)
 	if trusted {
@@ -163,7 +167,8 @@ func (l *lane) gather(x *exchange) {
 	}
 }
 
-// decide runs the calls. The receives come last: they get what the others send and set free.
+// decide runs the calls. The receives come last: they get what the others send
+// and release.
 func (l *lane) decide(x *exchange) {
 	for _, c := range l.calls {
 		if w := x.byNumber[c.queue]; w == nil {

@@ -83,5 +83,6 @@ func (s *Store) listPage(ctx context.Context, sql, name string, p engine.ListQue
 	})
 }
 
-// isText reports whether the database takes s as text. No queue has a name that is none.
+// isText reports whether the database accepts s as text. Every queue name is
+// valid text.
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }

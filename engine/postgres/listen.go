@@ -14,13 +14,13 @@ const (
 	echoWait = 3 * time.Second
 	// quietWait is how long the connection may be silent before it is tested.
 	quietWait = 15 * time.Second
-	// longestRelisten bounds the pause between two tries where LISTEN does not deliver.
+	// longestRelisten limits the retry delay when LISTEN delivers nothing.
 	longestRelisten = 30 * time.Minute
 )
 
 var errDeaf = errors.New("LISTEN needs a connection to the database without a pooler in between")
 
-// listener takes the news of other nodes from a connection of its own.
+// listener receives other nodes' notifications on a dedicated connection.
 type listener struct {
 	*node
 	// conn is nil while there is none, and err then says why.
@@ -39,7 +39,8 @@ func (l *listener) open(ctx context.Context) {
 		return
 	}
 	if l.conn.pooler {
-		// Not even a try: the pooler would hand the listening session to its other clients.
+		// Do not even try: the pooler would hand the listening session to its other
+		// clients.
 		l.err = errDeaf
 	} else {
 		l.on = l.channel()

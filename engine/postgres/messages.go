@@ -9,8 +9,8 @@ import (
 
 const nextEpochSQL = `select nextval('number')`
 
-// onQueue is a whole call on one queue. It returns the result only if fn succeeds: after an
-// error a lane may still be writing it.
+// onQueue runs a call on one queue. It returns the result only if fn succeeds:
+// after an error a lane may still be writing it.
 func onQueue[T any](ctx context.Context, s *Store, id engine.QueueID, fn func(e *entry, result *T) error) (none T, err error) {
 	if err := s.enter(ctx); err != nil {
 		return none, err
@@ -82,7 +82,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	})
 }
 
-// takeOnce lets the next try of a receive use the memory that the last one took.
+// takeOnce lets a retried receive reuse the memory that the last attempt
+// reserved.
 type takeOnce struct {
 	engine.Receiver
 	taken int64

@@ -17,8 +17,8 @@ const (
 		(select max(oldest) from migration where number > 0), ` + databaseNow + ` from meta where one`
 	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, doubted = greatest(doubted, $3) where one`
 
-	// Queue numbers, revisions and versions of records leap over all that the lost history can
-	// have given out: 16,000 for each second since 1970.
+	// Queue numbers, revisions and versions of records skip all values that the
+	// lost history may have used: 16,000 for each second since 1970.
 	renewSQL = `with marked as (
 			update meta set renewed = greatest(renewed + 1, $2), horizon = setval('number', greatest(nextval('number') + 1000, $2 * 16))
 			where one and renewed = $1 returning one)
@@ -42,12 +42,13 @@ func (s *Store) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 	return m, err
 }
 
-// history is how far a node has seen the database come.
+// history is the furthest database state that a node has seen.
 //
-// A database that was set back in time would give out ids again, and an old receipt handle
-// would name another message. So it is marked as renewed, and each queue renews itself when it
-// is next used. Nobody can tell a failover that lost commits from one that did not, so every
-// recovery counts. That does no harm: the handle of a message's last receive goes on working.
+// A database that was set back in time would reuse ids, and an old receipt
+// handle would name another message. So it is marked as renewed, and each queue
+// renews itself when it is next used. Nobody can tell a failover that lost
+// commits from one that did not, so every recovery counts. That does no harm:
+// the handle of a message's last receive stays valid.
 type history struct {
 	renewed, transactions atomic.Int64
 }
@@ -128,7 +129,8 @@ func (s *Store) renew(ctx context.Context, c *conn, mark int64) error {
 	return c.commit(ctx, &b)
 }
 
-// shareClock tells the other nodes what this one knows better. It had the time asked before it read m.
+// shareClock publishes this node's clock corrections. asked is its time before
+// it read m.
 func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) error {
 	if s.o.Clock != nil {
 		asked = 0
@@ -149,8 +151,9 @@ func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) er
 	return c.commit(ctx, &b)
 }
 
-// Renew marks a database as set back in time. Nodes notice that by themselves, but for one case:
-// the files of a server that was shut down are put back while no node runs.
+// Renew marks a database as set back in time. Nodes notice that by themselves,
+// except in one case: the files of a stopped server are restored while no node
+// runs.
 func Renew(ctx context.Context, o Options) error {
 	return alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) error {
 		if err := s.attach(ctx, c); err != nil {

@@ -27,7 +27,7 @@ const (
 // waitingTask is the source of an active task.
 type waitingTask struct {
 	Queue, Due int64
-	// Free is false while another node is at it.
+	// Free is false while another node works on it.
 	Free bool
 }
 
@@ -56,7 +56,8 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 		}
 	}
 	if stepped {
-		// A task that has failed must not slow the others down. It fails again once they rest.
+		// A task that has failed must not slow the others down. It fails again once
+		// they are idle.
 		return engine.SweepResult{More: true}, nil
 	}
 	return sweepAt(next), failures

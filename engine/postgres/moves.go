@@ -33,7 +33,7 @@ const (
 // moveTask is a task as it is stored, in JSON, under the names of its fields.
 type moveTask struct {
 	engine.MoveTask
-	// LastID is that of the last message which the source had at the start.
+	// LastID is the id of the source's last message when the task started.
 	LastID int64
 	Pace   codec.Pace
 }
@@ -77,7 +77,8 @@ func (t *moveTasks) put(ctx context.Context, c *conn) error {
 	if err != nil {
 		return err
 	}
-	// "At once" is no time, since the time of a queue may be ahead of the clock.
+	// Zero means "at once". The queue's time would not do: it may be ahead of the
+	// clock.
 	due, task := int64(0), t.active()
 	if task != nil && task.Pace.Due > t.now {
 		due = task.Pace.Due
@@ -86,7 +87,8 @@ func (t *moveTasks) put(ctx context.Context, c *conn) error {
 	return err
 }
 
-// changeTasks stores what change does to the tasks of a source, and returns the newest.
+// changeTasks applies change to the tasks of a source, stores them and returns
+// the newest.
 func (s *Store) changeTasks(ctx context.Context, source engine.QueueID, change func(*exchange, *moveTasks) error) (engine.MoveTask, error) {
 	if err := s.enter(ctx); err != nil {
 		return engine.MoveTask{}, err

@@ -19,21 +19,22 @@ const notifySQL = hastySQL + `, pg_notify($1, $2)`
 // newsPause is the least time between two bulletins of a node.
 const newsPause = 10 * time.Millisecond
 
-// committed tells this node of its commit at once, and the others soon.
+// committed announces a commit to this node at once and to the others soon.
 func (s *Store) committed(_ []int64, reports []engine.Report) {
 	s.node.revisions.advance(0, 1)
 	s.o.Report(reports)
 	s.node.news.add(aboutCommits, reports)
 }
 
-// queuesChanged tells that a queue was created, changed or deleted.
+// queuesChanged announces that a queue was created, changed or deleted.
 func (s *Store) queuesChanged() {
 	s.node.revisions.advance(0, 1)
 	s.node.news.add(aboutCommits|aboutQueues, nil)
 }
 
-// news is what the other nodes have not been told. A lone node keeps it until its next
-// beat, since another may have joined that it has not heard of yet.
+// news holds the changes not yet announced to other nodes. A lone node keeps it
+// until its next beat, since another may have joined that it has not heard of
+// yet.
 type news struct {
 	mu      sync.Mutex
 	about   topics
@@ -78,8 +79,8 @@ func (ns *news) mark() uint64 {
 	return ns.added
 }
 
-// setHeard takes what the node table says. If nobody listens, nobody needs the news up
-// to the mark.
+// setHeard records whether another node listens. If none does, it drops the
+// news up to mark.
 func (ns *news) setHeard(heard bool, mark uint64) {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()

@@ -32,8 +32,8 @@ const (
 	nodeLife   = 15 * time.Second
 )
 
-// node is this store as one of several. News tells the others of its commits within
-// milliseconds. The beat finds within a second what news has missed.
+// node is this store's membership in the cluster. Notifications announce its
+// commits within milliseconds. The heartbeat finds missed ones within a second.
 type node struct {
 	store *Store
 	id    int64
@@ -44,7 +44,7 @@ type node struct {
 	hurry     bell
 	news      news
 	revisions revisions
-	// census holds its value while nobody uses it.
+	// census acts as a lock: it holds the value while the value is not in use.
 	census  chan *census
 	holdups holdups
 	stop    context.CancelFunc
@@ -73,7 +73,8 @@ func (n *node) channel() string { return fmt.Sprintf("queues_%d", uint64(n.store
 // Nodes returns how many nodes were alive at the last beat, this one included.
 func (s *Store) Nodes() int { return s.node.living.Load().count }
 
-// startNode joins the other nodes. It listens before it tells them, so it misses nothing.
+// startNode joins the other nodes. It listens before it announces itself, so it
+// misses nothing.
 func (s *Store) startNode(ctx context.Context) error {
 	n := s.node
 	l, h := &listener{node: n}, &heart{node: n}
@@ -140,7 +141,7 @@ func (b bell) ring() {
 	}
 }
 
-// after is a timer of the machine.
+// after waits on the machine's clock, not the store's.
 func after(d time.Duration) <-chan time.Time {
 	return time.After(d) //nolint:forbidigo // nodes hear of each other in real time
 }

@@ -37,8 +37,8 @@ func millisecondsOf(server *pgtest.Server) (sum float64) {
 	return sum
 }
 
-// idleCost returns what one of two idle nodes costs a second, with receives waiting on so
-// many queues at each.
+// idleCost returns what one of two idle nodes costs a second, with receives
+// waiting on the given number of queues at each.
 func idleCost(t testing.TB, queues int, span time.Duration) (statements, wal, cpu float64) {
 	server := peerServer(t, logStatements, "full_page_writes = off") // one page would outweigh all else
 	a, b := startPeer(t, Options{URL: server.URL()}), startPeer(t, Options{URL: server.URL()})

@@ -15,7 +15,8 @@ import (
 	"queues/engine/postgres/schema"
 )
 
-// wakeTimes returns how long after the answers to sends the waiting receives had theirs, sorted.
+// wakeTimes returns the sorted delays between the response to a send and that
+// of the waiting receive.
 func wakeTimes(from, to *peer, q *engine.Queue, n int) (times []time.Duration) {
 	for range n {
 		done := to.poll(q)

@@ -23,7 +23,7 @@ type Store struct {
 
 	dialer *dialer
 	pool   *pool
-	// shared has an element for each connection that others than the lanes use.
+	// shared is a semaphore for the connections used outside the lanes.
 	shared chan struct{}
 	lanes  []*lane
 	// writeTexts has the result of writeStatement for each set of parts.
@@ -62,8 +62,8 @@ func newStore(o Options) (*Store, error) {
 	return s, nil
 }
 
-// Open joins the nodes of a schema. It makes or migrates the schema if that is needed and its
-// role may. It returns Unavailable if a later try may work.
+// Open joins the nodes of a schema. It creates or migrates the schema if needed
+// and permitted. It returns Unavailable if a retry may succeed.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	s, err := newStore(o)
 	if err != nil {
@@ -105,8 +105,8 @@ func (s *Store) start(ctx context.Context, c *conn) error {
 	return nil
 }
 
-// Migrate makes the schema or brings it up to date, and grants the roles their rights. The
-// role of the URL owns what it makes.
+// Migrate creates the schema or brings it up to date, and grants the roles
+// their rights. The role of the URL owns what it creates.
 func Migrate(ctx context.Context, o Options, roles Roles) error {
 	return alone(ctx, o, (*dialer).connect, func(s *Store, c *conn) error { return schema.Migrate(ctx, c.Conn, s.o.Schema, roles) })
 }
@@ -116,7 +116,7 @@ func Probe(ctx context.Context, o Options) error {
 	return alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) error { return schema.Probe(ctx, c.Conn, s.o.Schema) })
 }
 
-// alone runs fn with a store that is no node, and one connection.
+// alone runs fn with one connection and a store that does not join the cluster.
 func alone(ctx context.Context, o Options, dial func(*dialer, context.Context) (*conn, error), fn func(*Store, *conn) error) error {
 	s, err := newStore(o)
 	if err != nil {
@@ -131,7 +131,7 @@ func alone(ctx context.Context, o Options, dial func(*dialer, context.Context) (
 	return openingError(cmp.Or(err, c.unconfirmed))
 }
 
-// openingError tells a database that is away from one that will not do.
+// openingError distinguishes an unavailable database from an unusable one.
 func openingError(err error) error {
 	if e, ok := errors.AsType[*engine.Error](err); err == nil || ok && e.Code != engine.OutcomeUnknown {
 		return err
@@ -166,7 +166,8 @@ func (s *Store) enter(ctx context.Context) error {
 	return nil
 }
 
-// Close finishes what was handed over, refuses everything else with Closed and ends the connections.
+// Close completes submitted calls, refuses new ones with Closed and closes the
+// connections.
 func (s *Store) Close() error {
 	s.closed.Do(func() {
 		s.mu.Lock()

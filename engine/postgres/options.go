@@ -15,31 +15,32 @@ const DefaultSchema = "queues"
 
 // Options configure a [Store]. Only URL is required.
 type Options struct {
-	// URL names the database as libpq does, and the same PG… variables complete it. Of several
-	// hosts the store takes the one that can be written.
+	// URL names the database as libpq does, and the same PG… variables complete
+	// it. Of several hosts the store uses the writable one.
 	URL string
 	// Schema holds all of the store, and nothing else.
 	Schema string
-	// Clock is for tests: it alone counts. Without one the store follows the database's.
+	// Clock replaces the database's clock in tests.
 	Clock engine.Clock
-	// Report is told of every commit; nil for nobody.
+	// Report is called for every commit. It may be nil.
 	Report engine.ReportFunc
-	// Wakeups tells which queues have waiting receives, and is prompted for the work that
-	// other nodes leave; nil for a store without an engine.
+	// Wakeups knows which queues have waiting receives, and is signalled for work
+	// that other nodes leave. It is nil for a store without an engine.
 	Wakeups *engine.Wakeups
-	// Version is the program's, for the other nodes to see.
+	// Version is the program version shown to other nodes.
 	Version string
-	// OnCommit is told the size and duration of every commit; nil for nobody.
+	// OnCommit is called with the size and duration of every commit. It may be
+	// nil.
 	OnCommit engine.CommitFunc
-	// Log takes warnings; nil for nowhere.
+	// Log receives warnings. Nil discards them.
 	Log *slog.Logger
-	// ExpiryGrace is how long nothing expires after an opening that finds the last commit
-	// more than an hour old: either no node was running, or the clock is wrong.
+	// ExpiryGrace is how long nothing expires if Open finds the last commit more
+	// than an hour old: either no node was running, or the clock is wrong.
 	ExpiryGrace time.Duration
-	// OnFatal is told, in a goroutine of its own, when the store has failed for good and
-	// refuses everything; nil for nobody. The process should end.
+	// OnFatal is called in its own goroutine when the store has failed
+	// permanently. The process should then exit. It may be nil.
 	OnFatal func(error)
-	// NoListen makes the node ask for news instead of listening for them.
+	// NoListen makes the node poll for changes instead of using LISTEN.
 	NoListen bool
 	// Lanes is how many exchanges run at a time; zero for 2.
 	Lanes int

@@ -12,8 +12,8 @@ const overdueColumns = `least((select at from alarm where at >= $3 and at < $2 o
 	least((select min(greatest(m.due, m.stepped)) from ` + activeTasks + `), $2),
 	pg_sequence_last_value('arrival_number') is not null`
 
-// overdue is a heartbeat's look for background work that no node does: the one that knew
-// of it has died, or news was lost.
+// overdue is the heartbeat's check for abandoned background work: the node that
+// knew of it has died, or a notification was lost.
 type overdue struct {
 	now, alarmsFrom, garbageFrom int64
 	alarm, garbage, task         int64
@@ -24,8 +24,8 @@ func (s *Store) newOverdue() overdue {
 	return overdue{now: s.now(), alarmsFrom: s.sweeps.alarms.from(s), garbageFrom: s.sweeps.garbage.from(s)}
 }
 
-// wake wakes those who have work. Written tells that transactions have ended since the
-// last look.
+// wake wakes the workers that have work. written is true if transactions have
+// ended since the last check.
 func (o overdue) wake(s *Store, databaseTime int64, written bool) {
 	s.sweeps.alarms.found(o.alarmsFrom, o.alarm, o.now)
 	s.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)

@@ -27,7 +27,7 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		if p.State == engine.AnyState && len(p.Sequences) == 0 {
 			rows = min(rows, max(p.Limit, 1))
 		}
-		// One more tells whether the queue goes on.
+		// One extra row shows whether there are more.
 		ids := v.candidates(p, rows+1)
 		res.Scanned = min(rows, len(ids))
 		bytes := int64(0)
@@ -79,7 +79,7 @@ func (v *view) candidates(p engine.PeekParams, limit int) (ids []int64) {
 	return slices.Compact(ids)
 }
 
-// Standing tells what is between a message and its next receive.
+// Standing reports what stands between a message and its next receive.
 func (s *Store) Standing(ctx context.Context, queue engine.QueueID, sequence uint64) (engine.Standing, error) {
 	return inView(ctx, s, queue, func(v *view) engine.Standing {
 		if found := v.live(idOf(sequence)); len(found) > 0 {

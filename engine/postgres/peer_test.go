@@ -80,7 +80,7 @@ func (p *peer) put(q *engine.Queue, delay time.Duration) {
 	p.check(err)
 }
 
-// parking is a receiver that tells when it waits.
+// parking is a receiver that signals when it waits.
 type parking struct{ bell }
 
 func (parking) Take(int64) bool { return true }
@@ -107,7 +107,7 @@ func (p *peer) poll(q *engine.Queue) <-chan error {
 	return done
 }
 
-// until waits for something that no channel tells of.
+// until polls a condition that no channel signals.
 func (p *peer) until(what string, holds func() bool) {
 	p.t.Helper()
 	for end := time.Now().Add(time.Minute); !holds(); time.Sleep(5 * time.Millisecond) {

@@ -30,7 +30,8 @@ var excused = map[string][]string{
 	// They read all active move tasks.
 	"beatSQL":      {"no start in moving_pkey"},
 	"nextTasksSQL": {"no start in moving_pkey", "sort"},
-	// It passes by queues that have failed, and sorts the rows that have committed late since the last look.
+	// It skips queues that have failed, and sorts the rows that have committed
+	// late since the last scan.
 	"findArrivalsSQL": {"filter on arrival_pkey (queue <> ALL", "filter on arrival_late (queue <> ALL", "filter on arrival_late (((number + 0)", "sort"},
 	// It stops at the first row.
 	"importTargetSQL": {"no start"},

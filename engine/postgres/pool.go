@@ -14,19 +14,20 @@ const (
 	// connectionWait is how long a call waits for a connection, and workTime how long it may use it.
 	connectionWait = 2 * time.Second
 	workTime       = 15 * time.Second
-	// redialPause is the time between two tries to connect.
+	// redialPause is the time between two connection attempts.
 	redialPause = 100 * time.Millisecond
 	// A connection must answer before it is used if it was idle for longer than idleDoubt.
 	idleDoubt = 3 * time.Second
-	// sharedConnections is how many connections all but the lanes use at a time.
+	// sharedConnections limits the connections in use outside the lanes.
 	sharedConnections = 4
 )
 
 var errNoConnection = errors.New("no connection to the database")
 
-// pool keeps the connections of a node. It makes one at a time, in the background, and a call
-// takes the first that is free. So a database that admits no more clients only slows the node
-// down, and one that comes back meets no storm. The driver's pool fails the call instead.
+// pool keeps the connections of a node. It dials one at a time, in the
+// background, and a call takes the first that is free. So a database that
+// admits no more clients only slows the node down, and a recovering one sees no
+// connection storm. The driver's pool would fail the call instead.
 type pool struct {
 	dial  func(context.Context) (*conn, error)
 	most  int
@@ -80,7 +81,8 @@ func (p *pool) lack() error {
 	return unavailable(fmt.Errorf("%w: %w", errNoConnection, p.failure))
 }
 
-// pop returns the connection that was used last, or a channel that tells when to ask again.
+// pop returns the connection that was used last, or a channel that signals when
+// to retry.
 func (p *pool) pop() (*conn, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,7 +113,7 @@ func (p *pool) grow() {
 	p.change(func() { p.dialing, p.failure = false, err })
 }
 
-// change runs fn under the lock, and wakes those who wait.
+// change runs fn under the lock, and wakes the waiters.
 func (p *pool) change(fn func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -198,7 +200,7 @@ func (s *Store) with(ctx context.Context, fn func(ctx context.Context, c *conn) 
 	return s.work(ctx, wait, fn)
 }
 
-// withLane is [Store.with] for a lane, which has a connection set aside.
+// withLane is [Store.with] for a lane, which has a reserved connection.
 func (s *Store) withLane(ctx context.Context, fn func(ctx context.Context, c *conn) error) error {
 	wait, cancel := context.WithTimeout(ctx, connectionWait)
 	defer cancel()
@@ -223,8 +225,8 @@ func (s *Store) work(ctx, wait context.Context, fn func(ctx context.Context, c *
 	return err
 }
 
-// ask is a whole call that needs one connection. It runs fn again if the connection fails
-// before anything has happened.
+// ask runs a call that needs one connection. It retries fn if the connection
+// fails before anything has happened.
 func ask[T any](ctx context.Context, s *Store, fn func(ctx context.Context, c *conn) (T, error)) (T, error) {
 	var result, none T
 	if err := s.enter(ctx); err != nil {

@@ -37,7 +37,8 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	err := s.changeQueue(ctx, p.Queue, s.transact, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
 		edited := *w.Queue
 		edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
-		// The error is the caller's own, and must not be taken for one of the database.
+		// This is the caller's error. It must not be classified as a database
+		// error.
 		if refusal = p.Change(&edited); refusal != nil {
 			return nil, nil //nolint:nilerr // it is returned below
 		}

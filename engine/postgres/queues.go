@@ -24,8 +24,9 @@ const (
 	lastDroppedSQL = `select (select deleted from dropped where name between $1 and $1 order by name desc, revision desc limit 1)`
 )
 
-// lockCatalog adds to a batch what every change of a queue begins with: it takes the catalog's
-// lock, brings the registry up to date and draws a revision. The locks of queues come before it.
+// lockCatalog adds the statements that begin every queue change: they lock the
+// catalog, refresh the registry and allocate a revision. Queue locks must be
+// taken first.
 func (s *Store) lockCatalog(b *pgx.Batch, revision *int64) {
 	b.Queue(lockCatalogSQL, s.lockKey(0))
 	s.registry.queueRefresh(b)

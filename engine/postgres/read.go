@@ -36,7 +36,8 @@ const (
 	readGroupSQL = selectGroups + `(select * from grp where epoch = a.epoch and grp = a.key order by version desc limit 1) g`
 	readLineSQL  = selectGroups + `(select * from grp where epoch = a.epoch and turn >= a.start order by turn limit a.most) g`
 
-	// newestMemo finds the memo of a.key that counts at the time a.start: window.MemoSpan.
+	// newestMemo finds the memo of a.key that is valid at the time a.start:
+	// window.MemoSpan.
 	newestMemo = `(select m.* from (values (0), (1)) back(n) cross join lateral (
 			select at, value from memo where generation = a.start / 300000 - back.n and epoch = a.epoch and key = a.key
 			order by version desc limit 1) m
@@ -44,7 +45,8 @@ const (
 	readMemoSQL = `select a.n, m.at, m.value` + fromAsks + newestMemo
 )
 
-// readStatement returns the statement for a kind of ask, and what takes its rows.
+// readStatement returns the statement for a kind of ask, and the function that
+// scans its rows.
 func readStatement(kind window.ListKind) (string, func(pgx.Rows, []*window.Ask) error) {
 	switch kind {
 	case window.AllList, window.FreshList:

@@ -13,7 +13,7 @@ import (
 const (
 	listRecordsSQL = `select key, version, value from record where kind = $1 and key > $2 order by key limit $3`
 
-	// Each of these returns the new version, or no row if the record has another than expected.
+	// Each of these returns the new version, or no row on a version mismatch.
 	insertRecordSQL = `insert into record values ($1, $2, nextval('number'), $3) on conflict do nothing returning version`
 	updateRecordSQL = `update record set version = nextval('number'), value = $4 where kind = $1 and key = $2 and version = $3 returning version`
 	deleteRecordSQL = `delete from record where kind = $1 and key = $2 and version = $3 returning 0`
@@ -74,7 +74,7 @@ func putRecord(ctx context.Context, c *conn, r engine.Record) (engine.Record, er
 	return r, err
 }
 
-// Lease takes, keeps or gives back a lease.
+// Lease acquires, renews or releases a lease.
 func (s *Store) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 	return ask(ctx, s, func(ctx context.Context, c *conn) (held bool, err error) {
 		var b pgx.Batch

@@ -18,8 +18,9 @@ import (
 const (
 	queueColumns = `number, revision, id, slug, account, region, name, kind, dedup_per_group, settings, tags, created, modified`
 
-	// catalogChangesSQL returns what has changed after a revision. A row without a slug is a
-	// deleted queue. One that has no number either says that the others are all queues there are.
+	// catalogChangesSQL returns what has changed after a revision. A row without
+	// a slug is a deleted queue. A row that also lacks a number marks the result
+	// as the full list of queues.
 	catalogChangesSQL = `with since as (select horizon, case when horizon > $1 then 0 else $1 end as revision from meta where one)
 		select ` + queueColumns + ` from queue where revision > 0 and revision > (select revision from since)
 		union all
@@ -195,7 +196,8 @@ func (r *registry) scan(row pgx.CollectableRow) (*entry, error) {
 	return &e, nil
 }
 
-// apply takes all changes after a revision that the registry has had, up to some moment.
+// apply applies changes. They must continue, without gaps, from a revision that
+// the registry has seen.
 func (r *registry) apply(changes ...*entry) {
 	var revision int64
 	var whole bool
@@ -208,14 +210,15 @@ func (r *registry) apply(changes ...*entry) {
 		return // somebody has looked later
 	}
 	r.revision = revision
-	r.store.tellEngine(engine.QueueChanges) // who hears it waits for the lock
+	r.store.tellEngine(engine.QueueChanges) // a notified node waits for the lock
 	if whole {
 		clear(r.numbers)
 		clear(r.ids)
 		clear(r.slugs)
 		clear(r.names)
 	}
-	// A name may have passed from one queue to another, so all leave before any comes.
+	// A name may have passed from one queue to another, so remove all old entries
+	// before adding any.
 	for _, e := range changes {
 		if old := r.numbers[e.number]; old != nil {
 			delete(r.numbers, old.number)

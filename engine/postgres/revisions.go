@@ -40,20 +40,21 @@ func decodeRevision(text engine.Revision) (r revision) {
 	return r
 }
 
-// revisions tells those who wait for a change.
+// revisions notifies the callers that wait for a change.
 type revisions struct {
 	mu     sync.Mutex
 	latest revision
 	// next is closed by the next change; nil until somebody asks.
 	next chan struct{}
-	// asked is when somebody last did.
+	// asked is the time of the last such request.
 	asked int64
 	// suspect is true when another node may have committed since the last scan began.
 	suspect bool
 }
 
-// askedFor is how long, in milliseconds, a call of Changed makes the node scan. Nothing
-// tells that its caller has left, so it is woken in vain after that.
+// askedFor is how long, in milliseconds, a call of Changed makes the node scan.
+// The node cannot see that a caller has left, so after that time it wakes the
+// caller spuriously.
 const askedFor = 60_000
 
 // Changed returns a channel that is closed once a queue may have changed after the revision.
@@ -75,7 +76,7 @@ func (s *Store) Changed(since engine.Revision) <-chan struct{} {
 	return rs.next
 }
 
-// advance counts scans and commits, and wakes those who wait.
+// advance counts scans and commits, and wakes the waiters.
 func (rs *revisions) advance(scans, commits int64) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -109,12 +110,12 @@ func (rs *revisions) wantScan(now int64) bool {
 	return rs.suspect && rs.next != nil
 }
 
-// census knows by which scan each queue was last found changed. It is empty until
+// census records the last scan that found each queue changed. It is empty until
 // somebody asks for the figures of all queues.
 type census struct {
 	snapshot string
 	queues   map[int64]counted
-	// deleted has all deletions after the scan complete.
+	// deleted lists all deletions after the scan numbered complete.
 	deleted  []counted
 	complete int64
 }

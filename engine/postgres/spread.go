@@ -15,9 +15,10 @@ const (
 	nodeLagsSQL     = `select exists (select from node where id > 0 and id <> $1 and revision < $2 and expires > clock_timestamp())`
 )
 
-// awaitSpread waits a little until the other nodes know a revision of the catalog. Then a
-// client that has changed or deleted a queue sees that, whichever node it asks next. The
-// change is durable already, so a failure here is none of the call.
+// awaitSpread waits a little until the other nodes know a revision of the
+// catalog. Then a client that has changed or deleted a queue sees that,
+// whichever node it asks next. The change is durable already, so a failure here
+// does not fail the call.
 func (s *Store) awaitSpread(ctx context.Context, revision int64) {
 	if s.o.NoListen {
 		return

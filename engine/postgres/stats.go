@@ -15,7 +15,7 @@ import (
 const (
 	newestStatesSQL = `select q.number, s.data from unnest($1::bigint[]) q(number)
 		cross join lateral (select data from state where queue = q.number order by version desc limit 1) s`
-	// A null leaves its part out.
+	// A NULL parameter skips its part of the query.
 	figuresSQL = `select coalesce(least(
 			(select arrived from message where q.first is not null and epoch = q.epoch and id >= q.first order by id limit 1),
 			(select sent from message where q.aged is not null and epoch = q.epoch and sent >= q.aged order by sent, id limit 1)), 0),
@@ -27,7 +27,8 @@ const (
 const (
 	// statsPage is how many queues one transaction reads.
 	statsPage = 500
-	// lateMinutes allows for a commit that shows long after it read the time.
+	// lateMinutes allows for a commit that becomes visible long after it read the
+	// time.
 	lateMinutes = 2
 )
 

@@ -35,7 +35,8 @@ func variant(t *testing.T, o Options) {
 	}
 }
 
-// harness gives each case of the suite a schema of its own, unless the options name a database.
+// harness gives each case of the suite a schema of its own, unless the options
+// name a database.
 func harness(nodes int, base Options) storetest.Harness {
 	var schemas sync.Map
 	options := func(t testing.TB, data string) Options {

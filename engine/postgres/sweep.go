@@ -13,15 +13,18 @@ import (
 // stepQueues is how many queues one transaction of background work locks.
 const stepQueues = 32
 
-// Spans of background work, in milliseconds.
+// Durations of background work, in milliseconds.
 const (
-	// busyPause is how long a node leaves work alone that another is at. A node marks its
-	// work with an advisory lock, which ends with its transaction. The mark only spares the
-	// others a wait: the locks of the queues keep the data right.
+	// busyPause is how long a node skips work that another node is doing. A node
+	// marks its work with an advisory lock, which ends with its transaction. The
+	// mark only spares the others a wait: the locks of the queues keep the data
+	// consistent.
 	busyPause = 250
-	// lateCommit is how long after its time a row is expected to show at the latest.
+	// lateCommit is the longest expected delay between a row's timestamp and its
+	// commit.
 	lateCommit = 2000
-	// fullLook is how often a scan forgets its beginning, to find what showed even later.
+	// fullLook is how often a scan starts over, to find rows that committed even
+	// later.
 	fullLook = 600_000
 )
 
@@ -32,7 +35,7 @@ const (
 	markSweepSQL = `select pg_try_advisory_xact_lock('alarm'::regclass::int, 0)`
 )
 
-// sweeps is what a node remembers between its sweeps. All of it only saves work.
+// sweeps holds a node's state between sweeps. It is only an optimization.
 type sweeps struct {
 	alarms, garbage beginning
 	litter          litter
@@ -90,7 +93,7 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 		return err
 	})
 	if r.More && err == nil {
-		return engine.SweepResult{More: true}, nil // what has failed fails again in the last step
+		return engine.SweepResult{More: true}, nil // a failed step fails again in the last step
 	}
 	return r, errors.Join(failure, err)
 }

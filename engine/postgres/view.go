@@ -35,8 +35,9 @@ const (
 	viewGroupSQL = `select head, members, hidden from grp where epoch = $1 and grp = $2 order by version desc limit 1`
 )
 
-// view is one queue in a short snapshot. It takes no lock, and works out from the clock
-// what no exchange has promoted or expired yet. After an error it finds nothing more.
+// view is one queue in a short snapshot. It takes no lock, and derives from the
+// clock what no exchange has promoted or expired yet. After an error it finds
+// nothing more.
 type view struct {
 	ctx   context.Context
 	conn  *conn

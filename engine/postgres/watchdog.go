@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	// The watchdog looks at work that takes longer than slowWork, once in each watchPause.
+	// The watchdog inspects work that exceeds slowWork, once per watchPause.
 	slowWork   = time.Second
 	watchPause = 100 * time.Millisecond
-	// silence is how long a database may answer nothing at all, while asked, before it counts as gone.
+	// silence is how long the database may leave all queries unanswered before it
+	// counts as down.
 	silence = 3 * time.Second
 
 	// evictSQL ends the sessions of our role that hold a lock which a node waits for, and wait
@@ -32,9 +33,10 @@ const (
 
 var errSilent = unavailable(errors.New("the database does not answer"))
 
-// watchdog finds out why work is slow, and mends two causes: a frozen node that holds a lock,
-// and a database that has vanished without closing its connections. It runs only while some
-// work is slow, and has a connection set aside.
+// watchdog finds out why work is slow, and fixes two causes: a frozen node that
+// holds a lock, and a database that has vanished without closing its
+// connections. It runs only while some work is slow, and has a reserved
+// connection.
 type watchdog struct {
 	looking atomic.Bool
 	// answers counts the work that has succeeded.

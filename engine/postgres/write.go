@@ -121,7 +121,8 @@ func writeStatement(parts uint) string {
 // write has the rows for each part.
 type write [writeParts]arrays
 
-// add takes the changes of a window. With verify they hold only if its state was the newest.
+// add adds the changes of a window. With verify they apply only if its state
+// was the newest.
 func (t *write) add(w *window.Window, c *window.Changes, verify bool) {
 	if verify {
 		t[ifState].row().ints(w.Number, c.Before.Version, c.Before.Token)

@@ -17,13 +17,14 @@ const AttributePrefix = "attribute:"
 // Filter chooses the messages that meet all its parts. The zero value chooses all.
 // Tasks store it as JSON.
 type Filter struct {
-	// Text is looked for, in any case, in the body, the attributes and the group. It also
-	// finds a MessageId or deduplication id, whole or by its first eight characters or more.
+	// Text is matched, ignoring case, against the body, the attributes and the
+	// group. It also finds a MessageId or deduplication id, whole or by its first
+	// eight characters or more.
 	Text  string       `json:"text,omitempty"`
 	State engine.State `json:"state,omitempty"`
-	// From are names of queues, one of which the message left as a dead letter.
+	// From selects dead letters from any of these queues.
 	From []string `json:"from,omitempty"`
-	// Where has for each path the values of which the field must have one.
+	// Where maps each path to its accepted values.
 	Where map[string][]string `json:"where,omitempty"`
 	// Sequences are at most [engine.MaxPeek] messages by their numbers.
 	Sequences []uint64 `json:"sequences,omitempty"`

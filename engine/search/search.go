@@ -2,10 +2,10 @@
 //
 // Principles:
 //
-//   - A search is a row of short steps, and a step a row of peeks. Nothing is held
+//   - A search is a series of short steps, each a series of peeks. Nothing is held
 //     between two peeks, so neither the writer nor the WAL waits for a search.
 //   - A search's only state is a sequence number that its caller keeps.
-//   - It sees what its grant sees, so it cannot tell of values that the reader may
+//   - It sees what its grant sees, so it cannot reveal values that the reader may
 //     not read.
 package search
 
@@ -45,7 +45,8 @@ type Query struct {
 	Newest bool
 	// After is the Next of the step before; zero for the first.
 	After uint64
-	// Until ends a search from the oldest on at this sequence number; zero for never.
+	// Until is the last sequence number of an oldest-first search; zero for no
+	// limit.
 	Until uint64
 	// BodyBytes is how much of each body the caller needs. It may get more.
 	BodyBytes int
@@ -115,7 +116,7 @@ func (q *Query) progress(next uint64, scanned int) Progress {
 	return Progress{Next: next, Scanned: scanned}
 }
 
-// Last returns an Until that takes in the messages which the queue has now and no
+// Last returns an Until that covers the messages which the queue has now and no
 // later ones; zero if it has none.
 func Last(ctx context.Context, g engine.Grant) (uint64, error) {
 	res, err := g.Peek(ctx, engine.PeekParams{Newest: true, Limit: 1})

@@ -41,7 +41,7 @@ type Shared struct {
 	// Recent of them arrived in the last hour, the first at Since.
 	Recent int
 	Since  time.Time
-	// Fields has first those whose commonest value covers most.
+	// Fields are ordered by the count of their most common value, highest first.
 	Fields []SharedField
 }
 
@@ -140,7 +140,7 @@ func (c *census) commonest() []SharedField {
 	var all []SharedField
 	for key, values := range byField {
 		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
-		// An amount that a few happen to have is not something that they share.
+		// Ignore values that only a few messages share by chance.
 		if values[0].Count >= max(2, c.Sampled/10) {
 			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), sharedValues)]})
 		}

@@ -13,14 +13,14 @@ import (
 // maxLinks bounds the links on the way to a file.
 const maxLinks = 40
 
-// Trail is where a path leads: the links that it goes through, and last the
-// file, each without links above it.
+// Trail is a resolved path: the symlinks that it passes through, then the file.
+// No entry has a symlink among its parents.
 type Trail []string
 
 // File is the file itself, which may not be there.
 func (t Trail) File() string { return t[len(t)-1] }
 
-// Follow goes along a path, and refuses it if others can change where it leads.
+// Follow resolves a path, and refuses it if other users can redirect it.
 func Follow(path string) (Trail, error) { return follow(path, checkFolder) }
 
 func follow(path string, check func(folder, entry string, info fs.FileInfo) error) (Trail, error) {
@@ -93,8 +93,8 @@ func checkFolder(folder, entry string, info fs.FileInfo) error {
 }
 
 // othersWrite reports whether others than the owner can write a file or folder.
-// A group with the owner's number is the owner's own, as Linux distributions
-// make one for each user, and then let it write.
+// A group with the owner's id counts as the owner: Linux distributions create
+// such a group for each user and let it write.
 func othersWrite(info fs.FileInfo) bool {
 	owner, group := uint32(0), uint32(0)
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -104,7 +104,7 @@ func othersWrite(info fs.FileInfo) bool {
 	return info.Mode()&0o002 != 0 || info.Mode()&0o020 != 0 && !own
 }
 
-// ownerOf returns the number of the user to whom a file belongs.
+// ownerOf returns the uid of a file's owner.
 func ownerOf(info fs.FileInfo) int {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(s.Uid)
@@ -136,7 +136,7 @@ func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
 	if info.Mode()&0o004 != 0 {
 		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, path))
 	}
-	// Not refused: a container has its files from users of the machine below.
+	// Only warn: a container's files may belong to users of the host.
 	if isForeign(info) {
 		warnings = append(warnings, fmt.Sprintf("%s belongs to user %d, who can change it", path, ownerOf(info)))
 	}

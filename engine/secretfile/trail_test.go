@@ -18,7 +18,7 @@ type entry struct {
 func (e entry) Mode() fs.FileMode { return e.mode }
 func (e entry) Sys() any          { return &syscall.Stat_t{Uid: e.owner, Gid: e.group} }
 
-// The group that a user has for itself is no other. Root has none.
+// A user's private group counts as that user. Root has none.
 func TestOthersWrite(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -38,8 +38,8 @@ func TestOthersWrite(t *testing.T) {
 	}
 }
 
-// In a folder like /tmp what belongs to somebody else may have been put there by
-// anybody.
+// In a folder like /tmp, anybody may have planted a file that another user
+// owns.
 func TestStickyFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

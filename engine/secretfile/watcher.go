@@ -22,16 +22,16 @@ type Options struct {
 	// Load reads the files by [Watcher.Read] and puts them to use if nothing is wrong.
 	// It is called first by [Watch], and again after every change.
 	Load func(*Watcher) error
-	// Failed is told why Load failed after a change.
+	// Failed is called when Load fails after a change.
 	Failed func(error)
-	// Unwatched is told why changes may go unnoticed.
+	// Unwatched is called when changes may go unnoticed.
 	Unwatched func(error)
 }
 
-// Watcher has files read again when they change.
+// Watcher reloads files when they change.
 type Watcher struct {
 	options Options
-	// system is nil where the system has none to give.
+	// system is nil if the OS cannot provide a watcher.
 	system *fsnotify.Watcher
 	// trails are the files that were read, by their names.
 	trails map[string]Trail
@@ -68,7 +68,7 @@ func (w *Watcher) Reload() error {
 	}
 }
 
-// Close ends the watching.
+// Close stops watching.
 func (w *Watcher) Close() error {
 	w.stop()
 	<-w.done
@@ -160,7 +160,7 @@ func (w *Watcher) watch(t Trail) {
 			w.options.Unwatched(err)
 		}
 	}
-	// One that is not there is seen when it comes.
+	// The folder's watch reports a missing file when it appears.
 	if err := w.system.Add(t.File()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.options.Unwatched(err)
 	}

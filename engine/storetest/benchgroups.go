@@ -8,8 +8,8 @@ import (
 	"queues/engine"
 )
 
-// groupedBatch makes n messages of 1 KB for a queue of one of the kinds, over so
-// many groups. Number tells how many messages were made before.
+// groupedBatch makes n messages of 1 KB for a queue of one of the kinds, over
+// the given number of groups. number is how many messages were made before.
 func groupedBatch(kind string, n, number, groups int) []engine.NewMessage {
 	messages := batch(n)
 	for i := range messages {

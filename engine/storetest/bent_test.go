@@ -160,7 +160,7 @@ func (b *bent) Move(ctx context.Context) (engine.SweepResult, error) {
 	return b.Model.Move(ctx)
 }
 
-// receiving bends a queue before a receive, and what it gives and leaves after
+// receiving bends a queue before a receive, and its result and the queue after
 // it.
 func (b *bent) receiving(bend func(q *modelQueue, p *engine.ReceiveParams) (after func(r *engine.ReceiveResult))) {
 	b.receive = func(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
@@ -213,7 +213,7 @@ func (b *bent) bendArrived(before uint64, bend func(q *modelQueue, msg *modelMes
 	}
 }
 
-// quietly takes the promises out of the reports of a call.
+// quietly runs a call with its reports silenced.
 func (b *bent) quietly(call func() error) error {
 	b.mu.Lock()
 	b.quiet = true

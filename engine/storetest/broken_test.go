@@ -55,7 +55,7 @@ type bent struct {
 	closing func()
 }
 
-// inside gives a fault access to a queue of the model, nil when there is none.
+// inside runs work on a queue of the model, so that a fault can alter it.
 func (b *bent) inside(id engine.QueueID, work func(q *modelQueue)) {
 	b.world.mu.Lock()
 	defer b.world.mu.Unlock()
@@ -64,7 +64,7 @@ func (b *bent) inside(id engine.QueueID, work func(q *modelQueue)) {
 	}
 }
 
-// message gives the model's message of a reference, nil when there is none.
+// message returns the model's message of a reference, nil when there is none.
 func (b *bent) message(q *modelQueue, ref engine.Ref) *modelMessage {
 	i := slices.IndexFunc(q.messages, func(msg *modelMessage) bool { return msg.arrival == b.world.refs[ref].arrival })
 	if i < 0 {
@@ -171,7 +171,7 @@ type brokenStore struct {
 	name string
 	// area is the part of the suite that has to notice it.
 	area string
-	// walk: the random walk has to notice it too, which is not looked at in short.
+	// walk: the random walk has to notice it too, except with -short.
 	walk  bool
 	fault func(b *bent)
 }

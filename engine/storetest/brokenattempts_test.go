@@ -22,7 +22,7 @@ func attemptFaults() []brokenStore {
 			return nil
 		})
 	}
-	// repeated bends what a repeated receive gives and leaves.
+	// repeated bends the result and effect of a repeated receive.
 	repeated := func(b *bent, bend func(msg *modelMessage, was time.Time, d *engine.Delivery)) {
 		b.receiving(func(q *modelQueue, p *engine.ReceiveParams) func(*engine.ReceiveResult) {
 			was := make(map[uint64]time.Time)
@@ -39,7 +39,7 @@ func attemptFaults() []brokenStore {
 			}
 		})
 	}
-	// member gives a message of an attempt, nil when it is gone.
+	// member returns a message of an attempt, nil when it is gone.
 	member := func(q *modelQueue, m modelMember) *modelMessage {
 		i := slices.IndexFunc(q.messages, func(msg *modelMessage) bool { return msg.arrival == m.arrival })
 		if i < 0 {

@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// fairFaults are faults in how noisy groups are told and served.
+// fairFaults are faults in how noisy groups are detected and served.
 func fairFaults() []brokenStore {
 	// onStandard bends a standard queue before a receive and undoes it after.
 	onStandard := func(b *bent, bend func(q *modelQueue, now time.Time) (undo func(r *engine.ReceiveResult))) {

@@ -9,7 +9,7 @@ import (
 
 // lockFaults are faults in what locks a group and what frees it.
 func lockFaults() []brokenStore {
-	// group gives a call's effect on the other messages of a group.
+	// group applies bend to the messages of a group.
 	group := func(q *modelQueue, name string, bend func(msg *modelMessage)) {
 		for _, msg := range q.messages {
 			if msg.Group == name && q.Kind == engine.FIFO {

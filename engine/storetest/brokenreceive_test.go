@@ -167,7 +167,8 @@ func receiveFaults() []brokenStore {
 			})
 		}},
 		{"TakenTwiceForAnother", "Order", false, func(b *bent) {
-			// What ranks last from now on takes the place of what did before.
+			// The messages that now rank last take the place of those that did
+			// before.
 			said(b, func(p engine.ReceiveParams, r *engine.ReceiveResult) {
 				n := len(r.Messages)
 				if n == p.Max && r.Messages[0].Receives == keptReturns+1 && r.Messages[n-1].Receives > keptReturns+1 {

@@ -52,8 +52,8 @@ func redriveFaults() []brokenStore {
 			return r, err
 		}
 	}
-	// skipping hides from all later receives what one has passed by, as long as
-	// its key is the same.
+	// skipping hides from all later receives a message that one has skipped, as
+	// long as its key is the same.
 	skipping := func(key func(msg *modelMessage) string) func(b *bent) {
 		return func(b *bent) {
 			skipped := make(map[engine.QueueID]map[string]bool)
@@ -236,7 +236,7 @@ func redriveFaults() []brokenStore {
 		}},
 		{"OnlyTheFirstReceiveMoves", "Redrive", false, func(b *bent) {
 			rule(b, func(q *modelQueue, r *engine.Redrive) *engine.Redrive {
-				// Held back is what is left, and nobody gets it.
+				// The remaining messages are held back, so nobody receives them.
 				for _, msg := range q.messages {
 					if q.spent && msg.here >= r.MaxReceives && msg.place == visible {
 						msg.place, msg.due = inFlight, b.clock.Now().Add(time.Hour)

@@ -86,7 +86,7 @@ func (e *env) sendAll(q *engine.Queue, messages ...engine.NewMessage) []engine.S
 	return sent
 }
 
-// receiveAll makes one receive and gives the whole result.
+// receiveAll makes one receive and returns the whole result.
 func (e *env) receiveAll(p engine.ReceiveParams) engine.ReceiveResult {
 	e.t.Helper()
 	r, err := e.store.Receive(e.t.Context(), p)
@@ -271,7 +271,7 @@ func (e *env) find(name engine.QueueName) *engine.Queue {
 	return q
 }
 
-// counts gives the sizes of a queue when all background work is done.
+// counts returns the sizes of a queue when all background work is done.
 func (e *env) counts(q *engine.Queue) engine.Counts {
 	e.t.Helper()
 	e.drain()
@@ -300,7 +300,7 @@ func (e *env) wantSizes(q *engine.Queue, visible, inFlight, delayed int64) {
 // maxSweeps is how many steps of background work a test grants a store.
 const maxSweeps = 10_000
 
-// drain sweeps until nothing is left to do at once and gives the last result.
+// drain sweeps until nothing is left to do at once and returns the last result.
 func (e *env) drain() engine.SweepResult {
 	e.t.Helper()
 	for range maxSweeps {

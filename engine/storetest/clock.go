@@ -21,8 +21,8 @@ type ManualClock struct {
 
 var _ engine.Clock = (*ManualClock)(nil)
 
-// NewManualClock makes a clock that stands at start, or at [Epoch] when start
-// is zero, and is trusted.
+// NewManualClock returns a trusted clock set to start, or to [Epoch] if start
+// is zero.
 func NewManualClock(start time.Time) *ManualClock {
 	if start.IsZero() {
 		start = Epoch
@@ -30,18 +30,18 @@ func NewManualClock(start time.Time) *ManualClock {
 	return &ManualClock{now: tick(start), timers: make(map[*manualTimer]struct{})}
 }
 
-// tick brings a time into the form that clocks give.
+// tick truncates a time to milliseconds in UTC, as clocks must.
 func tick(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 
-// Now is the time the clock stands at.
+// Now returns the clock's current time.
 func (c *ManualClock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.now
 }
 
-// Advance moves the clock by d, which may be negative to play a clock that was
-// set back, and fires the timers that fall due.
+// Advance moves the clock by d, which may be negative to simulate a clock that
+// was set back, and fires the timers that fall due.
 func (c *ManualClock) Advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -65,14 +65,14 @@ func (c *ManualClock) set(t time.Time) {
 	}
 }
 
-// Trusted is what the last SetTrusted said, true at first.
+// Trusted returns the last value given to SetTrusted; true at first.
 func (c *ManualClock) Trusted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.untrusted
 }
 
-// SetTrusted says what Trusted answers from now on.
+// SetTrusted sets the result of Trusted.
 func (c *ManualClock) SetTrusted(trusted bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -331,8 +331,8 @@ func testConcurrentLimit(t testing.TB, e *env) {
 	e.wantSizes(q, 100-held.Load(), held.Load(), 0)
 }
 
-// testConcurrentClose closes the store under load: what was answered with
-// success is there, what was refused is not.
+// testConcurrentClose closes the store under load: acknowledged sends are
+// stored, and refused ones are not.
 func testConcurrentClose(t testing.TB, e *env) {
 	const workers = 6
 	q := e.create("q")

@@ -31,8 +31,7 @@ const (
 	unknown
 )
 
-// fateOf tells what the answer of a call means; every other error is given
-// back.
+// fateOf classifies a call's error. It returns any unexpected error.
 func fateOf(err error) (fate, error) {
 	switch {
 	case err == nil:
@@ -61,7 +60,7 @@ func testContextDeadline(t testing.TB, e *env) {
 }
 
 // tryEnded makes every call with a context that has ended. A store may do the
-// work all the same; it must not say one thing and do another.
+// work anyway, but its result must match what it did.
 func (e *env) tryEnded(ctx context.Context) {
 	e.t.Helper()
 	q := e.create("q")

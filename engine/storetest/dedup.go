@@ -30,7 +30,7 @@ func dedupTests() []test {
 	}
 }
 
-// withDedup gives a message a deduplication id.
+// withDedup returns a message with a deduplication id.
 func withDedup(body, id string) engine.NewMessage {
 	n := grouped(body)
 	n.Dedup = id
@@ -56,13 +56,13 @@ func (e *env) sendDup(q *engine.Queue, body, id string, of engine.Sent) engine.S
 	return got
 }
 
-// anew wants a send to be stored.
-var anew = engine.Sent{}
+// asNew expects a send to be stored as a new message.
+var asNew = engine.Sent{}
 
 func testDedup(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", anew)
-	other := e.sendDup(q, "a2", "y", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
+	other := e.sendDup(q, "a2", "y", asNew)
 	e.sendDup(q, "a3", "x", first)
 	e.sendDup(q, "a4", "y", other)
 	e.sendDup(q, "a5", "x", first)
@@ -75,11 +75,11 @@ func testDedup(_ testing.TB, e *env) {
 
 func testDedupWindow(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.clock.Advance(engine.DedupWindow - time.Millisecond)
 	e.sendDup(q, "a2", "x", first)
 	e.clock.Advance(time.Millisecond)
-	second := e.sendDup(q, "a3", "x", anew)
+	second := e.sendDup(q, "a3", "x", asNew)
 	if second.Sequence <= first.Sequence {
 		e.t.Errorf("sequence %d follows %d", second.Sequence, first.Sequence)
 	}
@@ -91,19 +91,19 @@ func testDedupWindow(_ testing.TB, e *env) {
 
 func testDedupNotProlonged(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	for range 4 {
 		e.clock.Advance(time.Minute)
 		e.sendDup(q, "a2", "x", first)
 	}
 	e.clock.Advance(time.Minute)
-	e.sendDup(q, "a3", "x", anew)
+	e.sendDup(q, "a3", "x", asNew)
 }
 
 func testDedupOutlives(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
-	received := e.sendDup(q, "a1", "x", anew)
-	e.sendDup(q, "b1", "y", anew)
+	received := e.sendDup(q, "a1", "x", asNew)
+	e.sendDup(q, "b1", "y", asNew)
 	got := e.expectOf(q, 1, time.Second, "a1")
 	e.sendDup(q, "a2", "x", received)
 	e.ack(q, engine.StaleFails, refsOf(got), ok)
@@ -116,39 +116,39 @@ func testDedupOutlives(_ testing.TB, e *env) {
 	e.clock.Advance(4*time.Minute - time.Millisecond)
 	e.sendDup(q, "a5", "x", received)
 	e.clock.Advance(time.Millisecond)
-	e.sendDup(q, "a6", "x", anew)
-	e.sendDup(q, "b2", "y", anew)
+	e.sendDup(q, "a6", "x", asNew)
+	e.sendDup(q, "b2", "y", asNew)
 	e.expect(q, "a6 b2")
 }
 
 func testDedupQueue(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.sendDup(q, "b1", "x", first)
 	e.expect(q, "a1")
 }
 
 func testDedupGroup(_ testing.TB, e *env) {
 	q := e.fifo("q", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
-	a := e.sendDup(q, "a1", "x", anew)
-	b := e.sendDup(q, "b1", "x", anew)
+	a := e.sendDup(q, "a1", "x", asNew)
+	b := e.sendDup(q, "b1", "x", asNew)
 	e.sendDup(q, "a2", "x", a)
 	e.sendDup(q, "b2", "x", b)
 	// The group and the id are two things.
-	e.sendDup(q, "ab1", "c", anew)
+	e.sendDup(q, "ab1", "c", asNew)
 	n := withDedup("a3", "bc")
 	if e.sendAll(q, n)[0].Duplicate {
 		e.t.Error("the id bc of the group a is a duplicate of the id c of the group ab")
 	}
 	e.expect(q, "a1 a3 b1 ab1")
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a4", "x", anew)
-	e.sendDup(q, "b3", "x", anew)
+	e.sendDup(q, "a4", "x", asNew)
+	e.sendDup(q, "b3", "x", asNew)
 }
 
 func testDedupBatch(t testing.TB, e *env) {
 	q := e.fifo("q")
-	before := e.sendDup(q, "a1", "old", anew)
+	before := e.sendDup(q, "a1", "old", asNew)
 	messages := []engine.NewMessage{
 		withDedup("a2", "x"), withDedup("b1", "y"), withDedup("a3", "x"),
 		withDedup("a4", "old"), withDedup("b2", "y"), withDedup("b3", "z"),
@@ -192,43 +192,43 @@ func testDedupFirst(_ testing.TB, e *env) {
 
 func testDedupDelayed(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(15*time.Minute))
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.sendDup(q, "a2", "x", first)
 	e.wantSizes(q, 0, 0, 1)
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a3", "x", anew)
+	e.sendDup(q, "a3", "x", asNew)
 	e.clock.Advance(15 * time.Minute)
 	e.expect(q, "a1 a3")
 }
 
 func testDedupPurge(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", anew)
-	e.sendDup(q, "a2", "y", anew)
+	e.sendDup(q, "a1", "x", asNew)
+	e.sendDup(q, "a2", "y", asNew)
 	e.expectOf(q, 1, time.Minute, "a1")
 	e.clock.Advance(time.Second)
 	e.purge(q)
-	first := e.sendDup(q, "a3", "x", anew)
+	first := e.sendDup(q, "a3", "x", asNew)
 	e.drain()
 	e.sendDup(q, "a4", "x", first)
-	e.sendDup(q, "a5", "y", anew)
+	e.sendDup(q, "a5", "y", asNew)
 	e.expect(q, "a3 a5")
 }
 
 func testDedupRecreated(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", anew)
+	e.sendDup(q, "a1", "x", asNew)
 	e.delete(q)
 	q = e.fifo("q")
-	e.sendDup(q, "a2", "x", anew)
+	e.sendDup(q, "a2", "x", asNew)
 	e.drain()
 	e.expect(q, "a2")
 }
 
 func testDedupApart(_ testing.TB, e *env) {
 	q, other := e.fifo("q"), e.fifo("other")
-	first := e.sendDup(q, "a1", "x", anew)
-	second := e.sendDup(other, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
+	second := e.sendDup(other, "a1", "x", asNew)
 	e.sendDup(q, "a2", "x", first)
 	e.sendDup(other, "a2", "x", second)
 	e.purge(other)
@@ -240,7 +240,7 @@ func testDedupExact(_ testing.TB, e *env) {
 	var sent []engine.Sent
 	ids := e.texts("x", "X", "x ", "x\x00", "xx", "%", "'", "ä", "a\u0308")
 	for i, id := range ids {
-		sent = append(sent, e.sendDup(q, fmt.Sprintf("a%d", i), id, anew))
+		sent = append(sent, e.sendDup(q, fmt.Sprintf("a%d", i), id, asNew))
 	}
 	for i, id := range ids {
 		e.sendDup(q, "b1", id, sent[i])
@@ -249,8 +249,8 @@ func testDedupExact(_ testing.TB, e *env) {
 
 func testDedupStandard(_ testing.TB, e *env) {
 	q := e.create("q")
-	e.sendDup(q, "a1", "x", anew)
-	e.sendDup(q, "a2", "x", anew)
+	e.sendDup(q, "a1", "x", asNew)
+	e.sendDup(q, "a2", "x", asNew)
 	for _, d := range e.expect(q, "a1 a2") {
 		if d.Dedup != "x" {
 			e.t.Errorf("%s has the deduplication id %q", d.Body, d.Dedup)
@@ -260,7 +260,7 @@ func testDedupStandard(_ testing.TB, e *env) {
 
 func testDedupLocked(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.expect(q, "a1")
 	e.sendDup(q, "a2", "x", first)
 	e.sendDup(q, "b1", "x", first)
@@ -280,7 +280,7 @@ func testDedupMoments(_ testing.TB, e *env) {
 	var all []memory
 	for i := range 60 {
 		m := memory{id: fmt.Sprint("id", i), at: e.clock.Now()}
-		m.sent = e.sendDup(q, fmt.Sprintf("a%d", i), m.id, anew)
+		m.sent = e.sendDup(q, fmt.Sprintf("a%d", i), m.id, asNew)
 		all = append(all, m)
 		e.clock.Advance(17 * time.Second)
 		if i%3 == 0 {
@@ -290,7 +290,7 @@ func testDedupMoments(_ testing.TB, e *env) {
 			if e.clock.Now().Sub(m.at) < engine.DedupWindow {
 				e.sendDup(q, "b0", m.id, m.sent)
 			} else if j%2 == 0 {
-				all[j] = memory{m.id, e.clock.Now(), e.sendDup(q, "c0", m.id, anew)}
+				all[j] = memory{m.id, e.clock.Now(), e.sendDup(q, "c0", m.id, asNew)}
 			}
 		}
 	}

@@ -98,14 +98,14 @@ func testDelayOrder(_ testing.TB, e *env) {
 	e.expect(q, "g i j")
 }
 
-// collect receives everything there is, nothing twice, and gives how often each
-// message was received in all.
+// collect receives everything there is, nothing twice, and returns how often
+// each message was received in all.
 func (e *env) collect(q *engine.Queue, want int) map[string]int {
 	e.t.Helper()
 	return e.collectBy(q, want, 10)
 }
 
-// collectBy is collect with so many messages at a time.
+// collectBy is collect with up to most messages at a time.
 func (e *env) collectBy(q *engine.Queue, want, most int) map[string]int {
 	e.t.Helper()
 	receives := make(map[string]int)

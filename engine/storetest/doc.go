@@ -11,7 +11,7 @@
 //   - Spans of time are half open. A message is hidden until just before its
 //     deadline and visible from it on; it is kept until just before its
 //     retention is over and gone from then on.
-//   - Where the contract leaves a choice the suite takes every answer: the
+//   - Where the contract leaves a choice the suite accepts any answer: the
 //     order of messages among those that were returned three times and more,
 //     of groups that became available at one time, of dead letters that came
 //     together; reports that promise too much, lower bounds that are too low.
@@ -24,11 +24,10 @@
 // A message's rank follows its receive count in its queue: from the third
 // receive on it is offered after every message that was received less often. In
 // a dead-letter queue messages rank by their arrival. A receive that only moved
-// dead letters may be empty and say that there is more; it is made again then.
-// A task that moves messages keeps to its rate in any second, and does not make
-// up for the time that nobody stepped it. A reference whose
-// receive was released says nothing until the message is received again; then
-// it is one of the old ones.
+// dead letters may be empty and say that there is more; the caller then
+// retries. A task that moves messages keeps to its rate in any second, and does
+// not catch up after a pause. A reference whose receive was released has no
+// defined effect until the message is received again; then it is stale.
 //
 // The [Model] is the oracle of the random walk, and a store for the tests of
 // the layers above that need no files.

@@ -24,7 +24,7 @@ func editTests() []test {
 	}
 }
 
-// What an edit may be left out for.
+// The reasons for skipping an edit.
 const (
 	editGone     = int(engine.MessageGone)
 	editInFlight = int(engine.MessageInFlight)

@@ -58,7 +58,7 @@ func (e *env) reopen() {
 	e.open()
 }
 
-// finish ends a test, one that has failed as well.
+// finish ends a test, even a failed one.
 func (e *env) finish() {
 	e.t.Helper()
 	if e.store != nil {
@@ -83,7 +83,7 @@ func (l *reportLog) add(reports []engine.Report) {
 	}
 }
 
-// take gives the reports since the last take, in one for each queue.
+// take returns the reports since the last take, merged by queue.
 func (l *reportLog) take() map[engine.QueueID]engine.Report {
 	l.mu.Lock()
 	defer l.mu.Unlock()

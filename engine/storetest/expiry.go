@@ -212,8 +212,8 @@ func testExpiryUntrusted(_ testing.TB, e *env) {
 	e.wantSizes(q, 0, 0, 0)
 }
 
-// testExpiryUntrustedReceives receives, moves and acknowledges what would be
-// over if the clock could be trusted.
+// testExpiryUntrustedReceives receives, moves and acknowledges messages that
+// would have expired if the clock could be trusted.
 func testExpiryUntrustedReceives(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", withRetention(time.Hour))
 	e.send(q, "a b")
@@ -234,8 +234,8 @@ func testExpiryUntrustedReceives(_ testing.TB, e *env) {
 	e.wantSizes(dead, 0, 0, 0)
 }
 
-// testExpiryUntrustedGroups has heads that would be over: they are received, and
-// hold back their group while they are in flight.
+// testExpiryUntrustedGroups has heads that would have expired: they are
+// received, and hold back their group while they are in flight.
 func testExpiryUntrustedGroups(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Hour))
 	e.push(q, "a1 b1")

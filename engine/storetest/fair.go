@@ -57,7 +57,7 @@ func (e *env) sendTo(q *engine.Queue, group, bodies string) {
 	e.sendAll(q, messages...)
 }
 
-// numbered gives n bodies, counted from zero.
+// numbered returns n bodies, counted from zero.
 func numbered(prefix string, n int) string {
 	var all []string
 	for i := range n {

@@ -167,8 +167,8 @@ func testFIFOLine(_ testing.TB, e *env) {
 	e.expectOf(q, 10, time.Hour, "d1 c2 a1 a2 e1 b2")
 }
 
-// testFIFOLineDeadline lets deadlines pass that nobody looks at: what came
-// later stands behind.
+// testFIFOLineDeadline lets deadlines pass unobserved: groups that became
+// available later stay behind.
 func testFIFOLineDeadline(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.push(q, "a1 b1 c1")
@@ -385,8 +385,8 @@ func testFIFOKind(t testing.TB, e *env) {
 	}
 }
 
-// testFIFOExpiredGroup sends to a group of which everything has expired, as in
-// many others: it stands behind those that were there before.
+// testFIFOExpiredGroup sends to one of many fully expired groups: it joins the
+// line behind the existing groups.
 func testFIFOExpiredGroup(_ testing.TB, e *env) {
 	const n = 200
 	q := e.fifo("q", withRetention(time.Hour))

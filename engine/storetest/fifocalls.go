@@ -17,8 +17,8 @@ func (e *env) fifo(name string, options ...func(*engine.CreateQueueParams)) *eng
 	return e.create(name, append([]func(*engine.CreateQueueParams){asFIFO}, options...)...)
 }
 
-// grouped makes a message for a FIFO queue. Its group is what stands before the
-// number that its body ends with, and its deduplication id is its own.
+// grouped makes a message for a FIFO queue. Its group is the body without its
+// trailing number, and its deduplication id is unique.
 func grouped(body string) engine.NewMessage {
 	n := message(body)
 	n.Group = groupOf(body)
@@ -26,7 +26,7 @@ func grouped(body string) engine.NewMessage {
 	return n
 }
 
-// groupOf gives the group of a body that a test has sent.
+// groupOf returns the group of a body that a test has sent.
 func groupOf(body string) string { return strings.TrimRight(body, "0123456789") }
 
 // push sends messages with groups to a FIFO queue, separated by blanks, in one call.
@@ -56,8 +56,8 @@ func (e *env) expectAny(q *engine.Queue, n int, timeout time.Duration, allowed .
 	return got
 }
 
-// groupsIn wants a result in which the messages of each group stand together,
-// and gives them by group.
+// groupsIn wants a result in which the messages of each group are adjacent, and
+// returns them by group.
 func (e *env) groupsIn(got []engine.Delivery) map[string]string {
 	e.t.Helper()
 	runs := make(map[string]string)

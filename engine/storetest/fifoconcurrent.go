@@ -25,14 +25,14 @@ func fifoConcurrentTests() []test {
 	}
 }
 
-// tooLate ends when a test should have found what it waits for.
+// tooLate returns a context that limits how long a test waits.
 func tooLate(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// giveUp ends the waiting of all when one has failed.
+// giveUp stops all waiting workers once one has failed.
 func giveUp(left *atomic.Int64, err *error) {
 	if *err != nil {
 		left.Store(0)
@@ -52,7 +52,7 @@ func (e *env) sendGroup(q *engine.Queue, group string, n int) error {
 	return nil
 }
 
-// numberOf gives the number that a body ends with.
+// numberOf returns the number that a body ends with.
 func numberOf(body string) int {
 	n, _ := strconv.Atoi(body[len(groupOf(body)):])
 	return n
@@ -113,8 +113,8 @@ func testConcurrentGroups(t testing.TB, e *env) {
 	e.wantSizes(q, 0, 0, 0)
 }
 
-// testConcurrentRedelivery lets deadlines pass under many consumers: what is
-// acknowledged is acknowledged in the order of the group.
+// testConcurrentRedelivery lets deadlines pass under many consumers:
+// acknowledgements follow each group's order.
 func testConcurrentRedelivery(t testing.TB, e *env) {
 	const groups, consumers, each = 3, 5, 40
 	const timeout = 10 * time.Millisecond

@@ -178,7 +178,7 @@ func testLockExpirySwept(_ testing.TB, e *env) {
 	}
 }
 
-// testLockExpiryDeep: more messages of a group are over than one step of
+// testLockExpiryDeep: more messages of a group have expired than one step of
 // background work may remove.
 func testLockExpiryDeep(_ testing.TB, e *env) {
 	const n = 1500

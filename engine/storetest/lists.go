@@ -19,7 +19,7 @@ func listTests() []test {
 	}
 }
 
-// list gives the names of one page, separated by blanks.
+// list returns the names of one page, separated by blanks.
 func (e *env) list(p engine.ListQueuesParams) (names string, more bool) {
 	e.t.Helper()
 	if p.Namespace == (engine.Namespace{}) {

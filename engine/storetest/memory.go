@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// receiver has so many bytes of memory, and counts what it was asked for.
+// receiver has a memory budget, and counts what it was asked for.
 type receiver struct{ has, asked int64 }
 
 func (r *receiver) Take(bytes int64) bool {
@@ -21,8 +21,7 @@ func (r *receiver) Take(bytes int64) bool {
 
 func (*receiver) Waiting(bool) {}
 
-// Messages for which their receiver has no memory are as if nobody had received
-// them.
+// Messages that do not fit the receiver's memory stay unreceived.
 func testReceiveMemory(t testing.TB, e *env) {
 	const n, size, head = 13, 10_000, 1000
 	q := e.create("q")

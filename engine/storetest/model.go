@@ -25,8 +25,8 @@ type Model struct {
 	// became available at one time. The walk sets it to what the other store
 	// chose: negative for what it moved away, rankedLast for what it left.
 	rank func(*modelMessage) int
-	// returnedLast: what was returned too often ranks behind the messages of
-	// noisy groups; else those rank last.
+	// returnedLast: frequently returned messages rank behind those of noisy
+	// groups. Otherwise noisy groups rank last.
 	returnedLast bool
 	// pace, when set, says how far a move task has come and whether it may end.
 	pace func(engine.MoveID) (moved int64, ends bool)
@@ -68,7 +68,7 @@ type modelQueue struct {
 	messages []*modelMessage
 	sequence uint64
 	purged   time.Time
-	// stats are as of the last commit, and did is what the one under way adds.
+	// stats are as of the last commit, and did is what the one in progress adds.
 	stats engine.QueueStats
 	did   engine.Totals
 
@@ -80,7 +80,8 @@ type modelQueue struct {
 	sends map[string]modelSend
 	// untrusted is true while nothing expires.
 	untrusted bool
-	// spent is true while receives have left messages that are to move away.
+	// spent is true while receives have left messages that must become dead
+	// letters.
 	spent bool
 	// attempts are the receives of a FIFO queue that can be repeated.
 	attempts map[string]modelAttempt
@@ -108,7 +109,7 @@ type modelMessage struct {
 	receives, here int
 	// first and last are the times of the first and the last receive.
 	first, last time.Time
-	// before is what last was before the last receive.
+	// before is the previous value of last.
 	before time.Time
 	// delivery is the number of the last receive; zero when there is none or
 	// it was released. ref is its reference.
@@ -162,8 +163,8 @@ func fail(code engine.Code, text string) error {
 	return &engine.Error{Code: code, Text: text}
 }
 
-// begin refuses a call that must not happen and gives the time of the others.
-// It is called with the lock held.
+// begin returns the time of a call, or the error that refuses it. The lock must
+// be held.
 func (m *Model) begin(ctx context.Context) (time.Time, error) {
 	if m.closed {
 		return time.Time{}, fail(engine.Closed, "the store is closed")
@@ -190,8 +191,8 @@ func (m *Model) queue(ctx context.Context, id engine.QueueID) (*modelQueue, time
 	return q, now, nil
 }
 
-// tell ends a commit, which has a report for each queue that it touched. It hands
-// over those that say something.
+// tell ends a commit, which has a report for each queue that it touched. It
+// delivers the non-empty ones.
 func (m *Model) tell(all ...engine.Report) {
 	var said []engine.Report
 	for _, r := range all {
@@ -212,13 +213,13 @@ func (m *Model) tell(all ...engine.Report) {
 	}
 }
 
-// over says whether the message's retention is over, which it is not while the
-// clock was not to be trusted when the queue was last looked at.
+// over reports whether the message has expired. It is false if the clock was
+// untrusted when the queue was last settled.
 func (q *modelQueue) over(msg *modelMessage, now time.Time) bool {
 	return !q.untrusted && !now.Before(msg.sent.Add(q.Retention))
 }
 
-// find gives the message of an arrival if it is still kept, or nil.
+// find returns the message of an arrival if it is still kept, or nil.
 func (q *modelQueue) find(arrival uint64, now time.Time) *modelMessage {
 	for _, msg := range q.messages {
 		if msg.arrival == arrival && !q.over(msg, now) {
@@ -229,8 +230,8 @@ func (q *modelQueue) find(arrival uint64, now time.Time) *modelMessage {
 }
 
 // settle lets time pass in a queue: due messages become visible and, when the
-// clock is trusted, expired ones go. It gives how much became receivable, room
-// under an in-flight limit included.
+// clock is trusted, expired ones go. It returns how much became receivable,
+// room under an in-flight limit included.
 func (m *Model) settle(q *modelQueue, now time.Time) int {
 	ready := 0
 	q.untrusted = !m.clock.Trusted()
@@ -262,8 +263,8 @@ func (m *Model) settle(q *modelQueue, now time.Time) int {
 	return ready
 }
 
-// settled settles a queue and gives the report of it. On a FIFO queue it
-// promises everything that can be received when something may have come to it.
+// settled settles a queue and returns its report. If a FIFO queue may have
+// gained receivable messages, the report counts all that are receivable.
 func (m *Model) settled(q *modelQueue, now time.Time) engine.Report {
 	kept := len(q.messages)
 	ready := m.settle(q, now)
@@ -273,7 +274,7 @@ func (m *Model) settled(q *modelQueue, now time.Time) engine.Report {
 	return engine.Report{Queue: q.ID, Ready: ready}
 }
 
-// next gives the earliest time at which a hidden message of the queue falls
+// next returns the earliest time at which a hidden message of the queue falls
 // due, zero for none.
 func (q *modelQueue) next(now time.Time) time.Time {
 	var at time.Time
@@ -285,7 +286,7 @@ func (q *modelQueue) next(now time.Time) time.Time {
 	return at
 }
 
-// earlier gives the earlier of two times, where zero is no time.
+// earlier returns the earlier of two times, where zero is no time.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
@@ -293,7 +294,7 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// copyQueue gives a copy that shares nothing with q.
+// copyQueue returns a copy that shares nothing with q.
 func copyQueue(q *engine.Queue) *engine.Queue {
 	c := *q
 	c.Settings = q.Settings.Clone()
@@ -323,7 +324,7 @@ func (m *Model) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	return result, nil
 }
 
-// Secret gives the 32 bytes made with the model.
+// Secret returns the 32 bytes made with the model.
 func (m *Model) Secret() [32]byte { return m.world.secret }
 
 // Health is nil until the model is closed.

@@ -18,7 +18,7 @@ type modelMember struct {
 	arrival, delivery uint64
 }
 
-// repeated gives the messages of an earlier receive with the same attempt id
+// repeated returns the messages of an earlier receive with the same attempt id
 // when all of them are in flight and untouched; nil for none.
 func (q *modelQueue) repeated(id string, now time.Time) []*modelMessage {
 	attempt := q.attempts[id]
@@ -36,7 +36,7 @@ func (q *modelQueue) repeated(id string, now time.Time) []*modelMessage {
 	return all
 }
 
-// remember makes a receive that gave messages repeatable.
+// remember makes a receive that returned messages repeatable.
 func (q *modelQueue) remember(id string, received []*modelMessage, now time.Time) {
 	if id == "" || q.Kind != engine.FIFO || len(received) == 0 {
 		return

@@ -21,7 +21,7 @@ func (q *modelQueue) dedupKey(msg engine.Message) string {
 	return msg.Dedup
 }
 
-// sentBefore gives the send that a message is a duplicate of.
+// sentBefore returns the send that a message is a duplicate of.
 func (q *modelQueue) sentBefore(msg engine.Message, now time.Time) (modelSend, bool) {
 	before, known := q.sends[q.dedupKey(msg)]
 	return before, q.Kind == engine.FIFO && known && now.Sub(before.at) < engine.DedupWindow

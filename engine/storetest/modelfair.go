@@ -9,11 +9,12 @@ import (
 const (
 	// noisyHeld is how many messages a noisy group has in flight at least.
 	noisyHeld = 30
-	// noisyShare: it has more than one in so many of the queue's.
+	// A noisy group also has more than 1/noisyShare of the queue's messages in
+	// flight.
 	noisyShare = 10
 )
 
-// noisy gives the groups of a standard queue whose messages go last.
+// noisy returns the groups of a standard queue whose messages go last.
 func (q *modelQueue) noisy(now time.Time) map[string]bool {
 	held, total := make(map[string]int), 0
 	for _, msg := range q.messages {

@@ -19,7 +19,7 @@ func (t modelTurn) compare(other modelTurn) int {
 	return cmp.Or(t.at.Compare(other.at), cmp.Compare(t.n, other.n))
 }
 
-// endOf is the last place that a time can give.
+// endOf returns the last possible turn at a time.
 func endOf(at time.Time) modelTurn { return modelTurn{at, math.MaxUint64} }
 
 // modelGroup is a message group of a FIFO queue that has messages.
@@ -29,9 +29,9 @@ type modelGroup struct {
 	head *modelMessage
 	// open: the head is visible.
 	open bool
-	// earliest and latest bound the group's place in the line. They differ
-	// where the contract does not fix it: for groups that became available at
-	// one time, and when it is open who noticed an expiry, and when.
+	// earliest and latest bound the group's place in the line. They differ where
+	// the contract does not fix it: for groups that became available at one time,
+	// and when the moment of noticing an expiry is unspecified.
 	earliest, latest modelTurn
 }
 
@@ -53,8 +53,8 @@ func (q *modelQueue) delay(msg *modelMessage, now time.Time) {
 	}
 }
 
-// runs gives the messages of each group that are kept, the oldest first, in the
-// order of the groups' heads.
+// runs returns the messages of each group that are kept, the oldest first, in
+// the order of the groups' heads.
 func (q *modelQueue) runs(now time.Time) [][]*modelMessage {
 	var all [][]*modelMessage
 	at := make(map[string]int)
@@ -73,9 +73,8 @@ func (q *modelQueue) runs(now time.Time) [][]*modelMessage {
 	return all
 }
 
-// line brings the line of groups up to date. The place of a group that has
-// become available is what the function gives for what was known of the group,
-// nil for nothing.
+// line updates the line of groups. place computes the turn of a newly available
+// group from its previous state, which may be nil.
 func (q *modelQueue) line(now time.Time, place func(was *modelGroup, head *modelMessage) (earliest, latest modelTurn)) {
 	groups := make(map[string]*modelGroup)
 	for _, run := range q.runs(now) {
@@ -134,7 +133,7 @@ func (m *Model) relay(q *modelQueue, now time.Time) {
 	q.line(now, func(*modelGroup, *modelMessage) (earliest, latest modelTurn) { return modelTurn{}, endOf(now) })
 }
 
-// inLine gives the messages that can be received in the order of the line: of
+// inLine returns the messages that can be received in the order of the line: of
 // each group the visible ones before the first hidden one.
 func (q *modelQueue) inLine(rank func(*modelMessage) int, now time.Time) []*modelMessage {
 	var waiting [][]*modelMessage
@@ -184,8 +183,9 @@ func (q *modelQueue) foremost(waiting [][]*modelMessage, rank func(*modelMessage
 	return best
 }
 
-// rankOf gives the rank of a group: the least of its messages that were chosen.
-// A group of which only dead letters were chosen comes before all others.
+// rankOf returns the rank of a group: the least of its messages that were
+// chosen. A group of which only dead letters were chosen comes before all
+// others.
 func rankOf(run []*modelMessage, rank func(*modelMessage) int) int {
 	least, dead := rankedLast, false
 	for _, msg := range run {

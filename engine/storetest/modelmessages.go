@@ -80,7 +80,7 @@ func (q *modelQueue) remove(msg *modelMessage) {
 	q.messages = slices.DeleteFunc(q.messages, func(other *modelMessage) bool { return other == msg })
 }
 
-// copyMessage gives a copy that shares nothing that can be changed.
+// copyMessage returns a copy that shares nothing that can be changed.
 func copyMessage(msg engine.Message) engine.Message {
 	msg.Attributes = slices.Clone(msg.Attributes)
 	for i := range msg.Attributes {

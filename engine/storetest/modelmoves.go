@@ -32,7 +32,7 @@ func (t *modelMove) active() bool {
 	return t.Status == engine.MoveRunning || t.Status == engine.MoveCancelling
 }
 
-// snapshot gives a copy that shares nothing with the task.
+// snapshot returns a copy that shares nothing with the task.
 func (t *modelMove) snapshot() engine.MoveTask {
 	c := t.MoveTask
 	if t.Target != nil {
@@ -42,7 +42,7 @@ func (t *modelMove) snapshot() engine.MoveTask {
 	return c
 }
 
-// ListSources gives one page of the queues whose redrive names the target.
+// ListSources returns one page of the queues whose redrive names the target.
 func (m *Model) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -60,7 +60,7 @@ func (m *Model) ListSources(ctx context.Context, p engine.ListSourcesParams) (en
 	return engine.ListQueuesResult{Queues: all[:n], More: n < len(all)}, nil
 }
 
-// tasks gives the tasks of a source, the newest first.
+// tasks returns the tasks of a source, the newest first.
 func (m *Model) tasks(source engine.QueueID) []*modelMove {
 	var all []*modelMove
 	for _, t := range slices.Backward(m.world.moves) {
@@ -98,7 +98,7 @@ func (m *Model) StartMove(ctx context.Context, p engine.StartMoveParams) (engine
 	return t.snapshot(), nil
 }
 
-// movable gives the visible messages up to a sequence, the oldest first.
+// movable returns the visible messages up to a sequence, the oldest first.
 func (q *modelQueue) movable(last uint64, now time.Time) []*modelMessage {
 	var all []*modelMessage
 	for _, msg := range q.messages {
@@ -109,7 +109,7 @@ func (q *modelQueue) movable(last uint64, now time.Time) []*modelMessage {
 	return all
 }
 
-// leading leaves out what is behind a hidden message of its group on a FIFO
+// leading drops the messages behind a hidden one of their group on a FIFO
 // queue: a message moves only when it is the first of its group by then.
 func (q *modelQueue) leading(all []*modelMessage, now time.Time) []*modelMessage {
 	if q.Kind != engine.FIFO {
@@ -148,7 +148,7 @@ func (m *Model) CancelMove(ctx context.Context, p engine.CancelMoveParams) (engi
 	return engine.MoveTask{}, fail(engine.MoveNotFound, "the source has no such task")
 }
 
-// ListMoves gives the source's newest tasks.
+// ListMoves returns the source's newest tasks.
 func (m *Model) ListMoves(ctx context.Context, p engine.ListMovesParams) ([]engine.MoveTask, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -227,7 +227,7 @@ func (m *Model) advance(t *modelMove, now time.Time) {
 	}
 }
 
-// destination gives the queue that a message goes to, or makes the task fail.
+// destination returns the queue that a message goes to, or makes the task fail.
 func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *modelQueue {
 	name := msg.source
 	if t.Target != nil {
@@ -245,7 +245,7 @@ func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *mod
 	return target
 }
 
-// move makes a new message of one in another queue.
+// move moves a message to another queue as a new message.
 func (m *Model) move(q, target *modelQueue, msg *modelMessage, now time.Time) {
 	m.moveAs(q, target, msg, engine.NewMessage{Message: msg.Message}, now)
 }

@@ -60,7 +60,7 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 	return res, nil
 }
 
-// Standing tells what is between a message and its next receive.
+// Standing reports what stands between a message and its next receive.
 func (m *Model) Standing(ctx context.Context, queue engine.QueueID, sequence uint64) (st engine.Standing, err error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()

@@ -57,7 +57,7 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	return engine.CreateQueueResult{Queue: copyQueue(q), Created: true}, nil
 }
 
-// named gives the queue that has the name, or nil.
+// named returns the queue that has the name, or nil.
 func (m *Model) named(name engine.QueueName) *modelQueue {
 	for _, q := range m.world.queues {
 		if q.Name == name {
@@ -67,7 +67,7 @@ func (m *Model) named(name engine.QueueName) *modelQueue {
 	return nil
 }
 
-// FindQueue gives the queue that has the name.
+// FindQueue returns the queue that has the name.
 func (m *Model) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -81,7 +81,7 @@ func (m *Model) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Q
 	return copyQueue(q.Queue), nil
 }
 
-// LookupQueue gives the queue that has the key.
+// LookupQueue returns the queue that has the key.
 func (m *Model) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Queue, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -99,7 +99,7 @@ func (m *Model) LookupQueue(ctx context.Context, key engine.QueueKey) (*engine.Q
 	return nil, fail(engine.QueueNotFound, "no queue has that key")
 }
 
-// Namespaces gives the namespaces that have a queue of the name.
+// Namespaces returns the namespaces that have a queue of the name.
 func (m *Model) Namespaces(ctx context.Context, name string, limit int) ([]engine.Namespace, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -115,7 +115,7 @@ func (m *Model) Namespaces(ctx context.Context, name string, limit int) ([]engin
 	return spaces, nil
 }
 
-// ListQueues gives one page of a namespace's queues.
+// ListQueues returns one page of a namespace's queues.
 func (m *Model) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -205,7 +205,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	return nil
 }
 
-// Counts gives the sizes of a queue.
+// Counts returns the sizes of a queue.
 func (m *Model) Counts(ctx context.Context, queue engine.QueueID) (engine.Counts, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// keptReturns is how many returns leave a message its place.
+	// keptReturns is how often a message may return and keep its place.
 	keptReturns = 2
-	// maxDeadLetters is how many messages one receive moves away, and one step of
-	// a sweep of what a receive has left.
+	// maxDeadLetters is how many dead letters one receive or one sweep step
+	// moves.
 	maxDeadLetters = 100
 )
 
@@ -112,8 +112,8 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	return result, nil
 }
 
-// passBy gives what can be received of the offered when nothing more may move: on
-// a FIFO queue what must move holds back its group.
+// passBy returns the offered messages that are receivable once no more dead
+// letters may move. On a FIFO queue a pending dead letter blocks its group.
 func (m *Model) passBy(q *modelQueue, offered []*modelMessage) (left []*modelMessage) {
 	held := make(map[string]bool)
 	for _, msg := range offered {
@@ -127,8 +127,8 @@ func (m *Model) passBy(q *modelQueue, offered []*modelMessage) (left []*modelMes
 	return left
 }
 
-// goOn moves what receives have left, one step's worth, and tells whether there
-// is more.
+// goOn moves the dead letters that receives have left, one step's worth, and
+// reports whether there is more.
 func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 	if !q.spent {
 		return false
@@ -150,7 +150,7 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 	return q.spent
 }
 
-// offer gives the visible messages in the order they are to be received, and
+// offer returns the visible messages in the order they are to be received, and
 // how many are in flight.
 func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, held int) {
 	for _, msg := range q.messages {
@@ -175,7 +175,7 @@ func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, he
 	return offered, held
 }
 
-// last gives how far back the noise of a message's group puts it.
+// last returns how far back the noise of a message's group puts it.
 func (m *Model) last(msg *modelMessage, noisy map[string]bool) int {
 	switch {
 	case m.returnedLast && msg.here > keptReturns:
@@ -186,7 +186,7 @@ func (m *Model) last(msg *modelMessage, noisy map[string]bool) int {
 	return 0
 }
 
-// older compares the places of two messages of a standard queue, but for the
+// older compares the places of two messages of a standard queue, ignoring the
 // noise of their groups.
 func (m *Model) older(a, b *modelMessage) int {
 	aLast, bLast := a.here > keptReturns, b.here > keptReturns
@@ -220,7 +220,7 @@ func (q *modelQueue) served(taken []*modelMessage, timeout time.Duration, now ti
 	q.serve(groups, now)
 }
 
-// goesOn says whether more can be received right after a receive that left the
+// goesOn reports whether more can be received right after a receive that left the
 // rest of what was offered. A group that was served is locked.
 func (q *modelQueue) goesOn(rest, taken []*modelMessage, timeout time.Duration) bool {
 	return slices.ContainsFunc(rest, func(msg *modelMessage) bool {
@@ -248,7 +248,7 @@ func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout
 	return msg.delivered()
 }
 
-// delivered gives the last receive of a message.
+// delivered returns the last receive of a message.
 func (msg *modelMessage) delivered() engine.Delivery {
 	return engine.Delivery{
 		Message:       copyMessage(msg.Message),

@@ -35,7 +35,7 @@ func (m *Model) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 	return page[:min(p.Limit, len(page))], nil
 }
 
-// PutRecord stores or removes a record that has still the version given.
+// PutRecord stores or removes a record that still has the version given.
 func (m *Model) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
@@ -68,7 +68,7 @@ func (m *Model) storeRecord(r engine.Record) engine.Record {
 	return r
 }
 
-// Lease takes, keeps or gives back a lease.
+// Lease acquires, renews or releases a lease.
 func (m *Model) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()

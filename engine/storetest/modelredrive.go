@@ -6,8 +6,8 @@ import (
 	"queues/engine"
 )
 
-// deadLetters gives the queue that a message goes to instead of being received
-// once more; nil when it can be received.
+// deadLetters returns the queue that a message goes to instead of being
+// received once more; nil when it can be received.
 func (m *Model) deadLetters(q *modelQueue, msg *modelMessage) *modelQueue {
 	if q.Redrive == nil || msg.here < q.Redrive.MaxReceives {
 		return nil
@@ -20,7 +20,7 @@ func (m *Model) deadLetters(q *modelQueue, msg *modelMessage) *modelQueue {
 }
 
 // bury moves messages that were received too often from a queue to its target
-// and gives the reports of both.
+// and returns the reports of both.
 func (m *Model) bury(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
 	report := m.settled(target, now)
 	begin := target.turn(now)

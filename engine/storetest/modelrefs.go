@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// lookup gives the message of a reference and whether the reference is its
+// lookup returns the message of a reference and whether the reference is its
 // latest; or the error when it has none.
 func (m *Model) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *modelMessage, latest bool, err error) {
 	r, ok := m.world.refs[ref]
@@ -21,7 +21,7 @@ func (m *Model) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *model
 	return msg, msg.delivery == r.delivery, nil
 }
 
-// resolve gives the message that a reference may act on, nil without an error
+// resolve returns the message that a reference may act on, nil without an error
 // when the rule says to do nothing.
 func (m *Model) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule, refuseExpired bool, now time.Time) (*modelMessage, error) {
 	msg, latest, err := m.lookup(q, ref, now)

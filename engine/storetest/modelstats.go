@@ -63,7 +63,7 @@ func (w *world) change(queue engine.QueueID) {
 	w.waiting = nil
 }
 
-// room refuses a send that would pass its limits.
+// room refuses a send that would exceed its limits.
 func (w *world) room(q *modelQueue, p engine.SendParams) error {
 	if p.Limits == (engine.ByteLimits{}) {
 		return nil

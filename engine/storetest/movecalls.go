@@ -38,8 +38,8 @@ func (e *env) moveOn() engine.SweepResult {
 	return r
 }
 
-// moveAll does steps until none has anything to do at once, and gives the last
-// result.
+// moveAll does steps until none has anything to do at once, and returns the
+// last result.
 func (e *env) moveAll() engine.SweepResult {
 	e.t.Helper()
 	for range maxSweeps {
@@ -51,7 +51,7 @@ func (e *env) moveAll() engine.SweepResult {
 	return engine.SweepResult{}
 }
 
-// tasks gives the newest tasks of a source.
+// tasks returns the newest tasks of a source.
 func (e *env) tasks(q *engine.Queue, limit int) []engine.MoveTask {
 	e.t.Helper()
 	all, err := e.store.ListMoves(e.t.Context(), engine.ListMovesParams{Source: q.ID, Limit: limit})
@@ -64,7 +64,7 @@ func (e *env) tasks(q *engine.Queue, limit int) []engine.MoveTask {
 	return all
 }
 
-// task gives the task as it is now.
+// task returns the task as it is now.
 func (e *env) task(q *engine.Queue, task engine.MoveTask) engine.MoveTask {
 	e.t.Helper()
 	all := e.tasks(q, 10)
@@ -75,8 +75,8 @@ func (e *env) task(q *engine.Queue, task engine.MoveTask) engine.MoveTask {
 	return all[i]
 }
 
-// wantTask wants a task to stand where it is said, and everything else of it as
-// it was at the start.
+// wantTask expects the given progress of a task, and all other fields unchanged
+// since its start.
 func (e *env) wantTask(q *engine.Queue, started engine.MoveTask, status engine.MoveStatus, failure engine.MoveFailure, moved int64) {
 	e.t.Helper()
 	want := started

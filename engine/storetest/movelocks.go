@@ -8,8 +8,7 @@ import (
 	"queues/engine"
 )
 
-// moveLockTests are about what a task moves from groups that give a receive
-// nothing, or not all.
+// moveLockTests cover move tasks over fully or partly locked groups.
 func moveLockTests() []test {
 	return []test{
 		{"HeldHead", testMoveHeldHead},
@@ -34,8 +33,8 @@ func (e *env) pushRun(q *engine.Queue, group string, n int) {
 	}
 }
 
-// testMoveHeldHead lets somebody hold the head of a group while a task moves
-// what is in the queue, and gives it back: the group is in order at the target.
+// testMoveHeldHead holds a group's head while a task runs, then releases it.
+// The group must be in order at the target.
 func testMoveHeldHead(_ testing.TB, e *env) {
 	dead, target := e.fifo("dead"), e.fifo("target")
 	e.push(dead, "a1 b1 a2 b2")
@@ -110,8 +109,8 @@ func testMoveExpiredHead(_ testing.TB, e *env) {
 	e.expect(target, "a2 a3")
 }
 
-// testMoveBehindMany has what a task can move behind more messages of a locked
-// group than it can look at in a step, in some groups of several messages.
+// testMoveBehindMany puts several movable groups behind a locked group that is
+// longer than one step can scan.
 func testMoveBehindMany(t testing.TB, e *env) {
 	const locked, groups = 1500, 40
 	dead, target := e.fifo("dead"), e.fifo("target")

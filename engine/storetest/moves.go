@@ -290,7 +290,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 	n := withDedup("a1", "x")
 	e.sendAll(dead, n)
 	e.push(dead, "b1 a2 b2 a3")
-	e.sendDup(target, "a0", "x", anew)
+	e.sendDup(target, "a0", "x", asNew)
 	e.clock.Advance(time.Minute)
 	task := e.startMove(dead, target, 0)
 	e.moveAll()
@@ -312,7 +312,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 		last[d.Group] = d.Sequence
 	}
 	e.expect(target, "")
-	e.sendDup(dead, "a9", "y", anew)
+	e.sendDup(dead, "a9", "y", asNew)
 	e.expect(dead, "a9")
 }
 
@@ -332,10 +332,10 @@ func testMoveFIFOOrigin(_ testing.TB, e *env) {
 	}
 }
 
-// isRest tells whether a list of bodies is the end of another.
+// isRest reports whether a list of bodies is the end of another.
 func isRest(bodies, of string) bool { return strings.HasSuffix(of, bodies) }
 
-// testMoveReleased gives messages back that were held while a task came by: the
+// testMoveReleased releases messages that were in flight while a task ran. The
 // next task moves them.
 func testMoveReleased(_ testing.TB, e *env) {
 	for _, kind := range kinds {
@@ -368,7 +368,8 @@ func testMoveReleased(_ testing.TB, e *env) {
 	}
 }
 
-// testMoveBehindExpired moves what stands behind an expired message of its group.
+// testMoveBehindExpired moves a message that is behind an expired message of
+// its group.
 func testMoveBehindExpired(_ testing.TB, e *env) {
 	for _, kind := range kinds {
 		q, target := e.kind(kind, kind, withRetention(time.Hour)), e.kind(kind, kind+"-target")

@@ -9,8 +9,8 @@ import (
 )
 
 // nodes are several nodes over one state, as one store: each call goes to the
-// next of them. So every test of the suite shows that it does not matter who is
-// asked.
+// next of them. So every test of the suite shows that it does not matter which
+// node serves a call.
 type nodes struct {
 	all   []engine.Store
 	calls atomic.Uint64

@@ -3,7 +3,7 @@ package storetest
 import "sync"
 
 // parallel runs work in n goroutines, started together, and fails the test with
-// each error that one of them gives.
+// each error that one of them returns.
 func (e *env) parallel(n int, work func(worker int) error) {
 	e.t.Helper()
 	var wg sync.WaitGroup

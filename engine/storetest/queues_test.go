@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// What fullSettings leaves out a store may lose, and no test would notice.
+// A store could lose any setting that fullSettings omits, and no test would
+// notice.
 func TestFullSettings(t *testing.T) {
 	t.Parallel()
 	settings := reflect.ValueOf(fullSettings())

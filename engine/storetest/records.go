@@ -129,8 +129,8 @@ func testRecordPages(t testing.TB, e *env) {
 	}
 }
 
-// testRecordValue stores what a careless store bends, and keeps it apart from
-// what the caller does to it later.
+// testRecordValue stores values that a careless store would corrupt, and checks
+// that the caller's later changes do not affect them.
 func testRecordValue(_ testing.TB, e *env) {
 	for kind, value := range map[string]string{"empty": "", "odd": "\x00\xff", "long": strings.Repeat("x", engine.MaxRecordBytes)} {
 		r := record(kind, "k", value)

@@ -229,8 +229,8 @@ func testRedriveSelfOthers(_ testing.TB, e *env) {
 	}
 }
 
-// testRedrivePoison brings ten messages back at one instant that may not be
-// received any more: what stands behind them is not held up.
+// testRedrivePoison returns ten messages over their receive limit at once. They
+// must not block the messages behind them.
 func testRedrivePoison(_ testing.TB, e *env) {
 	for _, limit := range []int{1, 2, 3, 4} {
 		name := fmt.Sprint("dead", limit)

@@ -30,7 +30,7 @@ func (e *env) spentGroups(q *engine.Queue, n int) []engine.Delivery {
 }
 
 // testRedriveNewHead removes the message that holds back a group among many
-// others that a receive has passed by: the next one of the group is received.
+// others that a receive has skipped: the next one of the group is received.
 func testRedriveNewHead(_ testing.TB, e *env) {
 	const n = 250
 	dead, q := e.fifo("dead"), e.fifo("q")
@@ -44,8 +44,8 @@ func testRedriveNewHead(_ testing.TB, e *env) {
 	e.expectLook(q, 10, time.Hour, "good")
 }
 
-// testRedriveRaised raises the limit while much is still to move under the old
-// one: what is below the new one is received again.
+// testRedriveRaised raises the receive limit while many dead letters are
+// pending. Messages below the new limit are received again.
 func testRedriveRaised(_ testing.TB, e *env) {
 	dead, q := e.fifo("dead"), e.fifo("q")
 	e.push(q, "once")

@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// withRedrive gives a new queue a target for what is received too often.
+// withRedrive sets the dead-letter queue and receive limit of a new queue.
 func withRedrive(target string, maxReceives int) func(*engine.CreateQueueParams) {
 	return func(p *engine.CreateQueueParams) {
 		p.Settings.Redrive = &engine.Redrive{Target: named(target), MaxReceives: maxReceives}
@@ -25,8 +25,8 @@ func (e *env) setRedrive(q *engine.Queue, target string, maxReceives int) {
 	})
 }
 
-// look receives up to n messages with a timeout as the engine does: a receive
-// that gave nothing and says that there is more is made again.
+// look receives up to n messages with a timeout as the engine does: it retries
+// an empty receive that reports more.
 func (e *env) look(q *engine.Queue, n int, timeout time.Duration) []engine.Delivery {
 	e.t.Helper()
 	for range maxSweeps {
@@ -39,7 +39,7 @@ func (e *env) look(q *engine.Queue, n int, timeout time.Duration) []engine.Deliv
 	return nil
 }
 
-// expectLook is look with the bodies that it must give, in this order.
+// expectLook is look with the bodies that it must return, in this order.
 func (e *env) expectLook(q *engine.Queue, n int, timeout time.Duration, bodies string) []engine.Delivery {
 	e.t.Helper()
 	got := e.look(q, n, timeout)

@@ -99,7 +99,7 @@ func testRedriveFIFONoLookUp(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
 	n := grouped("a1")
 	e.sendAll(q, n)
-	e.sendDup(dead, "b1", n.ID.String(), anew)
+	e.sendDup(dead, "b1", n.ID.String(), asNew)
 	e.expectOf(q, 1, 0, "a1")
 	e.expectLook(q, 1, 0, "")
 	e.wantSizes(dead, 2, 0, 0)
@@ -108,15 +108,15 @@ func testRedriveFIFONoLookUp(_ testing.TB, e *env) {
 
 func testRedriveFIFOEqual(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.expectOf(q, 1, 0, "a1")
 	e.expectLook(q, 1, 0, "")
 	e.sendDup(q, "a2", "x", first)
 	e.clock.Advance(engine.DedupWindow)
-	e.sendDup(q, "a3", "x", anew)
+	e.sendDup(q, "a3", "x", asNew)
 	e.expectOf(q, 1, 0, "a3")
 	e.expectLook(q, 1, 0, "")
-	e.sendDup(dead, "a4", "x", anew)
+	e.sendDup(dead, "a4", "x", asNew)
 	e.expect(dead, "a1 a3 a4")
 }
 

@@ -42,7 +42,7 @@ func (e *env) mixed(kind string, n int) (q, dead *engine.Queue) {
 	return q, dead
 }
 
-// holdAll receives n messages that are there for so long.
+// holdAll receives n available messages with the given timeout.
 func (e *env) holdAll(q *engine.Queue, n int, timeout time.Duration) {
 	e.t.Helper()
 	for left := n; left > 0; {
@@ -54,12 +54,12 @@ func (e *env) holdAll(q *engine.Queue, n int, timeout time.Duration) {
 	}
 }
 
-// kinds are the ways in which messages stand in a queue.
+// kinds are the queue disciplines.
 var kinds = []string{"plain", "groups", "fifo"}
 
-// testRedriveGoodBehind has more to move than one receive does: what stands
-// behind is received at once all the same, in its order, and the rest moves by
-// itself.
+// testRedriveGoodBehind has more dead letters than one receive moves. The
+// messages behind them are still received at once and in order, and the rest
+// moves in the background.
 func testRedriveGoodBehind(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
@@ -84,8 +84,8 @@ func testRedriveGoodBehind(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveGetThrough never sweeps: receives alone come to the end of what has
-// to move, and return none of it.
+// testRedriveGetThrough never sweeps: receives alone move all dead letters and
+// return none of them.
 func testRedriveGetThrough(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
@@ -131,7 +131,7 @@ func (e *env) ten(kind string) (q, dead *engine.Queue) {
 }
 
 // testRedriveTen releases ten messages at once that may not be received any
-// more: the next receive gives the good ones, and the ten have moved.
+// more: the next receive returns the good ones, and the ten have moved.
 func testRedriveTen(t testing.TB, e *env) {
 	for _, kind := range kinds {
 		q, dead := e.ten(kind)
@@ -181,8 +181,8 @@ func testRedriveTenRace(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveRank has a dead letter that is older than what its target has: it
-// stands behind that all the same.
+// testRedriveRank checks that a dead letter ranks behind the target's messages
+// even if it is older.
 func testRedriveRank(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
 	e.send(q, "old")
@@ -240,7 +240,7 @@ func testRedriveChainMany(t testing.TB, e *env) {
 }
 
 // testRedriveManyOver has many dead letters expire at once by the time of their
-// first send: what was sent behind them is received at once.
+// first send: the messages behind them are received at once.
 func testRedriveManyOver(_ testing.TB, e *env) {
 	const n = 1500
 	q, dead := e.deadly("q", "dead", withRetention(time.Hour))

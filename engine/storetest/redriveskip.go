@@ -10,8 +10,8 @@ import (
 	"queues/engine"
 )
 
-// testRedriveSkip makes random calls to queues in which more is to move than a
-// receive moves. Whatever a store remembers of what it has passed by, a receive
+// testRedriveSkip makes random calls to queues with more dead letters than one
+// receive moves. Whatever a store remembers of what it has skipped, a receive
 // that says that there is no more has returned all that can be received.
 func testRedriveSkip(_ testing.TB, e *env) {
 	for _, kind := range kinds {
@@ -78,8 +78,8 @@ func (s *skipWalk) setLimit(n int) {
 	s.messages = slices.DeleteFunc(s.messages, s.gone)
 }
 
-// gone reports whether a message that may have moved has. It asks by a change
-// that is refused when the message is there.
+// gone reports whether a message has moved. It probes with a change that is
+// refused if the message is still there.
 func (s *skipWalk) gone(m *skipMessage) bool {
 	s.e.t.Helper()
 	if !m.mayBeGone || m.ref == "" {

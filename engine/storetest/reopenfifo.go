@@ -108,16 +108,16 @@ func testReopenFIFODelay(_ testing.TB, e *env) {
 func testReopenDedup(_ testing.TB, e *env) {
 	perGroup := func(p *engine.CreateQueueParams) { p.DedupPerGroup = true }
 	q, narrow := e.fifo("q"), e.fifo("narrow", perGroup)
-	first := e.sendDup(q, "a1", "x", anew)
+	first := e.sendDup(q, "a1", "x", asNew)
 	e.clock.Advance(time.Minute)
-	second := e.sendDup(q, "a2", "y", anew)
-	third := e.sendDup(narrow, "a1", "x", anew)
+	second := e.sendDup(q, "a2", "y", asNew)
+	third := e.sendDup(narrow, "a1", "x", asNew)
 	e.ackAll(q, e.expectOf(q, 1, time.Minute, "a1"))
 	e.reopen()
 	e.sendDup(q, "a3", "x", first)
 	e.sendDup(q, "b3", "y", second)
 	e.sendDup(narrow, "a2", "x", third)
-	e.sendDup(narrow, "b1", "x", anew)
+	e.sendDup(narrow, "b1", "x", asNew)
 	e.close()
 	e.clock.Advance(engine.DedupWindow - time.Minute - time.Millisecond)
 	e.open()
@@ -126,23 +126,23 @@ func testReopenDedup(_ testing.TB, e *env) {
 	e.close()
 	e.clock.Advance(time.Millisecond)
 	e.open()
-	e.sendDup(q, "a5", "x", anew)
+	e.sendDup(q, "a5", "x", asNew)
 	e.sendDup(q, "a6", "y", second)
 }
 
 func testReopenDedupPurged(_ testing.TB, e *env) {
 	q := e.fifo("q")
-	e.sendDup(q, "a1", "x", anew)
+	e.sendDup(q, "a1", "x", asNew)
 	e.purge(q)
 	e.reopen()
-	second := e.sendDup(q, "a2", "x", anew)
+	second := e.sendDup(q, "a2", "x", asNew)
 	e.drain()
 	e.reopen()
 	e.sendDup(q, "a3", "x", second)
 	e.delete(q)
 	q = e.fifo("q")
 	e.reopen()
-	e.sendDup(q, "a4", "x", anew)
+	e.sendDup(q, "a4", "x", asNew)
 	e.expect(q, "a4")
 }
 

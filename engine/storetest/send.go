@@ -27,13 +27,13 @@ func sendTests() []test {
 	}
 }
 
-// oddTexts are texts that a careless store bends.
+// oddTexts are texts that a careless store would corrupt.
 var oddTexts = []string{
 	"", " ", "plain", "trailing \n", "\x00", "a\x00b", "ünïcödé \U0001f600", "\xff\xfe not utf-8 \xc3",
 	"'; DROP TABLE messages; --", "%s %d", "1", "1.0", "NULL", "\r\n\t", "\ufeffbom", "e\u0301",
 }
 
-// texts returns those of the texts that the store has to take.
+// texts filters the texts to those that the store must accept.
 func (e *env) texts(all ...string) []string {
 	if !e.h.Features.TextOnly {
 		return all

@@ -21,7 +21,7 @@ func staleTests() []test {
 	}
 }
 
-// heldTwice gives a queue with one message whose second receive is in flight,
+// heldTwice returns a queue with one message whose second receive is in flight,
 // and the references of both receives.
 func (e *env) heldTwice(name string) (q *engine.Queue, old, latest engine.Ref) {
 	e.t.Helper()

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-// Harness is how the suite gets at a store.
+// Harness connects the suite to a store.
 type Harness struct {
 	// Open opens the store over the data of that name, which is new to it at
 	// first. The name is that of an existing empty folder, for a store that lives in
@@ -22,7 +22,7 @@ type Harness struct {
 	Features Features
 }
 
-// Features tell which optional parts of the suite a store takes.
+// Features select the optional parts of the suite.
 type Features struct {
 	// Persistent: the data is there again when it is opened again. The Reopen area
 	// and the restarts of the walk need it.
@@ -30,7 +30,7 @@ type Features struct {
 	// Nodes is how many nodes the suite opens over the same data, if more than one.
 	// Each call goes to the next of them.
 	Nodes int
-	// AboutLimits: receives that meet at the in-flight limit may pass it a little.
+	// AboutLimits: concurrent receives may slightly exceed the in-flight limit.
 	AboutLimits bool
 	// TextOnly: bodies, names and ids are valid UTF-8 without zero bytes, which is
 	// all that the wires let through.

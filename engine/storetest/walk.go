@@ -17,7 +17,7 @@ var (
 	walkSteps = flag.Int("storetest.steps", 1500, "steps of each random walk over a store; with -short a third of them")
 )
 
-// walkSeeds gives the seeds to walk with.
+// walkSeeds returns the seeds to walk with.
 func walkSeeds() []uint64 {
 	if *walkSeed != 0 {
 		return []uint64{*walkSeed}
@@ -50,9 +50,9 @@ type walk struct {
 	holds map[string]walkHold
 	tasks []walkTask
 	paces map[engine.MoveID]walkPace
-	// parked are the queues at which somebody waits: a receive gave nothing, and
-	// nobody has been told since that there is more. The value is the earliest
-	// time at which the waiting one looks again, zero for never.
+	// parked holds the queues with a simulated waiter: a receive was empty, and
+	// no report has announced more since. The value is the earliest time at which
+	// the waiter retries; zero for never.
 	parked map[*walkQueue]time.Time
 	// log is what was done last, one line for each call.
 	log []string

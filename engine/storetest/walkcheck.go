@@ -23,7 +23,7 @@ func (w *walk) sameError(got, want error) bool {
 }
 
 // sameResults compares the results of a batch. A delivery may be both old and
-// expired; then either may be said.
+// expired; then either may be reported.
 func (w *walk) sameResults(got, want []error, refuseExpired bool) {
 	w.t.Helper()
 	if len(got) != len(want) {
@@ -55,7 +55,7 @@ func (w *walk) sameQueue(got, want *engine.Queue) {
 	}
 }
 
-// message gives the model's message of a delivery, nil when it is gone.
+// message returns the model's message of a delivery, nil when it is gone.
 func (w *walk) message(h walkHandle) *modelMessage {
 	q := w.model.world.queues[h.queue.model]
 	ref, known := w.model.world.refs[h.model]
@@ -67,7 +67,7 @@ func (w *walk) message(h walkHandle) *modelMessage {
 
 func (w *walk) kept(h walkHandle) bool { return w.message(h) != nil }
 
-// decided says whether the contract fixes what a reference does: it does not
+// decided reports whether the contract fixes what a reference does: it does not
 // for the references of a message whose last receive was released.
 func (w *walk) decided(h walkHandle) bool {
 	msg := w.message(h)

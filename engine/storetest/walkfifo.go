@@ -17,9 +17,9 @@ var walkAttempts = map[string]struct {
 	"z": {1, time.Second},
 }
 
-// tryAttempt gives a receive an attempt id, unless the contract leaves open
-// whether its window is over: it is, counted from the first receive, and is
-// not, counted from the last repetition.
+// tryAttempt adds an attempt id to a receive, unless the contract leaves the
+// result open: the window has ended counting from the first receive, but not
+// from the last repeat.
 func (w *walk) tryAttempt(q *walkQueue, p *engine.ReceiveParams) {
 	id := pick(w, "x", "y", "z")
 	mq := w.model.world.queues[q.model]
@@ -54,8 +54,8 @@ func (w *walk) repeat() {
 	}
 }
 
-// redrives says whether a queue has a rule about dead letters. What the
-// in-flight limit means to those is open.
+// redrives reports whether a queue has a redrive policy. The contract does not
+// say how the in-flight limit affects dead letters.
 func (w *walk) redrives(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
 	return mq != nil && mq.Redrive != nil
@@ -102,7 +102,7 @@ func (w *walk) crowd() {
 	}
 }
 
-// released says whether a message of a FIFO queue was received and given back
+// released reports whether a message of a FIFO queue was received and given back
 // as if it had not been. Whether a longer delay hides it again is open.
 func (w *walk) released(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
@@ -117,7 +117,7 @@ func (w *walk) released(q *walkQueue) bool {
 	return false
 }
 
-// delayedAgain says whether the release of a delivery would meet a delay that
+// delayedAgain reports whether the release of a delivery would meet a delay that
 // has become longer since. What that does is open too.
 func (w *walk) delayedAgain(q *walkQueue, h walkHandle) bool {
 	mq, msg := w.model.world.queues[q.model], w.message(h)

@@ -16,8 +16,8 @@ type walkHold struct {
 	deadline time.Time
 }
 
-// held wants no delivery of what somebody holds, nor of what a held message
-// stands before in its group, and notes what is held now.
+// held checks that no delivery is of a held message or behind one in its group,
+// and records the new holds.
 func (w *walk) held(q *walkQueue, got []engine.Delivery) {
 	w.t.Helper()
 	now := w.e.clock.Now()
@@ -56,7 +56,8 @@ func (w *walk) held(q *walkQueue, got []engine.Delivery) {
 	}
 }
 
-// holder gives the queue's message that is held, nil when its retention is over.
+// holder returns the queue's message that is held, nil when its retention is
+// over.
 func (w *walk) holder(body string) *modelMessage {
 	mq := w.model.world.queues[w.holds[body].queue.model]
 	if mq == nil {

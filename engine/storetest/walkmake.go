@@ -35,7 +35,7 @@ func (w *walk) queueName(kind engine.Kind) engine.QueueName {
 	}
 }
 
-// mostly gives the kind, or now and then any kind.
+// mostly returns the kind, or now and then any kind.
 func (w *walk) mostly(kind engine.Kind) engine.Kind {
 	if w.chance(8) {
 		return w.kind()

@@ -44,7 +44,7 @@ func (w *walk) startMove() {
 	p.Source = q.model
 	want, wantErr := w.model.StartMove(w.t.Context(), p)
 	if err != nil && wantErr != nil && w.busy(q) && p.Target != nil && w.model.named(*p.Target) == nil {
-		// Two things are wrong, and either may be said.
+		// Two things are wrong, and either may be reported.
 		return
 	}
 	if !w.sameError(err, wantErr) {
@@ -57,7 +57,7 @@ func (w *walk) startMove() {
 	}
 }
 
-// unsettled says whether the contract leaves open which messages of a queue a
+// unsettled reports whether the contract leaves open which messages of a queue a
 // task moves first: dead letters that came together.
 func (w *walk) unsettled(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
@@ -73,12 +73,12 @@ func (w *walk) unsettled(q *walkQueue) bool {
 	return false
 }
 
-// busy says whether a task of the queue is active.
+// busy reports whether a task of the queue is active.
 func (w *walk) busy(q *walkQueue) bool {
 	return slices.ContainsFunc(w.model.tasks(q.model), (*modelMove).active)
 }
 
-// crosses says whether an active task may move to the same queue, so that the
+// crosses reports whether an active task may move to the same queue, so that the
 // order of what arrives there would be open.
 func (w *walk) crosses(target *engine.QueueName) bool {
 	for _, t := range w.model.world.moves {
@@ -96,7 +96,7 @@ func (w *walk) sameTask(got, want engine.MoveTask) {
 	}
 }
 
-// listMoves gives a source's tasks in both stores, and false when it is gone.
+// listMoves returns a source's tasks in both stores, and false when it is gone.
 func (w *walk) listMoves(q *walkQueue) (got, want []engine.MoveTask, there bool) {
 	w.t.Helper()
 	got, err := w.e.store.ListMoves(w.t.Context(), engine.ListMovesParams{Source: q.real, Limit: 20})
@@ -169,8 +169,8 @@ func (w *walk) rated(t engine.MoveTask) {
 	}
 }
 
-// drainMoves steps until nothing is left to do at once: then every task that is
-// not rated has ended.
+// drainMoves steps until nothing is left to do at once: then every task without
+// a rate has ended.
 func (w *walk) drainMoves() {
 	w.t.Helper()
 	for i := 0; w.stepMoves().More; i++ {
@@ -188,7 +188,7 @@ func (w *walk) drainMoves() {
 	}
 }
 
-// cancelMove cancels a task, one that has ended as well.
+// cancelMove cancels a task, possibly one that has ended.
 func (w *walk) cancelMove() {
 	if len(w.tasks) == 0 {
 		return

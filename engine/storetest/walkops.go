@@ -115,8 +115,8 @@ func (w *walk) update() {
 	if q == nil {
 		return
 	}
-	// A longer retention must not meet messages whose end has passed and that
-	// are only not swept yet.
+	// Sweep first: a longer retention must not meet expired messages that are
+	// still stored.
 	w.e.drain()
 	settings, touch, fails := w.settings(q.kind), w.chance(2), w.chance(4)
 	if w.released(q) {

@@ -9,8 +9,8 @@ import (
 	"queues/engine"
 )
 
-// receive receives from both stores, compares and gives how many messages there
-// were.
+// receive receives from both stores, compares and returns how many messages
+// there were.
 func (w *walk) receive(q *walkQueue, p engine.ReceiveParams) int {
 	w.t.Helper()
 	timeout := "default"
@@ -81,9 +81,9 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 	w.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body
 }
 
-// buried asks the store which of the messages that were received too often it
-// has moved away: where the order is open, so is which of them a receive came
-// to. It asks by a change that is refused for every message that is there.
+// buried asks the store which dead letters it has moved, since the contract
+// leaves their order open. It probes with a change that is refused for every
+// message still there.
 func (w *walk) buried(q *walkQueue) map[uint64]bool {
 	gone := make(map[uint64]bool)
 	mq := w.model.world.queues[q.model]
@@ -164,7 +164,7 @@ func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.R
 	}
 }
 
-// returnable says whether the model has something that a receive would return,
+// returnable reports whether the model has something that a receive would return,
 // beside what one has just returned.
 func (w *walk) returnable(q *walkQueue, returned []engine.Delivery) bool {
 	mq := w.model.world.queues[q.model]

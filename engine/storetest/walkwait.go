@@ -6,16 +6,16 @@ import (
 	"queues/engine"
 )
 
-// park leaves somebody waiting at a queue that gave nothing, who will look again
-// when told to, or at the time that the receive gave.
+// park adds a simulated waiter to an empty queue. It retries when woken, or at
+// the due time that the receive returned.
 func (w *walk) park(q *walkQueue, due time.Time) {
 	if reports := w.tell(); reports[q.real].Ready == 0 {
 		w.parked[q] = due
 	}
 }
 
-// tell wakes those who wait by the reports since the last step and by time, as
-// the engine does.
+// tell wakes the waiters by the reports since the last step and by time, as the
+// engine does.
 func (w *walk) tell() map[engine.QueueID]engine.Report {
 	reports := w.e.log.take()
 	now := w.e.clock.Now()
@@ -30,7 +30,7 @@ func (w *walk) tell() map[engine.QueueID]engine.Report {
 	return reports
 }
 
-// receivable says whether the model would give something.
+// receivable reports whether the model would return a message.
 func (w *walk) receivable(q *walkQueue) bool {
 	mq := w.model.world.queues[q.model]
 	if mq == nil || mq.OnHold {
@@ -48,14 +48,14 @@ func (w *walk) receivable(q *walkQueue) bool {
 	return false
 }
 
-// wakeUps tells those who wait, and wants none of them left asleep beside a
-// message.
+// wakeUps wakes the waiters and checks that none sleeps while a message is
+// receivable.
 func (w *walk) wakeUps() {
 	w.t.Helper()
 	w.tell()
 	for _, q := range w.queues {
 		if _, waits := w.parked[q]; waits && q.kind == engine.FIFO && w.receivable(q) {
-			// The end of a message's retention is known to whoever sweeps.
+			// Only a sweep notices that a message has expired.
 			w.e.drain()
 			w.tell()
 		}

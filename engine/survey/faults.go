@@ -38,14 +38,15 @@ func (v *View) Fault(q *Queue) FaultCode {
 			return RedriveLoop
 		}
 	}
-	// The age of a FIFO queue's dead letter starts anew.
+	// The age of a FIFO queue's dead letter starts again.
 	if kept := target.Queue.Retention; q.Queue.Kind == engine.Standard && kept <= q.Queue.Retention && kept < LongestRetention {
 		return ShortRetention
 	}
 	return ""
 }
 
-// Explain returns a queue's fault in words, and the name of the queue that they are about.
+// Explain returns a queue's fault in words, and the name of the queue that the
+// text is about.
 func (v *View) Explain(q *Queue, fault FaultCode) (about, text string) {
 	name, target := q.Queue.Name.Name, q.target().Name
 	switch fault {

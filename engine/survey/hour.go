@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// Figure is something that is known of each minute.
+// Figure is a per-minute statistic.
 type Figure int
 
 // The figures. Waiting and InFlight are levels at the minute's end; the others count
@@ -40,7 +40,8 @@ func (m *minute) start() time.Time { return time.Unix(int64(m.number)*60, 0).UTC
 // hour has the minutes in which a queue changed, oldest first. Views share it.
 type hour []minute
 
-// merge returns a new hour in which the news replace the minutes from their first on.
+// merge returns a copy of the hour in which news replaces everything from its
+// first minute on.
 func (h hour) merge(news []engine.Minute) hour {
 	if len(news) == 0 {
 		return h

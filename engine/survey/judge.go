@@ -11,7 +11,8 @@ import (
 	"queues/engine/notice"
 )
 
-// judge works out all that follows from a queue's figures, and until when that holds.
+// judge derives a queue's status from its figures, and how long that status
+// stays valid.
 func (s *Survey) judge(q *Queue, now time.Time) {
 	q.hour = q.hour.trim(now)
 	q.Minute = notice.Activity{
@@ -77,7 +78,7 @@ func (q *Queue) dateNotice(inFlightLimit int64) {
 	}
 }
 
-// probed is what a closer look found that a queue's figures cannot tell.
+// probed holds a probe's findings, which a queue's figures do not show.
 type probed struct {
 	at time.Time
 	// version is [Queue.probeVersion] at that time.
@@ -87,8 +88,8 @@ type probed struct {
 	stillThere  time.Time
 }
 
-// A probe costs as much as judging a thousand queues. A look makes one for each
-// probeEvery since the look before, within bounds.
+// A probe costs as much as judging a thousand queues. An update runs one for
+// each probeEvery since the last update, within limits.
 const (
 	probeEvery             = 500 * time.Millisecond
 	leastProbes, maxProbes = 2, 100

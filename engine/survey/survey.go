@@ -51,7 +51,7 @@ func New(e *engine.Engine, w Witness, consumers func() []consumer.Status, log *s
 // Look returns a view that has every commit made before the call.
 func (s *Survey) Look(ctx context.Context) (*View, error) { return s.Recent(ctx, 0) }
 
-// Recent is Look for those who can share a view that is younger than maxAge.
+// Recent is Look for callers that can share a view that is younger than maxAge.
 func (s *Survey) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
 	var v *View
 	select {
@@ -111,8 +111,8 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	return &v, nil
 }
 
-// merge takes the store's news into a copy of the list. It reports whether queues or
-// their dead-letter queues came or went.
+// merge applies the store's changes to a copy of the list. It reports whether
+// queues or their dead-letter queues were added or removed.
 func (v *View) merge(res engine.StatsResult) (rewired bool) {
 	if !res.Partial {
 		v.Queues = nil
@@ -148,7 +148,7 @@ func (v *View) merge(res engine.StatsResult) (rewired bool) {
 
 // insert adds queues without sorting the others again.
 func (v *View) insert(added []*Queue) {
-	// A queue that was created anew during the store's read may be there twice.
+	// A queue that was created again during the store's read may be there twice.
 	slices.Reverse(added)
 	slices.SortStableFunc(added, func(a, b *Queue) int { return compare(a, b.Queue.Name) })
 	added = slices.CompactFunc(added, func(a, b *Queue) bool { return a.Queue.Name == b.Queue.Name })
@@ -160,7 +160,7 @@ func (v *View) insert(added []*Queue) {
 	v.Queues = append(all, v.Queues[from:]...)
 }
 
-// rewire tells each queue whose dead letters it gets.
+// rewire recomputes the sources of each dead-letter queue.
 func (v *View) rewire() {
 	sources := map[engine.QueueName][]string{}
 	for _, q := range v.Queues {

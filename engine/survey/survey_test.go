@@ -31,8 +31,8 @@ func describe(v *survey.View) string {
 	return b.String()
 }
 
-// A survey that has followed all changes says what one says after a restart, and never
-// changes a view that it has given out.
+// An incrementally updated survey matches a fresh one, and never changes a view
+// that it has returned.
 func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	t.Parallel()
 	ctx, random, log := t.Context(), rand.New(rand.NewPCG(1, 2)), slog.New(slog.DiscardHandler)

@@ -53,8 +53,8 @@ func (q *Queue) deadHandled(now time.Time) int64 {
 // newestLetters is how many dead letters a probe looks at.
 const newestLetters = 100
 
-// stillThere returns the time since which [notice.Few] dead letters of a queue came that
-// are still in its dead-letter queue; zero if it finds fewer.
+// stillThere returns the time since which [notice.Few] of the queue's remaining
+// dead letters have arrived; zero if it finds fewer.
 func (s *Survey) stillThere(ctx context.Context, q *Queue) (time.Time, error) {
 	grant, err := s.open(ctx, q.target())
 	if err != nil {

@@ -35,7 +35,7 @@ type Queue struct {
 	Minute notice.Activity
 	// DeadHour and ArrivedHour count the dead letters that left and came in the last hour.
 	DeadHour, ArrivedHour int64
-	// Notice is nil for a queue that needs nobody.
+	// Notice is nil for a queue that needs no attention.
 	Notice *notice.Notice
 	Pace   notice.Pace
 	// Sources are the names of the other queues whose dead letters come here.

@@ -1,5 +1,6 @@
-// Package transfer is the form in which one store hands all that it has to another.
-// Neither store knows the other. Times are Unix milliseconds, and zero means never.
+// Package transfer defines the format for copying one store into another.
+// Neither store knows the other. Times are Unix milliseconds, and zero means
+// never.
 package transfer
 
 import (
@@ -71,7 +72,7 @@ type Message struct {
 	Origin *Origin
 }
 
-// Origin is what a dead letter brings with it.
+// Origin is a dead letter's history in earlier queues.
 type Origin struct {
 	Source engine.QueueName
 	// Receives counts those in earlier queues, and First is the time of the first.

@@ -11,10 +11,11 @@ import (
 // Do carries out an order. If that fits in one commit, the plan is what was done and
 // the task is nil. Otherwise the plan is what was counted before the task began.
 //
-// It takes ActionEdit on the queue and ActionSend on each target. Choosing by values,
-// changing them and naming the target take ActionPeek too. It returns ErrNotConfirmed,
-// ErrTooLong, ErrTooManyTasks, MoveInProgress while the queue has a task, and NoTarget
-// or TargetOfOtherKind for a target that was named.
+// It requires ActionEdit on the queue and ActionSend on each target. Choosing
+// by values, changing them and naming the target require ActionPeek too. It
+// returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks, MoveInProgress while
+// the queue has a task, and NoTarget or TargetOfOtherKind for a target that was
+// named.
 func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Approval) (Plan, *Task, error) {
 	sorter, err := s.sorterFor(ctx, who, o)
 	if err != nil {
@@ -69,7 +70,8 @@ func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) 
 	if st.edit, err = s.engine.Open(ctx, who, engine.ActionEdit, o.Queue); err != nil {
 		return nil, err
 	}
-	// Who chooses the target can choose a queue of their own, and read the bodies there.
+	// A caller who chooses the target could pick their own queue and read the
+	// bodies there.
 	if o.Set != nil || o.To.Name != "" {
 		st.look, err = s.engine.Open(ctx, who, engine.ActionPeek, o.Queue)
 	} else {

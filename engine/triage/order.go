@@ -42,12 +42,14 @@ type Set struct {
 
 // Approval is what the caller has seen and agreed to.
 type Approval struct {
-	// Until is the dry run's: what arrived later stays. Nil takes what is there now.
+	// Until comes from the dry run and excludes later arrivals. Nil selects all
+	// current messages.
 	Until *uint64
-	// Count is the dry run's. It spares counting a long queue again, and only serves
-	// to show progress.
+	// Count comes from the dry run. It avoids counting a long queue again, and
+	// only serves to show progress.
 	Count int64
-	// Name must be the queue's to delete anything but one message by its number.
+	// Name must match the queue's name, except to delete a single message by
+	// number.
 	Name string
 }
 

@@ -24,7 +24,8 @@ const exampleBytes = 1 << 10
 // Plan is what an order would do, or has done.
 type Plan struct {
 	Progress
-	// Scanned messages were looked at, Count of them go, Changed with another body.
+	// Scanned counts the messages examined, Count those to resend or delete, and
+	// Changed those whose body changes.
 	Scanned, Count, Changed int64
 	Targets                 []Target
 	Example                 *Example
@@ -57,9 +58,9 @@ func (p *Plan) Matched() int64 {
 	return n
 }
 
-// Next returns the cursor from which the dry run goes on, empty when it is complete.
-// It holds the figures so far, so any node can go on. Who forges one only deceives
-// themselves: no real run reads it.
+// Next returns the cursor from which the dry run resumes, empty when it is
+// complete. It holds the figures so far, so any node can resume it. Forging one
+// is harmless: no real run reads it.
 func (p *Plan) Next() string {
 	if p.Complete() {
 		return ""
@@ -77,7 +78,7 @@ func parsePlan(cursor string) (Plan, error) {
 	return p, nil
 }
 
-// add counts an item n times: once, or minus once to take it back.
+// add adds n to an item's counts: 1 to count it, -1 to undo that.
 func (p *Plan) add(it item, n int64) {
 	p.Count += n
 	if it.Op != engine.EditMove {
@@ -103,9 +104,9 @@ func shorten(text string) string {
 	return strings.ToValidUTF8(text[:exampleBytes], "") + "…"
 }
 
-// DryRun returns what an order would do, and changes nothing. The cursor is empty, or
-// the [Plan.Next] of the call before; until is as in [Approval]. It takes the permissions
-// of [Service.Do].
+// DryRun returns what an order would do, and changes nothing. The cursor is
+// empty, or the [Plan.Next] of the call before; until is as in [Approval]. It
+// requires the permissions of [Service.Do].
 func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, until *uint64, cursor string) (Plan, error) {
 	sorter, err := s.sorterFor(ctx, who, o)
 	if err != nil {
@@ -129,7 +130,8 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, unt
 	return plan, err
 }
 
-// count takes a plan further, and shows each message that would go to visit.
+// count advances a plan and calls visit for each message that would leave the
+// queue.
 func (s *Service) count(ctx context.Context, sorter *sorter, plan *Plan, visit func(item)) error {
 	end := s.clock.Now().Add(countTime)
 	for i := 0; i < countSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {

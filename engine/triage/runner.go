@@ -63,7 +63,8 @@ func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
 	return next, at
 }
 
-// wait reports whether a time came before a kick or the close. Zero never comes.
+// wait reports whether at was reached before a kick or Close. A zero time is
+// never reached.
 func (s *Service) wait(at time.Time) bool {
 	var due <-chan struct{}
 	if !at.IsZero() {
@@ -81,7 +82,7 @@ func (s *Service) wait(at time.Time) bool {
 	return false
 }
 
-// try takes one step, and reports whether r is now what the store has.
+// try takes one step, and reports whether r now matches the stored record.
 func (s *Service) try(ctx context.Context, r *record) bool {
 	next, err := s.step(ctx, *r)
 	switch {

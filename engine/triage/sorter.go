@@ -134,7 +134,7 @@ func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reas
 	return it, why, nil
 }
 
-// change gives the item its new body, if there is to be one.
+// change sets the item's new body, if the order changes it.
 func (s *sorter) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""

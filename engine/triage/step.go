@@ -96,8 +96,8 @@ func (r *record) stepSize() int {
 	return engine.MaxEdits
 }
 
-// pace sets when the step after one of n messages is due. A task that was kept waiting
-// does not make up for it.
+// pace sets when the step after one of n messages is due. A delayed task does
+// not catch up.
 func (r *record) pace(now time.Time, n int) {
 	if r.Rate == 0 || now.Sub(r.Due) > time.Second/stepsPerSecond {
 		r.Due = now

@@ -44,7 +44,7 @@ type Task struct {
 	Stalled error `json:"-"`
 }
 
-// Pinned is one queue, and no later one of its name.
+// Pinned identifies one queue, excluding later queues of the same name.
 type Pinned struct {
 	Name engine.QueueName `json:"name"`
 	ID   uuid.UUID        `json:"id"`
@@ -98,8 +98,9 @@ func (s *Service) Task(ctx context.Context, who engine.Principal, space engine.N
 	return s.showTo(ctx, who, space, r)
 }
 
-// Cancel stops a task: no message moves after it returns. It takes ActionEdit, or
-// ActionCancelMove for a move task, and returns MoveNotFound or MoveEnded.
+// Cancel stops a task: no message moves after it returns. It requires
+// ActionEdit, or ActionCancelMove for a move task, and returns MoveNotFound or
+// MoveEnded.
 func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine.Namespace, id string) (Task, error) {
 	if source, move, ok := parseMoveID(space, id); ok {
 		return s.cancelMove(ctx, who, source, move)
@@ -160,7 +161,7 @@ func (s *Service) show(ctx context.Context, r record) (Task, error) {
 		if r.Outcome, err = s.outcome(ctx, r.Trial); err != nil && !is(err, engine.QueueNotFound) {
 			return Task{}, err
 		}
-		// What proves an outcome does not last, so a final one is kept.
+		// The evidence for an outcome does not last, so store a final outcome.
 		if slices.Contains([]Outcome{Deleted, DiedAgain, Unknown}, r.Outcome) {
 			if err := s.put(ctx, &r); err != nil {
 				s.log.Debug("the outcome of a trial was not stored", slog.String("task", r.ID), slog.Any("error", err))

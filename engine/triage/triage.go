@@ -3,7 +3,7 @@
 // Principles:
 //
 //   - A dry run and the real one sort messages with the same code.
-//   - What fits in one commit is done at once. More is a task: a record that commits
+//   - An order that fits one commit runs at once. Others are tasks: a record that commits
 //     with each step's messages, so its cursor and counters are exact after any kill.
 //   - The record changes by version. Any node may try a step, and only one takes it.
 //     When a node has gone, the others read the tasks again.
@@ -61,7 +61,7 @@ func New(e *engine.Engine, log *slog.Logger) *Service {
 // Searcher returns the searcher that tasks take turns with.
 func (s *Service) Searcher() *search.Searcher { return s.search }
 
-// Start goes on with the tasks that the store has, and runs new ones.
+// Start resumes the stored tasks and runs new ones.
 func (s *Service) Start() { s.started.Do(func() { go s.run() }) }
 
 // Close stops the work on tasks until the next start. It may be called more than once.

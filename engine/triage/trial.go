@@ -10,8 +10,8 @@ import (
 	"queues/engine/search"
 )
 
-// Outcome is what has become of the message that was tried first. It is worked out when
-// somebody asks, so a trial costs receives and deletes nothing.
+// Outcome is what has become of the message that was tried first. It is
+// computed on demand, so a trial adds no cost to receives and deletes.
 type Outcome string
 
 // The outcomes. The last three are final.
@@ -30,8 +30,9 @@ const (
 // trialSteps bounds the search for the message among new dead letters.
 const trialSteps = 20
 
-// trial is a message that was tried, and how its queues stood just before. A delete
-// leaves no trace, so it is proved by ruling out every other way to leave.
+// trial is a message that was tried, and the state of its queues just before. A
+// delete leaves no trace, so it is proved by ruling out every other way to
+// leave.
 type trial struct {
 	Target Pinned `json:"target"`
 	// Sequence and Message are those of the new message.
@@ -64,7 +65,8 @@ func (s *Service) stats(ctx context.Context, id engine.QueueID) (engine.QueueSta
 	return res.Queues[0], nil
 }
 
-// newTrial notes how the queues stand before a message moves from source to target.
+// newTrial records the state of the queues before a message moves from source
+// to target.
 func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target engine.Grant) (trial, error) {
 	q, err := s.stats(ctx, target.ID)
 	if err != nil {
@@ -137,7 +139,7 @@ func (s *Service) howItLeft(ctx context.Context, target engine.Grant, t trial) (
 		if found {
 			return DiedAgain, nil
 		}
-		// With other settings it may have died into another queue.
+		// With other settings it may have moved to another dead-letter queue.
 		if !certain || !q.Queue.Modified.Equal(t.Modified) {
 			return Unknown, err
 		}

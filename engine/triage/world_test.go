@@ -210,7 +210,7 @@ func numbered(format string, n int) (bodies []string) {
 	return bodies
 }
 
-// resend sends all of "dead" back, so many a second.
+// resend sends all of "dead" back, at the given rate.
 func resend(rate int) Order { return Order{Kind: Resend, Queue: named("dead"), Rate: rate} }
 
 func (w *world) do(o Order) (Plan, *Task, error) {

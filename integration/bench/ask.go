@@ -17,8 +17,8 @@ import (
 // args are the members of a request.
 type args map[string]any
 
-// ask makes one request that is not worth the generator's care, and reads its
-// answer into out, nil for nothing.
+// ask makes one request outside the load generator and decodes the response
+// into out, which may be nil.
 func (p *process) ask(ctx context.Context, action string, in args, out any) error {
 	header := http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	return p.exchange(ctx, http.MethodPost, "/", header, in, out)
@@ -73,7 +73,7 @@ func (p *process) urls(ctx context.Context, names ...string) ([]string, error) {
 	return urls, nil
 }
 
-// backup takes a copy of the whole store and gives its size.
+// backup takes a copy of the whole store and returns its size.
 func (p *process) backup(ctx context.Context) (size int64, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+p.admin+"/backup", nil)
 	if err != nil {

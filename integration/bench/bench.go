@@ -45,7 +45,7 @@ type detail struct {
 	series
 }
 
-// say tells what goes on.
+// say prints progress.
 func (b *bench) say(format string, args ...any) {
 	_, _ = fmt.Fprintf(b.progress, format+"\n", args...)
 }
@@ -60,7 +60,7 @@ func (b *bench) warn(format string, args ...any) {
 	b.say("warning: %s", text)
 }
 
-// fail notes what makes the figures worthless.
+// fail records a failure that invalidates the figures.
 func (b *bench) fail(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	b.failures = append(b.failures, text)
@@ -86,7 +86,7 @@ func (b *bench) add(name string, r row) {
 	}
 }
 
-// wants says whether a row was chosen.
+// wants reports whether a row was chosen.
 func (b *bench) wants(name string) bool { return b.run == nil || b.run.MatchString(name) }
 
 // measured runs every case that has a chosen row.
@@ -134,8 +134,8 @@ func (b *bench) stop(p *process) error {
 // serverName is how errors call the server under test.
 const serverName = "the server"
 
-// launch starts the real binary on a data folder and does not wait for it. What
-// is removed once it has ended is another matter: empty for nothing.
+// launch starts the real binary on a data folder and does not wait for it.
+// removed names a folder to delete when the process ends; it may be "".
 func (b *bench) launch(ctx context.Context, data, removed string, flags ...string) (*process, error) {
 	admin, err := freeAddr(ctx)
 	if err != nil {
@@ -194,13 +194,13 @@ func (b *bench) launchAs(ctx context.Context, name, dir string, argv func(addr s
 	return p, nil
 }
 
-// side is one of those that take turns. It gives a measure for each of its
+// side is one side of a comparison. It returns a measure for each of its
 // phases.
 type side struct {
 	phases []string
 	run    func(ctx context.Context) ([]load.Measure, error)
-	// bare is a side beside which the generator may be the bottleneck: it does
-	// next to nothing itself.
+	// bare marks a side that does so little that the generator may be the
+	// bottleneck.
 	bare bool
 }
 
@@ -228,7 +228,7 @@ func (b *bench) turns(ctx context.Context, sides ...side) (map[string]series, er
 }
 
 // alternate lets the sides alternate for all rounds, each round beginning with
-// another, and gives the series of each phase by its name.
+// another, and returns the series of each phase by its name.
 func (b *bench) alternate(ctx context.Context, sides ...side) (map[string]series, error) {
 	all := map[string]series{}
 	for round := range b.rounds {

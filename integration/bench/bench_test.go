@@ -55,7 +55,7 @@ func (w logWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestEveryRow runs everything against the built binary, as small as it goes.
+// TestEveryRow runs everything against the built binary, at the smallest size.
 func TestEveryRow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: make test-long runs it")

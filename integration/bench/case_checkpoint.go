@@ -14,7 +14,7 @@ import (
 
 const (
 	// checkpointConns is how many connections send across checkpoints: enough to
-	// make the log grow, few enough not to wait for a core.
+	// make the WAL grow, few enough not to wait for a core.
 	checkpointConns = 8
 	// leastCheckpoints is how many there are in each turn, and checkpointWait how
 	// long they are waited for.
@@ -25,8 +25,8 @@ const (
 	checkpointLook = 5 * time.Millisecond
 )
 
-// checkpoints compares the longest sends, while the log is copied into the data
-// file again and again, with the longest of what the disk does at the least.
+// checkpoints compares the slowest sends during repeated checkpoints with the
+// slowest bare disk syncs.
 func (b *bench) checkpoints(ctx context.Context) error {
 	server, err := b.serve(ctx)
 	if err != nil {

@@ -23,11 +23,12 @@ const maxDeepStarts = 5
 // deepQueue is the name of the queue with the backlog, on each server.
 const deepQueue = "backlog"
 
-// veryDeep compares sends, receives and deletes of small messages at the deepest
-// backlog with those at a shallow one, and the memory after them, each on a
-// server of its own: what a deep queue costs may be that its store is large. A
-// part of the backlog was received and is visible again, as all of the shallow
-// one that a turn meets, since these come first; a part is in flight.
+// veryDeep compares sends, receives and deletes of small messages at the
+// deepest backlog with those at a shallow one, and the memory after them, each
+// on a server of its own: part of a deep queue's cost may come from the size of
+// its store. Part of the backlog is in flight. Another part was received and
+// has returned; it comes first, and covers all that a turn takes from the
+// shallow queue.
 func (b *bench) veryDeep(ctx context.Context) (err error) {
 	shallow, deep := filepath.Join(b.dir, "shallow"), filepath.Join(b.dir, "deep")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(shallow), os.RemoveAll(deep)) }()
@@ -73,8 +74,8 @@ func (b *bench) veryDeep(ctx context.Context) (err error) {
 	return err
 }
 
-// fillDeep makes a backlog of n small messages, some of them returned and one of
-// a hundred in flight, and tells about it.
+// fillDeep makes a backlog of n small messages, some of them returned and one
+// of a hundred in flight, and returns a description.
 func (b *bench) fillDeep(ctx context.Context, dir string, n, returned int) (note string, err error) {
 	begun, held := time.Now(), min(n/100, maxInFlight)
 	err = prepare(ctx, dir, func(ctx context.Context, f *filler) error {
@@ -149,7 +150,7 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 }
 
 // life is a side in which small messages are sent, received and deleted one by
-// one, by number, so that the backlog stays what it is.
+// one, in equal numbers, so that the backlog keeps its size.
 func (b *bench) life(ctx context.Context, server *process, depth int) (side, error) {
 	urls, err := server.urls(ctx, deepQueue)
 	if err != nil {

@@ -10,11 +10,10 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// grouped is work on one queue whose messages belong to groups: each time
-// another of the n. On a FIFO queue every message has a deduplication id of its
-// own.
+// grouped returns work on one queue that rotates over n message groups. On a
+// FIFO queue each message has its own deduplication id.
 func (p *process) grouped(queue string, n int, fifo bool) load.Work {
-	// By chance all that is left may stand behind locks for a moment.
+	// All remaining messages may be in locked groups for a moment.
 	return load.Work{Wire: p.Wire, Queues: []string{queue}, Groups: n, FIFO: fifo, Wait: 5 * time.Second}
 }
 

@@ -82,9 +82,9 @@ func latencyPhase(action string, conns int) string {
 	return fmt.Sprintf("%s, %d connections", action, conns)
 }
 
-// lives is a side in which messages go through all actions, by n in a request.
-// Sends and changes of visibility go by time; receives and deletes by number,
-// fewer where fewer connections do them.
+// lives is a side in which messages go through all actions, n per request.
+// Sends and changes of visibility run for a fixed time. Receives and deletes
+// run for a fixed count, which is lower with fewer connections.
 func (b *bench) lives(server *process, conns, n int, actions []string, sent, taken string) side {
 	phases := make([]string, len(actions))
 	for i, a := range actions {

@@ -8,10 +8,10 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// otherAccount is somebody who is permitted something.
+// otherAccount is the account that is granted a permission.
 const otherAccount = "123456789012"
 
-// change is a change of a queue and a look that shows it.
+// change is a change of a queue and a read that verifies it.
 type change struct{ does, shows load.Ask }
 
 // changesOf are changes of a queue, in cycles after which it is as before.
@@ -37,8 +37,7 @@ func (q *queueBench) changesOf(url string) [][]change {
 	}
 }
 
-// proveChanges makes each change of each queue once and looks whether it has
-// its effect.
+// proveChanges makes each change of each queue once and verifies its effect.
 func (q *queueBench) proveChanges(ctx context.Context) error {
 	var all []load.Ask
 	for _, url := range q.changed {
@@ -52,8 +51,8 @@ func (q *queueBench) proveChanges(ctx context.Context) error {
 	return err
 }
 
-// changes makes the actions that change a queue, each connection those of its
-// own, and looks whether all is then as it was before.
+// changes measures the actions that change a queue, with one queue per
+// connection, and verifies that the queues end up unchanged.
 func (t *queueTurn) changes(ctx context.Context) error {
 	var cycles [][][]load.Ask
 	var ends []load.Ask

@@ -39,8 +39,8 @@ const (
 	lookedAt = 10
 	// purged is how many messages are in a queue that is purged.
 	purged = 3
-	// queuesPerSecond is about how much is done to queues that is counted by
-	// number.
+	// queuesPerSecond is the approximate rate of the queue actions that run for a
+	// fixed count.
 	queuesPerSecond = 6000
 )
 
@@ -52,7 +52,7 @@ type queueBench struct {
 	// are moved.
 	dead, moved string
 	looked      []string
-	// changed are as many as there are connections at most: each changes its own.
+	// changed has one queue for each connection.
 	changed []string
 	// letters are dead-letter queues, for a move task each.
 	letters []string
@@ -90,7 +90,7 @@ func (b *bench) queueLatency(ctx context.Context) error {
 	return b.stop(server)
 }
 
-// prepare makes the queues that stay, and sees to it that every change has its
+// prepare makes the queues that stay, and verifies that every change has its
 // effect.
 func (q *queueBench) prepare(ctx context.Context) error {
 	var err error
@@ -127,9 +127,8 @@ func (q *queueBench) prepare(ctx context.Context) error {
 	return q.proveChanges(ctx)
 }
 
-// number is how many queues have something done to them at a number of
-// connections. It is half of the most at one connection: fewer would say nothing
-// about the slowest in a thousand.
+// number returns how many queues to use at a number of connections. One
+// connection gets half the maximum: fewer would say nothing about p99.9.
 func (q *queueBench) number(conns int) int {
 	most := int(q.length().Seconds() * queuesPerSecond)
 	return max(most*(conns+64)/(64+64), batchSize)

@@ -10,13 +10,13 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// letterRate is how many messages a second a task moves that is to last: the
-// fewest.
+// letterRate is the lowest rate of a move task, in messages per second, so that
+// the task lasts.
 const letterRate = 1
 
 // tasks starts and cancels move tasks, each of a dead-letter queue of its own:
-// a queue has one at a time, and a task has not ended yet when its end is asked
-// for. One more is looked at while it runs.
+// a queue has one at a time, and cancelling is asynchronous. One more is listed
+// while it runs.
 func (t *queueTurn) tasks(ctx context.Context) error {
 	letters := t.letters[:t.number(t.conns)]
 	if err := t.addLetters(ctx, append([]string{t.dead}, letters...)); err != nil {

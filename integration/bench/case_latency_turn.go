@@ -18,7 +18,7 @@ type queueTurn struct {
 	got   map[load.Action]load.Measure
 }
 
-// length is how long an action is measured, of those that are by time.
+// length is the duration of each timed action.
 func (q *queueBench) length() time.Duration { return q.duration / 8 }
 
 // once measures requests that are each made once.
@@ -52,12 +52,11 @@ func (t *queueTurn) timed(ctx context.Context, cycles ...[]load.Ask) error {
 	return nil
 }
 
-// maxWindows bounds how often what is measured by time is begun anew.
+// maxWindows limits how often a timed measurement restarts.
 const maxWindows = 100
 
-// whole measures until all actions were seen. A window that is short for a
-// machine that is busy elsewhere may see the end of a cycle only: it is followed
-// by another.
+// whole measures until all actions were seen. On a busy machine a window may
+// cover only the end of a cycle; then another follows.
 func whole(actions []load.Action, window func() (load.Measure, error)) (load.Measure, error) {
 	var m load.Measure
 	for range maxWindows {
@@ -116,7 +115,7 @@ func (t *queueTurn) lifetimes(ctx context.Context) error {
 // lookedTags are the tags of the queues that are looked at.
 var lookedTags = []string{"owner", "bench", "stage", "production", "cost-centre", "1234"}
 
-// looks makes the actions that only look.
+// looks measures the read-only actions.
 func (t *queueTurn) looks(ctx context.Context) error {
 	w := t.server.Wire
 	lists := w.ListQueuesOf("latency-looked-").Judged(load.Queues("latency-looked-", lookedAt))

@@ -105,8 +105,8 @@ func (b *bench) manyCycles(ctx context.Context, few, many *process, one, all []s
 	return nil
 }
 
-// manyLooks compares what only looks: the attributes of a queue with its counts,
-// and a list of the same queues.
+// manyLooks compares read-only calls: the attributes of a queue with its
+// counts, and a list of the same queues.
 func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []string) error {
 	if !b.wants(rowManyCounts) && !b.wants(rowManyList) {
 		return nil

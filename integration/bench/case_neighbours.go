@@ -15,9 +15,8 @@ import (
 
 const (
 	// neighbourConns is how many connections work on the neighbour's queue, each
-	// with neighbourRest between two cycles: a neighbour that has something to do
-	// and does not take the machine for itself, so that it waits for nothing but
-	// what it shares with the job.
+	// with neighbourRest between two cycles. The neighbour must not saturate the
+	// machine, so that it waits only for resources shared with the job.
 	neighbourConns = 8
 	neighbourRest  = 5 * time.Millisecond
 	// leastBeside is the shortest turn beside a job, so that something happens in
@@ -28,8 +27,8 @@ const (
 // neighbourActions are what a neighbour does.
 var neighbourActions = []load.Action{load.SendMessage, load.ReceiveMessage, load.DeleteMessage}
 
-// neighbours measures what one queue's callers feel of a big job on another
-// queue, beside what they feel without it. Each job has a store of its own.
+// neighbours measures one queue's latency with and without a big job on another
+// queue. Each job has a store of its own.
 func (b *bench) neighbours(ctx context.Context) error {
 	for _, j := range jobs {
 		if !b.wants(j.row) {

@@ -17,7 +17,8 @@ import (
 const (
 	// pollQueues is how many queues the idle polls share.
 	pollQueues = 100
-	// spareFiles is what both sides need beside a file for each connection.
+	// spareFiles is how many file descriptors each side needs beyond one per
+	// connection.
 	spareFiles = 500
 	// maxWait is the longest wait of a receive.
 	maxWait = 20 * time.Second
@@ -120,7 +121,7 @@ func (b *bench) idleShare(ctx context.Context, server *process, window time.Dura
 }
 
 // allowFiles raises the limit of open files as far as n connections need it,
-// and gives the number that it allows.
+// and returns the number that it allows.
 func (b *bench) allowFiles(n int) int {
 	want := uint64(n + spareFiles)
 	var limit unix.Rlimit
@@ -143,7 +144,7 @@ func (b *bench) allowFiles(n int) int {
 	return allowed
 }
 
-// pending says whether a server has sent something that was not read, or closed
+// pending reports whether a server has sent something that was not read, or closed
 // the connection.
 func pending(c *load.Conn) (bool, error) {
 	if c.Buffered() {

@@ -69,8 +69,8 @@ func (b *bench) checkNull(null, sends series) {
 	}
 }
 
-// sendOne compares the latency of a send on one connection with what the disk
-// needs for the least a durable store can do.
+// sendOne compares the latency of a send on one connection with a bare write
+// and sync.
 func (b *bench) sendOne(ctx context.Context) error {
 	server, err := b.serve(ctx)
 	if err != nil {
@@ -143,8 +143,8 @@ func againstSingle(title string, batch, single series) row {
 	}
 }
 
-// signedSends compares sends that are really signed with those whose signature
-// has the form only.
+// signedSends compares sends with real signatures against sends with
+// well-formed dummy ones.
 func (b *bench) signedSends(ctx context.Context) error {
 	server, err := b.serve(ctx)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 )
 
 // Messages for one turn, per second of its duration: about what a server does
-// in that time. A turn of receives or deletes goes by number, since it must
-// find what it takes and stay under the limit of messages in flight.
+// in that time. A turn of receives or deletes runs for a fixed count, since it
+// must find what it takes and stay under the limit of messages in flight.
 const (
 	singlesPerSecond = 4000
 	batchedPerSecond = 15_000
@@ -34,7 +34,7 @@ func (b *bench) settleBatches(ctx context.Context) error {
 	form := func(phases []string, queue string, perSecond, n int) side {
 		return side{phases: phases, run: func(ctx context.Context) ([]load.Measure, error) {
 			messages := min(max(int(b.duration.Seconds()*float64(perSecond)), 10*n), maxInFlight) / n * n
-			// Some more than are taken: a receive may give less than it could.
+			// Send a few extra: a receive may return fewer messages than it could.
 			if err := server.fill(ctx, queue, messages+messages/10+batchSize); err != nil {
 				return nil, err
 			}

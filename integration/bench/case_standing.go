@@ -15,7 +15,7 @@ import (
 	"queues/engine"
 )
 
-// state is a queue in which much stands that a cycle must not pay for.
+// state is a queue with a large standing state that must not slow a cycle.
 type state struct {
 	row, queue, title string
 	// base is the queue without it.
@@ -68,9 +68,9 @@ func (b *bench) states() (bases, states []state) {
 	return bases, states
 }
 
-// standingState compares a full cycle on queues in which many groups, delayed
-// messages or messages in flight stand with one on queues without, and the
-// memory of a server that has them all with one that has none.
+// standingState compares a full cycle on queues that hold many groups, delayed
+// messages or messages in flight with one on queues without, and the memory of
+// a server that has them all with one that has none.
 func (b *bench) standingState(ctx context.Context) (err error) {
 	dir := filepath.Join(b.dir, "standing")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(dir)) }()
@@ -155,8 +155,8 @@ func (b *bench) cyclesOf(ctx context.Context, server *process, states []state) (
 	return sides, nil
 }
 
-// memoryWithout is the memory of a server that has done the same work on a store
-// without what a case is about.
+// memoryWithout is the memory of a server that has done the same work on a
+// store without the state under test.
 func (b *bench) memoryWithout(ctx context.Context, name string, fill func(context.Context, *filler) error,
 	work func(context.Context, *process) error,
 ) (m load.Memory, err error) {

@@ -11,7 +11,7 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// parkTime is how long a poll is given to be waiting.
+// parkTime is how long a poll gets to start waiting.
 const parkTime = 5 * time.Millisecond
 
 // wakeUp measures the time from a send to the answer of a waiting receive.
@@ -64,8 +64,8 @@ func (b *bench) wakeUp(ctx context.Context) error {
 	return nil
 }
 
-// pacedExchanges tells what the machine alone does to the latency of something
-// that happens now and then.
+// pacedExchanges measures the machine's baseline latency for infrequent
+// requests.
 func (b *bench) pacedExchanges(ctx context.Context, null *process) (*load.Histogram, error) {
 	c, err := null.Dial(ctx)
 	if err != nil {
@@ -86,7 +86,7 @@ func (b *bench) pacedExchanges(ctx context.Context, null *process) (*load.Histog
 	return latency, nil
 }
 
-// oneWake leaves a receive waiting, sends, and gives the time from the send's
+// oneWake leaves a receive waiting, sends, and returns the time from the send's
 // first byte to the last of the receive's answer. The message is deleted.
 func oneWake(ctx context.Context, w *load.Wire, queue string, poller, sender *load.Conn, poll, send []byte) (time.Duration, error) {
 	type arrival struct {

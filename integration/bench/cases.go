@@ -100,7 +100,7 @@ var cases = []benchCase{
 	{"idle server", []string{rowIdle}, (*bench).idle},
 }
 
-// chosen says whether run matches one of the rows.
+// chosen reports whether run matches one of the rows.
 func (c benchCase) chosen(run *regexp.Regexp) bool {
 	return run == nil || slices.ContainsFunc(c.rows, run.MatchString)
 }

@@ -24,7 +24,7 @@ type syncFile struct {
 
 const (
 	blockBytes = 4096
-	// syncBlocks gives the file the size that a write-ahead log has.
+	// syncBlocks makes the file as large as a WAL.
 	syncBlocks = 1024
 )
 
@@ -43,7 +43,7 @@ func newSyncFile(dir string) (*syncFile, error) {
 	return &syncFile{file: f}, nil
 }
 
-// close needs no care: the file goes with the run.
+// close ignores errors: the file is temporary.
 func (s *syncFile) close() { _ = s.file.Close() }
 
 // measure overwrites and syncs one block after the other for the duration.

@@ -6,9 +6,9 @@
 //
 //   - Only ratios taken inside one run mean anything: against a null handler
 //     (plain net/http that answers a constant), against the disk, or against
-//     another form of the same work. What is compared takes turns, round by
+//     another form of the same work. The sides take turns, round by
 //     round, and the median of the rounds' ratios counts.
-//   - What is measured is the built binary as users start it, over TCP, with
+//   - It measures the built binary as users start it, over TCP, with
 //     requests as SDKs send them.
 //   - The load generator, cmd/queues/load, must not be the bottleneck. Its own
 //     CPU time stands beside the server's, and a phase in which it needs more
@@ -18,14 +18,14 @@
 //     does a target that was missed, once all is measured, unless -report-only
 //     says that the table is enough.
 //   - Large states are written by the store itself, in this process, before the
-//     server starts, by the code by which the server would write them; see
+//     server starts, with the server's own code; see
 //     prepare.go.
 //   - Nothing is left behind: processes are stopped by their ids, and the data
 //     lies in one temporary folder that goes at the end.
 //
 // "bench regression" compares the binary of another revision with the tree's,
-// "bench peers" the tree's with servers of others, which it installs outside the
-// tree. There a failure of another server is a result.
+// "bench peers" the tree's with third-party servers, which it installs outside
+// the tree. There a failure of another server is a result.
 //
 // The program is also two of the servers it measures: "bench null" is the null
 // handler, "bench instant" our own HTTP, protocol and semantics over a store

@@ -73,7 +73,7 @@ func fake(t *testing.T, kind string) string {
 	return script
 }
 
-// A missed target fails a run, and what was missed is the last thing said.
+// A missed target fails a run, and is printed last.
 func TestMissedTargetFailsTheRun(t *testing.T) {
 	t.Parallel()
 	binary := fake(t, fakeSlow)

@@ -25,8 +25,8 @@ func groupCPU(group int) (time.Duration, error) {
 	return sum, err
 }
 
-// groupMemory is what the processes of a group hold in RAM. What they share is
-// counted for each.
+// groupMemory returns the resident memory of a process group. Shared pages
+// count once per process.
 func groupMemory(group int) (load.Memory, error) {
 	var sum load.Memory
 	err := eachOf(group, func(pid int) error {

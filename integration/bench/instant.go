@@ -14,9 +14,9 @@ import (
 )
 
 // serveInstant runs the real HTTP side, protocol and semantics on addr over a
-// store that answers at once, until the context ends. It logs as the server does
-// and sets Go up as that does, so that the store is all that differs, but for the
-// slack of timers, which matters to what calls C.
+// store that answers at once, until the context ends. It configures logging and
+// the Go runtime as the server does. Only the store differs, and the timer
+// slack, which matters to cgo calls.
 func serveInstant(ctx context.Context, addr string) error {
 	clock := engine.NewSystemClock()
 	const budget = 512 << 20 // the server's default

@@ -18,8 +18,8 @@ import (
 )
 
 // instantStore answers every call at once and keeps nothing but the queues'
-// names: a receive finds always as much as it asks for. What is measured over
-// it is all the server does beside storing.
+// names: a receive always finds as much as it asks for. It measures all of the
+// server's work except storage.
 type instantStore struct {
 	engine.Store // none: the load makes no other calls
 	clock        engine.Clock
@@ -58,7 +58,7 @@ func (s *instantStore) FindQueue(_ context.Context, name engine.QueueName) (*eng
 	return nil, &engine.Error{Code: engine.QueueNotFound, Text: "no such queue"}
 }
 
-// ListQueues returns none: whoever waits for the server asks for a list.
+// ListQueues returns no queues. The readiness check calls it.
 func (s *instantStore) ListQueues(context.Context, engine.ListQueuesParams) (engine.ListQueuesResult, error) {
 	return engine.ListQueuesResult{}, nil
 }

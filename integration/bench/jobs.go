@@ -19,11 +19,11 @@ import (
 // job is something big that a server does in one queue.
 type job struct {
 	row, title string
-	// begin makes ready; what it gives does the job and returns when it is over.
+	// begin prepares the job. The returned function runs it to completion.
 	begin func(ctx context.Context, v victim) (func(ctx context.Context) error, error)
 }
 
-// victim is what a job works off: n messages of a queue.
+// victim is the input of a job: n messages of a queue.
 type victim struct {
 	server *process
 	queue  string
@@ -31,8 +31,8 @@ type victim struct {
 	n      int
 }
 
-// The jobs, and what their end is: for those that only mark what is dead, that
-// the last row of it has left the data file.
+// The jobs. One that only marks rows as dead ends when the last row has left
+// the data file.
 var jobs = []job{
 	{rowBesideBackup, "a backup", func(_ context.Context, v victim) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
@@ -95,7 +95,7 @@ const (
 	jobLimit = 8 * time.Minute
 )
 
-// until asks again and again whether a job is over.
+// until polls until a job is done.
 func until(ctx context.Context, over func() (bool, error)) error {
 	begun := time.Now()
 	for {

@@ -14,8 +14,8 @@ import (
 	"queues/protocol"
 )
 
-// checkLatencies looks whether each action stands in the table of latencies,
-// measured at each number of connections.
+// checkLatencies checks that each action is in the table of latencies, measured
+// at each number of connections.
 func checkLatencies(t *testing.T, b *bench, report []byte) {
 	t.Helper()
 	found := map[string]int{}

@@ -98,7 +98,8 @@ func workSoFar() (work, error) {
 	return work{time.Now(), busy, self + time.Duration(children.Utime.Nano()+children.Stime.Nano())}, err
 }
 
-// othersShare is the share of all cores that went to others since before.
+// other processesShare is the share of all cores that went to others since
+// before.
 func (w work) othersShare(before work) float64 {
 	others := w.busy - before.busy - (w.ours - before.ours)
 	return max(float64(others)/float64(w.at.Sub(before.at))/float64(runtime.NumCPU()), 0)

@@ -79,7 +79,7 @@ func parse(args []string, progress io.Writer) (b *bench, file string, err error)
 	d := defaultSettings()
 	for _, a := range args {
 		if a == "-short" || a == "--short" {
-			d = shortSettings() // what else is given goes over it
+			d = shortSettings() // other flags override it
 		}
 	}
 	b = &bench{progress: progress}
@@ -101,8 +101,8 @@ func parse(args []string, progress io.Writer) (b *bench, file string, err error)
 	f.IntVar(&b.busy, "busy", d.busy, "number of busy queues, and of subscriptions")
 	f.IntVar(&b.polls, "polls", d.polls, "number of idle long polls")
 	f.IntVar(&b.deepest, "deepest", d.deepest, "largest backlog, in small messages")
-	f.IntVar(&b.many, "many", d.many, "number of very many queues")
-	f.IntVar(&b.standing, "standing", d.standing, "groups, delayed messages and messages in flight that stand, up to 100,000 each")
+	f.IntVar(&b.many, "many", d.many, "number of queues in the many-queues cases")
+	f.IntVar(&b.standing, "standing", d.standing, "groups, delayed messages and messages in flight to keep, up to 100,000 each")
 	f.IntVar(&b.mass, "mass", d.mass, "messages of a job beside a neighbour")
 	f.IntVar(&b.wakes, "wakes", d.wakes, "wake-ups to measure")
 	f.IntVar(&b.starts, "starts", d.starts, "starts to measure")
@@ -120,7 +120,7 @@ func rowNames() []string {
 	return names
 }
 
-// whole measures everything that was chosen and gives the report. After a
+// whole measures everything that was chosen and returns the report. After a
 // failure it reports what was measured before it.
 func (b *bench) whole(ctx context.Context, commandLine string) (report []byte, err error) {
 	if b.dir, err = tempDir(); err != nil {
@@ -163,8 +163,8 @@ func buildServer(ctx context.Context, dir string, progress io.Writer) (string, e
 	return binary, nil
 }
 
-// parseRows parses flags of which pattern is one, and gives what it says: nil
-// for every row.
+// parseRows parses the flags and returns the compiled pattern; nil selects
+// every row.
 func parseRows(f *flag.FlagSet, args []string, pattern *string) (*regexp.Regexp, error) {
 	if err := f.Parse(args); err != nil {
 		return nil, err
@@ -178,7 +178,8 @@ func parseRows(f *flag.FlagSet, args []string, pattern *string) (*regexp.Regexp,
 	return regexp.Compile(*pattern)
 }
 
-// asMade is the command of a run: make also says how SQLite is to be compiled.
+// asMade returns the make command that repeats a run. make also sets SQLite's
+// compile flags.
 func asMade(target string, args []string) string {
 	if len(args) == 0 {
 		return "make " + target

@@ -49,9 +49,8 @@ func listen(ctx context.Context, addr string) (net.Listener, error) {
 	return c.Listen(ctx, "tcp", addr)
 }
 
-// freeAddr gives an address of the loopback interface that nobody listens on. Its
-// port is below those that the kernel gives to connections, or one of these could
-// have it before the server does.
+// freeAddr returns an unused loopback address. Its port is below the ephemeral
+// range, so that no connection takes it before the server does.
 func freeAddr(ctx context.Context) (string, error) {
 	var err error
 	for range 100 {

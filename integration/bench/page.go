@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// What the console's first page asks for. It loads the tasks again after a change, but
-// rests between two loads.
+// The requests of the console's first page. It loads the tasks again after a
+// change, but rests between two loads.
 const (
 	pageChanges = "/api/changes?view=queues&show=main&order=worst"
 	pageTasks   = "/api/tasks"

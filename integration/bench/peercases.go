@@ -43,8 +43,8 @@ const (
 	fillPatience = 3 * time.Minute
 )
 
-// send sends to a queue that is new in each turn, so that all have the same
-// before them.
+// send sends to a queue that is new in each turn, so that all servers start
+// from the same state.
 func (r *peersRun) send(ctx context.Context, e *entry, round, conns, batch int) (load.Measure, error) {
 	queue, err := e.process.createQueue(ctx, fmt.Sprintf("sends-%d", round))
 	if err != nil {
@@ -57,8 +57,8 @@ func (r *peersRun) send(ctx context.Context, e *entry, round, conns, batch int) 
 // what a receive finds never depends on the last messages.
 const kept = 0.2
 
-// settle receives and deletes from a queue in which the same number of messages
-// stands at the beginning of each turn.
+// settle receives and deletes from a queue that holds the same number of
+// messages at the beginning of each turn.
 func (r *peersRun) settle(ctx context.Context, e *entry, round int) (load.Measure, error) {
 	if e.queue == "" {
 		queue, err := e.process.createQueue(ctx, "settled")
@@ -97,7 +97,7 @@ func (r *peersRun) refill(ctx context.Context, e *entry) error {
 // find nothing, before a turn's figures are worthless.
 const maxFailing = 0.01
 
-// worthCounting says what speaks against a turn's figures.
+// worthCounting returns an error if a turn's figures are invalid.
 func worthCounting(m load.Measure) error {
 	tried := float64(m.Jobs + m.Failed() + m.Empty)
 	switch {

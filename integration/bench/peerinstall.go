@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// installer puts servers of others into a folder outside the tree, where a next
-// run finds them.
+// installer puts third-party servers into a folder outside the tree, where the
+// next run finds them.
 type installer struct {
 	cache    string
 	progress io.Writer
@@ -27,8 +27,8 @@ type installer struct {
 // installTimeout bounds one installation.
 const installTimeout = 5 * time.Minute
 
-// installed makes a folder of that name full, unless it is so already, and
-// gives its path. What failed halfway is made anew.
+// installed fills the named folder, unless it is complete already, and returns
+// its path. It redoes a partial installation.
 func (in *installer) installed(ctx context.Context, name string, fill func(ctx context.Context, dir string) error) (string, error) {
 	dir := filepath.Join(in.cache, name)
 	mark := filepath.Join(dir, ".installed")
@@ -72,7 +72,7 @@ func command(ctx context.Context, dir, name string, args ...string) error {
 	return fmt.Errorf("%s %s: %w", name, args[0], err)
 }
 
-// lastLine is the last line of a command's output that says something.
+// lastLine returns the last non-empty line of a command's output.
 func lastLine(out []byte) string {
 	lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
 	last := lines[len(lines)-1]
@@ -83,10 +83,10 @@ func lastLine(out []byte) string {
 // machine has does not matter.
 const nodeVersion = "24.22.3"
 
-// nodeArch are npm's names of machines.
+// nodeArch maps Go's architecture names to npm's.
 var nodeArch = map[string]string{"amd64": "x64", "arm64": "arm64"}
 
-// node gives the path of a Node.js that npm installs.
+// node returns the path of a Node.js that npm installs.
 func (in *installer) node(ctx context.Context) (string, error) {
 	arch := nodeArch[runtime.GOARCH]
 	if arch == "" {
@@ -179,7 +179,7 @@ func moto(ctx context.Context, _ *installer) (recipe, error) {
 	}, nil
 }
 
-// cacheDir is where servers of others are kept unless another is given.
+// cacheDir returns the default folder for third-party servers.
 func cacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {

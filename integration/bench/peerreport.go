@@ -69,7 +69,7 @@ func (r *peersRun) reportRates(w func(string, ...any)) {
 	}
 }
 
-// failures tells of failures that were few enough to count the rest.
+// failures describes failures that were too few to invalidate the figures.
 func failures(s series) string {
 	failed := int64(0)
 	for _, m := range s {
@@ -142,13 +142,13 @@ func memoryText(bytes int64) string {
 	return fmt.Sprintf("%.0f MB", float64(bytes)/1e6)
 }
 
-// The goals: to pass those who promise the same, and to come within a factor of
-// two of those who promise nothing.
+// The goals: beat servers with the same durability, and come within a factor of
+// two of those with none.
 var (
 	goalDurable = atLeast(1, 0, "≥ 1 ×")
 	goalMemory  = atLeast(0.5, 1, "≥ 0.5 ×, aim 1 ×")
-	// goalAlone is that of one connection against memory: each of its requests
-	// waits for the disk, the other's for nothing.
+	// goalAlone is the goal for one connection against an in-memory server, where
+	// only our requests wait for the disk.
 	goalAlone = target{}
 )
 
@@ -177,8 +177,8 @@ func (r *peersRun) reportGoals(w func(string, ...any)) {
 	}
 }
 
-// fastest gives the server of others that is the hardest to pass in a case, and
-// how many times as fast ours is; no name for none.
+// fastest returns the fastest third-party server in a case, and how many times
+// as fast ours is; no name for none.
 func (r *peersRun) fastest(name string, keeps storage) (best string, ratio float64) {
 	own := r.entry(ownName)
 	if own == nil || own.got[name] == nil {

@@ -17,7 +17,7 @@ import (
 // entry is a contender within a run.
 type entry struct {
 	contender
-	// recipe starts it; absent says why it cannot be.
+	// recipe starts it; absent says why it is unavailable.
 	recipe recipe
 	absent string
 	// process is the one of the present case; nil when it did not start.
@@ -26,14 +26,14 @@ type entry struct {
 	// stand in it.
 	queue string
 	stand int
-	// got has what came of each case.
+	// got holds the outcome of each case.
 	got map[string]*outcome
-	// idle is what it held in RAM before anything came, full with the messages
-	// of the settling case in it; in bytes, 0 for unknown.
+	// idle and full are its resident bytes when empty and with the settling
+	// case's messages; 0 for unknown.
 	idle, full int64
 }
 
-// outcome is what came of one case.
+// outcome is the result of one case.
 type outcome struct {
 	series
 	// failed says why there are no figures; empty for none.
@@ -48,7 +48,7 @@ type peersRun struct {
 	entries  []*entry
 }
 
-// prepare makes all ready, and notes which cannot be.
+// prepare installs all contenders and records the unavailable ones.
 func (r *peersRun) prepare(ctx context.Context, all []contender) error {
 	in := &installer{cache: r.cache, progress: r.progress}
 	for _, c := range all {
@@ -82,7 +82,8 @@ func (r *peersRun) measured(ctx context.Context) error {
 }
 
 // measure lets all take turns at one case, each on a server that has just
-// started. What fails leaves its case; only failures of our own end the run.
+// started. A server that fails drops out of the case. Only a failure of our
+// server ends the run.
 func (r *peersRun) measure(ctx context.Context, c peerCase) error {
 	for _, e := range r.entries {
 		if e.absent != "" {
@@ -124,7 +125,7 @@ func (r *peersRun) measure(ctx context.Context, c peerCase) error {
 	return nil
 }
 
-// drop takes a server out of a case. Of our own it is an error.
+// drop takes a server out of a case. Dropping our own server is an error.
 func (r *peersRun) drop(ctx context.Context, e *entry, c peerCase, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -173,7 +174,7 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 	return nil
 }
 
-// patiently is a turn of a server that is there.
+// patiently runs one turn of a running server.
 func (r *peersRun) patiently(ctx context.Context, e *entry, c peerCase, round int) (load.Measure, error) {
 	select {
 	case <-e.process.gone:
@@ -192,8 +193,8 @@ func (r *peersRun) under(ctx context.Context, e *entry, o load.Options, newJob f
 	return load.Run(ctx, &e.process.Server, o, newJob)
 }
 
-// whole measures our own server and others and gives the report. After a failure it reports
-// what was measured before it.
+// whole measures our own server and others and returns the report. After a
+// failure it reports what was measured before it.
 func (r *peersRun) whole(ctx context.Context, commandLine string, others ...contender) (report []byte, err error) {
 	if r.dir, err = tempDir(); err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// storage is where a server keeps messages, in the order of what it risks.
+// storage is where a server keeps messages, ordered by risk.
 type storage string
 
 // The kinds of storage.
@@ -32,7 +32,7 @@ type contender struct {
 	host string
 	// ours is true for the server of this tree.
 	ours bool
-	// prepare installs it and gives how to start it.
+	// prepare installs it and returns how to start it.
 	prepare func(ctx context.Context, in *installer) (recipe, error)
 }
 
@@ -45,7 +45,7 @@ type recipe struct {
 	version string
 }
 
-// What the servers of this tree promise, and others like them.
+// The durability promises of our servers and of similar ones.
 const (
 	losesAll = "nothing is left"
 	durable  = "all is left, also after a power cut: it syncs before it answers"
@@ -76,8 +76,8 @@ func own(binary string) []contender {
 	}
 }
 
-// others are the servers of others. They are installed in these very versions,
-// the packages that they need themselves in those that fit.
+// others returns the third-party servers. Their versions are pinned; those of
+// their dependencies are not.
 func others() []contender {
 	return []contender{
 		{

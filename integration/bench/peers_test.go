@@ -58,7 +58,7 @@ func TestOwnFormsAreStartedOnLoopback(t *testing.T) {
 	}
 }
 
-// An installation is made once, and anew after it failed.
+// An installation is made once, and again after it failed.
 func TestInstalled(t *testing.T) {
 	t.Parallel()
 	in := &installer{cache: t.TempDir(), progress: logWriter{t}}
@@ -99,7 +99,7 @@ func TestCommandTellsItsLastWords(t *testing.T) {
 	}
 }
 
-// startForeign runs a command as a server of others.
+// startForeign runs a command as a third-party server.
 func startForeign(t *testing.T, script string) *process {
 	t.Helper()
 	p, err := startProcess(t.Context(), program{
@@ -112,7 +112,7 @@ func startForeign(t *testing.T, script string) *process {
 	return p
 }
 
-// A server of others is measured and stopped with all its processes.
+// A third-party server is measured and stopped with all its processes.
 func TestForeignProcessesAreAGroup(t *testing.T) {
 	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
@@ -130,7 +130,7 @@ func TestForeignProcessesAreAGroup(t *testing.T) {
 	if _, err := bufio.NewReader(said).ReadString('\n'); err != nil {
 		t.Fatal(err)
 	}
-	// Its end is that of the last process that has the other end.
+	// The pipe reaches EOF when the last process that holds it exits.
 	lives, err := os.OpenFile(pipe, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -174,7 +174,7 @@ func TestGroupIn(t *testing.T) {
 	}
 }
 
-// contenderOf is a command as a server of others; without one it is this
+// contenderOf is a command as a third-party server; without one it is this
 // program over a store that answers at once.
 func contenderOf(name string, argv ...string) contender {
 	return contender{
@@ -191,8 +191,8 @@ func contenderOf(name string, argv ...string) contender {
 	}
 }
 
-// TestPeers compares the built binary with servers of which one works, one
-// ends at once and one cannot be installed. All stand in the report.
+// TestPeers compares the built binary with servers of which one works, one ends
+// at once and one cannot be installed. All appear in the report.
 func TestPeers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: make test-long runs it")
@@ -246,7 +246,7 @@ func TestPeers(t *testing.T) {
 	}
 }
 
-// A failure of our own server is one of the run.
+// A failure of our own server fails the run.
 func TestPeersFailWithOurServer(t *testing.T) {
 	t.Parallel()
 	r, _, err := parsePeers([]string{"-server", "/bin/false", "-cache", t.TempDir()}, logWriter{t})
@@ -331,7 +331,7 @@ func TestPeersRefuseWhatMakesNoSense(t *testing.T) {
 	}
 }
 
-// The scripts are what Node.js and Go can read.
+// The scripts are valid Node.js and Go.
 func TestScriptsAreWellFormed(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "main.go")

@@ -14,8 +14,8 @@ import (
 	"queues/integration/results"
 )
 
-// comparePeers is the program's part "peers": the tree's server beside those of
-// others that can be had, under the same load.
+// comparePeers runs the "peers" command: it puts our server and the available
+// third-party servers under the same load.
 func comparePeers(ctx context.Context, args []string, out, progress io.Writer) error {
 	r, file, err := parsePeers(args, progress)
 	if err != nil {
@@ -38,7 +38,7 @@ func comparePeers(ctx context.Context, args []string, out, progress io.Writer) e
 	return err
 }
 
-// maxPeerMessages is well under what every contender lets stand in a queue.
+// maxPeerMessages is well under what every contender allows in a queue.
 const maxPeerMessages = 50_000
 
 func parsePeers(args []string, progress io.Writer) (r *peersRun, file string, err error) {
@@ -49,11 +49,11 @@ func parsePeers(args []string, progress io.Writer) (r *peersRun, file string, er
 	f.BoolVar(&r.record, "record", false, results.Usage)
 	f.StringVar(&file, "o", "", "write the report to this `file` as well")
 	f.StringVar(&r.server, "server", "", "measure this `binary` instead of building ./cmd/queues")
-	f.StringVar(&r.cache, "cache", "", "`folder` in which the servers of others are installed (the user's cache)")
+	f.StringVar(&r.cache, "cache", "", "`folder` for third-party servers (the user's cache)")
 	f.DurationVar(&r.duration, "duration", 2*time.Second, "length of one turn")
 	f.IntVar(&r.rounds, "rounds", 5, "turns of each server at each case")
 	f.IntVar(&r.conns, "conns", 64, "connections under load")
-	f.IntVar(&r.messages, "messages", 10_000, "messages that stand in the queue from which is received")
+	f.IntVar(&r.messages, "messages", 10_000, "backlog of the queue in the receive case")
 	if r.run, err = parseRows(f, args, pattern); err != nil {
 		return nil, "", err
 	}

@@ -2,13 +2,13 @@
 
 package main
 
-// What starts servers that have no command for the purpose, or one that listens
-// on all interfaces or writes a line for each request. Each is given a port and,
-// if it keeps data, a folder.
+// Launch scripts for servers that have no command for the purpose, or one that
+// listens on all interfaces or writes a line for each request. Each is given a
+// port and, if it keeps data, a folder.
 const (
 	fauxqsVersion = "2.4.1"
-	// fauxqs listens on all interfaces whatever it is told, so it is told lower
-	// down.
+	// fauxqs always listens on all interfaces, so the script overrides that in
+	// node:net.
 	fauxqsScript = `import net from "node:net";
 import { startFauxqs } from "fauxqs";
 

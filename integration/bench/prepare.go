@@ -18,14 +18,13 @@ import (
 	"queues/engine/sqlite"
 )
 
-// Large states are written by the store itself, without a server before it and
-// without a sync before each answer: 1e7 messages would take an hour by requests
-// and take a minute so. They are what the server would have written, because
-// it is the same code that writes them.
+// Large states are written directly through the store, without a server or
+// syncs: 1e7 messages take a minute instead of an hour. The code is the
+// server's, so the data is the same.
 
 const (
-	// past is how long ago what is prepared was sent. It is under an hour: of a
-	// store that stood still for longer nothing expires at first.
+	// past is the age of prepared messages. It is under an hour, since a store
+	// that was closed for longer suspends expiry at first.
 	past = 30 * time.Minute
 	// hold is how long a message that is in flight stays so: the rest of the run.
 	hold = 12 * time.Hour
@@ -33,7 +32,7 @@ const (
 	writtenAtOnce = 1000
 )
 
-// fillClock is time as a prepared store sees it: it stands still and is moved.
+// fillClock is the manual clock of a store being prepared.
 type fillClock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -71,9 +70,8 @@ type filler struct {
 	clock *fillClock
 }
 
-// prepare lets fill write into the store in a folder, made when it is not
-// there, and sees to it that all is on the disk: what the system still had to
-// write would disturb what is measured next.
+// prepare runs fill on the store in dir, creating it if needed. It then syncs
+// the data, since pending writeback would disturb the next measurement.
 func prepare(ctx context.Context, dir string, fill func(context.Context, *filler) error) error {
 	clock := &fillClock{now: time.Now().UTC().Truncate(time.Millisecond).Add(-past)}
 	s, err := sqlite.Open(ctx, sqlite.Options{Dir: dir, Clock: clock, Sync: sqlite.Off})
@@ -96,8 +94,7 @@ func onData(dir string, do func(*os.File) error) error {
 	return errors.Join(do(f), f.Close())
 }
 
-// chill takes the data file out of the system's cache, as far as the system
-// lets it go.
+// chill asks the kernel to evict the data file from the page cache.
 func chill(dir string) error {
 	return onData(dir, func(f *os.File) error { return unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) })
 }
@@ -121,7 +118,7 @@ func (f *filler) create(ctx context.Context, name string) (engine.QueueID, error
 // extent is the first and the last of some messages, by their sequence numbers.
 type extent struct{ first, last uint64 }
 
-// send sends n messages that shape makes, and gives their extent.
+// send sends n messages that shape makes, and returns their extent.
 func (f *filler) send(ctx context.Context, queue engine.QueueID, n int, shape func(i int) engine.NewMessage) (extent, error) {
 	var e extent
 	for done := 0; done < n; {
@@ -142,7 +139,7 @@ func (f *filler) send(ctx context.Context, queue engine.QueueID, n int, shape fu
 	return e, nil
 }
 
-// plain shapes messages of so many bytes and nothing else.
+// plain returns a generator of plain messages of the given size.
 func plain(size int) func(int) engine.NewMessage {
 	body := strings.Repeat("x", size)
 	return func(int) engine.NewMessage { return engine.NewMessage{Message: engine.Message{Body: body}} }

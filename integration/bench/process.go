@@ -30,7 +30,8 @@ type process struct {
 	admin, data string
 	// begun is when it was started.
 	begun time.Time
-	// foreign is true for others' work, which ends by a signal as it likes.
+	// foreign marks a third-party server, whose exit status after a signal is
+	// ignored.
 	foreign bool
 	gone    chan struct{}
 	// ended is how it ended, valid once gone is closed.
@@ -55,7 +56,7 @@ type program struct {
 	// log is the file for what it writes, dir its data, which is removed once
 	// it is gone; empty for none.
 	log, dir string
-	// foreign is true for others' work. It gets a process group of its own,
+	// foreign marks a third-party server. It gets a process group of its own,
 	// which is measured and stopped as one.
 	foreign bool
 }
@@ -75,7 +76,7 @@ func startProcess(ctx context.Context, s program) (*process, error) {
 		Server: load.Server{Name: s.name, Wire: wire, Redials: s.foreign},
 		log:    s.log, dir: s.dir, foreign: s.foreign, gone: make(chan struct{}),
 	}
-	// The end of the context is not its end: stop gives it time to end well.
+	// The context must not kill it: stop shuts it down gracefully.
 	p.cmd = exec.CommandContext(context.WithoutCancel(ctx), s.argv[0], s.argv[1:]...)
 	p.cmd.Stdout, p.cmd.Stderr = out, out
 	p.cmd.Env = append(withoutSettings(os.Environ()), s.env...)
@@ -99,8 +100,8 @@ func startProcess(ctx context.Context, s program) (*process, error) {
 	return p, nil
 }
 
-// withoutSettings leaves out the server's own variables: what is measured is
-// what its flags say and otherwise its defaults.
+// withoutSettings removes the server's environment variables, so that only
+// flags and defaults apply.
 func withoutSettings(env []string) []string {
 	return slices.DeleteFunc(env, func(s string) bool { return strings.HasPrefix(s, "QUEUES_") })
 }
@@ -137,7 +138,7 @@ func (p *process) failed(err error) error {
 	return fmt.Errorf("%w\nits log ends with:\n%s", err, bytes.TrimSpace(text[max(0, len(text)-tail):]))
 }
 
-// stop ends the process, kindly at first, and removes its data.
+// stop ends the process, gracefully at first, and removes its data.
 func (p *process) stop() error {
 	var errs []error
 	select {
@@ -194,7 +195,7 @@ func (p *process) under(ctx context.Context, o load.Options, newJob func(int) lo
 }
 
 // settled waits until the resident memory has not shrunk by more than 1 % over
-// a second, at most for limit, and gives it.
+// a second, at most for limit, and returns it.
 func (p *process) settled(ctx context.Context, limit time.Duration) (load.Memory, error) {
 	step := min(limit/4, time.Second)
 	end := time.Now().Add(limit)

@@ -27,7 +27,7 @@ func (p *process) by(n int, queue string) load.Work {
 	return w
 }
 
-// createQueues makes n queues and gives their URLs.
+// createQueues makes n queues and returns their URLs.
 func (p *process) createQueues(ctx context.Context, prefix string, n int) ([]string, error) {
 	urls, err := p.Create(ctx, n, func(i int) *load.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d", prefix, i), false) })
 	if err != nil {
@@ -36,7 +36,7 @@ func (p *process) createQueues(ctx context.Context, prefix string, n int) ([]str
 	return urls, nil
 }
 
-// createFIFO makes n FIFO queues and gives their URLs.
+// createFIFO makes n FIFO queues and returns their URLs.
 func (p *process) createFIFO(ctx context.Context, prefix string, n int) ([]string, error) {
 	urls, err := p.Create(ctx, n, func(i int) *load.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d.fifo", prefix, i), true) })
 	if err != nil {
@@ -45,7 +45,7 @@ func (p *process) createFIFO(ctx context.Context, prefix string, n int) ([]strin
 	return urls, nil
 }
 
-// createQueue makes one queue and gives its URL.
+// createQueue makes one queue and returns its URL.
 func (p *process) createQueue(ctx context.Context, name string) (string, error) {
 	urls, err := p.createQueues(ctx, name, 1)
 	if err != nil {
@@ -59,10 +59,10 @@ func arnOf(queue string) string {
 	return "arn:aws:sqs:us-east-1:000000000000:" + queue[strings.LastIndexByte(queue, '/')+1:]
 }
 
-// named is the URL of a queue by that of another and its name.
+// named returns the URL of the named queue, derived from another queue's URL.
 func named(url, name string) string { return url[:strings.LastIndexByte(url, '/')+1] + name }
 
-// done makes each of some requests once; all must be answered as they must.
+// done makes each request once and checks its response.
 func (p *process) done(ctx context.Context, asks ...load.Ask) error {
 	_, err := p.under(ctx, load.Options{Conns: min(fillConns, len(asks)), Jobs: int64(len(asks))}, load.InTurn(asks, nil))
 	return err
@@ -71,7 +71,7 @@ func (p *process) done(ctx context.Context, asks ...load.Ask) error {
 // fillConns is how many connections fill a queue.
 const fillConns = 32
 
-// fill sends n messages to a queue by tens; a rest is left out.
+// fill sends n messages to a queue in batches of ten, dropping the remainder.
 func (p *process) fill(ctx context.Context, queue string, n int) error {
 	if n < batchSize {
 		return nil

@@ -16,9 +16,9 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// What makes a regression: the median of the rounds' ratios passes allowed, and
-// in agreeing of ofRounds of the rounds the new binary is the dearer one, so
-// that a disturbed round or two decide nothing.
+// A regression needs both a median ratio above allowed and a costlier new
+// binary in agreeing out of ofRounds rounds. So a noisy round or two decide
+// nothing.
 const (
 	allowed  = 1.10
 	agreeing = 6
@@ -35,8 +35,8 @@ type comparison struct {
 	lone int
 }
 
-// verdict judges the ratios of one kind of request, new by old, one for each
-// round.
+// verdict judges the ratios of one kind of request, new divided by old, one for
+// each round.
 func verdict(ratios []float64) (middle float64, dearer int, regression bool) {
 	middle = median(ratios)
 	for _, r := range ratios {
@@ -44,12 +44,12 @@ func verdict(ratios []float64) (middle float64, dearer int, regression bool) {
 			dearer++
 		}
 	}
-	// A NaN, of nothing measured, passes nothing and so must not pass for well.
+	// A NaN means that nothing was measured, and must not count as a pass.
 	within := middle <= allowed
 	return middle, dearer, len(ratios) == 0 || !within && (dearer*ofRounds >= agreeing*len(ratios) || middle != middle)
 }
 
-// regression is the program's part of that name.
+// regression runs the "regression" command.
 func regression(ctx context.Context, args []string, out, progress io.Writer) (err error) {
 	c, err := parseRegression(args, progress)
 	if err != nil {
@@ -95,11 +95,11 @@ func parseRegression(args []string, progress io.Writer) (*comparison, error) {
 	f.StringVar(&c.ref, "ref", "", "git `revision` to compare with, such as the last release")
 	f.StringVar(&c.old, "old", "", "compare with this `binary` instead of building -ref")
 	f.StringVar(&c.server, "new", "", "measure this `binary` instead of building ./cmd/queues")
-	f.IntVar(&c.rounds, "rounds", ofRounds, "turns of each, at least 7")
-	f.IntVar(&c.messages, "messages", 20_000, "messages that go through each in a turn")
-	f.IntVar(&c.lone, "lone", 1000, "messages that go through each over one connection in a turn")
+	f.IntVar(&c.rounds, "rounds", ofRounds, "turns per binary, at least 7")
+	f.IntVar(&c.messages, "messages", 20_000, "messages per binary and turn")
+	f.IntVar(&c.lone, "lone", 1000, "messages per binary and turn over one connection")
 	f.IntVar(&c.conns, "conns", 64, "connections")
-	f.IntVar(&c.polls, "polls", 2000, "receives that wait in each at once")
+	f.IntVar(&c.polls, "polls", 2000, "concurrent long polls per binary")
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func parseRegression(args []string, progress io.Writer) (*comparison, error) {
 	return c, nil
 }
 
-// buildRef builds the binary of a revision, from a worktree that goes again.
+// buildRef builds the binary of a revision, from a temporary worktree.
 func buildRef(ctx context.Context, ref, dir string, progress io.Writer) (binary string, err error) {
 	_, _ = fmt.Fprintln(progress, "building", ref)
 	tree := filepath.Join(dir, "tree")

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// parkedWindow is the time that receives wait at least once all of them do.
+// parkedWindow is the minimum time for which all receives wait together.
 const parkedWindow = 2 * time.Second
 
 // parked compares the memory of a receive that waits. Each round has servers of

@@ -11,8 +11,8 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// comparedRequests are those that are compared, lonely what the name of their
-// phase adds where one connection makes them.
+// comparedRequests are the requests to compare. lonely is the suffix of their
+// single-connection phases.
 var comparedRequests = []string{"SendMessage", "ReceiveMessage", "DeleteMessage"}
 
 const lonely = " alone"

@@ -90,8 +90,8 @@ func TestFigures(t *testing.T) {
 	}
 }
 
-// A binary is compared with itself, as small as it goes. What comes of it is
-// chance; that it comes is not.
+// A binary is compared with itself at the smallest size. The verdict is random,
+// but there must be one.
 func TestBinaryAgainstItself(t *testing.T) {
 	t.Parallel()
 	server, err := buildServer(t.Context(), t.TempDir(), io.Discard)

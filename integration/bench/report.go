@@ -54,7 +54,7 @@ func cpuText(v float64) string {
 	return fmt.Sprintf("%.1f", v)
 }
 
-// rangeOf gives the lowest and the highest round.
+// rangeOf returns the lowest and the highest round.
 func (s series) rangeOf(figure func(load.Measure) float64) (low, high float64) {
 	for i, m := range s {
 		v := figure(m)

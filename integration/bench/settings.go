@@ -25,9 +25,9 @@ type settings struct {
 	// shallow and deep are the backlogs that are compared, in messages, busy
 	// the number of busy queues, polls that of idle long polls.
 	shallow, deep, busy, polls int
-	// deepest is the largest backlog, in small messages; many a number of queues
-	// and standing one of groups, delayed messages and messages in flight that
-	// must cost nothing; mass what a job beside a neighbour works off, in
+	// deepest is the largest backlog, in small messages. many is a number of
+	// queues, and standing a number of groups, delayed messages and messages in
+	// flight; neither may add cost. mass is the size of a neighbour's job, in
 	// messages.
 	deepest, many, standing, mass int
 	// wakes and starts are how often a wake-up and a start are measured.
@@ -42,8 +42,8 @@ func defaultSettings() settings {
 	}
 }
 
-// shortSettings are for a look in CI: all rows in about a minute, with figures
-// that only a regression of several times would show in.
+// shortSettings are for CI: all rows in about a minute. They show only a
+// several-fold regression.
 func shortSettings() settings {
 	return settings{
 		duration: 300 * time.Millisecond, rounds: 2, conns: 64, settle: 2 * time.Second, window: 2 * time.Second,

@@ -36,7 +36,7 @@ const (
 	verdictNone   = "-"
 )
 
-// judge gives the verdict over a value.
+// judge returns the verdict over a value.
 func (t target) judge(value float64) string {
 	reached := func(limit float64) bool {
 		if t.atLeast {
@@ -95,8 +95,8 @@ func (s series) values(figure func(load.Measure) float64) []float64 {
 	return values
 }
 
-// ratio is the median over the rounds of a figure in s by the same in base:
-// what disturbs a whole round disturbs both.
+// ratio returns the median of the per-round ratios of s to base. Noise that
+// hits a whole round cancels out.
 func (s series) ratio(base series, figure func(load.Measure) float64) float64 {
 	return s.ratioOf(base, figure, figure)
 }

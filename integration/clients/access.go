@@ -80,7 +80,7 @@ func (g grant) judge(log string) (why []string) {
 			why = append(why, "a request was refused: "+strings.TrimSpace(line))
 		}
 		if l.Principal == "arn:aws:iam::000000000000:user/client" {
-			// A decision names only one of the permissions that it took.
+			// A decision names only one of the permissions that it required.
 			used[l.Action], used[strings.TrimPrefix(l.Permission, "sqs:")] = true, true
 		}
 	}

@@ -16,9 +16,9 @@ type client struct {
 	name string
 	// protocol is what it speaks: JSON, Query, or both.
 	protocol string
-	// full tells that it must report all of fullSteps.
+	// full is true if it must report all of fullSteps.
 	full bool
-	// may is the least that its round trip needs.
+	// may is the minimal grant for its round trip.
 	may grant
 	// refused is nil unless AWS refuses its signatures. Its script must then stop after the
 	// first step when QUEUES_ONE_STEP is set.
@@ -33,7 +33,7 @@ type client struct {
 	// npm are packages as npm names them, with their versions.
 	npm []string
 	// module is the folder of a Go module and its file, such as "go-v2/go.mod";
-	// test tells that it is a test that gets built.
+	// test is true if it builds as a test.
 	module string
 	test   bool
 	// run is the command of the script. $scripts stands for the folder of this
@@ -52,8 +52,8 @@ type suite struct {
 	packages []string
 }
 
-// runDeadline bounds a script, on a machine that has much else to do: dozens
-// of processes for a command line. installDeadline bounds an installation.
+// runDeadline bounds a script, on a busy machine: a CLI's script starts dozens
+// of processes. installDeadline bounds an installation.
 const (
 	runDeadline     = 10 * time.Minute
 	installDeadline = 10 * time.Minute
@@ -76,7 +76,7 @@ type result struct {
 	details []string
 }
 
-// unavailableError tells that a client cannot be had on this machine.
+// unavailableError means that a client cannot be installed on this machine.
 type unavailableError struct{ reason string }
 
 func (e *unavailableError) Error() string { return e.reason }
@@ -107,7 +107,7 @@ func (p *program) try(ctx context.Context, c client) result {
 	return r
 }
 
-// fail makes it the result of a client that failed.
+// fail marks the result as failed.
 func (r *result) fail(why ...string) result {
 	r.Outcome = failed
 	r.details = append(r.details, why...)

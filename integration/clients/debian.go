@@ -44,7 +44,7 @@ func (d *debian) want(ctx context.Context, packages []string) error {
 		}
 		d.lists[""] = true
 	}
-	// All that anyone wants, and if that fails, at least this.
+	// Try the packages of all clients first, then only this client's.
 	for _, set := range [][]string{notInstalled(ctx, d.first), packages} {
 		d.first = nil
 		if len(set) == 0 {
@@ -61,7 +61,7 @@ func (d *debian) want(ctx context.Context, packages []string) error {
 	return unavailable("apt-get did not install %s", strings.Join(notInstalled(ctx, packages), ", "))
 }
 
-// notInstalled gives those of the packages that are not installed.
+// notInstalled returns those of the packages that are not installed.
 func notInstalled(ctx context.Context, packages []string) []string {
 	var lacking []string
 	for _, name := range packages {
@@ -91,7 +91,7 @@ func (d *debian) unpack(ctx context.Context, suites []suite, root string) error 
 		if err != nil {
 			return err
 		}
-		defer func() { _ = os.RemoveAll(fetched) }() // rests in a cache harm nobody
+		defer func() { _ = os.RemoveAll(fetched) }() // leftovers in a cache are harmless
 		argv := slices.Concat([]string{"apt-get"}, options, []string{"download", "-qq"}, s.packages)
 		if _, err := output(ctx, fetched, argv...); err != nil {
 			return unavailable("from Debian's %s: %v", s.name, err)
@@ -111,8 +111,8 @@ func (d *debian) unpack(ctx context.Context, suites []suite, root string) error 
 	return os.WriteFile(filepath.Join(root, "versions"), []byte(strings.Join(versions, "\n")+"\n"), 0o644)
 }
 
-// release gives the options that make apt-get speak of another release of
-// Debian and leave the machine's own lists alone.
+// release returns the options that make apt-get use another release of Debian
+// and leave the machine's own lists alone.
 func (d *debian) release(ctx context.Context, name string) ([]string, error) {
 	dir := filepath.Join(d.cache, "suite-"+name)
 	list := filepath.Join(dir, "sources.list")
@@ -143,8 +143,8 @@ func (d *debian) release(ctx context.Context, name string) ([]string, error) {
 	return options, nil
 }
 
-// archive tells where the machine gets its own release from, which has the
-// others too.
+// archive returns the machine's Debian mirror, which also serves the other
+// releases.
 func (d *debian) archive(ctx context.Context) (string, error) {
 	out, err := output(ctx, "", "apt-get", "indextargets", "--format", "$(REPO_URI) $(ORIGIN) $(COMPONENT) $(SUITE)", "Created-By: Packages")
 	if err != nil {

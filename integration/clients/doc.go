@@ -9,12 +9,12 @@
 //   - That server verifies signatures, and the client's policy names the actions and
 //     queues that it needs. An action that it does not use fails the client.
 //   - A script prints a line for each step: `ok send`, `not ok send: why`, or
-//     `skip send: why` where the client has no words for it; before them
-//     `version 1.2.3`, and `done` at the end. A client that can say the whole
+//     `skip send: why` where the client does not support it; before them
+//     `version 1.2.3`, and `done` at the end. A client that covers the whole
 //     API reports every step in steps.go, or it has failed.
-//   - What cannot be installed is skipped, with its reason. What was installed
-//     passes or fails. So does its server: a line at the level of errors in its
-//     log, or an end that is not in order, fails the client.
+//   - A client that cannot be installed is skipped, with the reason. Any other
+//     passes or fails. It also fails if its server logs an error or does not
+//     stop cleanly.
 //   - Installations go to a cache and are used again. Registries are those
 //     that the machine's own npm, go and apt-get are set up for.
 package main

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// install makes a client ready to run. Its error is an unavailableError if it
-// cannot be had here, and any other if it can be had and does not work.
+// install makes a client ready to run. It returns an unavailableError if the
+// client cannot be fetched here, and another error if it is broken.
 func (p *program) install(ctx context.Context, c client, home string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, installDeadline, fmt.Errorf("not installed within %v", installDeadline))
 	defer cancel()
@@ -37,8 +37,8 @@ func (p *program) install(ctx context.Context, c client, home string) error {
 	return nil
 }
 
-// once does the work unless a mark in the folder tells that the same was done
-// there before. The folder is emptied first. A spec of nothing is no work.
+// once empties the folder and runs work, unless a marker shows that the same
+// spec was installed there. An empty spec needs no work.
 func (p *program) once(home, spec string, work func() error) error {
 	mark := filepath.Join(home, "installed")
 	if old, err := os.ReadFile(mark); spec == "[]" || err == nil && string(old) == spec {
@@ -56,8 +56,8 @@ func (p *program) once(home, spec string, work func() error) error {
 	return os.WriteFile(mark, []byte(spec), 0o644)
 }
 
-// installNPM installs packages of npm, and copies the scripts to their side,
-// which is where Node looks for what they import.
+// installNPM installs packages of npm, and copies the scripts next to them,
+// where Node resolves imports.
 func (p *program) installNPM(ctx context.Context, c client, home string) error {
 	if missing("node") || missing("npm") {
 		return unavailable("this machine has no Node with npm")
@@ -83,8 +83,8 @@ func (p *program) installNPM(ctx context.Context, c client, home string) error {
 }
 
 // buildGo builds a module of this folder. go's own caches make it quick the
-// second time. That a module cannot be fetched makes the client unavailable,
-// that it does not compile is a fault.
+// second time. A failed download makes the client unavailable. A compile error
+// is a failure.
 func (p *program) buildGo(ctx context.Context, c client, home string) error {
 	folder, file := filepath.Split(c.module)
 	dir := filepath.Join(p.scripts, folder)
@@ -102,8 +102,8 @@ func (p *program) buildGo(ctx context.Context, c client, home string) error {
 	return err
 }
 
-// lock makes the cache and takes it for this run alone: two at once would empty
-// each other's folders. Closing the file gives it back.
+// lock creates and locks the cache: two runs at once would empty each other's
+// folders. Closing the file unlocks it.
 func lock(dir string) (*os.File, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 // program is one run.
 type program struct {
 	// server is the built server, scripts this program's folder, cache where
-	// installations are kept, work where what must not outlive the run is.
+	// installations are kept, work the run's temporary folder.
 	server, scripts, cache, work string
 	debian                       *debian
 	// store is the URL of a database; empty for data folders.
@@ -38,7 +38,7 @@ func main() {
 	os.Exit(code)
 }
 
-// execute runs the clients that the arguments choose and gives the exit
+// execute runs the clients that the arguments choose and returns the exit
 // status: 0 if none failed, 1 if one did, 2 if the run could not be made.
 func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags := flag.NewFlagSet("clients", flag.ContinueOnError)
@@ -50,7 +50,7 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags.StringVar(&p.scripts, "scripts", "integration/clients", "the folder of the scripts")
 	flags.StringVar(&p.cache, "cache", "", "the folder of installations (queues-clients in the user's cache)")
 	flags.StringVar(&p.store, "store", "", "run two nodes over this PostgreSQL database, in which their schemas stay")
-	flags.StringVar(&only, "only", "", "run these clients alone, by name, with commas between")
+	flags.StringVar(&only, "only", "", "run only these clients (comma-separated names)")
 	flags.StringVar(&out, "out", "", "a file for the results, as JSON")
 	flags.BoolVar(&list, "list", false, "show the clients and stop")
 	flags.IntVar(&jobs, "jobs", runtime.NumCPU(), "how many clients run at once")
@@ -91,11 +91,10 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	return 0, nil
 }
 
-// say writes to whoever started the program. Where that fails there is nobody
-// to tell.
+// say prints text. There is nowhere to report a write error.
 func say(w io.Writer, text string) { _, _ = io.WriteString(w, text) }
 
-// choose gives the clients of these names, or all if there are none.
+// choose returns the clients of these names, or all if there are none.
 func choose(names string) ([]client, error) {
 	if names == "" {
 		return clients, nil
@@ -143,8 +142,8 @@ func (p *program) prepare(chosen []client) error {
 	return err
 }
 
-// all tries the clients, some at once, and tells of each as it ends. The
-// results are in the order of the clients.
+// all tries the clients, some at once, and reports each as it ends. The results
+// are in the order of the clients.
 func (p *program) all(ctx context.Context, chosen []client, jobs int, w io.Writer) []result {
 	results := make([]result, len(chosen))
 	next := make(chan int)
@@ -171,7 +170,7 @@ func (p *program) all(ctx context.Context, chosen []client, jobs int, w io.Write
 	return results
 }
 
-// progress tells how one client ended.
+// progress reports how one client ended.
 func progress(r result) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%-7s %-22s %-26s %-10s", r.Outcome, r.Name, r.Version, r.Protocol)
@@ -206,8 +205,8 @@ func writeResults(path string, results []result) error {
 	return os.WriteFile(path, append(text, '\n'), 0o644)
 }
 
-// summary tells what each client has no words for, what was skipped or failed,
-// and the counts last; and whether none failed.
+// summary lists each client's unsupported steps, the skips and failures, and
+// then the counts. It reports whether no client failed.
 func summary(results []result) (string, bool) {
 	var b strings.Builder
 	counts := map[outcome]int{}

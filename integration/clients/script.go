@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// body is the text that goes through every client: what each has a way of its
-// own to spoil.
+// body is the text that every client sends. It has the characters that clients
+// tend to corrupt.
 const body = "one\r\ntwo\rthree\n\tfour \"five\" 'six' <&> &amp; ]]> %20+\\ / é 漢字 \u2028 🐙 end "
 
-// script runs the script of a client to its end, and gives what it said, what
-// else it wrote, and how it ended.
+// script runs the script of a client to its end, and returns its report, its
+// other output and its exit error.
 func (p *program) script(ctx context.Context, c client, home, work, url string) (account, []string, error) {
 	place := func(s string) string {
 		return os.Expand(s, func(name string) string {
@@ -53,8 +53,7 @@ func (p *program) script(ctx context.Context, c client, home, work, url string) 
 }
 
 // clientEnv is the environment of a client: this program's, without anything
-// that would lead an AWS client elsewhere, or make Python compile every time
-// what it runs.
+// that would redirect an AWS client or disable Python's bytecode cache.
 func clientEnv() []string {
 	var env []string
 	for _, s := range os.Environ() {
@@ -78,8 +77,8 @@ func newCommand(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// output runs a command in a folder and gives what it wrote. Its error has the
-// end of that.
+// output runs a command in a folder and returns its output. An error includes
+// the last lines.
 func output(ctx context.Context, dir string, argv ...string) (string, error) {
 	cmd := newCommand(ctx, argv...)
 	cmd.Dir = dir
@@ -94,7 +93,7 @@ func output(ctx context.Context, dir string, argv ...string) (string, error) {
 	return string(out), nil
 }
 
-// lastLines gives at most n lines of the end of a text.
+// lastLines returns at most n lines of the end of a text.
 func lastLines(text string, n int) []string {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -104,7 +103,7 @@ func lastLines(text string, n int) []string {
 	return lines[max(0, len(lines)-n):]
 }
 
-// missing tells whether a program is not on this machine.
+// missing reports whether a program is not on this machine.
 func missing(program string) bool {
 	_, err := exec.LookPath(program)
 	return errors.Is(err, exec.ErrNotFound)

@@ -25,12 +25,12 @@ type server struct {
 	url string
 	cmd *exec.Cmd
 	log *serverLog
-	// gone is closed when it has ended, and ended is then how.
+	// gone is closed when the process has exited. ended then holds the result.
 	gone  chan struct{}
 	ended error
 }
 
-// serverLog collects what the server writes and tells where it listens.
+// serverLog collects the server's output and extracts its address.
 type serverLog struct {
 	mu    sync.Mutex
 	text  bytes.Buffer
@@ -57,7 +57,7 @@ func (l *serverLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// String gives all that was written.
+// String returns all that was written.
 func (l *serverLog) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -68,7 +68,7 @@ func (l *serverLog) String() string {
 // waits until it says where it listens. The keys file is empty for none.
 func startServer(ctx context.Context, binary, keys string, flags ...string) (*server, error) {
 	s := &server{log: &serverLog{ready: make(chan string, 1)}, gone: make(chan struct{})}
-	// The end of the context is not its end: stop gives it time to end well.
+	// The context must not kill it: stop shuts it down gracefully.
 	s.cmd = exec.CommandContext(context.WithoutCancel(ctx), binary, "serve", "--admin=off", "--log-format=json")
 	s.cmd.Args = append(s.cmd.Args, flags...)
 	if keys != "" {
@@ -104,7 +104,7 @@ func startServer(ctx context.Context, binary, keys string, flags ...string) (*se
 // stop ends the server. It is an error if it had ended before, ends badly, or
 // has logged an error.
 func (s *server) stop() error {
-	// It fails only for a process that has ended, which is told below.
+	// It fails only for a process that has ended, which is reported below.
 	early := s.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-s.gone:

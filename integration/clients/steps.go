@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// fullSteps are the steps of a client that is a way to say the whole API.
+// fullSteps are the steps of a client that covers the whole API.
 var fullSteps = []string{
 	"create", "find", "tags", "send", "receive", "visibility", "delete", "batch", "long-poll", "cut-off",
 	"fifo", "dead-letter", "move-task", "purge", "delete-queue", "missing-queue",
@@ -32,24 +32,24 @@ type step struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// account is what a script said.
+// account is a script's parsed report.
 type account struct {
 	version string
 	steps   []step
-	// done tells that the script came to its end.
+	// done is true if the script ran to its end.
 	done bool
 	// other holds the lines that are no part of the report.
 	other []string
 }
 
-// testLine is what Go's tests say of one of theirs.
+// testLine matches a result line of go test.
 var testLine = regexp.MustCompile(`^ *--- (PASS|FAIL|SKIP): (\S+) \([0-9.]+s\)$`)
 
 // testOutcomes are the outcomes of Go's tests.
 var testOutcomes = map[string]outcome{"PASS": passed, "FAIL": failed, "SKIP": skipped}
 
-// parse reads what a script printed. It never fails: what it does not know is
-// in other, and what it misses is for judge to tell.
+// parse reads what a script printed. It never fails: unknown lines go to other,
+// and judge reports missing steps.
 func parse(r io.Reader) account {
 	var a account
 	lines := bufio.NewScanner(r)
@@ -86,7 +86,7 @@ func parse(r io.Reader) account {
 	return a
 }
 
-// judge tells why the script of a client has failed: a list that is empty for
+// judge reports why the script of a client has failed: a list that is empty for
 // one that passed. exit is how its process ended.
 func (a account) judge(required []string, exit error) []string {
 	var why []string

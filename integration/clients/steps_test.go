@@ -127,7 +127,7 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-// files gives the files of this folder that a client names.
+// files returns the files of this folder that a client names.
 func files(c client) []string {
 	var list []string
 	for _, arg := range c.run {
@@ -143,7 +143,7 @@ func files(c client) []string {
 	return list
 }
 
-// exists tells whether there is such a file.
+// exists reports whether there is such a file.
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil

@@ -17,7 +17,7 @@ type client struct {
 }
 
 // step is one part of a round trip, with the same outcomes. A step is skipped
-// that the client has no words for.
+// if the client does not support it.
 type step struct{ Name, Outcome, Reason string }
 
 // readClients reads the results that integration/clients writes. A file without

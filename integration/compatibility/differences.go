@@ -20,8 +20,8 @@ type difference struct {
 	protocol string
 }
 
-// concerns reports whether a difference counts for an action in a protocol.
-// What is about every action counts once, for AnyAction.
+// concerns reports whether a difference counts for an action in a protocol. A
+// difference in every action counts once, for AnyAction.
 func (d *difference) concerns(action, protocol string) bool {
 	return slices.Contains(d.actions, action) && (d.protocol == "" || d.protocol == protocol)
 }

@@ -138,8 +138,8 @@ func cutClients(file []byte) (before, section, after []byte) {
 	return file[:begin], file[begin:end], file[end:]
 }
 
-// testEvents gives the output of go test -json: that of a file, or of a run. A
-// run whose tests fail is a run; one that does not build is an error.
+// testEvents returns the output of go test -json: that of a file, or of a run.
+// Failing tests are not an error, but a failed build is.
 func testEvents(ctx context.Context, file string, progress io.Writer) ([]byte, error) {
 	if file != "" {
 		return os.ReadFile(file)

@@ -20,7 +20,7 @@ const clientsHead = "## Clients\n"
 const withoutClients = "The real clients were left out when this file was written. To have them here:\n\n" +
 	"```sh\nmake clients ARGS=\"-out clients.json\"\nmake compatibility CLIENTS=clients.json\n```\n"
 
-// markdown gives the report as a Markdown file. It depends on nothing but the
+// markdown returns the report as a Markdown file. It depends on nothing but the
 // report, in an order of its own.
 func (r *report) markdown() []byte {
 	var b bytes.Buffer
@@ -90,8 +90,8 @@ func (r *report) writeDemands(b *bytes.Buffer) {
 	}
 }
 
-// writeForms writes how many requests of clients without a package to install
-// are answered as those clients want.
+// writeForms writes the results for the request forms of clients that cannot be
+// installed.
 func (r *report) writeForms(b *bytes.Buffer) {
 	if len(r.forms) == 0 {
 		return

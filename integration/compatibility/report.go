@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// anyAction is where facts stand that are not about one action.
+// anyAction groups the facts that apply to no single action.
 const anyAction = "AnyAction"
 
 // protocols are the two protocols, as test names say them.
 var protocols = []string{"JSON", "Query"}
 
-// cover tells in which protocols something was tested and passed.
+// cover records in which protocols something was tested and passed.
 type cover map[string]bool
 
 // report is all that is known of a server.
@@ -46,8 +46,8 @@ var (
 	demandName = regexp.MustCompile(`^Demand[0-9]`)
 )
 
-// take sorts the tests of a run into the report. What did not pass, and what
-// stands twice, is an error. The test of a bug report may say the name of its
+// take sorts the tests of a run into the report. A test that did not pass or
+// occurs twice is an error. The test of a bug report may say the name of its
 // kind as its attribute "kind".
 func (r *report) take(ended outcomes, said attributes) error {
 	r.facts, r.cases, r.kinds = map[string]map[string]cover{}, map[int]map[string]cover{}, map[int]string{}

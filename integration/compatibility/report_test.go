@@ -42,7 +42,7 @@ const someClients = `{"clients":[
  {"name":"old","protocol":"JSON","outcome":"passed","refused":"InvalidSecurity"},
  {"name":"perl","version":"","protocol":"Query","outcome":"skipped","reason":"no\nperl","steps":[]}]}`
 
-// files writes the three inputs and gives the arguments that name them.
+// files writes the three inputs and returns the arguments that name them.
 func files(t *testing.T, events, differences, clients string) (args []string, out string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -147,7 +147,7 @@ func TestTheFileWithoutClientsSaysSo(t *testing.T) {
 	}
 }
 
-// Who runs only the tests keeps the table of clients that is there.
+// Running only the tests keeps the existing table of clients.
 func TestClientsAreKept(t *testing.T) {
 	t.Parallel()
 	args, out := files(t, aRun, someDifferences, someClients)
@@ -168,7 +168,7 @@ func TestClientsAreKept(t *testing.T) {
 	}
 }
 
-// Whatever is wrong fails the command and writes no file.
+// Any error fails the command and writes no file.
 func TestFailures(t *testing.T) {
 	t.Parallel()
 	fails := func(name string) string {

@@ -39,7 +39,7 @@ func (p *page) signIn(token keyring.Issued) {
 	p.fill("textbox", "Token", token.Secret.Reveal())
 	eval[any](p, `() => { window.before = true }`)
 	p.click("button", "Sign in")
-	p.until("the page anew", `() => !window.before`)
+	p.until("the reloaded page", `() => !window.before`)
 	p.has("button", "Sign out")
 }
 

@@ -62,8 +62,9 @@ const violations = `async () => {
 	return faults
 }`
 
-// clipped finds sideways scrolling, and controls that are off the screen or squeezed to nothing.
-// A part that scrolls by itself, as a diagram may, is let be.
+// clipped finds sideways scrolling, and controls that are off the screen or
+// squeezed to nothing. A part that scrolls by itself, as a diagram may, is
+// ignored.
 const clipped = `async () => {
 	await new Promise(requestAnimationFrame)
 	const root = document.querySelector('dialog[open]') ?? document.documentElement

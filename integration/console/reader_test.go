@@ -15,8 +15,8 @@ import (
 	"github.com/go-rod/rod/lib/proto"
 )
 
-// What a reader does with a page. Texts and names are regular expressions; a name must
-// match whole.
+// A reader's actions on a page. Texts and names are regular expressions; a name
+// must match whole.
 
 var errAbsent = errors.New("not on the page")
 
@@ -102,7 +102,8 @@ func (p *page) with(role, name string, do func(*rod.Element) error) {
 	})
 }
 
-// ask calls a JavaScript function on an element, which throws if it is not content.
+// ask calls a JavaScript function on an element. The function throws if its
+// check fails.
 func (p *page) ask(role, name, function string) {
 	p.t.Helper()
 	p.with(role, name, func(e *rod.Element) error { _, err := e.Eval(function); return err })

@@ -102,7 +102,7 @@ func (c client) sendInGroup(queue, group string, bodies ...string) {
 	check(c.t, c.Batch(c.t.Context(), "SendMessageBatch", queue, entries))
 }
 
-// receive receives up to n messages, and hides them for so many seconds.
+// receive receives up to n messages, and hides them for the given seconds.
 func (c client) receive(queue string, n, seconds int) (all []world.Message) {
 	c.t.Helper()
 	for len(all) < n {
@@ -143,7 +143,7 @@ func (c client) count(queue string) (sum int) {
 	return sum
 }
 
-// awaitCount waits until a queue has so many messages.
+// awaitCount waits until a queue has want messages.
 func (c client) awaitCount(queue string, want int) {
 	c.t.Helper()
 	eventually(c.t, func() error {

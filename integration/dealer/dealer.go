@@ -1,6 +1,7 @@
-// Package dealer is the hardest load balancer for nodes that share a store: it gives
-// each request to another node than the one before, even on one connection. It
-// changes no byte, so malformed requests and hang-ups reach the nodes as they are.
+// Package dealer is a worst-case load balancer for nodes that share a store: it
+// sends each request to a different node than the one before, even on one
+// connection. It changes no byte, so malformed requests and hang-ups reach the
+// nodes as they are.
 package dealer
 
 import (

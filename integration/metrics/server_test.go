@@ -1,5 +1,6 @@
-// Package metrics_test holds /metrics, its guide, the alert rules and the dashboard to
-// a real server. The tests that need promtool run with "make metrics-test".
+// Package metrics_test checks /metrics, its guide, the alert rules and the
+// dashboard against a real server. The tests that need promtool run with "make
+// metrics-test".
 package metrics_test
 
 import (

@@ -103,8 +103,8 @@ func (g *gatherer) walk(n ast.Node) {
 	})
 }
 
-// list goes through statements that follow each other: each can be left out,
-// and two that do something can change places.
+// list collects the changes to a statement list: each statement can be dropped,
+// and two with side effects can be swapped.
 func (g *gatherer) list(statements []ast.Stmt) {
 	outer := g.mark
 	for i, s := range statements {
@@ -127,7 +127,7 @@ func (g *gatherer) list(statements []ast.Stmt) {
 }
 
 // canGo is true for statements that a function can do without, as far as the
-// compiler is concerned. Declarations, returns and what only logs are not.
+// compiler is concerned. Declarations, returns and log calls are not.
 func canGo(s ast.Stmt) bool {
 	switch s := s.(type) {
 	case *ast.ExprStmt:
@@ -161,8 +161,8 @@ func acts(s ast.Stmt) bool {
 	return calls
 }
 
-// condition changes an if as a whole: an error is overlooked, another condition
-// is turned round, an else is left out.
+// condition changes an if as a whole: an error is ignored, another condition is
+// negated, an else is left out.
 func (g *gatherer) condition(n *ast.IfStmt) {
 	if isErrorCheck(n.Cond) {
 		if inTransaction(g.fn) {
@@ -200,7 +200,7 @@ func isErrorCheck(e ast.Expr) bool {
 	return isX && isY && strings.HasSuffix(strings.ToLower(x.Name), "err") && y.Name == "nil"
 }
 
-// isPlain is true for conditions that binary and walk turn round already.
+// isPlain is true for conditions that binary and walk negate already.
 func isPlain(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
@@ -211,8 +211,8 @@ func isPlain(e ast.Expr) bool {
 	return false
 }
 
-// fails is true for a return with an error or false at its end: nobody looks at
-// what is before it.
+// fails is true for a return with an error or false at its end: callers ignore
+// the other results.
 func fails(r *ast.ReturnStmt) bool {
 	if len(r.Results) < 2 {
 		return false
@@ -221,8 +221,9 @@ func fails(r *ast.ReturnStmt) bool {
 	return ok && (last.Name == "err" || last.Name == "false")
 }
 
-// inTransaction is true for methods of a store's transaction and for what takes one.
-// It remembers its first failure and commits nothing after that, whoever overlooks it.
+// inTransaction is true for methods of a store's transaction and for functions
+// that take one. A transaction remembers its first failure and commits nothing
+// after that, even if the caller ignores the error.
 func inTransaction(fn *ast.FuncDecl) bool {
 	fields := fn.Type.Params.List
 	if fn.Recv != nil {

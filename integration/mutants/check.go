@@ -75,8 +75,8 @@ func (p *pkg) check(changes []*change, imports types.Importer) (bad map[int]bool
 	return bad, errors.Join(others...)
 }
 
-// exports returns what the packages and the switches import, as the compiler has
-// left it.
+// exports returns an importer over the compiler's export data for the imports
+// of the packages and switches.
 func exports(ctx context.Context, patterns []string) (types.Importer, error) {
 	args := []string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", "os", "strconv", "strings", "sync"}
 	out, err := command(ctx, "go", append(args, patterns...)...)

@@ -11,7 +11,8 @@ import (
 // group is some tests of one program that run in one process.
 type group []*unit
 
-// groups puts tests together until they are as much work as most, or many.
+// groups batches tests until a batch reaches the work given by most, or a size
+// limit.
 func groups(units []*unit, most time.Duration) (all []group) {
 	var g group
 	var sum time.Duration
@@ -27,7 +28,7 @@ func groups(units []*unit, most time.Duration) (all []group) {
 	return all
 }
 
-// misses is true when none of the tests comes by a change.
+// misses is true when none of the tests reaches a change.
 func (g group) misses(number int) bool {
 	return !slices.ContainsFunc(g, func(u *unit) bool { return u.reached[number] })
 }

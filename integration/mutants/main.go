@@ -1,5 +1,5 @@
-// Command mutants shows which lines no test holds: it puts small faults into
-// the code, one at a time, and looks whether the tests notice. The faults are a
+// Command mutants shows which lines no test checks: it puts small faults into
+// the code, one at a time, and sees whether the tests notice. The faults are a
 // sample that depends on nothing but the code and a seed.
 package main
 
@@ -27,7 +27,7 @@ import (
 type scope struct {
 	// changed are packages.
 	changed []string
-	// near judge every change, far those that survive.
+	// The near tests run for every change, the far ones only for survivors.
 	near, far []*program
 	// fixed are patterns of single changes that the tests of by must notice.
 	fixed []string
@@ -67,8 +67,7 @@ func main() {
 type options struct {
 	seed string
 	n    int
-	// which matches the changes to choose from, in the packages and only the
-	// names of the tests to run.
+	// which selects the changes, in the packages, and only the tests.
 	which, in, only *regexp.Regexp
 	jobs            int
 	show, fixed     bool
@@ -79,7 +78,7 @@ func parse(ctx context.Context, args []string, progress io.Writer) (options, err
 	o := options{which: every, in: every, only: every}
 	flags := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	flags.SetOutput(progress)
-	flags.StringVar(&o.seed, "seed", "", "what the sample is drawn by; the hash of the last commit if empty")
+	flags.StringVar(&o.seed, "seed", "", "seed of the sample; the hash of the last commit if empty")
 	flags.IntVar(&o.n, "n", 100, "the size of the sample")
 	flags.IntVar(&o.jobs, "jobs", runtime.GOMAXPROCS(0), "how many tests run at a time")
 	flags.BoolVar(&o.show, "show", false, "print the sample and run nothing")

@@ -31,8 +31,8 @@ type unit struct {
 	program *program
 	// pattern is what -test.run takes.
 	pattern string
-	// What try has found out: the time that the test takes, the processor's time
-	// in it, and the numbers of the changes that it comes by.
+	// Results of try: the test's wall time, its CPU time, and the changes that it
+	// reaches.
 	took, work time.Duration
 	reached    map[int]bool
 }

@@ -138,7 +138,7 @@ func (f *source) render(changes []*change) (text []byte, copies []copied) {
 }
 
 // forward returns the call of a function's copy with its own arguments, and the
-// edits that give those a name that have none.
+// edits that name the unnamed parameters.
 func forward(f *source, fn *ast.FuncDecl, number int) (names []edit, call string) {
 	name := func(field *ast.Field) []string {
 		var all []string

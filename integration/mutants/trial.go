@@ -26,8 +26,8 @@ type trial struct {
 	start    time.Time
 
 	mu sync.Mutex
-	// reached is true for changes that a test comes by, caught for those that
-	// one notices.
+	// reached is true for changes that a test executes, caught for those that one
+	// notices.
 	reached, caught []bool
 }
 
@@ -75,8 +75,7 @@ func (t *trial) tests(ctx context.Context, programs []*program) ([]*unit, error)
 	return units, nil
 }
 
-// judge finds out which of the changes that are left the tests of programs
-// notice.
+// judge runs the programs' tests against the surviving changes.
 func (t *trial) judge(ctx context.Context, programs []*program) error {
 	units, err := t.tests(ctx, programs)
 	if err != nil {

@@ -14,9 +14,8 @@ type event struct{ Action, Package, Test, Output string }
 
 // running is a package whose tests run.
 type running struct {
-	// said is what each test has printed and not yet ended with success, and
-	// order the tests in the order in which they began to. What the package
-	// itself prints is under "".
+	// said holds the output of each test that has not passed yet, and order lists
+	// the tests by first output. The package's own output is under "".
 	said  map[string]*strings.Builder
 	order []string
 	// skipped are the tests that were skipped and may not be.
@@ -81,8 +80,8 @@ func (p *running) print(test, text string) {
 	p.said[test].WriteString(text)
 }
 
-// summary returns what is to be known of a package that has ended: all that did
-// not pass, and the summary line, which is the last that the package says.
+// summary returns the output for a finished package: everything that did not
+// pass, then its summary line.
 func (p *running) summary(failed bool, name string) string {
 	own := ""
 	if p.said[""] != nil {

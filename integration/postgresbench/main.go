@@ -89,7 +89,8 @@ func run(ctx context.Context, s settings, out io.Writer) (err error) {
 	return errors.Join(err, errors.Join(missed...))
 }
 
-// run gives the trial a new server, so that no vacuum of an earlier one counts.
+// run runs the trial on a new server, so that vacuum from an earlier trial does
+// not affect it.
 func (t trial) run(ctx context.Context, s settings) (_ []row, err error) {
 	server, err := pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: []string{"shared_buffers = 1GB", "max_wal_size = 8GB", "max_connections = 200"}})
 	if err != nil {

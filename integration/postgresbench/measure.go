@@ -16,7 +16,8 @@ import (
 	"queues/engine/postgres/pgtest"
 )
 
-// bench is one trial under way. The first error ends its context, and all else with it.
+// bench is one trial in progress. The first error ends its context, and all
+// else with it.
 type bench struct {
 	settings
 	server  *pgtest.Server
@@ -131,7 +132,7 @@ func figures(samples []sample, figure func(sample) float64) (values []float64) {
 type row struct {
 	what   string
 	figure func(sample) float64
-	// A target is a least or a most value; zero for none.
+	// A target is a minimum or a maximum; zero for none.
 	least, most   float64
 	first, second []sample
 }

@@ -13,14 +13,14 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// foreign is a host by which others may speak of a server, as in a network of
-// containers.
+// foreign is another host name for the server, as in a container network.
 const foreign = "queues:9325"
 
-// visitLimit bounds a visit to the admin port, of which only the words are judged.
+// visitLimit limits a request to the admin port. Only its response is judged,
+// not its speed.
 const visitLimit = 30 * time.Second
 
-// adminURL is the URL of the admin port, which is told right after the other.
+// adminURL is the URL of the admin port, which is logged right after the API's.
 func (s *server) adminURL() string {
 	for end := time.Now().Add(startLimit); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		s.mu.Lock()
@@ -33,8 +33,8 @@ func (s *server) adminURL() string {
 	return ""
 }
 
-// visitAdmin comes to the admin port as others do: for its health by another
-// name, and by mistake.
+// visitAdmin sends the admin port a health check under a foreign host name, and
+// a misdirected API call.
 func (s *surrounded) visitAdmin(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, visitLimit)
 	defer cancel()
@@ -46,8 +46,8 @@ func (s *surrounded) visitAdmin(ctx context.Context, name string) {
 	}
 }
 
-// healthByName gives what is wrong with how an admin port answers to a foreign
-// host.
+// healthByName returns what is wrong with how an admin port answers to a
+// foreign host.
 func healthByName(ctx context.Context, admin string) string {
 	status, body, err := visit(ctx, http.DefaultClient, admin+"/health/live", foreign)
 	if err != nil || status != http.StatusOK {
@@ -56,7 +56,7 @@ func healthByName(ctx context.Context, admin string) string {
 	return ""
 }
 
-// strayCall gives what is wrong with how an admin port answers a call that is
+// strayCall returns what is wrong with how an admin port answers a call that is
 // meant for the API: it must name the right port, in a form that clients know.
 func strayCall(ctx context.Context, admin, api string) string {
 	right, err := url.Parse(api)

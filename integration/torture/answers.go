@@ -12,8 +12,8 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// answersAfterSync looks whether an answer comes after a sync of the log that
-// holds what it answers for.
+// answersAfterSync checks that each response follows a WAL sync that covers its
+// write.
 func (r *recording) answersAfterSync(ctx context.Context) error {
 	const calls = 40
 	lengths := []int64{r.length()}
@@ -43,8 +43,8 @@ func (r *recording) answersAfterSync(ctx context.Context) error {
 	return nil
 }
 
-// syncedFirst reports whether a part of a recording, of one call, has a write to
-// the log, a sync of it after its last write, and then an answer.
+// syncedFirst reports whether a part of a recording, of one call, has a write
+// to the WAL, a sync of it after its last write, and then an answer.
 func syncedFirst(records []powercut.Record, from, to int64) bool {
 	wal := make(map[uint64]bool)
 	var wrote, synced bool

@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	// pollCount receives wait at once, some more than pollLimit lets.
+	// pollCount receives wait at once, slightly more than pollLimit allows.
 	pollCount = 10_000
 	pollLimit = 9_500
-	// connLimit is the most connections where that is what is attacked.
+	// connLimit is the connection limit in the attack on connections.
 	connLimit = 500
 	// connSpare more are told that there is no room.
 	connSpare = 64
 )
 
-// The server's own patience, and what a busy machine may add to it.
+// The server's own timeouts, and what a busy machine may add to it.
 const (
 	headPatience  = 10 * time.Second
 	bodyPatience  = 30 * time.Second
@@ -37,8 +37,8 @@ const (
 	late          = 10 * time.Second
 )
 
-// slowClients send their requests byte by byte: heads on some connections,
-// bodies on others. They are cut off when the server's patience is at an end.
+// slowClients send their requests byte by byte: headers on some connections,
+// bodies on others. The server must close them after its timeout.
 func slowClients(ctx context.Context, o *overload) error {
 	const each = 1000
 	heads, err := o.server.crowd(ctx, each, "POST / HTTP/1.1\r\nHost: queues\r\nX-Slow: ")
@@ -120,8 +120,8 @@ func neverRead(ctx context.Context, o *overload) error {
 	return nil
 }
 
-// waiters lets more receives wait at once than may. Those that may not are
-// answered at once, the others when there is a message for them.
+// waiters starts more long polls than the limit allows. The excess ones return
+// at once, the others when a message arrives.
 func waiters(ctx context.Context, o *overload) error {
 	const queues = 100
 	for i := range queues {
@@ -140,7 +140,7 @@ func waiters(ctx context.Context, o *overload) error {
 	var parked, sentAt atomic.Int64
 	for i, c := range all {
 		group.Go(func() {
-			_ = c.SetDeadline(begun.Add(time.Minute)) // fails on a closed one alone
+			_ = c.SetDeadline(begun.Add(time.Minute)) // fails only if it is closed
 			parked.Add(1)
 			_, err := io.WriteString(c, request("ReceiveMessage", fmt.Sprintf(`{"QueueUrl":%q,"WaitTimeSeconds":20}`, wire.QueueURL(fmt.Sprintf("idle-%d", i%queues)))))
 			if err != nil {
@@ -160,7 +160,7 @@ func waiters(ctx context.Context, o *overload) error {
 			}
 		})
 	}
-	// All have asked when as many wait as may, or more were sent away.
+	// All polls have arrived once the excess ones have been turned away.
 	for atOnce.Load() < pollCount-pollLimit && time.Since(begun) < 15*time.Second {
 		if err := pause(ctx, 20*time.Millisecond); err != nil {
 			return err
@@ -201,7 +201,7 @@ func answerOf(c net.Conn) (status int, body string) {
 	return res.StatusCode, string(text)
 }
 
-// crowds opens more connections than may be, and goes away again.
+// crowds opens more connections than the limit allows, then closes them.
 func crowds(ctx context.Context, o *overload) error {
 	const crowd = 3 * connLimit
 	list := request("ListQueues", "{}")
@@ -211,7 +211,7 @@ func crowds(ctx context.Context, o *overload) error {
 	}
 	var served, refused, closed int
 	for _, c := range all {
-		_ = c.SetReadDeadline(time.Now().Add(late)) // fails on a closed one alone
+		_ = c.SetReadDeadline(time.Now().Add(late)) // fails only if it is closed
 		switch status, _ := answerOf(c); status {
 		case 200:
 			served++

@@ -16,12 +16,12 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// mostRest is the longest rest between two tries of one of many clients, a part
-// of it by chance, as SDKs have it.
+// mostRest is a client's longest backoff between retries, with jitter as in
+// SDKs.
 const mostRest = 8 * time.Second
 
-// pour sends n messages of 1 MiB from several clients, each again while it is
-// asked to, and gives how many were sent and how often it was asked to.
+// pour sends n messages of 1 MiB from several clients, retrying when asked to.
+// It returns the numbers of sends and retries.
 func (o *overload) pour(ctx context.Context, queue string, clients, n int) (sent, again int, err error) {
 	var group sync.WaitGroup
 	var next, done, repeated atomic.Int64

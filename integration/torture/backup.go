@@ -37,7 +37,7 @@ type copier struct {
 	ended map[string]int
 }
 
-// backups is the part of that name.
+// backups runs the "backup" part.
 func backups(ctx context.Context, t *torture) (err error) {
 	c, err := newCopier(t, ballastCount)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *copier) start() (err error) {
 	return c.leftovers()
 }
 
-// adminOf is the address of a server's admin port, which it tells last.
+// adminOf is the address of a server's admin port, which it logs last.
 func adminOf(s *server) (string, error) {
 	for deadline := time.Now().Add(startLimit); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		if _, rest, ok := strings.Cut(s.text(), "health  http://"); ok {
@@ -192,8 +192,8 @@ func (c *copier) tidy(victim string) error {
 	return err
 }
 
-// judge restores a finished copy. It must be whole, and hold what the store had
-// at some moment between its begin and its end.
+// judge restores a finished copy. It must be complete, and hold what the store
+// had at some moment between its start and its end.
 func (c *copier) judge(ctx context.Context, file string, before, after time.Duration) error {
 	data := filepath.Join(c.dir, "restored")
 	if err := os.RemoveAll(data); err != nil {
@@ -213,8 +213,8 @@ func (c *copier) judge(ctx context.Context, file string, before, after time.Dura
 		return nil
 	}
 	c.hasBallast(file, found)
-	// Calls that are under way may have been seen by the copy before they are
-	// written down.
+	// The copy may include calls that are still in progress and not yet in the
+	// history.
 	c.load.Shut()
 	c.load.Settle()
 	h := c.load.History.Until(before, after)

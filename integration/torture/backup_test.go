@@ -75,8 +75,7 @@ func (b *backupTest) noteRemoval(key string) {
 	)
 }
 
-// judge makes a copy, lets spoil do something to it, and gives what the judge
-// says.
+// judge makes a copy, lets spoil do something to it, and returns the verdict.
 func (b *backupTest) judge(spoil func(data []byte) []byte) string {
 	b.Helper()
 	admin, err := adminOf(b.c.server)
@@ -108,8 +107,7 @@ func (b *backupTest) judge(spoil func(data []byte) []byte) string {
 	return strings.Join(b.out.violations, "\n")
 }
 
-// TestBackupCanFail gives the judge of the part backup copies that are not what
-// they should be.
+// TestBackupCanFail feeds faulty copies to the judge of the "backup" part.
 func TestBackupCanFail(t *testing.T) {
 	t.Parallel()
 	out := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now()}
@@ -165,7 +163,7 @@ func TestBackupCanFail(t *testing.T) {
 	}
 }
 
-// TestJudgeCopy holds what a client's folder may have after a power cut.
+// TestJudgeCopy checks what a client's folder may have after a power cut.
 func TestJudgeCopy(t *testing.T) {
 	t.Parallel()
 	made := []byte("whole")

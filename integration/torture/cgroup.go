@@ -37,14 +37,14 @@ func newCgroup() (*cgroup, error) {
 	}
 	for file, value := range limits {
 		err := os.WriteFile(filepath.Join(c.dir, file), []byte(value), 0)
-		if err != nil && !errors.Is(err, os.ErrNotExist) { // there is none of swap everywhere
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // not every machine has a swap limit
 			return nil, errors.Join(err, c.close())
 		}
 	}
 	return c, nil
 }
 
-// members is the file to which a process writes its id to be of the group.
+// members is the file to which a process writes its id to join the group.
 func (c *cgroup) members() string { return filepath.Join(c.dir, "cgroup.procs") }
 
 // killed is how many processes were killed because there was no memory left.

@@ -37,8 +37,8 @@ type node struct {
 
 // open starts a lone database and its nodes. Close the cluster even if it fails.
 func (c *cluster) open(ctx context.Context, nodes int) (err error) {
-	// A killed process leaves its writes with the system, so fsync would add nothing.
-	// A small log makes checkpoints come under load, and recovery short.
+	// A killed process leaves its writes with the kernel, so fsync would add
+	// nothing. A small WAL makes checkpoints come under load, and recovery short.
 	settings := []string{"fsync = off", "shared_buffers = 32MB", "max_wal_size = 64MB", "min_wal_size = 32MB", "max_connections = 200"}
 	if c.primary, err = pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: settings}); err != nil {
 		return err

@@ -14,9 +14,9 @@ import (
 	"queues/integration/torture/powercut"
 )
 
-// cutClient kills the client of a backup, and cuts its power, after each record
-// of what it did: a copy that has its name is whole and durable, one that was
-// answered for has its name, and one that is not whole is refused.
+// cutClient simulates a kill and a power cut of the backup client after each
+// recorded call. A copy under its final name must be complete and durable, an
+// acknowledged copy must have that name, and an incomplete one must be refused.
 func (c *copyCutter) cutClient(ctx context.Context, random *rand.Rand, one *recordedCopy, records []powercut.Record) error {
 	w := powercut.NewWorld()
 	look := 1 + len(records)/8
@@ -53,7 +53,7 @@ func (c *copyCutter) cutClient(ctx context.Context, random *rand.Rand, one *reco
 }
 
 // judgeCopy says what is wrong with the copy in an image: it must be there once
-// it was answered for, and be what was made.
+// it was acknowledged, and equal made.
 func judgeCopy(image powercut.Image, made []byte, answered bool) string {
 	b, there := image[copyName]
 	switch {
@@ -62,16 +62,17 @@ func judgeCopy(image powercut.Image, made []byte, answered bool) string {
 	case there && made == nil:
 		return "there is a copy, though the backup failed"
 	case there && len(b) == 0 && !answered:
-		// Where there are no links, the name is taken before the copy is moved onto
-		// it. An empty file is no copy to anybody.
+		// Without hard links, the name is reserved before the copy is renamed to
+		// it. Nobody mistakes an empty file for a copy.
 	case there && !bytes.Equal(b, made):
 		return fmt.Sprintf("the copy is not whole: %d bytes, want %d", len(b), len(made))
 	}
 	return ""
 }
 
-// judgePartial judges what a client has left that is not a copy by its name, and
-// the name alone: it must be refused, even if it is whole, since nobody knows.
+// judgePartial checks the temporary files and the empty placeholder that a
+// client has left. They must be refused even if complete, since nothing proves
+// that.
 func (c *copyCutter) judgePartial(ctx context.Context, where string, image powercut.Image, made []byte) error {
 	for name, b := range image {
 		if made != nil && bytes.Equal(b, made) && name == copyName {

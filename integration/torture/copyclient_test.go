@@ -55,7 +55,7 @@ func TestCutClientCanFail(t *testing.T) {
 			}
 		})
 	}
-	// One that takes what was never finished for a copy is seen too.
+	// A program that accepts an unfinished copy is detected too.
 	tor := &torture{server: "true", out: io.Discard, dir: t.TempDir()}
 	c := &copyCutter{recording: &recording{torture: tor, dir: tor.dir}, images: make(map[string]int)}
 	if err := c.cutClient(t.Context(), rand.New(rand.NewPCG(1, 1)), &recordedCopy{data: made}, slices.Concat(create, sync, link, syncFolder, remove)); err != nil {

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// cutBallast is how many large messages a copy has that is recorded.
+	// cutBallast is the number of large messages in a recorded copy.
 	cutBallast = 20
 	// copyName is the file that a recorded backup makes, temporaryCopy the one
 	// that its server makes in the data folder.
@@ -54,8 +54,8 @@ type copyCutter struct {
 }
 
 // cutBackups cuts the power while copies are made: under the server, whose data
-// and unfinished copy are judged, and under the client, whose copy must be there
-// and whole from its answer on.
+// and unfinished copy are judged, and under the client, whose copy must be
+// complete once acknowledged.
 func cutBackups(ctx context.Context, t *torture) error {
 	library, err := powercut.Build(ctx, t.dir)
 	if err != nil {
@@ -256,7 +256,7 @@ func (c *copyCutter) judgeUnfinished(ctx context.Context, length int64, dir stri
 	if text := takeBallast(found, c.ballast); text != "" {
 		return fmt.Errorf("%s is taken for whole and %s", file, text)
 	}
-	// It may be an earlier one: that its name was removed is not durable at once.
+	// It may be an earlier copy: an unlink is not durable at once.
 	var all []history.Violation
 	for _, one := range c.recorded {
 		if one.from <= length {

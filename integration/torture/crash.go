@@ -14,7 +14,7 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// quietEvery is after how many kills everything is checked.
+// quietEvery is the number of kills between full checks.
 const quietEvery = 12
 
 // crasher kills a server again and again while clients use it.
@@ -37,7 +37,7 @@ type crasher struct {
 // moments are when a kill may come.
 var moments = []string{"at any time", "after an answer", "after a purge or deletion", "in a move task", "at the start"}
 
-// crash is the part of that name.
+// crash runs the "crash" part.
 func crash(ctx context.Context, t *torture) error {
 	c := &crasher{torture: t, dir: filepath.Join(t.dir, "crash"), kills: make(map[string]int), load: load.New(wire.New(), t.Seed)}
 	c.wanted = t.Kills
@@ -162,8 +162,7 @@ func (c *crasher) killOnce() {
 	c.count(moment)
 }
 
-// check compares everything with everything, while nothing is going on: the
-// server has been started and nobody calls it.
+// check compares the store with the history while the server is up and idle.
 func (c *crasher) check(ctx context.Context) error {
 	state, err := quiet(ctx, c.load)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dial opens a connection with a small buffer for what comes back.
+// dial opens a connection with a small receive buffer.
 func (s *server) dial(ctx context.Context) (net.Conn, error) {
 	c, err := (&net.Dialer{Timeout: startLimit}).DialContext(ctx, "tcp", strings.TrimPrefix(s.url, "http://"))
 	if err == nil {

@@ -128,8 +128,8 @@ func choose(random *rand.Rand, records []powercut.Record, ready int64, cuts int)
 	return at, fmt.Sprintf("%d in the first creation, %d in checkpoints, %d soon after a failed sync", early, middle, after)
 }
 
-// judge looks into an image of a cut at this length of the log: an error when
-// it cannot be used, and else what was violated.
+// judge checks the image of a cut at this length of the recording. It returns
+// the violations, or an error if the image is unusable.
 func (r *recording) judge(ctx context.Context, length int64, dir string) ([]history.Violation, error) {
 	if r.unfinished != nil {
 		if err := r.unfinished(ctx, length, dir); err != nil {
@@ -152,8 +152,8 @@ func (r *recording) judge(ctx context.Context, length int64, dir string) ([]hist
 	return h.Check(), nil
 }
 
-// moment gives when the log had this length: all that was answered by the first
-// is in it, and nothing that began after the second.
+// moment returns when the recording had this length. It includes every call
+// acknowledged by answered, and none that started after begun.
 func (r *recording) moment(length int64) (answered, begun time.Duration) {
 	begun = r.load.History.Now()
 	for _, s := range r.samples {
@@ -167,7 +167,7 @@ func (r *recording) moment(length int64) (answered, begun time.Duration) {
 	return min(answered, begun), begun
 }
 
-// keep keeps an image for the evidence; looking into it has changed the first.
+// keep saves a fresh image as evidence, since the check has modified the first.
 func (r *recording) keep(image powercut.Image) {
 	if err := image.Write(filepath.Join(r.dir, "evidence")); err != nil {
 		r.say("power: the evidence cannot be kept: %v", err)

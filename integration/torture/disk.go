@@ -27,7 +27,7 @@ const (
 // disk is a small file system of our own, in a file.
 type disk struct {
 	dir string
-	// folder is open, for what concerns the whole.
+	// folder is the open mount point, for calls on the whole file system.
 	folder *os.File
 }
 
@@ -54,8 +54,7 @@ func newDisk(ctx context.Context, dir string) (*disk, error) {
 	return d, err
 }
 
-// freeze lets every change of a file wait until thaw. Not even SIGKILL ends a
-// process that waits so.
+// freeze blocks all writes until thaw. Not even SIGKILL ends a blocked process.
 func (d *disk) freeze() error { return unix.IoctlSetInt(int(d.folder.Fd()), freezeDisk, 0) }
 
 func (d *disk) thaw() error { return unix.IoctlSetInt(int(d.folder.Fd()), thawDisk, 0) }

@@ -8,24 +8,24 @@
 //     standard and a FIFO queue while the server is killed. After each start all
 //     four must get messages. At the end the subscriptions alone must empty the
 //     queues; in short, only what is visible in the standard queue.
-//   - points: short scripts are cut off at each call to the system that changes a
+//   - points: short scripts are killed at each system call that changes a
 //     file or answers a client: dead letters, move tasks, purges and deletions,
-//     and the removal of what those leave. In short at some calls of each.
+//     and the removal of what those leave. With -short, only at some calls.
 //   - power: everything that the server writes is recorded, and the data folder
-//     is built as a power cut could have left it, at many moments, with what was
-//     not synced there, missing, in part, in another order or torn.
-//   - faults: calls to the system fail: a full disk, a broken one, a failing
+//     is built as a power cut could have left it, at many moments, with unsynced
+//     writes present, missing, partial, reordered or torn.
+//   - faults: system calls fail: a full disk, a broken one, a failing
 //     sync, a read that fails or is short.
 //   - upgrade: a server is killed, and its power cut, while it migrates the data
-//     of every older schema, little of it and much.
+//     of every older schema, with both little and much data.
 //   - backup: the server, or the client, is killed while a copy is made, and
 //     every copy that was finished is restored. Then the power of both is cut:
-//     the data is as in power, a copy that was answered for is there and whole,
+//     the data is as in power, an acknowledged copy exists and is complete,
 //     and one that was not finished is refused.
 //   - overload: more clients, larger messages and slower peers than a server has
-//     room for. Honest clients must go on, and memory and log stay bounded.
-//   - surroundings: what stands beside the server misbehaves, all at once and in
-//     random order. Nobody reads its log, or somebody slowly, or no longer; a
+//     room for. Honest clients must go on, and memory and WAL stay bounded.
+//   - surroundings: the server's environment misbehaves, all at once and in
+//     random order. The reader of its log hangs, is slow or has gone; a
 //     neighbour fills its small disk again and again; it has 256 MiB of memory and
 //     few files. Now and then the disk hangs, another process locks the data or
 //     idle connections take all files. The server is killed, stopped and started

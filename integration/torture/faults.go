@@ -33,7 +33,7 @@ type breaker struct {
 	fired   map[string]int
 }
 
-// breaking is the part faults.
+// breaking runs the "faults" part.
 func breaking(ctx context.Context, t *torture) error {
 	b := &breaker{torture: t, dir: filepath.Join(t.dir, "faults"), load: load.New(wire.New(), t.Seed), results: make(map[string]int), fired: make(map[string]int)}
 	b.data, b.faultFile = filepath.Join(b.dir, "data"), filepath.Join(b.dir, "control")
@@ -72,7 +72,7 @@ func breaking(ctx context.Context, t *torture) error {
 		all = slices.DeleteFunc(all, func(s scenario) bool { return !strings.Contains(s.name, b.Fault) })
 	} else if b.Short {
 		b.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-		// Some of the reads in any case.
+		// Always include some read faults.
 		reads := slices.DeleteFunc(slices.Clone(all), func(s scenario) bool { return s.fault.Kind != powercut.ReadAt })
 		all = append(all[:16], reads[:4]...)
 	}
@@ -165,7 +165,7 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 // same, it is used for a while.
 func (b *breaker) sufferStart(s scenario) error {
 	if b.random.IntN(2) == 0 {
-		b.server.kill() // with the log to be recovered
+		b.server.kill() // with a WAL to recover
 	} else if err := b.server.stop(); err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (b *breaker) sufferStart(s scenario) error {
 	if err := b.launch(); err != nil {
 		return err
 	}
-	// That it has ended is no error here; its words are judged.
+	// An exit is no error here. Its message is checked.
 	if b.server.await() == nil {
 		b.load.Client.Use(b.server.url)
 		b.load.Open()
@@ -184,7 +184,8 @@ func (b *breaker) sufferStart(s scenario) error {
 	return nil
 }
 
-// await waits until something is so, the server has ended, or the time is over.
+// await waits until the condition holds, the server has ended, or the time is
+// over.
 func (b *breaker) await(most time.Duration, so func() bool) {
 	for end := time.Now().Add(most); time.Now().Before(end) && !so(); {
 		select {
@@ -208,7 +209,8 @@ func (b *breaker) ended(should bool) bool {
 	}
 }
 
-// checkEnd judges how the server ended: with status 1 and words that say why.
+// checkEnd judges how the server ended: with status 1 and a message that says
+// why.
 func (b *breaker) checkEnd(s scenario) {
 	text := b.server.text()
 	if code := b.server.cmd.ProcessState.ExitCode(); code != 1 {

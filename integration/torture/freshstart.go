@@ -16,7 +16,7 @@ import (
 )
 
 // freshStarts lets the n-th call of each kind fail while a server makes a new
-// data folder: it may end with a message or get along, and once the cause is
+// data folder: it may end with a message or carry on, and once the cause is
 // gone it must start on what it has left.
 func (b *breaker) freshStarts(ctx context.Context) error {
 	kinds := map[string]powercut.Kind{
@@ -51,7 +51,7 @@ func (b *breaker) freshStarts(ctx context.Context) error {
 	return nil
 }
 
-// freshStart does it once. It tells whether the server ended, and whether the
+// freshStart does it once. It reports whether the server ended, and whether the
 // call was reached at all.
 func (b *breaker) freshStart(ctx context.Context, fault powercut.Fault) (ended, reached bool, err error) {
 	data := filepath.Join(b.dir, "fresh")

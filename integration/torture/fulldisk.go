@@ -12,8 +12,8 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// fillDisk lets the disk run full: nothing new is stored any more, what is there
-// can be received, deleted and purged, and with room again all goes on.
+// fillDisk fills the disk. Sends must fail, while receives, deletes and purges
+// still work. The server must recover once there is room.
 func (b *breaker) fillDisk(ctx context.Context) error {
 	const name = "full disk"
 	// There must be something to remove.
@@ -24,7 +24,7 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	if a := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": ballast}); a.Outcome != history.Done {
 		return fmt.Errorf("%s: CreateQueue: status %d %s", name, a.Status, a.Message)
 	}
-	// Another program has taken all that no file of the server has.
+	// Another program has taken all free space.
 	b.faults.Limit(1)
 	isFull := false
 	b.await(30*time.Second, func() bool {

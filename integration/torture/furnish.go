@@ -13,8 +13,8 @@ import (
 // fileLimit is how many files a server may open.
 const fileLimit = 400
 
-// furnish makes the disk and the memory that the server gets. What the machine
-// does not allow is left out.
+// furnish sets up the server's disk and memory limit, as far as the machine
+// allows.
 func (s *surrounded) furnish(ctx context.Context) (err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
@@ -37,7 +37,8 @@ func (s *surrounded) furnish(ctx context.Context) (err error) {
 	return nil
 }
 
-// leaveOut says what a machine does not allow. CI's must allow all.
+// leaveOut reports a feature that this machine does not allow. In CI all are
+// required.
 func (s *surrounded) leaveOut(what string, why error) {
 	if os.Getenv("CI") != "" {
 		s.violated("surroundings: this machine does not allow %s: %v", what, why)
@@ -70,7 +71,8 @@ func (s *surrounded) clear() error {
 	return errors.Join(errs...)
 }
 
-// confine starts a program, as "$@", in a group of processes and with few files.
+// confine starts a program, as "$@", in a cgroup and with a low limit of open
+// files.
 const confine = `echo $$ >"$0" && ulimit -Sn 128 && ulimit -Hn %d && exec "$@"`
 
 // start starts the server, whose log somebody reads in this manner.

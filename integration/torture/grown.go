@@ -15,8 +15,8 @@ import (
 // migration writes many pages. It is also the name that they have.
 const grownBy = 6000
 
-// grow gives a database of an older schema more messages, in the tables that it
-// has: they were delayed, and are visible since.
+// grow adds messages to a database of an older schema, using that schema's
+// tables. They were delayed and are now visible.
 func (u *upgrader) grow(ctx context.Context, data []byte) (_ []byte, err error) {
 	dir, err := u.place("grown", data)
 	if err != nil {

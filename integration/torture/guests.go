@@ -16,9 +16,8 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// guests are clients beside the load, which come and go, and leave nothing in
-// its queues: what a server keeps for a connection, a waiting receive or a
-// queue, and does not give back, adds up with them.
+// guests are short-lived clients beside the load that leave nothing in its
+// queues. They expose leaks per connection, long poll or queue.
 type guests struct {
 	server string
 	group  sync.WaitGroup
@@ -46,15 +45,15 @@ func newGuests(ctx context.Context, server string) *guests {
 
 func (g *guests) wait() { g.group.Wait() }
 
-// failed gives the answers that should not have been given.
+// failed returns the answers that should not have been given.
 func (g *guests) failed() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.texts
 }
 
-// judge notes an answer that is no success. One that is asked to try again, or
-// whose client has hung up, says nothing.
+// judge records a failed response, unless it asks for a retry or the client has
+// hung up.
 func (g *guests) judge(ctx context.Context, action string, a wire.Answer) bool {
 	if a.Outcome == history.Done {
 		return true

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// honestTries is how often an honest client tries a call that it is asked to
-	// try again, as an SDK set to many would, and honestRest the rest after the
-	// first try; it doubles, up to a second.
+	// honestTries is an honest client's maximum number of attempts, like a
+	// generous SDK setting. honestRest is the first backoff, which doubles up to
+	// a second.
 	honestTries = 12
 	honestRest  = 50 * time.Millisecond
 	// honestPause is its rest between rounds.
@@ -57,7 +57,7 @@ func (h *honest) work(ctx context.Context) {
 	})
 }
 
-// end ends the rounds, and gives the first thing that went wrong.
+// end ends the rounds, and returns the first thing that went wrong.
 func (h *honest) end() error {
 	h.stop()
 	h.group.Wait()
@@ -82,7 +82,7 @@ func (h *honest) round(ctx context.Context, i int) error {
 	return err
 }
 
-// call makes a call, and again while it is asked to.
+// call makes a call and retries it when asked to.
 func (h *honest) call(ctx context.Context, action string, in wire.Args) (wire.Answer, error) {
 	begun, rest := time.Now(), honestRest
 	for try := 1; ; try++ {
@@ -104,16 +104,16 @@ func (h *honest) call(ctx context.Context, action string, in wire.Args) (wire.An
 }
 
 // retryable reports whether an answer says that nothing happened and that the
-// call may be made again, in the words that every SDK knows.
+// call may be retried, with a code that every SDK knows.
 func retryable(a *wire.Answer) bool {
 	return a.Outcome == history.Refused &&
 		(a.Status == 503 || throttled(a))
 }
 
-// throttled reports the answer to a call that finds too much work before it.
+// throttled reports whether the server refused the call as overloaded.
 func throttled(a *wire.Answer) bool { return a.Status == 403 && a.Code == "RequestThrottled" }
 
-// String says how it fared.
+// String summarizes the client's results.
 func (h *honest) String() string {
 	return fmt.Sprintf("an honest client made %d calls meanwhile (%d tried again), %v", h.calls, h.again, h.took)
 }

@@ -18,8 +18,8 @@ import (
 // latencies are how long calls took.
 type latencies []time.Duration
 
-// at gives the latency that a share of the calls, from 0 to 1, did not exceed,
-// zero of none.
+// at returns the latency that a share of the calls, from 0 to 1, did not
+// exceed, zero of none.
 func (l latencies) at(share float64) time.Duration {
 	if len(l) == 0 {
 		return 0
@@ -34,22 +34,21 @@ func (l latencies) String() string {
 }
 
 const (
-	// mostGrace is what an honest call may take on a disk that takes no time,
-	// and mostSyncs how many of the disk's longest syncs it may take beside: it
-	// may come when a transaction is under way and the log is to be copied, which
-	// syncs twice more, has its own to wait for, and each of these may write
-	// megabytes where the yardstick writes a page.
+	// mostGrace is the latency allowed to an honest call on an instant disk.
+	// mostSyncs is how many of the disk's slowest syncs it may add: one for a
+	// running transaction, two for a checkpoint, and its own. Each may write
+	// megabytes, where the yardstick writes a page.
 	mostGrace = 2 * time.Second
 	mostSyncs = 6
 )
 
 // mostOf is the longest that an honest call may take beside an attack, on a
-// disk whose longest sync took so long meanwhile. One call in a hundred may
-// take half of it.
+// disk whose longest sync took the given time. One call in a hundred may take
+// half of it.
 func mostOf(sync time.Duration) time.Duration { return mostGrace + mostSyncs*sync }
 
-// judge gives what is wrong with how long an honest client's calls took, empty
-// when nothing is.
+// judge returns what is wrong with how long an honest client's calls took,
+// empty when nothing is.
 func judge(calls, syncs latencies) string {
 	most := mostOf(syncs.at(1))
 	switch {
@@ -66,7 +65,7 @@ func judge(calls, syncs latencies) string {
 }
 
 // yardstick writes a page now and then, on the disk of the server, and makes it
-// durable. It tells how slow the machine is, whatever the server does.
+// durable. It reports how slow the machine is, whatever the server does.
 type yardstick struct {
 	stop  context.CancelFunc
 	group sync.WaitGroup
@@ -74,7 +73,7 @@ type yardstick struct {
 	err   error
 }
 
-// syncEvery is how often.
+// syncEvery is the interval between the yardstick's syncs.
 const syncEvery = 50 * time.Millisecond
 
 // newYardstick begins to measure, in a file of the folder.

@@ -33,11 +33,11 @@ func TestLatencies(t *testing.T) {
 	}
 }
 
-// TestJudge holds that the bound of an honest client goes by the disk, and by
-// nothing else.
+// TestJudge checks that the bound of an honest client depends on the disk, and
+// on nothing else.
 func TestJudge(t *testing.T) {
 	t.Parallel()
-	// calls gives a thousand calls, so many of them slow.
+	// calls returns a thousand calls, of which the given number are slow.
 	calls := func(slow int, took time.Duration) latencies {
 		l := make(latencies, 1000)
 		for i := range l {
@@ -74,7 +74,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestYardstick holds that the disk is measured at least once, however soon the
+// TestYardstick checks that the disk is measured at least once, however soon the
 // measurement ends.
 func TestYardstick(t *testing.T) {
 	t.Parallel()

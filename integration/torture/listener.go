@@ -15,7 +15,7 @@ import (
 // manner is how somebody reads a server's log.
 type manner string
 
-// The manners. Each begins once the log has told where the server is.
+// The manners. Each begins once the log has shown the server's address.
 const (
 	reads manner = "is read"
 	// hangs reads nothing more, as a log driver does whose disk is full.
@@ -31,7 +31,7 @@ type listener struct {
 	server *server
 	// gone is closed when the process has ended.
 	gone chan struct{}
-	// text is all that was read by one who reads.
+	// text is the log read so far, in the manner reads.
 	text strings.Builder
 }
 
@@ -69,7 +69,7 @@ func (l *listener) await() {
 	}
 }
 
-// chat makes so many calls that their log lines fill whatever takes them.
+// chat makes enough calls for their log lines to fill all buffers.
 func (s *surrounded) chat(ctx context.Context) {
 	const connections, calls = 4, 3000
 	text := strings.Repeat(request("GetQueueUrl", `{"QueueName":"plain"}`), calls)

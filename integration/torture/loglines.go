@@ -36,9 +36,8 @@ func mistakeRegion(ctx context.Context, api string) error {
 // changes reports whether an action always has a line of its own.
 func changes(action string) bool { return action == "PurgeQueue" || action == "DeleteQueue" }
 
-// judgeLog gives what is wrong with the log of a server's whole life, at the
-// default level, in which so many purges and deletions of queues were answered,
-// and one call was for the wrong region.
+// judgeLog checks a server's whole log at the default level. It expects changed
+// purges and queue deletions, and one call for the wrong region.
 func judgeLog(text string, changed int) []string {
 	var wrong []string
 	lines, helped, chatty := 0, false, ""
@@ -65,7 +64,7 @@ func judgeLog(text string, changed int) []string {
 	return wrong
 }
 
-// logged gives the value of a key in a line of the log; empty for none.
+// logged returns the value of a key in a line of the log; empty for none.
 func logged(line, key string) string {
 	_, rest, _ := strings.Cut(line, " "+key+"=")
 	value, _, _ := strings.Cut(strings.TrimSpace(rest), " ")

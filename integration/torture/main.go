@@ -137,8 +137,8 @@ type torture struct {
 	random      *rand.Rand
 	out         io.Writer
 	begun       time.Time
-	// violations are those of all parts so far, before how many there were when
-	// the part under way began.
+	// violations are those of all parts so far. before is their number when the
+	// part in progress began.
 	violations []string
 	before     int
 }
@@ -190,7 +190,7 @@ func run(ctx context.Context, s settings, out io.Writer) (broken bool, err error
 	return len(t.violations) > 0, ctx.Err()
 }
 
-// again gives the flags that repeat a run, with what was given on the command
+// again returns the flags that repeat a run, with what was given on the command
 // line.
 func (s *settings) again() string {
 	flags := []string{fmt.Sprintf("-seed=%d", s.Seed)}
@@ -245,7 +245,7 @@ func (t *torture) violated(format string, args ...any) {
 	t.say("VIOLATION %s", text)
 }
 
-// broken reports whether the part under way has found a violation.
+// broken reports whether the part in progress has found a violation.
 func (t *torture) broken() bool { return len(t.violations) > t.before }
 
 // build builds the real binary into dir.

@@ -26,8 +26,8 @@ type mishap struct {
 	lone bool
 }
 
-// plan gives the faults of a run: those of a lone database, then all others in
-// random order.
+// plan returns the faults of a run: those of a lone database, then all others
+// in random order.
 func (w *wrecker) plan() (plan []mishap) {
 	add := func(n int, kinds ...mishap) {
 		kinds = slices.DeleteFunc(kinds, func(m mishap) bool { return !strings.Contains(m.name, w.Fault) })
@@ -61,7 +61,8 @@ func (w *wrecker) plan() (plan []mishap) {
 	return plan
 }
 
-// moment waits for an answer of a random kind, and gives the node that gave it.
+// moment waits for an answer of a random kind, and returns the node that gave
+// it.
 func (w *wrecker) moment(ctx context.Context) *node {
 	actions := []string{"SendMessage", "SendMessageBatch", "ReceiveMessage", "DeleteMessage", "StartMessageMoveTask"}
 	wanted, chosen := actions[w.random.IntN(len(actions))], w.random.IntN(len(w.nodes))
@@ -186,7 +187,8 @@ func (w *wrecker) vanishPrimary(ctx context.Context) error {
 	return w.failOver(ctx)
 }
 
-// leaveStandbyBehind lets the primary answer for what the standby does not have.
+// leaveStandbyBehind lets the primary acknowledge commits that the standby does
+// not have.
 func (w *wrecker) leaveStandbyBehind(ctx context.Context) error {
 	w.replication.Cut()
 	err := w.primary.Set(ctx, "synchronous_standby_names", "")

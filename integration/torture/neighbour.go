@@ -22,8 +22,8 @@ const (
 	comesAndGoes
 )
 
-// neighbour is another program on the server's disk. What becomes free there is
-// its own a few milliseconds later.
+// neighbour is another program on the server's disk. It takes freed space
+// within a few milliseconds.
 type neighbour struct {
 	file  *os.File
 	wants atomic.Int32
@@ -64,7 +64,7 @@ func (n *neighbour) live(ctx context.Context, random *rand.Rand) {
 	}
 }
 
-// take makes its file longer by all that is free, and gives how much that is.
+// take makes its file longer by all that is free, and returns how much that is.
 func (n *neighbour) take(size int64) int64 {
 	var s unix.Statfs_t
 	if unix.Fstatfs(int(n.file.Fd()), &s) != nil {

@@ -30,7 +30,7 @@ type overload struct {
 
 	mu   sync.Mutex
 	most usage
-	// looks counts what most is the most of.
+	// looks counts the samples behind most.
 	looks int
 }
 
@@ -45,13 +45,13 @@ type attack struct {
 	run         func(context.Context, *overload) error
 }
 
-// walBound is what the write-ahead log stays below whatever comes, in bytes: the
-// 64 MiB at which the writer makes it start over, and what is written meanwhile.
+// walBound is the WAL's maximum size in bytes: the 64 MiB at which the writer
+// resets it, plus the writes in the meantime.
 const walBound = 80 << 20
 
-// withBudget is what a server may have in memory whose requests and answers may
-// have so many bytes together: twice that and 256 MiB, where the collector
-// gives all it has, and what SQLite and the program need beside the heap.
+// withBudget returns the memory allowed to a server with the given request
+// budget: twice the budget plus 256 MiB, which is the GC's limit, plus the
+// non-heap memory of SQLite and the program.
 func withBudget(bytes int64) int64 { return 2*bytes + 256<<20 + 128e6 }
 
 // attacks are all of them.
@@ -63,7 +63,7 @@ var attacks = []attack{
 	{"connections", []string{"--max-connections=" + fmt.Sprint(connLimit)}, 200e6, walBound, crowds},
 }
 
-// overloading is the part of that name.
+// overloading runs the "overload" part.
 func overloading(ctx context.Context, t *torture) error {
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: needFiles, Max: needFiles}); err != nil {
 		var limit unix.Rlimit
@@ -147,7 +147,7 @@ func (t *torture) attack(ctx context.Context, a attack, data string) (err error)
 	return nil
 }
 
-// watch keeps the most of everything until the context ends.
+// watch records peak usage until the context ends.
 func (o *overload) watch(ctx context.Context) {
 	for ; ctx.Err() == nil; _ = pause(ctx, 50*time.Millisecond) {
 		o.look(ctx)
@@ -191,7 +191,7 @@ func ends(all []net.Conn, within time.Duration) int {
 	n := 0
 	for _, c := range all {
 		group.Go(func() {
-			_ = c.SetReadDeadline(time.Now().Add(within)) // fails on a closed one alone
+			_ = c.SetReadDeadline(time.Now().Add(within)) // fails only if it is closed
 			_, err := io.Copy(io.Discard, bufio.NewReader(c))
 			if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 				return

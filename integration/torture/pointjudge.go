@@ -12,8 +12,8 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// judge starts the server again, lets it end what was under way, and compares
-// what is there with what may be.
+// judge restarts the server, lets it finish pending work, and compares the
+// store with the allowed states.
 func (p *pointer) judge(ctx context.Context, s *script, states []map[string]int, answered int) string {
 	server, client, err := p.serve(p.data, nil)
 	if server != nil {
@@ -45,8 +45,8 @@ func (p *pointer) judge(ctx context.Context, s *script, states []map[string]int,
 	return s.miscounted(counts, found)
 }
 
-// judgeTask judges the move task: one that was answered for is there, and one
-// that is there has moved everything.
+// judgeTask checks that an acknowledged move task exists, and that an existing
+// one has moved everything.
 func (s *script) judgeTask(ctx context.Context, client *wire.Client, answered int) string {
 	if s.task == "" {
 		return ""

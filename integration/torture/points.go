@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// shortPoints is at how many points the short form kills in each script.
+	// shortPoints is the number of kill points per script in the short form.
 	shortPoints = 4
 	// settleLimit is how long background work may take after a start.
 	settleLimit = 20 * time.Second
@@ -28,8 +28,8 @@ const (
 	beyond = 1 << 20
 )
 
-// pointer kills a server at the n-th call to the system that changes a file or
-// answers a client, for every n.
+// pointer kills a server at the n-th system call that changes a file or answers
+// a client, for every n.
 type pointer struct {
 	*torture
 	dir, data, library string
@@ -40,14 +40,14 @@ type pointer struct {
 	kills, again int
 }
 
-// base is what a script finds.
+// base is the data that a script starts from.
 type base struct {
 	dir string
-	// states are what may be stored after so many answers.
+	// states returns the allowed states after a number of responses.
 	states func(answered int) []map[string]int
 }
 
-// points is the part of that name.
+// points runs the "points" part.
 func points(ctx context.Context, t *torture) error {
 	p, err := newPointer(ctx, t)
 	if err != nil {
@@ -82,7 +82,7 @@ func newPointer(ctx context.Context, t *torture) (*pointer, error) {
 	return p, err
 }
 
-// killAll kills a script at all of its points, or at some with the same distance.
+// killAll kills a script at all of its points, or at evenly spaced ones.
 func (p *pointer) killAll(ctx context.Context, s *script) error {
 	b, err := p.prepare(ctx, s)
 	if err != nil {
@@ -144,7 +144,7 @@ func (p *pointer) prepare(ctx context.Context, s *script) (*base, error) {
 	if s.starting {
 		done := len(s.steps)
 		b.states = func(int) []map[string]int { return s.states(before.stored, done) }
-		// Killed at its last answer, it leaves the most to its next start.
+		// A kill at the last response leaves the most work for the next start.
 		kill := powercut.Fault{Kind: powercut.Answer, Kill: true, Skip: uint32(done - 1), Times: 1}
 		if err := p.faults.Arm(kill); err != nil {
 			return nil, err
@@ -175,8 +175,9 @@ func (p *pointer) serve(data string, env []string) (*server, *wire.Client, error
 	return server, client, nil
 }
 
-// killOnce kills a script once, after so many calls, and judges what comes of
-// it. It tells how many calls there were, and whether it came to the kill.
+// killOnce kills a script after the given number of system calls and checks the
+// result. It returns the number of calls and whether the kill point was
+// reached.
 func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (calls int, reached bool, err error) {
 	if err := errors.Join(os.RemoveAll(p.data), contents.Copy(b.dir, p.data)); err != nil {
 		return 0, false, err
@@ -213,7 +214,7 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 		p.violated("%s: %v", where, err)
 		return calls, reached, nil
 	}
-	if reached && after%4 == 3 { // and again, in the start that mends it
+	if reached && after%4 == 3 { // and again, in the start that recovers
 		again := kill
 		again.Skip = uint32(p.random.IntN(40))
 		if err := p.faults.Arm(again); err != nil {
@@ -234,7 +235,7 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 	return calls, reached, nil
 }
 
-// perform makes steps until one is not answered, and tells how many were.
+// perform makes steps until one is not answered, and reports how many were.
 func perform(ctx context.Context, client *wire.Client, steps []step) (answered int) {
 	for _, s := range steps {
 		if a := client.Call(ctx, s.action, s.in); a.Outcome != history.Done {

@@ -21,7 +21,7 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// TestStates holds what may be stored after so many answers.
+// TestStates checks the allowed states after each number of responses.
 func TestStates(t *testing.T) {
 	t.Parallel()
 	s := script{steps: []step{
@@ -38,8 +38,8 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestDiffers holds that what a kill has lost, doubled, brought back or put out
-// of order shows, and that a message which has moved within its family does not.
+// TestDiffers checks that lost, duplicated, resurrected and reordered messages
+// are detected, and that a message which has moved within its family is not.
 func TestDiffers(t *testing.T) {
 	t.Parallel()
 	s := script{family: map[string]string{"dead": "source"}}

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// faultsPerCheck is after how many faults everything is checked.
+	// faultsPerCheck is the number of faults between full checks.
 	faultsPerCheck = 25
 	// leastWork is how many sends, receives with messages and deletes each node
 	// must answer between two faults, and recoveryLimit how long that may take.
@@ -45,7 +45,7 @@ type wrecker struct {
 	faults, checks, stored int
 }
 
-// overPostgres is the part postgres.
+// overPostgres runs the "postgres" part.
 func overPostgres(ctx context.Context, t *torture) (err error) {
 	w := &wrecker{torture: t, cluster: cluster{binary: t.server}, load: load.New(wire.New(), t.Seed), recoveries: make(map[string][]time.Duration)}
 	w.load.Cluster, w.load.Pace, w.load.Patience = true, 40*time.Millisecond, 200*time.Millisecond
@@ -102,7 +102,7 @@ func (w *wrecker) wreck(ctx context.Context) error {
 	return w.loseOnPurpose(ctx)
 }
 
-// suffer causes one fault and waits until the cluster is over it.
+// suffer causes one fault and waits until the cluster has recovered.
 func (w *wrecker) suffer(ctx context.Context, m mishap) error {
 	if w.standby == nil && !m.lone {
 		if err := w.addStandby(ctx); err != nil {
@@ -119,8 +119,8 @@ func (w *wrecker) suffer(ctx context.Context, m mishap) error {
 	return err
 }
 
-// work gives the load to all nodes but one, which may be nil, and waits until
-// each has done the least work.
+// work directs the load to all nodes but one, which may be nil, and waits until
+// each has done leastWork.
 func (w *wrecker) work(ctx context.Context, but *node) error {
 	w.load.Client.Use(w.urls(but)...)
 	owed := make(map[string]int)
@@ -142,8 +142,8 @@ func (w *wrecker) work(ctx context.Context, but *node) error {
 	return errors.Join(fmt.Errorf("after %v these answers are missing: %v", recoveryLimit, owed), w.alive(but))
 }
 
-// watch shows successes to enough until it says so, and reports whether it did
-// in time.
+// watch passes successful responses to enough until it returns true, and
+// reports whether that happened in time.
 func (w *wrecker) watch(ctx context.Context, limit time.Duration, enough func(action string, a *wire.Answer) bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -199,7 +199,7 @@ func (w *wrecker) check(ctx context.Context) error {
 }
 
 // judge runs "queues check", receives all messages from a copy of the database,
-// and checks the history. No call may be under way.
+// and checks the history. No call may be in progress.
 func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 	var state *history.State
 	var err error
@@ -265,7 +265,7 @@ func (w *wrecker) summary() {
 	w.say("postgres: %d checks of the whole, %d messages found stored in them", w.checks, w.stored)
 }
 
-// inTime reports whether something comes to hold within the recovery limit.
+// inTime reports whether a condition becomes true within the recovery limit.
 func inTime(ctx context.Context, holds func() bool) bool {
 	for end := time.Now().Add(recoveryLimit); !holds(); time.Sleep(100 * time.Millisecond) {
 		if ctx.Err() != nil || time.Now().After(end) {

@@ -20,13 +20,13 @@ import (
 // recording is a server at work under the recorder.
 type recording struct {
 	*torture
-	// name is what is said of it.
+	// name identifies it in messages.
 	name                 string
 	sync, dir, data, log string
 	args                 []string
 	// ballast is how many messages the queue of that name has.
 	ballast int
-	// unfinished judges a copy in an image that was under way.
+	// unfinished checks an unfinished copy in an image.
 	unfinished func(ctx context.Context, length int64, dir string) error
 	library    string
 	faults     *powercut.Faults
@@ -43,7 +43,7 @@ type sample struct {
 	length        int64
 }
 
-// power is the part of that name.
+// power runs the "power" part.
 func power(ctx context.Context, t *torture) error {
 	library, err := powercut.Build(ctx, t.dir)
 	if err != nil {
@@ -121,8 +121,8 @@ func (r *recording) mark(before time.Duration) {
 }
 
 // record lets clients work while everything is recorded: over a first start, an
-// orderly restart, a kill, and, where syncs are made, the end that a failed one
-// makes.
+// orderly restart, a kill, and, where syncs are made, an exit caused by a
+// failed sync.
 func (r *recording) record(ctx context.Context) error {
 	if err := r.start(); err != nil {
 		return err
@@ -189,8 +189,8 @@ func (r *recording) killNow() error {
 	return nil
 }
 
-// failSync gives an end of the server by syncs that fail, to the last one that
-// it makes on its way down.
+// failSync returns a function that stops the server by failing its syncs,
+// including those during shutdown.
 func (r *recording) failSync(class powercut.Class) func() error {
 	return func() error {
 		if err := r.faults.Arm(powercut.Fault{Kind: powercut.SyncBegin, Class: class, Error: syscall.EIO, Times: powercut.Always}); err != nil {

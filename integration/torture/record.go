@@ -17,7 +17,7 @@ const (
 	steady = time.Second
 	ending = 500 * time.Millisecond
 	// steps is how many pieces of work a health check may have to wait for, one
-	// after the other, each as late as the machine lets anybody be.
+	// after the other, each with the machine's worst delay.
 	steps = 4
 )
 
@@ -26,13 +26,13 @@ type record struct {
 	from, until time.Duration
 	// sent are the moments when a send was answered with success.
 	sent []time.Duration
-	// late is how much longer a little work took than it needs, at most.
+	// late is the worst delay seen by the witness's own work.
 	late time.Duration
-	// ready, unready and live are those when a health check had said so. No
-	// answer in time is a no.
+	// ready, unready and live are the times of health checks with that result. A
+	// timeout counts as a failure.
 	ready, unready, live []time.Duration
-	// removed are those when something was received, deleted or purged, and
-	// denied those when the store refused that.
+	// removed holds the times of successful receives, deletes and purges, and
+	// denied those of refused ones.
 	removed, denied []time.Duration
 	// changed counts the purges and deletions of queues.
 	changed int
@@ -41,10 +41,10 @@ type record struct {
 	stalled, suspended bool
 }
 
-// slack is how much longer things may take because the machine has no time.
+// slack is how much longer things may take because the machine is busy.
 func (r *record) slack() time.Duration { return steps * r.late }
 
-// judge gives what is wrong with it.
+// judge returns what is wrong with it.
 func (r *record) judge() []string {
 	var wrong []string
 	shown, back := shownWithin+r.slack(), backWithin+r.slack()
@@ -72,8 +72,8 @@ func (r *record) judge() []string {
 	return wrong
 }
 
-// denials gives the times longer than steady in which removals were refused and
-// none was done: a full disk is no reason.
+// denials returns the times longer than steady in which removals were refused
+// and none was done: a full disk is no reason.
 func (r *record) denials() []span {
 	var all []span
 	for _, free := range gaps(r.removed, r.from, r.until, steady) {
@@ -84,7 +84,7 @@ func (r *record) denials() []span {
 	return all
 }
 
-// shown gives how long it took at most until an outage showed.
+// shown returns how long it took at most until an outage showed.
 func (r *record) shown() (most time.Duration) {
 	for _, outage := range gaps(r.sent, r.from, r.until, shownWithin) {
 		if seen := within(r.unready, outage.from, outage.until); len(seen) > 0 {
@@ -94,15 +94,15 @@ func (r *record) shown() (most time.Duration) {
 	return most
 }
 
-// span is some time.
+// span is a time interval.
 type span struct{ from, until time.Duration }
 
 func (s span) String() string {
 	return fmt.Sprintf("%v from %v on", (s.until - s.from).Round(time.Millisecond), s.from.Round(time.Millisecond))
 }
 
-// gaps gives the times longer than most, from one moment to another, in which
-// there is none of these.
+// gaps returns the intervals between from and until that are longer than most
+// and contain no moment.
 func gaps(moments []time.Duration, from, until, most time.Duration) []span {
 	var all []span
 	for _, at := range append(within(moments, from, until), until) {
@@ -114,7 +114,7 @@ func gaps(moments []time.Duration, from, until, most time.Duration) []span {
 	return all
 }
 
-// within gives the moments of a time.
+// within returns the moments between from and until.
 func within(moments []time.Duration, from, until time.Duration) []time.Duration {
 	var in []time.Duration
 	for _, at := range moments {
@@ -125,7 +125,7 @@ func within(moments []time.Duration, from, until time.Duration) []time.Duration 
 	return in
 }
 
-// stretches gives the times in which moments follow each other within most.
+// stretches returns the times in which moments follow each other within most.
 func stretches(moments []time.Duration, most time.Duration) []span {
 	var all []span
 	for i, at := range moments {

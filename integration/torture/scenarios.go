@@ -16,8 +16,8 @@ type scenario struct {
 	fault powercut.Fault
 	// starting arms the fault before the start instead of under load.
 	starting bool
-	// stops: the server must end with a message and status 1. It must not
-	// otherwise, unless it may.
+	// stops requires the server to exit with a message and status 1, and may
+	// allows it. Otherwise it must keep running.
 	stops, may bool
 }
 
@@ -47,7 +47,7 @@ var (
 	walRead   = point{"wal read", powercut.ReadAt, powercut.WAL}
 )
 
-// scenarios are all of them.
+// scenarios returns all scenarios.
 func scenarios() []scenario {
 	var all []scenario
 	add := func(p point, err syscall.Errno, times uint32, s scenario) {
@@ -75,8 +75,7 @@ func scenarios() []scenario {
 	}
 	for _, p := range []point{dbRead, walRead} {
 		for _, times := range []uint32{1, 20, powercut.Always} {
-			// A read that fails may be one without which nobody knows what is
-			// there; one that is short is read on.
+			// A failed read may leave the state unknown. A short read is continued.
 			add(p, syscall.EIO, times, scenario{may: true})
 			add(p, 0, times, scenario{})
 		}

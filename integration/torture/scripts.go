@@ -14,15 +14,13 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// script is a short piece of work that is cut off at each of its calls to the
-// system.
+// script is a short piece of work that is killed at each of its system calls.
 type script struct {
 	name string
-	// prepare makes what is there before.
+	// prepare creates the initial data.
 	prepare func(*scribe)
-	// steps are made one after the other. With starting they were made before, by
-	// a server that was killed at its last answer, and what is cut off is the
-	// start of one that finds what they left.
+	// steps run in order. With starting, they run beforehand on a server that is
+	// killed at its last response, and the kills hit the next start instead.
 	steps    []step
 	starting bool
 	// family names queues between which messages go by themselves.
@@ -33,7 +31,7 @@ type script struct {
 	moves int
 }
 
-// step is one call, and what it makes of what is stored.
+// step is one call and its effect on the stored data.
 type step struct {
 	action string
 	in     wire.Args
@@ -91,13 +89,13 @@ func (s *scribe) send(queue string, count, groups int) {
 	}
 }
 
-// receive is a receive that hides nothing: what it gives has been received once,
-// and is there for the next.
+// receive is a receive that hides nothing: its messages count one receive and
+// stay visible.
 func receive(queue string) step {
 	return step{action: "ReceiveMessage", in: wire.Args{"QueueUrl": wire.QueueURL(queue), "MaxNumberOfMessages": 10, "VisibilityTimeout": 0}}
 }
 
-// scripts are all of them.
+// scripts returns all scripts.
 func scripts() []script {
 	redrive := func(dead string) map[string]string {
 		return map[string]string{"RedrivePolicy": fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":1}`, wire.QueueARN(dead))}
@@ -206,8 +204,8 @@ func sending(queue, body string) step {
 	}
 }
 
-// states are what may be stored after so many answers: what the steps that were
-// answered make, and that with the next one, which may have come through.
+// states returns the allowed states after a number of responses: the result of
+// the acknowledged steps, with or without the next step.
 func (s *script) states(before map[string][]string, answered int) []map[string]int {
 	now := make(map[string][]string)
 	for queue, messages := range before {
@@ -244,7 +242,7 @@ func (s *script) tally(messages map[string][]string) map[string]int {
 // queuePrefix is before the name of a queue in a tally.
 const queuePrefix = "the queue "
 
-// queueOf gives the queue that a line of a tally is of.
+// queueOf returns the queue that a line of a tally is of.
 func queueOf(line string) (string, bool) { return strings.CutPrefix(line, queuePrefix) }
 
 // familyOf is the queue that a queue counts together with.
@@ -255,8 +253,8 @@ func (s *script) familyOf(queue string) string {
 	return queue
 }
 
-// miscounted says where the sizes that the server gave are not those of what was
-// found.
+// miscounted describes where the server's counts differ from the stored
+// contents.
 func (s *script) miscounted(counts map[string]int, found contents.Found) string {
 	has := make(map[string]int)
 	for queue, stored := range found.Messages {
@@ -270,8 +268,8 @@ func (s *script) miscounted(counts map[string]int, found contents.Found) string 
 	return ""
 }
 
-// differs says how what was found differs from all states that may be; empty
-// when it is one of them.
+// differs describes how the contents differ from the allowed states; empty if
+// they match one.
 func (s *script) differs(found contents.Found, states []map[string]int) string {
 	messages := make(map[string][]string)
 	for queue, stored := range found.Messages {

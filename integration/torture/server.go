@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// startLimit bounds the start of a server on a machine that has much else
-	// to do, stopLimit its orderly end.
+	// startLimit bounds the start of a server on a busy machine, stopLimit its
+	// orderly end.
 	startLimit = 60 * time.Second
 	stopLimit  = 60 * time.Second
 )
@@ -136,7 +136,7 @@ func (s *server) kill() {
 }
 
 // signalKill ends the process at once.
-func (s *server) signalKill() { _ = s.cmd.Process.Kill() } // one that has ended is as good
+func (s *server) signalKill() { _ = s.cmd.Process.Kill() } // it may have exited already
 
 // stop ends the process in an orderly way.
 func (s *server) stop() error {

@@ -19,12 +19,12 @@ const (
 	// soakRound is how long one load works; then everything is checked, the
 	// queues are emptied and the next one begins, so that a history stays small.
 	soakRound = time.Minute
-	// soakSamples is how many samples a soak has, but for its longest and
-	// shortest distance.
+	// soakSamples is how many samples a soak has, within the limits on their
+	// interval.
 	soakSamples = 500
 	soakOften   = 200 * time.Millisecond
 	soakSeldom  = 5 * time.Second
-	// soakSay is how often progress is told.
+	// soakSay is how often progress is printed.
 	soakSay = 10 * time.Second
 )
 
@@ -44,7 +44,7 @@ type soaker struct {
 	unwatched int
 }
 
-// soak is the part of that name.
+// soak runs the "soak" part.
 func soak(ctx context.Context, t *torture) error {
 	s := &soaker{torture: t, dir: filepath.Join(t.dir, "soak"), client: wire.New()}
 	s.data = filepath.Join(s.dir, "data")

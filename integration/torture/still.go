@@ -11,7 +11,7 @@ import (
 	"queues/integration/torture/contents"
 )
 
-// stillFor is how long files must not have changed to be taken for still.
+// stillFor is how long files must stay unchanged to count as idle.
 const stillFor = 100 * time.Millisecond
 
 // copyStill copies a data folder that a server has open and nobody calls. It

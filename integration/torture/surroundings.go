@@ -19,17 +19,17 @@ import (
 )
 
 const (
-	// checkRounds is after how many rounds everything is compared.
+	// checkRounds is the number of rounds between full checks.
 	checkRounds = 10
 	// endWithin is how soon a server ends after one SIGTERM, whatever hangs: ten
-	// seconds for its requests, and a moment for what was under way then.
+	// seconds for its requests, and a moment for what was in progress then.
 	endWithin = 15 * time.Second
 	// largeClients is how many clients send messages of 1 MiB, and as many
 	// receive them.
 	largeClients = 50
 )
 
-// surrounded is a server that has little, and bad neighbours.
+// surrounded is a server with few resources and bad neighbours.
 type surrounded struct {
 	*torture
 	dir, data string
@@ -56,7 +56,7 @@ type surrounded struct {
 	shown, ended time.Duration
 }
 
-// surroundings is the part of that name.
+// surroundings runs the "surroundings" part.
 func surroundings(ctx context.Context, t *torture) (err error) {
 	s := &surrounded{torture: t, dir: filepath.Join(t.dir, "surroundings"), load: load.New(wire.New(), t.Seed)}
 	defer func() { err = errors.Join(err, s.clear()) }()
@@ -130,7 +130,7 @@ func (s *surrounded) look(action string, a *wire.Answer) {
 // not the number or the size of the calls.
 const cannotNow = "The server cannot do this at the moment"
 
-// round starts the server, lets something befall it and ends it.
+// round starts the server, causes one trouble and stops it.
 func (s *surrounded) round(ctx context.Context, n int) error {
 	m, t := s.manners.draw(), s.troubles.draw()
 	name := fmt.Sprintf("surroundings: round %d, its log %s, %s", n, m, t.name)
@@ -229,7 +229,7 @@ func (s *surrounded) finish(name string, orderly bool) {
 	}
 	if orderly {
 		begun := time.Now()
-		_ = s.server.cmd.Process.Signal(syscall.SIGTERM) // one that has ended is as good
+		_ = s.server.cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
 		select {
 		case <-s.server.ended:
 			s.ended = max(s.ended, time.Since(begun))

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// often gives one each so often, from one second to another.
+// often returns evenly spaced moments between two times in seconds.
 func often(every time.Duration, from, until float64) []time.Duration {
 	var all []time.Duration
 	for at := seconds(from); at <= seconds(until); at += every {
@@ -22,7 +22,7 @@ func often(every time.Duration, from, until float64) []time.Duration {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// TestRecord holds that a record of a server's life condemns what is wrong, and
+// TestRecord checks that a record of a server's life condemns what is wrong, and
 // nothing else.
 func TestRecord(t *testing.T) {
 	t.Parallel()
@@ -69,8 +69,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// TestKilledIn holds that what a group of processes tells is understood, in both
-// versions.
+// TestKilledIn checks that the events of cgroup v1 and v2 are parsed.
 func TestKilledIn(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{
@@ -86,7 +85,7 @@ func TestKilledIn(t *testing.T) {
 	}
 }
 
-// TestAdminPortIsJudged holds that an admin port that turns others away is seen.
+// TestAdminPortIsJudged checks that an admin port that turns others away is seen.
 func TestAdminPortIsJudged(t *testing.T) {
 	t.Parallel()
 	const api = "http://127.0.0.1:1234"
@@ -125,7 +124,7 @@ func TestAdminPortIsJudged(t *testing.T) {
 	}
 }
 
-// TestLogIsJudged holds that a log that says too much or too little is seen.
+// TestLogIsJudged checks that a log that says too much or too little is seen.
 func TestLogIsJudged(t *testing.T) {
 	t.Parallel()
 	const (

@@ -35,7 +35,7 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-// TestAgain holds that a run can be repeated as it was asked for.
+// TestAgain checks that a run can be repeated as it was asked for.
 func TestAgain(t *testing.T) {
 	t.Parallel()
 	for want, s := range map[string]settings{
@@ -52,7 +52,7 @@ func TestAgain(t *testing.T) {
 	}
 }
 
-// TestSyncedFirst holds that an answer before its sync is seen.
+// TestSyncedFirst checks that an answer before its sync is seen.
 func TestSyncedFirst(t *testing.T) {
 	t.Parallel()
 	const wal, db = 1, 2

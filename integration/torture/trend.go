@@ -11,8 +11,7 @@ import (
 type gauge struct {
 	name string
 	of   func(*usage) int64
-	// Growth up to factor and slack more is let pass: the noise of what varies
-	// by itself.
+	// Growth up to factor plus slack is tolerated as noise.
 	factor float64
 	slack  int64
 	// unit divides what is shown.
@@ -42,7 +41,7 @@ type trend struct {
 	first, last, most int64
 }
 
-// grew reports whether it grew beyond what is let pass.
+// grew reports whether it grew beyond the tolerance.
 func (t *trend) grew() bool {
 	return float64(t.last) > float64(t.first)*t.factor+float64(t.slack)
 }
@@ -54,7 +53,7 @@ func (t *trend) String() string {
 }
 
 // trendOf compares the medians of the first and last third of the samples,
-// after the warm-up. It is zero of fewer than three.
+// after the warm-up. It is zero for fewer than three.
 func trendOf(g gauge, samples []usage) trend {
 	t := trend{gauge: g}
 	samples = samples[int(warmUp*float64(len(samples))):]

@@ -4,7 +4,7 @@ package main
 
 import "testing"
 
-// What grows shows, what only varies does not.
+// Growth is detected, and noise is not.
 func TestTrend(t *testing.T) {
 	t.Parallel()
 	of := func(n int, value func(int) int64) []usage {

@@ -17,25 +17,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// trouble is something that befalls a running server from outside.
+// trouble is an external fault that hits a running server.
 type trouble struct {
 	name string
-	// begin lets it begin, and gives what ends it; nil for nothing that lasts.
+	// begin starts the trouble and returns a function that ends it, or nil if it
+	// does not last.
 	begin func(context.Context, *surrounded) (end func() error, err error)
-	// lasts is for how long, or at most when random is set.
+	// lasts is the duration, or its maximum if random is set.
 	lasts  time.Duration
 	random bool
-	// onDisk is true for what only a disk of our own can have.
+	// onDisk is true if the trouble needs our own disk.
 	onDisk bool
 	// stalls is true when nothing can be changed meanwhile, suspends when the
 	// process cannot even say that it lives, and binds when it cannot end.
 	stalls, suspends, binds bool
 }
 
-// outage is as long as it takes to see whether one shows.
+// outage is long enough to see whether readiness reports it.
 const outage = shownWithin + time.Second
 
-// troubles are all of them. In some rounds the surroundings are trouble enough.
+// troubles returns all troubles. In some rounds the surroundings are trouble
+// enough.
 func troubles() []trouble {
 	soon := trouble{name: "ended soon", begin: nothing, lasts: 2 * time.Second, random: true}
 	return []trouble{
@@ -56,7 +58,8 @@ func suspend(_ context.Context, s *surrounded) (func() error, error) {
 	return func() error { return ignoreEnded(process.Signal(syscall.SIGCONT)) }, ignoreEnded(process.Signal(syscall.SIGSTOP))
 }
 
-// ignoreEnded passes over what was for a process that has ended, which shows.
+// ignoreEnded ignores the error of a process that has exited. The exit is
+// noticed elsewhere.
 func ignoreEnded(err error) error {
 	if errors.Is(err, os.ErrProcessDone) {
 		return nil
@@ -71,8 +74,8 @@ func freeze(_ context.Context, s *surrounded) (func() error, error) {
 // toRemove is how many messages there should be when the disk is filled.
 const toRemove = 1000
 
-// fill lets the neighbour have all that is free, and all that becomes so, when
-// there is something to remove.
+// fill waits until there are messages to remove, then lets the neighbour keep
+// the disk full.
 func fill(ctx context.Context, s *surrounded) (func() error, error) {
 	s.neighbour.wants.Store(takesNothing)
 	s.witness.await(ctx, 4*time.Second, func(r *record) bool { return len(r.sent) >= toRemove })
@@ -96,12 +99,12 @@ func lockData(_ context.Context, s *surrounded) (func() error, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The lock is the file's and goes with it.
+	// Closing the file releases the lock.
 	return file.Close, unix.FcntlFlock(file.Fd(), unix.F_OFD_SETLKW, &unix.Flock_t{Type: unix.F_WRLCK, Start: writeLock, Len: 1})
 }
 
 const (
-	// idleConnections are more than the server may have files.
+	// idleConnections exceeds the server's limit of open files.
 	idleConnections = 1000
 	// idleClients open them, within idleSoon or not at all.
 	idleClients = 20
@@ -132,7 +135,7 @@ func idle(ctx context.Context, s *surrounded) (func() error, error) {
 	}, nil
 }
 
-// deck gives each of its cards once, in random order, and then all again.
+// deck returns each of its cards once, in random order, and then all again.
 type deck[T any] struct {
 	random    *rand.Rand
 	all, left []T

@@ -24,11 +24,11 @@ type upgrader struct {
 	*torture
 	dir, library string
 	// killed counts the starts that were killed before they served, images the
-	// states that were looked into, at so many records.
+	// states that were checked, and records the recorded calls.
 	killed, images, records int
 }
 
-// upgrade is the part of that name.
+// upgrade runs the "upgrade" part.
 func upgrade(ctx context.Context, t *torture) error {
 	library, err := powercut.Build(ctx, t.dir)
 	if err != nil {
@@ -45,17 +45,17 @@ func upgrade(ctx context.Context, t *torture) error {
 			return err
 		}
 		name := strings.TrimSuffix(filepath.Base(file), ".db")
-		// What the tests keep is small, and each call to the system is tried; much
-		// data takes many, of which some are.
+		// The test databases are small, so every system call is tried. With much
+		// data only a sample is.
 		rounds, moments := 25, beyond
 		if u.Short {
 			rounds, moments = 5, 40
 		}
 		if err := u.upgradeOne(ctx, name, data, rounds, moments); err != nil || t.broken() {
-			return err // of what is broken the folder is the evidence
+			return err // after a violation the folder is the evidence
 		}
 		if i == len(files)-1 {
-			break // of the newest nothing is migrated
+			break // the newest schema needs no migration
 		}
 		if data, err = u.grow(ctx, data); err != nil {
 			return err
@@ -108,7 +108,7 @@ func (u *upgrader) place(name string, data []byte) (string, error) {
 	return dir, errors.Join(err, os.WriteFile(filepath.Join(dir, "queues.db"), data, 0o600))
 }
 
-// whole gives what a database holds.
+// whole returns what a database holds.
 func (u *upgrader) whole(ctx context.Context, data []byte) (map[string]int, error) {
 	dir, err := u.place("whole", data)
 	if err != nil {
@@ -209,9 +209,9 @@ func (u *upgrader) killStarts(ctx context.Context, name string, data []byte, wan
 	return nil
 }
 
-// cutMigration records the first start on old data, and looks into every state
-// that a kill may have left, or some with the same distance, and into as many
-// that a cut of the power may have. It tells how many records there are.
+// cutMigration records the first start on old data. It checks every state that
+// a kill may leave, or evenly spaced ones, and as many power-cut states. It
+// returns the number of records.
 func (u *upgrader) cutMigration(ctx context.Context, name string, data []byte, want map[string]int, moments int) (length int, err error) {
 	dir, err := u.place("recorded", data)
 	if err != nil {

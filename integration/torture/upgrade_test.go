@@ -18,8 +18,8 @@ import (
 	"queues/integration/torture/history"
 )
 
-// TestTally holds that what an upgrade has lost, doubled, put into another group
-// or made up shows, and that a message which a move task has moved does not.
+// TestTally checks that lost, duplicated, regrouped and invented messages are
+// detected, and that a message which a move task has moved is not.
 func TestTally(t *testing.T) {
 	t.Parallel()
 	in := func(messages map[string][]history.Stored) map[string]int {

@@ -24,7 +24,7 @@ const (
 	lookEvery   = 200 * time.Millisecond
 	lookTimeout = 2 * time.Second
 	// workTime is how much the witness works, and workEvery how often, to see
-	// whether the machine has time for anybody.
+	// whether the machine is overloaded.
 	workTime  = 5 * time.Millisecond
 	workEvery = 300 * time.Millisecond
 )
@@ -35,7 +35,7 @@ type witness struct {
 	begin time.Time
 	stop  context.CancelFunc
 	group sync.WaitGroup
-	// complaint is what the last health check said that was not well.
+	// complaint is the response of the last failed health check.
 	complaint atomic.Value
 	mu        sync.Mutex
 	record    record
@@ -92,7 +92,7 @@ func (w *witness) work(ctx context.Context, file *os.File) {
 	}
 }
 
-// processorTime is how long a processor has worked for this thread.
+// processorTime returns this thread's CPU time.
 func processorTime() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t); err != nil {
@@ -115,7 +115,8 @@ func (w *witness) count(to *int) {
 	*to++
 }
 
-// await waits until the record is so; false when that takes longer than most.
+// await waits until the record meets the condition; false when that takes
+// longer than most.
 func (w *witness) await(ctx context.Context, most time.Duration, so func(*record) bool) bool {
 	for end := w.now() + most; w.now() < end && pause(ctx, 10*time.Millisecond) == nil; {
 		w.mu.Lock()
@@ -137,14 +138,14 @@ func (w *witness) back(ctx context.Context) bool {
 	})
 }
 
-// slack is how much longer things may take because the machine has no time.
+// slack is how much longer things may take because the machine is busy.
 func (w *witness) slack() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.record.slack()
 }
 
-// end ends the looks and gives what was seen until now.
+// end stops the checks and returns the record.
 func (w *witness) end() record {
 	w.stop()
 	w.group.Wait()
@@ -154,14 +155,14 @@ func (w *witness) end() record {
 	return w.record
 }
 
-// changed gives how many purges and deletions of queues were answered so far.
+// changed returns how many purges and deletions of queues were answered so far.
 func (w *witness) changed() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.record.changed
 }
 
-// visit makes a GET, in the name of a host unless that is empty.
+// visit makes a GET, with the given Host header unless that is empty.
 func visit(ctx context.Context, client *http.Client, url, host string) (status int, body string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {

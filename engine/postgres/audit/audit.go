@@ -151,7 +151,7 @@ func (a *audit) alarms() {
 	})
 }
 
-// memos leaves those of other epochs alone: they go by their age.
+// memos skips the memos of other epochs, which are deleted by age.
 func (a *audit) memos() {
 	var epoch, generation, version, at, size int64
 	a.each(memosSQL, []any{&epoch, &generation, &version, &at, &size}, func() {
@@ -189,7 +189,7 @@ func (a *audit) tasks() {
 	})
 }
 
-// compare holds the state of a queue against what its rows add up to.
+// compare checks the state of a queue against the totals of its rows.
 func (a *audit) compare(q *queue) {
 	st, rows := q.stored, &q.counted
 	if st == nil {
@@ -218,7 +218,8 @@ func (a *audit) compare(q *queue) {
 	}
 }
 
-// covers reports whether a read that goes by the stored extent finds exactly the counted rows.
+// covers reports whether a read limited to the stored extent finds exactly the
+// counted rows.
 func covers(stored, counted window.Extent) bool {
 	return stored.Size == counted.Size && (counted.Size == 0 || stored.Floor <= counted.Floor)
 }

@@ -38,7 +38,7 @@ func newHome(parent string) (h *home, err error) {
 	if h.path, err = os.MkdirTemp(parent, "queues-postgres-"); err != nil {
 		return nil, err
 	}
-	// The janitor's input ends at the latest when we do, even by SIGKILL. The
+	// The janitor's stdin closes when this process exits, even by SIGKILL. The
 	// server may then write for a moment longer.
 	janitor := exec.CommandContext(context.Background(), "sh", "-c", `read -r _; rm -rf "$0" || { sleep 2; rm -rf "$0"; }`, h.path)
 	janitor.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -56,7 +56,8 @@ func newHome(parent string) (h *home, err error) {
 	return h, nil
 }
 
-// unprivileged is another user if we are root, whom PostgreSQL refuses.
+// unprivileged returns another user if we are root, since PostgreSQL refuses to
+// run as root.
 func unprivileged() (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil
@@ -99,7 +100,7 @@ func (l *serverLog) String() string {
 // postmaster is the process that starts all others of a server.
 type postmaster struct {
 	process *os.Process
-	// ended is closed, and err set, when the last process has let go of the log.
+	// ended is closed, and err set, when the last process has closed the log.
 	ended chan struct{}
 	err   error
 }
@@ -109,7 +110,7 @@ func startPostmaster(cmd *exec.Cmd) (*postmaster, error) {
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGQUIT // immediate shutdown
 	started := make(chan error)
 	go func() {
-		// That signal comes when the thread ends that started the process.
+		// The signal is sent when the thread that started the process exits.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		started <- cmd.Start()
@@ -130,7 +131,7 @@ func (p *postmaster) kill() {
 		all := append(childrenOf(p.process.Pid), p.process.Pid)
 		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 			for _, pid := range all {
-				_ = syscall.Kill(pid, signal) // one that has ended is as good
+				_ = syscall.Kill(pid, signal) // it may have exited already
 			}
 		}
 	}

@@ -63,22 +63,22 @@ func (p *Proxy) Retarget(target string) {
 	p.target = target
 }
 
-// Delay lets all bytes take so much longer in each direction.
+// Delay adds latency in each direction.
 func (p *Proxy) Delay(oneWay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.delay = oneWay
 }
 
-// Cut closes all connections, and new ones until Heal. What was under way is lost.
+// Cut closes all connections, and new ones until Heal. Data in transit is lost.
 func (p *Proxy) Cut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cut()
 }
 
-// Blackhole lets nothing pass, not even the end of a connection, and tells
-// nobody. After Heal all arrives late, as it would by TCP; after Cut, never.
+// Blackhole silently holds all traffic, including connection closes. Heal
+// delivers it late, as TCP would. Cut discards it.
 func (p *Proxy) Blackhole() { p.hold(toServer, toClient) }
 
 // HoldAnswers is a Blackhole only for what the server sends.
@@ -136,7 +136,7 @@ func (p *Proxy) serve(client net.Conn) {
 	<-ctx.Done()
 }
 
-// packet is what one read gave. An empty one lets the connection's end wait too.
+// packet is the data of one read. An empty packet delays the close too.
 type packet struct {
 	data []byte
 	sent time.Time
@@ -168,7 +168,8 @@ func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn) {
 	}
 }
 
-// pass waits until what was sent then may arrive. It is false if it never will.
+// pass waits until data sent at the given time may arrive. It returns false if
+// it never will.
 func (p *Proxy) pass(ctx context.Context, d direction, sent time.Time) bool {
 	p.mu.Lock()
 	healed, arrival := p.held[d], sent.Add(p.delay)

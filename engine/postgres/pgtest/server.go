@@ -20,7 +20,7 @@ import (
 // BinVariable names the folder with initdb, postgres and pg_basebackup.
 const BinVariable = "QUEUES_TEST_POSTGRES_BIN"
 
-// serverPatience bounds each wait for a server on a machine with much else to do.
+// serverPatience bounds each wait for a server on a busy machine.
 const serverPatience = 2 * time.Minute
 
 // ServerOptions describe a new server.
@@ -34,9 +34,9 @@ type ServerOptions struct {
 	Settings []string
 }
 
-// Server is a PostgreSQL server that its owner may break. It listens on loopback
-// and trusts every user. It ends, and its folder goes, when this process ends in
-// whatever way. Only one goroutine at a time may start or end it.
+// Server is a PostgreSQL server that its owner may break. It listens on
+// loopback and trusts every user. However this process exits, the server stops
+// and its folder is removed. Only one goroutine at a time may start or stop it.
 type Server struct {
 	options ServerOptions
 	home    *home
@@ -182,7 +182,7 @@ func (s *Server) Set(ctx context.Context, name, value string) error {
 	return s.Exec(ctx, fmt.Sprintf("alter system set %s = $value$%s$value$", name, value), "select pg_reload_conf()")
 }
 
-// Await waits until a query gives true.
+// Await waits until a query returns true.
 func (s *Server) Await(ctx context.Context, query string) error {
 	if s.running == nil {
 		return errors.New("the server is down")

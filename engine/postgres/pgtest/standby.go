@@ -21,7 +21,7 @@ type StandbyOptions struct {
 // NewStandby copies the server and starts the copy as its only standby. When it
 // returns, a synchronous standby has every commit that was or will be answered.
 func (s *Server) NewStandby(ctx context.Context, o StandbyOptions) (*Server, error) {
-	// A standby that was cut off must find the log that it lacks.
+	// A disconnected standby must still find the WAL that it lacks.
 	if err := s.Set(ctx, "wal_keep_size", "1GB"); err != nil {
 		return nil, err
 	}

@@ -22,8 +22,9 @@ const (
 		alter default privileges in schema %[1]s grant select, insert, update, delete on tables to %[2]s;
 		alter default privileges in schema %[1]s grant usage, update on sequences to %[2]s;`
 	senderSQL = `grant usage on schema %[1]s to %[2]s; grant execute on function send to %[2]s;`
-	// missingSQL finds the first right of serverSQL that the session lacks. It passes over
-	// what others have put into the schema, such as a copy of a table.
+	// missingSQL finds the first right of serverSQL that the session lacks. It
+	// ignores objects that others have put into the schema, such as a copy of a
+	// table.
 	missingSQL = `select coalesce(min(case when not has_schema_privilege(n.oid, 'usage') then 'usage of the schema'
 			when not case c.relkind when 'S' then has_sequence_privilege(c.oid, need) else has_table_privilege(c.oid, need) end
 			then need || ' on ' || c.relname end), '')

@@ -22,15 +22,16 @@ import (
 	"queues/engine"
 )
 
-// Version is the number of the last migration. Each node tells it in the table node.
+// Version is the number of the last migration. Each node records it in the
+// table node.
 const Version = 1
 
 //go:embed migrations/*.sql
 var files embed.FS
 
 const (
-	// A migration that waits for a table holds up everybody behind it, so it gives up soon.
-	// It waits longer for another migration.
+	// A migration that waits for a table blocks everybody behind it, so it gives
+	// up soon. It waits longer for another migration.
 	beginSQL = `set local lock_timeout = '5min'; set local idle_in_transaction_session_timeout = '30s';
 		select pg_advisory_xact_lock(1903519093, %d);
 		set local lock_timeout = '1s'; set local search_path = %s, pg_temp`
@@ -68,9 +69,10 @@ func readMigrations(from fs.FS) ([]migration, error) {
 	}
 }
 
-// Migrate makes the schema or brings it up to date, and grants the roles their rights, all
-// in one transaction. The role that serves can call it while there is nothing
-// to do. It returns DataNewer for a schema that no longer admits this version.
+// Migrate creates the schema or brings it up to date, and grants the roles
+// their rights, all in one transaction. The role that serves can call it while
+// there is nothing to do. It returns DataNewer for a schema that no longer
+// admits this version.
 func Migrate(ctx context.Context, c *pgx.Conn, name string, roles Roles) error {
 	return migrate(ctx, c, files, name, roles)
 }
@@ -149,7 +151,7 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 	return nil, nil
 }
 
-// spareOlderNodes puts off the removals that a living node would not survive.
+// spareOlderNodes postpones the removals that a live node would not survive.
 func spareOlderNodes(ctx context.Context, tx pgx.Tx, pending []migration) ([]migration, error) {
 	for i, m := range pending {
 		var older bool

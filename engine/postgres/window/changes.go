@@ -9,8 +9,8 @@ import (
 
 // Changes is what a transaction must write for one window.
 type Changes struct {
-	// Before is the state that the rules began with. They decided rightly only if it is still
-	// the newest, and no memo counts for a key in Assumed.
+	// Before is the state that the rules started from. Their result is valid only
+	// if it is still current and no key in Assumed has a live memo.
 	Before  *State
 	Assumed []Key
 	// Write is false if nothing has changed. Else the window has the new state.
@@ -35,7 +35,7 @@ const (
 	Delete
 )
 
-// Rows tells what happens to the two rows of a message in [Changes].
+// Rows reports what happens to the two rows of a message in [Changes].
 func (m *Message) Rows() (message, delivery RowChange) {
 	return rowChange(!m.isNew, !m.gone, false), rowChange(m.stored.Place != Fresh, !m.gone && m.Place != Fresh, m.stored != m.Delivery)
 }
@@ -52,7 +52,8 @@ func rowChange(was, is, differs bool) RowChange {
 	return Keep
 }
 
-// Changes ends the deciding. If the write succeeds, [Window.Committed] must follow.
+// Changes finishes the rules' work and returns what to write. If the write
+// succeeds, [Window.Committed] must follow.
 func (w *Window) Changes() Changes {
 	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Report: w.tx.report}
 	if c.Report.Queue = w.Queue.ID; !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
@@ -84,8 +85,8 @@ func (l *list) storeFloor() {
 	}
 }
 
-// Committed makes the window ready for another transaction, with a [Window.Weight] of about
-// so many bytes at most.
+// Committed prepares the window for another transaction and shrinks its
+// [Window.Weight] to about weight bytes or less.
 func (w *Window) Committed(weight int) {
 	for _, m := range w.tx.messages {
 		if m.gone || m.Place.Hidden() || m.Size > inlineBytes {

@@ -1,12 +1,13 @@
 // Package window has the rules of the PostgreSQL store. It has no SQL and no clock.
 //
-// A [Window] holds the state of one queue and some of its rows. The rules change them in
-// memory, and [Window.Changes] returns what to write. Each ordered list in a window
-// knows how far it is complete and reads on when a rule asks for more, so no rule can take
-// the end of the window for the end of the queue. [Prefetch] only saves trips.
+// A [Window] holds the state of one queue and some of its rows. The rules
+// change them in memory, and [Window.Changes] returns what to write. Each
+// ordered list in a window knows how far it is complete and reads on when a
+// rule asks for more, so no rule can mistake the end of the window for the end
+// of the queue. [Prefetch] only saves round trips.
 //
-// A window stays right after its commit for as long as nobody else writes the queue.
-// After an error it must be dropped.
+// A window stays valid after its commit for as long as nobody else writes the
+// queue. After an error it must be dropped.
 //
 // Read the files in this order:
 //

@@ -2,8 +2,9 @@ package window
 
 import "queues/engine"
 
-// Edit removes, releases and moves chosen messages; see [engine.Store]. The record is the
-// caller's to store. A target that has no window here does not exist.
+// Edit removes, releases and moves chosen messages; see [engine.Store]. The
+// caller must store the record. A target that has no window here does not
+// exist.
 func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64, targets []*Window) ([]engine.Edited, error) {
 	w.loadEdited(p.Edits)
 	err := p.CheckGrowth(otherAccountBytes+w.Bytes, func(e engine.Edit) (int64, error) {
@@ -83,7 +84,7 @@ func (w *Window) editMove(e engine.Edit, m *Message, to *Window) (none engine.Se
 	case e.Op == engine.EditMove:
 		return w.resend(m, to, engine.NewMessage{Message: w.content(m)}), nil
 	}
-	sent := w.bury(m, to)
+	sent := w.moveDeadLetter(m, to)
 	to.reline()
 	return sent, nil
 }

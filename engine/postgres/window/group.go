@@ -53,14 +53,15 @@ func (w *Window) countInGroup(m *Message, n int64) {
 	if !g.dirty {
 		g.dirty, w.tx.groups = true, append(w.tx.groups, g)
 	}
-	// What joins behind others does not change the place in line.
+	// A message appended behind others does not change the group's place in line.
 	behind := n > 0 && m.ID == w.LastID && g.Members.Size > 0
 	if (w.fifo() || m.Place == Ready) && !behind && !g.disturbed {
 		g.disturbed, w.tx.disturbed = true, append(w.tx.disturbed, g)
 	}
 }
 
-// reline gives each disturbed group its place in line. Every call ends with it.
+// reline recomputes the place in line of each changed group. Every call ends
+// with it.
 func (w *Window) reline() {
 	var as asks
 	for _, g := range w.tx.disturbed {

@@ -59,7 +59,7 @@ func (l *list) index(p Position) int {
 	return i
 }
 
-// known returns the first entries of the list, as far as they have no gaps.
+// known returns the prefix of the list that has no gaps.
 func (l *list) known() []entry {
 	if l.complete() {
 		return l.entries

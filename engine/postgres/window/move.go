@@ -59,7 +59,7 @@ func (d *deadLetters) move() {
 	}
 	d.from.loadMoving(d.to, d.messages)
 	for _, m := range d.messages {
-		d.from.bury(m, d.to)
+		d.from.moveDeadLetter(m, d.to)
 		d.from.toEndOfLine(m)
 	}
 	d.from.reline()
@@ -77,8 +77,8 @@ func (w *Window) loadMoving(to *Window, messages []*Message) {
 	as.read()
 }
 
-// bury makes a message a dead letter of a queue of the same kind.
-func (w *Window) bury(m *Message, to *Window) engine.Sent {
+// moveDeadLetter moves a message to a dead-letter queue of the same kind.
+func (w *Window) moveDeadLetter(m *Message, to *Window) engine.Sent {
 	content, origin := w.content(m), m.history()
 	origin.Source = w.Queue.Name
 	letter := &Message{Sent: min(m.Sent, to.Now), Group: m.Group, Origin: &origin, Meta: m.Meta, Body: m.Body}

@@ -5,7 +5,7 @@ import (
 	"sort"
 )
 
-// verdict is how a walk over the offered messages goes on.
+// verdict says how a walk over the offered messages continues.
 type verdict uint8
 
 const (
@@ -15,12 +15,12 @@ const (
 	stop
 )
 
-// A noisy group has noisyHeld messages in flight or more, and more than one in noisyShare
-// of its queue's.
+// A group is noisy if it has at least noisyHeld messages in flight, and more
+// than 1/noisyShare of the queue's.
 const noisyHeld, noisyShare = 30, 10
 
-// offer shows the messages that can be received, in their order. The judge changes nothing.
-// It reports whether it came to the end.
+// offer passes the receivable messages to judge in order, and reports whether
+// it reached the end. judge must not change anything.
 func (w *Window) offer(judge func(*Message) verdict) bool {
 	if w.fifo() {
 		return w.offerRuns(judge)
@@ -33,8 +33,9 @@ func (w *Window) offer(judge func(*Message) verdict) bool {
 	return quiet.run(judge) && w.offerLate(false, judge) && (&merge{w: w, cursors: quiet.noisy}).run(judge) && w.offerLate(true, judge)
 }
 
-// offerLate shows the late messages of the noisy groups, or of the others. Far back in the
-// list all count as noisy, which bounds the search. It returns false when told to stop.
+// offerLate offers the late messages of the noisy groups, or of the others. Far
+// back in the list all count as noisy, which bounds the search. It returns
+// false when told to stop.
 func (w *Window) offerLate(noisy bool, judge func(*Message) verdict) bool {
 	l := &w.lists[LateList]
 	for i := 0; noisy || i < maxStep; i++ {
@@ -52,8 +53,8 @@ func (w *Window) offerLate(noisy bool, judge func(*Message) verdict) bool {
 	return true
 }
 
-// noisy reports whether the first of some messages has a noisy group. If that must be read,
-// so are the groups of the others.
+// noisy reports whether the first entry's group is noisy. If it must read that
+// group, it also reads those of the other entries.
 func (w *Window) noisy(entries []entry) bool {
 	key := entries[0].message.Group
 	if key == (Key{}) || w.Count[InFlight] < noisyHeld {
@@ -97,7 +98,8 @@ func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
 	}
 }
 
-// offerRuns shows the visible messages of each group in line, up to its first hidden one.
+// offerRuns offers the visible messages of each group in line, up to its first
+// hidden one.
 func (w *Window) offerRuns(judge func(*Message) verdict) bool {
 	for i := 0; ; i++ {
 		if _, ok := w.at(&w.lists[LineList], i); !ok {
@@ -134,10 +136,11 @@ func (w *Window) runInLine(i int) *list {
 // merge walks several lists of a standard queue together, the lowest id first.
 type merge struct {
 	w *Window
-	// cursors have not looked at their next message yet. The sorted have, the lowest id first.
+	// cursors have not loaded their next message yet. Those in sorted have, and
+	// are ordered by its id.
 	cursors, sorted []cursor
-	// line: the quiet groups join when their turn comes. So many groups were looked at, and
-	// the noisy ones put aside.
+	// If line is set, quiet groups join when their turn comes. The next fields
+	// count the groups visited and hold the noisy ones.
 	line   bool
 	joined int
 	noisy  []cursor
@@ -173,7 +176,7 @@ func (m *merge) run(judge func(*Message) verdict) bool {
 	return false
 }
 
-// sort puts the cursors among the sorted. It returns false if a search gives up.
+// sort moves the cursors into sorted. It returns false if a search gives up.
 func (m *merge) sort() bool {
 	for _, c := range m.cursors {
 		if !m.w.reach(c.list, c.next, true) {
@@ -189,7 +192,7 @@ func (m *merge) sort() bool {
 	return true
 }
 
-// join takes in the next group of the line if it has a message before an id.
+// join adds the next group of the line if it has a message before an id.
 func (m *merge) join(before int64) bool {
 	e, ok := m.w.at(&m.w.lists[LineList], m.joined)
 	if !ok || e.Key > before {

@@ -117,7 +117,7 @@ func (w *Window) askOffered(as *asks) {
 	}
 }
 
-// askRuns asks for so many messages of the first groups in line.
+// askRuns asks for want messages of the first groups in line.
 func (w *Window) askRuns(as *asks, want int) {
 	line := w.lists[LineList].known()
 	each := w.tx.expected.most

@@ -43,9 +43,9 @@ func (w *Window) Purge(epoch int64, cooldown time.Duration) error {
 	return nil
 }
 
-// Renew marks the queue of a database that was found set back at a time, unless it has the
-// mark. New ids leap over all that the lost history can have given out: 16 million for
-// each second since 1970.
+// Renew marks the queue, once, with the time at which the database was found
+// set back. New ids skip all that the lost history may have used: 16 million
+// for each second since 1970.
 func (w *Window) Renew(at int64) {
 	if w.Renewed <= at<<14 {
 		w.LastID = max(w.LastID, at<<14)
@@ -59,7 +59,7 @@ func (w *Window) Sweep() (more bool) {
 	if w.Spent != 0 && !w.behind() {
 		w.sweepDeadLetters()
 	}
-	// These move the floors of their lists on, for those who only read.
+	// These advance the floors of their lists, which helps read-only views.
 	w.findOldest()
 	w.at(&w.lists[DueList], 0)
 	w.Alarm = w.nextSweep()
@@ -75,7 +75,7 @@ func (w *Window) sweepDeadLetters() {
 		case looked > 2*maxStep:
 			return stop
 		case !dead.is(m):
-			w.tx.report.Ready++ // receives may have passed it by while it had a target
+			w.tx.report.Ready++ // receives may have skipped it while it had a target
 			if w.fifo() || m.Place == Fresh || looked > maxStep {
 				return skipList
 			}

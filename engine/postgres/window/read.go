@@ -17,19 +17,19 @@ type Database interface {
 	Named(engine.QueueName) (*Window, error)
 }
 
-// What an ask may want beside the rows of a list.
+// The kinds of Ask that do not read a list.
 const (
 	// OneMessage and OneContent have the id in From.Key.
 	OneMessage = NewestList + 1 + iota
 	OneContent
 	OneGroup
-	// OneMemo wants the newest memo that counts at the time in From.Key.
+	// OneMemo wants the newest memo that is valid at the time in From.Key.
 	OneMemo
 	// Kinds is the number of all kinds.
 	Kinds
 )
 
-// Ask is a question for rows, with its answer.
+// Ask is a request for rows, with its result.
 type Ask struct {
 	Kind  ListKind
 	Epoch int64
@@ -86,7 +86,8 @@ func Decide(rules func() error) (err error) {
 	return rules()
 }
 
-// asks gathers what one trip reads, for windows of one transaction.
+// asks collects the reads of one round trip, for the windows of one
+// transaction.
 type asks []*Ask
 
 func (as *asks) add(w *Window, a Ask) {
@@ -139,7 +140,7 @@ func (as *asks) memo(w *Window, key Key) {
 	}
 }
 
-// read makes the trip, if there is anything to ask.
+// read sends the asks, if any, in one round trip.
 func (as asks) read() {
 	if len(as) == 0 {
 		return
@@ -266,7 +267,7 @@ func (w *Window) find(id int64) *Message {
 	return nil
 }
 
-// recall returns the value of a memo that still counts; nil for none.
+// recall returns the value of an unexpired memo; nil for none.
 func (w *Window) recall(key Key) []byte {
 	var as asks
 	as.memo(w, key)

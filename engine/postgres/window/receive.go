@@ -43,7 +43,7 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 	due := w.lists[DueList].floor()
 	res.More = !all && w.room(&p) > 0 && w.offers() || due <= w.Now
 	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && due > w.Now {
-		res.More = false // the same messages again are not more
+		res.More = false // the same messages do not count as more
 	}
 	res.Sweep = w.Spent != 0 || w.behind()
 	if len(taken) < p.Max {
@@ -72,7 +72,8 @@ func (w *Window) offers() bool {
 	return w.Counts().Visible > 0
 }
 
-// fits takes the memory for messages from their receiver.
+// fits reserves the receiver's memory for the messages and reports whether it
+// could.
 func fits(r engine.Receiver, messages []*Message) bool {
 	var size int64
 	for _, m := range messages {
@@ -84,7 +85,7 @@ func fits(r engine.Receiver, messages []*Message) bool {
 // choose returns up to n messages to deliver, and moves the dead letters that it meets. It
 // reports whether they are all that can be received.
 func (w *Window) choose(n int) (taken []*Message, all bool) {
-	dead, passed, most := deadLetters{from: w}, 0, w.work.passes()
+	dead, passed, most := deadLetters{from: w}, 0, w.work.skips()
 	all = w.offer(func(m *Message) verdict {
 		if w.expired(m) { // a dead letter that has arrived in this transaction
 			return goOn
@@ -108,7 +109,7 @@ func (w *Window) choose(n int) (taken []*Message, all bool) {
 		return goOn
 	})
 	dead.move()
-	w.work.passed += passed
+	w.work.skipped += passed
 	return taken, all && passed <= most && dead.to != w
 }
 

@@ -82,7 +82,8 @@ type Message struct {
 	Size   int64
 	Group  Key
 	Origin *Origin
-	// Damage tells why Origin could not be read. It fails only those who need the content.
+	// Damage reports why Origin could not be read. It fails only the calls that
+	// need the content.
 	Damage error
 	// Meta is nil until it is read, together with Body.
 	Meta []byte
@@ -119,14 +120,14 @@ func (m *Message) List() Key {
 	return m.Group
 }
 
-// Origin is what a dead letter brings with it.
+// Origin is a dead letter's history in earlier queues.
 type Origin struct {
 	Source engine.QueueName
 	// Receives counts those in earlier queues, and First is the time of the first.
 	Receives, First int64
 }
 
-// ErrOrigin is the error of bytes that are no stored origin.
+// ErrOrigin is returned for bytes that are not a valid origin.
 var ErrOrigin = errors.New("the stored origin of a dead letter cannot be read")
 
 // Encode returns the stored form; nil for nil.
@@ -173,7 +174,7 @@ type Group struct {
 	Turn int64
 }
 
-// MemoSpan is how long a memo counts, in milliseconds.
+// MemoSpan is how long a memo is valid, in milliseconds.
 const MemoSpan = int64(engine.DedupWindow / 1e6)
 
 // Memo is a row of the table memo.

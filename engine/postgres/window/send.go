@@ -9,8 +9,8 @@ import (
 	"queues/engine/codec"
 )
 
-// Send stores messages; see [engine.Store]. The other queues of the account hold so many
-// bytes.
+// Send stores messages; see [engine.Store]. otherAccountBytes is the size of
+// the account's other queues.
 func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Sent, error) {
 	if p.Limits != (engine.ByteLimits{}) {
 		size := w.Bytes
@@ -30,9 +30,9 @@ func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Se
 	return sent, nil
 }
 
-// Admit stores messages whose senders were answered so many milliseconds ago. No limit
-// refuses them. Deduplication counts from then: messages that were sent far apart must
-// not become one because they have waited together.
+// Admit stores messages whose sends were acknowledged waited milliseconds ago.
+// No limit applies. Deduplication uses the original send time: messages sent
+// far apart must not merge because they waited together.
 func (w *Window) Admit(messages []engine.NewMessage, waited []int64) {
 	for i, n := range messages {
 		w.storeOnce(n, waited[i])

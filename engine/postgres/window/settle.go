@@ -1,6 +1,6 @@
 package window
 
-// Settle lets time pass in the queue, by a bounded amount of work.
+// Settle applies elapsed time to the queue, doing a bounded amount of work.
 func (w *Window) Settle() {
 	w.expire()
 	w.relay()
@@ -67,7 +67,7 @@ func (w *Window) findOldest() {
 	}
 }
 
-// promote makes visible what has fallen due.
+// promote makes due messages visible.
 func (w *Window) promote() {
 	l := &w.lists[DueList]
 	if l.floor() > w.Now {
@@ -84,7 +84,7 @@ func (w *Window) promote() {
 	w.reline()
 }
 
-// relay gives the messages of a FIFO queue its new delay, the newest first.
+// relay applies a FIFO queue's new delay to its messages, newest first.
 func (w *Window) relay() {
 	for left := w.work.step(); left > 0 && w.RelayID != 0; {
 		page := w.page(NewestList, w.RelayID-1, left)
@@ -102,7 +102,8 @@ func (w *Window) relay() {
 	w.reline()
 }
 
-// applyDelay gives a message the current delay of its FIFO queue, if nobody received it.
+// applyDelay applies the FIFO queue's current delay to a message that was never
+// received.
 func (w *Window) applyDelay(m *Message) {
 	switch due := m.Sent + Millis(w.Queue.Delay); {
 	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:

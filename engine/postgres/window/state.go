@@ -12,7 +12,7 @@ import (
 // Never is later than every time and higher than every id.
 const Never = math.MaxInt64
 
-// ErrState is the error of bytes that are no stored state.
+// ErrState is returned for bytes that are not a valid state.
 var ErrState = errors.New("the stored state of a queue cannot be read")
 
 // State is all that a queue stores about itself as a whole. Times are Unix milliseconds.
@@ -48,7 +48,8 @@ type State struct {
 	// Alarm is the time in the queue's alarm row; Never for none.
 	Alarm  int64
 	Ledger codec.Ledger
-	// Newer is for what later versions add. This one keeps it, so that both can serve together.
+	// Newer holds fields added by later versions. This version preserves them, so
+	// both can run together.
 	Newer string
 }
 

@@ -4,8 +4,9 @@ import (
 	"queues/engine"
 )
 
-// Tally counts a stored message into a state that began as [NewState]. It is for those who
-// go through all rows of a queue. The floors that it leaves are exact.
+// Tally counts a stored message into a state that began as [NewState]. It is
+// for callers that scan all rows of a queue. The floors that it leaves are
+// exact.
 func (s *State) Tally(m *Message, kind engine.Kind) {
 	s.Count[m.Place]++
 	s.Bytes += m.Size
@@ -50,7 +51,8 @@ func GroupOf(kind engine.Kind, name string) Key {
 	return GroupKey(name)
 }
 
-// Noisy reports whether a group of a standard queue is noisy with so many messages in flight.
+// Noisy reports whether a group of a standard queue is noisy with held messages
+// in flight.
 func (s *State) Noisy(held int64) bool {
 	return held >= noisyHeld && held*noisyShare > s.Count[InFlight]
 }

@@ -6,7 +6,8 @@ import (
 	"queues/engine"
 )
 
-// keptReturns is how many returns leave a message of a standard queue its place.
+// keptReturns is how often a standard queue's message may return and keep its
+// place.
 const keptReturns = 2
 
 // Window is one queue as a transaction sees it.
@@ -35,7 +36,8 @@ type Window struct {
 type transaction struct {
 	mayExpire bool
 	expected  expected
-	// messages and groups have changed. The disturbed may need another place in line.
+	// messages and groups have changed. The groups in disturbed may need another
+	// place in line.
 	messages          []*Message
 	groups, disturbed []*group
 	absent            map[int64]bool
@@ -182,7 +184,7 @@ func (w *Window) place(m *Message, p Place, due int64) {
 // reveal makes a message visible.
 func (w *Window) reveal(m *Message) { w.place(m, VisiblePlace(w.Queue.Kind, m.Receives), 0) }
 
-// giveBack makes a message visible, and counts the end of its flight.
+// giveBack makes a message visible, and counts its return.
 func (w *Window) giveBack(m *Message) {
 	if m.Place == InFlight {
 		w.tx.totals.Returned++

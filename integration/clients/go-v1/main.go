@@ -1,5 +1,5 @@
 // Go-v1 makes the round trip with the AWS SDK for Go, version 1, which checks
-// the digests of bodies, and sends again what it thinks was spoiled.
+// the digests of bodies, and retries on a mismatch.
 package main
 
 import (
@@ -20,7 +20,7 @@ var client = sqs.New(session.Must(session.NewSession(&aws.Config{
 	Endpoint: &endpoint, Region: aws.String("us-east-1"), Credentials: credentials.NewStaticCredentials("test", "test", ""),
 })))
 
-// code gives the code of an error.
+// code returns the code of an error.
 func code(err error) string {
 	var api awserr.Error
 	if !errors.As(err, &api) {

@@ -13,7 +13,7 @@ import (
 
 var jobs string
 
-// queue are the steps that are about a queue itself.
+// queue runs the steps on the queue itself.
 func queue() {
 	step("create", func() {
 		jobs = *must(client.CreateQueue(&sqs.CreateQueueInput{
@@ -50,7 +50,7 @@ var values = map[string]*sqs.MessageAttributeValue{
 	"icon.png": {DataType: aws.String("Binary.png"), BinaryValue: []byte{0, 255}},
 }
 
-// messages are the steps that are about the life of a message.
+// messages runs the steps of a message's life cycle.
 func messages() {
 	var m *sqs.Message
 	step("send", func() {
@@ -101,7 +101,7 @@ func messages() {
 	})
 }
 
-// polls are the steps that are about long polls.
+// polls runs the long-poll steps.
 func polls() {
 	step("long-poll", func() {
 		begun := time.Now()
@@ -124,7 +124,7 @@ func polls() {
 	})
 }
 
-// kinds are the steps that are about other kinds of queues.
+// kinds runs the steps for other kinds of queues.
 func kinds() {
 	step("fifo", func() {
 		url := create("orders.fifo", map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
@@ -156,7 +156,7 @@ func kinds() {
 	})
 }
 
-// ends are the steps that empty and delete the queue.
+// ends runs the steps that empty and delete the queue.
 func ends() {
 	step("purge", func() {
 		send(jobs, "x")

@@ -32,10 +32,10 @@ func step(name string, run func()) {
 	run()
 }
 
-// skip is what a step panics with that the client cannot say.
+// skip is the panic value of a step that the client does not support.
 type skip string
 
-// must gives a value, and ends the step if there is an error.
+// must returns a value, and ends the step if there is an error.
 func must[T any](v T, err error) T {
 	check(err)
 	return v

@@ -29,7 +29,7 @@ var (
 	})
 )
 
-// version tells the version of a module that this program was built with.
+// version returns the version of a module that this program was built with.
 func version(module string) string {
 	info, _ := debug.ReadBuildInfo()
 	for _, d := range info.Deps {
@@ -40,7 +40,7 @@ func version(module string) string {
 	return "unknown"
 }
 
-// code gives the code of an error.
+// code returns the code of an error.
 func code(err error) string {
 	var api smithy.APIError
 	if !errors.As(err, &api) {

@@ -14,7 +14,7 @@ import (
 
 var jobs string
 
-// queue are the steps that are about a queue itself.
+// queue runs the steps on the queue itself.
 func queue() {
 	step("create", func() {
 		out := must(client.CreateQueue(ctx, &sqs.CreateQueueInput{
@@ -50,7 +50,7 @@ var values = map[string]types.MessageAttributeValue{
 	"icon.png": {DataType: aws.String("Binary.png"), BinaryValue: []byte{0, 255}},
 }
 
-// messages are the steps that are about the life of a message.
+// messages runs the steps of a message's life cycle.
 func messages() {
 	var m types.Message
 	step("send", func() {
@@ -121,7 +121,7 @@ func messages() {
 	})
 }
 
-// polls are the steps that are about long polls.
+// polls runs the long-poll steps.
 func polls() {
 	step("long-poll", func() {
 		begun := time.Now()
@@ -144,7 +144,7 @@ func polls() {
 	})
 }
 
-// kinds are the steps that are about other kinds of queues.
+// kinds runs the steps for other kinds of queues.
 func kinds() {
 	step("fifo", func() {
 		url := create("orders.fifo", map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
@@ -183,7 +183,7 @@ func kinds() {
 	})
 }
 
-// ends are the steps that empty and delete the queue.
+// ends runs the steps that empty and delete the queue.
 func ends() {
 	step("purge", func() {
 		send(jobs, "x")

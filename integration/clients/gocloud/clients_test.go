@@ -51,7 +51,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// inside gives the driver in a topic or a subscription. The package makes
+// inside returns the driver in a topic or a subscription. The package makes
 // drivers only within these, and its suite wants them bare.
 func inside[D any](portable any) D {
 	f := reflect.ValueOf(portable).Elem().FieldByName("driver")
@@ -89,7 +89,7 @@ func (*harness) Close()                              {}
 func (*harness) MaxBatchSizes() (int, int)           { return 10, 10 }
 func (*harness) SupportsMultipleSubscriptions() bool { return false }
 
-// errorsAs checks what a missing queue gives.
+// errorsAs checks the errors for a missing queue.
 type errorsAs struct{}
 
 func (errorsAs) Name() string { return "SQS" }

@@ -1,5 +1,5 @@
 // Demo serves the console over the made-up shop of package world, until it is
-// interrupted. SIGUSR1 mends the shop's receivers.
+// interrupted. SIGUSR1 fixes the shop's receivers.
 package main
 
 import (
@@ -34,9 +34,9 @@ func run(c app.Config) error {
 	if err != nil {
 		return err
 	}
-	mend, release := signal.NotifyContext(ctx, syscall.SIGUSR1)
+	fix, release := signal.NotifyContext(ctx, syscall.SIGUSR1)
 	defer release()
-	context.AfterFunc(mend, w.Mend)
-	fmt.Printf("console  %s\nSQS      %s\nkill -USR1 %d mends the receivers.\n", w.Console, w.Endpoint, os.Getpid())
+	context.AfterFunc(fix, w.Mend)
+	fmt.Printf("console  %s\nSQS      %s\nkill -USR1 %d fixes the receivers.\n", w.Console, w.Endpoint, os.Getpid())
 	return errors.Join(w.Live(ctx), w.Close())
 }

@@ -79,7 +79,7 @@ func (c Caller) Batch(ctx context.Context, action, queue string, entries []reque
 	return nil
 }
 
-// Receive receives up to n messages, and hides them for so many seconds.
+// Receive receives up to n messages, and hides them for the given seconds.
 func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Message, error) {
 	out, err := c.Call(ctx, "ReceiveMessage", queue, request.Args{
 		"MaxNumberOfMessages": n, "VisibilityTimeout": seconds, "MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},

@@ -55,7 +55,7 @@ func (f *flow) step(ctx context.Context, w *World, minute float64, span time.Dur
 		return err
 	}
 	limit := 1000
-	if f.capacity != nil && !w.mended.Load() {
+	if f.capacity != nil && !w.fixed.Load() {
 		limit = int(math.Ceil(f.capacity(minute) * span.Minutes()))
 	}
 	if err := f.work(ctx, w, limit); err != nil {
@@ -110,7 +110,7 @@ func (f *flow) work(ctx context.Context, w *World, limit int) error {
 func (f *flow) handle(ctx context.Context, w *World, got []Message) (done []Message, err error) {
 	for _, m := range got {
 		failed, backoff := false, 0
-		if f.fails != nil && !w.mended.Load() {
+		if f.fails != nil && !w.fixed.Load() {
 			failed, backoff = f.fails(m)
 		}
 		switch {

@@ -2,9 +2,9 @@
 // console and for testing it. All of it comes about by real calls to a real server,
 // whose clock is moved through the past.
 //
-// Three of the 20 queues need somebody. The receiver of payments fails on the provider
-// stripe-eu, as 405 of 412 dead letters show. Nobody receives from image-resize. One
-// group of orders.fifo is blocked.
+// Three of the 20 queues need attention. The receiver of payments fails on the
+// provider stripe-eu, as 405 of 412 dead letters show. Nobody receives from
+// image-resize. One group of orders.fifo is blocked.
 package world
 
 import (
@@ -28,7 +28,7 @@ type World struct {
 	flows []*flow
 	// present is when the history ends.
 	present time.Time
-	mended  atomic.Bool
+	fixed   atomic.Bool
 }
 
 // New starts a server and plays the history. From then on its clock is the machine's.
@@ -60,7 +60,7 @@ func (w *World) Live(ctx context.Context) error {
 			return nil
 		case <-tick.C:
 		}
-		// Whoever looks may delete queues and messages under the callers.
+		// A console user may delete queues and messages at any time.
 		if err := w.step(ctx, liveStep); err != nil && !errors.Is(err, ErrRefused) && ctx.Err() == nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func (w *World) Live(ctx context.Context) error {
 }
 
 // Mend makes all receivers work, as a deployment would.
-func (w *World) Mend() { w.mended.Store(true) }
+func (w *World) Mend() { w.fixed.Store(true) }
 
 // create makes the queues, with two faults in their wiring.
 func (w *World) create(ctx context.Context) error {

@@ -1,9 +1,10 @@
 // Package contents finds out what a data folder or a database holds, without its
 // server.
 //
-// It looks by the store's own means, since only what they find can ever reach
-// anybody: it opens a copy of the folder under a clock that is hours ahead, so
-// that whatever was in flight or delayed is visible, and receives everything.
+// It reads through the store, since only messages that the store finds can
+// reach a client. It opens a copy of the folder under a clock that is hours
+// ahead, so that whatever was in flight or delayed is visible, and receives
+// everything.
 package contents
 
 import (
@@ -35,7 +36,7 @@ type Found struct {
 }
 
 // Of looks into a data folder that no process has open. It first runs the
-// store's own check, whose findings are an error. The folder is used up.
+// store's own check, whose findings are an error. The folder cannot be reused.
 func Of(ctx context.Context, dir string) (Found, error) {
 	found := Found{Messages: make(map[string][]history.Stored)}
 	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond)}
@@ -43,7 +44,7 @@ func Of(ctx context.Context, dir string) (Found, error) {
 	if err != nil {
 		return found, fmt.Errorf("the data cannot be opened: %w", err)
 	}
-	// A crash leaves the log to be taken over; the check wants nobody else there.
+	// Opening has recovered the WAL. The check needs exclusive access.
 	if err := s.Close(); err != nil {
 		return found, fmt.Errorf("the data cannot be closed: %w", err)
 	}
@@ -58,7 +59,8 @@ func Of(ctx context.Context, dir string) (Found, error) {
 	return found, err
 }
 
-// OfDatabase looks into a schema that no node has open. The schema is used up.
+// OfDatabase looks into a schema that no node has open. The schema cannot be
+// reused.
 func OfDatabase(ctx context.Context, url, schema string) (Found, error) {
 	found := Found{Messages: make(map[string][]history.Stored)}
 	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond).Add(ahead)}
@@ -76,7 +78,7 @@ func (f *Found) read(ctx context.Context, s engine.Store) error {
 		return err
 	}
 	for _, q := range list.Queues {
-		// The last receive must not be the one too many.
+		// This receive must not turn messages into dead letters.
 		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.Redrive = nil; return nil }})
 		if err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 	"queues/integration/torture/load"
 )
 
-// TestOf holds that everything is found, whatever its state, in a folder whose
+// TestOf checks that everything is found, whatever its state, in a folder whose
 // server has not closed it.
 func TestOf(t *testing.T) {
 	t.Parallel()
@@ -65,7 +65,7 @@ func TestOf(t *testing.T) {
 	}
 }
 
-// TestOfBroken holds that a folder whose data is damaged is not taken for good.
+// TestOfBroken checks that a folder whose data is damaged is not taken for good.
 func TestOfBroken(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

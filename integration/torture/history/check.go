@@ -28,12 +28,12 @@ const (
 	Kept       = "retention"
 )
 
-// Violation is something that must not be.
+// Violation is a broken rule.
 type Violation struct{ Rule, Text string }
 
 func (v Violation) String() string { return v.Rule + ": " + v.Text }
 
-// maxOfEach bounds the violations told of one rule.
+// maxOfEach bounds the violations reported for one rule.
 const maxOfEach = 20
 
 // findings collects violations.
@@ -48,8 +48,8 @@ func (f *findings) add(rule, format string, args ...any) {
 	}
 }
 
-// Check gives everything that no order of the calls explains; nil when all is
-// well. Call it when no call is under way. Its time grows with the history. A
+// Check returns everything that no order of the calls explains; nil when all is
+// well. Call it when no call is in progress. Its time grows with the history. A
 // state is judged by the first check after it alone: what came later says
 // nothing about it.
 func (h *History) Check() []Violation {
@@ -135,7 +135,7 @@ func (x *index) checkHandle(f *findings, m *message, e *Event) {
 }
 
 // checkDead judges a message that is in a dead-letter queue: it must have been
-// received as often as it takes.
+// received up to its receive limit.
 func (x *index) checkDead(f *findings, m *message, in string, at time.Duration) {
 	source := x.h.Queues[m.queue]
 	if in != source.DeadLetters || in == m.queue || source.DeadLetters == "" {

@@ -344,7 +344,7 @@ func TestWhole(t *testing.T) {
 	}
 }
 
-// TestUntil cuts a history: what was under way is unknown, and what was seen
+// TestUntil cuts a history: what was in progress is unknown, and what was seen
 // after the cut is not held against it.
 func TestUntil(t *testing.T) {
 	t.Parallel()

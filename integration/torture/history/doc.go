@@ -8,7 +8,7 @@
 //     one that got no answer has happened whole or not at all.
 //   - Calls take time: two calls whose times overlap may have happened in either
 //     order. Only what no order explains is a violation.
-//   - What the checker cannot be sure of it lets pass. Loads must be made so that
+//   - In doubt the checker accepts a history. Loads must be made so that
 //     it can be sure of most things: bodies used once, deadlines that are known.
 //
 // The package knows nothing of HTTP or files. Its tests feed it broken

@@ -75,8 +75,8 @@ type Event struct {
 	Altered bool `json:",omitempty"`
 	// Value is what a Set wrote or a Read found.
 	Value int `json:",omitempty"`
-	// Error is what a call was refused with; empty when the server was not there
-	// or had no time for it.
+	// Error is the error of a refused call; empty if the server was down or
+	// overloaded.
 	Error string `json:",omitempty"`
 }
 
@@ -89,9 +89,8 @@ type Queue struct {
 	// DeadLetters is the queue's dead-letter queue, MaxReceives its limit.
 	DeadLetters string
 	MaxReceives int
-	// Retention is how long the queue keeps messages, when that is short of what
-	// a look into the store needs; then only the counts are judged. Zero for
-	// longer.
+	// Retention is how long the queue keeps messages, if that is too short for
+	// inspecting the store; then only the counts are judged. Zero for longer.
 	Retention time.Duration
 	// MovesTo is where move tasks take the queue's messages, if any do.
 	MovesTo string
@@ -156,8 +155,8 @@ func (h *History) Now() time.Duration {
 	return h.follow(now.Sub(h.begin), now.Round(0).Sub(h.begin.Round(0)))
 }
 
-// follow gives the time when so much has passed by a clock that nobody sets, and
-// so much by the wall clock.
+// follow returns the history's time, given the elapsed monotonic and wall-clock
+// times.
 func (h *History) follow(passed, wall time.Duration) time.Duration {
 	leap := int64(wall - passed)
 	for before := h.leapt.Load(); leap > before && !h.leapt.CompareAndSwap(before, leap); {
@@ -173,7 +172,7 @@ func (h *History) Add(events ...Event) {
 	h.events = append(h.events, events...)
 }
 
-// NewHandle gives the number of a delivery.
+// NewHandle returns the number of a delivery.
 func (h *History) NewHandle() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -181,7 +180,7 @@ func (h *History) NewHandle() int {
 	return h.handles
 }
 
-// NewCall gives the number of a receive.
+// NewCall returns the number of a receive.
 func (h *History) NewCall() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -247,7 +246,7 @@ func (h *History) Tally() string {
 	return fmt.Sprintf("%s, %d move tasks", strings.Join(words, ", "), len(h.tasks))
 }
 
-// All gives the events and then the states and tasks. Nothing may be added
+// All returns the events and then the states and tasks. Nothing may be added
 // meanwhile.
 func (h *History) All() iter.Seq[any] {
 	return func(yield func(any) bool) {
@@ -269,10 +268,9 @@ func (h *History) All() iter.Seq[any] {
 	}
 }
 
-// Until gives the history of a world that ended at some moment from answered to
-// begun, without states and tasks: calls that had not ended by the first are
-// calls of which nothing is known, and those that began after the second are
-// left out.
+// Until returns the history cut at some moment between answered and begun,
+// without states and tasks. Calls unfinished at answered get an unknown
+// outcome. Calls that started after begun are dropped.
 func (h *History) Until(answered, begun time.Duration) *History {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestLeap holds that a history follows a clock that leaps ahead, and never one
+// TestLeap checks that a history follows a clock that leaps ahead, and never one
 // that is set back.
 func TestLeap(t *testing.T) {
 	t.Parallel()

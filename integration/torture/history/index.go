@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// margin is how exact the clocks of clients and server are to each other: both
-// are of one machine, and the server counts milliseconds.
+// margin is the allowed skew between client and server clocks: both run on one
+// machine, and the server counts milliseconds.
 const margin = 50 * time.Millisecond
 
 // message is all that happened to one message.
@@ -79,7 +79,7 @@ func (x *index) add(e *Event) {
 	}
 }
 
-// message gives the record of a key. One that was not sent yet is one that
+// message returns the record of a key. One that was not sent yet is one that
 // nobody sent, unless a send follows.
 func (x *index) message(key string) *message {
 	m := x.messages[key]
@@ -117,7 +117,7 @@ func (m *message) addID(id string) {
 	}
 }
 
-// places gives the queues that a message may be in.
+// places returns the queues that a message may be in.
 func (x *index) places(m *message) []string {
 	places := []string{m.queue}
 	for i := 0; i < len(places); i++ {
@@ -131,8 +131,8 @@ func (x *index) places(m *message) []string {
 	return places
 }
 
-// heldUntil is until when the one who got a delivery certainly has the message
-// to himself, as of a moment; zero when that is not certain.
+// heldUntil returns until when a delivery is certainly exclusive, as known at
+// asOf; zero if that is uncertain.
 func (x *index) heldUntil(m *message, d *Event, asOf time.Duration) time.Duration {
 	if d == nil {
 		return 0
@@ -163,8 +163,8 @@ func (x *index) certain(m *message, d *Event) bool {
 	return d.Outcome == Done && x.heldUntil(m, x.handles[d.Handle], d.End) > d.End+margin
 }
 
-// mayBeGone is when a message may have been removed at the earliest, and
-// whether it may.
+// mayBeGone returns the earliest time at which a message may have been removed,
+// if any.
 func (x *index) mayBeGone(m *message) (time.Duration, bool) {
 	at, may := time.Duration(0), false
 	note := func(t time.Duration) {
@@ -187,7 +187,8 @@ func (x *index) mayBeGone(m *message) (time.Duration, bool) {
 	return at, may
 }
 
-// mustBeGone is since when a message is certainly gone, and whether it is.
+// mustBeGone returns when a message was certainly gone, and the event that
+// removed it.
 func (x *index) mustBeGone(m *message) (at time.Duration, by *Event) {
 	note := func(e *Event) {
 		if by == nil || e.End < at {

@@ -8,8 +8,7 @@ import (
 // counting is how long it may take to ask for all counts.
 const counting = 5 * time.Second
 
-// checkKept judges how many messages a queue has from which only time removes
-// any.
+// checkKept checks the size of a queue that loses messages only by expiry.
 func (x *index) checkKept(f *findings, at time.Duration, queue string, kept time.Duration, c Counts) {
 	least, most := 0, 0
 	for _, m := range x.messages {
@@ -29,8 +28,8 @@ func (x *index) checkKept(f *findings, at time.Duration, queue string, kept time
 }
 
 // checkAttempts judges receives that were repeated with their attempt id: as
-// long as what the first one got is certainly held and untouched, the next gets
-// the same under the same handles.
+// long as the first one's messages are certainly held and untouched, the next
+// gets the same under the same handles.
 func (x *index) checkAttempts(f *findings) {
 	got := make(map[int][]*Event) // by the call
 	last := make(map[string]*Event)

@@ -9,16 +9,15 @@ import (
 // Ballast begins the keys of messages whose bodies are all large.
 const Ballast = "ballast"
 
-// ballastSize is how large, in bytes, and largeSize is the largest that a
-// message may be. They repeat a part of so many, to be made quickly; pages of a
-// file are no multiple of it.
+// ballastSize is the size of a ballast body, and largeSize the maximum message
+// size. For speed such bodies repeat a block whose size does not divide a page.
 const (
 	ballastSize = 200_000
 	largeSize   = 1 << 20
 	ballastPart = 997
 )
 
-// Body gives the body of the message with this key: most are short, some take
+// Body returns the body of the message with this key: most are short, some take
 // many pages.
 func Body(key string) string {
 	h := fnv.New64a()
@@ -40,7 +39,7 @@ func Body(key string) string {
 	return key + "|" + text(random, size)
 }
 
-// text is so many letters at random.
+// text returns size random letters.
 func text(random *rand.Rand, size int) string {
 	var b strings.Builder
 	b.Grow(size)
@@ -50,7 +49,7 @@ func text(random *rand.Rand, size int) string {
 	return b.String()
 }
 
-// Key gives the key of a message, and whether its body is altered.
+// Key returns the key of a message, and whether its body is altered.
 func Key(body string) (key string, altered bool) {
 	key, _, ok := strings.Cut(body, "|")
 	// The history keeps the key, and must not keep the body with it.

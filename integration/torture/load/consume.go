@@ -14,9 +14,8 @@ type holding struct {
 	number             int
 }
 
-// habits are how a consumer treats what it receives: out of a hundred messages
-// so many are let go at once, kept until later, or hidden for longer first. The
-// rest is deleted at once.
+// habits are the percentages of messages that a consumer releases at once,
+// keeps until later, or first hides for longer. It deletes the rest at once.
 type habits struct {
 	hidden               []time.Duration
 	letGo, keep, prolong int
@@ -27,9 +26,9 @@ type habits struct {
 const long = 3 * time.Hour
 
 var (
-	// diligent deletes most of what it gets.
-	// A receive whose answer was lost keeps its messages hidden, and on a FIFO
-	// queue their groups locked, so the timeouts are short of a run's length.
+	// diligent deletes most of what it gets. A receive whose answer was lost
+	// keeps its messages hidden, and on a FIFO queue their groups locked, so the
+	// timeouts are shorter than a run.
 	diligent = habits{hidden: []time.Duration{20 * time.Second, time.Minute}, letGo: 5, keep: 8, prolong: 8}
 	orderly  = habits{hidden: []time.Duration{2 * time.Second, 5 * time.Second, 10 * time.Second}, letGo: 5, keep: 4, prolong: 4}
 	// failing lets most of what it gets fall due.
@@ -58,7 +57,7 @@ func consumer(queue string, h habits) func(*worker) {
 			w.hide(longer, long)
 			w.remove(append(now, longer...))
 			w.hide(free, 0)
-			// What was kept goes some time later, often after a restart.
+			// Kept messages are deleted later, often after a restart.
 			if n := len(w.held); n > 0 && w.chance(25) {
 				w.remove(w.held[n/2:])
 				w.held = w.held[:n/2]
@@ -68,7 +67,7 @@ func consumer(queue string, h habits) func(*worker) {
 }
 
 // receive receives up to ten messages, with an attempt id unless that is empty,
-// and tells whether it was answered.
+// and reports whether it was answered.
 func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]holding, bool) {
 	in := wire.Args{
 		"QueueUrl": wire.QueueURL(queue), "MaxNumberOfMessages": 1 + w.random.IntN(10),
@@ -159,8 +158,8 @@ func (w *worker) settle(messages []holding, op history.Op, action string, hidden
 	}
 }
 
-// settleSome settles messages of one queue in one call. It gives those that
-// are worth another try.
+// settleSome settles messages of one queue in one call. It returns those to
+// retry.
 func (w *worker) settleSome(messages []holding, op history.Op, action string, hidden time.Duration) (open []holding) {
 	entries := make([]wire.Args, len(messages))
 	for i, m := range messages {

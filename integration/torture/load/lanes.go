@@ -86,7 +86,7 @@ func clients() []func(*worker) {
 	}
 }
 
-// attributes gives what a queue is created with.
+// attributes returns what a queue is created with.
 func attributes(queue string) map[string]string {
 	rule := queues()[queue]
 	a := map[string]string{"VisibilityTimeout": "5"}
@@ -241,8 +241,8 @@ func (l *Load) ReadSettings(ctx context.Context, nodes []string) bool {
 	return true
 }
 
-// trickle sends a message now and then to a queue from which only time removes
-// any.
+// trickle sends a message now and then to a queue that loses messages only by
+// expiry.
 func trickle(queue string) func(*worker) {
 	return func(w *worker) {
 		for w.rest(20 * w.Pace) {
@@ -316,7 +316,7 @@ func drainer(from, to string) func(*worker) {
 	}
 }
 
-// settled waits until no task of a queue runs, and gives the start of the
+// settled waits until no task of a queue runs, and returns the start of the
 // newest.
 func (w *worker) settled(queue string, last int64) int64 {
 	for w.rest(10 * w.Pace) {
@@ -327,7 +327,8 @@ func (w *worker) settled(queue string, last int64) int64 {
 	return last
 }
 
-// newestTask gives the newest move task of a queue, all zero when there is none.
+// newestTask returns the newest move task of a queue, all zero when there is
+// none.
 func (w *worker) newestTask(queue string) (wire.Task, bool) {
 	a, _, _, _ := w.call("ListMessageMoveTasks", wire.Args{"SourceArn": wire.QueueARN(queue)})
 	if a.Outcome != history.Done {

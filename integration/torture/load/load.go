@@ -37,7 +37,8 @@ type Load struct {
 
 	// perform makes the calls of the clients.
 	perform func(ctx context.Context, action string, in wire.Args) wire.Answer
-	// groupLife is after how many messages a sender takes new FIFO groups.
+	// groupLife is how many messages a sender sends before it switches to new
+	// FIFO groups.
 	groupLife int
 
 	gate    *gate
@@ -95,14 +96,14 @@ func (l *Load) Wait() { l.workers.Wait() }
 // Open lets calls begin.
 func (l *Load) Open() { l.gate.open() }
 
-// Shut lets no further call begin. Calls under way go on.
+// Shut lets no further call begin. Calls in progress go on.
 func (l *Load) Shut() { l.gate.shut() }
 
-// Settle returns when no call is under way. Shut the load first.
+// Settle returns when no call is in progress. Shut the load first.
 func (l *Load) Settle() { l.gate.settle() }
 
-// Watch calls f after every call that was answered with success; nil for
-// nobody. It must be quick.
+// Watch calls f after every call that was answered with success; f may be nil.
+// It must be quick.
 func (l *Load) Watch(f func(action string)) {
 	if f == nil {
 		l.watch.Store(nil)
@@ -111,7 +112,7 @@ func (l *Load) Watch(f func(action string)) {
 	l.watch.Store(&f)
 }
 
-// Failed gives the answers that the server should not have given.
+// Failed returns the answers that the server should not have given.
 func (l *Load) Failed() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestBody holds that a body tells its key, and that it was altered.
+// TestBody checks that a body reveals its key and any alteration.
 func TestBody(t *testing.T) {
 	t.Parallel()
 	longest := 0
@@ -26,7 +26,7 @@ func TestBody(t *testing.T) {
 	}
 }
 
-// TestQueues holds that each queue can be created: a dead-letter queue is of its
+// TestQueues checks that each queue can be created: a dead-letter queue is of its
 // source's kind, and is one of them.
 func TestQueues(t *testing.T) {
 	t.Parallel()

@@ -33,8 +33,8 @@ func (w *worker) sendNow(queue string, messages []outgoing) []history.Outcome {
 	return w.sendAll(queue, messages, false)
 }
 
-// sendAll sends messages to a queue, one alone or several in a batch, and gives
-// the outcome of each.
+// sendAll sends messages to a queue, one alone or several in a batch, and
+// returns the outcome of each.
 func (w *worker) sendAll(queue string, messages []outgoing, delays bool) []history.Outcome {
 	entries := make([]wire.Args, len(messages))
 	for i, m := range messages {
@@ -83,7 +83,7 @@ func (w *worker) sendAll(queue string, messages []outgoing, delays bool) []histo
 	return outcomes
 }
 
-// outcomeOf gives what is known of one entry of a call.
+// outcomeOf returns what is known of one entry of a call.
 func outcomeOf(a *wire.Answer, id string) (history.Outcome, string) {
 	if a.Outcome != history.Done {
 		return a.Outcome, blame(a.Code)
@@ -101,8 +101,8 @@ func outcomeOf(a *wire.Answer, id string) (history.Outcome, string) {
 	return history.Refused, blame(failed.Code)
 }
 
-// blame gives the code of an error that is about the call, and nothing for one
-// that only says that this is not the moment.
+// blame returns the code of an error caused by the call itself, and "" for a
+// transient one.
 func blame(code string) string {
 	if code == "ServiceUnavailable" || code == "RequestThrottled" {
 		return ""
@@ -147,8 +147,8 @@ func sender(queue string, groups int, most int64) func(*worker) {
 	}
 }
 
-// largeSender sends messages of 1 MiB. When one is refused it rests as SDKs do:
-// what is refused at once costs the client more than the server.
+// largeSender sends messages of 1 MiB. When one is refused it backs off as SDKs
+// do: an immediate refusal costs the client more than the server.
 func largeSender(w *worker) {
 	for w.rest(10 * w.Pace) {
 		if w.live[large].Load() > mostLarge {

@@ -31,7 +31,7 @@ type Fault struct {
 	Kind  Kind
 	Class Class
 	Error syscall.Errno
-	// Half lets a write store, or a read give, half of its bytes instead of
+	// Half lets a write store, or a read return, half of its bytes instead of
 	// failing.
 	Half bool
 	// Kill ends the process, as SIGKILL does, before the call is made.
@@ -56,8 +56,8 @@ type control struct {
 	slots          [slots]slot
 }
 
-// Faults is what a process under the recorder fails with. It can be changed
-// while the process runs, and serves the next one too.
+// Faults controls the faults injected into a recorded process. It can change
+// while the process runs, and applies to the next process too.
 type Faults struct {
 	memory []byte
 	c      *control
@@ -81,7 +81,7 @@ func NewFaults(path string) (*Faults, error) {
 	return &Faults{memory, (*control)(unsafe.Pointer(&memory[0]))}, nil
 }
 
-// Arm lets calls fail from now on, instead of what failed before.
+// Arm replaces the active faults.
 func (f *Faults) Arm(faults ...Fault) error {
 	f.Disarm()
 	if len(faults) > slots {
@@ -102,15 +102,15 @@ func (f *Faults) Arm(faults ...Fault) error {
 	return nil
 }
 
-// Disarm lets everything succeed again. What has failed stays counted.
+// Disarm clears the faults but keeps their counts.
 func (f *Faults) Disarm() {
 	for i := range f.c.slots {
 		atomic.StoreUint32(&f.c.slots[i].armed, 0)
 	}
 }
 
-// Seen is how many calls the first fault was for since the last Arm, whether
-// they failed or not.
+// Seen returns how many calls have matched the first fault since the last Arm,
+// failed or not.
 func (f *Faults) Seen() int { return int(atomic.LoadUint32(&f.c.slots[0].seen)) }
 
 // Fired is how many calls have failed since the last Arm.
@@ -129,5 +129,5 @@ func (f *Faults) Limit(bytes uint64) { atomic.StoreUint64(&f.c.limit, bytes) }
 // Refused is how many calls found no room.
 func (f *Faults) Refused() uint64 { return atomic.LoadUint64(&f.c.refused) }
 
-// Close gives the memory back.
+// Close unmaps the shared memory.
 func (f *Faults) Close() error { return unix.Munmap(f.memory) }

@@ -14,7 +14,7 @@ import (
 //go:embed preload
 var sources embed.FS
 
-// Build builds the recorder with gcc in a folder and gives the path of the
+// Build builds the recorder with gcc in a folder and returns the path of the
 // library.
 func Build(ctx context.Context, dir string) (string, error) {
 	if err := errors.Join(os.RemoveAll(filepath.Join(dir, "preload")), os.CopyFS(dir, sources)); err != nil {
@@ -28,7 +28,7 @@ func Build(ctx context.Context, dir string) (string, error) {
 	return library, nil
 }
 
-// Kind is what a record is of.
+// Kind is the type of a record.
 type Kind uint32
 
 // The kinds, as the recorder numbers them.
@@ -69,11 +69,10 @@ type Record struct {
 	End int64
 }
 
-// headLen is the length of what is before the path in a record.
+// headLen is the length of a record's header, which precedes the path.
 const headLen = 48
 
-// Read reads a log. A last record that is not whole is left out: its process
-// was killed.
+// Read reads a log. It drops a truncated last record: its process was killed.
 func Read(file string) ([]Record, error) {
 	log, err := os.ReadFile(file)
 	if err != nil {

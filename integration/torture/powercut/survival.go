@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 )
 
-// sector is what a disk writes whole, in bytes.
+// sector is the size of an atomic disk write, in bytes.
 const sector = 512
 
-// Survival says what of the unsynced survives a power cut.
+// Survival decides which unsynced changes survive a power cut.
 type Survival struct {
 	// Mode is one of Modes.
 	Mode string
@@ -37,7 +37,7 @@ func (s *Survival) String() string {
 	return s.Mode + " of the unsynced"
 }
 
-// begin chooses what is chosen once for an image.
+// begin makes the random choices that hold for a whole image.
 func (s *Survival) begin(w *World) {
 	s.share = 0.1 + 0.8*s.Random.Float64()
 	s.torn = 0
@@ -64,7 +64,7 @@ func (s *Survival) begin(w *World) {
 	}
 }
 
-// survives tells whether a change is there after the cut.
+// survives reports whether a change is there after the cut.
 func (s *Survival) survives(c *change) bool {
 	switch s.Mode {
 	case "none":

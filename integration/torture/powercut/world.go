@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 )
 
-// World is a folder under the eyes of a recorder: what is durable, and what is
-// not yet.
+// World models a recorded folder, with its durable and pending changes.
 type World struct {
 	// names are the files as the process sees them, byID their inodes.
 	names map[string]*file
@@ -38,8 +37,8 @@ type change struct {
 	// offset and data are of a file.
 	offset int64
 	data   []byte
-	// lost is set once a sync of it has failed: the system takes it for written,
-	// and no later sync makes it durable.
+	// lost is set once a sync of it has failed: the kernel marks it clean, and no
+	// later sync makes it durable.
 	lost bool
 	// name, target and file are of the folder.
 	name, target string
@@ -52,7 +51,7 @@ type mark struct {
 	upTo int
 }
 
-// NewWorld gives an empty folder.
+// NewWorld returns an empty folder.
 func NewWorld() *World {
 	return &World{
 		names: make(map[string]*file), byID: make(map[uint64]*file),
@@ -60,8 +59,7 @@ func NewWorld() *World {
 	}
 }
 
-// Place puts a file with this inode into the folder that was there, and durable,
-// before the recording began.
+// Place adds a file that was already durable when the recording began.
 func (w *World) Place(name string, inode uint64, data []byte) {
 	f := &file{durable: data}
 	w.names[name], w.byID[inode], w.durable[name] = f, f, f
@@ -139,7 +137,7 @@ func (w *World) endSync(m mark) {
 	}
 }
 
-// link makes a change of the folder in a set of names.
+// link applies a folder change to a set of names.
 func (c *change) link(names map[string]*file) {
 	switch c.kind {
 	case Create:
@@ -156,7 +154,7 @@ func (c *change) link(names map[string]*file) {
 	}
 }
 
-// bytes makes a change of a file in its contents.
+// bytes applies a file change to its contents.
 func (c *change) bytes(b []byte) []byte {
 	grow := func(size int64) {
 		if n := size - int64(len(b)); n > 0 {

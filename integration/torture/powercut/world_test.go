@@ -50,7 +50,7 @@ func survival(mode string) *Survival {
 	return &Survival{Mode: mode, Random: rand.New(rand.NewPCG(1, 1))}
 }
 
-// TestImages builds the two ends of what a power cut may leave.
+// TestImages builds the two extremes of what a power cut may leave.
 func TestImages(t *testing.T) {
 	t.Parallel()
 	create := join(Record{Kind: Open, File: folder}, Record{Kind: Create, File: data, Path: "f"})
@@ -94,7 +94,7 @@ func TestImages(t *testing.T) {
 	}
 }
 
-// TestTear holds that a torn write is torn at sectors.
+// TestTear checks that a torn write is torn at sectors.
 func TestTear(t *testing.T) {
 	t.Parallel()
 	text := make([]byte, 4*sector)
@@ -127,7 +127,7 @@ func TestTear(t *testing.T) {
 	}
 }
 
-// TestUnknownFile holds that a log that makes no sense is not taken for one.
+// TestUnknownFile checks that an inconsistent recording is rejected.
 func TestUnknownFile(t *testing.T) {
 	t.Parallel()
 	for name, r := range map[string]Record{"Open": {Kind: Open, Path: "f"}, "Write": write(0, "x")} {
@@ -137,7 +137,7 @@ func TestUnknownFile(t *testing.T) {
 	}
 }
 
-// TestPlace holds that what was there before the recording survives a cut, and
+// TestPlace checks that what was there before the recording survives a cut, and
 // that changes of it are as any others.
 func TestPlace(t *testing.T) {
 	t.Parallel()

@@ -24,7 +24,7 @@ type Task struct {
 	StartedTimestamp                 int64
 }
 
-// Result is everything that good answers can hold, of whatever action.
+// Result has the fields of the successful responses of all actions.
 type Result struct {
 	MessageId, SequenceNumber string //nolint:revive // the wire's spelling
 	TaskHandle                string

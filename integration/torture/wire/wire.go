@@ -1,6 +1,6 @@
 // Package wire is a small SQS client for torture: it speaks both protocols and
-// the Queues API, never repeats a call by itself, and tells what is known of a
-// call that got no good answer.
+// the Queues API, never retries a call by itself, and classifies the outcome of
+// a failed call.
 package wire
 
 import (
@@ -20,8 +20,7 @@ import (
 	"queues/integration/torture/history"
 )
 
-// account is the server's default account; without a signature requests are
-// its.
+// account is the server's default account; unsigned requests use it.
 const account = "000000000000"
 
 // callTimeout bounds one call, far beyond what any may take.
@@ -35,7 +34,7 @@ type Client struct {
 	count atomic.Uint64
 }
 
-// New gives a client of no server yet.
+// New returns a client without a server; see [Client.Use].
 func New() *Client {
 	c := &Client{http: http.Client{
 		Timeout:   callTimeout,
@@ -45,8 +44,7 @@ func New() *Client {
 	return c
 }
 
-// Use makes the client give each call from now on to any of the servers at these
-// URLs.
+// Use spreads further calls over the servers at these URLs.
 func (c *Client) Use(bases ...string) {
 	c.http.CloseIdleConnections()
 	c.bases.Store(&bases)
@@ -87,8 +85,8 @@ func (c *Client) Call(ctx context.Context, action string, in Args) Answer {
 	return c.send(ctx, action, encode(action, in, query), query)
 }
 
-// Prepared is a call that was encoded in both protocols, to be made often: what
-// floods a server should cost the one who floods little.
+// Prepared is a call encoded in advance in both protocols, so that flooding a
+// server is cheap for the client.
 type Prepared struct {
 	action      string
 	json, query []byte
@@ -107,7 +105,7 @@ func (c *Client) CallPrepared(ctx context.Context, p *Prepared) Answer {
 	return c.send(ctx, p.action, p.json, false)
 }
 
-// encode gives the body of a call.
+// encode returns the body of a call.
 func encode(action string, in Args, query bool) []byte {
 	body, _, err := request.Encode(action, in, query)
 	if err != nil {
@@ -151,8 +149,8 @@ func (c *Client) post(ctx context.Context, base, action string, body []byte, que
 	return read(res, text, query)
 }
 
-// unanswered tells what is known of a call without an answer: nothing, unless
-// nobody was there to take it.
+// unanswered returns the outcome of a call without a response: unknown, unless
+// it could not connect.
 func unanswered(err error) history.Outcome {
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return history.Refused
@@ -160,7 +158,7 @@ func unanswered(err error) history.Outcome {
 	return history.Unknown
 }
 
-// read makes an answer of an HTTP answer.
+// read converts an HTTP response to an Answer.
 func read(res *http.Response, text []byte, query bool) Answer {
 	a := Answer{Status: res.StatusCode}
 	err := a.decode(text, query)

@@ -11,7 +11,7 @@ import (
 	"queues/integration/torture/history"
 )
 
-// TestOutcome holds what is known after each kind of answer, in both protocols.
+// TestOutcome checks what is known after each kind of answer, in both protocols.
 func TestOutcome(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -55,7 +55,7 @@ func TestOutcome(t *testing.T) {
 	}
 }
 
-// TestUnanswered holds that a call that nobody took has not happened, and one
+// TestUnanswered checks that a call that nobody took has not happened, and one
 // that was cut off may have.
 func TestUnanswered(t *testing.T) {
 	t.Parallel()
@@ -71,7 +71,7 @@ func TestUnanswered(t *testing.T) {
 	}
 }
 
-// TestReceive holds that both protocols give the same messages.
+// TestReceive checks that both protocols give the same messages.
 func TestReceive(t *testing.T) {
 	t.Parallel()
 	var a, b Answer
@@ -89,7 +89,7 @@ func TestReceive(t *testing.T) {
 	}
 }
 
-// TestTags holds that both protocols read tags.
+// TestTags checks that both protocols read tags.
 func TestTags(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
@@ -103,8 +103,8 @@ func TestTags(t *testing.T) {
 	}
 }
 
-// TestPrepared holds that a prepared call is what a call of the same is, in
-// both protocols.
+// TestPrepared checks that a prepared call equals a plain call, in both
+// protocols.
 func TestPrepared(t *testing.T) {
 	t.Parallel()
 	var got []string
