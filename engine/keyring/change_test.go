@@ -147,7 +147,7 @@ func TestChangeRefused(t *testing.T) {
 		"file does not exist":                     keyring.Remove(path+"x", "worker"),
 		"cannot be the name of a principal":       with(func(o *keyring.Order) { o.Name = "a b" }),
 		"is not an account":                       with(func(o *keyring.Order) { o.Account = "1" }),
-		"change its policies and its end there":   with(func(o *keyring.Order) { o.Expires = noon }),
+		"change its policies and expiry there":    with(func(o *keyring.Order) { o.Expires = noon }),
 		policy + ":1: policy of new: statement 1": with(func(o *keyring.Order) { o.Name, o.PolicyFile = "new", policy }),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

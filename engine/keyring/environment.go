@@ -47,7 +47,7 @@ func (k *Keyring) readEnvironment(files *secretfile.Watcher, r *reader) error {
 	case !idForm.MatchString(id):
 		return fmt.Errorf("%s has to be letters and digits, such as %s", idVariable, newKeyID())
 	case !secretForm.MatchString(secret):
-		return fmt.Errorf("%s has to be a text without spaces, best of 40 random letters and digits", secretVariable)
+		return fmt.Errorf("%s must be text without spaces, ideally 40 random letters and digits", secretVariable)
 	case r.taken[id]:
 		return fmt.Errorf("the key %s of the environment is in %s too: remove it from one of them", id, r.path)
 	case len(secret) < weakSecret:

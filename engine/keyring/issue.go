@@ -83,7 +83,7 @@ func Issue(path string, o Order) (Issued, error) {
 			return d.add(d.tree, "principals", item(o.describe(policy)+field+":\n"+indent(entry, 2)))
 		}
 		if o.PolicyFile != "" || !o.Expires.IsZero() {
-			return fmt.Errorf("%s is in %s already: change its policies and its end there", o.Name, path)
+			return fmt.Errorf("%s is in %s already: change its policies and expiry there", o.Name, path)
 		}
 		return d.add(d.node(p), field, entry)
 	})
@@ -197,7 +197,7 @@ func Remove(path, what string) error {
 			d.cut(field(d.tree, "principals"), found[0])
 			return nil
 		}
-		return fmt.Errorf("%s is the name of several: give one of %s", what, strings.Join(arns, ", "))
+		return fmt.Errorf("%s is ambiguous: use one of %s", what, strings.Join(arns, ", "))
 	})
 	return err
 }

@@ -41,7 +41,7 @@ func Open(o Options) (*Keyring, error) {
 	k.files, err = secretfile.Watch(secretfile.Options{
 		Load: k.load,
 		Failed: func(err error) {
-			o.Log.LogAttrs(context.Background(), slog.LevelError, "the keys could not be read again, and those from before stay in use",
+			o.Log.LogAttrs(context.Background(), slog.LevelError, "cannot reload the keys; the previous keys stay in use",
 				slog.Any("error", err))
 		},
 		Unwatched: func(err error) {

@@ -155,7 +155,7 @@ func TestReload(t *testing.T) {
 	if err := os.WriteFile(path, append(old, "\nsecrets: yes"...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if line := lines.wait(t, "those from before stay in use"); !strings.Contains(line, "level=ERROR") || !strings.Contains(line, "this field is not known") {
+	if line := lines.wait(t, "the previous keys stay in use"); !strings.Contains(line, "level=ERROR") || !strings.Contains(line, "this field is not known") {
 		t.Errorf("the log says %s", line)
 	}
 	if err := k.Reload(); err == nil {

@@ -80,7 +80,7 @@ var oddBreak = regexp.MustCompile(`\r[^\n]|\r$|\x{85}|\x{2028}|\x{2029}`)
 // parse reads YAML. Its errors do not quote it.
 func parse(path string, data []byte) (*yaml.Node, error) {
 	if oddBreak.Match(data) || !utf8.Valid(data) {
-		return nil, fmt.Errorf("%s: this is not a text in UTF-8 with lines that end as on Unix or Windows", path)
+		return nil, fmt.Errorf("%s: not UTF-8 text with Unix or Windows line endings", path)
 	}
 	var document yaml.Node
 	if err := yaml.Load(data, &document); err != nil {
@@ -234,7 +234,7 @@ func whoIs(account, name, id string) policy.Principal {
 // once rejects duplicates.
 func (r *reader) once(n *yaml.Node, what, text string) {
 	if r.taken[text] {
-		r.wrong(n, "%s %s belongs to another one already", what, text)
+		r.wrong(n, "%s %s is already in use", what, text)
 	}
 	r.taken[text] = true
 }

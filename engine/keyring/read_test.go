@@ -42,7 +42,7 @@ func TestFaults(t *testing.T) {
 		"HalfAFile":         {"{}", `:1: there is no "principals:"`},
 		"NotYAML":           {root + "    keys: [{", ":6: this is not YAML"},
 		"TwoDocuments":      {root + "---\n" + root, "this is not YAML"},
-		"OtherLines":        {"principals:\r  - name: root", "lines that end"},
+		"OtherLines":        {"principals:\r  - name: root", "line endings"},
 		"OtherEncoding":     {"principals: # \xff", "UTF-8"},
 		"UnknownAlias":      {root + "    keys: *SECRET", ":5: aliases"},
 		"Alias":             {"principals: &SECRET []\nmore: *SECRET", ":2: aliases"},
@@ -58,8 +58,8 @@ func TestFaults(t *testing.T) {
 		"BadAccount":        {"principals:\n  - name: worker\n    account: 12345", ":3: there has to be 12 digits"},
 		"NoID":              {"principals:\n  - name: worker\n    account: 000000000000", ":2: worker has no id, which stays when its keys change: add id: AIDA"},
 		"IDOfRoot":          {root + "    id: AIDAROOT", ":3: root needs no id"},
-		"NameTwice":         {worker + worker[13:], ":6: the ARN arn:aws:iam::000000000000:user/worker belongs to another"},
-		"IDTwice":           {worker + strings.Replace(worker[13:], "worker", "other", 1), ":6: the id AIDAWORKER belongs to another"},
+		"NameTwice":         {worker + worker[13:], ":6: the ARN arn:aws:iam::000000000000:user/worker is already in use"},
+		"IDTwice":           {worker + strings.Replace(worker[13:], "worker", "other", 1), ":6: the id AIDAWORKER is already in use"},
 		"BadExpiry":         {root + "    expires: SECRET", ":5: there has to be a date"},
 		"NoSuchDay":         {root + "    expires: 2027-02-30", ":5: there has to be a date"},
 		"PolicyIsText":      {root + "    policies: [SECRET]", ":5: there has to be a policy here"},
@@ -68,7 +68,7 @@ func TestFaults(t *testing.T) {
 		"KeyWithoutID":      {root + "    keys:\n      - secret: SECRET", ":6: a key needs id and secret"},
 		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, limit, secret, session_token"},
 		"SecretOfTwoWords":  {root + "    keys:\n      - {id: AKIA1, secret: MY SECRET}", ":6: there has to be a secret without spaces"},
-		"KeyTwice":          {root + "    keys:\n      - {id: AKIA1, secret: SECRET}\n      - {id: AKIA1, secret: SECRET}", ":7: the id AKIA1 belongs to another"},
+		"KeyTwice":          {root + "    keys:\n      - {id: AKIA1, secret: SECRET}\n      - {id: AKIA1, secret: SECRET}", ":7: the id AKIA1 is already in use"},
 		"DisabledIsNoFlag":  {root + "    keys:\n      - {id: AKIA1, secret: x, disabled: SECRET}", ":6: there has to be true or false here"},
 		"TokenWithSecret":   {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, secret: SECRET}", ":6: this field is not known: a token has created, disabled, id, sha256"},
 		"TokenWithoutHash":  {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA}", ":6: a token needs id and sha256"},
@@ -111,7 +111,7 @@ func TestPolicies(t *testing.T) {
 	if len(principals) != 1 || len(principals[0].Policies) != 2 {
 		t.Errorf("got %v, want one principal with two policies", principals)
 	}
-	want := path + ":14: policy of worker: statement 1: none of its actions is one of queues"
+	want := path + ":14: policy of worker: statement 1: none of its actions applies to queues"
 	if len(warnings) != 1 || warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", warnings, want)
 	}

@@ -31,7 +31,7 @@ func (v Verdict) String() string {
 		OtherAction:    "is about other actions",
 		NotUnderstood:  "has something that is not known, so it allows nothing",
 		OtherPrincipal: "is for others",
-		OnlyAccount:    "leaves it to the account who may, by policies of their own",
+		OnlyAccount:    "delegates to the policies of the account's principals",
 		OtherResource:  "is about other queues",
 		OtherRegion:    "is about this queue in another region",
 		ConditionFails: "has a condition that does not hold",

@@ -48,7 +48,7 @@ func ParsePrincipal(text string) (Principal, error) {
 	}
 	arn := strings.Split(text, ":")
 	if len(arn) != 6 || arn[0] != "arn" || !isAccount(arn[4]) {
-		return Principal{}, fmt.Errorf("%q is no ARN of a user, a session or an account", text)
+		return Principal{}, fmt.Errorf("%q is not the ARN of a user, a session or an account", text)
 	}
 	p := Principal{Account: arn[4], ARN: text}
 	kind, name, _ := strings.Cut(arn[5], "/")
@@ -66,7 +66,7 @@ func ParsePrincipal(text string) (Principal, error) {
 		p.Role = "arn:" + arn[1] + ":iam::" + p.Account + ":role/" + p.Name
 	}
 	if p.Name == "" {
-		return Principal{}, fmt.Errorf("%q is no ARN of a user, a session or an account", text)
+		return Principal{}, fmt.Errorf("%q is not the ARN of a user, a session or an account", text)
 	}
 	return p, nil
 }

@@ -31,7 +31,7 @@ func (s *Statement) warnings() []string {
 	var all []string
 	warn := func(format string, a ...any) { all = append(all, fmt.Sprintf(format, a...)) }
 	if s.actions == 0 {
-		warn("none of its actions is one of queues")
+		warn("none of its actions applies to queues")
 	}
 	if s.resources != nil && len(s.resources) == 0 {
 		warn("none of its resources can be a queue")
@@ -53,7 +53,7 @@ func (s *Statement) warnings() []string {
 	for i := range s.conditions {
 		switch c := &s.conditions[i]; {
 		case c.key.trait == absent && s.Deny:
-			warn("no request here has %s, so it denies even those whom it is to spare", c.key.name)
+			warn("no request here has %s, so it denies even the callers that it should exempt", c.key.name)
 		case c.key.trait == absent:
 			warn("no request here has %s, so the condition keeps nobody out", c.key.name)
 		case c.key.trait == list && c.each == single && !c.null:

@@ -202,7 +202,7 @@ func (in *intake) take(ctx context.Context, a arrivals) error {
 	for _, queue := range queues {
 		if err := in.s.takeArrivals(ctx, []int64{queue}, a.numbers); isDamage(ctx, err) {
 			in.damaged = append(in.damaged, queue)
-			in.s.log.Error("a queue does not take its messages sent in SQL; they are kept", slog.Int64("queue_number", queue), slog.Any("error", err))
+			in.s.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", queue), slog.Any("error", err))
 		} else if err != nil {
 			return err
 		}

@@ -144,7 +144,7 @@ func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) er
 		return nil
 	}
 	if ahead > m.ahead {
-		s.log.Warn("the database's clock was set back; the store's time goes on ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
+		s.log.Warn("the database's clock was set back; the store's clock keeps running ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
 	}
 	var b pgx.Batch
 	b.Queue(shareClockSQL, m.ahead, ahead, doubted)

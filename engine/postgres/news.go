@@ -127,7 +127,7 @@ func (n *node) publish(ctx context.Context) {
 		}
 		pause := newsPause
 		if err := n.tell(ctx, b); err != nil {
-			n.store.log.Debug("the other nodes were not told of commits", slog.Any("error", err))
+			n.store.log.Debug("cannot notify the other nodes of commits", slog.Any("error", err))
 			n.news.add(b.about, b.reports)
 			pause = beatPause
 		}

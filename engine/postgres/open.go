@@ -99,7 +99,7 @@ func (s *Store) start(ctx context.Context, c *conn) error {
 		}
 	}
 	if s.dialer.unnamed.Load() {
-		s.log.Warn("the connection pooler keeps no prepared statements, so the database plans each anew; use pgbouncer 1.21 or later with max_prepared_statements")
+		s.log.Warn("the connection pooler keeps no prepared statements, so the database plans each one every time; use pgbouncer 1.21 or later with max_prepared_statements")
 	}
 	s.pool.dial = s.join
 	return nil

@@ -41,7 +41,7 @@ func (f *Filter) Check(g engine.Grant) error {
 	if g.SeesValues() || len(f.Where) == 0 && (f.Text == "" || uuid.Validate(f.Text) == nil) {
 		return nil
 	}
-	return &engine.Error{Code: engine.AccessDenied, Text: "a search for anything but a MessageId takes the permission queue:Peek"}
+	return &engine.Error{Code: engine.AccessDenied, Text: "a search for anything but a MessageId requires the permission queue:Peek"}
 }
 
 // matcher applies the parts of a filter that the store does not.

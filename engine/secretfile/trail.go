@@ -131,7 +131,7 @@ func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
 		return nil, nil, fmt.Errorf("%s is not a file", path)
 	case othersWrite(info):
 		return nil, nil, fmt.Errorf("others can write %s, and so let themselves in: take that right away with \"chmod go-w %s\", "+
-			"and look for what you do not know in it", path, path)
+			"and check it for unknown entries", path, path)
 	}
 	if info.Mode()&0o004 != 0 {
 		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, path))

@@ -135,7 +135,7 @@ func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, re
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
-			s.log.Warn("cannot look at the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
+			s.log.Warn("cannot inspect the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
 		}
 		s.judge(q, now)
 	}

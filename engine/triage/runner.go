@@ -31,7 +31,7 @@ func (s *Service) run() {
 	for s.ctx.Err() == nil {
 		tasks, err := s.load(s.ctx)
 		if err != nil && s.ctx.Err() == nil {
-			s.log.Warn("tasks cannot be read and will be tried again", slog.Any("error", err))
+			s.log.Warn("cannot read the tasks; will retry", slog.Any("error", err))
 			s.wait(s.clock.Now().Add(retryPause))
 			continue
 		}
@@ -95,7 +95,7 @@ func (s *Service) try(ctx context.Context, r *record) bool {
 		}
 	case ctx.Err() == nil && !is(err, engine.RecordChanged):
 		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryPause)}); !again {
-			s.log.Warn("a task cannot go on and will be tried again", slog.String("task", r.ID), slog.Any("error", err))
+			s.log.Warn("a task step failed and will be retried", slog.String("task", r.ID), slog.Any("error", err))
 		}
 	}
 	return err == nil

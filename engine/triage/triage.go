@@ -24,9 +24,9 @@ import (
 
 // The caller's errors, beside those of the engine. Nothing has changed.
 var (
-	ErrNotConfirmed = errors.New("deleting several messages takes the queue's name as confirmation")
+	ErrNotConfirmed = errors.New("deleting several messages requires the queue's name as confirmation")
 	ErrTooLong      = errors.New("the filter and the new value are too long")
-	ErrBadCursor    = errors.New("the cursor is not that of a dry run")
+	ErrBadCursor    = errors.New("the cursor is not from a dry run")
 	ErrTooManyTasks = errors.New("too many tasks are running")
 )
 
