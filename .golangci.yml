@@ -102,7 +102,7 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/fsnotify/fsnotify]
         codec:
-          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/inbox/*.go", "!$test"]
+          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$]
           deny:
@@ -229,7 +229,7 @@ linters:
   exclusions:
     rules:
       # Wall time is right where people, files and sockets wait rather than messages.
-      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/postgres/pgtest/|engine/systemclock\.go|engine/secretfile/watcher\.go)
+      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/postgres/pgtest/|^engine/testclock/|engine/systemclock\.go|engine/secretfile/watcher\.go)
         linters: [forbidigo]
         text: engine\.Clock
       - path: ^engine/postgres/(clock|health|meta|pool)\.go

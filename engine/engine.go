@@ -11,7 +11,7 @@ import (
 type Engine struct {
 	options Options
 	store   Store
-	clock   Clock
+	clock   SteppedClock
 	wakeups *Wakeups
 	sealer  *sealer
 	lanes   Limiter[lane]
@@ -66,7 +66,7 @@ func New(store Store, o Options) *Engine {
 	return &Engine{
 		options: o,
 		store:   store,
-		clock:   o.Clock,
+		clock:   stepped(o.Clock),
 		wakeups: o.Wakeups,
 		sealer:  newSealer(store.Secret()),
 		lanes:   Limiter[lane]{Nodes: o.Nodes},
@@ -102,7 +102,7 @@ func (e *Engine) Health(ctx context.Context) error { return e.store.Health(ctx) 
 func (e *Engine) Guarded() bool { return e.options.Authorizer != nil }
 
 // Clock is the clock of the engine's messages.
-func (e *Engine) Clock() Clock { return e.clock }
+func (e *Engine) Clock() SteppedClock { return e.clock }
 
 // Namespaces returns at most limit of the namespaces that have a queue of that
 // name.

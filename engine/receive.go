@@ -48,11 +48,11 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 	}
 	defer func() { <-e.parked }()
 
+	over := e.clock.BeginReceive(ctx, p.Queue, p.Wait)
+	defer over.Stop()
 	x := e.wakeups.join(p.Queue, p.Max)
 	more := false
 	defer func() { e.wakeups.leave(x, more) }()
-	over := e.clock.NewTimer(e.clock.Now().Add(p.Wait))
-	defer over.Stop()
 	for waited := false; ; waited = true {
 		if !e.wakeups.look(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
@@ -70,18 +70,18 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 		}
 		e.wakeups.wait(x, res.NextDue)
 		p.waiting(true)
-		select {
-		case <-x.wake:
+		switch e.clock.Select(Signals{x.wake, ctx.Done(), over.C(), e.wakeups.drained}) {
+		case x.wake:
 			p.waiting(false)
-		case <-ctx.Done():
+		case ctx.Done():
 			return ReceiveResult{}, ctx.Err()
-		case <-over.C():
+		case over.C():
 			p.waiting(false)
 			// A message that arrived right at the deadline still counts.
 			res, err := e.claim(ctx, p)
 			more = res.More || err != nil
 			return res, err
-		case <-e.wakeups.drained:
+		case e.wakeups.drained:
 			return res, nil
 		}
 	}

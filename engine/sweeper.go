@@ -19,7 +19,7 @@ const sweepPause = 5 * time.Second
 // something falls due. An idle store costs it nothing.
 type sweeper struct {
 	step    func(context.Context) (SweepResult, error)
-	clock   Clock
+	clock   SteppedClock
 	log     *slog.Logger
 	commits *Wakeups
 	kicked  chan struct{}
@@ -33,12 +33,17 @@ type sweeper struct {
 func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups, kicked chan struct{}) *sweeper {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &sweeper{
-		step: step, clock: clock, log: log, commits: commits,
+		step: step, clock: stepped(clock), log: log, commits: commits,
 		kicked: kicked, ctx: ctx, cancel: cancel, done: make(chan struct{}),
 	}
 }
 
-func (s *sweeper) start() { s.started.Do(func() { go s.run() }) }
+func (s *sweeper) start() {
+	s.started.Do(func() {
+		s.clock.Begin()
+		go s.run()
+	})
+}
 
 // stop ends the background work and waits for the current step. A sweeper that
 // was never started cannot be started after it.
@@ -53,6 +58,7 @@ func (s *sweeper) kick() { signal(s.kicked) }
 
 func (s *sweeper) run() {
 	defer close(s.done)
+	defer s.clock.End()
 	for s.ctx.Err() == nil {
 		var next time.Time
 		kicked := s.kicked
@@ -78,6 +84,13 @@ func (s *sweeper) run() {
 	}
 }
 
+func (s *sweeper) newTimer(at time.Time) Timer {
+	if s.commits == nil { // the mover
+		return s.clock.NewPace(at)
+	}
+	return s.clock.NewTimer(at)
+}
+
 // sleep returns when something falls due: at next, if not zero; at once on a
 // kick; a lag after the first commit; at a deadline that a commit sets.
 func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}) {
@@ -85,20 +98,17 @@ func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}
 		var timer Timer
 		var due <-chan struct{}
 		if !next.IsZero() {
-			timer = s.clock.NewTimer(next)
+			timer = s.newTimer(next)
 			due = timer.C()
 		}
 		again := false
-		select {
-		case <-s.ctx.Done():
-		case <-kicked:
-		case <-due:
-		case <-sooner:
+		switch s.clock.Select(Signals{s.ctx.Done(), kicked, due, sooner, activity}) {
+		case sooner:
 			again = true
 			if first := s.commits.firstDue(); isSooner(first, next) {
 				next = first
 			}
-		case <-activity:
+		case activity:
 			// The first commit's timer also covers the later ones.
 			activity, again = nil, true
 			if lag := s.clock.Now().Add(sweepLag); isSooner(lag, next) {

@@ -63,7 +63,7 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 	res, sent := t.read(p.After, p.Limit)
 	// Behind a load balancer every cursor may be another node's. The caller must not spin.
 	if gap := res.Gap; len(res.Messages) == 0 && (!gap || e.Nodes() > 1) && p.Wait > 0 {
-		over := e.clock.NewTimer(e.clock.Now().Add(p.Wait))
+		over := e.clock.NewTimeout(e.clock.Now().Add(p.Wait))
 		defer over.Stop()
 		select {
 		case <-ctx.Done():

@@ -17,7 +17,7 @@ import (
 //
 // Its lock is never held during a call to the store.
 type Wakeups struct {
-	clock Clock
+	clock SteppedClock
 	mu    sync.Mutex
 	lines map[QueueID]*line
 	// watches hear every report of their queue, and stand in no line.
@@ -63,7 +63,7 @@ type waiter struct {
 // NewWakeups returns an empty Wakeups that uses clock for its timers.
 func NewWakeups(clock Clock) *Wakeups {
 	w := &Wakeups{
-		clock: clock, lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, joined: make(chan struct{}, 1),
+		clock: stepped(clock), lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, joined: make(chan struct{}, 1),
 		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
 	}
 	for i := range w.prompts {
@@ -216,11 +216,11 @@ func (w *Wakeups) arm(l *line, due time.Time) {
 	cancel := make(chan struct{})
 	l.due, l.cancel = due, cancel
 	timer := w.clock.NewTimer(due)
+	w.clock.Begin()
 	go func() {
+		defer w.clock.End()
 		defer timer.Stop()
-		select {
-		case <-cancel:
-		case <-timer.C():
+		if w.clock.Select(Signals{cancel, timer.C()}) != cancel {
 			w.fire(l, cancel)
 		}
 	}()

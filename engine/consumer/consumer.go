@@ -15,7 +15,7 @@ import (
 type consumer struct {
 	id       string
 	registry *Registry
-	clock    engine.Clock
+	clock    engine.SteppedClock
 	log      *slog.Logger
 	life     phase
 	spec     atomic.Pointer[Spec]
@@ -97,7 +97,9 @@ func (c *consumer) run() {
 		alive = await(c.life.ctx, c.clock, c.tend(c.life.ctx), c.changed, restaffed)
 	}
 	c.shifts.Wait()
+	c.clock.Outside(true)
 	c.flights.Wait()
+	c.clock.Outside(false)
 	c.complain(c.registry.writing.ctx, c.publish(c.registry.writing.ctx))
 	l.want(c, false)
 }
@@ -124,7 +126,7 @@ func (c *consumer) startShift(spec *Spec, l *lease) {
 	if c.spec.Load() == spec {
 		p := newPhase(c.life.ctx)
 		c.cancelShift = p.end
-		c.shifts.Go(func() { c.work(p.ctx, spec, l) })
+		spawn(c.clock, &c.shifts, func() { c.work(p.ctx, spec, l) })
 	}
 }
 

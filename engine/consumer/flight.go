@@ -42,7 +42,9 @@ func (f *flight) fly(ctx context.Context, slot Slot) {
 		slot.Cancel()
 		return
 	}
+	f.clock.Outside(true)
 	res, rec := f.handOver(f.registry.delivering.ctx, f.plan, slot, b)
+	f.clock.Outside(false)
 	if f.registry.delivering.ctx.Err() != nil && res.Kind != Answered && res.Kind != Unreached {
 		// The server has stopped waiting. The other side may still be at work.
 		f.record(&res, rec, 0)

@@ -52,7 +52,7 @@ func (r *Registry) leaseFor(spec *Spec) *lease {
 			wake: make(chan struct{}, 1), users: map[*consumer]bool{},
 		}
 		r.leases[name] = l
-		r.background.Go(l.keep)
+		spawn(r.engine.Clock(), &r.background, l.keep)
 	}
 	return l
 }

@@ -84,10 +84,10 @@ func (r *Registry) Start(ctx context.Context) error {
 	defer r.mu.Unlock()
 	r.started = true
 	for _, c := range r.consumers {
-		r.running.Go(c.run)
+		spawn(c.clock, &r.running, c.run)
 	}
 	if !r.engine.Embedded() {
-		r.background.Go(func() { r.follow(changed) })
+		spawn(r.engine.Clock(), &r.background, func() { r.follow(changed) })
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (r *Registry) Put(s Spec) {
 	c := newConsumer(r, &s, r.states[s.ID])
 	r.consumers[s.ID] = c
 	if r.started {
-		r.running.Go(c.run)
+		spawn(c.clock, &r.running, c.run)
 	}
 }
 

@@ -174,12 +174,14 @@ func (s *shift) launch(ctx context.Context) {
 		slot.Cancel()
 		return
 	}
-	s.flights.Go(func() { f.fly(ctx, slot) })
+	spawn(s.clock, &s.flights, func() { f.fly(ctx, slot) })
 }
 
 // reserve waits for a slot. Workers that neither work nor ask may hang, so their node then
 // lets the other nodes try.
 func (s *shift) reserve(ctx context.Context) (Slot, error) {
+	s.clock.Outside(true)
+	defer s.clock.Outside(false)
 	if _, staffed := s.plan.Target.(Staffed); !staffed || s.lease == nil {
 		return s.plan.Target.Reserve(ctx)
 	}

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"queues/engine"
@@ -9,20 +10,24 @@ import (
 
 // await waits for a time, unless that is zero, or for one of two channels, which may be
 // nil. It returns false once the context has ended.
-func await(ctx context.Context, clock engine.Clock, until time.Time, a, b <-chan struct{}) bool {
+func await(ctx context.Context, clock engine.SteppedClock, until time.Time, a, b <-chan struct{}) bool {
 	var over <-chan struct{}
 	if !until.IsZero() {
 		timer := clock.NewTimer(until)
 		defer timer.Stop()
 		over = timer.C()
 	}
-	select {
-	case <-ctx.Done():
-	case <-over:
-	case <-a:
-	case <-b:
-	}
+	clock.Select(engine.Signals{ctx.Done(), over, a, b})
 	return ctx.Err() == nil
+}
+
+// spawn runs an actor of the clock. Only actors may call await.
+func spawn(clock engine.SteppedClock, group *sync.WaitGroup, actor func()) {
+	clock.Begin()
+	group.Go(func() {
+		defer clock.End()
+		actor()
+	})
 }
 
 // nudge leaves a token in a channel that has room for one.

@@ -27,6 +27,7 @@ const (
 func (s *Service) Start() {
 	first := make(chan struct{})
 	s.once.Do(func() {
+		s.engine.Clock().Begin()
 		s.running.Go(func() { s.supervise(first) })
 		<-first
 	})
@@ -41,6 +42,7 @@ func (s *Service) Close() {
 
 // supervise makes a pass after each news, and closes first after the first.
 func (s *Service) supervise(first chan<- struct{}) {
+	defer s.engine.Clock().End()
 	for retry := firstRetry; ; {
 		records, queues := s.engine.News(engine.RecordsOf(recordKind)), s.engine.News(engine.QueueChanges)
 		count, err := s.pass(s.life)
@@ -62,23 +64,17 @@ func (s *Service) supervise(first chan<- struct{}) {
 		} else if count >= 100 {
 			s.rest(time.Duration(count/100) * restPerHundred)
 		}
-		select {
-		case <-s.life.Done():
+		if s.engine.Clock().Select(engine.Signals{s.life.Done(), records, queues}) == s.life.Done() {
 			return
-		case <-records:
-		case <-queues:
 		}
 	}
 }
 
 func (s *Service) rest(d time.Duration) {
 	clock := s.engine.Clock()
-	timer := clock.NewTimer(clock.Now().Add(d))
+	timer := clock.NewTimeout(clock.Now().Add(d))
 	defer timer.Stop()
-	select {
-	case <-s.life.Done():
-	case <-timer.C():
-	}
+	clock.Select(engine.Signals{s.life.Done(), timer.C()})
 }
 
 func (s *Service) takeTurn(ctx context.Context) error {

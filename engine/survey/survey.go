@@ -60,7 +60,7 @@ func (s *Survey) Recent(ctx context.Context, maxAge time.Duration) (*View, error
 		return nil, ctx.Err()
 	}
 	defer func() { s.latest <- v }()
-	if maxAge > 0 && s.engine.Clock().Now().Sub(v.Now) < maxAge {
+	if clock := s.engine.Clock(); maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
 		return v, nil
 	}
 	next, err := s.update(ctx, v)

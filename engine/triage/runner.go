@@ -28,6 +28,7 @@ func (s *Service) kick() {
 // run takes the steps of all tasks in turn.
 func (s *Service) run() {
 	defer close(s.done)
+	defer s.clock.End()
 	for s.ctx.Err() == nil {
 		tasks, err := s.load(s.ctx)
 		if err != nil && s.ctx.Err() == nil {
@@ -68,18 +69,11 @@ func (s *Service) earliest(tasks []record) (next *record, at time.Time) {
 func (s *Service) wait(at time.Time) bool {
 	var due <-chan struct{}
 	if !at.IsZero() {
-		timer := s.clock.NewTimer(at.Truncate(time.Millisecond))
+		timer := s.clock.NewPace(at.Truncate(time.Millisecond))
 		defer timer.Stop()
 		due = timer.C()
 	}
-	select {
-	case <-due:
-		return true
-	case <-s.kicked:
-	case <-s.engine.Orphans():
-	case <-s.ctx.Done():
-	}
-	return false
+	return s.clock.Select(engine.Signals{due, s.kicked, s.engine.Orphans(), s.ctx.Done()}) == due
 }
 
 // try takes one step, and reports whether r now matches the stored record.

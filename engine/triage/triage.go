@@ -34,7 +34,7 @@ var (
 type Service struct {
 	engine *engine.Engine
 	search *search.Searcher
-	clock  engine.Clock
+	clock  engine.SteppedClock
 	log    *slog.Logger
 	// planning bounds the requests that hold a batch in memory.
 	planning chan struct{}
@@ -62,7 +62,12 @@ func New(e *engine.Engine, log *slog.Logger) *Service {
 func (s *Service) Searcher() *search.Searcher { return s.search }
 
 // Start resumes the stored tasks and runs new ones.
-func (s *Service) Start() { s.started.Do(func() { go s.run() }) }
+func (s *Service) Start() {
+	s.started.Do(func() {
+		s.clock.Begin()
+		go s.run()
+	})
+}
 
 // Close stops the work on tasks until the next start. It may be called more than once.
 func (s *Service) Close() {

@@ -133,7 +133,7 @@ func (a *API) getChanges(r *request) (any, error) {
 // follow returns the page when it differs from a revision, or when the wait ends.
 func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, error) {
 	clock := r.api.engine.Clock()
-	end := clock.Now().Add(wait)
+	end, begun := clock.Now().Add(wait), time.Now()
 	next := earliest(since.at, clock.Now()).Add(changeInterval)
 	var c *Changes
 	var drawn uint64
@@ -156,7 +156,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 			c, drawn = s.draw(p), s.view.Version
 		}
 		now, stopping := clock.Now(), r.api.stopping()
-		if c.rev.whole != since.whole || !now.Before(end) || stopping {
+		if c.rev.whole != since.whole || !now.Before(end) || stopping || clock.Frozen() && time.Since(begun) >= wait {
 			return c, nil
 		}
 		if woken { // by a queue that is not on the page

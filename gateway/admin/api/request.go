@@ -134,7 +134,7 @@ func (r *request) wait() (time.Duration, error) {
 // the caller leaves, or when the server stops.
 func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(r.ctx)
-	timer := r.api.engine.Clock().NewTimer(until)
+	timer := r.api.engine.Clock().NewTimeout(until)
 	go func() {
 		defer cancel()
 		select {
