@@ -41,6 +41,9 @@ func (a *actors) Outside(waits bool) {
 	}
 }
 
+// stir notes that an actor is about to work.
+func (a *actors) stir() { a.count(&a.all, 0) }
+
 func (a *actors) count(n *int, by int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -19,17 +19,17 @@ const (
 )
 
 // ErrRange refuses an advance.
-var ErrRange = errors.New("the clock goes only forward, in whole milliseconds, and at most 100 years ahead")
+var ErrRange = errors.New("the clock goes only forward, and at most 100 years ahead")
 
-// Advance moves the clock forward by d, and returns when all that fell due has happened.
-// It reports false if it gave up waiting for something. If the context ends on the way,
-// the clock still moves by all of d.
+// Advance moves the clock forward by d, rounded up to a millisecond, and returns when
+// all that fell due has happened. It reports false if it gave up waiting for something.
+// If the context ends on the way, the clock still moves by all of d.
 func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err error) {
 	if err := c.takeTurn(ctx); err != nil {
 		return false, err
 	}
 	defer c.endTurn()
-	if d < 0 || d%time.Millisecond != 0 || d > maxAhead-c.State().Ahead {
+	if d < 0 || d > maxAhead-c.State().Ahead {
 		return false, ErrRange
 	}
 	c.change(func(now, _ time.Time) { c.stopped, c.advancing = now, make(chan struct{}) })

@@ -97,10 +97,10 @@ func (s *Skipper) leap(ctx context.Context, changed <-chan struct{}) (bool, erro
 		if goal.IsZero() || err != nil {
 			return false, err
 		}
+		at, _ := c.nextStop(goal, 0)
 		if _, worked := c.answers(serverOnly); worked {
 			continue // the goal may be out of date
 		}
-		at, _ := c.nextStop(goal, 0)
 		if moved := s.step(begun, at); !moved || at.Equal(goal) {
 			return moved, nil
 		}

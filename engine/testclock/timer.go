@@ -64,6 +64,7 @@ func (t *timer) schedule(wall time.Time) {
 	case !due.After(wall):
 		t.remove()
 		close(t.fired)
+		t.clock.stir()
 	case t.alarm == nil:
 		t.alarm = time.AfterFunc(wait, t.ring)
 	default:

@@ -75,6 +75,8 @@ type App struct {
 	// fatal receives the store's unrecoverable error.
 	fatal chan error
 	close func() error
+	// stopSkipping is nil without --skip-time.
+	stopSkipping func()
 }
 
 // New opens the data and the ports. Nothing is served before [App.Run]. Its
@@ -147,7 +149,7 @@ func (a *App) open(ctx context.Context) error {
 		a.calls = calls.New(c.Clock)
 	}
 	a.gateway = gateway.New(gateway.Options{
-		Door: a.apiDoor(), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
+		Door: a.skipTime(a.apiDoor()), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
 		Signatures: a.signatures(), PublicURL: c.PublicURL, TrustedProxies: proxies, AllowOrigins: c.AllowOrigin, Drain: a.drain, Busy: a.store.Busy,
 		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls, Nodes: a.nodes, Tokens: a.tokens(),
 		Limits: gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
@@ -310,6 +312,9 @@ func (a *App) Close() error { return a.close() }
 
 // release closes in the reverse order of open.
 func (a *App) release() error {
+	if a.stopSkipping != nil {
+		a.stopSkipping()
+	}
 	a.stopConsumers(0)
 	var errs []error
 	if a.admin != nil {

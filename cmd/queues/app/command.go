@@ -57,8 +57,11 @@ type commands struct {
 }
 
 type (
-	serveCommand   struct{ Config }
-	devCommand     struct{ Config }
+	serveCommand struct{ Config }
+	devCommand   struct {
+		Config
+		Skip bool `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+	}
 	versionCommand struct{}
 )
 
@@ -211,6 +214,7 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	case "dev":
 		c.Serve.Config = c.Dev.Config
 		c.Serve.Dev, c.Serve.TestBench = true, true
+		c.Serve.SkipTime = c.Dev.Skip
 	}
 	return c.Serve, errors.Join(c.Serve.requireCounts(), c.Serve.Validate())
 }

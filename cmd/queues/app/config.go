@@ -71,6 +71,8 @@ type Config struct {
 	Dev bool `kong:"-"`
 	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
 	TestBench bool `kong:"-"`
+	// SkipTime is --skip-time. It needs TestBench.
+	SkipTime bool `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`
@@ -132,7 +134,7 @@ func (c Config) withDefaults() Config {
 		return c
 	}
 	if c.Clock == nil {
-		c.Clock = engine.NewSystemClock()
+		c.Clock = c.newClock()
 	}
 	if c.Dev {
 		set(&c.Sync, "off")

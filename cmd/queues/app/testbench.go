@@ -23,5 +23,6 @@ func (a *App) testBench() *testbench.Bench {
 	o := testbench.Options{
 		Engine: a.engine, Home: engine.Namespace{Account: a.config.Account, Region: a.config.Region}, Endpoint: a.endpoint, Log: a.log,
 	}
+	o.Clock, o.KeepTime = a.config.testClock(), a.keepTime
 	return testbench.New(o)
 }

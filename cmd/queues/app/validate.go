@@ -42,6 +42,7 @@ func (c Config) Validate() error {
 		require(gateway.IsRegion(c.Region), "--region: %q is not the name of a region: use lower-case letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
 		c.validateStore(),
+		require(!c.SkipTime || c.testClock() != nil, "--skip-time: it needs the embedded store: leave out --store"),
 		require(c.Cooldowns == "on" || c.Cooldowns == off, "--cooldowns: %q is not a mode: use on or off", c.Cooldowns),
 		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),

@@ -10,6 +10,7 @@ import (
 	"github.com/gorilla/mux"
 
 	"queues/engine"
+	"queues/engine/testclock"
 	"queues/gateway"
 	"queues/gateway/admin/api"
 )
@@ -22,6 +23,9 @@ var OpenAPI string
 // Options configure a [Bench].
 type Options struct {
 	Engine *engine.Engine
+	// Clock is nil without the embedded store. KeepTime stores its time for a restart.
+	Clock    *testclock.Clock
+	KeepTime func(context.Context) error
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
@@ -51,6 +55,8 @@ type route struct {
 func New(o Options) *Bench {
 	b := &Bench{o: o, router: mux.NewRouter(), routes: map[*mux.Route]route{}}
 	b.serving, b.stop = context.WithCancel(context.Background())
+	b.handle("GET /test/clock", b.getClock)
+	b.handle("POST /test/clock", b.moveClock)
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
 		return file{"application/yaml", strings.NewReader(OpenAPI)}, nil
 	})

@@ -23,6 +23,29 @@ paths:
         <<: *errors
 
   # Time
+  /test/clock:
+    get:
+      operationId: getClock
+      summary: Read the clock of messages
+      responses: &clock
+        '200': {description: The clock., content: {application/json: {schema: {$ref: '#/components/schemas/Clock'}}}}
+        <<: *errors
+    post:
+      operationId: moveClock
+      summary: Advance or freeze the clock
+      description: An advance returns when everything that fell due has happened. The clock is the whole server's.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              minProperties: 1
+              properties:
+                advance: {type: string, example: 31s, description: From 0s to 8760h.}
+                freeze: {type: boolean, description: "True stops the clock, false lets it run on. It applies before the advance."}
+      responses: *clock
 
   # Faults
 
@@ -45,6 +68,16 @@ components:
         text: {type: string, description: For people.}
 
     # Time
+    Clock:
+      type: object
+      additionalProperties: false
+      required: [now, ahead, frozen, waiting]
+      properties:
+        now: {type: string, format: date-time}
+        ahead: {type: string, description: The distance from the wall clock. A freeze can make it negative.}
+        frozen: {type: boolean}
+        waiting: {type: integer, description: How many receives wait.}
+        settled: {type: boolean, description: "After an advance. False if it stopped waiting for something, such as an endpoint, after 5 seconds."}
 
     # Faults
 

@@ -1,0 +1,66 @@
+package testbench
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"queues/engine/testclock"
+)
+
+const maxAdvance = 365 * 24 * time.Hour
+
+type clockState struct {
+	Now     string `json:"now"`
+	Ahead   string `json:"ahead"`
+	Frozen  bool   `json:"frozen"`
+	Waiting int    `json:"waiting"`
+	Settled *bool  `json:"settled,omitempty"`
+}
+
+func (b *Bench) clockState(settled *bool) clockState {
+	s := b.o.Clock.State()
+	return clockState{Now: stamp(s.Now), Ahead: s.Ahead.String(), Frozen: s.Frozen, Waiting: s.Waiting, Settled: settled}
+}
+
+func (b *Bench) getClock(*request) (any, error) {
+	if b.o.Clock == nil {
+		return nil, errNotEmbedded
+	}
+	return b.clockState(nil), nil
+}
+
+func (b *Bench) moveClock(r *request) (any, error) {
+	var in struct {
+		Advance *string `json:"advance"`
+		Freeze  *bool   `json:"freeze"`
+	}
+	var d time.Duration
+	err := r.decode(&in)
+	switch {
+	case err != nil:
+	case b.o.Clock == nil:
+		err = errNotEmbedded
+	case in.Advance != nil:
+		d, err = duration("advance", *in.Advance, maxAdvance)
+	case in.Freeze == nil:
+		err = invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
+	}
+	if err == nil && in.Freeze != nil {
+		err = b.o.Clock.Freeze(r.ctx, *in.Freeze)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if in.Advance == nil {
+		return b.clockState(nil), nil
+	}
+	settled, err := b.o.Clock.Advance(r.ctx, d)
+	if errors.Is(err, testclock.ErrRange) {
+		return nil, invalid("The advance is refused: %v.", err)
+	}
+	if err == nil {
+		err = b.o.KeepTime(context.WithoutCancel(r.ctx))
+	}
+	return b.clockState(&settled), err
+}
