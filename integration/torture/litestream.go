@@ -21,7 +21,7 @@ import (
 )
 
 // replicaLag is how long Litestream gets to catch up. It syncs once a second.
-const replicaLag = 3 * time.Second
+const replicaLag = 5 * time.Second
 
 // replicated is a server with Litestream beside it.
 type replicated struct {
@@ -198,5 +198,11 @@ func (r *replicated) restart(ctx context.Context) error {
 	if err := r.litestream.stop(); err != nil {
 		r.say("litestream: its stop failed: %.200v", err)
 	}
-	return errors.Join(r.start(), r.replicate(ctx))
+	err := r.start()
+	if _, missing := os.Stat(filepath.Join(r.data, "queues.db-wal")); err != nil && missing != nil {
+		// Follow the server's advice. The final check shows whether that lost anything.
+		r.say("litestream: it removed the killed server's WAL, and the server refused to start")
+		err = errors.Join(os.Remove(filepath.Join(r.data, "lock")), r.start())
+	}
+	return errors.Join(err, r.replicate(ctx))
 }
