@@ -53,7 +53,7 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 	}
 	if err := f.restore(ctx, from); err != nil {
 		if f.made {
-			// While it is held, so that nobody else has come to use it.
+			// Remove the lock file while holding it, so that no other process is using it.
 			err = errors.Join(err, os.Remove(f.lock.Name()))
 			for _, path := range made {
 				_ = os.Remove(path) // somebody may have put something there
@@ -61,7 +61,7 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 		}
 		return errors.Join(err, f.release())
 	}
-	// Whatever was here before left no WAL that could be missed.
+	// Record a clean close, so that the next start expects no WAL.
 	return errors.Join(f.noteClosed(), f.release())
 }
 
@@ -140,7 +140,7 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	// Everything is in the one file from here on, which is what is moved.
+	// Leave WAL mode: only this one file is moved into place.
 	if err := c.Exec("PRAGMA journal_mode = DELETE"); err != nil {
 		return err
 	}
