@@ -9,131 +9,133 @@ import (
 	"queues/engine"
 )
 
-// claim returns the messages to deliver. What it has claimed beyond them is settled.
-func (f *flight) claim(ctx context.Context) []engine.Delivery {
+// claim returns the messages to deliver, and settles any others that it claimed.
+func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	var res engine.ReceiveResult
-	q, err := f.open(ctx, engine.ActionReceive)
+	q, err := a.open(ctx, engine.ActionReceive)
 	if err == nil {
-		res, err = q.Claim(ctx, engine.ReceiveParams{Max: f.size, Visibility: new(f.plan.Settings.Timeout + ClaimMargin), Receiver: &f.loan})
+		res, err = q.Claim(ctx, engine.ReceiveParams{Max: a.size, Visibility: new(a.config.Settings.Timeout + ClaimMargin), Receiver: &a.reservation})
 	}
-	f.snapshot, f.claimed = q.Queue, f.clock.Now()
-	rest := settlement{flight: f}
-	batch := f.cut(f.sift(res.Messages, &rest), &rest)
+	a.snapshot, a.claimed = q.Queue, a.clock.Now()
+	rest := settlement{attempt: a}
+	batch := a.selectBatch(a.deliverable(res.Messages, &rest), &rest)
 	res.More = res.More || len(rest.undo) > 0 || err != nil
 	rest.settle()
-	if len(batch) > 0 && !f.inTime(ctx, &batch[0]) {
-		late := settlement{flight: f, undo: batch}
+	if len(batch) > 0 && !a.inTime(ctx, &batch[0]) {
+		late := settlement{attempt: a, undo: batch}
 		late.settle()
 		batch = nil
 	}
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.more, f.needs = res.More, need{}
-	f.gauge.end(&res, f.size, f.blind)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.more, a.shortage = res.More, shortage{}
+	a.batcher.end(&res, a.size, a.dueUnknown)
 	if err != nil {
-		f.refused(err)
-	} else if f.here {
-		f.obstacle = ""
+		a.claimFailed(err)
+	} else if a.here {
+		a.standbyReason = ""
 	}
-	nudge(f.wake)
+	signal(a.wake)
 	return batch
 }
 
-// inTime reports whether a claim may still be delivered. A slow store may have outlasted
-// the shift, the lease or the claim's margin.
-func (f *flight) inTime(ctx context.Context, d *engine.Delivery) bool {
-	now := f.clock.Now()
-	held, _ := f.lease.held(now)
-	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= f.plan.Settings.Timeout+ClaimMargin-lateAnswer
+// inTime reports whether a claim may still be delivered. A slow store call may have
+// outlasted the dispatcher, the lease or the claim's margin.
+func (a *attempt) inTime(ctx context.Context, d *engine.Delivery) bool {
+	now := a.clock.Now()
+	held, _ := a.lease.held(now)
+	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= a.config.Settings.Timeout+ClaimMargin-answerGrace
 }
 
-// refused takes the error of a claim. It needs the lock.
-func (f *flight) refused(err error) {
-	switch bytes, holds := f.loan.refusal(); {
+// claimFailed handles the error of a claim. The caller holds mu.
+func (a *attempt) claimFailed(err error) {
+	switch bytes, holds := a.reservation.refusal(); {
 	case bytes == 0:
-		f.fault = err
-	case f.size > 1 && bytes > f.loan.most:
-		f.fit = max(1, int(int64(f.size)*f.loan.most/2/bytes))
-	case f.size > 1 && !holds:
-		f.fit = f.size / 2 // a small batch now is better than a full one after the slow targets
+		a.claimErr = err
+	case a.size > 1 && bytes > a.reservation.maxBytes:
+		a.sizeLimit = max(1, int(int64(a.size)*a.reservation.maxBytes/2/bytes))
+	case a.size > 1 && !holds:
+		a.sizeLimit = a.size / 2 // send a smaller batch now rather than wait for slow targets
 	default:
-		f.needs = need{bytes, f.size > 1}
+		a.shortage = shortage{bytes, a.size > 1}
 	}
 }
 
-// sift takes out what the filter refuses, and what has no retry left.
-func (f *flight) sift(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
-	settings := &f.plan.Settings
+// deliverable moves filtered messages and those without retries left to rest, and returns
+// the others.
+func (a *attempt) deliverable(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
+	settings := &a.config.Settings
 	if len(claimed) == 0 || settings.Filter == nil && settings.MaxRetries == nil {
 		return claimed
 	}
 	kept := make([]engine.Delivery, 0, len(claimed))
-	var filtered, spent int64
+	var filtered, exhausted int64
 	for i := range claimed {
 		switch d := &claimed[i]; {
-		case rest.waiting[d.Group]:
+		case rest.heldGroups[d.Group]:
 			rest.undo = append(rest.undo, *d)
 		case settings.Filter != nil && !settings.Filter(d):
 			filtered++
-			rest.refuse(d)
-		// Its last try was never settled. The receives of a dead letter include other queues'.
-		case d.Source == engine.QueueName{} && !f.stopsGroups() && f.exhausted(d.Receives-1) && rest.canBury():
-			spent++
-			rest.bury = append(rest.bury, *d)
+			rest.addFiltered(d)
+		// Its last attempt was never settled. Dead letters are exempt: their count includes
+		// receives from other queues.
+		case d.Source == engine.QueueName{} && !a.stopsGroups() && a.exhausted(d.Receives-1) && rest.canDeadLetter():
+			exhausted++
+			rest.deadLetters = append(rest.deadLetters, *d)
 		default:
 			kept = append(kept, *d)
 		}
 	}
-	f.mu.Lock()
-	first := filtered > 0 && f.seen.Totals.Filtered == 0
-	f.seen.Totals.Filtered += filtered
-	f.seen.Totals.DeadLettered += spent
-	f.mu.Unlock()
+	a.mu.Lock()
+	first := filtered > 0 && a.stats.Totals.Filtered == 0
+	a.stats.Totals.Filtered += filtered
+	a.stats.Totals.DeadLettered += exhausted
+	a.mu.Unlock()
 	if first {
-		f.log.Warn("the filter of a consumer has refused its first message", slog.Bool("deleted", settings.Filtered == FilteredDelete))
+		a.log.Warn("the filter of a consumer has refused its first message", slog.Bool("deleted", settings.Filtered == FilteredDelete))
 	}
 	return kept
 }
 
-// refuse adds a message that the filter has refused.
-func (s *settlement) refuse(d *engine.Delivery) {
-	switch rule := s.plan.Settings.Filtered; {
+// addFiltered adds a message that the filter rejected.
+func (s *settlement) addFiltered(d *engine.Delivery) {
+	switch rule := s.config.Settings.Filtered; {
 	case rule == FilteredDelete:
 		s.ack = append(s.ack, *d)
-	case rule == FilteredDeadLetter && s.canBury():
-		s.bury = append(s.bury, *d)
+	case rule == FilteredDeadLetter && s.canDeadLetter():
+		s.deadLetters = append(s.deadLetters, *d)
 	default:
 		s.hideFor(d, max(s.snapshot.VisibilityTimeout, time.Second))
 		s.holdGroup(d)
 	}
 }
 
-// cut returns the messages that make one batch, and has the others undone.
-func (f *flight) cut(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
+// selectBatch returns the messages that form one batch, and adds the others to rest.undo.
+func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []engine.Delivery {
 	if len(claimed) == 0 {
 		return nil
 	}
-	settings := &f.plan.Settings
+	settings := &a.config.Settings
 	from, to, bytes := 0, 0, 0
 	for i := range claimed {
 		if bytes += settings.Size(&claimed[i]); i == 0 || bytes <= settings.BatchBytes {
 			to++
 		}
 	}
-	f.mu.Lock()
-	f.fit = int(max(1, min(MaxBatchSize, int64(settings.BatchBytes)*int64(len(claimed))/int64(max(bytes, 1)))))
-	if f.probe {
-		from = f.pace.probeWith(claimed, f.snapshot.Kind == engine.FIFO)
+	a.mu.Lock()
+	a.sizeLimit = int(max(1, min(MaxBatchSize, int64(settings.BatchBytes)*int64(len(claimed))/int64(max(bytes, 1)))))
+	if a.probe {
+		from = a.limiter.chooseProbe(claimed, a.snapshot.Kind == engine.FIFO)
 		to = from + 1
-	} else if n, singles := f.pace.together(claimed); n < to {
-		to, f.singles = n, singles
-	} else if f.singles > 0 && f.pace.goesAlone(&claimed[0]) {
-		f.singles--
+	} else if n, singles := a.limiter.batchable(claimed); n < to {
+		to, a.singles = n, singles
+	} else if a.singles > 0 && a.limiter.isolated(&claimed[0]) {
+		a.singles--
 	} else {
-		f.singles = 0
+		a.singles = 0
 	}
-	f.mu.Unlock()
+	a.mu.Unlock()
 	if to-from == len(claimed) {
 		return claimed
 	}

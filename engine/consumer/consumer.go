@@ -20,22 +20,23 @@ type consumer struct {
 	life     phase
 	spec     atomic.Pointer[Spec]
 	memory   share
-	// changed wakes run, and wake the shift.
-	changed, wake   chan struct{}
-	shifts, flights sync.WaitGroup
+	// changed wakes run. wake wakes the dispatcher.
+	changed, wake         chan struct{}
+	dispatchers, attempts sync.WaitGroup
 
-	mu     sync.Mutex
-	stored stored
-	pace   pace
-	// here is true while this node runs the consumer. obstacle is the reason for Standby.
-	here     bool
-	obstacle string
-	// cancelShift is nil while there is no shift.
-	cancelShift context.CancelFunc
-	// out counts the batches from claim to settlement, delivering those at the target.
-	out, delivering int
-	// seen has the parts of the status that deliveries fill. Recent is oldest first.
-	seen Status
+	mu      sync.Mutex
+	stored  stored
+	limiter limiter
+	// here is true while this node runs the consumer.
+	here          bool
+	standbyReason string
+	// cancelDispatcher is nil while no dispatcher runs.
+	cancelDispatcher context.CancelFunc
+	// inFlight counts the batches between claim and settlement. delivering counts those that
+	// the target has.
+	inFlight, delivering int
+	// stats holds the parts of the status that deliveries update. Recent is oldest first.
+	stats Status
 }
 
 func newConsumer(r *Registry, spec *Spec, s stored) *consumer {
@@ -44,7 +45,7 @@ func newConsumer(r *Registry, spec *Spec, s stored) *consumer {
 		log:     r.options.Log.With(slog.String("consumer", spec.ID), slog.String("queue", spec.Queue.Name)),
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stored: s,
 	}
-	c.seen = Status{Since: c.clock.Now(), Totals: Totals{Batches: map[ResultKind]int64{}}}
+	c.stats = Status{Since: c.clock.Now(), Totals: Totals{Batches: map[ResultKind]int64{}}}
 	c.spec.Store(spec)
 	return c
 }
@@ -53,21 +54,20 @@ func (c *consumer) change(spec *Spec) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.spec.Store(spec)
-	c.pace.until, c.pace.probes = time.Time{}, 0 // the change may be the repair
-	c.endShift()
-	nudge(c.changed)
+	c.limiter.until, c.limiter.probes = time.Time{}, 0 // the change may have fixed the endpoint
+	c.stopDispatcher()
+	signal(c.changed)
 }
 
-// endShift undoes the claims that are at the store, and lets no other begin. It needs
-// the lock.
-func (c *consumer) endShift() {
-	if c.cancelShift != nil {
-		c.cancelShift()
-		c.cancelShift = nil
+// stopDispatcher cancels the claims in progress and prevents new ones. The caller holds mu.
+func (c *consumer) stopDispatcher() {
+	if c.cancelDispatcher != nil {
+		c.cancelDispatcher()
+		c.cancelDispatcher = nil
 	}
 }
 
-func staff(t Target) (workers int, changed <-chan struct{}, staffed bool) {
+func workersOf(t Target) (workers int, changed <-chan struct{}, staffed bool) {
 	s, staffed := t.(Staffed)
 	if staffed {
 		workers, changed = s.Staff()
@@ -75,7 +75,7 @@ func staff(t Target) (workers int, changed <-chan struct{}, staffed bool) {
 	return workers, changed, staffed
 }
 
-// run keeps a shift going while this node may claim, and keeps the stored state true.
+// run keeps a dispatcher running while this node may claim, and maintains the stored state.
 func (c *consumer) run() {
 	var l *lease
 	for alive := true; alive; {
@@ -84,63 +84,64 @@ func (c *consumer) run() {
 			l.want(c, false)
 			l = needed
 		}
-		workers, restaffed, staffed := staff(spec.Target)
+		workers, workersChanged, staffed := workersOf(spec.Target)
 		able := !staffed || workers > 0
 		l.want(c, able)
-		held, obstacle := l.held(c.clock.Now())
-		if !staffed && obstacle == ReasonOtherNode {
-			obstacle = "" // one node is as good as another
+		held, standbyReason := l.held(c.clock.Now())
+		if !staffed && standbyReason == ReasonOtherNode {
+			standbyReason = "" // one node is as good as another
 		}
-		if c.assign(able && held, obstacle) {
-			c.startShift(spec, l)
+		if c.assign(able && held, standbyReason) {
+			c.startDispatcher(spec, l)
 		}
-		alive = await(c.life.ctx, c.clock, c.tend(c.life.ctx), c.changed, restaffed)
+		alive = await(c.life.ctx, c.clock, c.maintain(c.life.ctx), c.changed, workersChanged)
 	}
-	c.shifts.Wait()
+	c.dispatchers.Wait()
 	c.clock.Outside(true)
-	c.flights.Wait()
+	c.attempts.Wait()
 	c.clock.Outside(false)
-	c.complain(c.registry.writing.ctx, c.publish(c.registry.writing.ctx))
+	c.logStoreError(c.registry.writing.ctx, c.publish(c.registry.writing.ctx))
 	l.want(c, false)
 }
 
-// assign says whether this node runs the consumer, and reports whether it lacks a shift.
-func (c *consumer) assign(here bool, obstacle string) bool {
+// assign sets whether this node runs the consumer, and reports whether a dispatcher must be
+// started.
+func (c *consumer) assign(here bool, standbyReason string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !here {
-		c.endShift()
-		c.obstacle = obstacle
+		c.stopDispatcher()
+		c.standbyReason = standbyReason
 	} else if !c.here {
-		c.pace.inherit(c.stored.health)
-		c.obstacle = ""
+		c.limiter.inherit(c.stored.health)
+		c.standbyReason = ""
 	}
 	c.here = here
-	return here && c.cancelShift == nil
+	return here && c.cancelDispatcher == nil
 }
 
-func (c *consumer) startShift(spec *Spec, l *lease) {
-	c.shifts.Wait()
+func (c *consumer) startDispatcher(spec *Spec, l *lease) {
+	c.dispatchers.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.spec.Load() == spec {
 		p := newPhase(c.life.ctx)
-		c.cancelShift = p.end
-		spawn(c.clock, &c.shifts, func() { c.work(p.ctx, spec, l) })
+		c.cancelDispatcher = p.end
+		spawn(c.clock, &c.dispatchers, func() { c.dispatchLoop(p.ctx, spec, l) })
 	}
 }
 
-// tend brings the stored state up to date, and returns when to do so again.
-func (c *consumer) tend(ctx context.Context) time.Time {
+// maintain updates the stored state, and returns when to do so again.
+func (c *consumer) maintain(ctx context.Context) time.Time {
 	stopped, err := c.checkGroups(ctx)
 	err = errors.Join(err, c.publish(ctx))
-	if c.complain(ctx, err); stopped || err != nil {
-		return c.clock.Now().Add(tendPause)
+	if c.logStoreError(ctx, err); stopped || err != nil {
+		return c.clock.Now().Add(maintainInterval)
 	}
 	return time.Time{}
 }
 
-func (c *consumer) complain(ctx context.Context, err error) {
+func (c *consumer) logStoreError(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNotFound) {
 		c.log.Warn("the state of a consumer could not be stored", slog.Any("error", err))
 	}

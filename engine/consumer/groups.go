@@ -16,11 +16,11 @@ import (
 const (
 	// stoppedFor hides the first message of a stopped group beyond any retention.
 	stoppedFor = 30 * 24 * time.Hour
-	// maxStoppedGroups fit into one record, whatever their names.
+	// maxStoppedGroups is the number of groups that always fit in one record.
 	maxStoppedGroups = 200
-	// tendPause is the time between two looks at stopped groups. No report tells that a
-	// message was removed.
-	tendPause = 2 * time.Second
+	// maintainInterval is how often stopped groups are checked. Removing a message causes no
+	// notification.
+	maintainInterval = 2 * time.Second
 )
 
 // stoppedHead is the stored form of a stopped group.
@@ -47,16 +47,17 @@ func (q storedQueue) in(e *engine.Engine) source {
 	return source{e, engine.QueueName{Namespace: space, Name: q.Name}, engine.QueueID(q.ID)}
 }
 
-// stopGroups hides messages for good. It lists them before, so that a crash leaves no
-// group stopped in silence, and after, in case a resume has come in between.
+// stopGroups hides the messages in s.stop indefinitely. It stores their groups first, so
+// that a crash leaves no stopped group unlisted. It stores them again afterwards, in case a
+// resume ran in between.
 func (s *settlement) stopGroups(ctx context.Context) error {
-	if err := s.listGroups(ctx); err != nil || len(s.stop) == 0 {
+	if err := s.storeGroups(ctx); err != nil || len(s.stop) == 0 {
 		return err
 	}
-	if _, err := s.changeVisibility(ctx, hiding(s.stop, stoppedFor)); err != nil {
+	if _, err := s.changeVisibility(ctx, visibilityChanges(s.stop, stoppedFor)); err != nil {
 		return err
 	}
-	if err := s.listGroups(ctx); err != nil {
+	if err := s.storeGroups(ctx); err != nil {
 		return err
 	}
 	s.tally.Stopped = int64(len(s.stop))
@@ -66,12 +67,12 @@ func (s *settlement) stopGroups(ctx context.Context) error {
 	return nil
 }
 
-// listGroups stores the groups to stop. Those that it cannot list are undone instead.
-func (s *settlement) listGroups(ctx context.Context) error {
+// storeGroups stores the groups to stop. It moves those it cannot store to s.undo.
+func (s *settlement) storeGroups(ctx context.Context) error {
 	listed, now := 0, s.clock.Now()
 	err := s.update(ctx, func(st *stored) error {
 		if st.Queue.ID != uuid.UUID(s.queue) {
-			// The consumer had another queue, whose groups would stay stopped in silence.
+			// Restart the groups of the consumer's previous queue before forgetting them.
 			if err := s.registry.restartGroups(ctx, *st); err != nil {
 				return err
 			}
@@ -100,8 +101,8 @@ func (s *settlement) listGroups(ctx context.Context) error {
 	return nil
 }
 
-// sortGroups tells the groups that are still stopped from those that have gone on.
-func (r *Registry) sortGroups(ctx context.Context, s stored) (stopped, freed []stoppedHead, err error) {
+// partitionGroups separates the groups that are still stopped from the freed ones.
+func (r *Registry) partitionGroups(ctx context.Context, s stored) (stopped, freed []stoppedHead, err error) {
 	if len(s.Groups) == 0 {
 		return nil, nil, nil
 	}
@@ -130,11 +131,11 @@ func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
 	c.mu.Lock()
 	s := c.stored
 	c.mu.Unlock()
-	_, freed, err := c.registry.sortGroups(ctx, s)
+	_, freed, err := c.registry.partitionGroups(ctx, s)
 	if len(freed) > 0 {
 		err = c.update(ctx, func(s *stored) error {
-			// Look again: it may have stopped anew while this waited for its turn.
-			_, freed, err := c.registry.sortGroups(ctx, *s)
+			// Check again: a group may have stopped again while update waited for recordLock.
+			_, freed, err := c.registry.partitionGroups(ctx, *s)
 			s.Groups = slices.DeleteFunc(s.Groups, func(h stoppedHead) bool { return slices.ContainsFunc(freed, h.same) })
 			return err
 		})
@@ -145,7 +146,7 @@ func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
 // restartGroups undoes the last receive of each first message, so that it gets one more
 // try and the redrive does not take it.
 func (r *Registry) restartGroups(ctx context.Context, s stored) error {
-	stopped, _, err := r.sortGroups(ctx, s)
+	stopped, _, err := r.partitionGroups(ctx, s)
 	if len(stopped) == 0 {
 		return err
 	}
@@ -158,7 +159,7 @@ func (r *Registry) restartGroups(ctx context.Context, s stored) error {
 		return err
 	}
 	// References do not survive a move to another store.
-	if stopped, _, err = r.sortGroups(ctx, s); len(stopped) == 0 {
+	if stopped, _, err = r.partitionGroups(ctx, s); len(stopped) == 0 {
 		return err
 	}
 	var edits []engine.Edit

@@ -14,12 +14,12 @@ import (
 const (
 	// A lease lasts leaseTerm. Its holder stops claiming leaseMargin before the end.
 	leaseTerm, leaseMargin = 10 * time.Second, 2 * time.Second
-	// The holder asks again after leaseRenewal, the others after leaseRetry.
+	// The holder renews after leaseRenewal. Other nodes retry after leaseRetry.
 	leaseRenewal, leaseRetry = 3 * time.Second, time.Second
 )
 
-// lease is the right of this node to run some consumers. The node asks for it while it
-// has users. A nil lease is always held.
+// lease entitles this node to run a set of consumers. The node requests it while it has
+// users. A nil lease is always held.
 type lease struct {
 	registry *Registry
 	params   engine.LeaseParams
@@ -28,10 +28,10 @@ type lease struct {
 	mu    sync.Mutex
 	users map[*consumer]bool
 	until time.Time
-	// aside is when the node may ask again after it has yielded.
-	aside time.Time
-	// obstacle is the reason why the last request failed; empty if it did not.
-	obstacle string
+	// yieldUntil is when the node may request the lease again after yield.
+	yieldUntil time.Time
+	// standbyReason is why the last request failed, or empty.
+	standbyReason string
 }
 
 // leaseFor returns the lease that a consumer needs.
@@ -52,12 +52,12 @@ func (r *Registry) leaseFor(spec *Spec) *lease {
 			wake: make(chan struct{}, 1), users: map[*consumer]bool{},
 		}
 		r.leases[name] = l
-		spawn(r.engine.Clock(), &r.background, l.keep)
+		spawn(r.engine.Clock(), &r.background, l.run)
 	}
 	return l
 }
 
-// want says whether a consumer needs the lease.
+// want sets whether a consumer needs the lease.
 func (l *lease) want(c *consumer, wanted bool) {
 	if l == nil {
 		return
@@ -69,57 +69,57 @@ func (l *lease) want(c *consumer, wanted bool) {
 		l.users[c] = true
 	}
 	if idle != (len(l.users) == 0) {
-		nudge(l.wake)
+		signal(l.wake)
 	}
 }
 
-// yield gives the lease back for long enough that another node can take it.
+// yield releases the lease long enough for another node to acquire it.
 func (l *lease) yield() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.aside = l.registry.engine.Clock().Now().Add(2 * leaseRetry)
-	nudge(l.wake)
+	l.yieldUntil = l.registry.engine.Clock().Now().Add(2 * leaseRetry)
+	signal(l.wake)
 }
 
-// held reports whether this node may claim now, and else the reason, if it knows one.
-func (l *lease) held(now time.Time) (held bool, obstacle string) {
+// held reports whether this node may claim now. If not, it returns the reason, if known.
+func (l *lease) held(now time.Time) (held bool, standbyReason string) {
 	if l == nil {
 		return true, ""
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return now.Before(l.until), l.obstacle
+	return now.Before(l.until), l.standbyReason
 }
 
-func (l *lease) keep() {
+func (l *lease) run() {
 	ctx, clock := l.registry.writing.ctx, l.registry.engine.Clock()
 	asked := false
 	var vacancy <-chan struct{}
 	for next := (time.Time{}); await(ctx, clock, next, l.wake, vacancy); {
 		vacancy = l.registry.engine.News(engine.Vacancies)
 		l.mu.Lock()
-		if !l.aside.After(clock.Now()) {
-			l.aside = time.Time{}
+		if !l.yieldUntil.After(clock.Now()) {
+			l.yieldUntil = time.Time{}
 		}
-		wanted := len(l.users) > 0 && l.aside.IsZero()
+		wanted := len(l.users) > 0 && l.yieldUntil.IsZero()
 		if !wanted {
-			l.until, l.obstacle, next = time.Time{}, "", l.aside
+			l.until, l.standbyReason, next = time.Time{}, "", l.yieldUntil
 		}
 		l.mu.Unlock()
 		if wanted {
-			next = l.ask(ctx, clock)
+			next = l.acquire(ctx, clock)
 		} else if asked {
-			l.giveBack()
+			l.release()
 		}
 		asked = wanted
 	}
 	if asked {
-		l.giveBack()
+		l.release()
 	}
 }
 
-// ask takes or renews the lease, and returns when to ask again.
-func (l *lease) ask(ctx context.Context, clock engine.Clock) time.Time {
+// acquire takes or renews the lease, and returns when to ask again.
+func (l *lease) acquire(ctx context.Context, clock engine.Clock) time.Time {
 	ctx, cancel := context.WithTimeout(ctx, leaseRenewal)
 	defer cancel()
 	start := clock.Now()
@@ -130,27 +130,27 @@ func (l *lease) ask(ctx context.Context, clock engine.Clock) time.Time {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, lapsed, pause := l.obstacle, !clock.Now().Before(l.until), leaseRetry
+	before, lapsed, pause := l.standbyReason, !clock.Now().Before(l.until), leaseRetry
 	switch {
 	case err != nil && !lapsed:
 	case err != nil:
-		l.obstacle = ReasonStoreFailing
+		l.standbyReason = ReasonStoreFailing
 	case has:
-		l.until, l.obstacle, pause = start.Add(leaseTerm-leaseMargin), "", leaseRenewal
+		l.until, l.standbyReason, pause = start.Add(leaseTerm-leaseMargin), "", leaseRenewal
 	default:
-		l.until, l.obstacle = time.Time{}, ReasonOtherNode
+		l.until, l.standbyReason = time.Time{}, ReasonOtherNode
 	}
-	if l.obstacle != before || lapsed && l.obstacle == "" {
+	if l.standbyReason != before || lapsed && l.standbyReason == "" {
 		for c := range l.users {
-			nudge(c.changed)
-			nudge(c.wake)
+			signal(c.changed)
+			signal(c.wake)
 		}
 	}
 	return start.Add(pause)
 }
 
-func (l *lease) giveBack() {
-	ctx, cancel := context.WithTimeout(context.Background(), lastWrites)
+func (l *lease) release() {
+	ctx, cancel := context.WithTimeout(context.Background(), writeGrace)
 	defer cancel()
 	if _, err := l.registry.engine.Lease(ctx, engine.LeaseParams{Name: l.params.Name, Holder: l.params.Holder}); err != nil {
 		l.registry.options.Log.Info("a lease was not given back, and ends by itself", slog.String("lease", l.params.Name), slog.Any("error", err))

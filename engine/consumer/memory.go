@@ -2,16 +2,16 @@ package consumer
 
 import "sync"
 
-// budget is the memory that all consumers of a node share. Each may hold only a part of
-// what is still free, so slow targets always leave room for the others.
+// budget is the memory that all consumers of a node share. Each may hold only a fraction of
+// the free memory, so slow targets cannot starve the others.
 type budget struct {
 	mu          sync.Mutex
 	limit, used int64
-	// freed is closed when memory comes back; nil while nobody waits.
+	// freed is closed when memory is released. It is nil without waiters.
 	freed chan struct{}
 }
 
-// share is what one consumer holds. It belongs to the budget's lock.
+// share is the memory that one consumer holds. budget.mu guards it.
 type share struct {
 	*budget
 	held int64
@@ -25,15 +25,16 @@ func (s *share) fits(bytes int64) bool {
 	return s.used == 0 || bytes <= free/4
 }
 
-// need is the memory of a claim that was refused.
-type need struct {
+// shortage is the memory that a rejected claim asked for.
+type shortage struct {
 	bytes int64
-	// divisible is true when a smaller claim may do, once the consumer holds nothing.
+	// divisible is true if a smaller claim may fit once the consumer holds no memory.
 	divisible bool
 }
 
-// lacks returns nil if a claim is worth a try, and else a channel that says when to ask again.
-func (s *share) lacks(n need) <-chan struct{} {
+// blocked returns nil if the claim can be retried now. Otherwise it returns a channel that
+// is closed when memory is released.
+func (s *share) blocked(n shortage) <-chan struct{} {
 	if n.bytes == 0 {
 		return nil
 	}
@@ -48,45 +49,45 @@ func (s *share) lacks(n need) <-chan struct{} {
 	return s.freed
 }
 
-// loan is the memory of one batch, and the [engine.Receiver] of its claim.
-type loan struct {
+// reservation is the memory of one batch, and the [engine.Receiver] of its claim.
+type reservation struct {
 	*share
-	// most bounds the claim; zero for no bound.
-	most           int64
+	// maxBytes limits the claim. Zero means no limit.
+	maxBytes       int64
 	taken, refused int64
-	returned       bool
+	released       bool
 }
 
-func (l *loan) Take(bytes int64) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.returned || l.most > 0 && bytes > l.most || !l.fits(bytes) {
-		l.refused = bytes
+func (r *reservation) Take(bytes int64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.released || r.maxBytes > 0 && bytes > r.maxBytes || !r.fits(bytes) {
+		r.refused = bytes
 		return false
 	}
-	l.taken += bytes
-	l.held += bytes
-	l.used += bytes
+	r.taken += bytes
+	r.held += bytes
+	r.used += bytes
 	return true
 }
 
-func (*loan) Waiting(bool) {}
+func (*reservation) Waiting(bool) {}
 
 // refusal returns the bytes that Take has refused, and whether the consumer holds any.
-func (l *loan) refusal() (bytes int64, holds bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.refused, l.held > 0
+func (r *reservation) refusal() (bytes int64, holds bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.refused, r.held > 0
 }
 
-func (l *loan) giveBack() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.held -= l.taken
-	l.used -= l.taken
-	l.returned = true
-	if l.freed != nil && l.taken > 0 {
-		close(l.freed)
-		l.freed = nil
+func (r *reservation) release() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.held -= r.taken
+	r.used -= r.taken
+	r.released = true
+	if r.freed != nil && r.taken > 0 {
+		close(r.freed)
+		r.freed = nil
 	}
 }

@@ -15,35 +15,35 @@ import (
 	"queues/engine"
 )
 
-// ErrNotFound says that no consumer has the id.
+// ErrNotFound means that no consumer has the id.
 var ErrNotFound = errors.New("there is no such consumer")
 
 const (
-	// storeRetry is how long a store that has failed is left alone.
+	// storeRetry is the delay before retrying a failed store call.
 	storeRetry = time.Second
-	// lastWrites is how long a stop that has run out of time still waits for the store.
-	lastWrites = 2 * time.Second
+	// writeGrace is how long Stop waits for the store after its context ends.
+	writeGrace = 2 * time.Second
 )
 
 // Options configure a [Registry]. Log is required.
 type Options struct {
 	Log *slog.Logger
-	// Memory bounds the bytes of the messages that are out; zero means 128 MiB.
+	// Memory limits the bytes of the messages in flight; zero means 128 MiB.
 	Memory int64
-	// AutoPause pauses a consumer that has been failing for so long; zero for never.
+	// AutoPause is how long a consumer may fail before it is paused; zero means forever.
 	AutoPause time.Duration
 }
 
-// Registry runs the consumers of one node. It asks for no permissions.
+// Registry runs the consumers of one node. It does not check permissions.
 type Registry struct {
 	engine  *engine.Engine
 	options Options
 	budget  budget
-	// A stop ends these in their order.
+	// Stop ends these phases in order.
 	claiming, delivering, writing phase
 	running, background           sync.WaitGroup
-	// turn is held while records are read or written, so that memory sees them in order.
-	turn chan struct{}
+	// recordLock serializes record reads and writes, so that states is updated in order.
+	recordLock chan struct{}
 
 	mu        sync.Mutex
 	started   bool
@@ -68,12 +68,12 @@ func New(e *engine.Engine, o Options) *Registry {
 	ctx := context.Background()
 	return &Registry{
 		engine: e, options: o, budget: budget{limit: cmp.Or(o.Memory, 128<<20)},
-		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), turn: make(chan struct{}, 1),
+		claiming: newPhase(ctx), delivering: newPhase(ctx), writing: newPhase(ctx), recordLock: make(chan struct{}, 1),
 		consumers: map[string]*consumer{}, states: map[string]stored{}, leases: map[string]*lease{},
 	}
 }
 
-// Start reads the stored states and lets the consumers work, also those put before. It
+// Start loads the stored states and starts the consumers, including those added earlier. It
 // may be called again only after it has failed.
 func (r *Registry) Start(ctx context.Context) error {
 	changed := r.engine.News(engine.RecordsOf(RecordKind))
@@ -92,9 +92,9 @@ func (r *Registry) Start(ctx context.Context) error {
 	return nil
 }
 
-// Stop ends all claiming, and waits for the batches that are out until the context ends.
-// Those without an answer by then come back when their claim is over. Stop may be called
-// more than once.
+// Stop stops claiming, and waits for the batches in flight until the context ends.
+// Unanswered messages become visible when their claim expires. Stop may be called more than
+// once.
 func (r *Registry) Stop(ctx context.Context) {
 	r.mu.Lock()
 	r.started = false
@@ -102,7 +102,7 @@ func (r *Registry) Stop(ctx context.Context) {
 	r.claiming.end()
 	defer context.AfterFunc(ctx, func() {
 		r.delivering.end()
-		grace, cancel := context.WithTimeout(r.writing.ctx, lastWrites)
+		grace, cancel := context.WithTimeout(r.writing.ctx, writeGrace)
 		defer cancel()
 		<-grace.Done()
 		r.writing.end()
@@ -113,8 +113,8 @@ func (r *Registry) Stop(ctx context.Context) {
 	r.background.Wait()
 }
 
-// Put adds a consumer, or changes the one that has the id. It does not block. Batches
-// that are out end under their old settings.
+// Put adds a consumer, or updates the one with the same id. It does not block. Batches in
+// flight finish with their old settings.
 func (r *Registry) Put(s Spec) {
 	s.Settings = s.Settings.withDefaults()
 	r.mu.Lock()
@@ -130,8 +130,8 @@ func (r *Registry) Put(s Spec) {
 	}
 }
 
-// Remove ends a consumer on this node. It does not block: batches that are out are still
-// settled. The stored state stays.
+// Remove stops a consumer on this node and keeps its stored state. It does not block.
+// Batches in flight are still settled.
 func (r *Registry) Remove(id string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -141,7 +141,7 @@ func (r *Registry) Remove(id string) {
 	}
 }
 
-// Delete is Remove for good: stopped groups go on, and the stored state is deleted.
+// Delete is like Remove, but also restarts stopped groups and deletes the stored state.
 func (r *Registry) Delete(ctx context.Context, id string) error {
 	r.Remove(id)
 	return r.rewrite(ctx, id, func(s stored) (*stored, error) { return nil, r.restartGroups(ctx, s) })
@@ -175,8 +175,8 @@ func (r *Registry) Status(id string) (Status, bool) {
 	return c.status(), true
 }
 
-// Pause stops the consumer's claiming until Resume: on this node at once, on the others
-// when they hear of it.
+// Pause stops the consumer from claiming until Resume. This node stops immediately, other
+// nodes when they are notified.
 func (r *Registry) Pause(ctx context.Context, id string) error {
 	c := r.find(id)
 	if c == nil {
@@ -208,7 +208,7 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	})
 }
 
-// Test delivers a made-up message from this node, in any state. The answer changes
+// Test delivers a synthetic message from this node, in any state. The answer changes
 // neither the queue nor the state.
 func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	c := r.find(id)
@@ -220,15 +220,15 @@ func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, spec.Settings.Timeout+lateAnswer)
+	ctx, cancel := context.WithTimeout(ctx, spec.Settings.Timeout+answerGrace)
 	defer cancel()
 	defer context.AfterFunc(r.delivering.ctx, cancel)()
 	rec := Record{At: c.clock.Now(), Kind: Unreached, Text: "no worker is connected to this node", Test: true}
 	var res Result
-	if workers, _, staffed := staff(spec.Target); !staffed || workers > 0 {
+	if workers, _, staffed := workersOf(spec.Target); !staffed || workers > 0 {
 		rec.Text = "the other side had no room for a batch"
 		if slot, err := spec.Target.Reserve(ctx); err == nil {
-			res, rec = c.handOver(ctx, spec, slot, testBatch(q.Queue, rec.At))
+			res, rec = c.deliver(ctx, spec, slot, testBatch(q.Queue, rec.At))
 		}
 	}
 	c.record(&res, rec, 0)

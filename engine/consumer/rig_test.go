@@ -60,7 +60,7 @@ func shaky[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none 
 	return call()
 }
 
-// FindQueue finds an earlier owner of the name while the store is behind.
+// FindQueue returns an earlier queue of that name while the store lags.
 func (s *shakyStore) FindQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
 	if s.behind.Load() {
 		return &engine.Queue{Name: name}, nil
@@ -113,7 +113,7 @@ func run(t *testing.T, s setup, test func(r *rig)) {
 // node starts a node over the data of r.
 func (r *rig) node() *rig {
 	n, clock := *r, engine.NewSystemClock()
-	// The rates are far too low for a consumer that would obey them.
+	// The rate limits are very low, to show that consumers bypass them.
 	o := engine.Options{Clock: clock, Log: slog.New(slog.DiscardHandler), Wakeups: engine.NewWakeups(clock), QueueRates: engine.QueueRates{Standard: 20}}
 	n.Registry, n.store = nil, &shakyStore{nodes: r.nodes}
 	switch {
@@ -232,7 +232,7 @@ func (r *rig) is(state consumer.State, reason string) {
 
 type handler func(context.Context, consumer.Batch) consumer.Result
 
-// endpoint is a target that notes its batches.
+// endpoint is a target that records its batches.
 type endpoint struct {
 	rig     *rig
 	handler atomic.Pointer[handler]
@@ -329,7 +329,7 @@ func (outcomes byBody) answer(_ context.Context, b consumer.Batch) consumer.Resu
 	return res
 }
 
-// poisoned leaves to h the batches that have a body with "!", and accepts the others.
+// poisoned passes batches with "!" in a body to h, and accepts the others.
 func poisoned(h handler) handler {
 	return func(ctx context.Context, b consumer.Batch) consumer.Result {
 		if slices.ContainsFunc(b.Messages, func(d engine.Delivery) bool { return strings.Contains(d.Body, "!") }) {

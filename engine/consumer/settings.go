@@ -17,7 +17,7 @@ const (
 	ClaimMargin = 15 * time.Second
 )
 
-// Kind tells people what a consumer is. Nothing in this package depends on it.
+// Kind labels a consumer for display. Nothing in this package depends on it.
 type Kind string
 
 // The kinds of consumer.
@@ -33,7 +33,7 @@ type Spec struct {
 	// most 100 characters.
 	ID   string
 	Kind Kind
-	// Name and Address are for people. Address says where batches go, without secrets.
+	// Name and Address are for display. Address is the destination, without secrets.
 	Name, Address string
 	Queue         engine.QueueName
 	// QueueID ties the consumer to one queue. With a zero id it consumes whichever queue
@@ -41,13 +41,13 @@ type Spec struct {
 	QueueID  engine.QueueID
 	Settings Settings
 	Target   Target
-	// Temporary consumers are this node's alone: they take no lease and store nothing.
+	// Temporary consumers are local to this node: they take no lease and store nothing.
 	Temporary bool
 }
 
-// Settings say how a consumer batches and retries. Ranges are the caller's to check.
+// Settings control how a consumer batches and retries. The caller validates the ranges.
 type Settings struct {
-	// BatchSize is the most messages of a batch; zero means 10.
+	// BatchSize limits the number of messages in a batch; zero means 10.
 	BatchSize int
 	// BatchBytes bounds the sum of their sizes; zero means 1 MiB. A larger message goes
 	// alone. Size measures a message; nil means [engine.Message.Size].
@@ -55,12 +55,12 @@ type Settings struct {
 	Size       func(*engine.Delivery) int
 	// Window is how long a message waits for its batch to fill.
 	Window time.Duration
-	// MaxConcurrency bounds the batches that are out at once; zero means 250.
+	// MaxConcurrency limits the batches in flight; zero means 250.
 	MaxConcurrency int
-	// FixedConcurrency allows MaxConcurrency from the start, whatever the answers are. It
-	// is for targets whose Reserve sets the pace.
+	// FixedConcurrency disables the adaptive limit and always allows MaxConcurrency. It suits
+	// targets that limit concurrency in Reserve.
 	FixedConcurrency bool
-	// Timeout is how long the other side has for a batch; zero means 30 seconds.
+	// Timeout is how long the target has to answer; zero means 30 seconds.
 	Timeout time.Duration
 	// Backlog fills [Batch].Backlog.
 	Backlog bool
@@ -69,25 +69,25 @@ type Settings struct {
 	// that to the queue's redrive. Exhausted says what happens then.
 	MaxRetries *int
 	Exhausted  Exhausted
-	// RetryDelay hides a message before its retry. With RetryAfterVisibility the queue's
-	// visibility timeout does, counted from the receive as AWS does.
+	// RetryDelay is the delay before a retry. RetryAfterVisibility uses the queue's visibility
+	// timeout instead, counted from the receive as on AWS.
 	RetryDelay           time.Duration
 	RetryAfterVisibility bool
 	// Backoff doubles the delay with each receive, up to MaxRetryDelay; zero means
 	// [MaxDelay].
 	Backoff       bool
 	MaxRetryDelay time.Duration
-	// BlameMessages takes Failed, TimedOut and Crashed for the fault of the messages, as
-	// AWS does for functions: they neither slow the consumer nor open its breaker.
+	// BlameMessages attributes Failed, TimedOut and Crashed to the messages, as AWS does for
+	// functions. These results then neither slow the consumer nor open its breaker.
 	BlameMessages bool
 
-	// Filter, unless nil, reports whether to deliver a message. Filtered says what
-	// becomes of the others.
+	// Filter, if not nil, reports whether to deliver a message. Filtered applies to the
+	// rejected ones.
 	Filter   func(*engine.Delivery) bool
 	Filtered Filtered
 }
 
-// Exhausted says what happens to a message whose retries have ended.
+// Exhausted selects what happens to a message that has no retries left.
 type Exhausted uint8
 
 const (
@@ -97,7 +97,7 @@ const (
 	ExhaustedStopGroup
 )
 
-// Filtered says what happens to a message that the filter refuses.
+// Filtered selects what happens to a message that the filter rejects.
 type Filtered uint8
 
 const (
@@ -121,7 +121,7 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// retryDelay returns the wait after a message's nth receive, which was so long ago.
+// retryDelay returns the delay after a message's nth receive. ago is the time since then.
 func (s *Settings) retryDelay(q *engine.Queue, n int, ago time.Duration) time.Duration {
 	delay := s.RetryDelay
 	if s.RetryAfterVisibility {

@@ -9,28 +9,28 @@ import (
 	"queues/engine"
 )
 
-// eagerReceives is how often a message may come back at once. An endpoint that asks for
-// that without end must not keep the store busy.
-const eagerReceives = 100
+// maxImmediateRetries limits how often a message is retried without delay. Otherwise an
+// endpoint could keep the store busy forever.
+const maxImmediateRetries = 100
 
-// settlement sorts claimed messages by what becomes of them, and tells the store.
+// settlement groups claimed messages by action, and applies the actions to the store.
 type settlement struct {
-	*flight
+	*attempt
 	// result is nil for messages that were not delivered.
-	result                       *Result
-	ack, retry, undo, bury, stop []engine.Delivery
-	hide                         []engine.HandleChange
-	// waiting are the FIFO groups of which a message comes again.
-	waiting map[string]bool
+	result                              *Result
+	ack, retry, undo, deadLetters, stop []engine.Delivery
+	hide                                []engine.HandleChange
+	// heldGroups are the FIFO groups with a message that will be redelivered.
+	heldGroups map[string]bool
 
 	tally   Tally
 	retryIn time.Duration
 	lag     float64
 }
 
-// settlement sorts a batch by its result. Messages without an outcome get the fallback.
-func (f *flight) settlement(batch []engine.Delivery, res *Result, fallback Action) *settlement {
-	s := &settlement{flight: f, result: res}
+// settlement classifies the messages of a batch. Those without an outcome get fallback.
+func (a *attempt) settlement(batch []engine.Delivery, res *Result, fallback Action) *settlement {
+	s := &settlement{attempt: a, result: res}
 	if fallback == Ack && len(res.Outcomes) == 0 {
 		s.ack = batch
 		return s
@@ -42,23 +42,23 @@ func (f *flight) settlement(batch []engine.Delivery, res *Result, fallback Actio
 			o.Action = fallback
 		}
 		switch {
-		case o.Action == Ack && !listed && s.waiting[d.Group]:
-			// It comes again for the order's sake, and must not run out of receives for that.
+		case o.Action == Ack && !listed && s.heldGroups[d.Group]:
+			// It is redelivered only to keep the order, so this receive must not count.
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
 		case o.Action == Ack:
 			s.ack = append(s.ack, *d)
 		case o.Action == Defer:
-			s.deferFor(d, *cmp.Or(o.Delay, &f.snapshot.VisibilityTimeout))
-		case o.Action == DeadLetter && s.canBury():
-			s.bury = append(s.bury, *d)
+			s.deferFor(d, *cmp.Or(o.Delay, &a.snapshot.VisibilityTimeout))
+		case o.Action == DeadLetter && s.canDeadLetter():
+			s.deadLetters = append(s.deadLetters, *d)
 		case o.Action == Undo:
 			s.undo = append(s.undo, *d)
 			s.tally.Undone++
 			s.holdGroup(d)
 		default:
 			if o.Action == DeadLetter && d.Receives == 1 {
-				f.log.Warn("a message is retried, since its queue has no dead-letter queue", slog.String("message_id", d.ID.String()))
+				a.log.Warn("a message is retried, since its queue has no dead-letter queue", slog.String("message_id", d.ID.String()))
 			}
 			s.retry = append(s.retry, *d)
 			s.holdGroup(d)
@@ -68,10 +68,10 @@ func (f *flight) settlement(batch []engine.Delivery, res *Result, fallback Actio
 }
 
 func (s *settlement) holdGroup(d *engine.Delivery) {
-	if s.waiting == nil {
-		s.waiting = map[string]bool{}
+	if s.heldGroups == nil {
+		s.heldGroups = map[string]bool{}
 	}
-	s.waiting[d.Group] = s.snapshot.Kind == engine.FIFO
+	s.heldGroups[d.Group] = s.snapshot.Kind == engine.FIFO
 }
 
 func (s *settlement) hideFor(d *engine.Delivery, delay time.Duration) {
@@ -80,33 +80,34 @@ func (s *settlement) hideFor(d *engine.Delivery, delay time.Duration) {
 
 func (s *settlement) deferFor(d *engine.Delivery, delay time.Duration) {
 	if redrive := s.snapshot.Redrive; s.stopsGroups() && redrive != nil && d.Receives >= redrive.MaxReceives {
-		// If it came back, the redrive would let its group go on. Its handle still settles it.
+		// If it became visible, the redrive would unblock its group. Its handle stays valid.
 		s.stop = append(s.stop, *d)
 		return
 	}
-	if d.Receives > eagerReceives {
+	if d.Receives > maxImmediateRetries {
 		delay = max(delay, failedDelay)
 	}
 	s.hideFor(d, delay)
 	s.tally.Deferred++
 }
 
-// settle tells the store. The steps that free a FIFO group come last.
+// settle applies the actions. The steps that unblock a FIFO group come last.
 func (s *settlement) settle() {
-	s.insist(len(s.ack), s.acknowledge)
-	s.insist(len(s.retry), s.sortRetries)
-	s.insist(len(s.stop), s.stopGroups)
-	s.insist(len(s.undo), func(ctx context.Context) error { return s.release(ctx, s.undo) })
-	s.insist(len(s.bury), s.deadLetter)
-	s.insist(len(s.hide), func(ctx context.Context) error {
+	s.withRetry(len(s.ack), s.acknowledge)
+	s.withRetry(len(s.retry), s.classifyRetries)
+	s.withRetry(len(s.stop), s.stopGroups)
+	s.withRetry(len(s.undo), func(ctx context.Context) error { return s.release(ctx, s.undo) })
+	s.withRetry(len(s.deadLetters), s.moveDeadLetters)
+	s.withRetry(len(s.hide), func(ctx context.Context) error {
 		_, err := s.changeVisibility(ctx, s.hide)
 		return err
 	})
 }
 
-// insist repeats a step for so many messages until it succeeds, or their claim is over.
-func (s *settlement) insist(messages int, step func(context.Context) error) {
-	ctx, end := s.registry.writing.ctx, s.claimed.Add(s.plan.Settings.Timeout+ClaimMargin)
+// withRetry repeats step until it succeeds or the claim expires. It does nothing if
+// messages is zero.
+func (s *settlement) withRetry(messages int, step func(context.Context) error) {
+	ctx, end := s.registry.writing.ctx, s.claimed.Add(s.config.Settings.Timeout+ClaimMargin)
 	for try := 0; messages > 0; try++ {
 		err := step(ctx)
 		if err == nil || hasCode(err, engine.QueueNotFound) {
@@ -140,8 +141,8 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	return err
 }
 
-// sortRetries decides on each retry by what the store knows of its message.
-func (s *settlement) sortRetries(ctx context.Context) error {
+// classifyRetries decides each retry from the stored state of its message.
+func (s *settlement) classifyRetries(ctx context.Context) error {
 	sequences := make([]uint64, len(s.retry))
 	for i := range s.retry {
 		sequences[i] = s.retry[i].Sequence
@@ -159,13 +160,13 @@ func (s *settlement) sortRetries(ctx context.Context) error {
 		case !there || m.Receives != d.Receives: // settled by its handle
 			continue
 		case behind[d.Group]:
-			// Only the first of a group can stop it, so the others must keep their receives.
+			// Only a group's first message can stop it, so this receive must not count.
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
 		case last && s.stopsGroups():
 			s.stop = append(s.stop, *d)
-		case last && s.canBury():
-			s.bury = append(s.bury, *d)
+		case last && s.canDeadLetter():
+			s.deadLetters = append(s.deadLetters, *d)
 		default:
 			if delay := s.schedule(d, &m); soonest < 0 || delay < soonest {
 				soonest = delay
@@ -178,40 +179,40 @@ func (s *settlement) sortRetries(ctx context.Context) error {
 	return nil
 }
 
-// schedule hides a message until its retry, and returns how long that is.
+// schedule hides a message until its retry, and returns the delay.
 func (s *settlement) schedule(d *engine.Delivery, m *engine.Peeked) time.Duration {
-	now, settings := s.clock.Now(), &s.plan.Settings
+	now, settings := s.clock.Now(), &s.config.Settings
 	delay := settings.retryDelay(s.snapshot, m.ReceivesHere, now.Sub(s.claimed))
 	switch asked := s.result.Outcomes[d.ID].Delay; {
 	case asked != nil:
 		delay = *asked
-	case !m.Until.Equal(d.Deadline): // what the handler has set by the handle stands
+	case !m.Until.Equal(d.Deadline): // keep a visibility timeout that the handler set
 		return max(m.Until.Sub(now), 0)
 	case s.result.RetryAfter > 0:
 		delay = min(s.result.RetryAfter, maxRetryAfter)
 	case s.result.Kind != Answered && delay == 0:
-		delay = doubled(failedDelay, m.ReceivesHere-1, longestWait)
+		delay = doubled(failedDelay, m.ReceivesHere-1, maxWait)
 	}
-	if m.ReceivesHere > eagerReceives {
+	if m.ReceivesHere > maxImmediateRetries {
 		delay = max(delay, failedDelay)
 	}
 	s.hideFor(d, delay)
 	return min(max(delay, 0), MaxDelay)
 }
 
-func (f *flight) stopsGroups() bool {
-	return f.plan.Settings.Exhausted == ExhaustedStopGroup && f.snapshot.Kind == engine.FIFO
+func (a *attempt) stopsGroups() bool {
+	return a.config.Settings.Exhausted == ExhaustedStopGroup && a.snapshot.Kind == engine.FIFO
 }
 
-// exhausted reports whether the consumer ends the retries after so many receives. It
-// leaves the redrive to the store, unless it has to stop the group before that.
-func (f *flight) exhausted(receives int) bool {
-	retries, redrive := f.plan.Settings.MaxRetries, f.snapshot.Redrive
-	return retries != nil && receives > *retries || f.stopsGroups() && redrive != nil && receives >= redrive.MaxReceives
+// exhausted reports whether a message with this receive count has no retries left. The
+// store applies the redrive limit, unless the consumer must stop the group first.
+func (a *attempt) exhausted(receives int) bool {
+	retries, redrive := a.config.Settings.MaxRetries, a.snapshot.Redrive
+	return retries != nil && receives > *retries || a.stopsGroups() && redrive != nil && receives >= redrive.MaxReceives
 }
 
-// canBury reports whether the queue has a dead-letter queue that takes its messages.
-func (s *settlement) canBury() bool {
+// canDeadLetter reports whether the queue has a dead-letter queue that takes its messages.
+func (s *settlement) canDeadLetter() bool {
 	if s.snapshot.Redrive == nil {
 		return false
 	}
@@ -223,20 +224,20 @@ func (s *settlement) deadLetterQueue(ctx context.Context) (engine.Grant, error) 
 	return s.engine.Reopen(ctx, engine.ActionSend, s.snapshot.Redrive.Target, engine.QueueID{})
 }
 
-func (s *settlement) deadLetter(ctx context.Context) error {
+func (s *settlement) moveDeadLetters(ctx context.Context) error {
 	target, err := s.deadLetterQueue(ctx)
 	if err != nil {
 		return err
 	}
-	// An edit asks for no handle. Renewing the claim proves that the message is still ours.
-	results, err := s.changeVisibility(ctx, hiding(s.bury, ClaimMargin))
+	// Edits do not check handles. Renewing the claim proves that the message is still ours.
+	results, err := s.changeVisibility(ctx, visibilityChanges(s.deadLetters, ClaimMargin))
 	if err != nil {
 		return err
 	}
 	var edits []engine.Edit
 	for i, failure := range results {
 		if failure == nil {
-			edits = append(edits, engine.Edit{Sequence: s.bury[i].Sequence, Op: engine.EditDeadLetter, Target: target.ID})
+			edits = append(edits, engine.Edit{Sequence: s.deadLetters[i].Sequence, Op: engine.EditDeadLetter, Target: target.ID})
 		}
 	}
 	done, err := s.edit(ctx, edits, target)
@@ -244,7 +245,7 @@ func (s *settlement) deadLetter(ctx context.Context) error {
 	return err
 }
 
-func hiding(deliveries []engine.Delivery, timeout time.Duration) []engine.HandleChange {
+func visibilityChanges(deliveries []engine.Delivery, timeout time.Duration) []engine.HandleChange {
 	changes := make([]engine.HandleChange, len(deliveries))
 	for i := range deliveries {
 		changes[i] = engine.HandleChange{Handle: deliveries[i].Handle, Timeout: timeout}

@@ -18,7 +18,7 @@ func (s source) open(ctx context.Context, action engine.Action) (engine.Grant, e
 	return s.engine.Reopen(ctx, action, s.name, s.queue)
 }
 
-// peek returns those of the messages that are still there, without bodies.
+// peek returns the messages that still exist, without bodies.
 func (s source) peek(ctx context.Context, sequences []uint64) (map[uint64]engine.Peeked, error) {
 	q, err := s.open(ctx, engine.ActionPeek)
 	if err != nil {
@@ -50,7 +50,7 @@ func (s source) release(ctx context.Context, deliveries []engine.Delivery) error
 	return q.Release(ctx, deliveries)
 }
 
-// changeVisibility leaves alone what somebody else has received since.
+// changeVisibility skips messages that were received again in the meantime.
 func (s source) changeVisibility(ctx context.Context, changes []engine.HandleChange) ([]error, error) {
 	q, err := s.open(ctx, engine.ActionChangeVisibility)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s source) changeVisibility(ctx context.Context, changes []engine.HandleCha
 	return q.ChangeVisibility(ctx, engine.HideParams{Changes: changes})
 }
 
-// edit returns how many of the edits were done.
+// edit returns the number of edits that succeeded.
 func (s source) edit(ctx context.Context, edits []engine.Edit, targets ...engine.Grant) (done int64, err error) {
 	q, err := s.open(ctx, engine.ActionEdit)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // RecordKind is the kind of the records that hold the consumers' states.
 const RecordKind = "consumer"
 
-// health is how a consumer is doing.
+// health is a consumer's state and last failure.
 type health struct {
 	State       State     `json:"state,omitempty"`
 	Reason      string    `json:"reason,omitempty"`
@@ -25,10 +25,10 @@ type health struct {
 	Failures    int       `json:"failures,omitempty"`
 }
 
-// stored is what all nodes know of a consumer. One without a record is active.
+// stored is the consumer state that all nodes share. A consumer without a record is active.
 type stored struct {
 	health
-	// Resumes counts them, so that the node which runs the consumer misses none.
+	// Resumes counts calls of Resume, so that the node running the consumer misses none.
 	Resumes int `json:"resumes,omitempty"`
 	// Groups are the stopped groups of Queue.
 	Groups  []stoppedHead `json:"groups,omitempty"`
@@ -43,14 +43,14 @@ func (s *stored) parse(value []byte) error {
 	if !slices.Contains([]State{"", Active, Failing, Paused}, s.State) {
 		return fmt.Errorf("the state %.20q is unknown", s.State)
 	}
-	_, err := json.Marshal(s) // Go reads some times that it refuses to write
+	_, err := json.Marshal(s) // some times can be unmarshaled but not marshaled
 	return err
 }
 
 func (r *Registry) decode(rec engine.Record) stored {
 	var s stored
 	if err := s.parse(rec.Value); err != nil {
-		// It may have been paused. A resume writes a good record.
+		// Assume that it was paused. Resume writes a valid record.
 		r.options.Log.Error("the state of a consumer cannot be read", slog.String("consumer", rec.Key), slog.Any("error", err))
 		s = stored{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}
 	}
@@ -58,10 +58,10 @@ func (r *Registry) decode(rec engine.Record) stored {
 	return s
 }
 
-func (r *Registry) inTurn(ctx context.Context, f func() error) error {
+func (r *Registry) withRecordLock(ctx context.Context, f func() error) error {
 	select {
-	case r.turn <- struct{}{}:
-		defer func() { <-r.turn }()
+	case r.recordLock <- struct{}{}:
+		defer func() { <-r.recordLock }()
 		return f()
 	case <-ctx.Done():
 		return ctx.Err()
@@ -70,7 +70,7 @@ func (r *Registry) inTurn(ctx context.Context, f func() error) error {
 
 // Refresh reads the stored states now.
 func (r *Registry) Refresh(ctx context.Context) error {
-	return r.inTurn(ctx, func() error { return r.load(ctx) })
+	return r.withRecordLock(ctx, func() error { return r.load(ctx) })
 }
 
 func (r *Registry) load(ctx context.Context) error {
@@ -81,7 +81,7 @@ func (r *Registry) load(ctx context.Context) error {
 			return err
 		}
 		for _, rec := range page {
-			s := r.states[rec.Key] // only who has the turn writes it
+			s := r.states[rec.Key] // writers hold recordLock
 			if s.version != rec.Version {
 				s = r.decode(rec)
 			}
@@ -95,7 +95,7 @@ func (r *Registry) load(ctx context.Context) error {
 	defer r.mu.Unlock()
 	for id, c := range r.consumers {
 		if states[id].version != r.states[id].version {
-			c.adopt(states[id])
+			c.setStored(states[id])
 		}
 	}
 	r.states = states
@@ -114,10 +114,10 @@ func (r *Registry) follow(changed <-chan struct{}) {
 	}
 }
 
-// rewrite replaces a record with what change makes of it; nil removes it. Change runs
-// again if another node was first.
+// rewrite replaces a record with the result of change; nil deletes it. It calls change
+// again after a conflict with another node.
 func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (*stored, error)) error {
-	return r.inTurn(ctx, func() error {
+	return r.withRecordLock(ctx, func() error {
 		for {
 			old := r.states[id]
 			s, err := change(old)
@@ -152,7 +152,7 @@ func (r *Registry) write(ctx context.Context, rec engine.Record, s *stored) (err
 		r.states[rec.Key] = *s
 	}
 	if c := r.consumers[rec.Key]; c != nil {
-		c.adopt(r.states[rec.Key])
+		c.setStored(r.states[rec.Key])
 	}
 	return nil
 }
@@ -169,39 +169,39 @@ func (c *consumer) update(ctx context.Context, change func(*stored) error) error
 	if !c.spec.Load().Temporary {
 		return c.registry.rewrite(ctx, c.id, edit)
 	}
-	return c.registry.inTurn(ctx, func() error {
-		s, err := edit(c.stored) // only who has the turn writes it
+	return c.registry.withRecordLock(ctx, func() error {
+		s, err := edit(c.stored) // writers hold recordLock
 		if err == nil {
-			c.adopt(*s)
+			c.setStored(*s)
 		}
 		return err
 	})
 }
 
-// adopt takes a new stored state.
-func (c *consumer) adopt(s stored) {
+// setStored applies a new stored state.
+func (c *consumer) setStored(s stored) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if s.Resumes != c.stored.Resumes {
-		c.pace.reset(s.Since)
+		c.limiter.reset(s.Since)
 	}
 	if s.State == Paused && c.stored.State != Paused {
-		c.endShift()
+		c.stopDispatcher()
 	}
 	c.stored = s
-	nudge(c.changed)
-	nudge(c.wake)
+	signal(c.changed)
+	signal(c.wake)
 }
 
-// health is the stored health, with what this node knows better. It needs the lock.
+// health merges the stored health with this node's newer data. The caller holds mu.
 func (c *consumer) health() health {
 	h := c.stored.health
 	h.State = cmp.Or(h.State, Active)
-	if c.pace.LastErrorAt.After(h.LastErrorAt) {
-		h.LastError, h.LastErrorAt, h.Failures = c.pace.LastError, c.pace.LastErrorAt, c.pace.Failures
+	if c.limiter.LastErrorAt.After(h.LastErrorAt) {
+		h.LastError, h.LastErrorAt, h.Failures = c.limiter.LastError, c.limiter.LastErrorAt, c.limiter.Failures
 	}
 	if c.here && h.State != Paused {
-		h.State, h.Reason, h.Since, h.Failures = c.pace.State, c.pace.Reason, c.pace.Since, c.pace.Failures
+		h.State, h.Reason, h.Since, h.Failures = c.limiter.State, c.limiter.Reason, c.limiter.Since, c.limiter.Failures
 	}
 	return h
 }
@@ -215,7 +215,7 @@ func (c *consumer) publish(ctx context.Context) error {
 		return nil
 	}
 	return c.update(ctx, func(s *stored) error {
-		if s.State != Paused && s.Resumes == old.Resumes { // else an operator was first
+		if s.State != Paused && s.Resumes == old.Resumes { // an operator's change wins
 			s.health = h
 		}
 		return nil

@@ -14,9 +14,9 @@ type State string
 
 // The states.
 const (
-	// Active delivers what comes, on this node or another.
+	// Active delivers messages, on this node or another.
 	Active State = "active"
-	// Failing claims only to probe the other side.
+	// Failing claims only to probe the target.
 	Failing State = "failing"
 	// Paused claims nothing until it is resumed.
 	Paused State = "paused"
@@ -42,7 +42,7 @@ type Status struct {
 	Kind          Kind
 	Name, Address string
 	Queue         engine.QueueName
-	// QueueID is zero while the queue was never found.
+	// QueueID is zero until the queue is found.
 	QueueID  engine.QueueID
 	Settings Settings
 	Target   Target
@@ -51,20 +51,20 @@ type Status struct {
 	Reason string
 	// Since is when it last became active, failing or paused.
 	Since time.Time
-	// LastError is the last failure in words. Other nodes than the one that runs the
-	// consumer have that of the last change of state.
+	// LastError describes the last failure. Nodes that do not run the consumer see the error
+	// from the last state change.
 	LastError           string
 	LastErrorAt         time.Time
 	ConsecutiveFailures int
-	// StoppedGroups are at most 200. One more pauses the consumer.
+	// StoppedGroups has at most 200 entries. One more pauses the consumer.
 	StoppedGroups []StoppedGroup
 
-	// Here is true when this node runs the consumer. All that follows is this node's
-	// memory, since its start.
+	// Here is true when this node runs the consumer. The fields below cover only this node,
+	// since it started.
 	Here bool
-	// Window is how many batches may be out at once, Busy how many are.
+	// Window is the concurrency limit. Busy is the number of batches being delivered.
 	Window, Busy int
-	// Workers counts those of a [Staffed] target.
+	// Workers is the number of workers of a [Staffed] target.
 	Workers                   int
 	LastDelivery, LastSuccess time.Time
 	// NextAttempt is the end of the wait after a failure; zero for none.
@@ -83,10 +83,11 @@ type StoppedGroup struct {
 	Since     time.Time `json:"since"`
 }
 
-// Tally counts what became of messages.
+// Tally counts messages by outcome.
 type Tally struct {
 	Acked, Retried, DeadLettered, Deferred int64
-	// Undone were given back at the cost of no receive. Stopped have stopped their group.
+	// Undone messages were released without counting a receive. Stopped messages stopped their
+	// FIFO group.
 	Undone, Stopped int64
 }
 
@@ -110,11 +111,11 @@ type Totals struct {
 	Filtered int64
 	// Duration sums the time of all deliveries.
 	Duration time.Duration
-	// LagSeconds sums the time from send to acknowledgement of all that Acked counts.
+	// LagSeconds sums the time from send to acknowledgement over the Acked messages.
 	LagSeconds float64
 }
 
-// Record is what is kept of one delivery. It has no bodies or handles.
+// Record summarizes one delivery. It has no bodies or handles.
 type Record struct {
 	BatchID  string
 	At       time.Time
@@ -126,7 +127,7 @@ type Record struct {
 	Tally
 	// RetryIn is when the first retry comes, if there is one.
 	RetryIn time.Duration
-	// Probe marks a delivery of a failing consumer, Test one of a made-up message.
+	// Probe marks a delivery by a failing consumer. Test marks a synthetic message.
 	Probe, Test bool
 }
 
@@ -134,10 +135,10 @@ type Record struct {
 const keptRecords = 20
 
 func (c *consumer) status() Status {
-	workers, _, staffed := staff(c.spec.Load().Target)
+	workers, _, staffed := workersOf(c.spec.Load().Target)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s, spec, h := c.seen, c.spec.Load(), c.health()
+	s, spec, h := c.stats, c.spec.Load(), c.health()
 	s.ID, s.Kind, s.Name, s.Address = spec.ID, spec.Kind, spec.Name, spec.Address
 	s.Queue, s.QueueID, s.Settings, s.Target = spec.Queue, cmp.Or(spec.QueueID, s.QueueID), spec.Settings, spec.Target
 	s.Totals.Batches, s.Recent = maps.Clone(s.Totals.Batches), slices.Clone(s.Recent)
@@ -149,25 +150,25 @@ func (c *consumer) status() Status {
 		s.StoppedGroups = append(s.StoppedGroups, g.StoppedGroup)
 	}
 	if c.here {
-		s.Window = c.pace.allowed(&spec.Settings)
-		if c.pace.until.After(c.clock.Now()) {
-			s.NextAttempt = c.pace.until
+		s.Window = c.limiter.allowed(&spec.Settings)
+		if c.limiter.until.After(c.clock.Now()) {
+			s.NextAttempt = c.limiter.until
 		}
 	}
 	switch {
 	case s.State == Paused:
 	case staffed && workers == 0:
 		s.State, s.Reason = Standby, ReasonNoWorkers
-	case c.obstacle != "":
-		s.State, s.Reason = Standby, c.obstacle
+	case c.standbyReason != "":
+		s.State, s.Reason = Standby, c.standbyReason
 	}
 	return s
 }
 
-// record keeps a delivery, and tells the target if that wants to know.
+// record adds a delivery to the status, and calls res.Settled.
 func (c *consumer) record(res *Result, rec Record, lag float64) {
 	c.mu.Lock()
-	s := &c.seen
+	s := &c.stats
 	if len(s.Recent) == keptRecords {
 		s.Recent = slices.Delete(s.Recent, 0, 1)
 	}

@@ -7,20 +7,20 @@ import (
 	"queues/engine"
 )
 
-// Target is the other side of a consumer: an endpoint, or the workers of a function.
+// Target receives a consumer's batches: an endpoint, or the workers of a function.
 type Target interface {
-	// Reserve blocks until the other side can take a batch, or the context ends. The
-	// slot outlives the context.
+	// Reserve blocks until the target can accept a batch, or the context ends. The slot
+	// outlives the context.
 	Reserve(ctx context.Context) (Slot, error)
 }
 
-// Slot is room for one batch. Its holder calls exactly one method, once.
+// Slot is reserved capacity for one batch. Its holder calls exactly one method, once.
 type Slot interface {
-	// Deliver hands the batch over and waits for the answer. Keeping to the batch's
-	// deadline is up to the target. The context ends shortly before the claim does, or
-	// when the server stops waiting; Deliver must return then.
+	// Deliver sends the batch and waits for the answer. The target enforces the batch's
+	// deadline. Deliver must return when the context ends, which is shortly before the claim
+	// expires or at shutdown.
 	Deliver(ctx context.Context, b Batch) Result
-	// Cancel gives the slot back unused.
+	// Cancel releases the slot unused.
 	Cancel()
 }
 
@@ -32,7 +32,7 @@ type Staffed interface {
 	Staff() (workers int, changed <-chan struct{})
 }
 
-// Batch is what one delivery hands over. It is never empty.
+// Batch holds the messages of one delivery. It is never empty.
 type Batch struct {
 	// ID is a UUID, new for every delivery.
 	ID       string
@@ -42,7 +42,7 @@ type Batch struct {
 	Sent, Deadline time.Time
 	// Backlog has the queue's counts, up to a second old. See [Settings].Backlog.
 	Backlog engine.Counts
-	// Test marks a batch whose one message is made up and in no queue.
+	// Test marks a batch with one synthetic message, which is in no queue.
 	Test bool
 }
 
@@ -52,38 +52,37 @@ type ResultKind string
 // The kinds of result. Failed, TimedOut and Crashed count a receive. Unreached,
 // Throttled and Gone undo the claim.
 const (
-	// Answered: the other side has dealt with the batch; see [Result].Outcomes.
+	// Answered: the target processed the batch; see [Result].Outcomes.
 	Answered ResultKind = "answered"
-	// Failed: it reported an error, or its answer makes no sense.
+	// Failed: the target reported an error, or its answer is invalid.
 	Failed   ResultKind = "failed"
 	TimedOut ResultKind = "timed_out"
-	// Crashed: it went away with the batch.
+	// Crashed: the target disconnected after it got the batch.
 	Crashed ResultKind = "crashed"
-	// Unreached: nobody saw the batch.
+	// Unreached: the target never got the batch.
 	Unreached ResultKind = "unreached"
-	// Throttled: it asks for less.
+	// Throttled: the target asked the consumer to slow down.
 	Throttled ResultKind = "throttled"
-	// Gone: it wants no more. The consumer pauses.
+	// Gone: the target wants no more batches. The consumer pauses.
 	Gone ResultKind = "gone"
 )
 
-// Result is what came of a delivery.
+// Result describes how a delivery ended.
 type Result struct {
 	Kind ResultKind
-	// Outcomes say what to do with single messages, whatever the kind. One that is not
-	// listed follows the kind: if that is Answered it is acknowledged, unless an earlier
-	// message of its FIFO group is retried.
+	// Outcomes override Kind for individual messages. If Kind is Answered, an unlisted message
+	// is acknowledged, unless an earlier message of its FIFO group is retried.
 	Outcomes map[engine.MessageID]Outcome
-	// RetryAfter is how long the other side wants to be left alone; zero if it did not say.
+	// RetryAfter is the delay that the target requested, or zero.
 	RetryAfter time.Duration
 	// Status is the HTTP status; zero for none.
 	Status int
-	// Text names the mistake in words. It has no message body, handle or secret, unless
-	// Quoted is set.
+	// Text describes the failure. It contains no message body, handle or secret, unless Quoted
+	// is set.
 	Text string
-	// Quoted marks a Text in the other side's own words, which is never logged.
+	// Quoted is true if Text comes from the target. Such text is never logged.
 	Quoted bool
-	// Settled, unless nil, is told what became of the batch. It must not block.
+	// Settled, if not nil, is called with the record of the delivery. It must not block.
 	Settled func(Record)
 }
 
@@ -96,9 +95,9 @@ const (
 	Retry
 	// DeadLetter moves the message to the dead-letter queue. Without one it is Retry.
 	DeadLetter
-	// Defer leaves the message in flight, for the other side to settle by its handle.
+	// Defer leaves the message in flight, for the target to settle by its handle.
 	Defer
-	// Undo gives back a message that nobody has seen. It costs no receive.
+	// Undo releases a message that no handler saw. The receive does not count.
 	Undo
 )
 

@@ -30,8 +30,8 @@ func spawn(clock engine.SteppedClock, group *sync.WaitGroup, actor func()) {
 	})
 }
 
-// nudge leaves a token in a channel that has room for one.
-func nudge(c chan<- struct{}) {
+// signal sends on c without blocking. c must have a buffer of one.
+func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

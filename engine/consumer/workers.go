@@ -13,22 +13,22 @@ import (
 // ErrLeft ends the wait of a worker that has left its pool.
 var ErrLeft = errors.New("the worker has left")
 
-// Workers is a [Target] whose other side calls us: a pool of workers that wait for a
-// batch, and answer or die. Messages are claimed only for a worker that waits.
+// Workers is a [Target] made of workers that connect to the server and request batches.
+// Messages are claimed only while a worker is waiting.
 type Workers struct {
 	clock engine.Clock
 
 	mu     sync.Mutex
 	joined []*Worker
-	// waiting are the calls that have no batch yet, oldest first. A slot reserves one by
-	// count and not by name, so another worker stands in for one that leaves meanwhile.
+	// waiting are the calls that have no batch yet, oldest first. A slot does not reserve a
+	// particular call, so another worker can replace one that leaves.
 	waiting  []*Call
 	reserved int
 	// running are the calls without an answer, by the ids of their batches.
 	running map[string]*Call
-	// freed is closed when a slot may be free, and turned when the first worker comes or
-	// the last goes. Each is then replaced.
-	freed, turned chan struct{}
+	// freed is closed when a slot may be free. emptyChanged is closed when the first worker
+	// joins or the last leaves. Each is then replaced.
+	freed, emptyChanged chan struct{}
 }
 
 // Worker is one member of a pool.
@@ -40,26 +40,26 @@ type Worker struct {
 	calls int
 }
 
-// Call is one batch in the hands of a worker.
+// Call is one batch assigned to a worker.
 type Call struct {
 	Batch
-	worker       *Worker
-	result       Result
-	given, ended chan struct{}
+	worker          *Worker
+	result          Result
+	assigned, ended chan struct{}
 }
 
 // NewWorkers returns an empty pool.
 func NewWorkers(clock engine.Clock) *Workers {
-	return &Workers{clock: clock, running: map[string]*Call{}, freed: make(chan struct{}), turned: make(chan struct{})}
+	return &Workers{clock: clock, running: map[string]*Call{}, freed: make(chan struct{}), emptyChanged: make(chan struct{})}
 }
 
-// Join adds a worker, until it leaves. Client and address describe it to people.
+// Join adds a worker. The client and address are for display.
 func (p *Workers) Join(client, address string) *Worker {
 	w := &Worker{pool: p, info: WorkerInfo{Client: client, Address: address, Since: p.clock.Now()}, left: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.joined = append(p.joined, w); len(p.joined) == 1 {
-		closeAndRenew(&p.turned)
+		closeAndRenew(&p.emptyChanged)
 	}
 	return w
 }
@@ -68,7 +68,7 @@ func (p *Workers) Join(client, address string) *Worker {
 func (p *Workers) Staff() (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.joined), p.turned
+	return len(p.joined), p.emptyChanged
 }
 
 // List describes the workers, oldest first.
@@ -83,14 +83,14 @@ func (p *Workers) List() []WorkerInfo {
 	return list
 }
 
-// Find returns the call of a batch, or nil if that waits for no answer.
+// Find returns the unanswered call of a batch, or nil.
 func (p *Workers) Find(batchID string) *Call {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.running[batchID]
 }
 
-// Reserve blocks until a worker waits for whom no other slot is reserved.
+// Reserve blocks until there are more waiting workers than reserved slots.
 func (p *Workers) Reserve(ctx context.Context) (Slot, error) {
 	for {
 		p.mu.Lock()
@@ -110,7 +110,7 @@ func (p *Workers) Reserve(ctx context.Context) (Slot, error) {
 	}
 }
 
-// workerSlot is the right to one waiting worker.
+// workerSlot reserves one waiting worker.
 type workerSlot struct{ pool *Workers }
 
 func (s workerSlot) Cancel() {
@@ -120,10 +120,10 @@ func (s workerSlot) Cancel() {
 	closeAndRenew(&s.pool.freed)
 }
 
-// Deliver waits until ctx ends, also past the batch's deadline: we cannot stop a worker,
-// and a batch given back early would run twice at once.
+// Deliver waits until ctx ends, even past the batch's deadline. A worker cannot be stopped,
+// so a batch released early would run twice concurrently.
 func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
-	c := s.pool.give(b)
+	c := s.pool.assign(b)
 	if c == nil {
 		return unseenByWorker()
 	}
@@ -135,8 +135,8 @@ func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
 	return c.result
 }
 
-// give hands a batch to the worker that has waited longest; nil if none waits.
-func (p *Workers) give(b Batch) *Call {
+// assign hands a batch to the worker that has waited longest; nil if none waits.
+func (p *Workers) assign(b Batch) *Call {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.reserved--
@@ -147,15 +147,15 @@ func (p *Workers) give(b Batch) *Call {
 	p.waiting = slices.Delete(p.waiting, 0, 1)
 	c.Batch, p.running[b.ID] = b, c
 	c.worker.calls++
-	close(c.given)
+	close(c.assigned)
 	return c
 }
 
-// Next waits for a batch. A worker may wait, and work, several times at once. A batch
-// that cannot be passed on must be answered with [Unreached].
+// Next waits for a batch. A worker may have several calls at once. If the caller cannot
+// forward the batch, it must answer with [Unreached].
 func (w *Worker) Next(ctx context.Context) (*Call, error) {
 	p := w.pool
-	c := &Call{worker: w, given: make(chan struct{}), ended: make(chan struct{})}
+	c := &Call{worker: w, assigned: make(chan struct{}), ended: make(chan struct{})}
 	p.mu.Lock()
 	if slices.Contains(p.joined, w) {
 		p.waiting = append(p.waiting, c)
@@ -164,7 +164,7 @@ func (w *Worker) Next(ctx context.Context) (*Call, error) {
 	p.mu.Unlock()
 	err := ErrLeft
 	select {
-	case <-c.given:
+	case <-c.assigned:
 		return c, nil
 	case <-w.left:
 	case <-ctx.Done():
@@ -177,8 +177,8 @@ func (w *Worker) Next(ctx context.Context) (*Call, error) {
 	return nil, err
 }
 
-// Leave takes the worker out of the pool. What it has not answered has crashed. It may
-// be called more than once.
+// Leave removes the worker from the pool and ends its unanswered calls with [Crashed]. It
+// may be called more than once.
 func (w *Worker) Leave() {
 	p := w.pool
 	p.mu.Lock()
@@ -188,7 +188,7 @@ func (w *Worker) Leave() {
 		return
 	}
 	if p.joined = slices.Delete(p.joined, i, i+1); len(p.joined) == 0 {
-		closeAndRenew(&p.turned)
+		closeAndRenew(&p.emptyChanged)
 	}
 	close(w.left)
 	p.waiting = slices.DeleteFunc(p.waiting, func(c *Call) bool { return c.worker == w })

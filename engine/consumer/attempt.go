@@ -1,0 +1,161 @@
+package consumer
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+const (
+	// answerGrace is how long after its deadline an answer is still accepted. The rest of
+	// ClaimMargin is for settling.
+	answerGrace = 12 * time.Second
+	// maxResultText limits the retained length of [Result].Text.
+	maxResultText = 1000
+)
+
+// attempt is one batch from its claim to its settlement.
+type attempt struct {
+	*dispatcher
+	// size is how many messages to claim.
+	size              int
+	probe, dueUnknown bool
+	reservation       reservation
+	// snapshot is the queue at the time of the claim.
+	snapshot *engine.Queue
+	claimed  time.Time
+	// more is true if the queue has more messages to claim.
+	more bool
+}
+
+// execute claims, delivers and settles. The context bounds only the claim.
+func (a *attempt) execute(ctx context.Context, slot Slot) {
+	defer a.finish()
+	b := Batch{Backlog: a.counts(ctx)}
+	b.Messages = a.claim(ctx)
+	if b.Queue = a.snapshot; len(b.Messages) == 0 {
+		slot.Cancel()
+		return
+	}
+	a.clock.Outside(true)
+	res, rec := a.deliver(a.registry.delivering.ctx, a.config, slot, b)
+	a.clock.Outside(false)
+	if a.registry.delivering.ctx.Err() != nil && res.Kind != Answered && res.Kind != Unreached {
+		// The server is shutting down. The target may still be processing the batch.
+		a.record(&res, rec, 0)
+		return
+	}
+	s := a.settlement(b.Messages, &res, a.updateLimiter(b.Messages, &res))
+	s.settle()
+	rec.Tally, rec.RetryIn, rec.Probe = s.tally, s.retryIn, a.probe
+	a.record(&res, rec, s.lag)
+}
+
+func (a *attempt) finish() {
+	a.reservation.release()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.inFlight--
+	signal(a.wake)
+}
+
+// counts returns [Batch].Backlog.
+func (a *attempt) counts(ctx context.Context) engine.Counts {
+	if !a.config.Settings.Backlog {
+		return engine.Counts{}
+	}
+	now := a.clock.Now()
+	a.mu.Lock()
+	counts, age := a.backlog, now.Sub(a.backlogAt)
+	a.mu.Unlock()
+	if age < time.Second && counts.Visible > 0 {
+		return counts
+	}
+	// On error, use the old counts. The claim reports store failures.
+	if q, err := a.open(ctx, engine.ActionInspect); err == nil {
+		if fresh, err := q.Counts(ctx); err == nil {
+			counts = fresh
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.backlog, a.backlogAt = counts, now
+	return counts
+}
+
+// deliver delivers a batch, and returns its record without the tally.
+func (c *consumer) deliver(ctx context.Context, spec *Spec, slot Slot, b Batch) (Result, Record) {
+	b.ID, b.Sent = uuid.NewString(), c.clock.Now()
+	b.Deadline = b.Sent.Add(spec.Settings.Timeout)
+	timeout := spec.Settings.Timeout + answerGrace
+	if !b.Test {
+		timeout = b.Messages[0].Deadline.Sub(b.Sent) - (ClaimMargin - answerGrace)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	c.addDelivering(1)
+	res := slot.Deliver(ctx, b)
+	c.addDelivering(-1)
+	if len(res.Text) > maxResultText {
+		res.Text = strings.ToValidUTF8(res.Text[:maxResultText], "") + "…"
+	}
+	return res, Record{
+		BatchID: b.ID, At: b.Sent, Duration: c.clock.Now().Sub(b.Sent), Messages: len(b.Messages),
+		Kind: res.Kind, Status: res.Status, Text: res.Text, Test: b.Test,
+	}
+}
+
+func (c *consumer) addDelivering(n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.delivering += n
+}
+
+// updateLimiter passes a result to the limiter, and returns the action for messages without
+// an outcome.
+func (a *attempt) updateLimiter(batch []engine.Delivery, res *Result) Action {
+	now, settings, action := a.clock.Now(), &a.config.Settings, Undo
+	a.mu.Lock()
+	l := &a.limiter
+	before, quiet := l.State, now.Sub(l.LastErrorAt) > maxWait
+	switch {
+	case res.Kind == Answered:
+		l.succeeded(settings, batch, a.more || a.batcher.wanted > 0, now)
+		action = Ack
+	case a.spec.Load().Address != a.config.Address: // ignore failures of the old address
+	case l.failed(settings, batch, res, a.probe, now):
+		action = Retry
+	}
+	if limit := a.registry.options.AutoPause; limit > 0 && l.failingFor(limit) {
+		l.enter(Paused, ReasonEndpointFailing, now)
+	}
+	after := l.health
+	a.mu.Unlock()
+
+	text := res.Text
+	if res.Quoted {
+		text = `not logged, since it may quote a message: see "queues consumers" or the console`
+	}
+	if res.Kind != Answered {
+		level := slog.LevelDebug
+		if quiet {
+			level = slog.LevelInfo
+		}
+		a.log.LogAttrs(a.life.ctx, level, "a delivery failed", slog.Any("result", res.Kind), slog.Int("messages", len(batch)), slog.String("error", text))
+	}
+	switch after.State {
+	case before:
+		return action
+	case Active:
+		a.log.Info("a consumer delivers again")
+	default:
+		a.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", text))
+	}
+	signal(a.changed)
+	return action
+}

@@ -1,0 +1,226 @@
+package consumer
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+)
+
+// dispatcher starts the attempts for one queue and one spec. consumer.mu guards its mutable
+// fields.
+type dispatcher struct {
+	*consumer
+	source
+	config  *Spec
+	lease   *lease
+	batcher batcher
+	// sizeLimit estimates how many messages fit in the byte limit of a batch.
+	sizeLimit int
+	// singles is how many of the next messages must go alone.
+	singles int
+	// shortage is the memory that the next claim waits for.
+	shortage shortage
+	// claimErr is the error of a failed claim. It stops the dispatcher.
+	claimErr  error
+	backlog   engine.Counts
+	backlogAt time.Time
+}
+
+// dispatchLoop runs a dispatcher, and restarts it after errors until the context ends. It
+// waits for a missing queue even if the spec has a queue id: this node may not know the
+// queue yet.
+func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
+	warned := false
+	for {
+		e := c.registry.engine
+		created := e.News(engine.QueueChanges)
+		q, err := e.Reopen(ctx, engine.ActionInspect, spec.Queue, spec.QueueID)
+		if err == nil {
+			d := &dispatcher{consumer: c, source: source{e, q.Name, q.ID}, config: spec, lease: l, sizeLimit: MaxBatchSize}
+			d.batcher.fifo = q.Kind == engine.FIFO
+			err = d.dispatch(ctx)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		gone := hasCode(err, engine.QueueNotFound)
+		c.enterStandby(err, gone)
+		warned = warned || gone && spec.QueueID == engine.QueueID{} && c.warnOfOtherNamespace(ctx, spec.Queue)
+		var retry time.Time
+		if !gone {
+			retry, created = c.clock.Now().Add(storeRetry), nil
+		}
+		if !await(ctx, c.clock, retry, created, nil) {
+			return
+		}
+	}
+}
+
+// warnOfOtherNamespace warns if another region or account has a queue with this name, and
+// reports whether it did. A client's default region is a common cause.
+func (c *consumer) warnOfOtherNamespace(ctx context.Context, name engine.QueueName) bool {
+	spaces, err := c.registry.engine.Namespaces(ctx, name.Name, 1)
+	if err != nil || len(spaces) == 0 || spaces[0] == name.Namespace {
+		return false
+	}
+	c.log.Warn("a consumer waits for its queue, and one of that name is in another region or account: set --region, or name the queue by its ARN",
+		slog.String("wanted", name.Region+":"+name.Account), slog.String("found", spaces[0].Region+":"+spaces[0].Account))
+	return true
+}
+
+func (c *consumer) enterStandby(err error, gone bool) {
+	standbyReason, level := ReasonStoreFailing, slog.LevelWarn
+	if gone {
+		standbyReason, level = ReasonNoQueue, slog.LevelInfo
+	}
+	c.mu.Lock()
+	known := c.standbyReason == standbyReason
+	c.standbyReason = standbyReason
+	c.mu.Unlock()
+	if !known {
+		c.log.LogAttrs(c.life.ctx, level, "a consumer cannot claim", slog.Any("error", err))
+	}
+}
+
+// dispatch starts an attempt whenever a batch is due and allowed.
+func (d *dispatcher) dispatch(ctx context.Context) (err error) {
+	watch := d.engine.Watch(d.queue, d.wake)
+	defer watch.Close()
+	d.mu.Lock()
+	d.stats.QueueID, d.batcher.dueUnknown = d.queue, true
+	d.batcher.expect(d.clock.Now())
+	d.mu.Unlock()
+	// The queue may have gone before the watch began.
+	for _, err = d.open(ctx, engine.ActionInspect); err == nil && ctx.Err() == nil; {
+		heard := watch.Take()
+		if heard.Deleted {
+			return &engine.Error{Code: engine.QueueNotFound, Text: "the queue was deleted"}
+		}
+		d.mu.Lock()
+		now := d.clock.Now()
+		d.batcher.observe(heard, now)
+		next, until := d.next(now)
+		freed, claimErr := d.memory.blocked(d.shortage), d.claimErr
+		d.mu.Unlock()
+		switch {
+		case claimErr != nil:
+			return claimErr
+		case next == stepWait || freed != nil:
+			await(ctx, d.clock, until, d.wake, freed)
+		case next == stepCount:
+			err = d.count(ctx)
+		default:
+			d.startAttempt(ctx)
+		}
+	}
+	return err
+}
+
+// next returns the next step and, for a wait, its end. The caller holds mu.
+func (d *dispatcher) next(now time.Time) (step, time.Time) {
+	settings := &d.config.Settings
+	held, _ := d.lease.held(now)
+	switch {
+	case !held || d.stored.State == Paused || d.limiter.State == Paused || d.inFlight >= d.limiter.allowed(settings):
+		return stepWait, time.Time{}
+	case d.limiter.until.After(now):
+		return stepWait, d.limiter.until
+	case d.limiter.State == Failing || d.singles > 0:
+		return d.batcher.next(1, 0, now)
+	}
+	return d.batcher.next(settings.BatchSize, settings.Window, now)
+}
+
+// count checks whether enough messages are visible to end the window.
+func (d *dispatcher) count(ctx context.Context) error {
+	q, err := d.open(ctx, engine.ActionInspect)
+	if err != nil {
+		return err
+	}
+	counts, err := q.Counts(ctx)
+	if err != nil {
+		return err
+	}
+	heavy := false
+	if counts.Visible > 0 && counts.Visible < int64(d.config.Settings.BatchSize) {
+		stats, err := q.Stats(ctx)
+		if err != nil {
+			return err
+		}
+		heavy = stats.Bytes/max(stats.Messages(), 1)*counts.Visible >= int64(d.config.Settings.BatchBytes)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.clock.Now()
+	d.batcher.count(counts, heavy, now)
+	d.backlog, d.backlogAt, d.standbyReason = counts, now, ""
+	return nil
+}
+
+// startAttempt waits for a slot, and starts an attempt if a batch is still due.
+func (d *dispatcher) startAttempt(ctx context.Context) {
+	slot, err := d.reserve(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			d.log.Debug("the target of a consumer takes no batch", slog.Any("error", err))
+			await(ctx, d.clock, d.clock.Now().Add(firstProbe), nil, nil)
+		}
+		return
+	}
+	a := d.newAttempt()
+	if a == nil {
+		slot.Cancel()
+		return
+	}
+	spawn(d.clock, &d.attempts, func() { a.execute(ctx, slot) })
+}
+
+// reserve waits for a slot. If the workers neither process nor request a batch for a lease
+// term, they may be hung, and the node yields its lease.
+func (d *dispatcher) reserve(ctx context.Context) (Slot, error) {
+	d.clock.Outside(true)
+	defer d.clock.Outside(false)
+	if _, staffed := d.config.Target.(Staffed); !staffed || d.lease == nil {
+		return d.config.Target.Reserve(ctx)
+	}
+	for {
+		d.mu.Lock()
+		idle := d.inFlight == 0
+		d.mu.Unlock()
+		term, cancel := context.WithTimeout(ctx, leaseTerm)
+		slot, err := d.config.Target.Reserve(term)
+		cancel()
+		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+			return slot, err
+		}
+		if idle {
+			d.lease.yield()
+		}
+	}
+}
+
+func (d *dispatcher) newAttempt() *attempt {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if next, _ := d.next(d.clock.Now()); next != stepClaim {
+		return nil
+	}
+	a := &attempt{dispatcher: d, size: d.sizeLimit, probe: d.limiter.State == Failing, reservation: reservation{share: &d.memory}}
+	switch {
+	case a.probe:
+		a.size = min(a.size, d.limiter.probeCandidates())
+	case d.singles > 0:
+		a.size = 1
+	default:
+		a.size = min(a.size, d.config.Settings.BatchSize)
+	}
+	if a.size > 1 {
+		a.reservation.maxBytes = max(2*int64(d.config.Settings.BatchBytes), 1<<20)
+	}
+	a.dueUnknown = d.batcher.begin(a.size)
+	d.inFlight++
+	return a
+}
