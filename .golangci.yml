@@ -102,7 +102,7 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/fsnotify/fsnotify]
         codec:
-          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
+          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/fault/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$]
           deny:
@@ -146,7 +146,7 @@ linters:
         gateway:
           files: ["${base-path}/gateway/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/gateway/calls$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
+          allow: [$gostd, queues/engine$, queues/engine/fault$, queues/gateway/calls$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
           deny:
             - { pkg: database/sql, desc: only a store speaks SQL }
         doors:

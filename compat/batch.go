@@ -54,5 +54,8 @@ func failedEntry(id *string, err *protocol.Error) protocol.BatchResultErrorEntry
 	}
 	sender := err.Kind.Fault == protocol.Sender
 	code := err.Kind.QueryCode
+	if err.Kind == protocol.InternalFailure {
+		code = "InternalError" // AWS keeps the older name for entries
+	}
 	return protocol.BatchResultErrorEntry{ID: id, SenderFault: &sender, Code: &code, Message: optional(text)}
 }

@@ -87,6 +87,10 @@ func SendBatch(
 	if failure != nil {
 		return nil, nil, translate(failure, about{Queue: q.Name.Name})
 	}
+	for _, unsent := range out.Successful[len(sent):] {
+		out.Failed = append(out.Failed, failedEntry(unsent.ID, internal(nil)))
+	}
+	out.Successful = out.Successful[:len(sent)]
 	for i := range out.Successful {
 		id := sent[i].ID.String()
 		out.Successful[i].MessageID = &id

@@ -107,7 +107,19 @@ func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
 	if g.observer = a.Who.observer(); g.observer != nil {
 		g.observer.Opened(a.Action, a.Name, g.Queue)
 	}
+	if err == nil || a.Action == ActionCreate && ErrorCode(err) == QueueNotFound {
+		if err := e.admit(ctx, a.Action, a.Name); err != nil {
+			return Grant{}, err
+		}
+	}
 	return g, err
+}
+
+func (e *Engine) admit(ctx context.Context, action Action, queue QueueName) error {
+	if e.options.Admit == nil {
+		return nil
+	}
+	return e.options.Admit(ctx, action, queue)
 }
 
 func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {

@@ -46,6 +46,8 @@ type Options struct {
 	MaxBytes ByteLimits
 	// Authorizer decides who may do what. Nil lets everybody do everything.
 	Authorizer Authorizer
+	// Admit may delay or refuse what is allowed. It is nil except in the test bench.
+	Admit func(ctx context.Context, action Action, queue QueueName) error
 	// MaxParked bounds the receives that wait at once; past it a receive looks
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int

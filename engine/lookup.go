@@ -70,5 +70,5 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	if g.observer != nil {
 		g.observer.Opened(action, q.Name, q)
 	}
-	return g, nil
+	return g, e.admit(ctx, action, q.Name)
 }

@@ -10,6 +10,9 @@ import (
 // ids and numbers. A message that the queue does not take fails the call, with
 // a code of [Queue.CheckIDs], DelayNotTaken or MessageTooLong. A queue over its
 // rate returns Throttled; other errors as for [Store].
+//
+// Only an injected fault returns fewer results than messages, and only to a door that
+// expects it. The remaining messages are not stored.
 func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) {
 	if err := g.permits(ActionSend); err != nil {
 		return nil, err
@@ -34,6 +37,7 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 		messages[i].ID = MessageID(id)
 	}
 	sent, err := g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes})
+	messages = messages[:len(sent)]
 	if err == nil && g.observer != nil {
 		g.observer.Sent(messages)
 	}

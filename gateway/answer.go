@@ -42,6 +42,10 @@ func (x *Exchange) Write(a Answer) {
 		x.GiveWay() // a client that never reads or keeps sending holds a connection too
 	}
 	x.status = a.Status
+	if x.losesAnswer {
+		x.gone = true
+		return
+	}
 	// A body timeout also cancels the context, though the client is still there. If
 	// messages were claimed, it is worth checking the socket too.
 	if x.Request.Context().Err() != nil && x.refusal != slowBody || x.Undo != nil && x.conn.hungUp() {

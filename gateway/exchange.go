@@ -61,6 +61,8 @@ type Exchange struct {
 	status int
 	// trace follows the request for Options.Calls; see traced.
 	trace calls.Trace
+	// injected is nil unless the test bench has injected a fault.
+	injected *calls.Injected
 
 	// listed is true if the request's origin is in Options.AllowOrigins.
 	listed bool
@@ -74,6 +76,8 @@ type Exchange struct {
 	written, gone bool
 	// ended is true once held has been released. Later calls to Take fail.
 	ended bool
+	// losesAnswer makes Write close the connection, and undo nothing.
+	losesAnswer bool
 }
 
 // ServeHTTP takes every request through the same steps, whatever its path.

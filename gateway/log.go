@@ -86,6 +86,8 @@ func (x *Exchange) log() {
 // level returns the request's log level.
 func (x *Exchange) level(failed, slow bool) slog.Level {
 	switch {
+	case x.injected.ExplainsError():
+		return slog.LevelInfo
 	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
 		return slog.LevelError
 	case x.status >= 500, slow:
@@ -102,6 +104,7 @@ type event struct {
 	// code is the error code, if any.
 	code       string
 	slow, gone bool
+	injected   string
 	// cause tells errors of the same code apart; see gist.
 	cause uint32
 	// many marks an event that merges callers and queues; see maxRepeats.
@@ -111,7 +114,7 @@ type event struct {
 
 func (x *Exchange) event() event {
 	e := event{
-		action: x.Entry.Action, code: x.Entry.Code, slow: x.worked >= slowCall, gone: x.gone,
+		action: x.Entry.Action, code: x.Entry.Code, slow: x.worked >= slowCall, gone: x.gone, injected: x.injected.String(),
 		region: x.Caller.Region, account: x.Caller.Account, principal: x.Caller.Name(), remote: x.s.remote(x.Request),
 	}
 	if x.Entry.Queue != nil {
@@ -158,6 +161,9 @@ func (x *Exchange) attrs(e event) []slog.Attr {
 		slog.Int("status", x.status))
 	if e.gone && x.status != statusGone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
+	}
+	if e.injected != "" {
+		attrs = append(attrs, slog.String("injected", e.injected))
 	}
 	if e.slow {
 		attrs = append(attrs, slog.Bool("slow", true))

@@ -55,5 +55,6 @@ func (x *Exchange) record() {
 			failure.Advice = advice[x.refusal.Reason]
 		}
 	}
+	x.traced().Injected = x.injected
 	x.traced().End(e.Action, status, x.worked, failure)
 }

@@ -21,6 +21,9 @@ var retryDelays = map[Reason][2]time.Duration{
 // RetryAfter sets the response's retry headers. If after is zero, it picks a delay that
 // suits the reason. Responses with status 503 or 429 get the headers automatically.
 func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
+	if x.injected.ExplainsError() { // the test is about the client's own backoff
+		return
+	}
 	if after == 0 {
 		delay, ok := retryDelays[r]
 		if !ok {

@@ -15,7 +15,7 @@ import (
 func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 	f := c.Failure
 	switch {
-	case f == nil:
+	case !c.Failed():
 		return ""
 	case f.Code == "QueueDoesNotExist" && c.Queue.Name != "":
 		return c.missingQueue(places(c.Queue.Name))

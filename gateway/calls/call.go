@@ -2,6 +2,7 @@ package calls
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -30,6 +31,8 @@ type Call struct {
 	Messages int
 	// Failure is nil for a success. It is shared and must not be changed.
 	Failure *Failure
+	// Injected is nil unless the test bench has injected a fault.
+	Injected *Injected
 
 	did engine.Action
 	// span is the delay of a send, or the new timeout of a change of visibility.
@@ -52,6 +55,27 @@ type Failure struct {
 	// Advice is set when the front refused the request.
 	Advice string
 }
+
+// Injected describes the faults that the test bench has injected into a call. Nil means none.
+type Injected struct {
+	Faults []string
+	// Failed is true if one of them causes errors.
+	Failed bool
+}
+
+// String lists the faults.
+func (i *Injected) String() string {
+	if i == nil {
+		return ""
+	}
+	return strings.Join(i.Faults, ", ")
+}
+
+// ExplainsError reports whether the call's error, if it has one, was injected.
+func (i *Injected) ExplainsError() bool { return i != nil && i.Failed }
+
+// Failed reports whether the call has an error that was not injected.
+func (c *Call) Failed() bool { return c.Failure != nil && !c.Injected.ExplainsError() }
 
 // Answer briefly describes a call's outcome, if its action alone does not.
 func (c *Call) Answer() string {

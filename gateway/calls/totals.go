@@ -66,7 +66,7 @@ func (l *Log) count(c *Call) {
 	a.buckets[bucket]++
 	a.Took += c.Took
 	a.Empty += uint64(c.Folded)
-	if f := c.Failure; f != nil {
+	if f := c.Failure; c.Failed() {
 		s.Errors++
 		if a.FailedEntries += uint64(f.Entries); f.Entries == 0 {
 			a.Errors[f.Code]++

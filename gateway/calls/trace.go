@@ -14,6 +14,9 @@ import (
 // Callers and receives are noted at once, before the answer is written: the client's
 // next request may depend on them.
 type Trace struct {
+	// Injected may be set before End.
+	Injected *Injected
+
 	log *Log
 	who unique.Handle[Who]
 	// queue is the first queue that the request opened. missed is the name of one that it
@@ -141,7 +144,7 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 	at := timeOf(t.at)
 	c := Call{
 		At: at, First: at, Who: t.who.Value(), Action: action, Status: status, Took: took, Messages: t.messages, Failure: f,
-		did: t.did, span: t.span, held: t.held, late: t.late,
+		Injected: t.Injected, did: t.did, span: t.span, held: t.held, late: t.late,
 	}
 	if f != nil {
 		f.Code = strings.TrimSuffix(f.Code, "Exception")
@@ -156,7 +159,7 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 		c.Queue, same.queue = t.queue.Name, t.queue.ID
 		if ok := status < 300; ok && t.did == engine.ActionDelete {
 			t.log.callers.forget(t.queue.ID)
-		} else if ok && t.did == engine.ActionReceive && t.messages == 0 {
+		} else if ok && t.did == engine.ActionReceive && t.messages == 0 && t.Injected == nil {
 			c.Folded = 1
 		}
 	case t.missed != nil:

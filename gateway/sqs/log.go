@@ -41,7 +41,7 @@ func failedEntries(output any) *calls.Failure {
 	if len(failed) == 0 {
 		return nil
 	}
-	f := &calls.Failure{Entries: len(failed)}
+	f := &calls.Failure{Code: *failed[0].Code, Entries: len(failed)}
 	for _, kind := range protocol.Kinds() {
 		if kind.QueryCode == *failed[0].Code {
 			f.Code = kind.Shape

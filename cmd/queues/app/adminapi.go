@@ -21,6 +21,7 @@ func (a *App) adminAPI() *api.API {
 		Subscriptions: a.subscriptions,
 		Files:         a.files(),
 		FileTrouble:   a.fileTrouble,
+		Bench:         a.benchBanner,
 		Version:       Version(),
 		Endpoint:      a.endpoint,
 		MayOperate:    a.mayOperate,

@@ -16,6 +16,7 @@ import (
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/consumer"
+	"queues/engine/fault"
 	"queues/engine/keyring"
 	"queues/engine/subscription"
 	"queues/engine/survey"
@@ -56,6 +57,8 @@ type App struct {
 	functions     *lambda.Functions
 	// follower is nil without --queues.
 	follower *declare.Follower
+	// faults is nil without the test bench.
+	faults *fault.Injector
 	// nodes counts the servers that share the store; nil for the embedded one.
 	nodes engine.NodeCount
 	// calls and commits are nil without an admin port, where nobody could read them.
@@ -132,6 +135,9 @@ func (a *App) open(ctx context.Context) error {
 	if a.authorizer != nil {
 		rules.Authorizer = a.authorizer
 	}
+	if err := a.openFaults(&rules); err != nil {
+		return err
+	}
 	rules.QueueRates = engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate}
 	rules.MaxBytes = engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)}
 	if c.Cooldowns != off {
@@ -178,7 +184,7 @@ func (a *App) apiDoor() gateway.Door {
 	if a.config.Dev || o.Keys {
 		o.Lister = service
 	}
-	api, native, probes := sqs.New(o), a.restAPI(), a.probes()
+	api, native, probes := a.faulty(sqs.New(o), true), a.faulty(a.restAPI(), false), a.probes()
 	return gateway.Choice(func(x *gateway.Exchange) gateway.Door {
 		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || !sqs.Owns(x)) {
 			return native

@@ -60,7 +60,8 @@ type (
 	serveCommand struct{ Config }
 	devCommand   struct {
 		Config
-		Skip bool `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+		Skip   bool   `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+		BadDay BadDay `embed:""`
 	}
 	versionCommand struct{}
 )
@@ -215,6 +216,7 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		c.Serve.Config = c.Dev.Config
 		c.Serve.Dev, c.Serve.TestBench = true, true
 		c.Serve.SkipTime = c.Dev.Skip
+		c.Serve.BadDay = c.Dev.BadDay
 	}
 	return c.Serve, errors.Join(c.Serve.requireCounts(), c.Serve.Validate())
 }

@@ -73,6 +73,8 @@ type Config struct {
 	TestBench bool `kong:"-"`
 	// SkipTime is --skip-time. It needs TestBench.
 	SkipTime bool `kong:"-"`
+	// BadDay needs TestBench.
+	BadDay BadDay `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`

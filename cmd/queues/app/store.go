@@ -117,6 +117,9 @@ func (a *App) onFatal(err error) {
 // drain runs at the start of shutdown. It ends all waiting for messages and for other
 // programs' locks on the data.
 func (a *App) drain() {
+	if a.faults != nil {
+		a.faults.Forget(engine.QueueName{}) // ends injected latency
+	}
 	if embedded, ok := a.store.(*sqlite.Store); ok {
 		embedded.Hurry()
 	}

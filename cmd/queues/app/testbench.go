@@ -12,7 +12,7 @@ func (a *App) benchStore() engine.Store {
 	if !a.config.TestBench {
 		return s
 	}
-	return s
+	return a.faults.Store(s)
 }
 
 // testBench makes what the admin port serves under /test/; nil under "queues serve".
@@ -22,6 +22,7 @@ func (a *App) testBench() *testbench.Bench {
 	}
 	o := testbench.Options{
 		Engine: a.engine, Home: engine.Namespace{Account: a.config.Account, Region: a.config.Region}, Endpoint: a.endpoint, Log: a.log,
+		Faults: a.faults,
 	}
 	o.Clock, o.KeepTime = a.config.testClock(), a.keepTime
 	return testbench.New(o)

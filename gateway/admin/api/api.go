@@ -44,6 +44,8 @@ type Options struct {
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       Files
 	FileTrouble func() error
+	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.
+	Bench func() string
 	// Version is the server's version.
 	Version string
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.

@@ -38,6 +38,8 @@ type callRow struct {
 	Client   string  `json:"client,omitempty"`
 	Folded   int     `json:"folded,omitempty"`
 	Since    string  `json:"since,omitempty"`
+
+	Injected string `json:"injected,omitempty"`
 }
 
 type callList struct {
@@ -87,7 +89,7 @@ func (a *API) listCalls(r *request) (any, error) {
 	for i := 0; i < len(recent) && len(list.Calls) < limit; i++ {
 		c := &recent[i]
 		seen := c.Rev <= after && after <= latest // a later cursor is another node's
-		if !seen && (!failed || c.Failure != nil) && (!slow || c.Took > slowCall) && callMentions(c, find) {
+		if !seen && (!failed || c.Failed()) && (!slow || c.Took > slowCall) && callMentions(c, find) {
 			list.Calls = append(list.Calls, callRowOf(c, places))
 		}
 	}
@@ -152,7 +154,8 @@ func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 
 // callMentions reports whether a call contains text, which must be lower case.
 func callMentions(c *calls.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
-	return has(c.Queue.Name) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code)
+	return has(c.Queue.Name) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code) ||
+		c.Injected != nil && has("injected "+c.Injected.String())
 }
 
 func callRowOf(c *calls.Call, places func(string) []engine.Namespace) callRow {
@@ -161,10 +164,12 @@ func callRowOf(c *calls.Call, places func(string) []engine.Namespace) callRow {
 		ID: strconv.FormatUint(c.ID, 10), At: stamp(c.At), Action: c.Action, Queue: c.Queue.Name, Region: space.Region, Account: space.Account,
 		Status: c.Status, Text: c.Answer(), Hint: c.Advice(places), Messages: c.Messages,
 		MS: milliseconds(c.Took), Waited: float64(c.Waited.Milliseconds()) / 1000,
-		Caller: c.Who.Name, Address: c.Who.Address, Client: c.Who.Client,
+		Caller: c.Who.Name, Address: c.Who.Address, Client: c.Who.Client, Injected: c.Injected.String(),
 	}
-	if c.Failure != nil {
+	if c.Failed() {
 		row.Code = c.Failure.Code
+	} else if c.Failure != nil {
+		row.Text = "The client got " + c.Failure.Code + "."
 	}
 	if c.Folded > 1 {
 		row.Folded, row.Since = c.Folded, stamp(c.First)

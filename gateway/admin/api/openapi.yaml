@@ -791,7 +791,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
@@ -1503,6 +1503,7 @@ components:
         code: {type: string, description: "The error's. With status 200, that of the first failed entry of a batch."}
         text: {type: string, description: "The error's text without what it repeats of the request, or a few words such as `10 messages`."}
         hint: {type: string, description: What to do about the error.}
+        injected: {type: string, description: "The faults that the test bench injected, separated by commas. An injected error has no code, and does not count as an error."}
         ms: {type: number, description: Milliseconds that the server worked.}
         waited: {type: number, description: Seconds that a receive waited.}
         messages: {type: integer}

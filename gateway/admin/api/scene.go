@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"time"
@@ -113,7 +114,17 @@ func (r *request) trouble() *Notice {
 	case h != nil && r.operator:
 		n = notice.OfHoldup(h.Kind, h.Who, h.Remedy)
 	default:
-		return r.fileNotice()
+		return cmp.Or(r.fileNotice(), r.api.benchNotice())
 	}
 	return &Notice{Code: n.Code, Text: n.Text}
+}
+
+// benchNotice keeps readers from taking a test's faults or clock for real ones.
+func (a *API) benchNotice() *Notice {
+	if a.o.Bench != nil {
+		if text := a.o.Bench(); text != "" {
+			return &Notice{Code: "test_bench", Text: "The test bench is active. " + text}
+		}
+	}
+	return nil
 }

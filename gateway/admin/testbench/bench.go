@@ -10,6 +10,7 @@ import (
 	"github.com/gorilla/mux"
 
 	"queues/engine"
+	"queues/engine/fault"
 	"queues/engine/testclock"
 	"queues/gateway"
 	"queues/gateway/admin/api"
@@ -26,6 +27,7 @@ type Options struct {
 	// Clock is nil without the embedded store. KeepTime stores its time for a restart.
 	Clock    *testclock.Clock
 	KeepTime func(context.Context) error
+	Faults   *fault.Injector
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
@@ -57,6 +59,7 @@ func New(o Options) *Bench {
 	b.serving, b.stop = context.WithCancel(context.Background())
 	b.handle("GET /test/clock", b.getClock)
 	b.handle("POST /test/clock", b.moveClock)
+	b.handleFaults()
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
 		return file{"application/yaml", strings.NewReader(OpenAPI)}, nil
 	})

@@ -18,7 +18,7 @@ export function Alarms() {
       {down && <NoAnswer {...down} />}
       {trouble && (
         <p class={trouble.code === 'store' ? 'note bad' : 'note'} role="alert">
-          <b>
+          <b class={trouble.code === 'test_bench' ? 'warn' : ''}>
             <Sentence text={headline} />
           </b>{' '}
           <Sentence text={rest.join(' ')} />

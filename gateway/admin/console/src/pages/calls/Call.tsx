@@ -16,10 +16,12 @@ export const Caller = ({ call }: Props) => (
 )
 
 /** An error has AWS's text and, below it, what to do. */
-export function Answer({ call: { code, text = '', hint, folded = 0, since } }: Props) {
+export function Answer({ call: { code, text = '', hint, folded = 0, since, injected } }: Props) {
+  const mark = injected && <b class="warn">Injected: {injected}. </b>
   if (!code)
     return (
       <p class="soft">
+        {mark}
         {folded > 1 && since ? (
           <>
             empty, {exact(folded)} times since <Time at={since} />
@@ -32,6 +34,7 @@ export function Answer({ call: { code, text = '', hint, folded = 0, since } }: P
   return (
     <>
       <p>
+        {mark}
         <b class="dead">{code}</b> {text}
       </p>
       {hint && (
@@ -78,7 +81,7 @@ export function CallRow({ call }: Props) {
         <a class="row-link" href={here({ find: call.action })} aria-haspopup="dialog" onClick={open}>
           {call.action || 'unknown'}
         </a>
-        {call.code && (
+        {(call.code || call.injected) && (
           <div class="phone-only">
             <Answer call={call} />
           </div>
@@ -122,7 +125,7 @@ function CallDialog({ call }: Props) {
   }
   return (
     <Dialog title={call.action || 'A call'} class="slim">
-      {(call.text || call.code) && (
+      {(call.text || call.code || call.injected) && (
         <div class="explanation">
           <Answer call={call} />
         </div>

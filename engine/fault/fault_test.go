@@ -1,0 +1,117 @@
+package fault
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"testing"
+
+	"queues/engine"
+	"queues/gateway/jsonbody"
+)
+
+func with(t *testing.T, rules ...Rule) *Injector {
+	t.Helper()
+	in := New(slog.New(slog.DiscardHandler))
+	for _, r := range rules {
+		if _, err := in.Add(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return in
+}
+
+func throttled(in *Injector, account, queue, action string) bool {
+	name := engine.QueueName{Namespace: engine.Namespace{Account: account, Region: "r"}, Name: queue}
+	return in.strike(Throttle, target{queue: name, action: action}) != nil
+}
+
+func TestSeedAloneDecides(t *testing.T) {
+	hits := func(seed int64, account string, noise int) (at []int) {
+		in := with(t, Rule{Kind: Throttle, Rate: new(0.2), Seed: seed})
+		for i := range 1000 {
+			for range noise {
+				throttled(in, account, "other", send)
+				throttled(in, "other", "q", send)
+				throttled(in, account, "q", receive)
+			}
+			if throttled(in, account, "q", send) {
+				at = append(at, i)
+			}
+		}
+		return at
+	}
+	want := hits(1, "a", 0)
+	if len(want) < 160 || len(want) > 240 {
+		t.Errorf("%d hits, want about 200", len(want))
+	}
+	if !slices.Equal(want, hits(1, "b", 2)) {
+		t.Error("other traffic or the account changes the faults")
+	}
+	if slices.Equal(want, hits(2, "a", 0)) {
+		t.Error("the seed changes nothing")
+	}
+}
+
+func TestScopeAndCount(t *testing.T) {
+	in := with(t, Rule{Kind: Throttle, Queue: "job*", Account: "a", Action: "SendMessageBatch", Count: new(1)},
+		Rule{Kind: Throttle, Queue: "j"}, Rule{Kind: Throttle, Region: "other"})
+	if throttled(in, "b", "jobs", send) || throttled(in, "a", "jo", send) || throttled(in, "a", "jobs", receive) {
+		t.Error("a rule hits outside its scope")
+	}
+	for _, queue := range []string{"job", "jobs"} {
+		if first, second := throttled(in, "a", queue, send), throttled(in, "a", queue, send); !first || second {
+			t.Errorf("%s: hits %v, %v; want only the first", queue, first, second)
+		}
+	}
+}
+
+func TestRulesAreBounded(t *testing.T) {
+	in := with(t, slices.Repeat([]Rule{{Kind: Late}}, maxRules-1)...)
+	if _, err := in.Add(Rule{Kind: BadDay}); err == nil || len(in.List()) != maxRules-1 {
+		t.Errorf("%d rules, error %v", len(in.List()), err)
+	}
+}
+
+// bare panics at any call but Send.
+type bare struct{ engine.Store }
+
+func (bare) Send(context.Context, engine.SendParams) ([]engine.Sent, error) { return nil, nil }
+
+func TestNoRulesNoCost(t *testing.T) {
+	in := with(t, Rule{Kind: BadDay})
+	in.Forget(engine.QueueName{})
+	in.mu.Lock() // a call that took the lock would hang
+	defer in.mu.Unlock()
+	s, ctx := in.Store(bare{}), WithCall(t.Context(), Call{})
+	if n := testing.AllocsPerRun(10, func() {
+		in.Admit(ctx, engine.ActionSend, engine.QueueName{})
+		s.Send(ctx, engine.SendParams{})
+	}); n != 0 {
+		t.Errorf("%v allocations", n)
+	}
+}
+
+func FuzzRule(f *testing.F) {
+	f.Add([]byte(`{"fault":"late","queue":"a*","action":"SendMessageBatch","rate":0.5,"count":2,"delay":"1m","seed":-1}`))
+	f.Add([]byte(`{"fault":"bad_day","queue":"a.fifo"}`))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var given Rule
+		if jsonbody.Decode(text, &given) != nil {
+			return
+		}
+		in := with(t)
+		if _, err := in.Add(given); in.Armed() != (err == nil) {
+			t.Fatalf("armed %v after the error %v", in.Armed(), err)
+		}
+		for _, r := range in.rules { // a listed rule can be set again
+			var again Rule
+			listed, err := json.Marshal(r.Rule)
+			if err != nil || jsonbody.Decode(listed, &again) != nil || with(t, again).rules[0].delay != r.delay || r.delay < 0 || r.delay > maxDelay {
+				t.Fatalf("%s: %v", listed, err)
+			}
+			r.draw(target{})
+		}
+	})
+}

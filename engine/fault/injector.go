@@ -1,0 +1,210 @@
+package fault
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	maxRules = 1000
+	// maxRemembered bounds the queues, and the stale handles, that a rule remembers. Past
+	// it the rule starts over.
+	maxRemembered = 100_000
+)
+
+// Injector holds the rules. It is safe for concurrent use.
+type Injector struct {
+	log   *slog.Logger
+	armed atomic.Bool
+
+	mu     sync.Mutex
+	rules  []*rule
+	lastID int
+}
+
+// Status is a rule that is set.
+type Status struct {
+	ID int `json:"id"`
+	Rule
+	Hits int `json:"hits"`
+}
+
+type rule struct {
+	Status
+	delay   time.Duration
+	removed chan struct{}
+	queues  map[string]*progress
+	stale   map[engine.Ref]bool
+}
+
+// progress is the state of one rule on one queue.
+type progress struct {
+	hits int
+	// dice has a sequence for each action, so that polling does not shift the faults of sends.
+	dice map[string]*rand.Rand
+}
+
+// New returns an injector without rules.
+func New(log *slog.Logger) *Injector { return &Injector{log: log} }
+
+// Armed reports whether any rule is set.
+func (in *Injector) Armed() bool { return in.armed.Load() }
+
+// Add sets a rule, or those of a preset. The error says what is wrong with it.
+func (in *Injector) Add(given Rule) ([]Status, error) {
+	rules, err := expand(given)
+	if err != nil {
+		return nil, err
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if len(in.rules)+len(rules) > maxRules {
+		return nil, fmt.Errorf("at most %d rules can be set: remove some", maxRules)
+	}
+	added := make([]Status, len(rules))
+	for i, r := range rules {
+		in.lastID++
+		r.Delay = cmp.Or(r.Delay, traits[r.Kind].delay)
+		delay, _ := time.ParseDuration(r.Delay) // valid or empty
+		added[i] = Status{ID: in.lastID, Rule: r}
+		in.rules = append(in.rules, &rule{added[i], delay, make(chan struct{}), map[string]*progress{}, map[engine.Ref]bool{}})
+	}
+	in.armed.Store(true)
+	return added, nil
+}
+
+// List returns the rules, oldest first. It includes those that have reached their count.
+func (in *Injector) List() []Status {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	list := make([]Status, len(in.rules))
+	for i, r := range in.rules {
+		list[i] = r.Status
+	}
+	return list
+}
+
+// Remove removes a rule, and reports whether it was set.
+func (in *Injector) Remove(id int) bool {
+	return in.removeIf(func(r *rule) bool { return r.ID == id })
+}
+
+// Forget removes the rules that name a queue, or else those that name an account or a
+// region. The zero name removes all.
+func (in *Injector) Forget(scope engine.QueueName) {
+	in.removeIf(func(r *rule) bool {
+		account, region := r.Account, r.Region
+		if scope.Name != "" {
+			account = cmp.Or(account, scope.Account)
+		}
+		if scope.Name != "" || scope.Account != "" {
+			region = cmp.Or(region, scope.Region)
+		}
+		return fits(scope.Name, r.Queue) && fits(scope.Account, account) && fits(scope.Region, region)
+	})
+}
+
+func (in *Injector) removeIf(chosen func(*rule) bool) (found bool) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.rules = slices.DeleteFunc(in.rules, func(r *rule) bool {
+		if !chosen(r) {
+			return false
+		}
+		close(r.removed)
+		found = true
+		return true
+	})
+	in.armed.Store(len(in.rules) > 0)
+	return found
+}
+
+// find returns the oldest matching rule for which ok, called under the lock, is true.
+func (in *Injector) find(kind Kind, t target, ok func(*rule) bool) *rule {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, r := range in.rules {
+		if r.matches(kind, t) && ok(r) {
+			return r
+		}
+	}
+	return nil
+}
+
+// threatens reports whether a fault could hit. It draws nothing.
+func (in *Injector) threatens(kind Kind, t target) bool {
+	return in.find(kind, t, func(r *rule) bool { return !r.spent(r.on(t.queue)) }) != nil
+}
+
+// strike gives a fault one chance. It returns the rule that hits, or nil.
+func (in *Injector) strike(kind Kind, t target, details ...any) *rule {
+	r := in.find(kind, t, func(r *rule) bool { return r.draw(t) })
+	if r != nil {
+		in.report(r, t, details...)
+	}
+	return r
+}
+
+// isStale gives a handle a chance to go stale. It stays stale until the rule is removed.
+func (in *Injector) isStale(t target, ref engine.Ref) bool {
+	r := in.find(StaleHandle, t, func(r *rule) bool {
+		if !r.stale[ref] && r.draw(t) {
+			remember(r.stale, ref, true)
+		}
+		return r.stale[ref]
+	})
+	if r != nil {
+		in.report(r, t)
+	}
+	return r != nil
+}
+
+func (in *Injector) report(r *rule, t target, details ...any) {
+	in.log.With(slog.String("fault", string(r.Kind)), slog.String("action", t.action), slog.String("queue", t.queue.Name),
+		slog.String("account", t.queue.Account), slog.Int("rule", r.ID), slog.Int64("seed", r.Seed)).Info("injected a fault", details...)
+	if t.client != nil {
+		t.client.Injected(r.Kind)
+	}
+}
+
+func (r *rule) on(queue engine.QueueName) *progress {
+	key := queue.Account + "/" + queue.Region + "/" + queue.Name
+	if r.queues[key] == nil {
+		remember(r.queues, key, &progress{dice: map[string]*rand.Rand{}})
+	}
+	return r.queues[key]
+}
+
+func (r *rule) spent(p *progress) bool { return r.Count != nil && p.hits >= *r.Count }
+
+// draw decides whether the rule hits, and counts the hit.
+func (r *rule) draw(t target) bool {
+	p := r.on(t.queue)
+	if p.dice[t.action] == nil {
+		sum := sha256.Sum256(fmt.Appendln(nil, r.Seed, r.Kind, t.queue.Name, t.action))
+		p.dice[t.action] = rand.New(rand.NewPCG(binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])))
+	}
+	if r.spent(p) || r.Rate != nil && p.dice[t.action].Float64() >= *r.Rate {
+		return false
+	}
+	p.hits++
+	r.Hits++
+	return true
+}
+
+func remember[K comparable, V any](m map[K]V, key K, value V) {
+	if len(m) >= maxRemembered {
+		clear(m)
+	}
+	m[key] = value
+}

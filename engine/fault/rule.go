@@ -1,0 +1,184 @@
+package fault
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+)
+
+// Kind is what goes wrong.
+type Kind string
+
+// The kinds. The guide to testing describes what a client sees of each.
+const (
+	Duplicate     Kind = "duplicate"
+	Late          Kind = "late"
+	OutOfOrder    Kind = "out_of_order"
+	LostDelete    Kind = "lost_delete"
+	StaleHandle   Kind = "stale_handle"
+	PartialBatch  Kind = "partial_batch"
+	EmptyPoll     Kind = "empty_poll"
+	LostAnswer    Kind = "lost_answer"
+	Throttle      Kind = "throttle"
+	InternalError Kind = "internal_error"
+	Unavailable   Kind = "unavailable"
+	Latency       Kind = "latency"
+	// BadDay is the preset "AWS on a bad day". It stands for a rule of every other kind.
+	BadDay Kind = "bad_day"
+)
+
+const (
+	send    = "SendMessage"
+	receive = "ReceiveMessage"
+	remove  = "DeleteMessage"
+	change  = "ChangeMessageVisibility"
+)
+
+// actionNames are the names that rules use, whichever door a call comes through.
+var actionNames = map[engine.Action]string{
+	engine.ActionSend: send, engine.ActionReceive: receive, engine.ActionAcknowledge: remove, engine.ActionChangeVisibility: change,
+	engine.ActionCreate: "CreateQueue", engine.ActionDelete: "DeleteQueue", engine.ActionPurge: "PurgeQueue",
+	engine.ActionFind: "GetQueueUrl", engine.ActionList: "ListQueues", engine.ActionListSources: "ListDeadLetterSourceQueues",
+	engine.ActionInspect: "GetQueueAttributes", engine.ActionConfigure: "SetQueueAttributes",
+	engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue", engine.ActionUntag: "UntagQueue",
+	engine.ActionAllow: "AddPermission", engine.ActionDisallow: "RemovePermission", engine.ActionListMoves: "ListMessageMoveTasks",
+	engine.ActionStartMove: "StartMessageMoveTask", engine.ActionCancelMove: "CancelMessageMoveTask",
+}
+
+var traits = map[Kind]struct {
+	// actions is nil for a kind that can hit any.
+	actions []string
+	// standardOnly marks what a FIFO queue promises not to do.
+	standardOnly bool
+	// delay is the default; empty for a kind that takes none.
+	delay string
+}{
+	Duplicate:    {[]string{send}, true, "0s"},
+	Late:         {[]string{send}, true, "5s"},
+	OutOfOrder:   {[]string{receive}, true, ""},
+	LostDelete:   {[]string{remove}, true, ""},
+	StaleHandle:  {actions: []string{remove, change}},
+	PartialBatch: {actions: []string{send, remove, change}},
+	EmptyPoll:    {actions: []string{receive}},
+	Latency:      {delay: "1s"},
+
+	LostAnswer: {}, Throttle: {}, InternalError: {}, Unavailable: {}, BadDay: {},
+}
+
+// badDay loses no answers of calls that manage queues: a repeated DeleteQueue would fail a
+// test in its cleanup.
+var badDay = []Rule{
+	{Kind: Duplicate, Rate: new(0.05)},
+	{Kind: Late, Rate: new(0.05), Delay: "2s"},
+	{Kind: OutOfOrder, Rate: new(0.2)},
+	{Kind: LostDelete, Rate: new(0.01)},
+	{Kind: StaleHandle, Rate: new(0.01)},
+	{Kind: PartialBatch, Rate: new(0.05)},
+	{Kind: EmptyPoll, Rate: new(0.2)},
+	{Kind: LostAnswer, Rate: new(0.01), Action: send},
+	{Kind: LostAnswer, Rate: new(0.01), Action: receive},
+	{Kind: LostAnswer, Rate: new(0.01), Action: remove},
+	{Kind: Throttle, Rate: new(0.02)},
+	{Kind: InternalError, Rate: new(0.01)},
+	{Kind: Unavailable, Rate: new(0.01)},
+	{Kind: Latency, Rate: new(0.05), Delay: "300ms"},
+}
+
+// Rule says which fault hits what, and how often. Empty texts match everything.
+type Rule struct {
+	Kind Kind `json:"fault"`
+	// Queue is a name, or a prefix followed by "*".
+	Queue   string `json:"queue,omitempty"`
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region,omitempty"`
+	// Action is an action of SQS. A batch is the same action as its single form.
+	Action string `json:"action,omitempty"`
+	// Rate is the probability of a hit; nil means 1.
+	Rate *float64 `json:"rate,omitempty"`
+	// Count limits the hits on each queue; nil for no limit.
+	Count *int   `json:"count,omitempty"`
+	Delay string `json:"delay,omitempty"`
+	Seed  int64  `json:"seed"`
+}
+
+const maxDelay = 15 * time.Minute
+
+var queuePattern = regexp.MustCompile(`^[\w.-]{0,80}\*?$`)
+
+// check refuses a rule that is malformed or could never hit.
+func (r *Rule) check() error {
+	t, known := traits[r.Kind]
+	if t.actions == nil {
+		t.actions = slices.Sorted(maps.Values(actionNames))
+	}
+	switch {
+	case !known:
+		return fmt.Errorf("fault must be one of %v", slices.Sorted(maps.Keys(traits)))
+	case !queuePattern.MatchString(r.Queue):
+		return errors.New("queue must be a name, or a prefix followed by *, and not a URL")
+	case r.Kind == BadDay && (r.Action != "" || r.Rate != nil || r.Count != nil):
+		return errors.New("bad_day takes no action, rate or count")
+	case r.Action != "" && !slices.Contains(t.actions, r.Action):
+		return fmt.Errorf("the action of %s must be one of %v", r.Kind, t.actions)
+	case r.Action == actionNames[engine.ActionList] && r.Queue != "":
+		return errors.New("a rule for ListQueues takes no queue")
+	case t.standardOnly && strings.HasSuffix(r.Queue, ".fifo"):
+		return fmt.Errorf("%s happens only on standard queues", r.Kind)
+	case r.Rate != nil && (*r.Rate <= 0 || *r.Rate > 1):
+		return errors.New("rate must be above 0 and at most 1")
+	case r.Count != nil && *r.Count < 1:
+		return errors.New("count must be at least 1")
+	case r.Delay != "" && t.delay == "":
+		return fmt.Errorf("%s takes no delay", r.Kind)
+	}
+	if d, err := time.ParseDuration(cmp.Or(r.Delay, "0s")); err != nil || d < 0 || d > maxDelay {
+		return errors.New(`delay must be a duration such as "5s", from 0s to 15m`)
+	}
+	return nil
+}
+
+// expand checks a rule, and returns the rules that it stands for.
+func expand(r Rule) ([]Rule, error) {
+	if single := strings.TrimSuffix(r.Action, "Batch"); slices.Contains(traits[PartialBatch].actions, single) {
+		r.Action = single
+	}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	if r.Kind != BadDay {
+		return []Rule{r}, nil
+	}
+	var rules []Rule
+	for _, part := range badDay {
+		part.Queue, part.Account, part.Region, part.Seed = r.Queue, r.Account, r.Region, r.Seed
+		if part.check() == nil { // leaves out what a FIFO queue cannot have
+			rules = append(rules, part)
+		}
+	}
+	return rules, nil
+}
+
+// target is what a fault may hit.
+type target struct {
+	queue  engine.QueueName
+	fifo   bool
+	action string
+	// client is nil for the server's own consumers.
+	client Client
+}
+
+func (r *Rule) matches(kind Kind, t target) bool {
+	prefix, open := strings.CutSuffix(r.Queue, "*")
+	return r.Kind == kind && (!t.fifo || !traits[kind].standardOnly) &&
+		fits(r.Action, t.action) && fits(r.Account, t.queue.Account) && fits(r.Region, t.queue.Region) &&
+		(fits(r.Queue, t.queue.Name) || open && strings.HasPrefix(t.queue.Name, prefix))
+}
+
+func fits(want, got string) bool { return want == "" || want == got }

@@ -1,0 +1,207 @@
+package fault
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+
+	"queues/engine"
+)
+
+// Store returns a store that injects the faults of messages into next.
+func (in *Injector) Store(next engine.Store) engine.Store { return &store{next, in} }
+
+type store struct {
+	engine.Store
+	in *Injector
+}
+
+func (s *store) aim(ctx context.Context, id engine.QueueID, action string) (*engine.Queue, target, error) {
+	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: id})
+	if err != nil {
+		return nil, target{}, err
+	}
+	t := target{queue: q.Name, fifo: q.Kind == engine.FIFO, action: action}
+	if c := callOf(ctx); c != nil {
+		t.client = c.Client
+	}
+	return q, t, nil
+}
+
+// cut returns how many entries of a batch go through. The last ones fail, so that a
+// retry keeps the order of a FIFO queue.
+func (s *store) cut(t target, entries int) int {
+	if entries > 1 && t.client != nil && s.in.strike(PartialBatch, t) != nil {
+		return entries - entries/2
+	}
+	return entries
+}
+
+// committed gives a call that has had its effect a chance to lose its answer.
+func (s *store) committed(t target) {
+	if t.client != nil {
+		s.in.strike(LostAnswer, t)
+	}
+}
+
+func (s *store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	if !s.in.Armed() {
+		return s.Store.Send(ctx, p)
+	}
+	q, t, err := s.aim(ctx, p.Queue, send)
+	if err != nil {
+		return nil, err
+	}
+	n := len(p.Messages)
+	if c := callOf(ctx); c != nil && c.PartialSends {
+		n = s.cut(t, n)
+	}
+	p.Messages = slices.Clone(p.Messages[:n])
+	for i, m := range p.Messages {
+		delay, id := *cmp.Or(m.Delay, &q.Delay), slog.String("message_id", m.ID.String())
+		if r := s.in.strike(Late, t, id); r != nil {
+			delay += r.delay
+			p.Messages[i].Delay = &delay
+		}
+		if r := s.in.strike(Duplicate, t, id); r != nil {
+			m.Delay = new(delay + r.delay)
+			p.Messages = append(p.Messages, m)
+		}
+	}
+	sent, err := s.Store.Send(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	s.committed(t)
+	return sent[:n], nil
+}
+
+func (s *store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
+	if !s.in.Armed() {
+		return s.Store.Receive(ctx, p)
+	}
+	q, t, err := s.aim(ctx, p.Queue, receive)
+	if err != nil {
+		return res, err
+	}
+	mayMiss := t.client != nil && p.Wait == 0 && p.AttemptID == "" && s.in.threatens(EmptyPoll, t)
+	if c, ok := p.Receiver.(Client); ok { // a long poll may be older than the first rule
+		t.client = c
+	}
+	// A receive that hides nothing cannot be undone, so it cannot skip a message.
+	maySkip := *cmp.Or(p.Visibility, &q.VisibilityTimeout) > 0
+	var counts engine.Counts
+	if mayMiss || s.in.threatens(OutOfOrder, t) {
+		// Polls of an empty queue must not use up a rule's count or random sequence.
+		if counts, err = s.Counts(ctx, p.Queue); err != nil {
+			return res, err
+		}
+	}
+	switch {
+	case mayMiss && counts.Visible > 0 && s.in.strike(EmptyPoll, t) != nil:
+	case maySkip && counts.Visible > 1 && s.in.strike(OutOfOrder, t) != nil:
+		res, err = s.receiveOutOfOrder(ctx, p)
+	default:
+		res, err = s.Store.Receive(ctx, p)
+	}
+	if len(res.Messages) > 0 {
+		s.committed(t)
+	}
+	return res, err
+}
+
+// receiveOutOfOrder claims one message too many, gives back the oldest, and reverses the rest.
+func (s *store) receiveOutOfOrder(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	p.Max++
+	res, err := s.Store.Receive(ctx, p)
+	if len(res.Messages) == p.Max {
+		err = s.Release(context.WithoutCancel(ctx), p.Queue, []engine.Ref{res.Messages[0].Ref})
+		res.Messages, res.More = res.Messages[1:], true
+	}
+	if err != nil {
+		return engine.ReceiveResult{}, err
+	}
+	slices.Reverse(res.Messages)
+	return res, nil
+}
+
+func (s *store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
+	if !s.in.Armed() {
+		return s.Store.Acknowledge(ctx, p)
+	}
+	return s.settle(ctx, settlement{p.Queue, remove, p.Refs, p.Stale}, func(spared []int) ([]error, error) {
+		p.Refs = pick(p.Refs, spared)
+		return s.Store.Acknowledge(ctx, p)
+	})
+}
+
+func (s *store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityParams) ([]error, error) {
+	if !s.in.Armed() {
+		return s.Store.ChangeVisibility(ctx, p)
+	}
+	refs := make([]engine.Ref, len(p.Changes))
+	for i, c := range p.Changes {
+		refs[i] = c.Ref
+	}
+	return s.settle(ctx, settlement{p.Queue, change, refs, p.Stale}, func(spared []int) ([]error, error) {
+		p.Changes = pick(p.Changes, spared)
+		return s.Store.ChangeVisibility(ctx, p)
+	})
+}
+
+// settlement is a batch of deletes or of visibility changes.
+type settlement struct {
+	queue  engine.QueueID
+	action string
+	refs   []engine.Ref
+	stale  engine.StaleRule
+}
+
+// settle answers the entries that a fault hits, and passes the indexes of the others to do.
+func (s *store) settle(ctx context.Context, p settlement, do func(spared []int) ([]error, error)) ([]error, error) {
+	_, t, err := s.aim(ctx, p.queue, p.action)
+	if err != nil {
+		return nil, err
+	}
+	outcomes, n, stale := make([]error, len(p.refs)), s.cut(t, len(p.refs)), false
+	var spared []int
+	for i, ref := range p.refs {
+		switch {
+		case !s.issued(ctx, p.queue, ref): // a fault must not hide the client's own mistake
+			spared = append(spared, i)
+		case i >= n:
+			outcomes[i] = PartialBatch.err()
+		case stale && t.fifo || s.in.isStale(t, ref): // its successors must come back with it
+			if stale = true; p.stale != engine.StaleIgnored {
+				outcomes[i] = StaleHandle.err()
+			}
+		case p.action != remove || s.in.strike(LostDelete, t) == nil:
+			spared = append(spared, i)
+		}
+	}
+	if len(spared) > 0 {
+		done, err := do(spared)
+		if err != nil {
+			return nil, err
+		}
+		for k, i := range spared {
+			outcomes[i] = done[k]
+		}
+	}
+	s.committed(t)
+	return outcomes, nil
+}
+
+func (s *store) issued(ctx context.Context, queue engine.QueueID, ref engine.Ref) bool {
+	q, err := s.LookupQueue(ctx, engine.QueueKey{Ref: ref})
+	return err == nil && q.ID == queue
+}
+
+func pick[T any](all []T, indexes []int) []T {
+	picked := make([]T, len(indexes))
+	for k, i := range indexes {
+		picked[k] = all[i]
+	}
+	return picked
+}

@@ -1,0 +1,59 @@
+package testbench_test
+
+import (
+	"testing"
+
+	"queues/cmd/queues/app"
+)
+
+func TestFaultRules(t *testing.T) {
+	e := start(t)
+	for body, text := range map[string]string{
+		`{}`:                                     "lost_delete",
+		`{"fault":"late","rate":0}`:              "rate must",
+		`{"fault":"late","rate":5}`:              "rate must",
+		`{"fault":"late","count":0}`:             "count must",
+		`{"fault":"late","delay":"1h"}`:          "delay must",
+		`{"fault":"late","queue":"a.fifo"}`:      "standard queues",
+		`{"fault":"late","queue":"http://a/b"}`:  "not a URL",
+		`{"fault":"late","account":"1"}`:         "12 digits",
+		`{"fault":"late","action":"PurgeQueue"}`: "[SendMessage]",
+		`{"fault":"late","times":1}`:             "unknown field",
+		`{"fault":"throttle","delay":"1s"}`:      "no delay",
+		`{"fault":"bad_day","rate":1}`:           "takes no",
+	} {
+		e.call("POST /test/faults", body).want(400, text)
+	}
+	e.call("POST /test/faults", `{"fault":"throttle","queue":"a","region":"us-east-1","action":"CreateQueue","rate":1,"count":1}`).want(200, `"id":1`)
+	e.call("POST /test/faults", `{"fault":"late","account":"111111111111"}`).want(200, `"delay":"5s"`)
+	e.call("POST /test/faults", `{"fault":"bad_day","queue":"b.fifo","seed":7}`).want(200, "empty_poll", `"seed":7`)
+	e.sqs("CreateQueue", `{"QueueName":"a"}`).want(403)
+	e.call("DELETE /test/faults?queue=", "").want(400)
+	e.call("DELETE /test/faults?queue=b.fifo", "").want(204)
+	e.call("DELETE /test/faults?account=111111111111", "").want(204)
+	e.call("GET /test/faults", "").want(200, `"hits":1}]`)
+	e.call("DELETE /test/faults/1", "").want(204)
+	e.call("DELETE /test/faults/1", "").want(404)
+	e.call("GET /test/faults", "").want(200, `[]`)
+}
+
+func TestConsoleShowsFaultsAsInjected(t *testing.T) {
+	e := start(t)
+	e.sqs("CreateQueue", `{"QueueName":"a"}`).want(200)
+	e.call("POST /test/faults", `{"fault":"internal_error"}`).want(200)
+	e.sqs("SendMessage", `{"QueueUrl":"a","MessageBody":"x"}`).want(500)
+	e.call("POST /test/clock", `{"advance":"31s"}`).want(200)
+	e.call("GET /api/changes?queue=a", "").want(200, "test_bench", "Faults are set: internal_error. The clock is 31s ahead.")
+	e.call("GET /api/calls?find=injected", "").want(200, `"injected":"internal_error"`, `"errors":0`)
+
+	// A real error stays one, also beside a fault.
+	e.call("DELETE /test/faults", "").want(204)
+	e.call("POST /test/faults", `{"fault":"latency","delay":"1ms"}`).want(200)
+	e.sqs("SendMessage", `{"QueueUrl":"a"}`).want(400)
+	e.call("GET /api/calls?errors=true", "").want(200, `"injected":"latency"`, `"code":"MissingRequiredParameter"`, `"errors":1`)
+}
+
+func TestBadDayFromTheStart(t *testing.T) {
+	e := start(t, func(c *app.Config) { c.BadDay.Seed = new(int64(7)) })
+	e.call("GET /test/faults", "").want(200, "duplicate", `"seed":7`)
+}

@@ -1,0 +1,36 @@
+package gateway
+
+import (
+	"slices"
+
+	"queues/engine/fault"
+	"queues/gateway/calls"
+)
+
+// FaultyDoor exposes the calls of a door to injected faults.
+type FaultyDoor struct {
+	Door
+	Faults *fault.Injector
+	// PartialSends is true if the API can report that a send has failed in part.
+	PartialSends bool
+}
+
+// Serve lets the door serve the request.
+func (d FaultyDoor) Serve(x *Exchange) {
+	if d.Faults.Armed() {
+		x.Request = x.Request.WithContext(fault.WithCall(x.Request.Context(), fault.Call{Client: x, PartialSends: d.PartialSends}))
+	}
+	d.Door.Serve(x)
+}
+
+// Injected implements [fault.Client].
+func (x *Exchange) Injected(kind fault.Kind) {
+	if x.injected == nil {
+		x.injected = &calls.Injected{}
+	}
+	if !slices.Contains(x.injected.Faults, string(kind)) {
+		x.injected.Faults = append(x.injected.Faults, string(kind))
+	}
+	x.injected.Failed = x.injected.Failed || kind.Fails()
+	x.losesAnswer = x.losesAnswer || kind == fault.LostAnswer
+}

@@ -1,0 +1,32 @@
+//go:build browser
+
+package console
+
+import (
+	"testing"
+
+	"queues/cmd/queues/app"
+	"queues/integration/console/world"
+)
+
+func TestInjectedFaultsAreMarked(t *testing.T) {
+	a, err := app.New(app.Config{Dev: true, TestBench: true, Listen: anyPort, Admin: anyPort})
+	check(t, err)
+	ended := make(chan error)
+	go func() { ended <- a.Run(t.Context()) }()
+	t.Cleanup(func() { check(t, <-ended) })
+	c := client{t, world.Caller{Endpoint: "http://" + a.Addr(), Name: "worker"}, "http://" + a.AdminAddr()}
+	p := open(t, c.console, "/calls")
+	p.see("No calls")
+	p.seeNo("test bench")
+	p.fetch("POST", "/test/clock", `{"freeze":true}`)
+	p.fetch("POST", "/test/faults", `{"fault":"duplicate"}`)
+	p.fetch("POST", "/test/faults", `{"fault":"internal_error","action":"ReceiveMessage"}`)
+	c.create("jobs")
+	c.send("jobs", "one")
+	if _, err := c.Call(t.Context(), "ReceiveMessage", "jobs", nil); err == nil {
+		t.Error("the receive has not failed")
+	}
+	p.see("Faults are set: duplicate, internal_error", "The clock is frozen", "Injected: duplicate", "Injected: internal_error", "No errors")
+	p.picture("injected")
+}

@@ -1,0 +1,320 @@
+package integration
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"queues/cmd/queues/app"
+)
+
+// faulty is "queues dev" in a bubble, with two empty queues.
+type faulty struct {
+	*env
+	admin          *http.Client
+	standard, fifo string
+	// stop stops the server and returns its log.
+	stop func() string
+}
+
+func forEachFaulty(t *testing.T, body func(*testing.T, faulty)) {
+	t.Parallel()
+	for _, w := range wires {
+		t.Run(w.name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { body(t, startFaulty(t, w)) }) })
+	}
+}
+
+func startFaulty(t *testing.T, w wire) faulty {
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { log.Close() })
+	api, admin := newPipeListener(), newPipeListener()
+	stop := runApp(t, app.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	e := newEnv(t, &server{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
+	return faulty{
+		e, &http.Client{Transport: &http.Transport{DialContext: admin.dial, DisableKeepAlives: true}},
+		e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
+		func() string {
+			stop()
+			text, _ := os.ReadFile(log.Name())
+			return string(text)
+		},
+	}
+}
+
+func (e faulty) inject(t *testing.T, rule string) {
+	t.Helper()
+	resp, err := e.admin.Post("http://localhost/test/faults", "", strings.NewReader(rule))
+	if err != nil || resp.StatusCode != http.StatusOK {
+		t.Fatal(resp, err)
+	}
+	resp.Body.Close()
+}
+
+func (e faulty) trySend(t *testing.T, url, body string) error {
+	_, err := e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: &body, MessageGroupId: new("g")})
+	return err
+}
+
+func (e faulty) tryBatch(t *testing.T, url string, bodies ...string) (*sqs.SendMessageBatchOutput, error) {
+	in := &sqs.SendMessageBatchInput{QueueUrl: &url}
+	for _, body := range bodies {
+		in.Entries = append(in.Entries, types.SendMessageBatchRequestEntry{Id: &body, MessageBody: &body, MessageGroupId: new("g")})
+	}
+	return e.sqs.SendMessageBatch(t.Context(), in)
+}
+
+func (e faulty) tryDelete(t *testing.T, url string, messages []types.Message) (*sqs.DeleteMessageBatchOutput, error) {
+	in := &sqs.DeleteMessageBatchInput{QueueUrl: &url}
+	for i, m := range messages {
+		in.Entries = append(in.Entries, types.DeleteMessageBatchRequestEntry{Id: new(strconv.Itoa(i)), ReceiptHandle: m.ReceiptHandle})
+	}
+	return e.sqs.DeleteMessageBatch(t.Context(), in)
+}
+
+// consume requires one receive to return these bodies in this order, and deletes them.
+func (e faulty) consume(t *testing.T, url, want string, opts ...func(*sqs.ReceiveMessageInput)) []types.Message {
+	t.Helper()
+	messages := e.receive(t, url, opts...)
+	var got []string
+	for _, m := range messages {
+		got = append(got, *m.Body)
+		e.delete(t, url, m)
+	}
+	if strings.Join(got, " ") != want {
+		t.Fatalf("received %q, want %q", got, want)
+	}
+	return messages
+}
+
+func TestFaultsOfDelivery(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		q := e.standard
+		e.inject(t, `{"fault":"duplicate","count":1}`)
+		id := *e.send(t, q, "twice").MessageId
+		for range 2 {
+			if got := *e.consume(t, q, "twice", upTo(1))[0].MessageId; got != id {
+				t.Errorf("id %s, want %s", got, id)
+			}
+		}
+
+		e.inject(t, `{"fault":"late","count":1,"delay":"7s"}`)
+		began := time.Now()
+		e.send(t, q, "late", delayed(2))
+		e.consume(t, q, "late", waitFor(20))
+		e.took(t, began, 9*time.Second)
+
+		e.inject(t, `{"fault":"out_of_order","count":2}`)
+		e.wantNothing(t, q)
+		e.tryBatch(t, q, "a", "b", "c")
+		e.consume(t, q, "b", upTo(1))
+		if n := receiveCount(e.consume(t, q, "c a")[1]); n != "1" {
+			t.Errorf("the overtaken message has %s receives", n)
+		}
+
+		e.inject(t, `{"fault":"lost_delete","count":1}`)
+		e.send(t, q, "back")
+		e.consume(t, q, "back", hideFor(5))
+		e.wantNothing(t, q)
+		e.consume(t, q, "back", waitFor(20))
+
+		e.inject(t, `{"fault":"empty_poll","queue":"q","count":1}`)
+		e.wantNothing(t, q)
+		e.tryBatch(t, q, "long", "short")
+		e.consume(t, q, "long", waitFor(1), upTo(1))
+		e.consume(t, q, "")
+		e.consume(t, q, "short")
+		e.wantCounts(t, q, counts{"0", "0", "0"})
+
+		// The first four rules have hits left for this queue, and must not use them.
+		e.tryBatch(t, e.fifo, "a", "b", "c")
+		e.consume(t, e.fifo, "a b c")
+		e.wantCounts(t, e.fifo, counts{"0", "0", "0"})
+	})
+}
+
+func TestFaultStaleHandle(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		e.inject(t, `{"fault":"stale_handle","count":1}`)
+		e.send(t, e.standard, "a")
+		m := e.receiveOne(t, e.standard, hideFor(5))
+		_, err := e.sqs.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{QueueUrl: &e.standard, ReceiptHandle: m.ReceiptHandle, VisibilityTimeout: 99})
+		e.wantError(t, err, "InvalidParameterValue", 400)
+		e.delete(t, e.standard, m)
+		e.consume(t, e.standard, "a", waitFor(20))
+
+		e.tryBatch(t, e.fifo, "a", "b")
+		out, err := e.tryDelete(t, e.fifo, append(e.receive(t, e.fifo, hideFor(5)), m))
+		if err != nil || len(out.Failed) != 3 || !strings.HasSuffix(*out.Failed[0].Message, "The receipt handle has expired.") || *out.Failed[2].Code != "ReceiptHandleIsInvalid" {
+			t.Fatal(out, err)
+		}
+		e.consume(t, e.fifo, "a b", waitFor(20))
+	})
+}
+
+func TestFaultPartialBatch(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		only := func(failed []types.BatchResultErrorEntry, id string) bool {
+			return len(failed) == 1 && *failed[0].Id == id && *failed[0].Code == "InternalError" && !failed[0].SenderFault
+		}
+		e.inject(t, `{"fault":"partial_batch"}`)
+		for _, q := range []string{e.standard, e.fifo} {
+			if out, err := e.tryBatch(t, q, "a", "b", "c"); err != nil || len(out.Successful) != 2 || !only(out.Failed, "c") {
+				t.Fatal(out, err)
+			}
+			held := e.receive(t, q, hideFor(5))
+			if out, err := e.sqs.ChangeMessageVisibilityBatch(t.Context(), &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &q, Entries: []types.ChangeMessageVisibilityBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: held[0].ReceiptHandle, VisibilityTimeout: 4}, {Id: new("b"), ReceiptHandle: held[1].ReceiptHandle, VisibilityTimeout: 99},
+			}}); err != nil || !only(out.Failed, "b") {
+				t.Fatal(out, err)
+			}
+			if out, err := e.tryDelete(t, q, held); err != nil || !only(out.Failed, "1") {
+				t.Fatal(out, err)
+			}
+			e.consume(t, q, "b", waitFor(20))
+		}
+	})
+}
+
+func TestFaultLostAnswer(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		wantLost := func(_ any, err error) {
+			t.Helper()
+			if _, ok := errors.AsType[*smithyhttp.RequestSendError](err); !ok {
+				t.Fatalf("got %v, want a broken connection", err)
+			}
+		}
+		e.inject(t, `{"fault":"lost_answer","action":"SendMessage","count":1}`)
+		for q, want := range map[string]string{e.standard: "a a", e.fifo: "a"} {
+			wantLost(e.tryBatch(t, q, "a"))
+			e.tryBatch(t, q, "a")
+			e.consume(t, q, want)
+		}
+		e.inject(t, `{"fault":"lost_answer","action":"ReceiveMessage","count":1}`)
+		e.wantNothing(t, e.standard)
+		e.send(t, e.standard, "b")
+		wantLost(e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &e.standard, VisibilityTimeout: 5}))
+		e.wantCounts(t, e.standard, counts{"0", "1", "0"})
+		held := e.receive(t, e.standard, waitFor(20))
+
+		e.inject(t, `{"fault":"lost_answer","count":1}`)
+		wantLost(e.tryDelete(t, e.standard, held))
+		e.wantCounts(t, e.standard, counts{"0", "0", "0"})
+		wantLost(e.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("q2")}))
+		e.wantNothing(t, e.standard+"2")
+	})
+}
+
+func TestFaultsOfCalls(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		for _, f := range []struct {
+			kind, code string
+			status     int
+		}{{"throttle", "RequestThrottled", 403}, {"internal_error", "InternalFailure", 500}, {"unavailable", "ServiceUnavailable", 503}} {
+			e.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, f.kind))
+			e.wantError(t, e.trySend(t, e.standard, "a"), f.code, f.status)
+			_, err := e.sqs.ListQueues(t.Context(), nil)
+			e.wantError(t, err, f.code, f.status)
+		}
+		e.inject(t, `{"fault":"latency","count":1,"delay":"10m"}`)
+		began := time.Now()
+		e.consume(t, e.standard, "")
+		e.took(t, began, 10*time.Minute)
+
+		// Latency does not hold up a stop.
+		e.inject(t, `{"fault":"latency","delay":"15m"}`)
+		sent := make(chan error, 1)
+		go func() { sent <- e.trySend(t, e.standard, "a") }()
+		time.Sleep(time.Minute)
+		log := e.stop()
+		if err := <-sent; err != nil {
+			t.Error(err)
+		}
+		for text, want := range map[string]int{"injected a fault": 8, `"injected":"internal_error"`: 2, `"ERROR"`: 0, `"WARN","msg":"request`: 0} {
+			if strings.Count(log, text) != want {
+				t.Errorf("want %s %d times in:\n%s", text, want, log)
+			}
+		}
+	})
+}
+
+func TestFaultsInTheQueuesAPI(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := startFaulty(t, wireJSON)
+		post := func(path, body string, want int) string {
+			resp, err := e.http.Post(e.url+"/v1/projects/"+e.account+"/queues"+path, "application/json", strings.NewReader(body))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			var out struct{ ID string }
+			if err := json.NewDecoder(resp.Body).Decode(&out); err != nil || resp.StatusCode != want {
+				t.Fatal(path, resp.Status, err)
+			}
+			return out.ID
+		}
+		id := post("", `{"name":"q2"}`, 201)
+		for _, kind := range []string{"throttle", "partial_batch", "duplicate"} {
+			e.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, kind))
+		}
+		for _, want := range []int{429, 200} {
+			post("/"+id+"/messages", `{"messages":[{"body":"a"},{"body":"b"}]}`, want)
+		}
+		e.consume(t, e.standard+"2", "a b a")
+	})
+}
+
+// A client that retries gets every message, and those of a FIFO queue in order.
+func TestBadDayKeepsPromises(t *testing.T) {
+	forEachFaulty(t, func(t *testing.T, e faulty) {
+		const total = 60
+		for seed := range 4 { // four bad days at once
+			e.inject(t, fmt.Sprintf(`{"fault":"bad_day","seed":%d}`, seed))
+		}
+		for _, q := range []string{e.standard, e.fifo} {
+			for n := 0; n < total; {
+				if out, err := e.tryBatch(t, q, []string{strconv.Itoa(n), strconv.Itoa(n + 1), strconv.Itoa(n + 2)}[:min(3, total-n)]...); err == nil {
+					n += len(out.Successful)
+				}
+			}
+			seen := map[string]bool{}
+			for poll := int32(0); len(seen) < total; poll++ {
+				if poll > 10*total {
+					t.Fatalf("%s: only %d messages arrived", q, len(seen))
+				}
+				out, err := e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &q, MaxNumberOfMessages: 4, VisibilityTimeout: 5, WaitTimeSeconds: poll % 2 * 20})
+				if err != nil || len(out.Messages) == 0 {
+					continue
+				}
+				for _, m := range out.Messages {
+					if q == e.fifo && !seen[*m.Body] && *m.Body != strconv.Itoa(len(seen)) {
+						t.Fatalf("%s overtook %d", *m.Body, len(seen))
+					}
+					seen[*m.Body] = true
+				}
+				e.tryDelete(t, q, out.Messages)
+			}
+		}
+		log := e.stop()
+		for kind := range strings.FieldsSeq("duplicate late out_of_order lost_delete stale_handle partial_batch empty_poll lost_answer throttle internal_error unavailable latency") {
+			if !strings.Contains(log, `"fault":"`+kind) {
+				t.Errorf("%s never hit", kind)
+			}
+		}
+	})
+}
