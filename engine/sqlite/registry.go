@@ -82,6 +82,12 @@ func (r *registry) remove(number int64) {
 	delete(r.queues, name.Name)
 }
 
+func (r *registry) replace(by *registry) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.queues, r.ids, r.slugs, r.numbers = by.queues, by.ids, by.slugs, by.numbers
+}
+
 func (r *registry) find(name engine.QueueName) *engine.Queue {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -153,8 +159,17 @@ func (w *writer) loadAll() error {
 		return fmt.Errorf("the state of the store is missing")
 	}
 	w.store.revisions.start(w.revision, w.latest)
+	if err := w.loadQueues(w.store.registry); err != nil {
+		return err
+	}
+	dead, err := w.conn.Int("SELECT count(*) FROM garbage")
+	w.garbage = dead > 0
+	return err
+}
+
+func (w *writer) loadQueues(names *registry) error {
 	var space engine.Namespace
-	err = w.conn.Query(loadQueuesSQL, func(r sqlitedb.Row) error {
+	return w.conn.Query(loadQueuesSQL, func(r sqlitedb.Row) error {
 		snapshot, err := readQueue(r)
 		if err != nil {
 			return datafile.NotWhole(w.store.file.Path(), err)
@@ -172,14 +187,8 @@ func (w *writer) loadAll() error {
 		}
 		q.forget()
 		w.byID[snapshot.ID], w.byName[snapshot.Name] = q, q
-		w.store.registry.put(q.number, snapshot)
+		names.put(q.number, snapshot)
 		w.agenda.update(q)
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	dead, err := w.conn.Int("SELECT count(*) FROM garbage")
-	w.garbage = dead > 0
-	return err
 }

@@ -56,8 +56,10 @@ type deletion struct {
 	queue    engine.QueueID
 }
 
-// start sets the revision that the store was opened with.
+// start sets the first revision after an opening or a restore.
 func (rs *revisions) start(number, at int64) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
 	rs.latest, rs.complete = revision{rand.Uint64() | 1, number, at}, number
 }
 

@@ -22,7 +22,7 @@ type writer struct {
 	// callers counts the calls that wait for the writer or are the writer.
 	callers atomic.Int32
 	// turn is held during a transaction and the maintenance after it. Only the
-	// writer's goroutine ever blocks on it.
+	// writer's goroutine and Store.solo ever block on it.
 	turn  sync.Mutex
 	fault func(string) error
 	log   *slog.Logger
@@ -30,6 +30,9 @@ type writer struct {
 	stopped chan struct{}
 
 	statements
+	// inserts restore snapshots; nil before the first.
+	inserts []*sqlitedb.Multi
+
 	byID   map[engine.QueueID]*queue
 	byName map[engine.QueueName]*queue
 	agenda agenda

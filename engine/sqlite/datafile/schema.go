@@ -51,6 +51,20 @@ func schemaOf(version int64) (map[string]string, error) {
 	if schema, ok := schemas.Load(version); ok {
 		return schema.(map[string]string), nil
 	}
+	c, err := OpenScratch(version)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = c.Close() }()
+	schema, err := readSchema(c)
+	if err == nil {
+		schemas.Store(version, schema)
+	}
+	return schema, err
+}
+
+// OpenScratch opens an empty database in memory, with the schema of a version.
+func OpenScratch(version int64) (*sqlitedb.Conn, error) {
 	files, err := migrations()
 	if err != nil {
 		return nil, err
@@ -59,17 +73,12 @@ func schemaOf(version int64) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = c.Close() }()
 	for _, file := range files[:version] {
 		if err := c.Exec(file); err != nil {
-			return nil, err
+			return nil, errors.Join(err, c.Close())
 		}
 	}
-	schema, err := readSchema(c)
-	if err == nil {
-		schemas.Store(version, schema)
-	}
-	return schema, err
+	return c, nil
 }
 
 // readSchema returns the text of everything in a schema.

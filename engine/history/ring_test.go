@@ -1,0 +1,28 @@
+package history
+
+import (
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+func TestRingIsBounded(t *testing.T) {
+	for body, room := range map[string]int{"x": maxEvents, strings.Repeat("x", 1<<20): 32} {
+		r := ring{logs: map[engine.QueueID]*log{}}
+		quiet, busy := engine.QueueID{1}, engine.QueueID{2}
+		r.add(quiet, Event{Kind: Sent, body: body})
+		start := r.read(busy, Cursor{}).Next
+		for range room + 5 {
+			r.add(busy, Event{Kind: Sent, body: body})
+		}
+		p := r.read(busy, start)
+		if len(p.Events) != room || p.Counts != (Counts{Sent: int64(room + 5), Dropped: 5}) || r.logs[quiet].events != nil {
+			t.Errorf("%d events of %d bytes are kept, with %+v", len(p.Events), len(body), p.Counts)
+		}
+		r.add(busy, Event{Kind: Deleted})
+		if p = r.read(busy, p.Next); len(p.Events) != 1 || p.Restarted {
+			t.Errorf("%d events follow the cursor, want 1", len(p.Events))
+		}
+	}
+}

@@ -1,0 +1,146 @@
+// Package history remembers what was sent, received and deleted, for the test bench.
+//
+// It wraps the store, so it sees every door and every consumer of this node. A call is
+// recorded after its commit. A reader therefore lets the running calls finish first:
+// otherwise a test could see an empty queue and a history without the last delete.
+package history
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine"
+)
+
+// Store is a store with a history. Make one with [Wrap].
+type Store struct {
+	engine.Store
+	clock engine.Clock
+	// gate is shared by the calls that change messages. None of them waits for messages.
+	gate   sync.RWMutex
+	orders atomic.Uint64
+	ring   ring
+}
+
+// Wrap returns the store with an empty history.
+func Wrap(s engine.Store, clock engine.Clock) *Store {
+	return &Store{Store: s, clock: clock, ring: ring{logs: map[engine.QueueID]*log{}}}
+}
+
+// Rewrite runs change while no other call changes messages. Change gets the wrapped
+// store, and returns the queues whose history starts over.
+func (s *Store) Rewrite(change func(engine.Store) ([]engine.QueueID, error)) error {
+	s.gate.Lock()
+	defer s.gate.Unlock()
+	queues, err := change(s.Store)
+	s.ring.forget(queues)
+	return err
+}
+
+// Read returns a queue's history after a cursor. It has every call committed so far.
+func (s *Store) Read(queue engine.QueueID, after Cursor) Page {
+	s.gate.Lock()
+	defer s.gate.Unlock()
+	return s.ring.read(queue, after)
+}
+
+func (s *Store) event(kind Kind) Event {
+	return Event{Kind: kind, At: s.clock.Now(), order: s.orders.Add(1)}
+}
+
+// Send records the messages, and the duplicates that were dropped.
+func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	begun := s.event(Sent) // the receive of a message may return before its send
+	sent, err := s.Store.Send(ctx, p)
+	for i, one := range sent {
+		e, m := begun, p.Messages[i].Message
+		if m.ID = one.ID; one.Duplicate {
+			e.Kind = Deduplicated
+		}
+		s.ring.add(p.Queue, e.with(&m))
+	}
+	return sent, err
+}
+
+// Receive records the deliveries.
+func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	res, err := s.Store.Receive(ctx, p)
+	for _, d := range res.Messages {
+		e := s.event(Received).with(&d.Message)
+		e.ref, e.Receives = d.Ref, d.Receives
+		s.ring.add(p.Queue, e)
+	}
+	return res, err
+}
+
+// Release records the deliveries that never reached their receiver.
+func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	e := s.event(Undone)
+	if err := s.Store.Release(ctx, queue, refs); err != nil {
+		return err
+	}
+	for _, e.ref = range refs {
+		if s.ring.has(queue, e.ref) { // else it is from before a reset
+			s.ring.add(queue, e)
+		}
+	}
+	return nil
+}
+
+// Acknowledge records the messages that were removed.
+func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	ignoreStale := p.Stale == engine.StaleIgnored
+	if ignoreStale {
+		p.Stale = engine.StaleFails // else a delete that did nothing looks like the others
+	}
+	e := s.event(Deleted)
+	outcomes, err := s.Store.Acknowledge(ctx, p)
+	for i, outcome := range outcomes {
+		if e.ref = p.Refs[i]; outcome == nil {
+			s.ring.add(p.Queue, e)
+		} else if ignoreStale && engine.ErrorCode(outcome) == engine.StaleReceipt {
+			outcomes[i] = nil
+		}
+	}
+	return outcomes, err
+}
+
+// DeleteQueue deletes the history with the queue.
+func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
+	return s.Rewrite(func(store engine.Store) ([]engine.QueueID, error) {
+		if err := store.DeleteQueue(ctx, p); err != nil {
+			return nil, err
+		}
+		return []engine.QueueID{p.Queue}, nil
+	})
+}
+
+// Edit waits for a [Store.Rewrite]: it could move a message into a queue just emptied.
+func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	return s.Store.Edit(ctx, p)
+}
+
+// Move waits as Edit does.
+func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	return s.Store.Move(ctx)
+}
+
+// Sweep waits as Edit does.
+func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
+	s.gate.RLock()
+	defer s.gate.RUnlock()
+	return s.Store.Sweep(ctx)
+}

@@ -1,0 +1,79 @@
+package testbench
+
+import (
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/history"
+)
+
+// maxAnswer bounds the bytes of the messages in one answer.
+const maxAnswer = 8 << 20
+
+type message struct {
+	ID         string            `json:"message_id"`
+	Body       string            `json:"body"`
+	Attributes map[string]string `json:"attributes"`
+	Group      string            `json:"group,omitempty"`
+}
+
+func messageOf(m engine.Message) *message {
+	out := &message{ID: m.ID.String(), Body: m.Body, Group: m.Group, Attributes: map[string]string{}}
+	for _, a := range m.Attributes {
+		if out.Attributes[a.Name] = string(a.Value); strings.HasPrefix(a.Type, "Binary") {
+			out.Attributes[a.Name] = base64.StdEncoding.EncodeToString(a.Value)
+		}
+	}
+	return out
+}
+
+type historyEvent struct {
+	Event history.Kind `json:"event"`
+	At    string       `json:"at"`
+	*message
+	Receives int `json:"receives,omitempty"`
+}
+
+type historyAnswer struct {
+	Sent     int64          `json:"sent"`
+	Received int64          `json:"received"`
+	Deleted  int64          `json:"deleted"`
+	Complete bool           `json:"complete"`
+	Events   []historyEvent `json:"events"`
+}
+
+func (b *Bench) history(r *request) (any, error) {
+	limit, err := r.number("limit", 1000, 0, 50_000)
+	if err != nil {
+		return nil, err
+	}
+	kind := history.Kind(r.query.Get("event"))
+	kinds := []history.Kind{history.Sent, history.Deduplicated, history.Received, history.Undone, history.Deleted}
+	if r.query.Has("event") && !slices.Contains(kinds, kind) {
+		return nil, invalid("The parameter event must be one of %v.", kinds)
+	}
+	q, err := r.findQueue()
+	if err != nil {
+		return nil, err
+	}
+	past, bytes := b.o.History.Read(q.ID, history.Cursor{}), 0
+	out := historyAnswer{past.Sent, past.Received, past.Deleted, past.Dropped == 0, []historyEvent{}}
+	for _, e := range slices.Backward(past.InOrder()) {
+		if kind != "" && e.Kind != kind {
+			continue
+		}
+		shown := historyEvent{Event: e.Kind, At: stamp(e.At), Receives: e.Receives}
+		if m, known := e.Message(); known {
+			shown.message, bytes = messageOf(m), bytes+m.Size()
+		}
+		if len(out.Events) == limit || bytes > maxAnswer {
+			out.Complete = false
+			break
+		}
+		out.Events = append(out.Events, shown)
+	}
+	slices.Reverse(out.Events)
+	return out, nil
+}

@@ -1,0 +1,142 @@
+package testbench
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/history"
+	"queues/gateway/admin/api"
+)
+
+const maxTimeout = 5 * time.Minute
+
+// figures are the numbers that a wait can ask for. The first three must be equal. The
+// others only grow, so they must be reached.
+var figures = []string{"visible", "in_flight", "delayed", "sent", "received", "deleted"}
+
+const exactFigures = 3
+
+func (b *Bench) askRoutes() {
+	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, figures...)...)
+	b.handle("GET /test/queues/{name}/messages/wait", b.waitForMessages, "account", "region", "timeout", "body", "attribute", "group", "count")
+	b.handle("GET /test/queues/{name}/history", b.history, "account", "region", "event", "limit")
+}
+
+// findQueue returns the queue in the path.
+func (r *request) findQueue() (*engine.Queue, error) {
+	space, err := r.bench.namespace(r.query.Get("account"), r.query.Get("region"))
+	if err != nil {
+		return nil, err
+	}
+	return r.lookup(engine.QueueName{Namespace: space, Name: r.vars["name"]})
+}
+
+// lookup says where a missing queue is, since tests often sign for another region.
+func (r *request) lookup(name engine.QueueName) (*engine.Queue, error) {
+	q, err := r.bench.o.Engine.LookupName(r.ctx, name)
+	if err == nil || engine.ErrorCode(err) != engine.QueueNotFound {
+		return q, err
+	}
+	hint := ""
+	if others, err := r.bench.o.Engine.Namespaces(r.ctx, name.Name, 1); err == nil && len(others) > 0 {
+		hint = fmt.Sprintf(" There is one with account=%s&region=%s.", others[0].Account, others[0].Region)
+	}
+	return nil, errorf(http.StatusNotFound, "queue_not_found", "Account %s has no queue %.80q in %s.%s", name.Account, name.Name, name.Region, hint)
+}
+
+// number returns a parameter that is a whole number.
+func (r *request) number(name string, absent, least, most int) (int, error) {
+	if !r.query.Has(name) {
+		return absent, nil
+	}
+	n, err := strconv.Atoi(r.query.Get(name))
+	if err != nil || n < least || n > most {
+		return 0, invalid("The parameter %s must be a whole number from %d to %d.", name, least, most)
+	}
+	return n, nil
+}
+
+// await calls look now, after each change of the queue, and at the timeout. It ends when
+// look no longer says what is missing. The timeout is wall time: the clock may be frozen.
+func (r *request) await(look func(engine.QueueStats) (missing string, err error)) error {
+	timeout, err := duration("timeout", cmp.Or(r.query.Get("timeout"), "5s"), maxTimeout)
+	if err != nil {
+		return err
+	}
+	q, err := r.findQueue()
+	if err != nil {
+		return err
+	}
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	store := r.bench.o.History
+	var last engine.QueueStats
+	for over := timeout == 0; ; {
+		res, err := store.Stats(r.ctx, engine.StatsParams{Queue: q.ID})
+		if err != nil {
+			return err
+		}
+		if now := res.Queues[0]; over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
+			last = now
+			if missing, err := look(now); err != nil || missing == "" {
+				return err
+			} else if over { // not 408 or 504, which clients retry by themselves
+				return errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
+			}
+		}
+		select {
+		case <-store.Changed(res.Revision):
+		case <-timer.C:
+			over = true
+		case <-r.ctx.Done():
+			return api.NewError(http.StatusServiceUnavailable, "The server is shutting down.")
+		}
+	}
+}
+
+func (b *Bench) waitForCounts(r *request) (any, error) {
+	want, got := map[string]int64{}, map[string]int64{}
+	for _, name := range figures {
+		if n, err := r.number(name, -1, 0, 1e9); err != nil {
+			return nil, err
+		} else if n >= 0 {
+			want[name] = int64(n)
+		}
+	}
+	if len(want) == 0 {
+		return nil, invalid("Say what to wait for, with any of: %s.", strings.Join(figures, ", "))
+	}
+	var past history.Page
+	return got, r.await(func(q engine.QueueStats) (string, error) {
+		past = b.o.History.Read(q.Queue.ID, past.Next)
+		// Count after the history is read. Else a send between the two would make
+		// "sent=1&visible=0" true too early.
+		c, err := b.o.History.Counts(r.ctx, q.Queue.ID)
+		met := true
+		for i, n := range []int64{c.Visible, c.InFlight, c.Delayed, past.Sent, past.Received, past.Deleted} {
+			got[figures[i]] = n
+			if w, asked := want[figures[i]]; asked && (n < w || n > w && i < exactFigures) {
+				met = false
+			}
+		}
+		if met {
+			return "", err
+		}
+		return describe(want) + ". Saw " + describe(got), err
+	})
+}
+
+func describe(numbers map[string]int64) string {
+	var parts []string
+	for _, name := range figures {
+		if n, ok := numbers[name]; ok {
+			parts = append(parts, fmt.Sprintf("%s=%d", name, n))
+		}
+	}
+	return strings.Join(parts, " ")
+}

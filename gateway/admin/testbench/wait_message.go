@@ -1,0 +1,137 @@
+package testbench
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/history"
+)
+
+// shownMisses is how many other messages a timeout shows.
+const shownMisses = 3
+
+// pattern is what a message must have.
+type pattern struct {
+	texts, attributes []string
+	group             string
+}
+
+func (p pattern) matches(m *message) bool {
+	for _, attribute := range p.attributes {
+		name, want, exact := strings.Cut(attribute, "=")
+		if got, has := m.Attributes[name]; !has || exact && got != want {
+			return false
+		}
+	}
+	lacks := func(text string) bool { return !strings.Contains(m.Body, text) }
+	return (p.group == "" || p.group == m.Group) && !slices.ContainsFunc(p.texts, lacks)
+}
+
+func (p pattern) String() string {
+	var b strings.Builder
+	for _, text := range p.texts {
+		fmt.Fprintf(&b, " body=%#.200q", text)
+	}
+	for _, attribute := range p.attributes {
+		fmt.Fprintf(&b, " attribute=%#.200q", attribute)
+	}
+	if p.group != "" {
+		fmt.Fprintf(&b, " group=%#.200q", p.group)
+	}
+	return b.String()
+}
+
+// search looks in the history for messages that have left, and in the queue for those
+// that no send has brought: dead letters, moved and restored ones. It reads each once.
+type search struct {
+	pattern
+	count int
+
+	cursor        history.Cursor
+	sequence      uint64
+	found, misses []*message
+	bytes         int
+}
+
+func (b *Bench) waitForMessages(r *request) (any, error) {
+	count, err := r.number("count", 1, 1, 1000)
+	if err != nil {
+		return nil, err
+	}
+	s := search{pattern: pattern{r.query["body"], r.query["attribute"], r.query.Get("group")}, count: count}
+	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.History, q.Queue.ID) })
+	return map[string]any{"messages": s.found}, err
+}
+
+func (s *search) look(ctx context.Context, store *history.Store, queue engine.QueueID) (missing string, err error) {
+	past := store.Read(queue, s.cursor)
+	if past.Restarted {
+		*s = search{pattern: s.pattern, count: s.count}
+	}
+	s.cursor = past.Next
+	for _, e := range past.InOrder() {
+		if m, known := e.Message(); known && e.Kind != history.Deduplicated {
+			s.consider(m)
+		}
+	}
+	for more := true; more && !s.done(); {
+		page, err := store.Peek(ctx, engine.PeekParams{Queue: queue, After: s.sequence, Limit: engine.MaxPeek, BodyBytes: engine.WholeBody})
+		if err != nil {
+			return "", err
+		}
+		for _, m := range page.Messages {
+			s.consider(m.Message)
+			s.sequence = m.Sequence
+		}
+		s.sequence, more = max(s.sequence, page.Next), page.Next != 0
+	}
+	switch {
+	case s.bytes > maxAnswer:
+		return "", errorf(http.StatusRequestEntityTooLarge, "too_large", "The messages exceed %d MiB. Lower count, or wait for sent.", maxAnswer>>20)
+	case s.done():
+		return "", nil
+	}
+	return s.missing(past.Counts), nil
+}
+
+func (s *search) done() bool { return len(s.found) == s.count || s.bytes > maxAnswer }
+
+func (s *search) consider(stored engine.Message) {
+	if s.done() {
+		return
+	}
+	m := messageOf(stored)
+	same := func(other *message) bool { return other.ID == m.ID }
+	switch matches := s.matches(m); {
+	case matches && !slices.ContainsFunc(s.found, same):
+		s.found, s.bytes = append(s.found, m), s.bytes+stored.Size()
+	case !matches && !slices.ContainsFunc(s.misses, same):
+		s.misses = append(s.misses[max(0, len(s.misses)+1-shownMisses):], m)
+	}
+}
+
+func (s *search) missing(c history.Counts) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "messages with count=%d%s. Found %d, with %d sent", s.count, s.pattern, len(s.found), c.Sent)
+	for _, m := range s.misses {
+		fmt.Fprintf(&b, ". Saw%s", m.pattern())
+	}
+	if c.Dropped > 0 {
+		fmt.Fprintf(&b, ". The history has dropped its %d oldest events", c.Dropped)
+	}
+	return b.String()
+}
+
+// pattern returns what would have found the message.
+func (m *message) pattern() pattern {
+	p := pattern{texts: []string{m.Body}, group: m.Group}
+	for name, value := range m.Attributes {
+		p.attributes = append(p.attributes, name+"="+value)
+	}
+	slices.Sort(p.attributes)
+	return p
+}
