@@ -108,6 +108,10 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
+        history:
+          files: ["${base-path}/engine/history/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/codec$]
         transfer:
           files: ["${base-path}/engine/transfer/*.go", "!$test"]
           list-mode: strict

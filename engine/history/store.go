@@ -7,6 +7,7 @@ package history
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -56,6 +57,9 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	begun := s.event(Sent) // the receive of a message may return before its send
 	sent, err := s.Store.Send(ctx, p)
 	for i, one := range sent {
+		if !one.Duplicate && slices.ContainsFunc(sent[:i], func(s engine.Sent) bool { return s.ID == one.ID }) {
+			continue // a fault has doubled it
+		}
 		e, m := begun, p.Messages[i].Message
 		if m.ID = one.ID; one.Duplicate {
 			e.Kind = Deduplicated

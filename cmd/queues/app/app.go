@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"queues/cmd/queues/declare"
+	"queues/cmd/queues/teststate"
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/consumer"
 	"queues/engine/fault"
+	"queues/engine/history"
 	"queues/engine/keyring"
 	"queues/engine/subscription"
 	"queues/engine/survey"
@@ -55,6 +57,9 @@ type App struct {
 	subscriptions *subscription.Service
 	pusher        *push.Pusher
 	functions     *lambda.Functions
+	// history and testState are nil without the test bench.
+	history   *history.Store
+	testState *teststate.State
 	// follower is nil without --queues.
 	follower *declare.Follower
 	// faults is nil without the test bench.
@@ -147,6 +152,9 @@ func (a *App) open(ctx context.Context) error {
 	a.triage = triage.New(a.engine, a.log)
 	if err := a.openConsumers(functions); err != nil {
 		return err
+	}
+	if err := a.openTestState(ctx, wakeups); err != nil {
+		return fmt.Errorf("--snapshot: %w", err)
 	}
 	if err := a.followQueuesFile(ctx); err != nil {
 		return err

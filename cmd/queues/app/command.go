@@ -60,8 +60,9 @@ type (
 	serveCommand struct{ Config }
 	devCommand   struct {
 		Config
-		Skip   bool   `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
 		BadDay BadDay `embed:""`
+		Skip   bool   `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+		From   string `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
 	}
 	versionCommand struct{}
 )
@@ -215,8 +216,8 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	case "dev":
 		c.Serve.Config = c.Dev.Config
 		c.Serve.Dev, c.Serve.TestBench = true, true
-		c.Serve.SkipTime = c.Dev.Skip
 		c.Serve.BadDay = c.Dev.BadDay
+		c.Serve.SkipTime, c.Serve.Snapshot = c.Dev.Skip, c.Dev.From
 	}
 	return c.Serve, errors.Join(c.Serve.requireCounts(), c.Serve.Validate())
 }

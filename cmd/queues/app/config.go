@@ -75,6 +75,8 @@ type Config struct {
 	SkipTime bool `kong:"-"`
 	// BadDay needs TestBench.
 	BadDay BadDay `kong:"-"`
+	// Snapshot is a file for the test bench to restore at the start.
+	Snapshot string `kong:"-"`
 	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
 	// the default of "queues dev" while Admin is empty.
 	AnyAdmin bool `kong:"-"`

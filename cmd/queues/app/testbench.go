@@ -2,17 +2,18 @@ package app
 
 import (
 	"queues/engine"
+	"queues/engine/history"
 	"queues/gateway/admin/testbench"
 )
 
 // benchStore returns the store as the engine sees it. Only the test bench puts anything
 // between the two.
 func (a *App) benchStore() engine.Store {
-	var s engine.Store = a.store
 	if !a.config.TestBench {
-		return s
+		return a.store
 	}
-	return a.faults.Store(s)
+	a.history = history.Wrap(a.store, a.config.Clock)
+	return a.faults.Store(a.history)
 }
 
 // testBench makes what the admin port serves under /test/; nil under "queues serve".
@@ -25,5 +26,10 @@ func (a *App) testBench() *testbench.Bench {
 		Faults: a.faults,
 	}
 	o.Clock, o.KeepTime = a.config.testClock(), a.keepTime
+	a.testState.File = a.follower
+	o.History, o.Reset = a.history, a.testState.Reset
+	if a.testState.Embedded != nil {
+		o.Snapshots = a.testState
+	}
 	return testbench.New(o)
 }

@@ -1,6 +1,7 @@
 package declare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -32,6 +33,7 @@ type Follower struct {
 	trouble atomic.Pointer[error]
 	// forced asks for an apply even if the file says what it said before.
 	forced  atomic.Bool
+	owner   atomic.Pointer[string]
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
@@ -113,6 +115,7 @@ func (f *Follower) apply(ctx context.Context, w *secretfile.Watcher) error {
 	}
 	f.wait, f.applied = 0, l
 	f.trouble.Store(nil)
+	f.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(f.Source.Path))))
 	for _, note := range l.notes {
 		done.Notes = append(done.Notes, note.String())
 	}

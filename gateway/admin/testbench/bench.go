@@ -3,6 +3,7 @@ package testbench
 import (
 	"context"
 	_ "embed"
+	"io"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/fault"
+	"queues/engine/history"
 	"queues/engine/testclock"
 	"queues/gateway"
 	"queues/gateway/admin/api"
@@ -28,6 +30,11 @@ type Options struct {
 	Clock    *testclock.Clock
 	KeepTime func(context.Context) error
 	Faults   *fault.Injector
+	History  *history.Store
+	// Reset deletes or empties the queues that match the non-empty parts of scope.
+	Reset func(ctx context.Context, scope engine.QueueName, keepQueues bool) error
+	// Snapshots is nil unless the store is the embedded one.
+	Snapshots Snapshots
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
 	// Endpoint returns the URL of the SQS API for a caller who uses that Host.
@@ -60,8 +67,12 @@ func New(o Options) *Bench {
 	b.handle("GET /test/clock", b.getClock)
 	b.handle("POST /test/clock", b.moveClock)
 	b.handleFaults()
+	b.askRoutes()
+	b.snapshotRoutes()
+	b.handle("POST /test/reset", b.reset)
+	b.handle("POST /test/namespaces", b.newNamespace)
 	b.handle("GET /test/openapi.yaml", func(*request) (any, error) {
-		return file{"application/yaml", strings.NewReader(OpenAPI)}, nil
+		return file{"application/yaml", func(w io.Writer) error { _, err := io.WriteString(w, OpenAPI); return err }}, nil
 	})
 	return b
 }

@@ -85,6 +85,114 @@ paths:
         <<: *errors
 
   # Waiting and asking
+  /test/queues/{name}/wait:
+    parameters: &queue
+      - {name: name, in: path, required: true, schema: {type: string}}
+      - {name: account, in: query, description: The server's by default., schema: {type: string}}
+      - {name: region, in: query, description: The server's by default., schema: {type: string}}
+    get:
+      operationId: waitForCounts
+      summary: Wait until all the given numbers hold
+      parameters:
+        - &timeout
+          name: timeout
+          in: query
+          description: Wall time, at most 5m. After it the answer is 417 with the code `timeout`, and says what was seen instead.
+          schema: {type: string, default: 5s}
+        - {name: visible, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
+        - {name: in_flight, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
+        - {name: delayed, in: query, description: Exactly so many., schema: {type: integer, minimum: 0}}
+        - {name: sent, in: query, description: At least so many., schema: {type: integer, minimum: 0}}
+        - {name: received, in: query, description: At least so many., schema: {type: integer, minimum: 0}}
+        - {name: deleted, in: query, description: At least so many., schema: {type: integer, minimum: 0}}
+      responses:
+        '200': {description: They hold., content: {application/json: {schema: {$ref: '#/components/schemas/Counts'}}}}
+        <<: *errors
+  /test/queues/{name}/messages/wait:
+    parameters: *queue
+    get:
+      operationId: waitForMessages
+      summary: Wait for matching messages, including consumed ones
+      parameters:
+        - *timeout
+        - {name: body, in: query, description: A text that the body contains., schema: {type: array, items: {type: string}}}
+        - {name: attribute, in: query, description: "NAME=VALUE, or NAME for any value.", schema: {type: array, items: {type: string}}}
+        - {name: group, in: query, description: The message group., schema: {type: string}}
+        - {name: count, in: query, description: How many different messages., schema: {type: integer, minimum: 1, maximum: 1000, default: 1}}
+      responses:
+        '200': {description: The first that match., content: {application/json: {schema: {$ref: '#/components/schemas/Messages'}}}}
+        <<: *errors
+  /test/queues/{name}/history:
+    parameters: *queue
+    get:
+      operationId: getHistory
+      summary: What was sent, received and deleted since the start, reset or restore
+      parameters:
+        - {name: event, in: query, description: Only events of this kind., schema: {type: string, enum: [sent, deduplicated, received, undone, deleted]}}
+        - {name: limit, in: query, description: Only so many of the newest., schema: {type: integer, minimum: 0, maximum: 50000, default: 1000}}
+      responses:
+        '200': {description: Oldest first., content: {application/json: {schema: {$ref: '#/components/schemas/History'}}}}
+        <<: *errors
+  /test/reset:
+    post:
+      operationId: reset
+      summary: Reset everything, an account, a region or a queue
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Reset'}}}}
+      responses:
+        '204': {description: Done.}
+        <<: *errors
+  /test/namespaces:
+    post:
+      operationId: createNamespace
+      summary: Get a random account for one test
+      responses:
+        '200': {description: The settings for an SDK., content: {application/json: {schema: {$ref: '#/components/schemas/Namespace'}}}}
+        <<: *errors
+
+  # Snapshots
+  /test/snapshots:
+    get:
+      operationId: listSnapshots
+      summary: List the snapshots
+      responses:
+        '200': {description: Ordered by name., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshots'}}}}
+        <<: *errors
+  /test/snapshots/{name}:
+    parameters: &snapshot
+      - {name: name, in: path, required: true, schema: {type: string, pattern: '^[\w.-]{1,80}$'}}
+    post:
+      operationId: saveSnapshot
+      summary: Save the present state, in place of any snapshot of that name
+      responses:
+        '200': {description: Saved., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}
+        <<: *errors
+    get:
+      operationId: downloadSnapshot
+      summary: Get the file, with all messages and without the secrets of subscriptions
+      responses:
+        '200': {description: The file., content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        <<: *errors
+    put:
+      operationId: uploadSnapshot
+      summary: Check a file and keep it, with its subscriptions paused
+      requestBody: {required: true, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+      responses:
+        '200': {description: Ready to restore., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}
+        <<: *errors
+    delete:
+      operationId: deleteSnapshot
+      summary: Forget the snapshot if it exists
+      responses:
+        '204': {description: Done.}
+        <<: *errors
+  /test/snapshots/{name}/restore:
+    parameters: *snapshot
+    post:
+      operationId: restoreSnapshot
+      summary: Replace the state of all accounts
+      responses:
+        '200': {description: Restored., content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}
+        <<: *errors
 
 components:
   securitySchemes:
@@ -142,3 +250,87 @@ components:
         hits: {type: integer, readOnly: true}
 
     # Waiting and asking
+    Counts:
+      type: object
+      additionalProperties: false
+      required: [visible, in_flight, delayed, sent, received, deleted]
+      properties:
+        visible: {type: integer}
+        in_flight: {type: integer}
+        delayed: {type: integer}
+        sent: {type: integer}
+        received: {type: integer}
+        deleted: {type: integer}
+    Message:
+      type: object
+      additionalProperties: false
+      required: [message_id, body, attributes]
+      properties:
+        message_id: {type: string}
+        body: {type: string}
+        attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
+        group: {type: string}
+    Messages:
+      type: object
+      additionalProperties: false
+      required: [messages]
+      properties:
+        messages: {type: array, items: {$ref: '#/components/schemas/Message'}}
+    HistoryEvent:
+      type: object
+      additionalProperties: false
+      required: [event, at]
+      properties:
+        event: {type: string, enum: [sent, deduplicated, received, undone, deleted]}
+        at: {type: string, format: date-time}
+        message_id: {type: string}
+        body: {type: string}
+        attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
+        group: {type: string}
+        receives: {type: integer, description: The receive count of the delivery.}
+    History:
+      type: object
+      additionalProperties: false
+      required: [sent, received, deleted, complete, events]
+      properties:
+        sent: {type: integer}
+        received: {type: integer}
+        deleted: {type: integer}
+        complete: {type: boolean, description: False if older events are missing. The counts include them.}
+        events: {type: array, items: {$ref: '#/components/schemas/HistoryEvent'}}
+    Reset:
+      type: object
+      additionalProperties: false
+      properties:
+        account: {type: string}
+        region: {type: string}
+        queue: {type: string, description: Empty this queue. Account and region then default to the server's.}
+        keep_queues: {type: boolean, description: Empty the queues instead of deleting them.}
+    Namespace:
+      type: object
+      additionalProperties: false
+      required: [account, region, endpoint, access_key_id, secret_access_key]
+      properties:
+        account: {type: string}
+        region: {type: string}
+        endpoint: {type: string}
+        access_key_id: {type: string}
+        secret_access_key: {type: string}
+
+    # Snapshots
+    Snapshot:
+      type: object
+      additionalProperties: false
+      required: [name, saved, queues, messages, bytes]
+      properties:
+        name: {type: string}
+        saved: {type: string, format: date-time}
+        queues: {type: integer}
+        messages: {type: integer}
+        bytes: {type: integer, description: Its size in memory.}
+    Snapshots:
+      type: object
+      additionalProperties: false
+      required: [snapshots]
+      properties:
+        snapshots: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}

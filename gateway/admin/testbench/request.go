@@ -35,7 +35,7 @@ type request struct {
 // file is an answer that is not JSON.
 type file struct {
 	contentType string
-	content     io.WriterTo
+	write       func(io.Writer) error
 }
 
 func (r *request) run() (answer any, err error) {
@@ -66,7 +66,7 @@ func (r *request) write(answer any) error {
 	case file:
 		api.Protect(r.x)
 		r.x.SetHeader("Content-Type", answer.contentType)
-		if _, err := answer.content.WriteTo(r.x.Stream()); err != nil {
+		if err := answer.write(r.x.Stream()); err != nil {
 			panic(http.ErrAbortHandler) // nobody must take a part for the whole
 		}
 	default:

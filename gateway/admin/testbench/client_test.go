@@ -1,0 +1,72 @@
+package testbench_test
+
+import (
+	"runtime"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/engine/storetest"
+)
+
+// byHand gives the server a clock that only the test moves.
+func byHand(day int) (*storetest.ManualClock, func(*app.Config)) {
+	clock := storetest.NewManualClock(time.Date(2030, 1, day, 0, day, 0, 0, time.UTC))
+	return clock, func(c *app.Config) { c.Clock = clock }
+}
+
+// fill creates a queue and sends it messages.
+func (e *env) fill(queue string, bodies ...string) {
+	e.t.Helper()
+	e.sqs("CreateQueue", `{"QueueName":%q}`, queue).want(200)
+	for _, body := range bodies {
+		e.sqs("SendMessage", `{"QueueUrl":%q,"MessageBody":%q}`, queue, body).want(200)
+	}
+}
+
+// take receives one message and returns its handle.
+func (e *env) take(queue string, visibility int) string {
+	e.t.Helper()
+	var got struct {
+		Messages []struct{ ReceiptHandle string }
+	}
+	e.sqs("ReceiveMessage", `{"QueueUrl":%q,"VisibilityTimeout":%d}`, queue, visibility).want(200, "ReceiptHandle").into(&got)
+	return got.Messages[0].ReceiptHandle
+}
+
+func (e *env) ack(queue, handle string) answer {
+	return e.sqs("DeleteMessage", `{"QueueUrl":%q,"ReceiptHandle":%q}`, queue, handle)
+}
+
+// has requires figures of a queue now, and gets requires them in time.
+func (e *env) has(queue, figures string) {
+	e.t.Helper()
+	e.call("GET /test/queues/"+queue+"/wait?timeout=0s&"+figures, "").want(200)
+}
+
+func (e *env) gets(queue, figures string) {
+	e.t.Helper()
+	e.call("GET /test/queues/"+queue+"/wait?timeout=1m&"+figures, "").want(200)
+}
+
+// blocked starts a call, and returns once one more goroutine waits in that function.
+func blocked(function string, call func() answer) <-chan answer {
+	stacks := make([]byte, 1<<20)
+	count := func() int {
+		return strings.Count(string(stacks[:runtime.Stack(stacks, true)]), "[select]:\nqueues/"+function+"(")
+	}
+	before, done := count(), make(chan answer, 1)
+	go func() { done <- call() }()
+	for count() <= before && len(done) == 0 {
+		time.Sleep(time.Millisecond)
+	}
+	return done
+}
+
+func (e *env) longPoll(queue string) <-chan answer {
+	return blocked("engine.(*Engine).receive", func() answer { return e.sqs("ReceiveMessage", `{"QueueUrl":%q,"WaitTimeSeconds":20}`, queue) })
+}
+
+func (e *env) waiting(path string) <-chan answer {
+	return blocked("gateway/admin/testbench.(*request).await", func() answer { return e.call("GET /test/queues/"+path+"&timeout=5m", "") })
+}

@@ -1,0 +1,55 @@
+package testbench
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+
+	"queues/engine"
+)
+
+func (b *Bench) reset(r *request) (any, error) {
+	// Pointers, so that a test's unset variable is an error and does not reset everything.
+	var in struct {
+		Account    *string `json:"account"`
+		Region     *string `json:"region"`
+		Queue      *string `json:"queue"`
+		KeepQueues bool    `json:"keep_queues"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	var scope engine.QueueName
+	for part, given := range map[*string]*string{&scope.Account: in.Account, &scope.Region: in.Region, &scope.Name: in.Queue} {
+		if given == nil {
+			continue
+		}
+		if *part = *given; *part == "" {
+			return nil, invalid("Account, region and queue must not be empty. Leave one out to mean all.")
+		}
+	}
+	space, err := b.namespace(scope.Account, scope.Region)
+	if err == nil && scope.Name != "" {
+		scope.Namespace, in.KeepQueues = space, true
+		_, err = r.lookup(scope)
+	}
+	if err != nil {
+		return nil, err
+	}
+	b.o.Faults.Forget(scope)
+	return nil, b.o.Reset(r.ctx, scope, in.KeepQueues)
+}
+
+// newNamespace needs to store nothing: without access keys, a key of 12 digits is its account.
+func (b *Bench) newNamespace(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	if b.o.Engine.Guarded() {
+		return nil, errorf(http.StatusConflict, "has_keys", "With access keys, each key has its account. Give each test a key of another account.")
+	}
+	account := fmt.Sprint(1e11 + rand.Int64N(9e11))
+	return map[string]string{
+		"account": account, "region": b.o.Home.Region, "endpoint": b.o.Endpoint(r.x.Host()), "access_key_id": account, "secret_access_key": "test",
+	}, nil
+}

@@ -1,0 +1,68 @@
+package testbench_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"queues/cmd/queues/app"
+)
+
+func TestResetAndNamespaces(t *testing.T) {
+	e := start(t, func(c *app.Config) { c.Cooldowns = "on" })
+	var space struct{ Account string }
+	e.call("POST /test/namespaces", "").into(&space)
+	e.header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+space.Account+"/20300101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0")
+	e.fill("q", "theirs")
+	e.header.Del("Authorization")
+	e.fill("q", "ours")
+	e.fill("other", "stays")
+	e.take("q", 30)
+
+	poll := e.longPoll("q")
+	e.call("POST /test/faults", `{"fault":"throttle","queue":"q","action":"SendMessage","count":1}`).want(200)
+	e.call("POST /test/reset", `{"queue":"q"}`).want(204)
+	e.has("q", "in_flight=0")
+	e.call("GET /test/queues/q/history", "").want(200, `"sent":0`, `"events":[]`)
+	e.sqs("PurgeQueue", `{"QueueUrl":"q"}`).want(200)
+	e.fill("q", "next")
+	(<-poll).want(200, "next")
+	e.has("q", "visible=1&account="+space.Account)
+
+	e.call("POST /test/reset", `{"account":"`+space.Account+`"}`).want(204)
+	e.call("GET /test/queues/q/history?account="+space.Account, "").want(404)
+	e.call("POST /test/reset", `{"account":""}`).want(400)
+	e.call("POST /test/reset", `{"queue":"typo"}`).want(404)
+	e.has("other", "visible=1")
+
+	poll = e.longPoll("q")
+	e.call("POST /test/reset", "").want(204)
+	(<-poll).want(400, "QueueDoesNotExist")
+	e.fill("other")
+	e.has("other", "visible=0")
+}
+
+func tempFile(t *testing.T, name, content string) string {
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestResetKeepsTheQueuesFile(t *testing.T) {
+	file := tempFile(t, "queues.yaml", "owner: shop\nqueues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  f.fifo: {}\n  changed: {}\n")
+	e := start(t, func(c *app.Config) { c.Queues, c.Cooldowns = file, "on" })
+	e.fill("extra")
+	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
+	e.sqs("SetQueueAttributes", `{"QueueUrl":"changed","Attributes":{"DelaySeconds":"9"}}`).want(200)
+	poll, fifoPoll := e.longPoll("q"), e.longPoll("f.fifo")
+	e.call("POST /test/reset", "").want(204)
+	e.sqs("GetQueueUrl", `{"QueueName":"extra"}`).want(400)
+	e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)
+	e.sqs("GetQueueAttributes", `{"QueueUrl":"changed","AttributeNames":["All"]}`).want(200, `"DelaySeconds":"0"`)
+	e.fill("q", "next")
+	e.sqs("SendMessage", sendFIFO).want(200)
+	(<-poll).want(200, "next")
+	(<-fifoPoll).want(200, "once")
+}

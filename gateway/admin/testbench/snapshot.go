@@ -1,0 +1,75 @@
+package testbench
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"regexp"
+	"time"
+)
+
+// Snapshots keeps states of the server by name.
+type Snapshots interface {
+	List() []Snapshot
+	Save(ctx context.Context, name string) (Snapshot, error)
+	Restore(ctx context.Context, name string) (Snapshot, error)
+	Export(name string) (write func(io.Writer) error, err error)
+	Import(ctx context.Context, name string, file io.Reader) (Snapshot, error)
+	Remove(name string)
+}
+
+// Snapshot describes one saved state.
+type Snapshot struct {
+	Name             string
+	Saved            time.Time
+	Queues, Messages int64
+	Bytes            int
+}
+
+// MarshalJSON writes the form of the API.
+func (s Snapshot) MarshalJSON() ([]byte, error) {
+	return json.Marshal(map[string]any{"name": s.Name, "saved": stamp(s.Saved), "queues": s.Queues, "messages": s.Messages, "bytes": s.Bytes})
+}
+
+var snapshotName = regexp.MustCompile(`^[\w.-]{1,80}$`)
+
+func (b *Bench) snapshotRoutes() {
+	s := b.o.Snapshots
+	handle := func(pattern string, h func(r *request, name string) (any, error)) {
+		b.handle(pattern, func(r *request) (any, error) {
+			name, named := r.vars["name"]
+			if s == nil {
+				return nil, errNotEmbedded
+			}
+			if named && !snapshotName.MatchString(name) {
+				return nil, invalid("The name of a snapshot has 1 to 80 letters, digits, dots, hyphens and underscores.")
+			}
+			return h(r, name)
+		})
+	}
+	handle("GET /test/snapshots", func(*request, string) (any, error) { return map[string]any{"snapshots": s.List()}, nil })
+	handle("POST /test/snapshots/{name}", func(r *request, name string) (any, error) {
+		if r.decode(&struct{}{}) != nil {
+			return nil, invalid("POST saves the present state and takes no body. Upload a file with PUT.")
+		}
+		return s.Save(r.ctx, name)
+	})
+	handle("POST /test/snapshots/{name}/restore", func(r *request, name string) (any, error) {
+		if err := r.decode(&struct{}{}); err != nil {
+			return nil, err
+		}
+		return s.Restore(r.ctx, name)
+	})
+	handle("GET /test/snapshots/{name}", func(_ *request, name string) (any, error) {
+		write, err := s.Export(name)
+		return file{"application/octet-stream", write}, err
+	})
+	handle("PUT /test/snapshots/{name}", func(r *request, name string) (any, error) {
+		r.x.Stream() // sets the deadline of the body, which may exceed the port's size limit
+		return s.Import(r.ctx, name, r.x.Request.Body)
+	})
+	handle("DELETE /test/snapshots/{name}", func(_ *request, name string) (any, error) {
+		s.Remove(name)
+		return nil, nil
+	})
+}

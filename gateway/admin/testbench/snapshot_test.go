@@ -1,0 +1,254 @@
+package testbench_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+	"queues/engine"
+)
+
+const (
+	save     = "POST /test/snapshots/s"
+	restore  = "POST /test/snapshots/s/restore"
+	download = "GET /test/snapshots/s"
+	upload   = "PUT /test/snapshots/s"
+	sendFIFO = `{"QueueUrl":"f.fifo","MessageBody":"once","MessageGroupId":"g","MessageDeduplicationId":"d"}`
+)
+
+func TestRestoreUnderARunningApplication(t *testing.T) {
+	e := start(t)
+	e.fill("q", "held", "free")
+	e.fill("deleted", "a")
+	handle := e.take("q", 600)
+	e.call(save, "").want(200, `"messages":3`, `"queues":2`)
+	e.take("q", 600)
+	e.fill("later")
+	e.call("GET /api/queues", "").want(200, `"later"`)
+	e.sqs("DeleteQueue", `{"QueueUrl":"deleted"}`).want(200)
+	stays, ends := e.longPoll("q"), e.longPoll("later")
+
+	e.call(restore, "").want(200)
+	(<-stays).want(200, "free")
+	(<-ends).want(400, "QueueDoesNotExist")
+	e.ack("q", handle).want(200)
+	e.has("q", "in_flight=2")
+	e.call("GET /test/queues/q/history", "").want(200, `"sent":0,"received":1,"deleted":0`)
+	if list := e.call("GET /api/queues", "").want(200, `"name":"deleted"`).body; strings.Contains(list, `"later"`) {
+		t.Errorf("the console shows a queue from after the snapshot: %s", list)
+	}
+	e.call("GET /test/snapshots", "").want(200, `"name":"s"`)
+	e.call("DELETE /test/snapshots/s", "").want(204)
+	e.call(restore, "").want(404)
+}
+
+func TestRestoreAndResetUnderLoad(t *testing.T) {
+	e := start(t)
+	e.fill("q", "a")
+	var stop atomic.Bool
+	var clients sync.WaitGroup
+	defer func() { stop.Store(true); clients.Wait() }()
+	for _, action := range []string{"SendMessage", "ReceiveMessage", "GetQueueAttributes"} {
+		clients.Go(func() {
+			for !stop.Load() {
+				if a := e.sqs(action, `{"QueueUrl":"q","MessageBody":"b","VisibilityTimeout":0,"AttributeNames":["All"]}`); a.status != 200 {
+					t.Errorf("%s: %s", action, a.body)
+				}
+			}
+		})
+	}
+	for range 10 {
+		e.call(save, "").want(200)
+		e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+		e.call(restore, "").want(200)
+	}
+	e.call(upload, e.call(download, "").body).want(200) // checks every invariant
+}
+
+func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
+	_, option := byHand(10)
+	e := start(t, option)
+	e.fill("q", "held", "free")
+	e.take("q", 30)
+	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"late","DelaySeconds":30}`).want(200)
+	e.sqs("CreateQueue", `{"QueueName":"f.fifo","Attributes":{"FifoQueue":"true"}}`).want(200)
+	e.sqs("SendMessage", sendFIFO).want(200)
+	const attempt = `{"QueueUrl":"f.fifo","ReceiveRequestAttemptId":"r"}`
+	e.sqs("ReceiveMessage", attempt).want(200, "once")
+	e.call(save, "").want(200)
+	file := tempFile(t, "bug.snapshot", e.call(download, "").want(200).body)
+
+	for _, day := range []int{3, 17} {
+		clock, option := byHand(day)
+		e := start(t, option, func(c *app.Config) { c.Snapshot = file })
+		clock.Advance(30*time.Second - time.Millisecond)
+		e.has("q", "visible=1&in_flight=1&delayed=1")
+		e.sqs("ReceiveMessage", attempt).want(200, "once")
+		clock.Advance(time.Millisecond)
+		e.has("q", "visible=3")
+		clock.Advance(269 * time.Second)
+		e.sqs("SendMessage", sendFIFO).want(200)
+		e.call("GET /test/queues/f.fifo/history", "").want(200, `"sent":0`, "deduplicated")
+		clock.Advance(time.Second)
+		e.sqs("SendMessage", sendFIFO).want(200)
+		e.has("f.fifo", "visible=2")
+	}
+	_, err := app.New(app.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "off", Snapshot: file, Data: t.TempDir()})
+	if err == nil || !strings.Contains(err.Error(), "leave out --data") {
+		t.Errorf("--snapshot with --data: got %v", err)
+	}
+}
+
+func TestResetEndsAMoveTaskAndRestoreResumesIt(t *testing.T) {
+	clock, option := byHand(1)
+	e := start(t, option)
+	e.deadLetters()
+	const task = `{"SourceArn":"arn:aws:sqs:us-east-1:000000000000:dead","MaxNumberOfMessagesPerSecond":1}`
+	e.sqs("StartMessageMoveTask", task).want(200)
+	e.gets("source", "visible=1")
+	e.call(save, "").want(200)
+	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.sqs("ListMessageMoveTasks", task).want(200, "CANCELLED")
+	clock.Advance(time.Hour)
+	e.call(restore, "").want(200)
+	e.has("dead", "visible=1")
+	clock.Advance(time.Second)
+	e.gets("source", "visible=2")
+}
+
+func unzip(t *testing.T, file string) string {
+	z, err := gzip.NewReader(strings.NewReader(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain, _ := io.ReadAll(z)
+	return string(plain)
+}
+
+func zip(plain string) string {
+	var file bytes.Buffer
+	z := gzip.NewWriter(&file)
+	io.WriteString(z, plain)
+	z.Close()
+	return file.String()
+}
+
+func TestBadSnapshotChangesNothing(t *testing.T) {
+	e := start(t)
+	e.fill("orders", "purged")
+	e.sqs("PurgeQueue", `{"QueueUrl":"orders"}`).want(200)
+	e.fill("orders", "a")
+	e.call(save, "").want(200)
+	good := e.call(download, "").body
+	plain, flipped := unzip(t, good), []byte(good)
+	if flipped[len(good)-6]++; strings.Contains(plain, "purged") {
+		t.Error("the file has a purged message")
+	}
+	for _, bad := range []string{
+		"", "SQLite format 3\x00", good[:len(good)-1], string(flipped), zip(plain[:len(plain)-1]), zip(plain + "x"),
+		zip(strings.Replace(plain, "orders", "../<b>", 1)), zip(strings.Replace(plain, `"Schema":`, `"Schema":9`, 1)),
+	} {
+		e.call(upload, bad).want(400, "invalid_snapshot")
+	}
+	e.has("orders", "visible=1")
+	e.call(download, "").want(200, good)
+	for i := range 99 {
+		e.call(fmt.Sprint(save, i), "").want(200)
+	}
+	e.call(save+"-more", "").want(409)
+	e.call(save, "").want(200)
+}
+
+func TestSnapshotsAndSubscriptions(t *testing.T) {
+	tokens := make(chan string, 10)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { tokens <- r.Header.Get("X-Token") }))
+	defer hook.Close()
+	const consumer = " /api/queues/q/consumers/subscription"
+	e := start(t, func(c *app.Config) { c.PushTo = []string{"127.0.0.0/8"} })
+	e.fill("q", "a")
+	e.call("POST /test/snapshots/before", "").want(200)
+	created := e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batch_size":1}`).want(201, "whsec_")
+	_, secret, _ := strings.Cut(created.body, "whsec_")
+	e.gets("q", "deleted=1")
+	e.call(save, "").want(200)
+
+	e.call("POST /test/snapshots/before/restore", "").want(200)
+	e.call("GET"+consumer, "").want(404)
+	e.has("q", "visible=1")
+	e.call(restore, "").want(200)
+	e.fill("q", "b")
+	e.gets("q", "deleted=1")
+	if len(tokens) != 2 || <-tokens+<-tokens != "hushhush" {
+		t.Fatal("want two pushes with their header")
+	}
+
+	plain := unzip(t, e.call(download, "").body)
+	var head struct{ Records []engine.Record }
+	if err := json.Unmarshal([]byte(strings.Split(plain, "\n")[1]), &head); err != nil {
+		t.Fatal(err)
+	}
+	if text := string(head.Records[0].Value); !strings.Contains(text, hook.URL) || strings.Contains(text, "hush") || strings.Contains(text, secret[:20]) {
+		t.Errorf("the file has %s", text)
+	}
+	// Its author takes the pause out of the file.
+	e.call(upload, zip(strings.Replace(plain, `"Kind":"consumer"`, `"Kind":"other"`, 1))).want(200)
+	e.call(restore, "").want(200)
+	e.fill("q", "c")
+	e.call("GET"+consumer, "").want(200, `"state":"paused"`)
+	e.has("q", "visible=1")
+	e.call("POST"+consumer+"/resume", "").want(200)
+	e.gets("q", "deleted=1")
+}
+
+func TestRestoreAndAFunction(t *testing.T) {
+	e := start(t, func(c *app.Config) { c.Lambda = []string{"f=q@127.0.0.1:0"} })
+	e.fill("q", "a")
+	const consumer = " /api/queues/q/consumers/f"
+	var got struct{ Address string }
+	e.call("GET"+consumer, "").into(&got)
+	e.call(save, "").want(200)
+	for range 2 {
+		w := httptest.NewRecorder()
+		r := e.request(http.MethodGet, "/2018-06-01/runtime/invocation/next", "", "")
+		port(got.Address).ServeHTTP(w, r)
+		answer{t, w.Code, w.Body.String()}.want(200, `"body":"a"`)
+		e.call("POST"+consumer+"/pause", "").want(200)
+		e.call(restore, "").want(200)
+		path := "/2018-06-01/runtime/invocation/" + w.Header().Get("Lambda-Runtime-Aws-Request-Id") + "/response"
+		port(got.Address).ServeHTTP(httptest.NewRecorder(), e.request(http.MethodPost, path, "", "{}"))
+		e.has("q", "visible=1")
+	}
+}
+
+// BenchmarkSnapshot saves and restores 10,000 messages over HTTP.
+func BenchmarkSnapshot(b *testing.B) {
+	for _, size := range []int{100, 1024} {
+		e := start(b)
+		e.fill("q")
+		var entries []string
+		for i := range 10 {
+			entries = append(entries, fmt.Sprintf(`{"Id":"%d","MessageBody":%q}`, i, strings.Repeat("x", size)))
+		}
+		for range 1000 {
+			e.sqs("SendMessageBatch", `{"QueueUrl":"q","Entries":[%s]}`, strings.Join(entries, ",")).want(200)
+		}
+		e.call(save, "").want(200)
+		for name, line := range map[string]string{"Save": save, "Restore": restore} {
+			b.Run(fmt.Sprintf("%s/%dB", name, size), func(b *testing.B) {
+				for b.Loop() {
+					e.call(line, "").want(200, `"messages":10000`)
+				}
+			})
+		}
+	}
+}
