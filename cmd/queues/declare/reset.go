@@ -12,7 +12,7 @@ import (
 func (f *Follower) Covers(ctx context.Context, q *engine.Queue) (declared, wholly bool, err error) {
 	stored, err := f.Service.read(ctx, q.ID.String())
 	r := decode(stored)
-	if err != nil || r.Dropped || r.Owner != *f.owner.Load() {
+	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
 		return false, false, err
 	}
 	sub, err := f.Service.Subscriptions.Stored(ctx, q)

@@ -52,8 +52,13 @@ func (e *env) gets(queue, figures string) {
 // blocked starts a call, and returns once one more goroutine waits in that function.
 func blocked(function string, call func() answer) <-chan answer {
 	stacks := make([]byte, 1<<20)
-	count := func() int {
-		return strings.Count(string(stacks[:runtime.Stack(stacks, true)]), "[select]:\nqueues/"+function+"(")
+	count := func() (n int) {
+		for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+			if strings.Contains(stack, "[select") && strings.Contains(stack, function+"(") && !strings.Contains(stack, "engine/sqlite") {
+				n++
+			}
+		}
+		return n
 	}
 	before, done := count(), make(chan answer, 1)
 	go func() { done <- call() }()
