@@ -11,13 +11,13 @@ import (
 // Suspend runs replace, which may change all records, while no consumer claims. Each then
 // goes on in the state that is stored for it.
 func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
-	return r.inTurn(ctx, func() error {
+	return r.withRecordLock(ctx, func() error {
 		before := map[*consumer]stored{}
 		r.mu.Lock()
 		for _, c := range r.consumers {
-			paused := c.stored // only who has the turn writes it
+			paused := c.stored // written only under the record lock
 			before[c], paused.State = paused, Paused
-			c.adopt(paused)
+			c.setStored(paused)
 		}
 		r.mu.Unlock()
 		err := errors.Join(replace(), r.load(ctx))
@@ -26,9 +26,9 @@ func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 				s = r.states[c.id]
 			}
 			c.mu.Lock()
-			c.pace.inherit(s.health)
+			c.limiter.inherit(s.health)
 			c.mu.Unlock()
-			c.adopt(s)
+			c.setStored(s)
 		}
 		return err
 	})

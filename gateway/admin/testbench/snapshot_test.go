@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -214,18 +215,17 @@ func TestRestoreAndAFunction(t *testing.T) {
 	e := start(t, func(c *app.Config) { c.Lambda = []string{"f=q@127.0.0.1:0"} })
 	e.fill("q", "a")
 	const consumer = " /api/queues/q/consumers/f"
-	var got struct{ Address string }
-	e.call("GET"+consumer, "").into(&got)
+	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(e.call("GET"+consumer, "").want(200).body)
 	e.call(save, "").want(200)
 	for range 2 {
 		w := httptest.NewRecorder()
 		r := e.request(http.MethodGet, "/2018-06-01/runtime/invocation/next", "", "")
-		port(got.Address).ServeHTTP(w, r)
+		port(address).ServeHTTP(w, r)
 		answer{t, w.Code, w.Body.String()}.want(200, `"body":"a"`)
 		e.call("POST"+consumer+"/pause", "").want(200)
 		e.call(restore, "").want(200)
 		path := "/2018-06-01/runtime/invocation/" + w.Header().Get("Lambda-Runtime-Aws-Request-Id") + "/response"
-		port(got.Address).ServeHTTP(httptest.NewRecorder(), e.request(http.MethodPost, path, "", "{}"))
+		port(address).ServeHTTP(httptest.NewRecorder(), e.request(http.MethodPost, path, "", "{}"))
 		e.has("q", "visible=1")
 	}
 }

@@ -1,0 +1,29 @@
+package testbench_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/app"
+)
+
+func TestWithKeysOnlyOperatorsGetIn(t *testing.T) {
+	keys := filepath.Join(t.TempDir(), "keys.yaml")
+	token := func(name, action string) string {
+		policy := tempFile(t, "policy.json", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"`+action+`","Resource":"*"}}`)
+		var out, complaint strings.Builder
+		if app.Execute(t.Context(), []string{"keys", "new", name, "--keys", keys, "--token", "--policy", policy}, &out, &complaint) != 0 {
+			t.Fatal(complaint.String())
+		}
+		return "Bearer " + strings.TrimSpace(out.String())
+	}
+	user, operator := token("user", "sqs:*"), token("operator", "queue:Operate")
+	e := start(t, func(c *app.Config) { c.Keys = keys })
+	e.call("POST /test/reset", "").want(401)
+	e.header.Set("Authorization", user)
+	e.call("POST /test/reset", "").want(403)
+	e.header.Set("Authorization", operator)
+	e.call("POST /test/reset", "").want(204)
+	e.call("POST /test/namespaces", "").want(409)
+}
