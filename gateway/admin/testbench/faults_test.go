@@ -1,6 +1,7 @@
 package testbench_test
 
 import (
+	"strings"
 	"testing"
 
 	"queues/cmd/queues/app"
@@ -37,6 +38,23 @@ func TestFaultRules(t *testing.T) {
 	e.call("GET /test/faults", "").want(200, `[]`)
 }
 
+// recorded waits for a matching call. The server records a call after it has answered.
+func (e *env) recorded(filter string) answer {
+	for seen := "0"; ; {
+		var list struct {
+			Calls []any
+			Next  string
+		}
+		a := e.call("GET /api/calls?wait=20&after="+seen+"-0&"+filter, "")
+		a.into(&list)
+		latest, _, _ := strings.Cut(list.Next, "-")
+		if len(list.Calls) > 0 || latest == seen {
+			return a
+		}
+		seen = latest
+	}
+}
+
 func TestConsoleShowsFaultsAsInjected(t *testing.T) {
 	e := start(t)
 	e.sqs("CreateQueue", `{"QueueName":"a"}`).want(200)
@@ -44,13 +62,13 @@ func TestConsoleShowsFaultsAsInjected(t *testing.T) {
 	e.sqs("SendMessage", `{"QueueUrl":"a","MessageBody":"x"}`).want(500)
 	e.call("POST /test/clock", `{"advance":"31s"}`).want(200)
 	e.call("GET /api/changes?queue=a", "").want(200, "test_bench", "Faults are set: internal_error. The clock is 31s ahead.")
-	e.call("GET /api/calls?find=injected", "").want(200, `"injected":"internal_error"`, `"errors":0`)
+	e.recorded("find=injected").want(200, `"injected":"internal_error"`, `"errors":0`)
 
 	// A real error stays one, also beside a fault.
 	e.call("DELETE /test/faults", "").want(204)
 	e.call("POST /test/faults", `{"fault":"latency","delay":"1ms"}`).want(200)
 	e.sqs("SendMessage", `{"QueueUrl":"a"}`).want(400)
-	e.call("GET /api/calls?errors=true", "").want(200, `"injected":"latency"`, `"code":"MissingRequiredParameter"`, `"errors":1`)
+	e.recorded("errors=true").want(200, `"injected":"latency"`, `"code":"MissingRequiredParameter"`, `"errors":1`)
 }
 
 func TestBadDayFromTheStart(t *testing.T) {
