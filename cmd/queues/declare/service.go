@@ -25,7 +25,7 @@ type Service struct {
 
 // Apply plans a file that came over the admin API and, unless it is a dry run, applies it.
 func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileRequest) (api.FilePlan, error) {
-	f, err := queuefile.Parse(in.Name, []byte(in.Text))
+	f, err := queuefile.ParseUntrusted(in.Name, []byte(in.Text))
 	if err == nil {
 		// A caller must not have the server's own secrets sent to an endpoint.
 		err = f.Resolve(func(queuefile.Secret) (string, error) {

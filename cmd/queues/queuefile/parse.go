@@ -25,8 +25,11 @@ const (
 
 // Parse reads a file. Its error is [Problems], with up to 100 mistakes in the order of
 // their lines. It does not read secrets: see [File.Resolve].
-func Parse(name string, data []byte) (*File, error) {
-	r := &reader{name: name, places: map[string]*yaml.Node{}}
+func Parse(name string, data []byte) (*File, error) { return parse(name, data, 0) }
+
+// parse begins with a part of maxExpanded spent.
+func parse(name string, data []byte, spent int) (*File, error) {
+	r := &reader{name: name, places: map[string]*yaml.Node{}, expanded: spent}
 	f := &File{}
 	if root := r.load(data); root != nil {
 		if err := json.Unmarshal(encode(r.value(root, grammar(), nil)), f); err != nil {

@@ -167,3 +167,16 @@ func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e.apply("{owner: shop, queues: {a: }}", "prune").status(400).mentions("would delete messages") // the default is 4 days
 	e.apply(fmt.Sprintf(file, day), "delete_messages").has("changes.#", 1)
 }
+
+func TestFileOfACallerIsBounded(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	for _, part := range []string{"a,", `""`, "- a\n", "a:\n", "&a ", "\n..."} {
+		e.apply("["+strings.Repeat(part, 50_000), "dry_run").status(400).mentions("split it")
+	}
+	var queues, regions strings.Builder
+	for i := range 100 {
+		fmt.Fprintf(&queues, "q%d,", i)
+		fmt.Fprintf(&regions, "{region: r%d, queues: *q},", i)
+	}
+	e.apply(fmt.Sprintf("{queues: &q {%s}, namespaces: [%s]}", &queues, &regions), "dry_run").status(400).mentions("split it")
+}

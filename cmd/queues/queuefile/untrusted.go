@@ -1,0 +1,38 @@
+package queuefile
+
+import (
+	"strings"
+
+	"queues/engine"
+)
+
+// Bounds of a caller's file. Bytes alone are no bound: the YAML library takes over 1 GB
+// for 2 MiB of "a,a,a", and a plan takes some kilobytes for each queue.
+const maxCallerMarks, maxCallerQueues, maxCallerExpanded = 50_000, 10_000, 3 * MaxBytes
+
+// ParseUntrusted is [Parse] for a file from a caller, who must not exhaust the server's memory.
+func ParseUntrusted(name string, data []byte) (*File, error) {
+	tooLarge := Problems{{File: name, Text: "the file has too many queues or settings for one request: split it, or let the server read it with --queues"}}
+	if marks(data) > maxCallerMarks {
+		return nil, tooLarge
+	}
+	f, err := parse(name, data, maxExpanded-maxCallerExpanded)
+	if err == nil && len(f.Entries(engine.Namespace{})) > maxCallerQueues {
+		return nil, tooLarge
+	}
+	return f, err
+}
+
+// marks counts the punctuation that can begin a token of YAML.
+func marks(data []byte) (n int) {
+	var before byte
+	for _, c := range data {
+		// A colon, dash or dot inside a word is plain text.
+		inWord := c >= '0' && c <= 'z' && c != ':'
+		if strings.IndexByte(`,[]{}?&*!"'#%`, c) >= 0 || strings.IndexByte(":-.", before) >= 0 && !inWord {
+			n++
+		}
+		before = c
+	}
+	return n
+}
