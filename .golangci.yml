@@ -172,7 +172,7 @@ linters:
           list-mode: strict
           allow: [$gostd]
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/importer/aws/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/importer/aws/*.go", "!${base-path}/cmd/queues/queuestest/*.go"]
           deny:
             - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS and for tests of the whole server and of signatures }
         remote:

@@ -55,6 +55,9 @@ var promises = map[string]string{
 // logging it writes one log line instead.
 func (a *App) announce() {
 	c := a.config
+	if c.NoBanner {
+		return
+	}
 	endpoint := a.endpoint("localhost")
 	if c.LogFormat == "json" {
 		a.logFunctions()

@@ -270,6 +270,11 @@ func (l *onceListener) Close() error {
 // Addr returns the bound address of the SQS API.
 func (a *App) Addr() string { return a.listener.Addr().String() }
 
+// Home is the namespace of requests that name none.
+func (a *App) Home() engine.Namespace {
+	return engine.Namespace{Account: a.config.Account, Region: a.config.Region}
+}
+
 // AdminAddr returns the address of the admin port; empty when it is off.
 func (a *App) AdminAddr() string {
 	if a.adminListener == nil {

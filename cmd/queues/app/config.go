@@ -95,6 +95,8 @@ type Config struct {
 	PortsStay bool `kong:"-"`
 	// Output receives the log and the startup banner. Nil discards them.
 	Output io.Writer `kong:"-"`
+	// NoBanner leaves out the text that says where the server is.
+	NoBanner bool `kong:"-"`
 	// Stdout receives the ready line of --like. Nil discards it.
 	Stdout io.Writer `kong:"-"`
 	// InFlightLimit is for tests; see engine.Options.

@@ -22,7 +22,7 @@ func (a *App) testBench() *testbench.Bench {
 		return nil
 	}
 	o := testbench.Options{
-		Engine: a.engine, Home: engine.Namespace{Account: a.config.Account, Region: a.config.Region}, Endpoint: a.endpoint, Log: a.log,
+		Engine: a.engine, Home: a.Home(), Endpoint: a.endpoint, Log: a.log,
 		Faults: a.faults,
 	}
 	o.Clock, o.KeepTime = a.config.testClock(), a.keepTime

@@ -1,0 +1,55 @@
+package queuestest
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine/fault"
+)
+
+// Fault says what goes wrong, and how often. With only a Kind, it hits every time.
+type Fault struct {
+	// Kind is a name from the testing guide, such as "duplicate", "throttle" or "bad_day".
+	Kind fault.Kind `json:"fault"`
+	// Action limits the fault to one SQS action, such as "SendMessage".
+	Action string `json:"action,omitempty"`
+	// Count limits the hits on each queue.
+	Count int `json:"count,omitempty"`
+	// Rate is the probability of a hit. The same Seed repeats the same hits.
+	Rate float64 `json:"rate,omitempty"`
+	Seed int64   `json:"seed,omitempty"`
+	// Delay is for "late", "latency" and "duplicate".
+	Delay time.Duration `json:"-"`
+}
+
+// Inject adds a fault to this queue.
+func (q *Queue) Inject(t testing.TB, f Fault) {
+	t.Helper()
+	q.namespace.inject(t, q.Name, f)
+}
+
+// Inject adds a fault to all queues of the namespace.
+func (n *Namespace) Inject(t testing.TB, f Fault) {
+	t.Helper()
+	n.inject(t, "", f)
+}
+
+func (n *Namespace) inject(t testing.TB, queue string, f Fault) {
+	t.Helper()
+	rule := struct {
+		Fault
+		Account string `json:"account"`
+		Queue   string `json:"queue,omitempty"`
+		Delay   string `json:"delay,omitempty"`
+	}{Fault: f, Account: n.Account, Queue: queue}
+	if f.Delay != 0 {
+		rule.Delay = f.Delay.String()
+	}
+	n.server.Call(t, "POST /test/faults", rule, nil)
+}
+
+// ClearFaults removes the faults of the namespace and of its queues.
+func (n *Namespace) ClearFaults(t testing.TB) {
+	t.Helper()
+	n.server.Call(t, "DELETE /test/faults?account="+n.Account, nil, nil)
+}

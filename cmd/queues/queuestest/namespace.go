@@ -1,0 +1,90 @@
+package queuestest
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+)
+
+// secret signs requests. A server without keys accepts any secret, and takes a key ID
+// of 12 digits as the account.
+const secret = "test"
+
+// Namespace is an account with its own queues.
+type Namespace struct {
+	Endpoint, Account, Region string
+	// Client is an SDK client for this namespace, with the SDK's usual retries.
+	Client *sqs.Client
+
+	server *Server
+}
+
+func (s *Server) namespace(endpoint, account, region string) *Namespace {
+	n := &Namespace{Endpoint: endpoint, Account: account, Region: region, server: s}
+	n.Client = sqs.NewFromConfig(n.Config())
+	return n
+}
+
+// NewNamespace returns an empty namespace, and resets it when the test ends. Namespaces
+// share the server's clock and snapshots.
+func (s *Server) NewNamespace(t testing.TB) *Namespace {
+	t.Helper()
+	var made struct{ Account, Region string }
+	s.Call(t, "POST /test/namespaces", nil, &made)
+	n := s.namespace(s.Endpoint, made.Account, made.Region)
+	t.Cleanup(func() { n.Reset(t) })
+	return n
+}
+
+// Config is for code that makes its own client. It reads no variables and no files.
+func (n *Namespace) Config() aws.Config {
+	return aws.Config{
+		BaseEndpoint: new(n.Endpoint), Region: n.Region, HTTPClient: n.server.http,
+		Credentials: credentials.NewStaticCredentialsProvider(n.Account, secret, ""),
+	}
+}
+
+// Env returns the variables that point the SDK of a child process at this namespace.
+func (n *Namespace) Env() []string {
+	return []string{
+		"AWS_ENDPOINT_URL_SQS=" + n.Endpoint, "AWS_REGION=" + n.Region, "AWS_DEFAULT_REGION=" + n.Region,
+		"AWS_ACCESS_KEY_ID=" + n.Account, "AWS_SECRET_ACCESS_KEY=" + secret,
+	}
+}
+
+// CreateQueue creates a queue with SQS attributes, which may be nil. A name that ends in
+// ".fifo" makes a FIFO queue.
+func (n *Namespace) CreateQueue(t testing.TB, name string, attributes map[string]string) *Queue {
+	t.Helper()
+	in := &sqs.CreateQueueInput{QueueName: &name, Attributes: map[string]string{}}
+	if strings.HasSuffix(name, ".fifo") {
+		in.Attributes["FifoQueue"] = "true"
+	}
+	maps.Copy(in.Attributes, attributes)
+	out, err := n.Client.CreateQueue(contextOf(t), in)
+	check(t, err)
+	return n.queue(name, *out.QueueUrl)
+}
+
+// Queue returns a queue that exists, such as one from a queues file.
+func (n *Namespace) Queue(t testing.TB, name string) *Queue {
+	t.Helper()
+	out, err := n.Client.GetQueueUrl(contextOf(t), &sqs.GetQueueUrlInput{QueueName: &name})
+	check(t, err)
+	return n.queue(name, *out.QueueUrl)
+}
+
+func (n *Namespace) queue(name, url string) *Queue {
+	return &Queue{Name: name, URL: url, Timeout: 20 * time.Second, namespace: n}
+}
+
+// Reset deletes the namespace's queues, history and faults.
+func (n *Namespace) Reset(t testing.TB) {
+	t.Helper()
+	n.server.Call(t, "POST /test/reset", object{"account": n.Account}, nil)
+}

@@ -1,0 +1,137 @@
+package queuestest_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/app"
+	"queues/cmd/queues/queuestest"
+)
+
+func TestClockAndFaults(t *testing.T) {
+	t.Parallel()
+	s := queuestest.Start(t, func(c *app.Config) { c.Account, c.Region = "111122223333", "eu-west-1" })
+	q, other := s.CreateQueue(t, "orders", nil), s.CreateQueue(t, "other", nil)
+	s.Freeze(t)
+	begun := s.Now(t)
+	q.Inject(t, queuestest.Fault{Kind: "late", Delay: time.Minute, Rate: 1, Seed: 7})
+	q.Send(t, "late")
+	other.Send(t, "on time")
+	other.Wait(t, queuestest.Counts{Visible: 1})
+
+	s.Inject(t, queuestest.Fault{Kind: "throttle", Action: "PurgeQueue"})
+	if _, err := s.Client.PurgeQueue(t.Context(), &sqs.PurgeQueueInput{QueueUrl: &q.URL}, once); err == nil || !strings.Contains(err.Error(), "Throttl") {
+		t.Errorf("got %v, want a throttle", err)
+	}
+	s.ClearFaults(t)
+	q.Send(t, "on time")
+
+	s.Advance(t, time.Minute-time.Millisecond)
+	q.Wait(t, queuestest.Counts{Visible: 1, Delayed: 1})
+	if got := s.Now(t).Sub(begun); got != time.Minute-time.Millisecond {
+		t.Errorf("the frozen clock moved by %s", got)
+	}
+	s.Unfreeze(t)
+	q.Wait(t, queuestest.Counts{Visible: 2})
+}
+
+func TestSkipTime(t *testing.T) {
+	t.Parallel()
+	s := queuestest.Start(t, queuestest.SkipTime())
+	q := s.CreateQueue(t, "orders.fifo", map[string]string{"DelaySeconds": "15", "ReceiveMessageWaitTimeSeconds": "20"})
+	q.Send(t, "one")
+	consume(t, s.Client, q.URL)
+	q.WaitEmpty(t)
+	if ahead := time.Until(s.Now(t)); ahead < time.Second {
+		t.Errorf("the clock is only %s ahead", ahead)
+	}
+}
+
+func TestMessagesAndHistory(t *testing.T) {
+	t.Parallel()
+	s := queuestest.Start(t)
+	q := s.CreateQueue(t, "orders", nil)
+	id := q.Send(t, `{"item":"Salt & pepper"}`)
+	consume(t, s.Client, q.URL)
+	in := &sqs.SendMessageInput{QueueUrl: &q.URL, MessageBody: new("two"), MessageAttributes: map[string]types.MessageAttributeValue{
+		"kind": {DataType: new("String"), StringValue: new("a=b")},
+	}}
+	if _, err := s.Client.SendMessage(t.Context(), in); err != nil {
+		t.Fatal(err)
+	}
+	if m := q.WaitForMessage(t, queuestest.Match{Body: `"Salt & pepper"`}); m.ID != id {
+		t.Errorf("by body: got %+v, want %s", m, id)
+	}
+	if m := q.WaitForMessage(t, queuestest.Match{Attributes: map[string]string{"kind": "a=b"}}); m.Attributes["kind"] != "a=b" {
+		t.Errorf("by attribute: got %+v", m)
+	}
+	var life []string
+	for _, e := range q.History(t).Events {
+		if e.ID == id {
+			life = append(life, e.Kind)
+		}
+	}
+	if diff := cmp.Diff([]string{"sent", "received", "deleted"}, life); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestNamespacesAndResets(t *testing.T) {
+	t.Parallel()
+	s := queuestest.Start(t)
+	kept := s.NewNamespace(t)
+	kept.CreateQueue(t, "orders", nil).Send(t, "stays")
+	var ended [3]*queuestest.Queue
+	passed := t.Run("group", func(t *testing.T) {
+		for i := range ended {
+			t.Run("parallel", func(t *testing.T) {
+				t.Parallel()
+				q := s.NewNamespace(t).CreateQueue(t, "orders", nil)
+				ended[i] = q
+				q.Inject(t, queuestest.Fault{Kind: "duplicate"})
+				q.Send(t, "twice")
+				q.Wait(t, queuestest.Counts{Visible: 2})
+				q.Reset(t)
+				q.Send(t, "once")
+				q.Wait(t, queuestest.Counts{Visible: 1})
+			})
+		}
+	})
+	if !passed {
+		return
+	}
+	mustFail(t, "has no queue", ended[0].WaitEmpty)
+	q := kept.Queue(t, "orders")
+	q.Wait(t, queuestest.Counts{Visible: 1})
+	s.Reset(t)
+	mustFail(t, "has no queue", q.WaitEmpty)
+}
+
+func TestFilesAndSnapshots(t *testing.T) {
+	t.Parallel()
+	declared, snapshot := filepath.Join(t.TempDir(), "queues.yaml"), filepath.Join(t.TempDir(), "seeded")
+	if err := os.WriteFile(declared, []byte("queues: {orders: {}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := queuestest.Start(t, queuestest.QueuesFile(declared))
+	q := s.Queue(t, "orders")
+	id := q.Send(t, "one")
+	s.Save(t, "seeded")
+	s.Reset(t)
+	q.WaitEmpty(t)
+	s.Restore(t, "seeded")
+	q.Wait(t, queuestest.Counts{Visible: 1})
+
+	s.Export(t, "seeded", snapshot)
+	q = queuestest.Start(t, queuestest.SnapshotFile(snapshot), queuestest.QueuesFile(declared)).Queue(t, "orders")
+	if m := q.WaitForMessage(t, queuestest.Match{}); m.ID != id {
+		t.Errorf("got %+v, want %s", m, id)
+	}
+}

@@ -1,0 +1,124 @@
+package queuestest
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/app"
+)
+
+// Server is a running server. Its embedded Namespace is the default account.
+type Server struct {
+	*Namespace
+	// AdminURL serves the console and the routes under /test/.
+	AdminURL string
+
+	http *http.Client
+}
+
+// Start returns a server that is ready. It logs to the test and stops when the test ends.
+func Start(t testing.TB, options ...Option) *Server {
+	t.Helper()
+	log := &testLog{to: t.Output()}
+	t.Cleanup(log.close)
+	c := app.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}
+	for _, option := range options {
+		option(&c)
+	}
+	a, err := app.New(c)
+	check(t, err)
+
+	s := &Server{AdminURL: "http://" + a.AdminAddr(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
+	ended := make(chan error)
+	go func() { ended <- a.Run(contextOf(t)) }()
+	t.Cleanup(func() {
+		s.http.CloseIdleConnections()
+		// A graceful stop would wait for clients. Run reports the error of Close.
+		_ = a.Close()
+		if err := <-ended; err != nil {
+			t.Errorf("queuestest: %v", err)
+		}
+	})
+	s.Call(t, "GET /health/ready", nil, nil)
+	t.Logf("queuestest: SQS on http://%s, console on %s", a.Addr(), s.AdminURL)
+	home := a.Home()
+	s.Namespace = s.namespace("http://"+a.Addr(), home.Account, home.Region)
+	return s
+}
+
+// Now returns the time on the server's clock.
+func (s *Server) Now(t testing.TB) time.Time {
+	t.Helper()
+	var clock struct{ Now time.Time }
+	s.Call(t, "GET /test/clock", nil, &clock)
+	return clock.Now
+}
+
+// Advance moves the clock of all namespaces. It returns after everything due has happened.
+func (s *Server) Advance(t testing.TB, d time.Duration) {
+	t.Helper()
+	var clock struct{ Settled bool }
+	if s.Call(t, "POST /test/clock", object{"advance": d.String()}, &clock); !clock.Settled {
+		t.Log("queuestest: the clock has moved, but some work that fell due is still running")
+	}
+}
+
+// Freeze stops the clock. [Server.Advance] still moves it.
+func (s *Server) Freeze(t testing.TB) {
+	t.Helper()
+	s.Call(t, "POST /test/clock", object{"freeze": true}, nil)
+}
+
+// Unfreeze lets the clock run again.
+func (s *Server) Unfreeze(t testing.TB) {
+	t.Helper()
+	s.Call(t, "POST /test/clock", object{"freeze": false}, nil)
+}
+
+// Reset deletes the queues, history and faults of all namespaces. The queues of a
+// [QueuesFile] stay, empty.
+func (s *Server) Reset(t testing.TB) {
+	t.Helper()
+	s.Call(t, "POST /test/reset", nil, nil)
+}
+
+// Save takes a snapshot of all namespaces.
+func (s *Server) Save(t testing.TB, name string) {
+	t.Helper()
+	s.Call(t, "POST /test/snapshots/"+url.PathEscape(name), nil, nil)
+}
+
+// Restore returns all namespaces to a saved snapshot.
+func (s *Server) Restore(t testing.TB, name string) {
+	t.Helper()
+	s.Call(t, "POST /test/snapshots/"+url.PathEscape(name)+"/restore", nil, nil)
+}
+
+// Export writes a saved snapshot to a file, for [SnapshotFile] or "queues dev --snapshot".
+func (s *Server) Export(t testing.TB, name, path string) {
+	t.Helper()
+	check(t, os.WriteFile(path, s.request(t, "GET /test/snapshots/"+url.PathEscape(name), nil), 0o600))
+}
+
+// testLog drops lines that come after the test has ended, when writing would panic.
+type testLog struct {
+	mu sync.Mutex
+	to io.Writer
+}
+
+func (l *testLog) Write(lines []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.to.Write(lines)
+}
+
+func (l *testLog) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.to = io.Discard
+}

@@ -1,0 +1,77 @@
+//go:build testbench
+
+package testbench
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const kit = "../../cmd/queues/queuestest"
+
+func TestExamples(t *testing.T) {
+	t.Parallel()
+	for _, example := range []struct{ program, file, want string }{
+		{"python3", "test_queues.py", "Ran 1 test"},
+		{"node", "queues.test.mjs", "pass 1"},
+		{"java", "QueuesTest.java", `"msg":"serving"`},
+	} {
+		t.Run(example.program, func(t *testing.T) {
+			t.Parallel()
+			if out := runIn(t, kit+"/examples", example.program, example.file); !strings.Contains(out, example.want) {
+				t.Errorf("the output lacks %q:\n%s", example.want, out)
+			}
+		})
+	}
+}
+
+// TestAnotherModule follows the testing guide. The module inherits our build flags and
+// versions, so SQLite comes from the build cache.
+func TestAnotherModule(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	// With our checksums, tidy needs no checksum database.
+	runIn(t, ".", "cp", kit+"/example_test.go", "../../go.sum", dir)
+	runIn(t, dir, "go", "mod", "init", "example.com/shop")
+	runIn(t, dir, "go", "mod", "edit", "-replace", "queues="+checkout(t))
+	runIn(t, dir, "go", "mod", "tidy")
+	// Our own packages compile again, because -trimpath records the module's version.
+	// That is faster without optimization.
+	out := runIn(t, dir, "go", "test", "-v", "-vet=off", "-gcflags=queues/...=-N -l -dwarf=false")
+	if !strings.Contains(out, "--- PASS: TestOrderComesBackAfterLostDelete") {
+		t.Errorf("the example did not run:\n%s", out)
+	}
+}
+
+func checkout(t *testing.T) string {
+	t.Helper()
+	path, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// runIn runs a command with bin/queues on the PATH, and returns its output.
+func runIn(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), "PATH="+checkout(t)+"/bin:"+os.Getenv("PATH"))
+	// An example that hangs must not leave its server behind.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return string(out)
+}
