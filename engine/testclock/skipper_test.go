@@ -37,18 +37,21 @@ func TestSkip(t *testing.T) {
 	})
 	run(t, "not between two sends, nor while a consumer works", func(e *env) {
 		e.skip()
-		first, second := e.poll("q", 20*sec), e.poll("q", 20*sec)
+		got := make(chan engine.Delivery, 2)
+		for range 2 {
+			go func() { got <- e.receive("q", 20*sec) }()
+		}
 		time.Sleep(sec)
 		begun := time.Now()
 		e.send("q", 15*sec)
 		time.Sleep(50 * ms)
 		e.send("q", 5*sec)
-		m := <-first
+		m := <-got
 		want(e, m.Body, "5s")
 		time.Sleep(2 * sec)
-		want(e, len(second), 0)
+		want(e, len(got), 0)
 		e.delete("q", m)
-		want(e, (<-second).Body, "15s")
+		want(e, (<-got).Body, "15s")
 		e.takes(begun, 2*sec)
 	})
 	run(t, "not past a push on the way", func(e *env) {

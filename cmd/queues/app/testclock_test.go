@@ -33,7 +33,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	c = onFreePorts(t)
 	c.TestBench = true
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, token, _ = keysFor(t)
 	browsing := run(t, c)
 	cookie, _ := browsing.signIn(t, token)
 	for _, r := range []*running{signing, browsing} {
@@ -42,7 +42,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 		}
 	}
 
-	if resp := browsing.browse(t, "GET", "/api/queues", "Cookie", cookie); resp.StatusCode != http.StatusOK {
+	if resp := browsing.browse(t, "GET", "/counts", "Sec-Fetch-Site", "same-origin", "Cookie", cookie); resp.StatusCode != http.StatusOK {
 		t.Errorf("with an earlier session: got %s", resp.Status)
 	}
 	config := gatewaytest.ClientTLS()
