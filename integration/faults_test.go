@@ -23,7 +23,7 @@ import (
 // faulty is "queues dev" in a bubble, with two empty queues.
 type faulty struct {
 	*env
-	admin          *http.Client
+	admin          *pipeListener
 	standard, fifo string
 	// stop stops the server and returns its log.
 	stop func() string
@@ -46,8 +46,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	stop := runApp(t, app.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &server{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
-		e, &http.Client{Transport: &http.Transport{DialContext: admin.dial, DisableKeepAlives: true}},
-		e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
+		e, admin, e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
 		func() string {
 			stop()
 			text, _ := os.ReadFile(log.Name())
@@ -58,7 +57,8 @@ func startFaulty(t *testing.T, w wire) faulty {
 
 func (e faulty) inject(t *testing.T, rule string) {
 	t.Helper()
-	resp, err := e.admin.Post("http://localhost/test/faults", "", strings.NewReader(rule))
+	client := &http.Client{Transport: &http.Transport{DialContext: e.admin.dial, DisableKeepAlives: true}}
+	resp, err := client.Post("http://localhost/test/faults", "", strings.NewReader(rule))
 	if err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatal(resp, err)
 	}
@@ -316,5 +316,26 @@ func TestBadDayKeepsPromises(t *testing.T) {
 				t.Errorf("%s never hit", kind)
 			}
 		}
+	})
+}
+
+func TestFaultsReachPush(t *testing.T) {
+	withPush(t, "standard", nil, func(t *testing.T, r *pushRig) {
+		r.subscription("POST", "/pause", nil, 200)
+		r.send("a b")
+		r.stop()
+		api, admin := newPipeListener(), newPipeListener()
+		r.config.TestBench, r.config.Listener, r.config.AdminListener = true, api, admin
+		runApp(t, r.config)
+		r.client = (&server{url: "http://" + apiAddr.String(), dial: api.dial}).client(t, wireJSON, homeAccount, "us-east-1").api()
+		for _, kind := range []string{"out_of_order", "lost_delete", "duplicate", "empty_poll", "partial_batch"} {
+			faulty{admin: admin}.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, kind))
+		}
+		r.subscription("POST", "/resume", nil, 200)
+		r.want("b:1 a:1").answer(204, "")
+		r.want("b:2").answer(204, "")
+		r.send("c")
+		r.want("c:1 c:1").answer(204, "")
+		r.wantEmpty()
 	})
 }

@@ -24,7 +24,7 @@ func TestInjectedFaultsAreMarked(t *testing.T) {
 	p.fetch("POST", "/test/faults", `{"fault":"internal_error","action":"ReceiveMessage"}`)
 	c.create("jobs")
 	c.send("jobs", "one")
-	if _, err := c.Call(t.Context(), "ReceiveMessage", "jobs", nil); err == nil {
+	if _, err := c.Call(t.Context(), "ReceiveMessage", "jobs", map[string]any{}); err == nil {
 		t.Error("the receive has not failed")
 	}
 	p.see("Faults are set: duplicate, internal_error", "The clock is frozen", "Injected: duplicate", "Injected: internal_error", "No errors")
