@@ -41,6 +41,10 @@ func TestAnotherModule(t *testing.T) {
 	runIn(t, dir, "go", "mod", "init", "example.com/shop")
 	runIn(t, dir, "go", "mod", "edit", "-replace", "queues="+checkout(t))
 	runIn(t, dir, "go", "mod", "tidy")
+	sqlite := []string{"list", "-export", "-f", "{{.BuildID}}", "github.com/mattn/go-sqlite3"}
+	if theirs, ours := runIn(t, dir, "go", sqlite...), runIn(t, ".", "go", sqlite...); theirs != ours {
+		t.Errorf("SQLite was compiled again: build %s, not %s", theirs, ours)
+	}
 	// Our own packages compile again, because -trimpath records the module's version.
 	// That is faster without optimization.
 	out := runIn(t, dir, "go", "test", "-v", "-vet=off", "-gcflags=queues/...=-N -l -dwarf=false")

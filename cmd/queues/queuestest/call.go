@@ -39,7 +39,9 @@ func (s *Server) request(t testing.TB, route string, body []byte) []byte {
 	data, err := io.ReadAll(response.Body)
 	check(t, err)
 	if response.StatusCode >= http.StatusMultipleChoices {
-		t.Fatalf("queuestest: %s: %s", route, data)
+		failure := struct{ Text string }{string(data)}
+		_ = json.Unmarshal(data, &failure) // any other form of error is shown whole
+		t.Fatalf("queuestest: %s: %s", route, failure.Text)
 	}
 	return data
 }

@@ -111,7 +111,7 @@ func TestNamespacesAndResets(t *testing.T) {
 	q := kept.Queue(t, "orders")
 	q.Wait(t, queuestest.Counts{Visible: 1})
 	s.Reset(t)
-	mustFail(t, "has no queue", q.WaitEmpty)
+	mustFail(t, `has no queue "orders"`, q.WaitEmpty)
 }
 
 func TestFilesAndSnapshots(t *testing.T) {
