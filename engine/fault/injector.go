@@ -101,8 +101,16 @@ func (in *Injector) Remove(id int) bool {
 
 // Forget removes the rules that name a queue, or else those that name an account or a
 // region. The zero name removes all.
-func (in *Injector) Forget(scope engine.QueueName) {
-	in.removeIf(func(r *rule) bool {
+func (in *Injector) Forget(scope engine.QueueName) { in.removeIf(within(scope)) }
+
+// Reset is Forget, but keeps lasting rules: a suite that resets the server before each
+// test must not switch off the faults of the command line.
+func (in *Injector) Reset(scope engine.QueueName) {
+	in.removeIf(func(r *rule) bool { return !r.Lasting && within(scope)(r) })
+}
+
+func within(scope engine.QueueName) func(*rule) bool {
+	return func(r *rule) bool {
 		account, region := r.Account, r.Region
 		if scope.Name != "" {
 			account = cmp.Or(account, scope.Account)
@@ -111,7 +119,7 @@ func (in *Injector) Forget(scope engine.QueueName) {
 			region = cmp.Or(region, scope.Region)
 		}
 		return fits(scope.Name, r.Queue) && fits(scope.Account, account) && fits(scope.Region, region)
-	})
+	}
 }
 
 func (in *Injector) removeIf(chosen func(*rule) bool) (found bool) {

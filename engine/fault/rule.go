@@ -106,6 +106,8 @@ type Rule struct {
 	Count *int   `json:"count,omitempty"`
 	Delay string `json:"delay,omitempty"`
 	Seed  int64  `json:"seed"`
+	// Lasting makes the rule survive [Injector.Reset].
+	Lasting bool `json:"-"`
 }
 
 const maxDelay = 15 * time.Minute
@@ -158,6 +160,7 @@ func expand(r Rule) ([]Rule, error) {
 	var rules []Rule
 	for _, part := range badDay {
 		part.Queue, part.Account, part.Region, part.Seed = r.Queue, r.Account, r.Region, r.Seed
+		part.Lasting = r.Lasting
 		if part.check() == nil { // leaves out what a FIFO queue cannot have
 			rules = append(rules, part)
 		}

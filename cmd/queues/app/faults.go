@@ -24,7 +24,7 @@ func (a *App) openFaults(o *engine.Options) error {
 	}
 	a.faults = fault.New(a.log)
 	o.Admit = a.faults.Admit
-	rule := fault.Rule{Kind: fault.BadDay}
+	rule := fault.Rule{Kind: fault.BadDay, Lasting: true}
 	if day := a.config.BadDay; day.Seed != nil {
 		rule.Seed = *day.Seed
 	} else if !day.On {

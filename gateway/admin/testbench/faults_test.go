@@ -73,5 +73,9 @@ func TestConsoleShowsFaultsAsInjected(t *testing.T) {
 
 func TestBadDayFromTheStart(t *testing.T) {
 	e := start(t, func(c *app.Config) { c.BadDay.Seed = new(int64(7)) })
-	e.call("GET /test/faults", "").want(200, "duplicate", `"seed":7`)
+	e.call("POST /test/faults", `{"fault":"late"}`).want(200)
+	e.call("POST /test/reset", "{}").want(204)
+	e.call("GET /test/faults", "").want(200, "duplicate", `"seed":7,"hits":0}]`)
+	e.call("DELETE /test/faults", "").want(204)
+	e.call("GET /test/faults", "").want(200, "[]")
 }

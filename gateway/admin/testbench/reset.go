@@ -36,7 +36,7 @@ func (b *Bench) reset(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.o.Faults.Forget(scope)
+	b.o.Faults.Reset(scope)
 	return nil, b.o.Reset(r.ctx, scope, in.KeepQueues)
 }
 
