@@ -45,10 +45,9 @@ type exchange struct {
 	byName   map[engine.QueueName]*window.Window
 	now      int64
 	work     window.Work
-	// last holds statements to send with the commit. written and reports describe
-	// its effects.
+	// last holds statements to send with the commit. reports has one entry for each
+	// queue that the commit changes.
 	last    pgx.Batch
-	written []int64
 	reports []engine.Report
 }
 
@@ -67,8 +66,8 @@ func (s *Store) exchange(ctx context.Context, with connector, numbers []int64, t
 			return window.Decide(func() error { return try(x) })
 		})
 		switch {
-		case err == nil && len(x.written) > 0:
-			s.committed(x.written, x.reports)
+		case err == nil && len(x.reports) > 0:
+			s.committed(x.reports)
 			return nil
 		case errors.Is(err, errAgain) && tries < maxTries+len(x.numbers)-named: // each queue that joins may cost a try
 			numbers = x.numbers
@@ -280,7 +279,7 @@ func (x *exchange) drop(number int64) {
 	x.last.Queue(dropTasksSQL, number)
 	x.last.Queue(clearArrivalsSQL, number, w.Now)
 	x.byNumber[number], x.windows = nil, slices.DeleteFunc(x.windows, func(other *window.Window) bool { return other == w })
-	x.written, x.reports = append(x.written, number), append(x.reports, engine.Report{Queue: w.Queue.ID, Deleted: true})
+	x.reports = append(x.reports, engine.Report{Queue: w.Queue.ID, Deleted: true})
 }
 
 // commit writes the windows on behalf of the given number of calls. more means
@@ -290,20 +289,20 @@ func (x *exchange) commit(calls int, more bool) error {
 	for _, w := range x.windows {
 		c := w.Changes()
 		if rows.add(w, &c, !x.locked); c.Write {
-			x.written, x.reports = append(x.written, w.Number), append(x.reports, c.Report)
+			x.reports = append(x.reports, c.Report)
 		}
 	}
 	b, holds := &x.last, true
-	if !x.locked && len(x.written) > 0 {
+	if !x.locked && len(x.reports) > 0 {
 		x.queueLocks(b)
 	}
 	if rows.queue(b, &x.s.writeTexts, &holds); x.locked {
 		b.Queue("commit")
 	}
 	var err error
-	if start := time.Now(); len(x.written) == 0 && !more { //nolint:forbidigo // the database takes real time
+	if start := time.Now(); len(x.reports) == 0 && !more { //nolint:forbidigo // the database takes real time
 		err = x.send(b)
-	} else if err = x.conn.commit(x.ctx, b); holds && len(x.written) > 0 && x.s.o.OnCommit != nil {
+	} else if err = x.conn.commit(x.ctx, b); holds && len(x.reports) > 0 && x.s.o.OnCommit != nil {
 		x.s.o.OnCommit(engine.Commit{Requests: calls, Sync: time.Since(start), Failed: err != nil}) //nolint:forbidigo // the database takes real time
 	}
 	if err == nil && !holds {

@@ -20,7 +20,7 @@ const notifySQL = hastySQL + `, pg_notify($1, $2)`
 const newsPause = 10 * time.Millisecond
 
 // committed announces a commit to this node at once and to the others soon.
-func (s *Store) committed(_ []int64, reports []engine.Report) {
+func (s *Store) committed(reports []engine.Report) {
 	s.node.revisions.advance(0, 1)
 	s.o.Report(reports)
 	s.node.news.add(aboutCommits, reports)

@@ -96,7 +96,7 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 		write.Queue("commit")
 		c.onCommit = func() {
 			s.registry.apply(e)
-			s.committed([]int64{number}, nil)
+			s.committed(nil)
 			s.queuesChanged()
 		}
 		return engine.CreateQueueResult{Queue: e.Queue, Created: true}, c.commit(ctx, &write)
