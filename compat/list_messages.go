@@ -9,8 +9,8 @@ import (
 	"queues/protocol"
 )
 
-// The bounds of a listing. It has no pages, and tests count its messages. So a larger
-// queue gets an error, and never a part that looks like the whole.
+// Limits of a listing. It is not paginated and tests count its messages, so a larger queue
+// causes an error instead of a truncated list.
 const (
 	maxListedMessages = 5000
 	maxListedBytes    = 8 << 20

@@ -62,9 +62,9 @@ func HasCustomerKey(q *engine.Queue) bool {
 
 // CheckedPolicy is an access policy that a queue may have.
 type CheckedPolicy struct {
-	// Set gives it to a queue.
+	// Set applies the policy to a queue's settings.
 	Set func(*engine.Settings)
-	// Warning is what an operator may not expect of it; empty for nothing.
+	// Warning describes an effect that may surprise an operator, or is empty.
 	Warning string
 	// Wildcard is true if it allows something to principals that it does not name.
 	Wildcard bool

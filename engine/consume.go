@@ -22,7 +22,7 @@ type Heard struct {
 	At time.Time
 }
 
-// Watch leaves a token in wake whenever there is something to [Watch.Take].
+// Watch signals wake, without blocking, whenever [Watch.Take] has something to return.
 func (e *Engine) Watch(queue QueueID, wake chan<- struct{}) *Watch {
 	w := e.wakeups
 	watch := &Watch{wakeups: w, queue: queue, wake: wake}
@@ -76,7 +76,7 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
 	res, err := g.engine.claim(ctx, p)
 	if g.engine.Guarded() {
-		// The other side can do both by its answer anyway.
+		// The target's answer can do both anyway.
 		g.engine.sealer.sealAll(res.Messages, mayAcknowledge|mayChangeVisibility)
 	}
 	return res, err

@@ -6,12 +6,12 @@ import "context"
 type QueueKey struct {
 	ID   QueueID
 	Slug string
-	// Ref is any delivery that the queue has made, also a stale one.
+	// Ref identifies any delivery from the queue, even a stale one.
 	Ref Ref
 }
 
-// Lookup returns the queue that has the key, or QueueNotFound. It asks for no
-// permission: open the queue with [Engine.OpenQueue] before showing anything of it.
+// Lookup returns the queue with the key, or QueueNotFound. It does not check permissions:
+// call [Engine.OpenQueue] before revealing anything about the queue.
 func (e *Engine) Lookup(ctx context.Context, key QueueKey) (*Queue, error) {
 	return e.store.LookupQueue(ctx, key)
 }
@@ -21,8 +21,8 @@ func (e *Engine) LookupName(ctx context.Context, name QueueName) (*Queue, error)
 	return e.store.FindQueue(ctx, name)
 }
 
-// OpenQueue is [Engine.OpenWith] for this very queue. It returns QueueNotFound if
-// the name has a new owner.
+// OpenQueue is like [Engine.OpenWith], but returns QueueNotFound if another queue now has
+// q's name.
 func (e *Engine) OpenQueue(ctx context.Context, a Access, q *Queue) (Grant, error) {
 	a.Name = q.Name
 	g, err := e.OpenWith(ctx, a)
@@ -32,8 +32,8 @@ func (e *Engine) OpenQueue(ctx context.Context, a Access, q *Queue) (Grant, erro
 	return g, err
 }
 
-// SealRights puts into the handles of deliveries what their receiver may do with them now,
-// for [Engine.OpenHandle].
+// SealRights encodes the receiver's current permissions in the receipt handles, for
+// [Engine.OpenHandle].
 func (g Grant) SealRights(ctx context.Context, who Principal, deliveries []Delivery) {
 	if !g.engine.Guarded() {
 		return

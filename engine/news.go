@@ -49,7 +49,7 @@ func (w *Wakeups) Tell(t Topic) {
 	}
 }
 
-// tellAfter is Tell for a call that has had an effect, or may have.
+// tellAfter calls Tell unless err shows that the call had no effect.
 func (w *Wakeups) tellAfter(err error, t Topic) {
 	if err == nil || ErrorCode(err) == OutcomeUnknown {
 		w.Tell(t)

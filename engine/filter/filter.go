@@ -1,12 +1,11 @@
 // Package filter matches JSON documents against the patterns of Lambda's filter
 // criteria, which are those of EventBridge.
 //
-// A pattern has the shape of the document, with a list of allowed values in place of
-// each value. All its fields must match, each by one entry of its list. As on AWS, a
-// field is known by its path: {"a":{"b":…}} and {"a.b":…} are the same, and arrays on
-// the way are looked through. So two fields may match in different elements of one
-// array. Where AWS's behavior is in doubt we match, since what does not match is
-// deleted.
+// A pattern has the shape of the document, with a list of allowed values in place of each
+// value. Every field must match one entry of its list. As on AWS, a field is identified by
+// its path: {"a":{"b":…}} and {"a.b":…} are the same, and arrays are flattened. So two
+// fields may match in different elements of one array. Where AWS's behavior is unclear we
+// match, because unmatched messages are deleted.
 package filter
 
 import (
@@ -21,7 +20,7 @@ import (
 // MaxLength bounds the text of a pattern, in bytes.
 const MaxLength = 4096
 
-// Pattern is a parsed pattern. It may be used on many goroutines at once.
+// Pattern is a parsed pattern. It is safe for concurrent use.
 type Pattern struct {
 	fields []field
 	// choices has the patterns of each "$or".
@@ -48,7 +47,7 @@ func Parse(text string) (*Pattern, error) {
 	return p, nil
 }
 
-// Decode makes a document of a JSON object or array. Any other text is returned as it is.
+// Decode parses a JSON object or array. It returns any other text unchanged.
 func Decode(text string) any {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()

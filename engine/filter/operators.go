@@ -11,14 +11,14 @@ import (
 
 const ignoreCase = "equals-ignore-case"
 
-// test judges one leaf: a string, a [json.Number], a bool or nil.
+// test is a predicate on one leaf: a string, a [json.Number], a bool or nil.
 type test func(leaf any) bool
 
 func passesOne(tests []test, leaf any) bool {
 	return slices.ContainsFunc(tests, func(t test) bool { return t(leaf) })
 }
 
-// operator takes an object with one key apart. The name is empty for anything else.
+// operator returns the key and value of a single-key object. Otherwise name is empty.
 func operator(entry any) (name string, operand any) {
 	if object, _ := entry.(map[string]any); len(object) == 1 {
 		for name, operand := range object {
@@ -167,7 +167,7 @@ func network(operand any) (test, error) {
 	}), nil
 }
 
-// wildcard matches without backtracking: each piece between stars takes its first place.
+// wildcard matches without backtracking, using the first occurrence of each literal part.
 func wildcard(pattern string) (test, error) {
 	pieces, err := cutAtStars(pattern)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Consumer is what has to be known of a subscription or function to judge it.
+// Consumer holds the facts about a subscription or function that notices depend on.
 type Consumer struct {
 	// Name is its name among the queue's consumers, and Title names it in a sentence.
 	Name, Title string
@@ -28,7 +28,7 @@ type Condition uint8
 // The conditions.
 const (
 	Delivers Condition = iota
-	// Probes means that the other side fails, and gets only a message now and then.
+	// Probes means that the target is failing and gets only occasional probes.
 	Probes
 	Unstaffed
 	PausedByHand
@@ -37,11 +37,11 @@ const (
 	PausedAsStopped
 )
 
-// staffing is how long a function's workers may take to come back, as after a deployment.
-const staffing = time.Minute
+// workerGrace is how long a function's workers may take to come back, as after a deployment.
+const workerGrace = time.Minute
 
-// OfConsumer returns the worst that is wrong with one consumer of a queue, nil for nothing.
-// It never quotes the other side's error, which may quote a message.
+// OfConsumer returns the most severe notice for a consumer, or nil. It never quotes the
+// target's error, which may contain a message.
 func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	say := func(code Code, since time.Time, format string, args ...any) *Notice {
 		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
@@ -67,7 +67,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			groups += " and others"
 		}
 		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
-	case c.Condition == Unstaffed && q.Waiting > 0 && !now.Before(unservedSince(q).Add(staffing)):
+	case c.Condition == Unstaffed && q.Waiting > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
 		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Waiting))
 	case c.FilterDeleted > 0 && !c.Delivered:
 		return say(FilterDeletes, time.Time{}, "has got nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
@@ -88,8 +88,8 @@ func unservedSince(q Queue) time.Time {
 	return q.LastReceive
 }
 
-// rests reports whether the queue grows because somebody has paused all that receives.
-func rests(q Queue) bool {
+// allPaused reports whether the queue grows because all its receivers are paused.
+func allPaused(q Queue) bool {
 	return len(q.Consumers) > 0 && q.Minute.Received == 0 &&
 		!slices.ContainsFunc(q.Consumers, func(c Consumer) bool { return c.Condition != PausedByHand })
 }
@@ -101,7 +101,7 @@ func stopsGroup(q Queue, sequence uint64) bool {
 	})
 }
 
-// waitsForConsumer says what the fittest of a queue's consumers waits for.
+// waitsForConsumer describes why the healthiest of a queue's consumers is waiting.
 func waitsForConsumer(consumers []Consumer) string {
 	switch c := slices.MinFunc(consumers, func(a, b Consumer) int { return int(a.Condition) - int(b.Condition) }); {
 	case c.Condition == Probes:

@@ -144,7 +144,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 	next := now.Add(recent)
 	var blocked, unstaffed time.Time
 	if len(q.Consumers) > 0 {
-		unstaffed = unservedSince(q).Add(staffing)
+		unstaffed = unservedSince(q).Add(workerGrace)
 	}
 	if q.Blocked != nil {
 		blocked = q.Blocked.Since.Add(Long)
@@ -279,7 +279,7 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 
 func groupBlocked(q Queue, now time.Time) *Notice {
 	g := q.Blocked
-	if g == nil || rests(q) || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
+	if g == nil || allPaused(q) || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
 		return nil
 	}
 	tries := fmt.Sprintf("%d times", g.Receives)
@@ -308,7 +308,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.WaitingBefore)
-	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || rests(q) {
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) {
 		return nil
 	}
 	before := q.WaitingBefore[n-growing-1:]

@@ -8,9 +8,9 @@ import (
 	"queues/engine"
 )
 
-// Each kind of records has a stamp: a record under a kind that no feature can have, whose
-// version changes with every PutRecord. The records themselves would not show one that has
-// come and gone between two looks, though this node may have read it.
+// Each record kind has a stamp: a record of a reserved kind whose version changes with
+// every PutRecord. Polling the records themselves would miss one that was created and
+// deleted between two polls, although this node may have read it.
 const (
 	stampKindSQL  = `insert into record values ('\x00', $1, nextval('number'), '') on conflict (kind, key) do update set version = excluded.version`
 	listStampsSQL = `select key, version from record where kind = '\x00'`
@@ -23,8 +23,8 @@ func (s *Store) tellEngine(t engine.Topic) {
 	}
 }
 
-// followRecords tells of the kinds of records that have changed since the last look. A
-// bulletin only hurries it, so one that is lost costs a second.
+// followRecords announces the record kinds that changed since the last poll. A bulletin
+// only triggers it early, so a lost bulletin causes a delay of one second.
 func (h *heart) followRecords(ctx context.Context, c *conn) error {
 	var kind []byte
 	var version int64
@@ -33,7 +33,7 @@ func (h *heart) followRecords(ctx context.Context, c *conn) error {
 	if _, err := pgx.ForEachRow(rows, []any{&kind, &version}, func() error { stamps[string(kind)] = version; return nil }); err != nil {
 		return err
 	}
-	// Both, since a database that was set back may have lost a stamp.
+	// Check both, because a restored database may have lost a stamp.
 	for _, kinds := range []map[string]int64{stamps, h.stamps} {
 		for kind := range kinds {
 			if stamps[kind] != h.stamps[kind] {

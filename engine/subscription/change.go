@@ -5,18 +5,18 @@ import (
 	"maps"
 )
 
-// Hidden stands for the value of a header in what the service returns. In a [Change] it
-// keeps the value that the header has.
+// Hidden replaces header values in the service's results. In a [Change] it keeps the
+// header's current value.
 const Hidden = "(hidden)"
 
-// Change names the fields to set. What is nil stays, or has its default in a new
+// Change holds the fields to set. A nil field keeps its value, or gets the default in a new
 // subscription.
 type Change struct {
 	Endpoint *string `json:"endpoint,omitzero"`
 	Format   *Format `json:"format,omitzero"`
 	// Headers replace all headers; an empty map removes them.
 	Headers map[string]string `json:"headers,omitzero"`
-	// SigningSecret replaces all secrets at once by one that the receiver has already.
+	// SigningSecret immediately replaces all secrets with one that the receiver already has.
 	SigningSecret         *string     `json:"signingSecret,omitzero"`
 	BatchSize             *int        `json:"batchSize,omitzero"`
 	BatchTimeoutSeconds   *int        `json:"batchTimeoutSeconds,omitzero"`
@@ -29,7 +29,7 @@ type Change struct {
 	OnExhausted           *Exhaustion `json:"onExhausted,omitzero"`
 }
 
-// NullableInt tells a field that is null from one that is left out.
+// NullableInt distinguishes a null field from an absent one.
 type NullableInt struct {
 	Given bool
 	Value *int

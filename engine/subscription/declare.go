@@ -12,9 +12,9 @@ import (
 // The calls in this file check no permission and trust the endpoint. They are for the
 // queues file, whose applier must be an operator.
 
-// Declare makes a queue's subscription what the change says, with defaults for the rest.
-// One that exists keeps its id, secret and pause. [Hidden] keeps the value of a header,
-// or the query of the endpoint.
+// Declare sets a queue's subscription to c, with defaults for unset fields. An existing one
+// keeps its id, secret and paused state. [Hidden] keeps a header's value or the endpoint's
+// query.
 func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View, error) {
 	return s.store(ctx, q, func(e entry) (Subscription, error) { return s.declared(e, c) })
 }
@@ -28,7 +28,7 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 	}
 	old := decode(r, q)
 	sub, err := s.declared(old, c)
-	old.Trusted = true // who chose the endpoint is no setting
+	old.Trusted = true // Trusted is not a setting, so ignore it
 	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
 }
 

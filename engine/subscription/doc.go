@@ -3,18 +3,17 @@
 // A subscription is one record, keyed by the id of its queue. So a queue has at most one,
 // a new queue of the same name inherits none, and whatever copies the store copies it.
 //
-// The records are the truth. Every node reads them at its start and after news, and makes
-// its consumers match; their lease decides which node delivers. The same pass removes
-// records whose queue is gone. So no door has to remember that, and a crash between the
-// two removals leaves nothing behind.
+// The records are the source of truth. Every node reconciles its consumers with them at
+// startup and after each change. A lease decides which node delivers. Reconciling also
+// removes the records of deleted queues. So doors need not remove them, and a crash leaves
+// no orphans.
 //
-// Who subscribes gets the messages and has them deleted, and so needs the rights to
-// configure, receive and delete. They are checked at each change, not at each delivery.
-// Pausing and deleting need only the first.
+// A subscription reads and deletes messages, so subscribing needs permission to configure,
+// receive and delete. Permissions are checked on each change, not on each delivery. Pausing
+// and deleting need only permission to configure.
 //
-// maxRetries needs a dead-letter queue when it is set. SQS lets anybody who may configure
-// the queue remove that later. Messages are then retried on, never deleted, and the
-// subscription shows a warning.
+// Setting maxRetries requires a dead-letter queue. SQS allows removing it later. Retries
+// then continue, no message is deleted, and the subscription shows a warning.
 //
 // A record that cannot be read is left alone, since a newer version may have written it.
 // It stops no other subscription, shows as a warning, and can be deleted.

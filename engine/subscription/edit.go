@@ -36,7 +36,7 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name engine.
 	})
 }
 
-// Update changes the fields that are named. Batches that are out end as they began.
+// Update sets the given fields. Batches in flight finish with their old settings.
 func (s *Service) Update(ctx context.Context, who engine.Principal, name engine.QueueName, c Change) (View, error) {
 	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
 		if err := e.usable(); err != nil {
@@ -46,8 +46,8 @@ func (s *Service) Update(ctx context.Context, who engine.Principal, name engine.
 	})
 }
 
-// RotateSecret makes a new secret. Earlier ones sign too for at most the overlap, so a
-// call that is repeated after a lost answer does not end the one that the receiver has.
+// RotateSecret creates a new secret. All earlier secrets keep signing for at most overlap,
+// so a retried call does not revoke the secret that the receiver has.
 func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name engine.QueueName, overlap time.Duration) (View, error) {
 	return s.edit(ctx, who, name, func(e entry) (Subscription, error) {
 		if overlap < 0 || overlap > MaxOverlap {
@@ -69,7 +69,7 @@ func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name e
 	})
 }
 
-// Delete ends a subscription. Answers to batches that are out still count.
+// Delete removes a subscription. Batches in flight are still settled.
 func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.QueueName) error {
 	for {
 		e, err := s.find(ctx, who, name, engine.ActionConfigure)
@@ -104,7 +104,7 @@ func (s *Service) changed(old entry, c Change, operator bool) (Subscription, err
 	case sub.Endpoint != old.Endpoint:
 		sub.Trusted = operator
 	case sub.Format != old.Format || !maps.Equal(sub.Headers, old.Headers):
-		// With these somebody could shape requests to a private service.
+		// These fields could be used to craft requests to a private service.
 		sub.Trusted = sub.Trusted && operator
 	default:
 		return sub, nil
@@ -123,8 +123,7 @@ func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.Qu
 	return s.store(ctx, q, change)
 }
 
-// store writes what change makes of the stored subscription, and starts over if somebody
-// else was faster.
+// store applies change to the stored subscription, and retries after a conflict.
 func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry) (Subscription, error)) (View, error) {
 	for {
 		r, err := s.read(ctx, q.ID)
@@ -144,7 +143,7 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 				return View{}, err
 			}
 		}
-		v := s.view(s.beside(ctx, decode(r, q), q))
+		v := s.view(s.withQueue(ctx, decode(r, q), q))
 		if !slices.Contains(old.Secrets, sub.Secrets[0]) {
 			v.SigningSecret = sub.Secrets[0].Value
 		}
@@ -157,7 +156,7 @@ func (s Subscription) encode() []byte {
 	return value
 }
 
-// put stores or removes a record, and lets this node go by it before the caller is answered.
+// put stores or removes a record, and applies it to this node before returning.
 func (s *Service) put(ctx context.Context, queue engine.QueueID, version int64, value []byte) (engine.Record, error) {
 	ctx, cancel := engine.SeeThrough(ctx)
 	defer cancel()

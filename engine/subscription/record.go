@@ -18,14 +18,14 @@ const (
 		"upgrade the server, or delete the subscription and create it again"
 )
 
-// entry is a record as this node understands it.
+// entry is a decoded record.
 type entry struct {
 	Subscription
 	// version is zero where there is no record.
 	version    int64
 	unreadable bool
 	queue      *engine.Queue
-	// noDeadLetters is true while the queue's redrive names a queue that cannot take them.
+	// noDeadLetters is true while the queue's redrive target cannot accept dead letters.
 	noDeadLetters bool
 }
 

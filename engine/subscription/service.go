@@ -10,11 +10,11 @@ import (
 	"queues/engine/consumer"
 )
 
-// Pusher makes the requests.
+// Pusher sends a subscription's HTTP requests.
 type Pusher interface {
-	// CheckEndpoint tells the caller why a subscription cannot have the endpoint.
+	// CheckEndpoint returns an error for the caller if the endpoint is not allowed.
 	CheckEndpoint(endpoint string, trusted bool) error
-	// Target returns the other side of a subscription's consumer. It does not block.
+	// Target returns the target for a subscription's consumer. It does not block.
 	Target(s Subscription) consumer.Target
 }
 
@@ -27,15 +27,15 @@ type Options struct {
 	Log      *slog.Logger
 }
 
-// Service is the subscriptions of one node. Calls with a principal return QueueNotFound,
-// AccessDenied or, but for Create, SubscriptionNotFound.
+// Service manages the subscriptions of one node. Methods that take a principal may return
+// QueueNotFound, AccessDenied or, except for Create, SubscriptionNotFound.
 type Service struct {
 	engine *engine.Engine
 	o      Options
-	// turn is full while somebody reads records and follows them, so that an older
-	// reading never undoes a newer one.
+	// turn serializes reading and applying records, so that a stale read never overwrites a
+	// newer one.
 	turn chan struct{}
-	// known changes under both the turn and mu, and is read under either.
+	// Writing known requires both turn and mu. Reading it requires either.
 	mu    sync.RWMutex
 	known map[engine.QueueID]entry
 
@@ -71,12 +71,12 @@ func (s *Service) open(ctx context.Context, who engine.Principal, name engine.Qu
 	return q, nil
 }
 
-// subscribing is what somebody does who makes a subscription deliver.
+// subscribing returns the permissions needed to make a subscription deliver.
 func subscribing() []engine.Action {
 	return []engine.Action{engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
 }
 
-// find returns the subscription that the store has now, whichever node has made it.
+// find reads a subscription from the store, so it sees changes by other nodes.
 func (s *Service) find(ctx context.Context, who engine.Principal, name engine.QueueName, actions ...engine.Action) (entry, error) {
 	q, err := s.open(ctx, who, name, actions...)
 	if err != nil {
@@ -117,27 +117,27 @@ func (s *Service) Of(queue engine.QueueID) (View, bool) {
 	return s.view(e), true
 }
 
-// Pause stops new deliveries on all nodes. Receives of others go on.
+// Pause stops new deliveries on all nodes. Other receivers are not affected.
 func (s *Service) Pause(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
-	return s.steer(ctx, who, name, s.o.Consumers.Pause, engine.ActionConfigure)
+	return s.withConsumer(ctx, who, name, s.o.Consumers.Pause, engine.ActionConfigure)
 }
 
 // Resume ends a pause or a wait after failures, and tries stopped groups again.
 func (s *Service) Resume(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
-	return s.steer(ctx, who, name, s.o.Consumers.Resume, subscribing()...)
+	return s.withConsumer(ctx, who, name, s.o.Consumers.Resume, subscribing()...)
 }
 
 // Test sends one signed request that has no message of the queue.
 func (s *Service) Test(ctx context.Context, who engine.Principal, name engine.QueueName) (r consumer.Record, err error) {
-	_, err = s.steer(ctx, who, name, func(ctx context.Context, id string) (err error) {
+	_, err = s.withConsumer(ctx, who, name, func(ctx context.Context, id string) (err error) {
 		r, err = s.o.Consumers.Test(ctx, id)
 		return err
 	}, subscribing()...)
 	return r, err
 }
 
-// steer does something to a subscription's consumer.
-func (s *Service) steer(ctx context.Context, who engine.Principal, name engine.QueueName, do func(context.Context, string) error, actions ...engine.Action) (View, error) {
+// withConsumer calls do for a subscription's consumer.
+func (s *Service) withConsumer(ctx context.Context, who engine.Principal, name engine.QueueName, do func(context.Context, string) error, actions ...engine.Action) (View, error) {
 	e, err := s.find(ctx, who, name, actions...)
 	if err == nil {
 		err = e.usable()

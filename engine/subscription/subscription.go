@@ -9,9 +9,9 @@ import (
 	"queues/engine"
 )
 
-// Subscription is a queue's order to push its messages to an endpoint. Copies share
-// what they point to, so nobody may change that. Its JSON is the stored form and holds
-// secrets: it is not for answers.
+// Subscription configures a queue to push its messages to an endpoint. Copies share maps,
+// slices and pointers, which must not be modified. Its JSON is the stored form and contains
+// secrets: never send it in a response.
 type Subscription struct {
 	// ID is a UUID, and Slug is "qsb_" and 12 characters.
 	ID        string           `json:"id"`

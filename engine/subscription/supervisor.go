@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// A pass that failed is tried again after firstRetry, then ever later up to lastRetry.
+	// Retries of a failed pass back off from firstRetry to lastRetry.
 	firstRetry = time.Second
 	lastRetry  = 30 * time.Second
-	// restPerHundred follows a pass for each hundred subscriptions. Without it, making many
-	// would read all of them as often.
+	// restPerHundred is the pause after a pass, per hundred subscriptions. Without it,
+	// creating n subscriptions would read all of them n times.
 	restPerHundred = 20 * time.Millisecond
 )
 
@@ -33,14 +33,14 @@ func (s *Service) Start() {
 	})
 }
 
-// Close stops following changes. The consumers are their registry's to stop.
+// Close stops following changes. It does not stop the consumers: their registry does.
 func (s *Service) Close() {
 	s.end()
-	s.once.Do(func() {}) // no start follows
+	s.once.Do(func() {}) // prevent a later Start
 	s.running.Wait()
 }
 
-// supervise makes a pass after each news, and closes first after the first.
+// supervise runs a pass after each change. It closes first after the initial pass.
 func (s *Service) supervise(first chan<- struct{}) {
 	defer s.engine.Clock().End()
 	for retry := firstRetry; ; {
@@ -86,9 +86,8 @@ func (s *Service) takeTurn(ctx context.Context) error {
 	}
 }
 
-// pass follows all records, and returns how many there are. One that fails does not keep
-// the others waiting. It also deletes the states that consumers have left behind, which
-// may keep groups stopped.
+// pass reconciles all records and returns their number. One failure does not block the
+// others. It also deletes orphaned consumer states, which may keep groups stopped.
 func (s *Service) pass(ctx context.Context) (count int, err error) {
 	if err := s.takeTurn(ctx); err != nil {
 		return 0, err
@@ -122,7 +121,7 @@ func (s *Service) pass(ctx context.Context) (count int, err error) {
 	return len(stored), err
 }
 
-// isOrphan reports whether a consumer was that of a subscription which is gone.
+// isOrphan reports whether a consumer belonged to a deleted subscription.
 func (s *Service) isOrphan(consumerID string) bool {
 	rest, ours := strings.CutPrefix(consumerID, consumerPrefix)
 	key, slug, _ := strings.Cut(rest, "/")
@@ -165,20 +164,20 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 	if e.version != r.Version {
 		e = decode(r, q)
 	}
-	return s.replace(ctx, queue, s.beside(ctx, e, q))
+	return s.replace(ctx, queue, s.withQueue(ctx, e, q))
 }
 
-// beside returns the entry with the queue as it is now.
-func (s *Service) beside(ctx context.Context, e entry, q *engine.Queue) entry {
+// withQueue returns the entry updated with the current queue.
+func (s *Service) withQueue(ctx context.Context, e entry, q *engine.Queue) entry {
 	e.queue, e.noDeadLetters = q, false
 	if q.Redrive != nil {
-		// Any other error leaves it open, and is no reason for a warning.
+		// Other errors are inconclusive and cause no warning.
 		e.noDeadLetters = is(s.engine.CheckRedrive(ctx, q.Name, q.Kind, q.Redrive.Target), engine.NoTarget)
 	}
 	return e
 }
 
-// replace takes a queue's new entry; the zero entry for none.
+// replace sets a queue's entry. The zero entry removes it.
 func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (err error) {
 	old := s.known[queue]
 	switch {

@@ -15,8 +15,8 @@ import (
 const (
 	maxEndpointBytes = 2048
 	maxHeaders       = 20
-	maxHeaderBytes   = 8 << 10 // of all together
-	// maxDelaySeconds is how long a message can be in flight, which it is while it waits.
+	maxHeaderBytes   = 8 << 10 // for all headers together
+	// maxDelaySeconds is the longest time in flight. Messages wait for a retry in flight.
 	maxDelaySeconds = 12 * 60 * 60
 )
 
@@ -24,7 +24,7 @@ func invalid(format string, args ...any) error {
 	return &engine.Error{Code: engine.InvalidSubscription, Text: fmt.Sprintf(format, args...)}
 }
 
-// Validate checks all that depends on neither the queue nor the server. It returns
+// Validate checks the rules that depend on neither the queue nor the server. It returns
 // InvalidSubscription or InvalidEndpoint.
 func (s Subscription) Validate() error {
 	if len(s.Endpoint) > maxEndpointBytes || origin(s.Endpoint) == "" {
@@ -47,7 +47,7 @@ func (s Subscription) Validate() error {
 		checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
 }
 
-// fits checks that the queue can do what is to happen after the last retry.
+// fits checks that the queue supports the action after the last retry.
 func (s Settings) fits(q *engine.Queue) error {
 	switch {
 	case s.OnExhausted == StopGroup && q.Kind != engine.FIFO:
@@ -127,7 +127,7 @@ func isSeparator(r rune) bool {
 func isReserved(name string, format Format) bool {
 	switch name {
 	case "content-type":
-		return format != FormatSQSD // whose body is the sender's
+		return format != FormatSQSD // in that format the sender controls the body
 	case "host", "connection", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade", "expect", "accept-encoding":
 		return true
 	}

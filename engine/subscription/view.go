@@ -10,7 +10,7 @@ const ReasonUnreadable = "unreadable"
 type View struct {
 	Subscription
 	Status consumer.Status
-	// Warning says in words what an operator should mend; empty for nothing.
+	// Warning describes a problem for an operator to fix, or is empty.
 	Warning string
 	// SigningSecret is set only by the call that made it.
 	SigningSecret string

@@ -13,12 +13,12 @@ import (
 // Consumer is a subscription, function or listener, and what is wrong with it.
 type Consumer struct {
 	*consumer.Status
-	// Notice is nil for one that needs nobody.
+	// Notice is nil if the consumer needs no attention.
 	Notice *notice.Notice
 }
 
-// Label is the consumer's name among those of its queue. That of a subscription stays the
-// same when it is made anew, so links and metrics go on.
+// Label names the consumer within its queue. A recreated subscription has the same label,
+// so links and metrics stay valid.
 func (c Consumer) Label() string {
 	if c.Kind == consumer.KindSubscription {
 		return string(c.Kind)
@@ -37,8 +37,8 @@ func (c Consumer) Batches() (sum int64) {
 	return sum
 }
 
-// same reports whether nothing that is shown has changed. The newest delivery stands for
-// all totals but that of the filter.
+// same reports whether the displayed fields are equal. Comparing the newest delivery covers
+// all totals except Filtered.
 func (c Consumer) same(o Consumer) bool {
 	return c.ID == o.ID && c.sameSetup(o) && c.State == o.State && c.Reason == o.Reason && c.Since.Equal(o.Since) &&
 		c.LastErrorAt.Equal(o.LastErrorAt) && c.Here == o.Here && c.Busy == o.Busy && c.Workers == o.Workers &&
@@ -71,10 +71,10 @@ func rosterOf(all []consumer.Status) roster {
 
 func sameConsumers(a, b []Consumer) bool { return slices.EqualFunc(a, b, Consumer.same) }
 
-// attach gives each queue its consumers, and has it judged again if they have changed.
+// attach assigns the consumers to their queues, and marks changed queues for reevaluation.
 func (v *View) attach() {
 	for i, q := range v.Queues {
-		// The subscription of a deleted queue is not that of a new one with its name.
+		// A new queue does not inherit the subscription of a deleted one with the same name.
 		own := slices.DeleteFunc(slices.Clone(v.roster[q.Queue.Name]), func(c Consumer) bool {
 			return c.Kind == consumer.KindSubscription && c.QueueID != q.Queue.ID
 		})

@@ -39,7 +39,7 @@ func Append(b []byte, q *engine.Queue, batch []engine.Delivery) []byte {
 
 // Size is how many bytes a message adds to an event.
 func Size(q *engine.Queue, d *engine.Delivery) int {
-	// The body is most of it, and is counted without a copy or a digest.
+	// The body is the largest part, so measure it without copying or hashing it.
 	rest := *d
 	rest.Body = ""
 	var room [1024]byte
@@ -48,7 +48,7 @@ func Size(q *engine.Queue, d *engine.Delivery) int {
 		switch {
 		case r == '"', r == '\\', r == '\n', r == '\r', r == '\t':
 			n++
-		case r < ' ', r == '\uFFFD': // at most; the latter may stand for a byte that is no UTF-8
+		case r < ' ', r == '\uFFFD': // an upper bound; U+FFFD may stand for invalid UTF-8
 			n += len(`u0000`)
 		}
 	}

@@ -10,9 +10,8 @@ import (
 	"queues/engine"
 )
 
-// Failures gives the messages that an answer lists in batchItemFailures, each
-// once. An error means that the list cannot be trusted, so the whole batch has
-// failed. It names the mistake and repeats nothing of the answer.
+// Failures returns the messages listed in batchItemFailures, without duplicates. An error
+// means that the list is invalid and the whole batch failed. It never quotes the answer.
 func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
 	// Keys match in any case, so a struct without JSON tags loses no failure.
 	var top struct{ BatchItemFailures json.RawMessage }
@@ -46,8 +45,9 @@ func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error
 	return failed, nil
 }
 
-// Items yields the elements of a JSON list, and ends with nil if it is no list of T. Null
-// is an empty list. It decodes one at a time: a whole list of "{}" takes many times its size.
+// Items yields the elements of a JSON list, and ends with nil if it is not a list of T.
+// Null is an empty list. It decodes one element at a time, because a decoded list of "{}"
+// is many times larger than its JSON.
 func Items[T any](list json.RawMessage) iter.Seq2[int, *T] {
 	return func(yield func(int, *T) bool) {
 		d := json.NewDecoder(bytes.NewReader(list))
@@ -67,7 +67,7 @@ func Items[T any](list json.RawMessage) iter.Seq2[int, *T] {
 	}
 }
 
-// IDs gives the ids of a batch by the text that an answer has for them.
+// IDs returns the message ids of a batch, keyed by their string form.
 func IDs(batch []engine.Delivery) map[string]engine.MessageID {
 	ids := make(map[string]engine.MessageID, len(batch))
 	for i := range batch {

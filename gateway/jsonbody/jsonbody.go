@@ -1,5 +1,5 @@
-// Package jsonbody decodes the JSON of requests strictly. It refuses what encoding/json
-// would drop or change in silence: unknown and repeated fields, and broken text.
+// Package jsonbody decodes JSON requests strictly. It rejects input that encoding/json
+// would silently drop or change: unknown fields, duplicate fields and invalid Unicode.
 package jsonbody
 
 import (
@@ -21,7 +21,7 @@ const (
 	maxDepth  = 8
 )
 
-// Fault is what is wrong with a body.
+// Fault describes an invalid body.
 type Fault struct {
 	// Text is a sentence for the caller.
 	Text         string
@@ -106,7 +106,8 @@ func (s *scanner) value(depth int) error {
 			if err != nil {
 				return err
 			}
-			// The decoder takes "EXCEPT" for "except". Deeper keys may be tags, whose case counts.
+			// encoding/json matches fields in any case. Nested keys may be tags, which are
+			// case-sensitive.
 			if name, ok := key.(string); ok && depth == 0 {
 				key = strings.ToLower(strings.ToUpper(name))
 			}

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// guardedListener closes connections from other networks before they cost anything:
-// strangers must not crowd out the silent connections of busy workers.
+// guardedListener closes connections from unlisted networks immediately, so that they
+// cannot evict the idle connections of busy workers.
 type guardedListener struct {
 	net.Listener
 	access Access
@@ -30,7 +30,7 @@ func (l *guardedListener) Accept() (net.Conn, error) {
 			l.log.Warn("a connection to a function's port was refused: if it is a worker's, list its network in --lambda-from",
 				slog.String("remote", c.RemoteAddr().String()))
 		}
-		_ = c.Close() // it was told nothing
+		_ = c.Close() // nothing was written
 	}
 }
 
@@ -46,20 +46,20 @@ func (a Access) hears(peer net.Addr) bool {
 	return slices.ContainsFunc(a.From, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
-// objection says why a request may be that of a web page; empty if it is not.
-func (a Access) objection(r *http.Request) string {
+// checkBrowser returns the reason to suspect that a web page sent the request, or "".
+func (a Access) checkBrowser(r *http.Request) string {
 	h := r.Header
 	if h["Origin"] != nil || h["Referer"] != nil || h["Sec-Fetch-Site"] != nil || strings.HasPrefix(r.UserAgent(), "Mozilla/") {
 		return "This port serves Lambda functions, not browsers."
 	}
-	if !a.knows(r.Host) {
+	if !a.allowsHost(r.Host) {
 		return "The Host is a public name, which a web page could point at this port. List it in the server's --lambda-host."
 	}
 	return ""
 }
 
-// knows reports whether a Host is listed, or is one that no stranger can own.
-func (a Access) knows(host string) bool {
+// allowsHost reports whether host is listed, or is a name that an attacker cannot register.
+func (a Access) allowsHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}

@@ -35,13 +35,13 @@ const (
 // Answers says how the results of a function are read.
 type Answers struct {
 	ItemFailures ItemFailures
-	// IgnoreOrder deletes what is not listed as failed even behind a failure of its FIFO
-	// group, as AWS does.
+	// IgnoreOrder deletes every message not listed as failed, even after a failure in its FIFO
+	// group. AWS does the same.
 	IgnoreOrder bool
 }
 
-// judge reads what a handler has returned.
-func (a Answers) judge(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
+// resultOf converts a handler's response to a result.
+func (a Answers) resultOf(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
 	failed, err := event.Failures(body, b.Messages)
 	switch {
 	case a.ItemFailures == ItemFailuresOff && (err != nil || len(failed) > 0):
@@ -105,7 +105,7 @@ func streamErrorText(trailer http.Header) string {
 	return errorText(body, trailer)
 }
 
-// brief makes a worker's text fit for a log or a terminal.
+// brief makes a worker's text short and safe for a log or a terminal.
 func brief(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {

@@ -1,21 +1,20 @@
-// Package lambda serves the Lambda Runtime API, by which an unchanged function consumes
-// a queue. A [Server] is the port of one function, and [Functions] runs those of a node.
-// Batching, claiming and settling are the business of package consumer.
+// Package lambda serves the Lambda Runtime API, so that an unmodified function can consume
+// a queue. A [Server] serves one function, and [Functions] runs all functions of a node.
+// Package consumer does the batching, claiming and settling.
 //
 // Most decisions follow from what AWS's clients do:
 //
-//   - An open "next" is a free worker. It gets a batch or a closed connection, never an
-//     error for a server that stops: clients exit on an error, and some connect again
-//     after a close.
+//   - A pending "next" request is an idle worker. At shutdown it gets a closed connection
+//     instead of an error: clients exit on an error, but some reconnect after a close.
 //   - Every answer is application/json. Without a type the Node and Python clients die
 //     of a segmentation fault.
-//   - A result always gets 202, also a late, unknown or too large one. Anything else
-//     ends a Go or Python process.
+//   - A result always gets 202, even if it is late, unknown or too large. Any other status
+//     makes a Go or Python process exit.
 //   - A closed connection is a dead worker, if its client is known to keep connections.
 //     Others, such as a shell script with curl, have until the deadline to answer.
 //   - AWS kills a function at its deadline, and we cannot. So the batch stays with the
 //     worker a little longer, and a late answer counts.
-//   - Clients cannot sign, and a plain GET takes messages. So the port hears only listed
-//     networks, by the real peer, and no browser. It also checks Host, because over plain
-//     HTTP a page on a rebound name need not look like a browser.
+//   - Clients cannot sign requests, and a plain GET takes messages. So the port accepts
+//     only peers in listed networks, and rejects browsers. It also checks Host against DNS
+//     rebinding, because over plain HTTP a browser is not always recognizable.
 package lambda

@@ -22,7 +22,7 @@ const (
 	runtimePath    = "/2018-06-01/runtime/"
 	invocationPath = runtimePath + "invocation/"
 	jsonType       = "application/json"
-	// maxSkipped bounds what is read of a result that is too large.
+	// maxSkipped limits the bytes discarded from an oversized result.
 	maxSkipped = 256 << 20
 )
 
@@ -39,8 +39,8 @@ type door struct {
 // Serve answers one request of a worker.
 func (d *door) Serve(x *gateway.Exchange) {
 	r := x.Request
-	if objection := d.access.objection(r); objection != "" {
-		fail(x, http.StatusForbidden, "AccessDenied", objection)
+	if checkBrowser := d.access.checkBrowser(r); checkBrowser != "" {
+		fail(x, http.StatusForbidden, "AccessDenied", checkBrowser)
 		return
 	}
 	rest, isCall := strings.CutPrefix(r.URL.Path, invocationPath)
@@ -51,7 +51,7 @@ func (d *door) Serve(x *gateway.Exchange) {
 	case post && isCall && (verb == "response" || verb == "error"):
 		d.answer(x, id, verb == "error")
 	case post && r.URL.Path == runtimePath+"init/error":
-		body, _ := x.Body() // without it the line only says less
+		body, _ := x.Body() // the body only adds detail to the log
 		d.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
 		accept(x)
 	default:
@@ -61,7 +61,7 @@ func (d *door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Refuse answers what the front refuses.
+// Refuse answers a request that the front rejected.
 func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
 	fail(x, r.Status, strings.ReplaceAll(http.StatusText(r.Status), " ", ""), r.Text)
 }
@@ -80,8 +80,8 @@ func (d *door) next(x *gateway.Exchange) {
 	}
 	x.Entry.Action = "NextInvocation"
 	body := event.Append(nil, call.Queue, call.Messages)
-	// Before Undo is set there is always room. The consumer's budget has bounded the
-	// batch, and a refusal would end the worker.
+	// HoldAnswer cannot fail before Undo is set. The consumer's budget already limits the
+	// batch, and an error would make the worker exit.
 	x.HoldAnswer(len(body))
 	x.Undo = func(context.Context) {
 		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
@@ -111,7 +111,7 @@ func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
 		result.Text, result.Quoted = streamErrorText(r.Trailer), true
 	default:
-		result = d.answers.Load().judge(body, call.Batch, log)
+		result = d.answers.Load().resultOf(body, call.Batch, log)
 	}
 	late := call != nil && call.Overdue() > 0
 	if late && result.Kind == consumer.Failed {

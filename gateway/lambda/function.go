@@ -23,8 +23,8 @@ const (
 	maxFilters     = 10
 	// plainBatch is the default size, and the largest without a window or on a FIFO queue.
 	plainBatch = 10
-	// defaultTimeout is a queue's default visibility timeout, so the longest timeout that
-	// AWS allows on such a queue.
+	// defaultTimeout equals the default visibility timeout. AWS allows no longer timeout on
+	// such a queue.
 	defaultTimeout = 30 * time.Second
 )
 
@@ -44,12 +44,12 @@ type Function struct {
 	Filtered consumer.Filtered
 	// Backoff doubles the wait for a retry with each receive.
 	Backoff bool
-	// StopGroupAfter stops a FIFO group whose first message has failed so often.
+	// StopGroupAfter is the number of failures of its first message that stops a FIFO group.
 	StopGroupAfter int
 	Answers        Answers
 }
 
-// Validate reports the first mistake, in AWS's words where AWS refuses the same.
+// Validate returns the first error. It uses AWS's message where AWS has the same rule.
 func (f Function) Validate() error {
 	_, port, err := net.SplitHostPort(f.Listen)
 	if err == nil {
@@ -85,9 +85,9 @@ func isName(text string) bool {
 	return text != "" && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") == ""
 }
 
-// DefaultSettings returns those of a function that was told nothing else.
+// DefaultSettings returns the default consumer settings of a function.
 func DefaultSettings() consumer.Settings {
-	// No record is larger than one of this queue.
+	// This queue yields the largest possible records.
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	return consumer.Settings{

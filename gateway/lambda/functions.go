@@ -12,7 +12,7 @@ import (
 	"queues/engine/consumer"
 )
 
-// Node is what [Functions] needs of the server. All but Access is required.
+// Node holds the dependencies of [Functions]. Only Access is optional.
 type Node struct {
 	Consumers *consumer.Registry
 	Clock     engine.Clock
@@ -27,7 +27,7 @@ type Functions struct {
 	node    Node
 	serving sync.WaitGroup
 
-	// mu lets changes take turns. No request waits for it.
+	// mu serializes changes. No request waits for it.
 	mu     sync.Mutex
 	ports  []Port
 	closed bool
@@ -46,9 +46,10 @@ func NewFunctions(n Node) *Functions { return &Functions{node: n} }
 // ConsumerID returns the id of a function's consumer.
 func ConsumerID(name string) string { return "function/" + name }
 
-// Apply makes the list the functions of this node. One that keeps its name and address
-// keeps its workers. Batches that are out at one that ends come again. An invalid list
-// changes nothing. A function whose port cannot be opened is left out and reported.
+// Apply replaces the functions of this node. A function that keeps its name and address
+// keeps its workers. The batches in flight of a removed function are redelivered. An
+// invalid list changes nothing. A function whose port cannot be opened is skipped and
+// reported.
 func (s *Functions) Apply(functions []Function) error {
 	if err := ValidateAll(functions); err != nil {
 		return err
@@ -75,7 +76,7 @@ func (s *Functions) Apply(functions []Function) error {
 	return errors.Join(errs...)
 }
 
-// put serves a function at its port, or at a new one if that is zero.
+// put serves f on p, or on a new port if p is zero.
 func (s *Functions) put(f Function, p Port) error {
 	settings, err := f.settings()
 	if err == nil && p.server == nil {
@@ -113,7 +114,7 @@ func (s *Functions) open(f Function) (Port, error) {
 	return Port{Listener: l, server: server}, nil
 }
 
-// close frees the address, also if Serve has not begun yet.
+// close frees the address, even if Serve has not started.
 func (p Port) close() error { return errors.Join(unlessClosed(p.Listener.Close()), p.server.Close()) }
 
 // Ports returns the functions that are being served.

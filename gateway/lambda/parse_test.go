@@ -93,7 +93,7 @@ func FuzzTexts(f *testing.F) {
 			t.Errorf("the error is %q", got)
 		}
 		b := consumer.Batch{Queue: &engine.Queue{Kind: engine.FIFO}, Messages: []engine.Delivery{{Message: engine.Message{Body: text, Group: text}}}}
-		if r := (Answers{ItemFailures: ItemFailuresOff}).judge([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
+		if r := (Answers{ItemFailures: ItemFailuresOff}).resultOf([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
 			t.Errorf("without item failures: %+v", r)
 		}
 		if !criteria.match(&b.Messages[0]) {

@@ -14,10 +14,10 @@ import (
 // goIdle is a little less than the 90 seconds after which Go closes an idle connection.
 const goIdle = 80 * time.Second
 
-// roster makes a worker of each connection that has asked for a batch.
+// roster tracks one worker for each connection that has requested a batch.
 type roster struct {
 	pool *consumer.Workers
-	// open ends when the server stops, by close.
+	// open is canceled by close when the server stops.
 	open  context.Context
 	close context.CancelFunc
 
@@ -29,8 +29,8 @@ type roster struct {
 type member struct {
 	*consumer.Worker
 	client, host string
-	// began and due are those of its last batch, by the machine's clock and under the
-	// roster's lock.
+	// began and due are the wall-clock start and deadline of its last batch. The roster's lock
+	// guards them.
 	began, due time.Time
 }
 
@@ -49,7 +49,7 @@ func (r *roster) next(x *gateway.Exchange) (*consumer.Call, time.Time, error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// The engine's clock may be a database's. A function compares with the machine's.
+	// The engine may use the database's clock, but a function uses the wall clock.
 	m.began = time.Now()
 	m.due = m.began.Add(call.Deadline.Sub(call.Sent))
 	return call, m.due, nil
@@ -94,13 +94,13 @@ func (r *roster) watch(conn context.Context, m *member) {
 	}
 }
 
-// isDead reports whether the end of a member's connection proves the end of its process.
+// isDead reports whether a member's closed connection proves that its process exited.
 func (r *roster) isDead(m *member) bool {
 	switch program, _, _ := strings.Cut(m.client, "/"); program {
 	case "aws-lambda-nodejs", "aws-lambda-python", "AWS_Lambda_Cpp":
 		return true
 	case "aws-lambda-go":
-		// With several calls at once Go also closes the connections that it can spare.
+		// With concurrent calls, a Go client also closes surplus idle connections.
 		for _, other := range r.members {
 			if other.host == m.host && other.client == m.client {
 				return false

@@ -23,7 +23,7 @@ const (
 
 // Options configure a [Server]. Name, Workers and Log are required.
 type Options struct {
-	// Name is the function's.
+	// Name is the function's name.
 	Name    string
 	Workers *consumer.Workers
 	Log     *slog.Logger
@@ -54,16 +54,16 @@ func New(o Options) *Server {
 	log := o.Log.With(slog.String("function", o.Name))
 	d := &door{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
 	d.answers.Store(&o.Answers)
-	// A worker's connection is silent while it works, and a streamed result takes as long.
-	patience := MaxTimeout + consumer.ClaimMargin
+	// A connection may be idle, or stream a result, for as long as a function runs.
+	timeout := MaxTimeout + consumer.ClaimMargin
 	front := gateway.New(gateway.Options{
 		Door: d, DoorChecksPages: true, Log: log, Drain: d.roster.close,
 		Limits: gateway.Limits{
 			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * maxConcurrency,
-			IdleTimeout: patience, BodyTimeout: patience, StopTimeout: time.Second,
+			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,
 		},
 	})
-	front.KeepPort() // so that it refuses nobody while it stops
+	front.KeepPort() // do not reject requests during shutdown
 	return &Server{door: d, front: front}
 }
 
@@ -79,8 +79,8 @@ func (s *Server) Serve(l net.Listener) error {
 	return unlessClosed(s.front.Serve(&guardedListener{Listener: l, access: s.door.access, log: s.door.log}))
 }
 
-// Close dismisses all workers. Batches that they still have count as crashed, so stop
-// the consumer first.
+// Close disconnects all workers. Their unanswered batches count as crashed, so stop the
+// consumer first.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	l := s.listener

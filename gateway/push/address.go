@@ -71,7 +71,7 @@ var (
 	teredo     = netip.MustParsePrefix("2001::/32")
 )
 
-// embedded gives the IPv4 address that a translator or tunnel would take a to, or a.
+// embedded returns the IPv4 address inside a translated or tunneled address, or else a.
 func embedded(a netip.Addr) netip.Addr {
 	switch b := a.As16(); {
 	case endsInIPv4.contain(a) && !a.IsLoopback():
@@ -138,8 +138,8 @@ func mayBeLocal(a netip.Addr) bool {
 	})
 }
 
-// CheckEndpoint says in words why a subscription cannot have this endpoint. A
-// name that does not resolve yet is accepted: every connection is checked again.
+// CheckEndpoint returns an error if the endpoint is not allowed. It accepts a name that
+// does not resolve yet, because every connection is checked again.
 func (p *Pusher) CheckEndpoint(endpoint string, trusted bool) error {
 	u, port, err := parseEndpoint(endpoint)
 	if err != nil {
@@ -157,8 +157,8 @@ func (p *Pusher) CheckEndpoint(endpoint string, trusted bool) error {
 	return err
 }
 
-// addressesOf gives what is known of a host now. Trusted names are not looked
-// up, so that a server's own configuration never waits for DNS.
+// addressesOf returns the known addresses of a host. Trusted names are not resolved, so the
+// server's own configuration never waits for DNS.
 func (p *Pusher) addressesOf(host string, trusted bool) []netip.Addr {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{a}

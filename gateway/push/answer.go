@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// Every request may read shortAnswer bytes, which hold the results of any
-	// batch. Only maxLongAnswers at once read on, up to maxAnswer.
+	// Every request may read shortAnswer bytes, enough for the results of any batch. Only
+	// maxLongAnswers requests at a time may read more, up to maxAnswer.
 	shortAnswer    = 32 << 10
 	maxAnswer      = 1 << 20
 	maxLongAnswers = 16
@@ -29,10 +29,10 @@ const (
 	maxDelaySeconds = 86_400
 )
 
-// judge says what an answer means. It fails if the answer breaks off.
-func (t *target) judge(ctx context.Context, answer *http.Response, batch []engine.Delivery) (consumer.Result, error) {
+// resultOf converts a response to a result. It fails if the body is truncated.
+func (t *target) resultOf(ctx context.Context, answer *http.Response, batch []engine.Delivery) (consumer.Result, error) {
 	if answer.StatusCode/100 != 2 {
-		// The body stays unread: that of a 101 would never end.
+		// Do not read the body: after a 101 it would never end.
 		return refusal(answer.StatusCode, answer.Header, time.Now()), nil
 	}
 	result := consumer.Result{Kind: consumer.Answered, Status: answer.StatusCode}
@@ -106,8 +106,8 @@ func mayBeObject(beginning []byte) bool {
 	return len(beginning) == 0 || beginning[0] == '{'
 }
 
-// outcomes reads the body of a 2xx. An error fails the whole batch. JSON counts
-// whatever its Content-Type, lest a forgotten header delete failed messages.
+// outcomes parses the body of a 2xx. An error fails the whole batch. JSON is honored with
+// any Content-Type, so that a missing header cannot delete failed messages.
 func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []engine.Delivery) (map[engine.MessageID]consumer.Outcome, error) {
 	if len(body) > maxAnswer {
 		return nil, errors.New("the answer is longer than 1 MiB")

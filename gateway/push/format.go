@@ -15,7 +15,7 @@ import (
 	"queues/protocol"
 )
 
-// encode gives the body of a request, and sets the headers of its format.
+// encode returns the request body, and sets the headers of its format.
 func (t *target) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
 	switch {
 	case t.sub.Format == subscription.FormatLambda:
@@ -34,7 +34,7 @@ func (t *target) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
 	return t.encodeBatch("queues.batch", b, b.Messages), nil
 }
 
-// bufferFor gives a buffer that seldom has to grow.
+// bufferFor returns a buffer that is usually large enough for the batch.
 func bufferFor(b *consumer.Batch) []byte {
 	const envelope = 512
 	n := envelope
@@ -71,9 +71,9 @@ func (t *target) encodeBatch(kind string, b *consumer.Batch, messages []engine.D
 	return append(out, "]}"...)
 }
 
-// setDaemonHeaders sets the headers of Elastic Beanstalk's worker daemon. The
-// daemon would also post to the path that a message names. We only pass that on:
-// whoever may send must not choose what the server calls.
+// setDaemonHeaders sets the headers of Elastic Beanstalk's worker daemon. The daemon would
+// also post to a path named by the message. We only forward that path in a header, because
+// senders must not choose the URL that the server calls.
 func setDaemonHeaders(h http.Header, q *engine.Queue, d *engine.Delivery) {
 	set := func(name, value string) {
 		if !strings.ContainsFunc(name, notInName) && !strings.ContainsFunc(value, notInValue) {

@@ -17,8 +17,8 @@ const (
 	MaxConnections = 2048
 
 	connectTimeout = 5 * time.Second
-	// idleTimeout is below the 5 s of Node, Apache and uvicorn. A request that
-	// crosses the endpoint's close would count as a failure.
+	// idleTimeout is below the 5 s of Node, Apache and uvicorn. A request that races with the
+	// endpoint's close would count as a failure.
 	idleTimeout    = 4 * time.Second
 	maxHeaderBytes = 16 << 10
 )
@@ -27,12 +27,12 @@ const (
 type Options struct {
 	// Allowed are networks that every subscription may push to, also by plain HTTP.
 	Allowed []netip.Prefix
-	// Own gives the addresses that the server listens on. Nobody may push to them.
+	// Own returns the addresses that the server listens on. Pushing to them is forbidden.
 	Own func() []net.Addr
-	// Roots are the authorities of endpoints' certificates; nil for the system's.
+	// Roots are the CAs for endpoint certificates; nil means the system's.
 	Roots *x509.CertPool
-	// MaxConnections bounds the requests under way. Fewer than that are kept idle
-	// beside them.
+	// MaxConnections limits concurrent requests. A smaller number of idle connections is kept
+	// in addition.
 	MaxConnections int
 	// Dial is for tests. It replaces the network, and with it the check at dial time.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -43,8 +43,8 @@ type Pusher struct {
 	options    Options
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	transports [anywhere + 1]*http.Transport
-	room       room
-	// longAnswers has an element for each long answer in memory.
+	quota      quota
+	// longAnswers is a semaphore for the long answers in memory.
 	longAnswers chan struct{}
 }
 
@@ -53,7 +53,7 @@ func New(o Options) *Pusher {
 	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
 	p := &Pusher{
 		options: o, lookup: net.DefaultResolver.LookupNetIP,
-		room:        room{size: o.MaxConnections, held: make(map[string]int)},
+		quota:       quota{size: o.MaxConnections, held: make(map[string]int)},
 		longAnswers: make(chan struct{}, maxLongAnswers),
 	}
 	for r := range p.transports {

@@ -34,8 +34,8 @@ type target struct {
 	invalid error
 }
 
-// Target gives the endpoint of a subscription. Without secrets its requests are
-// not signed. It holds nothing that must be closed.
+// Target returns the target for a subscription. Without secrets its requests are unsigned.
+// It need not be closed.
 func (p *Pusher) Target(s subscription.Subscription) consumer.Target {
 	u, _, err := parseEndpoint(s.Endpoint)
 	return &target{pusher: p, sub: s, url: u, invalid: err}
@@ -43,7 +43,7 @@ func (p *Pusher) Target(s subscription.Subscription) consumer.Target {
 
 // Reserve waits until the node has room for a request.
 func (t *target) Reserve(ctx context.Context) (consumer.Slot, error) {
-	if err := t.pusher.room.enter(ctx, t.sub.Slug); err != nil {
+	if err := t.pusher.quota.acquire(ctx, t.sub.Slug); err != nil {
 		return nil, err
 	}
 	return slot{t}, nil
@@ -51,8 +51,8 @@ func (t *target) Reserve(ctx context.Context) (consumer.Slot, error) {
 
 type slot struct{ *target }
 
-// Cancel gives the room back.
-func (s slot) Cancel() { s.pusher.room.leave(s.sub.Slug) }
+// Cancel releases the slot.
+func (s slot) Cancel() { s.pusher.quota.release(s.sub.Slug) }
 
 // Deliver posts the batch and reads the answer.
 func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
@@ -73,11 +73,11 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	case err == nil:
 		return result
 	case !connected.Load():
-		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect: " + inWords(err)}
+		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect: " + describeError(err)}
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return consumer.Result{Kind: consumer.TimedOut, Text: fmt.Sprintf("no complete answer within %s", timeout.Round(time.Millisecond))}
 	default:
-		return consumer.Result{Kind: consumer.Crashed, Text: "no complete answer: " + inWords(cmp.Or(ctx.Err(), err))}
+		return consumer.Result{Kind: consumer.Crashed, Text: "no complete answer: " + describeError(cmp.Or(ctx.Err(), err))}
 	}
 }
 
@@ -140,12 +140,12 @@ func (t *target) post(r *http.Request, b *consumer.Batch) (consumer.Result, erro
 		return consumer.Result{}, err
 	}
 	defer answer.Body.Close() //nolint:errcheck // it is only read
-	return t.judge(r.Context(), answer, b.Messages)
+	return t.resultOf(r.Context(), answer, b.Messages)
 }
 
-// inWords explains a failure of the network. The error's own text will not do:
-// it may quote the other side, or name addresses of the server's network.
-func inWords(err error) string {
+// describeError describes a network error. The error's own text is unsafe: it may quote the
+// endpoint or reveal internal addresses.
+func describeError(err error) string {
 	if refused, ok := errors.AsType[addressError](err); ok {
 		return refused.Error()
 	}

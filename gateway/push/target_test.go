@@ -60,8 +60,8 @@ func subscribed(endpoint string, trusted bool) subscription.Subscription {
 func wantResult(t testing.TB, p *Pusher, s subscription.Subscription, kind consumer.ResultKind, text string) {
 	t.Helper()
 	slot, _ := p.Target(s).Reserve(t.Context())
-	if r := slot.Deliver(t.Context(), sample()); r.Kind != kind || !strings.Contains(r.Text, text) || strings.Contains(r.Text, "hush") || p.room.used != 0 {
-		t.Errorf("%s: got %s %q, want %s %q; %d places are taken", s.Endpoint, r.Kind, r.Text, kind, text, p.room.used)
+	if r := slot.Deliver(t.Context(), sample()); r.Kind != kind || !strings.Contains(r.Text, text) || strings.Contains(r.Text, "hush") || p.quota.used != 0 {
+		t.Errorf("%s: got %s %q, want %s %q; %d places are taken", s.Endpoint, r.Kind, r.Text, kind, text, p.quota.used)
 	}
 }
 

@@ -1,15 +1,16 @@
-// Package rest is the door of the Queues API: the domain in its own words, as plain
-// HTTP and JSON. openapi.yaml is the contract, and every call of the tests is held to it.
+// Package rest is the door of the Queues API, the native HTTP and JSON API. openapi.yaml is
+// the contract, and the tests validate every call against it.
 //
 // Decisions:
 //
-//   - What may be stored is compat's rule, so that SQS can show every queue and message.
-//     Where the two APIs behave differently, an engine call has a named field for it.
+//   - Package compat validates all stored data, so that SQS can show every queue and
+//     message. Where the two APIs behave differently, the engine call has an explicit
+//     field.
 //   - A path names a queue by id or slug, never by name. A late request cannot reach a
 //     new queue that has taken the name.
-//   - Under /live/v1 the receipt handle is the credential, and a token is not looked at.
-//     It carries what its receiver was allowed at the receive. So one that has lost its
-//     access can still finish what it holds, and none gains a right.
+//   - Under /live/v1 the receipt handle is the credential, and tokens are ignored. A handle
+//     carries its receiver's permissions from the time of the receive. So a receiver that
+//     loses access can still settle its messages, but gains no permission.
 //   - Errors never repeat a body or a handle, because the recent calls keep their text.
 //   - Content-Type is ignored, so that "curl -d" works. The front keeps other sites'
 //     pages out.

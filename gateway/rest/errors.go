@@ -14,7 +14,7 @@ import (
 	"queues/gateway"
 )
 
-// apiError is an error in the API's words.
+// apiError is an error in the API's format.
 type apiError struct {
 	Code      string  `json:"code"`
 	Message   string  `json:"message"`
@@ -51,8 +51,8 @@ func atIndex(i int, err error) *apiError {
 	return e
 }
 
-// translations has a row for each code that a caller can do something about. A row
-// without a text takes the engine's.
+// translations has a row for each code that a caller can act on. A row without a text uses
+// the engine's.
 var translations = map[engine.Code]struct {
 	status     int
 	code, text string
@@ -93,7 +93,7 @@ var translations = map[engine.Code]struct {
 	engine.Closed:               {503, "unavailable", "The server is shutting down."},
 }
 
-// translate puts any error into the API's words.
+// translate converts any error to an apiError.
 func translate(err error) *apiError {
 	if e, ok := errors.AsType[*apiError](err); ok {
 		return e
@@ -125,7 +125,7 @@ func translate(err error) *apiError {
 	return e
 }
 
-// refused puts a refusal of the front into the API's words.
+// refused converts a refusal by the front to an apiError.
 func refused(r *gateway.Refusal) *apiError {
 	e := &apiError{status: r.Status, Message: r.Text, retryAfter: r.RetryAfter}
 	switch r.Reason {
@@ -134,7 +134,7 @@ func refused(r *gateway.Refusal) *apiError {
 	case gateway.Stopping, gateway.SlowBody, gateway.Unavailable:
 		e.Code = "unavailable"
 	case gateway.Full, gateway.NoMemory, gateway.Busy:
-		if e.Code = "throttled"; r.RetryAfter == 0 { // only a rate knows when
+		if e.Code = "throttled"; r.RetryAfter == 0 { // only rate limits set RetryAfter
 			e.status, e.Code = http.StatusServiceUnavailable, "overloaded"
 		}
 	case gateway.TooLarge:

@@ -7,21 +7,21 @@ import (
 	"queues/engine"
 )
 
-// defaultMessageBytes bounds a message of a queue made here, unless it says otherwise.
+// defaultMessageBytes is the default message size limit of queues created through this API.
 // A batch may always be that large.
 const defaultMessageBytes = 256 << 10
 
-// Limits hold for this door alone. Zero means no limit.
+// Limits apply only to this door. Zero means no limit.
 type Limits struct {
 	// Rates apply where the engine has none.
 	Rates engine.QueueRates
-	// MaxSends bounds the sends under way to one queue.
+	// MaxSends limits concurrent sends to one queue.
 	MaxSends int
 	// MaxQueues bounds the queues of a project in a region.
 	MaxQueues int
-	// LiveRate bounds the calls a second of one address under /live/v1, and ForgedRate
-	// those with nothing but forged handles. They are counted apart, so that a guesser
-	// does not lock out the workers behind the same proxy.
+	// LiveRate limits the calls per second from one address under /live/v1. ForgedRate limits
+	// calls that have only forged handles. Separate limits keep an attacker from locking out
+	// workers behind the same proxy.
 	LiveRate, ForgedRate int
 }
 
@@ -30,7 +30,7 @@ func DefaultLimits() Limits {
 	return Limits{Rates: engine.QueueRates{Standard: 3000, FIFO: 300}, MaxSends: 256, MaxQueues: 1000, LiveRate: 30_000, ForgedRate: 100}
 }
 
-// on returns the grant under the limits.
+// on applies the limits to a grant.
 func (l *Limits) on(g engine.Grant) engine.Grant {
 	rate := l.Rates.Standard
 	if g.Kind == engine.FIFO && !compat.HighThroughput(g.Queue) {
@@ -39,7 +39,7 @@ func (l *Limits) on(g engine.Grant) engine.Grant {
 	return g.Within(engine.Limits{Rate: rate, MaxSends: l.MaxSends, CountWaitsLate: true})
 }
 
-// countLive counts a call under /live/v1, and refuses one too many.
+// countLive applies the rate limit to a call under /live/v1.
 func (d *Door) countLive(r *request, forged bool) error {
 	limiter, rate, what := &d.live, d.o.Limits.LiveRate, "calls"
 	if forged {

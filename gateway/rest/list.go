@@ -24,7 +24,7 @@ func (r *request) page() (after string, limit int, err error) {
 	if err != nil || after != "" && !compat.ValidName(strings.TrimSuffix(after, wire.FIFOSuffix), engine.Standard) {
 		return "", 0, invalid("cursor must be the nextCursor of an earlier answer.")
 	}
-	limit, _ = strconv.Atoi(cmp.Or(r.query.Get("limit"), "100")) // what is no number is out of range
+	limit, _ = strconv.Atoi(cmp.Or(r.query.Get("limit"), "100")) // an invalid number fails the range check
 	return after, limit, inRange("limit", &limit, compat.RangePage)
 }
 
@@ -58,8 +58,8 @@ func (d *Door) listQueues(r *request) (any, error) {
 	return d.list(r, engine.ListQueuesResult{Queues: found[:min(limit, len(found))], More: len(found) > limit}, include != "")
 }
 
-// candidates returns a page of the project's queues, or those of the name asked for. To
-// find a queue by name takes the permission to list all, or to find that one.
+// candidates returns a page of the project's queues, or those with the requested name. A
+// lookup by name needs permission to list all queues or to find that one.
 func (r *request) candidates(p engine.ListQueuesParams) (found engine.ListQueuesResult, err error) {
 	if !r.query.Has("name") {
 		return r.engine.ListQueues(r.ctx, r.who, p)

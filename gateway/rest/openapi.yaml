@@ -4,7 +4,7 @@ info:
   version: "1"
   description: |
     Queues and messages as plain HTTP and JSON, on the same port and the same queues as the SQS API.
-    Unknown fields and parameters are refused. No body is the same as `{}`.
+    Unknown fields and parameters are refused. An empty body is treated as `{}`.
     Every answer has the header `Queues-Request-Id`.
 security:
   - token: []
@@ -47,7 +47,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: UpdateQueue
-      summary: Change the settings given
+      summary: Update a queue
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/QueueChange'}}}}
       responses:
         '200':
@@ -65,7 +65,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
       operationId: PurgeQueue
-      summary: Delete all messages, also delayed ones and those in flight
+      summary: Delete all messages, including delayed ones and those in flight
       responses:
         '200':
           description: Purged.
@@ -177,7 +177,7 @@ paths:
       summary: Stop a redrive
       responses:
         '200':
-          description: What was moved stays moved.
+          description: Stopped. Messages already moved are not moved back.
           content: {application/json: {schema: {$ref: '#/components/schemas/Redrive'}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/projects/{project}/queues/{queue}/messages:
@@ -273,7 +273,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: UpdateSubscription
-      summary: Change the named settings
+      summary: Update the subscription
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/SubscriptionChange'}}}
       responses:
@@ -283,7 +283,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: DeleteSubscription
-      summary: End the subscription. Answers to batches that are out still count
+      summary: Delete the subscription. Batches in flight are still settled
       responses:
         '204':
           description: Deleted.
@@ -292,7 +292,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
       operationId: PauseSubscription
-      summary: Stop pushing. Receives go on
+      summary: Pause pushing. Receives are not affected
       responses:
         '200':
           description: The subscription.
@@ -302,7 +302,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
       operationId: ResumeSubscription
-      summary: Push again, and give stopped groups another try
+      summary: Resume pushing and retry stopped groups
       responses:
         '200':
           description: The subscription.
@@ -324,10 +324,10 @@ paths:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
       operationId: TestSubscription
-      summary: Send one signed request that has no message of the queue
+      summary: Send a signed test request without touching the queue
       responses:
         '200':
-          description: What the endpoint did, also if it failed.
+          description: The result of the delivery, even if it failed.
           content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}
         default: {$ref: '#/components/responses/Error'}
   /v1/openapi.yaml:
@@ -349,7 +349,7 @@ components:
     redrive: {name: redrive, in: path, required: true, schema: {type: string}}
     region: {name: region, in: query, description: Where to list or create. The default is the server's region., schema: {type: string}}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-    cursor: {name: cursor, in: query, description: The `nextCursor` of the page before., schema: {type: string}}
+    cursor: {name: cursor, in: query, description: The `nextCursor` of the previous page., schema: {type: string}}
   responses:
     Error:
       description: The call failed.
@@ -360,11 +360,11 @@ components:
   schemas:
     QueueType: {type: string, enum: [standard, fifo]}
     Policy: {type: object, description: The same document as the `Policy` attribute of SQS.}
-    VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message is hidden. A new queue has 30.}
-    Retention: {type: integer, minimum: 60, maximum: 1209600, description: A new queue has 345600. A change also applies to stored messages.}
+    VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message is hidden. The default is 30.}
+    Retention: {type: integer, minimum: 60, maximum: 1209600, description: The default is 345600. A change also applies to stored messages.}
     Delay: {type: integer, minimum: 0, maximum: 900, description: How long a new message is hidden.}
     Wait: {type: integer, minimum: 0, maximum: 20, description: How long a receive waits for a first message.}
-    MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: Body and attributes together. A new queue has 262144.}
+    MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: Body and attributes together. The default is 262144.}
     NewQueue:
       type: object
       additionalProperties: false
@@ -408,7 +408,7 @@ components:
         maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
         contentBasedDedup: {type: boolean, description: FIFO queues only.}
         redrive: {$ref: '#/components/schemas/RedriveRule'}
-        onHold: {type: boolean, description: An operator has made all receives answer empty.}
+        onHold: {type: boolean, description: An operator has put the queue on hold. Receives return no messages.}
         partitions: {type: integer, description: Always 1.}
         counts: {$ref: '#/components/schemas/Counts'}
         subscription: {type: string, nullable: true, description: The slug of the subscription.}
@@ -439,7 +439,7 @@ components:
         visible: {type: integer}
         inFlight: {type: integer}
         delayed: {type: integer}
-        truncated: {type: boolean, description: A count was cut off at 100000.}
+        truncated: {type: boolean, description: A count was capped at 100000.}
         oldestMessageAgeSeconds: {type: integer}
     QueueList:
       type: object
@@ -602,19 +602,19 @@ components:
       type: object
       additionalProperties: false
       properties:
-        endpoint: {type: string, maxLength: 2048, description: A URL. Only who may configure the queue is shown its query.}
-        format: {type: string, enum: [queues, lambda, sqsd], description: At first `queues`.}
-        headers: {type: object, maxProperties: 20, additionalProperties: {type: string}, description: Replaced as a whole. Values are shown as `(hidden)`. Sending that back keeps a value while the host stays.}
-        batchSize: {type: integer, minimum: 1, maximum: 100, description: At first 10. Always 1 with `sqsd`.}
-        batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60, description: How long a message waits for its batch to fill. At first 5.}
-        maxConcurrency: {type: integer, minimum: 1, maximum: 250, description: At first 10.}
+        endpoint: {type: string, maxLength: 2048, description: A URL. Its query is shown only to callers who may configure the queue.}
+        format: {type: string, enum: [queues, lambda, sqsd], description: The default is `queues`.}
+        headers: {type: object, maxProperties: 20, additionalProperties: {type: string}, description: Replaced as a whole. Values are shown as `(hidden)`. Sending that back keeps a value unless the host changes.}
+        batchSize: {type: integer, minimum: 1, maximum: 100, description: The default is 10. Always 1 with `sqsd`.}
+        batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60, description: How long a message waits for its batch to fill. The default is 5.}
+        maxConcurrency: {type: integer, minimum: 1, maximum: 250, description: The default is 10.}
         maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100, description: Needs a redrive or `stopGroup`. With null the redrive alone ends the retries.}
-        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200, description: At first 0.}
-        retryBackoff: {type: string, enum: [none, exponential], description: At first `none`.}
-        maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200, description: Bounds the backoff. At first 3600.}
-        requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900, description: At first 30.}
+        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200, description: The default is 0.}
+        retryBackoff: {type: string, enum: [none, exponential], description: The default is `none`.}
+        maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200, description: Bounds the backoff. The default is 3600.}
+        requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900, description: The default is 30.}
         onExhausted: {type: string, enum: [deadLetter, stopGroup], description: What follows the last retry. `stopGroup` is for FIFO queues.}
-        signingSecret: {type: string, description: 'Your own secret in place of all others: `whsec_` and 24 to 64 bytes in base64.'}
+        signingSecret: {type: string, description: 'Your own secret, which replaces all others: `whsec_` and 24 to 64 bytes in base64.'}
     Subscription:
       type: object
       additionalProperties: false
@@ -639,12 +639,12 @@ components:
         maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200}
         requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900}
         onExhausted: {type: string, enum: [deadLetter, stopGroup]}
-        lastDelivery: {nullable: true, allOf: [{$ref: '#/components/schemas/Delivery'}], description: The last that the answering node has made since its start.}
+        lastDelivery: {nullable: true, allOf: [{$ref: '#/components/schemas/Delivery'}], description: The latest delivery by the responding node since it started.}
         lastError: {type: string, nullable: true}
         consecutiveFailures: {type: integer}
         stoppedGroups: {type: array, items: {$ref: '#/components/schemas/StoppedGroup'}}
-        warning: {type: string, nullable: true, description: What somebody should mend.}
-        signingSecret: {type: string, description: Only in the answer to the call that made it.}
+        warning: {type: string, nullable: true, description: A problem that needs fixing.}
+        signingSecret: {type: string, description: Returned only by the call that creates it.}
         createdAt: {type: string, format: date-time}
         updatedAt: {type: string, format: date-time}
     Delivery:
@@ -668,7 +668,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        overlapSeconds: {type: integer, minimum: 0, maximum: 2592000, default: 86400, description: How long earlier secrets sign too. At most 5 sign at once.}
+        overlapSeconds: {type: integer, minimum: 0, maximum: 2592000, default: 86400, description: How long earlier secrets keep signing. At most 5 sign at once.}
     Failure:
       type: object
       additionalProperties: false
@@ -696,7 +696,7 @@ components:
             throttled, purge_too_soon, in_flight_limit, storage_limit, # 429
             internal, # 500
             overloaded, unavailable] # 503
-        message: {type: string, description: For people. It may change.}
+        message: {type: string, description: A human-readable message. It may change.}
         requestId: {type: string}
         details: {$ref: '#/components/schemas/Details'}
     Details:

@@ -26,7 +26,7 @@ type queueObject struct {
 	} `json:"sqs"`
 }
 
-// inspected is the part of a queue that takes the permission to inspect it.
+// inspected holds the fields that require permission to inspect the queue.
 type inspected struct {
 	settings
 	Redrive      *redriveRule `json:"redrive"`
@@ -62,7 +62,7 @@ func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObjec
 		o.Redrive.DeadLetterQueue, err = r.idOf(q.Redrive.Target)
 	}
 	if counted && err == nil {
-		o.Counts, err = orNone(r.count(q)) // a queue that is deleted meanwhile fails no list
+		o.Counts, err = orNone(r.count(q)) // a concurrent delete must not fail a list
 	}
 	return o, err
 }

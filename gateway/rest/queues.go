@@ -10,7 +10,7 @@ import (
 	"queues/gateway/rest/wire"
 )
 
-// checkType refuses what is no type of queue. Empty stands for none given.
+// checkType rejects unknown queue types. It accepts "".
 func checkType(text string) error {
 	if text != "" && text != "standard" && text != "fifo" {
 		return invalid(`type must be "standard" or "fifo".`)
@@ -28,7 +28,7 @@ func (d *Door) createQueue(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	// A name is taken by a queue of either type.
+	// Names are unique across both types.
 	p := engine.CreateQueueParams{
 		Name: engine.QueueName{Namespace: r.space, Name: in.Name}, Rival: in.Name + wire.FIFOSuffix,
 		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: d.o.Limits.MaxQueues,

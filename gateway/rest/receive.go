@@ -35,14 +35,14 @@ func (d *Door) receiveMessages(r *request) (any, error) {
 	}
 	if len(res.Messages) > 0 {
 		g.SealRights(r.ctx, r.who, res.Messages)
-		// A message that cannot be given back comes back when its timeout ends.
+		// If the release fails, the messages become visible after their timeout.
 		r.x.Undo = func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
 	}
 	return jsonAnswer(http.StatusOK, r.encodeMessages(res.Messages)), nil
 }
 
 func (r *request) encodeMessages(messages []engine.Delivery) []byte {
-	const envelope = 512 // about what a message has beside its content
+	const envelope = 512 // approximate overhead per message
 	size := envelope
 	for i := range messages {
 		size += messages[i].Size() + envelope

@@ -10,7 +10,7 @@ import (
 	"queues/gateway/rest/wire"
 )
 
-// keptRedrives is how many a store keeps of each queue.
+// keptRedrives is the number of redrives that a store keeps per queue.
 const keptRedrives = 10
 
 // redriveObject is a task that moves dead letters back.

@@ -31,8 +31,7 @@ type request struct {
 	body   []byte
 	// space is the project and the region that the request names.
 	space engine.Namespace
-	// queue is that of the path; nil for none. Nobody has asked yet whether the caller
-	// may use it.
+	// queue is the queue in the path, or nil. Permissions are not checked yet.
 	queue *engine.Queue
 }
 
@@ -44,7 +43,7 @@ func (r *request) String() string {
 	return r.queue.Name.Name
 }
 
-// read finds out who calls, and then reads all else that operations share.
+// read authenticates the caller, and then parses the parts common to all operations.
 func (r *request) read(to *route) error {
 	x := r.x
 	var refusal *gateway.Refusal
@@ -75,7 +74,7 @@ func (r *request) read(to *route) error {
 	return r.locate()
 }
 
-// readQuery refuses what the operation would ignore.
+// readQuery rejects parameters that the operation would ignore.
 func (r *request) readQuery(known []string) (err error) {
 	if r.query, err = url.ParseQuery(r.x.Request.URL.RawQuery); err != nil {
 		return invalid("The query string cannot be read.")
@@ -136,7 +135,7 @@ func (r *request) idOf(name engine.QueueName) (*string, error) {
 	return new(q.ID.String()), nil
 }
 
-// orNone takes a missing queue for no error.
+// orNone turns QueueNotFound into a nil result.
 func orNone[T any](found *T, err error) (*T, error) {
 	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
 		return nil, nil
@@ -171,7 +170,7 @@ func (r *request) decode(into any) error {
 	if refusal := r.x.Borrow(room); refusal != nil {
 		return refused(refusal)
 	}
-	defer r.x.Return(room) // the result takes the body's room
+	defer r.x.Return(room) // the body's reservation then covers the result
 	fault := jsonbody.Decode(r.body, into)
 	switch r.body = nil; {
 	case fault == nil:
@@ -182,7 +181,7 @@ func (r *request) decode(into any) error {
 	return invalid("%s", fault.Text)
 }
 
-// optional tells a field that is null from one that is left out.
+// optional distinguishes a null field from an absent one.
 type optional[T any] struct {
 	Given bool
 	Value *T

@@ -19,15 +19,15 @@ type route struct {
 	method, path string
 	// action is the operationId, and the name in the log and the metrics.
 	action string
-	// status is that of a success with a body; zero means 200.
+	// status is the success status of a response with a body; zero means 200.
 	status int
 	// query lists the parameters beside region.
 	query []string
-	// changes is true for what the audit log records.
+	// changes is true if the audit log records the operation.
 	changes bool
 	// brief is true for frequent calls that need not notice a client that hangs up.
 	brief bool
-	// serve returns what is sent as JSON, a whole [gateway.Answer], or nil for 204.
+	// serve returns a value to send as JSON, a complete [gateway.Answer], or nil for 204.
 	serve func(*Door, *request) (any, error)
 }
 
@@ -103,7 +103,7 @@ func (r *request) route() (*route, error) {
 	return nil, errorf(http.StatusMethodNotAllowed, "method_not_allowed", "This path takes %s.", methods)
 }
 
-// variables are those of a path; empty where it has none.
+// variables holds the path variables. Absent ones are empty.
 type variables struct{ project, queue, redrive string }
 
 func match(pattern, path string) (v variables, ok bool) {

@@ -64,7 +64,7 @@ func (d *Door) sendMessages(r *request) (any, error) {
 	return messageList[sentMessage]{out}, err
 }
 
-// check returns the message as the engine takes it, or why the queue does not.
+// check validates the message for q and converts it for the engine.
 func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 	switch {
 	case m.Body == "":

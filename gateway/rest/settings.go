@@ -41,7 +41,7 @@ type edit struct {
 	resolved *engine.Redrive
 }
 
-// check refuses what a queue of that name and kind cannot have.
+// check validates the edit for a queue of that name and kind.
 func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error {
 	if kind != engine.FIFO && or(e.ContentDedup, false) {
 		return errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Only FIFO queues have contentBasedDedup.")

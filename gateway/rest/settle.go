@@ -46,13 +46,13 @@ func (d *Door) acknowledge(r *request) (any, error) {
 	return nil, nil
 }
 
-// hiding is a new timeout for one message.
-type hiding struct {
+// visibilityChange is a new timeout for one message.
+type visibilityChange struct {
 	Handle  *string `json:"receiptHandle"`
 	Timeout *int    `json:"visibilityTimeoutSeconds"`
 }
 
-func (h hiding) check() error {
+func (h visibilityChange) check() error {
 	if h.Handle == nil || h.Timeout == nil {
 		return invalid("Give both receiptHandle and visibilityTimeoutSeconds.")
 	}
@@ -61,16 +61,16 @@ func (h hiding) check() error {
 
 func (d *Door) changeVisibility(r *request) (any, error) {
 	var in struct {
-		hiding
-		Entries []hiding `json:"entries"`
+		visibilityChange
+		Entries []visibilityChange `json:"entries"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	single := in.Entries == nil
 	if single {
-		in.Entries = []hiding{in.hiding}
-	} else if in.hiding != (hiding{}) {
+		in.Entries = []visibilityChange{in.visibilityChange}
+	} else if in.visibilityChange != (visibilityChange{}) {
 		return nil, invalid("Give either entries, or receiptHandle and visibilityTimeoutSeconds.")
 	}
 	handles, changes := make([]string, len(in.Entries)), make([]engine.HandleChange, len(in.Entries))
@@ -100,7 +100,7 @@ func (d *Door) changeVisibility(r *request) (any, error) {
 	return map[string]string{"visibleAt": results[0].VisibleAt}, nil
 }
 
-// part is the entries of a call that belong to one queue, by their indexes.
+// part holds the indexes of a call's entries that belong to one queue.
 type part struct {
 	engine.Grant
 	entries []int
@@ -114,8 +114,8 @@ func pick[T any](all []T, indexes []int) []T {
 	return picked
 }
 
-// settle calls do once for each queue that the handles belong to. If the store fails
-// at the first, the whole call fails. After that each entry tells what became of it.
+// settle calls do once for each queue that the handles belong to. A store error on the
+// first queue fails the whole call. Later errors are reported per entry.
 func (d *Door) settle(r *request, action engine.Action, handles []string, do func(part) ([]error, error)) ([]result, error) {
 	if err := inRange("The number of receipt handles", new(len(handles)), compat.RangeBatch); err != nil {
 		return nil, err
@@ -149,8 +149,8 @@ func (d *Door) settle(r *request, action engine.Action, handles []string, do fun
 	return results, nil
 }
 
-// split opens the queue of the path or, under /live/v1, that of each handle. A handle
-// that opens none gets its outcome.
+// split opens the queue in the path or, under /live/v1, the queue of each handle. It
+// records errors for individual handles in outcomes.
 func (d *Door) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
 	if r.queue != nil {
 		var all part

@@ -83,7 +83,7 @@ func (d *Door) resumeSubscription(r *request) (any, error) {
 
 func (d *Door) rotateSecret(r *request) (any, error) {
 	in := struct {
-		OverlapSeconds int32 `json:"overlapSeconds"` // no duration overflows by it
+		OverlapSeconds int32 `json:"overlapSeconds"` // int32 cannot overflow a Duration
 	}{int32(subscription.DefaultOverlap / time.Second)}
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func describeSubscription(v subscription.View, err error) (any, error) {
 	switch {
 	case st.Reason == consumer.ReasonStoreFailing:
 		o.State = consumer.Failing
-	case st.State == consumer.Standby: // which node delivers is nothing to the caller
+	case st.State == consumer.Standby: // callers do not care which node delivers
 		o.State, o.StateReason = consumer.Active, nil
 	}
 	for _, record := range st.Recent {

@@ -12,7 +12,7 @@ import (
 // listingPath is where LocalStack lists the messages of a queue without receiving them.
 const listingPath = "/_aws/sqs/messages"
 
-// Lister lists messages; [compat.Service] is the one.
+// Lister lists messages. [compat.Service] implements it.
 type Lister interface {
 	ListMessages(ctx context.Context, caller compat.Caller, l compat.Listing) (compat.Result, *protocol.Error)
 }

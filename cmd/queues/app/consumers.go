@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// consumersStop is how long a server that stops waits for answers to its batches.
+	// consumersStop is how long a stopping server waits for the batches in flight.
 	consumersStop = 10 * time.Second
 	// leastConsumerMemory has room for a few of the largest batches.
 	leastConsumerMemory = 32 << 20
 )
 
-// openConsumers makes what delivers messages by itself. Nothing runs before startConsumers.
+// openConsumers sets up subscriptions and functions. Nothing runs before startConsumers.
 func (a *App) openConsumers(functions []lambda.Function) (err error) {
 	if a.pusher, err = a.newPusher(); err != nil {
 		return err
@@ -35,8 +35,8 @@ func (a *App) openConsumers(functions []lambda.Function) (err error) {
 	return a.openFunctions(functions)
 }
 
-// operates reports whether a principal holds queue:Operate. Without keys everybody does
-// but callers from the internet: --insecure opens the queues, not the network behind them.
+// operates reports whether a principal holds queue:Operate. Without keys, all callers do
+// except those from the internet: --insecure exposes the queues, not the private network.
 func (a *App) operates(ctx context.Context, who engine.Principal) bool {
 	if a.authorizer == nil {
 		return !fromInternet(who.Request)
@@ -54,9 +54,8 @@ func fromInternet(r engine.RequestInfo) bool {
 	return err == nil && from.IsGlobalUnicast() && !from.IsPrivate()
 }
 
-// startConsumers comes before the ports serve, so that no answer lacks a subscription.
-// A store that has just gone away does not end the server: the start is tried again until
-// giveUp is called.
+// startConsumers runs before the ports serve, so that every response sees all
+// subscriptions. If the store is unavailable, it retries until giveUp is called.
 func (a *App) startConsumers(ctx context.Context) (giveUp func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var trying sync.WaitGroup
@@ -80,9 +79,9 @@ func (a *App) startConsumers(ctx context.Context) (giveUp func()) {
 	}
 }
 
-// stopConsumers ends all claiming, and waits at most so long for the batches that are out.
-// It comes before the ports close: endpoints and functions may call this server to finish
-// their work, and in a restart no client waits for a slow endpoint.
+// stopConsumers stops claiming, and waits up to wait for the batches in flight. It runs
+// before the ports close, because handlers may call this server to finish their work. That
+// also keeps slow endpoints from delaying clients during a restart.
 func (a *App) stopConsumers(wait time.Duration) {
 	if a.consumers == nil {
 		return

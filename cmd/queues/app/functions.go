@@ -54,8 +54,8 @@ func (a *App) openFunctions(list []lambda.Function) error {
 	return err
 }
 
-// listensAt reports whether a listener has the port of an address. Port 0 is any: a
-// restart passes the listeners on in the order of their functions.
+// listensAt reports whether l listens on the port of address. Port 0 matches any listener,
+// because a restart passes listeners in the order of their functions.
 func listensAt(l net.Listener, address string) bool {
 	_, port, _ := net.SplitHostPort(address) // it is validated
 	return port == "0" || strings.HasSuffix(l.Addr().String(), ":"+port)
@@ -69,7 +69,7 @@ func (a *App) functionListeners() []net.Listener {
 	return listeners
 }
 
-// logFunctions tells machines where the functions are served.
+// logFunctions logs the address of each function.
 func (a *App) logFunctions() {
 	for _, p := range a.functions.Ports() {
 		a.log.Info("function waits for workers",
@@ -77,11 +77,11 @@ func (a *App) logFunctions() {
 	}
 }
 
-// describeFunctions tells people how to start the workers of each function.
+// describeFunctions explains how to start the workers of each function.
 func (a *App) describeFunctions(b *strings.Builder) {
 	for _, p := range a.functions.Ports() {
 		address := p.Listener.Addr().String()
-		host, _, _ := net.SplitHostPort(address) // a listener's has a port
+		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
 		local := reachable(address, "127.0.0.1")
 		network, inside := "--network host", local
 		if net.ParseIP(host).IsUnspecified() && len(a.config.LambdaFrom) > 0 {

@@ -9,7 +9,7 @@ import (
 	"queues/gateway/push"
 )
 
-// newPusher makes what connects to the endpoints of subscriptions.
+// newPusher creates the HTTP client for subscriptions.
 func (a *App) newPusher() (*push.Pusher, error) {
 	o, err := a.config.pushOptions()
 	if err != nil {
@@ -50,7 +50,7 @@ func (c Config) pushOptions() (o push.Options, err error) {
 	return o, require(o.Roots.AppendCertsFromPEM(pem), "--push-ca: %s has no certificate: give a file in PEM", c.PushCA)
 }
 
-// pushConnections bounds the pushes under way.
+// pushConnections returns the limit on concurrent pushes.
 func (m machine) pushConnections() int {
 	const each = 128 << 10 // buffers, TLS, goroutines and a short answer
 	most := push.MaxConnections

@@ -124,7 +124,7 @@ func (f Folder) list() ([]Copy, error) {
 	return copies, err
 }
 
-// prune removes the older copies of a store that a new one has pushed beyond Keep.
+// prune removes the oldest copies of a store, so that Keep remain including the new one.
 func (f Folder) prune(older []Copy, store string) (err error) {
 	kept := 1
 	for _, c := range older {

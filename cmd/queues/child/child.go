@@ -1,4 +1,4 @@
-// Package child runs a program so that neither it nor what it starts outlives its parent.
+// Package child runs a program so that neither it nor its descendants outlive the parent.
 //
 // The program gets a process group of its own. A shell leads that group and waits for
 // the end of a pipe from the parent, then kills the group. So even kill -9 of the parent
@@ -44,7 +44,7 @@ func Start(args, env []string, output io.Writer) (*Process, error) {
 	alive, end := context.WithCancel(context.Background())
 	p := &Process{cmd: cmd, group: group, alive: alive}
 	go func() {
-		_ = cmd.Wait() // Exit tells
+		_ = cmd.Wait() // Exit reports the status
 		p.signal(syscall.SIGKILL)
 		dismiss()
 		end()
@@ -72,13 +72,13 @@ func startGuard() (group int, dismiss func(), err error) {
 // Alive ends when the program has exited and its group is killed.
 func (p *Process) Alive() context.Context { return p.alive }
 
-// Exit waits for the end and describes it, such as "exit status 1".
+// Exit waits for the program to exit and returns its status, such as "exit status 1".
 func (p *Process) Exit() string {
 	<-p.alive.Done()
 	return p.cmd.ProcessState.String()
 }
 
-// Stop asks the program to exit, kills it after the grace, and waits for its end.
+// Stop asks the program to exit, kills it after grace, and waits for it.
 func (p *Process) Stop(grace time.Duration) {
 	p.signal(syscall.SIGTERM)
 	select {

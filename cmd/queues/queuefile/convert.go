@@ -25,8 +25,8 @@ const (
 
 var filteredWords = []string{consumer.FilteredDelete: "delete", consumer.FilteredDeadLetter: "deadLetter", consumer.FilteredLeave: "leave"}
 
-// FromAttributes returns the queue that SQS describes by these attributes and tags. It
-// leaves out what cannot be set, and what has its default value.
+// FromAttributes converts SQS attributes and tags to a queue. It omits read-only attributes
+// and default values.
 func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 	q, known := &Queue{Attributes: map[string]string{}, Tags: tags}, attributesShape().fields
 	defaults := compat.AttributesOf(compat.DefaultQueue(engine.QueueName{Name: "any.fifo"}))
@@ -55,7 +55,7 @@ func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
 	return q, nil
 }
 
-// AsChange returns the subscription as its service takes it. Resolve the file first.
+// AsChange converts the subscription for its service. Resolve the file first.
 func (s *Subscription) AsChange() subscription.Change {
 	c := s.Change
 	c.Endpoint, c.Headers = &s.Endpoint.Value, map[string]string{}

@@ -30,7 +30,7 @@ type Namespace struct {
 	Queues map[string]*Queue `json:"queues,omitzero"`
 }
 
-// Queue is what a file says of one queue.
+// Queue is the declaration of one queue.
 type Queue struct {
 	// Attributes have the names and values of SQS, without Policy and RedrivePolicy.
 	Attributes   map[string]string   `json:"attributes,omitempty"`

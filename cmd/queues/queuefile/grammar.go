@@ -6,7 +6,7 @@ import (
 	"queues/compat"
 )
 
-// kind is the type of a value, in the words of an error.
+// kind is the type of a value, as error messages name it.
 type kind string
 
 const (
@@ -21,7 +21,7 @@ const (
 	anything kind = "a value that JSON can hold"
 )
 
-// shape says what may stand at one place of the file.
+// shape describes the values allowed at one place in the file.
 type shape struct {
 	kind kind
 	help string
@@ -31,7 +31,7 @@ type shape struct {
 	keys, each *shape
 	span       compat.Range
 	words      []string
-	// pattern is what a text must match, and hint says that in words.
+	// pattern constrains a string. hint describes it for error messages.
 	pattern *regexp.Regexp
 	hint    string
 	// nullable allows null. It is an empty mapping, or else an absent value.

@@ -18,7 +18,7 @@ import (
 const (
 	// MaxBytes bounds a file.
 	MaxBytes = 2 << 20
-	// maxExpanded and maxDepth bound what aliases make of it.
+	// maxExpanded and maxDepth limit the expansion of aliases.
 	maxExpanded, maxDepth = 8 * MaxBytes, 40
 	maxProblems           = 100
 )
@@ -47,8 +47,8 @@ func parse(name string, data []byte, spent int) (*File, error) {
 	return nil, slices.Compact(r.problems)
 }
 
-// reader turns YAML into the values of JSON. It leaves out what is wrong, so that the
-// rest can still be checked.
+// reader converts YAML to JSON values. It omits invalid values, so that the rest can still
+// be checked.
 type reader struct {
 	name     string
 	problems Problems
@@ -117,7 +117,7 @@ func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 	return n
 }
 
-// value returns nil for what is wrong. It never quotes a value, which may be a secret.
+// value returns nil for an invalid node. Errors never quote a value, which may be secret.
 func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 	n = r.visit(n, len(at))
 	tag, free := n.ShortTag(), &shape{kind: anything}
@@ -169,7 +169,7 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 	return n.Value, s.kind != mapping && s.kind != list && (s.pattern == nil || s.pattern.MatchString(n.Value))
 }
 
-// wanted says what should stand in the place of a node.
+// wanted describes the value expected in place of n.
 func (s *shape) wanted(n *yaml.Node) string {
 	words := cmp.Or(s.hint, strings.Join(s.words, " or "), string(s.kind))
 	if s.span.Max > 0 {
@@ -224,7 +224,7 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 
 type entry struct{ key, value *yaml.Node }
 
-// entries returns those of a mapping, and then those that "<<" merges into it.
+// entries returns the entries of a mapping, followed by those merged in with "<<".
 func (r *reader) entries(n *yaml.Node, depth int) []entry {
 	var own, merged []entry
 	lines := map[string]int{}
@@ -253,7 +253,7 @@ func (r *reader) entries(n *yaml.Node, depth int) []entry {
 	return append(own, merged...)
 }
 
-// advice says what to write in the place of an unknown key.
+// advice suggests a replacement for an unknown key.
 func (s *shape) advice(key string) string {
 	if own := map[string]string{attrPolicy: "policy", attrRedrive: "redrive"}[key]; own != "" && s.asText {
 		return "write it as " + own + ", beside attributes"
@@ -277,7 +277,7 @@ func encode(v any) []byte {
 	return bytes.TrimSpace(b.Bytes())
 }
 
-// Canonical returns JSON with sorted keys and no spaces. It is empty for what is not JSON.
+// Canonical returns JSON with sorted keys and no spaces, or "" if text is not JSON.
 func Canonical(text string) string {
 	var v any
 	if !json.Valid([]byte(text)) || decoder(text).Decode(&v) != nil {

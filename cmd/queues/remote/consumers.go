@@ -29,7 +29,7 @@ type consumerView struct {
 	LastErrorAt time.Time `json:"last_error_at"`
 	Notice      sentence
 
-	// Lists do not have the rest.
+	// Lists omit the following fields.
 	Settings struct {
 		Format      string
 		Timeout     int64
@@ -65,7 +65,7 @@ func stateWords(state, reason string) string {
 	return state + " (" + strings.ReplaceAll(reason, "_", " ") + ")"
 }
 
-// listConsumers returns the consumers with a text in their row.
+// listConsumers returns the consumers whose row contains find.
 func (s *session) listConsumers(ctx context.Context, find string) (all []kept[consumerView], err error) {
 	for after := ""; ; {
 		var page struct {

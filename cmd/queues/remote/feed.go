@@ -19,12 +19,13 @@ type feed struct {
 	mu      sync.Mutex
 	s       *session
 	batches int
-	// away is true while the server is, and idle says why the consumer delivers nothing.
+	// away is true while the server is unreachable. idle is why the consumer is not
+	// delivering.
 	away bool
 	idle string
 }
 
-// delivery is one batch and what came of it.
+// delivery is one batch and its result.
 type delivery struct {
 	ID       string    `json:"id"`
 	At       time.Time `json:"at"`
@@ -113,7 +114,7 @@ func (f *feed) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// delivered prints a delivery. It fails when nobody reads any more.
+// delivered prints a delivery. It fails if the output is closed.
 func (f *feed) delivered(d delivery, b consumer.Batch) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -139,7 +140,7 @@ func (f *feed) delivered(d delivery, b consumer.Batch) error {
 	return out.err
 }
 
-// reached tells once that the server is away, and once that it is back.
+// reached prints one line when the server becomes unreachable, and one when it is back.
 func (f *feed) reached(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -155,7 +156,7 @@ func (f *feed) reached(err error) {
 	f.away = err != nil
 }
 
-// state tells when the consumer stops delivering, and when it goes on.
+// state prints a line when the consumer stops or resumes delivering.
 func (f *feed) state(j relay.Joined) {
 	idle := ""
 	switch resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer); {

@@ -62,7 +62,7 @@ func (c *Apply) run(ctx context.Context, s *session) error {
 }
 
 func (c *FileFlags) submit(ctx context.Context, s *session, dryRun bool) (changes int, err error) {
-	// Mistakes in the file are worth knowing also when no server answers.
+	// Report errors in the file even if no server answers.
 	var at server
 	unreached := s.get(ctx, "/server", nil, &at)
 	text, err := c.read(s, at)

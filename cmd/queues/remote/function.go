@@ -25,7 +25,7 @@ type Function struct {
 	Work
 }
 
-// Help is told below the usage.
+// Help returns the text printed below the usage.
 func (*Function) Help() string {
 	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its timeout, and starts it again when it exits. " +
 		"The function does not notice when the server restarts. A function of the server has the server's batch size, window, timeout and retry delay."
@@ -47,7 +47,7 @@ func (c *Function) run(ctx context.Context, s *session) error {
 
 	var running sync.WaitGroup
 	defer running.Wait()
-	alive, stop := context.WithCancel(context.WithoutCancel(ctx)) // batches get their grace first
+	alive, stop := context.WithCancel(context.WithoutCancel(ctx)) // let running batches finish first
 	defer stop()
 	var targets []consumer.Target
 	for range c.Copies {
@@ -62,8 +62,8 @@ func (c *Function) run(ctx context.Context, s *session) error {
 	return w.run(ctx, targets)
 }
 
-// environment is that of a function. The user's variables win over Lambda's, but for
-// the address. The token stays here: it may allow more than the function should do.
+// environment returns a function's environment. The user's variables override Lambda's,
+// except the address. The token is withheld: it may allow more than the function needs.
 func (c *Function) environment(j relay.Joined, address string) []string {
 	env := lambda.Environment(c.Name, address, j.Region)
 	if dir, err := os.Getwd(); err == nil {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// Restarts slow down from firstRetry to lastRestart while a function gets nothing done.
+	// Restarts back off from firstRetry to lastRestart while a function finishes no batch.
 	lastRestart = 5 * time.Second
 	// slowStart is how long AWS gives a function to start.
 	slowStart = 10 * time.Second
@@ -24,8 +24,8 @@ const (
 	exitGrace = 500 * time.Millisecond
 )
 
-// instance is one copy of a function. Each has a port of its own, so that it is known
-// which process to kill.
+// instance is one copy of a function. Each has its own port, which identifies the process
+// to kill.
 type instance struct {
 	args, env []string
 	feed      *feed

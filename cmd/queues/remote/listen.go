@@ -18,8 +18,8 @@ import (
 	"queues/gateway/push"
 )
 
-// knockEvery is how often listen tries the port of an endpoint that is down.
-const knockEvery = 200 * time.Millisecond
+// dialInterval is how often listen tries the port of an endpoint that is down.
+const dialInterval = 200 * time.Millisecond
 
 // Listen is "queues listen".
 type Listen struct {
@@ -34,7 +34,7 @@ type Listen struct {
 	Work
 }
 
-// Help is told below the usage.
+// Help returns the text printed below the usage.
 func (*Listen) Help() string {
 	return "It makes the requests of a push subscription from this machine, and obeys the answers: what succeeds is deleted. " +
 		"While the endpoint is down, nothing is received. Ctrl-C gives back what is under way."
@@ -64,7 +64,7 @@ func (c *Listen) run(ctx context.Context, s *session) error {
 	return w.run(ctx, slices.Repeat([]consumer.Target{e}, max(c.Concurrency, 1)))
 }
 
-// subscription returns the one that the flags stand for.
+// subscription builds a subscription from the flags.
 func (c *Listen) subscription(p *push.Pusher) (sub subscription.Subscription, err error) {
 	sub = subscription.Default()
 	sub.BatchSize = 1 // valid in every format; the server makes the batches
@@ -125,7 +125,7 @@ func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
 		case !e.complained.Swap(true):
 			e.feed.say(warn, "Nothing is received until %s answers: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
 		}
-		pause(ctx, knockEvery)
+		pause(ctx, dialInterval)
 	}
 	slot, err := e.target.Reserve(ctx)
 	return endpointSlot{slot, e}, err

@@ -42,7 +42,7 @@ func (c *Chosen) post(ctx context.Context, s *session, verb string, answer any) 
 	return s.send(ctx, http.MethodPost, found[0].path()+"/"+verb, struct{}{}, answer)
 }
 
-// done prints what a change has answered, or a sentence.
+// done prints the server's answer to a change, or the formatted message.
 func (s *session) done(answer any, format string, args ...any) {
 	if s.json {
 		s.out.object(answer)

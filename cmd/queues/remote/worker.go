@@ -57,10 +57,10 @@ type worker struct {
 	joined relay.Joined
 }
 
-// startWorker joins the server, and waits for one that is not there yet.
+// startWorker joins the server, waiting until it is reachable.
 func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish relay.Join) (*worker, error) {
 	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace}
-	err := w.persist(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
+	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
 	if codeOf(err) == "invalid" {
 		err = usage("%s", escape(err.Error()))
 	}
@@ -72,7 +72,7 @@ func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish rel
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
 	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
-	if wasFunction && j.Temporary { // a queue of that name has messages that are not meant for it
+	if wasFunction && j.Temporary { // do not fall back to an unrelated queue of the same name
 		return j, fmt.Errorf("the server no longer has the function %s", w.wish.Name)
 	}
 	if codeOf(err) != "queue_not_found" || wasFunction {
@@ -87,8 +87,8 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	return j, err
 }
 
-// persist repeats a call through restarts of the server.
-func (w *worker) persist(ctx context.Context, call func() error) error {
+// withRetry repeats a call through restarts of the server.
+func (w *worker) withRetry(ctx context.Context, call func() error) error {
 	err := call()
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
 		if isTemporary(err) || statusOf(err) == http.StatusInternalServerError || codeOf(err) == relay.CodeNoQueueYet {
@@ -147,7 +147,7 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 func (w *worker) beat(ctx context.Context) error {
 	for pause(ctx, relay.Heartbeat) {
 		var j relay.Joined
-		if err := w.persist(ctx, func() (err error) { j, err = w.join(ctx); return err }); err != nil {
+		if err := w.withRetry(ctx, func() (err error) { j, err = w.join(ctx); return err }); err != nil {
 			return err
 		}
 		w.feed.state(j)
@@ -155,14 +155,14 @@ func (w *worker) beat(ctx context.Context) error {
 	return nil
 }
 
-// step asks for a batch once the target is ready, and sees it through.
+// step waits until the target is ready, then fetches, delivers and answers one batch.
 func (w *worker) step(taking, working context.Context, t consumer.Target) error {
 	slot, err := t.Reserve(taking)
 	if err != nil {
 		return err
 	}
 	var packed relay.Batch
-	err = w.persist(taking, func() error {
+	err = w.withRetry(taking, func() error {
 		return w.api.call(taking, http.MethodPost, w.path+"/next", url.Values{"wait": {"25"}}, nil, &packed)
 	})
 	if err != nil || len(packed.Messages) == 0 {
@@ -182,24 +182,24 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	return w.feed.delivered(line, batch)
 }
 
-// answer reports a result. If the server has lost track of the batch, what is done is
-// deleted by its handles, and the rest returns when its claim ends.
+// answer reports a result. If the server no longer knows the batch, it deletes the finished
+// messages by handle. The others become visible when their claim expires.
 func (w *worker) answer(ctx context.Context, b consumer.Batch, r consumer.Result) (s relay.Settled, err error) {
 	ctx, cancel := outlive(ctx, leaveTimeout)
 	defer cancel()
 	answer := relay.AnswerOf(b, r)
 	post := func() error { return w.api.send(ctx, http.MethodPost, w.path+"/answer", answer, &s) }
-	if err = w.persist(ctx, post); codeOf(err) != relay.CodeNoBatch {
+	if err = w.withRetry(ctx, post); codeOf(err) != relay.CodeNoBatch {
 		return s, err
 	}
 	if answer.Handles = relay.Done(b, r); answer.Handles == nil {
 		return s, nil
 	}
-	err = w.persist(ctx, post)
+	err = w.withRetry(ctx, post)
 	return s, err
 }
 
-// leave gives back what was under way.
+// leave removes the worker from the server and releases its unanswered batches.
 func (w *worker) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
@@ -211,7 +211,7 @@ func (w *worker) leave(ctx context.Context) {
 	}
 }
 
-// greet says what the command works on, and who else does.
+// greet prints the queue that the command consumes, and its other consumers.
 func (w *worker) greet(ctx context.Context, doing string) {
 	var q queue
 	waiting := ""

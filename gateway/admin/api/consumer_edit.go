@@ -12,20 +12,20 @@ import (
 	"queues/engine/survey"
 )
 
-// managing is what it takes to steer a consumer, which reads and deletes the queue's
-// messages, and to see it afterwards.
+// managing lists the permissions needed to control and view a consumer. They cover reading
+// and deleting messages, because the consumer does both.
 var managing = [...]engine.Action{engine.ActionInspect, engine.ActionConfigure, engine.ActionReceive, engine.ActionAcknowledge}
 
 const (
 	// secretOverlap is how long the old secret signs beside a new one.
 	secretOverlap = 24 * time.Hour
-	// testWait ends a test delivery before the admin port cuts its answer.
+	// testWait ends a test delivery before the admin port times out.
 	testWait = 25 * time.Second
 )
 
 var errNoConsumer = errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
 
-// needs refuses a caller who may not do all of this with the queue in the path.
+// needs checks that the caller may perform all actions on the queue in the path.
 func (r *request) needs(actions ...engine.Action) error {
 	for _, action := range actions {
 		if _, err := r.open(action); err != nil {
@@ -35,7 +35,7 @@ func (r *request) needs(actions ...engine.Action) error {
 	return nil
 }
 
-// findConsumer returns the consumer in the path, as the survey has it and as it is shown.
+// findConsumer returns the consumer in the path, in its survey form and its API form.
 func (r *request) findConsumer(actions ...engine.Action) (c survey.Consumer, d ConsumerDetail, err error) {
 	if err := r.needs(actions...); err != nil {
 		return c, d, err
@@ -74,8 +74,8 @@ func (r *request) changedConsumer() (ConsumerDetail, error) {
 	return d, err
 }
 
-// steer does something to the consumer in the path.
-func (r *request) steer(do func(ctx context.Context, id string) error, actions ...engine.Action) error {
+// withConsumer calls do for the consumer in the path.
+func (r *request) withConsumer(do func(ctx context.Context, id string) error, actions ...engine.Action) error {
 	r.audit("consumer %.100q", r.vars["consumer"])
 	c, _, err := r.findConsumer(actions...)
 	if err == nil {
@@ -88,14 +88,14 @@ func (r *request) steer(do func(ctx context.Context, id string) error, actions .
 }
 
 func (a *API) pauseConsumer(r *request) (any, error) {
-	if err := r.steer(a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
+	if err := r.withConsumer(a.o.Consumers.Pause, engine.ActionInspect, engine.ActionConfigure); err != nil {
 		return nil, err
 	}
 	return r.changedConsumer()
 }
 
 func (a *API) resumeConsumer(r *request) (any, error) {
-	if err := r.steer(a.o.Consumers.Resume, managing[:]...); err != nil {
+	if err := r.withConsumer(a.o.Consumers.Resume, managing[:]...); err != nil {
 		return nil, err
 	}
 	return r.changedConsumer()
@@ -103,7 +103,7 @@ func (a *API) resumeConsumer(r *request) (any, error) {
 
 func (a *API) testConsumer(r *request) (any, error) {
 	var record consumer.Record
-	err := r.steer(func(_ context.Context, id string) (err error) {
+	err := r.withConsumer(func(_ context.Context, id string) (err error) {
 		ctx, cancel := r.park(a.engine.Clock().Now().Add(testWait))
 		defer cancel()
 		record, err = a.o.Consumers.Test(ctx, id)
@@ -169,7 +169,7 @@ func (s ConsumerSettings) change() subscription.Change {
 	return c
 }
 
-// either turns a switch that may be absent into one of two values.
+// either maps an optional bool to yes, no or nil.
 func either[T any](on *bool, yes, no T) *T {
 	switch {
 	case on == nil:

@@ -33,7 +33,7 @@ type ConsumerTotals struct {
 	Filtered int64 `json:"filtered"`
 }
 
-// Outcomes count what became of delivered messages.
+// Outcomes counts delivered messages by outcome.
 type Outcomes struct {
 	Acked        int64 `json:"acked"`
 	Retried      int64 `json:"retried"`
@@ -41,7 +41,7 @@ type Outcomes struct {
 	Deferred     int64 `json:"deferred"`
 }
 
-// ConsumerDetail is all that is shown of one consumer.
+// ConsumerDetail is the full view of one consumer.
 type ConsumerDetail struct {
 	Consumer
 	Settings      ConsumerSettings `json:"settings"`
@@ -55,12 +55,12 @@ type ConsumerDetail struct {
 	Run string `json:"run,omitempty"`
 	// CanManage is true if the caller may pause, resume, test and change it.
 	CanManage bool `json:"can_manage"`
-	// Secret signs the requests. Only the answer of the call that made it has it.
+	// Secret signs the requests. Only the call that creates it returns it.
 	Secret string `json:"secret,omitempty"`
 }
 
-// ConsumerSettings are those of a consumer, or what to set of a subscription. Durations
-// are seconds.
+// ConsumerSettings holds a consumer's settings, or changes to a subscription. Durations are
+// in seconds.
 type ConsumerSettings struct {
 	Endpoint       *string `json:"endpoint,omitempty"`
 	Format         *string `json:"format,omitempty"`
@@ -74,7 +74,7 @@ type ConsumerSettings struct {
 	Backoff       *bool `json:"backoff,omitempty"`
 	MaxRetryDelay *int  `json:"max_retry_delay,omitempty"`
 	StopGroup     *bool `json:"stop_group,omitempty"`
-	// Headers replace all custom headers. No answer has them.
+	// Headers replace all custom headers. Responses never include them.
 	Headers map[string]string `json:"headers,omitzero"`
 }
 
@@ -86,7 +86,7 @@ type ConsumerWorker struct {
 	Since   string `json:"since,omitempty"`
 }
 
-// Delivery is one batch and what came of it.
+// Delivery is one batch and its result.
 type Delivery struct {
 	ID       string `json:"id"`
 	At       string `json:"at"`

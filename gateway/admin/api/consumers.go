@@ -29,7 +29,7 @@ type placedConsumer struct {
 	consumer survey.Consumer
 }
 
-// consumers returns those that the caller may see, worst first.
+// consumers returns the consumers that the caller may see, worst first.
 func (s *scene) consumers() (all []placedConsumer) {
 	add := func(q *survey.Queue, c survey.Consumer) {
 		all = append(all, placedConsumer{place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, q, c})
@@ -92,7 +92,8 @@ func (s *scene) consumerRow(q *survey.Queue, c survey.Consumer) Consumer {
 	return row
 }
 
-// seesErrors is true for who may read the queue's messages: a handler's error may quote one.
+// seesErrors reports whether the caller may read the queue's messages. A handler's error
+// may quote one.
 func (s *scene) seesErrors(q *survey.Queue) bool {
 	return s.api.engine.May(s.ctx, s.who, engine.ActionPeek, q.Queue) || s.api.engine.May(s.ctx, s.who, engine.ActionReceive, q.Queue)
 }
@@ -128,8 +129,8 @@ func (s *scene) consumerDetail(q *survey.Queue, c survey.Consumer) ConsumerDetai
 	return d
 }
 
-// runLine returns the command that starts a worker of the function that listens at an
-// address. The caller knows the server by a Host header.
+// runLine returns the command that starts a worker for the function at address. knownAs is
+// the caller's Host header.
 func runLine(name, address, knownAs string) string {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {

@@ -3,14 +3,14 @@ info:
   title: Queues admin API
   version: '1'
   description: |
-    The console, the command line and scripts look into a Queues server through this API, on its admin port.
+    The console, the command line and scripts inspect and manage a Queues server through this API, on its admin port.
 
-    - Looking changes nothing: no GET receives or hides a message.
-    - Times are RFC 3339 in UTC with milliseconds. Sentences have them in RFC 3339 too; show those in local time. Durations are seconds.
+    - Reads have no side effects: no GET receives or hides a message.
+    - Times are RFC 3339 in UTC with milliseconds. Times inside texts are RFC 3339 too; display them in local time. Durations are seconds.
     - A field that does not apply is absent, never null. Unknown fields and parameters in a request are refused.
     - A list has `next` while there is more: pass it as `after`.
     - A message's `id` is its sequence number, as a string because it exceeds 2^53. Its MessageId is `message_id`.
-    - Without access keys, every caller may do everything. With them a caller on the server's machine may only look, and a token
+    - Without access keys, every caller may do everything. With them a caller on the server's machine may only read, and a token
       or session may do what its policies allow.
 security: [{}, {token: []}, {session: []}]
 x-errors: &errors
@@ -56,7 +56,7 @@ paths:
       operationId: getChanges
       summary: Wait until a page changes
       description: >-
-        Answers when the view differs from what it was at `since`, once a second at most, or after `wait` with no part of the view.
+        Returns when the view has changed since `since`, at most once a second. If `wait` expires first, it returns no view data.
         Without `since` it answers at once with the whole view. Takes the parameters and permissions of the call that it follows.
       parameters:
         - $ref: '#/components/parameters/wait'
@@ -149,10 +149,10 @@ paths:
     parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
     put:
       operationId: putWorker
-      summary: Join as a worker, or stay one
+      summary: Register a worker or send its heartbeat
       description: >-
         This is how `queues listen` and `queues function` get batches. A worker joins a function of the server, or gets a temporary
-        consumer of a queue. It belongs to the caller and to this node, which takes 64. Repeat the call every 3 s; that changes no setting.
+        consumer of a queue. It belongs to the caller and to this node, which allows 64 workers. Repeat the call every 3 s; that changes no setting.
         After 15 s without it the worker's batches count as crashed.
         Needs sqs:ReceiveMessage, sqs:DeleteMessage, sqs:ChangeMessageVisibility and sqs:GetQueueAttributes.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerJoin'}}}}
@@ -164,7 +164,7 @@ paths:
         <<: *errors
     delete:
       operationId: deleteWorker
-      summary: Leave, and give back what is not answered at the cost of no receive
+      summary: Remove a worker and release its unanswered batches without counting a receive
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerSettled'}}}}
         <<: *errors
@@ -174,12 +174,12 @@ paths:
       operationId: nextBatch
       summary: Wait for a batch
       description: >-
-        Messages are received only while such a call waits, so give `wait`. Needs what putWorker needs.
+        Messages are received only while such a call waits, so set `wait`. Needs the same permissions as putWorker.
       parameters:
         - $ref: '#/components/parameters/wait'
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerBatch'}}}}
-        '204': {description: None came.}
+        '204': {description: No batch arrived in time.}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
@@ -188,9 +188,9 @@ paths:
     parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
     post:
       operationId: answerBatch
-      summary: Say what came of a batch
+      summary: Report the result of a batch
       description: >-
-        Answers once the messages are settled. Needs what putWorker needs.
+        Answers once the messages are settled. Needs the same permissions as putWorker.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerAnswer'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/WorkerSettled'}}}}
@@ -204,7 +204,7 @@ paths:
       operationId: listDeadLetters
       summary: List dead-letter queues, fullest first
       description: >-
-        Needs what listQueues needs.
+        Needs the same permissions as listQueues.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/after'
@@ -228,7 +228,7 @@ paths:
       operationId: applyFile
       summary: Plan or apply a queues file
       description: >-
-        A dry run needs sqs:GetQueueAttributes and sqs:ListQueueTags on each queue. Each change needs what it needs in SQS.
+        A dry run needs sqs:GetQueueAttributes and sqs:ListQueueTags on each queue. Each change needs the same permissions as in SQS.
         Subscriptions and other accounts need queue:Operate. Functions are not applied. An error has one line for each mistake.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileRequest'}}}}
       responses:
@@ -242,7 +242,7 @@ paths:
       operationId: getWiring
       summary: Who sends, who receives, and where failures go
       description: >-
-        Queues at fault come first, then the busiest. Needs what listQueues needs.
+        Queues with problems come first, then the busiest. Needs the same permissions as listQueues.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/after'
@@ -256,7 +256,7 @@ paths:
       operationId: listMessages
       summary: List or search messages
       description: >-
-        Takes one short step, which may find nothing: go on while there is `next`. `after` may be any `id`. Values, and searches
+        Scans a limited range, so a page may be empty: continue while `next` is present. `after` may be any `id`. Values, and searches
         for anything but a MessageId, need queue:Peek; the rest also works with sqs:GetQueueAttributes.
       parameters:
         - $ref: '#/components/parameters/find'
@@ -266,7 +266,7 @@ paths:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest]}}
-        - {name: sent_from, in: query, schema: {type: string, format: date-time}, description: "Begins with what came into this queue then. Oldest first only."}
+        - {name: sent_from, in: query, schema: {type: string, format: date-time}, description: "Starts at the messages that entered this queue at this time. Only when listing oldest first."}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/MessageList'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -287,12 +287,12 @@ paths:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
     get:
       operationId: exportMessages
-      summary: Save messages, one a line
+      summary: Export messages, one per line
       description: >-
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
-        `Accept: text/csv` gives CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
-        If the export fails, the connection is cut: the file is whole only if the transfer ends without an error. Needs queue:Peek.
-        `ids` and `except` take up to 1,000 ids each, as far as the URL and the headers fit in 16 KiB.
+        `Accept: text/csv` returns CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
+        If the export fails, the connection is aborted: the file is complete only if the transfer ends without an error. Needs queue:Peek.
+        `ids` and `except` take up to 1,000 ids each, provided that the URL and the headers fit in 16 KiB.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -306,7 +306,7 @@ paths:
           description: The file.
           content: {application/jsonl: {}, text/csv: {}}
           headers:
-            Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "The `until` with which a delete spares later arrivals."}
+            Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "Pass this as `until` to a delete, to keep messages that arrived later."}
         '404': {$ref: '#/components/responses/NotFound'}
         <<: *errors
   /api/queues/{name}/tail:
@@ -316,7 +316,7 @@ paths:
       summary: Wait for sends
       description: >-
         Reports each send through this node, even if a consumer deletes it at once. Without `after` it returns a cursor at once. The cursor
-        lasts for a minute after the last call. Dead letters, moved messages and those of queues.send in SQL are not sends. Values need queue:Peek.
+        lasts for a minute after the last call. Dead letters, moved messages and messages from queues.send in SQL are not reported. Values need queue:Peek.
       parameters:
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/wait'
@@ -331,7 +331,7 @@ paths:
       operationId: getMessage
       summary: One message, and why it is not delivered
       description: >-
-        One that was deleted, moved, expired or purged is 404 with the code message_gone. Who received it is known from this node's memory only.
+        A deleted, moved, expired or purged message returns 404 with the code message_gone. Its receivers come from this node's memory only.
         Values need queue:Peek.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}}
@@ -341,7 +341,7 @@ paths:
       operationId: deleteMessage
       summary: Delete one message
       description: >-
-        Also one that is in flight. Needs queue:Edit.
+        The message may be in flight. Needs queue:Edit.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -376,7 +376,7 @@ paths:
       operationId: deadLetterMessage
       summary: Move a message to the dead-letter queue now
       description: >-
-        Also one that is in flight. Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
+        The message may be in flight. Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -403,7 +403,7 @@ paths:
       operationId: getShared
       summary: What messages have in common
       description: >-
-        Compares up to 2,000 of the newest messages. Without queue:Peek it tells only where they came from.
+        Compares up to 2,000 of the newest messages. Without queue:Peek it reports only where they came from.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -419,8 +419,8 @@ paths:
       operationId: resendMessages
       summary: Resend chosen messages
       description: >-
-        Up to 100 messages or 4 MiB go in one commit, and the answer says what was done. More, or `first`, or more than `rate`, starts a
-        `task`. Needs queue:Edit, what listMessages needs, and sqs:SendMessage on each target; `to` and `set` need queue:Peek.
+        Up to 100 messages or 4 MiB go in one commit, and the answer says what was done. A selection above these limits or `rate`, or one with `first`, starts a
+        `task`. Needs queue:Edit, the permissions of listMessages, and sqs:SendMessage on each target; `to` and `set` need queue:Peek.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Resend'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
@@ -434,7 +434,7 @@ paths:
       operationId: deleteMessages
       summary: Delete chosen messages
       description: >-
-        In one commit or as a task, like resendMessages. Needs queue:Edit, and what listMessages needs.
+        In one commit or as a task, like resendMessages. Needs queue:Edit, and the permissions of listMessages.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Delete'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Plan'}}}}
@@ -448,7 +448,7 @@ paths:
       operationId: listConsumers
       summary: List subscriptions and functions, worst first
       description: >-
-        `find` looks in the queue's name, the consumer's name, its kind, state and target. Needs what listQueues needs.
+        `find` looks in the queue's name, the consumer's name, its kind, state and target. Needs the same permissions as listQueues.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/after'
@@ -473,7 +473,7 @@ paths:
       operationId: pauseConsumer
       summary: Stop delivering, on all nodes
       description: >-
-        Batches under way are settled. Receives go on. Needs sqs:GetQueueAttributes and sqs:SetQueueAttributes.
+        Batches in flight are still settled. Receives are not affected. Needs sqs:GetQueueAttributes and sqs:SetQueueAttributes.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -482,9 +482,9 @@ paths:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
     post:
       operationId: resumeConsumer
-      summary: Deliver again, also to stopped groups
+      summary: Resume delivery and retry stopped groups
       description: >-
-        Needs what createSubscription needs.
+        Needs the same permissions as createSubscription.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -495,7 +495,7 @@ paths:
       operationId: testConsumer
       summary: Make a test delivery
       description: >-
-        No message of the queue is touched. A delivery that fails is answered with 200 too. Needs what createSubscription needs.
+        No message of the queue is touched. A delivery that fails is answered with 200 too. Needs the same permissions as createSubscription.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -507,7 +507,7 @@ paths:
       operationId: createSubscription
       summary: Push the queue's messages to an endpoint
       description: >-
-        `endpoint` is required. The answer has the signing secret, once. Needs sqs:GetQueueAttributes, sqs:SetQueueAttributes,
+        `endpoint` is required. Only this response contains the signing secret. Needs sqs:GetQueueAttributes, sqs:SetQueueAttributes,
         sqs:ReceiveMessage and sqs:DeleteMessage; and queue:Operate unless the endpoint is public HTTPS or in --push-to.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
       responses:
@@ -518,9 +518,9 @@ paths:
         <<: *errors
     patch:
       operationId: updateSubscription
-      summary: Change the settings that are given
+      summary: Update the subscription
       description: >-
-        Needs what createSubscription needs.
+        Needs the same permissions as createSubscription.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
@@ -529,7 +529,7 @@ paths:
         <<: *errors
     delete:
       operationId: deleteSubscription
-      summary: Stop pushing for good
+      summary: Delete the subscription
       description: >-
         The messages stay in the queue. Needs sqs:SetQueueAttributes.
       responses:
@@ -542,7 +542,7 @@ paths:
       operationId: rotateSecret
       summary: Make a new signing secret
       description: >-
-        The answer has it, once. For a day requests are signed with the old one too. Needs what createSubscription needs.
+        Only this response contains the secret. For a day requests are signed with the old one too. Needs the same permissions as createSubscription.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -587,7 +587,7 @@ paths:
       summary: Recent SQS calls, newest first
       description: >-
         From this node's memory: the last 2,000 of all accounts and regions, so it needs queue:Operate. With `after` it returns
-        only calls that are new or have folded since, and with `wait` too it answers at the next call, once a second at most.
+        only new or updated rows. With `wait` as well, it waits for the next call and returns at most once a second.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/after'
@@ -611,12 +611,12 @@ components:
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, description: "`subscription`, or the name of a function."}
     task: {name: task, in: path, required: true, schema: {type: string}}
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
-    find: {name: find, in: query, schema: {type: string}, description: "Text to look for, in any case."}
-    show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need nobody. The default is `all`."}
+    find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case."}
+    show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need no attention. The default is `all`."}
     order: {name: order, in: query, schema: {type: string, enum: [worst, name, waiting, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
     after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last answer."}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-    wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for news.}
+    wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for a change.}
     state: {name: state, in: query, schema: {$ref: '#/components/schemas/State'}}
     from: {name: from, in: query, schema: {type: array, items: {type: string}}, description: Queues that dead letters came from.}
     where: {name: where, in: query, schema: {type: array, items: {type: string}}, description: "PATH=VALUE or attribute:NAME=VALUE. One value of each path must match."}
@@ -641,9 +641,9 @@ components:
       additionalProperties: false
       required: [name, format]
       properties:
-        name: {type: string, description: "A queue. With the format `function`, a function of that name comes first, and takes none of the settings."}
+        name: {type: string, description: "A queue. With the format `function`, a function of that name takes precedence, and the settings do not apply to it."}
         format: {type: string, enum: [queues, lambda, sqsd, function]}
-        target: {type: string, description: Tells people where the batches go.}
+        target: {type: string, description: The destination to display.}
         concurrency: {type: integer}
         batch_size: {type: integer}
         batch_window: {type: integer}
@@ -727,7 +727,7 @@ components:
       properties:
         action: {type: string, enum: [ack, retry, dead_letter, defer, give_back]}
         delay: {type: integer}
-        messages: {type: array, items: {type: integer}, description: "Places in the batch, from 0."}
+        messages: {type: array, items: {type: integer}, description: "Zero-based indexes into the batch."}
     WorkerSettled:
       type: object
       additionalProperties: false
@@ -740,14 +740,14 @@ components:
         given_back: {type: integer}
         stopped: {type: integer}
         retry_in: {type: integer}
-    Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the running one last. Empty if all are zero."}
+    Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the current one last. Empty if all are zero."}
     Error:
       type: object
       additionalProperties: false
       required: [code, text]
       properties:
         code: {type: string, description: "For programs, such as invalid, unauthorized, forbidden, read_only, queue_not_found, not_confirmed or unavailable."}
-        text: {type: string, description: For people.}
+        text: {type: string, description: A human-readable message.}
     Can:
       description: "What the caller may do with the queue, or, in an answer about many, with any queue or one of those shown."
       type: object
@@ -762,7 +762,7 @@ components:
         purge: {type: boolean}
         delete: {type: boolean}
         operate: {type: boolean, description: "queue:Operate"}
-        hint: {type: string, description: How to get what is missing.}
+        hint: {type: string, description: How to get the missing permissions.}
     Server:
       type: object
       additionalProperties: false
@@ -773,11 +773,11 @@ components:
         endpoint: {type: string, description: The URL of the SQS API.}
         region: {type: string}
         account: {type: string}
-        namespaces: {type: array, items: {$ref: '#/components/schemas/Namespace'}, description: "The present one, and up to 1,000 with queues that the caller may list."}
+        namespaces: {type: array, items: {$ref: '#/components/schemas/Namespace'}, description: "The current namespace, and up to 1,000 with queues that the caller may list."}
         keys: {type: boolean, description: The server has access keys.}
         who: {type: string, description: The ARN of the owner of the token or session.}
         can: {$ref: '#/components/schemas/Can'}
-        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "The store takes nothing new or, for operators only, its database cannot reuse space or the queues file of this node is not applied."}
+        trouble: {allOf: [{$ref: '#/components/schemas/Notice'}], description: "Set if the store rejects new data. Operators also see it if the database cannot reuse space, or this node's queues file is not applied."}
     Namespace:
       type: object
       additionalProperties: false
@@ -810,7 +810,7 @@ components:
         text: {type: string, description: YAML or JSON of at most 2 MiB. Secrets must be values.}
         dry_run: {type: boolean}
         prune: {type: boolean, description: Delete what this file declared earlier and no longer names. The file must name its owner.}
-        delete_messages: {type: boolean, description: Prune also queues that have messages. Allow a shorter retention that deletes messages.}
+        delete_messages: {type: boolean, description: Also prune queues that have messages. Allow a shorter retention that deletes messages.}
     FilePlan:
       type: object
       additionalProperties: false
@@ -826,7 +826,7 @@ components:
         action: {type: string, enum: [create, update, delete]}
         queue: {type: string, description: "The name, or the ARN in another namespace."}
         differences: {type: array, items: {$ref: '#/components/schemas/Difference'}}
-        messages: {type: integer, description: Those that a deletion loses.}
+        messages: {type: integer, description: The number of messages deleted with the queue.}
     Difference:
       type: object
       additionalProperties: false
@@ -850,7 +850,7 @@ components:
       properties:
         state: {type: string, enum: [keeps_up, behind, fails, emptying, on_hold, idle]}
         text: {type: string}
-        growth: {type: integer, description: Messages a minute.}
+        growth: {type: integer, description: Messages per minute.}
         empty_in: {type: integer}
     Summary:
       description: "How many queues of the namespace each value of `show` selects."
@@ -934,7 +934,7 @@ components:
         rev: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Settings:
-      description: Ranges are those of SQS. A request names what changes.
+      description: Ranges are those of SQS. A request includes only the fields to change.
       type: object
       additionalProperties: false
       properties:
@@ -1092,7 +1092,7 @@ components:
         text: {type: string, description: "Begins with the queue's name."}
         fix: {$ref: '#/components/schemas/Fix'}
     Fix:
-      description: "Mends a fault. Pass `create` to createQueue, or `update` to updateQueue."
+      description: "Fixes a problem. Pass `create` to createQueue, or `update` to updateQueue."
       type: object
       additionalProperties: false
       required: [label, queue]
@@ -1127,7 +1127,7 @@ components:
       required: [messages, scanned, of, can]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
-        scanned: {type: integer, description: How many this step looked at.}
+        scanned: {type: integer, description: The number of messages that this call scanned.}
         of: {type: integer}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
@@ -1137,7 +1137,7 @@ components:
       required: [messages, missed, next, can]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
-        missed: {type: integer, description: Sends that came too fast to keep.}
+        missed: {type: integer, description: Sends omitted because they arrived too fast.}
         gap: {type: boolean, description: "The cursor was too old, another node's or from before a restart, so an unknown number was missed."}
         other_nodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
         next: {type: string}
@@ -1263,7 +1263,7 @@ components:
       required: [kind, path, values]
       properties:
         kind: {type: string, enum: [body, attribute, source]}
-        path: {type: string, description: "As `where` takes it. Empty for the source, whose values are for `from`."}
+        path: {type: string, description: "In the format of `where`. Empty for the source, whose values are for `from`."}
         values: {type: array, items: {$ref: '#/components/schemas/SharedValue'}}
     SharedValue:
       type: object
@@ -1279,15 +1279,15 @@ components:
       additionalProperties: false
       properties: &delete
         ids: {type: array, items: {$ref: '#/components/schemas/Sequence'}}
-        except: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: "Up to 1,000 ids that stay although they match."}
+        except: {type: array, items: {$ref: '#/components/schemas/Sequence'}, description: "Up to 1,000 ids to exclude."}
         find: {type: string}
         state: {$ref: '#/components/schemas/State'}
         from: {type: array, items: {type: string}}
         where: {type: array, items: {type: string}}
         all: {type: boolean}
-        in_flight: {type: boolean, description: Also takes messages that a receiver holds.}
+        in_flight: {type: boolean, description: Includes messages in flight.}
         dry_run: {type: boolean}
-        after: {type: string, description: "The `next` of an unfinished dry run. The figures of the answer include those before."}
+        after: {type: string, description: "The `next` of an unfinished dry run. The counts in the response are cumulative."}
         until: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: "From the dry run: later arrivals stay."}
         expect: {type: integer, description: "The dry run's `count`, to show a long task's progress. It is not checked."}
         confirm: {type: string, description: "The queue's name, to delete several."}
@@ -1298,8 +1298,8 @@ components:
         <<: *delete
         to: {type: string, description: The default is where each came from.}
         set: {$ref: '#/components/schemas/FieldChange'}
-        rate: {type: integer, description: Messages a second.}
-        first: {type: boolean, description: Resends one and follows it.}
+        rate: {type: integer, description: Messages per second.}
+        first: {type: boolean, description: Resends one message first and tracks its outcome.}
     FieldChange:
       description: "Changes a field of the first two levels, such as card.country. A string stays a string; other fields take numbers, true, false and null as written."
       type: object
@@ -1363,8 +1363,8 @@ components:
         since: {type: string, format: date-time}
         elsewhere: {type: boolean, description: "Another node runs it. Workers, totals and deliveries are only what this node saw."}
         workers: {type: integer}
-        busy: {type: integer, description: Batches under way.}
-        concurrency: {type: integer, description: How many batches may be under way now.}
+        busy: {type: integer, description: Batches in flight.}
+        concurrency: {type: integer, description: How many batches may be in flight now.}
         waiting: {type: integer, description: Messages in the queue.}
         oldest: {type: string, format: date-time}
         totals: {$ref: '#/components/schemas/ConsumerTotals'}
@@ -1403,7 +1403,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        endpoint: {type: string, description: "No answer has it, since its query may hold a token; see `target`."}
+        endpoint: {type: string, description: "Never returned, since its query may hold a token; see `target`."}
         format: {type: string, enum: [queues, lambda, sqsd]}
         batch_size: {type: integer}
         batch_window: {type: integer}
@@ -1414,7 +1414,7 @@ components:
         backoff: {type: boolean, description: The delay doubles with each receive.}
         max_retry_delay: {type: integer}
         stop_group: {type: boolean, description: "FIFO: when its retries end, a message stops its group and does not become a dead letter."}
-        headers: {type: object, additionalProperties: {type: string}, description: Replace all custom headers. No answer has them.}
+        headers: {type: object, additionalProperties: {type: string}, description: Replace all custom headers. Never returned.}
     ConsumerWorker:
       type: object
       additionalProperties: false
@@ -1435,7 +1435,7 @@ components:
         result: {type: string, enum: [answered, failed, timed_out, crashed, unreached, throttled, gone]}
         status: {type: integer, description: The HTTP status of the answer.}
         took_ms: {type: integer}
-        text: {type: string, description: "What went wrong. Needs what `last_error` needs."}
+        text: {type: string, description: "What went wrong. Needs the same permissions as `last_error`."}
         test: {type: boolean}
         acked: {type: integer}
         retried: {type: integer}
@@ -1479,7 +1479,7 @@ components:
         left: {type: integer, description: Seconds.}
         state: {type: string, enum: [running, done, cancelled, failed]}
         started: {type: string, format: date-time}
-        text: {type: string, description: "Why it failed, or cannot go on just now."}
+        text: {type: string, description: "Why it failed, or is currently blocked."}
         outcome: {type: string, enum: [waiting, in_flight, came_back, deleted, died_again, unknown], description: Of the message that was tried first.}
     TaskList:
       type: object
@@ -1493,15 +1493,15 @@ components:
       additionalProperties: false
       required: [id, at, action, status, ms, messages, caller, address]
       properties:
-        id: {type: string, description: A folded row keeps its id.}
+        id: {type: string, description: A row keeps its id when more calls are merged into it.}
         at: {type: string, format: date-time}
         action: {type: string}
         queue: {type: string}
         region: {type: string}
         account: {type: string}
         status: {type: integer}
-        code: {type: string, description: "The error's. With status 200, that of the first failed entry of a batch."}
-        text: {type: string, description: "The error's text without what it repeats of the request, or a few words such as `10 messages`."}
+        code: {type: string, description: "The error code. With status 200, the code of the first failed entry of a batch."}
+        text: {type: string, description: "The error text with request data removed, or a few words such as `10 messages`."}
         hint: {type: string, description: What to do about the error.}
         injected: {type: string, description: "The faults that the test bench injected, separated by commas. An injected error has no code, and does not count as an error."}
         ms: {type: number, description: Milliseconds that the server worked.}
@@ -1513,7 +1513,7 @@ components:
         folded: {type: integer, description: How many empty receives the row stands for.}
         since: {type: string, format: date-time, description: The first of them.}
     CallList:
-      description: "The figures are of the last minute; `slow`, `p50` and `p99` (milliseconds) go by the calls that are kept."
+      description: "The figures cover the last minute; `slow`, `p50` and `p99` (milliseconds) are computed from the retained calls."
       type: object
       additionalProperties: false
       required: [calls, rate, errors, slow, p50, p99, history, next, can]
@@ -1528,7 +1528,7 @@ components:
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     CallHistory:
-      description: "Counts by the second, the latest last."
+      description: "Counts per second, the latest last."
       type: object
       additionalProperties: false
       required: [calls, errors]

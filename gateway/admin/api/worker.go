@@ -13,8 +13,8 @@ import (
 
 var errNoWorker = errorf(http.StatusNotFound, relay.CodeNoWorker, "This node has no such worker. Join again.")
 
-// openToWork asks for all that a worker can do to a queue. The grant is to acknowledge.
-// A function waits for a queue that is missing, and so do its workers.
+// openToWork checks all permissions that a worker needs, and returns the grant to
+// acknowledge. A missing queue is not an error for a function, which waits for it.
 func (r *request) openToWork(queue engine.QueueName, forFunction bool) (g engine.Grant, err error) {
 	r.vars["name"] = queue.Name // for the log
 	for _, action := range []engine.Action{engine.ActionReceive, engine.ActionInspect, engine.ActionChangeVisibility, engine.ActionAcknowledge} {
@@ -102,7 +102,7 @@ func (a *API) answerBatch(r *request) (any, error) {
 
 var errNoBatch = errorf(http.StatusNotFound, relay.CodeNoBatch, "The server no longer waits for this batch.")
 
-// settle answers a call and waits to hear what that did.
+// settle answers a call and waits until its batch is settled.
 func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Settled, error) {
 	settled := make(chan consumer.Record, 1)
 	result.Settled = func(record consumer.Record) { settled <- record }
@@ -117,7 +117,7 @@ func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Set
 	}
 }
 
-// acknowledgeLate saves work that was done while the server restarted.
+// acknowledgeLate acknowledges messages that were processed while the server restarted.
 func (r *request) acknowledgeLate(g engine.Grant, handles []string) (s relay.Settled, err error) {
 	if len(handles) == 0 {
 		return s, errNoBatch
@@ -132,7 +132,7 @@ func (r *request) acknowledgeLate(g engine.Grant, handles []string) (s relay.Set
 	return s, nil
 }
 
-// deleteWorker gives back what the worker has not answered. Leaving needs no permission.
+// deleteWorker releases the worker's unanswered batches. Leaving needs no permission.
 func (a *API) deleteWorker(r *request) (any, error) {
 	var all relay.Settled
 	w := a.workers.find(r.workerKey())
@@ -143,7 +143,7 @@ func (a *API) deleteWorker(r *request) (any, error) {
 	defer w.leave()
 	w.stopWaiting()
 	for _, call := range w.Calls() {
-		// After an error the call has ended all the same.
+		// The call ends even on error.
 		one, _ := r.settle(call, consumer.Result{Kind: consumer.Unreached, Text: "the worker was stopped and gave the batch back"})
 		all.GivenBack += one.GivenBack
 	}

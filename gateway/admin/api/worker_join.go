@@ -31,13 +31,13 @@ type worker struct {
 	// waiting ends when the worker wants no more batches.
 	waiting     context.Context
 	stopWaiting context.CancelFunc
-	// silence runs out when the heartbeats end.
+	// silence fires when the heartbeats stop.
 	silence *time.Timer
 	// leave removes the worker and its temporary consumer.
 	leave func()
 }
 
-// workerKey has the caller in it, so nobody can speak for another's worker.
+// workerKey includes the caller, so that callers cannot use each other's workers.
 type workerKey struct{ account, caller, id string }
 
 func (r *request) workerKey() workerKey { return workerKey{r.who.Account, r.who.ID, r.vars["worker"]} }
@@ -91,7 +91,7 @@ func (r *request) join(in relay.Join) error {
 		return invalid("A worker's id has at most %d characters, and a name 80.", maxWorkerID)
 	}
 	spec, pool := r.consumerToJoin(in)
-	// First the settings, so that nobody creates a queue for a join that cannot succeed.
+	// Check the settings first, so that no queue is created for a join that must fail.
 	var err error
 	if spec.Settings, err = workerSettings(in); err == nil {
 		_, err = r.openToWork(spec.Queue, !spec.Temporary)
@@ -103,11 +103,11 @@ func (r *request) join(in relay.Join) error {
 		return err
 	}
 	r.audit("works for %s", spec.Name)
-	return r.enrol(spec, pool, in.Format)
+	return r.addWorker(spec, pool, in.Format)
 }
 
-// consumerToJoin returns the function that has the name, or else a temporary consumer
-// of the queue that has it.
+// consumerToJoin returns the named function, or else a temporary consumer of the named
+// queue.
 func (r *request) consumerToJoin(in relay.Join) (consumer.Spec, *consumer.Workers) {
 	for _, c := range r.api.o.Consumers.List() {
 		if pool, ok := c.Target.(*consumer.Workers); ok && in.Format == relay.Function && c.Kind == consumer.KindFunction && c.Name == in.Name && c.Queue.Namespace == r.space {
@@ -128,8 +128,8 @@ func commandOf(format string) string {
 	return "listen"
 }
 
-// enrol adds the caller's worker, unless another of its requests just has.
-func (r *request) enrol(spec consumer.Spec, pool *consumer.Workers, format string) error {
+// addWorker adds the caller's worker, unless a concurrent request already did.
+func (r *request) addWorker(spec consumer.Spec, pool *consumer.Workers, format string) error {
 	s, key, consumers := &r.api.workers, r.workerKey(), r.api.o.Consumers
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +161,8 @@ func (r *request) enrol(spec consumer.Spec, pool *consumer.Workers, format strin
 	return nil
 }
 
-// workerSettings are those of a function or of a subscription, with the worker's wishes.
+// workerSettings applies the worker's options to the defaults of a function or
+// subscription.
 func workerSettings(in relay.Join) (consumer.Settings, error) {
 	s, largest := lambda.DefaultSettings(), consumer.MaxBatchSize
 	if strings.HasSuffix(in.Name, ".fifo") {
@@ -189,7 +190,7 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 	return s, err
 }
 
-// setWithin sets a field to so many units, unless none are given.
+// setWithin checks the range of an optional value, and sets field to the value times unit.
 func setWithin[T int | time.Duration](field *T, unit T, what string, given *int, least, most int) error {
 	if given == nil {
 		return nil

@@ -7,9 +7,9 @@ import (
 	"queues/engine/survey"
 )
 
-// consumers collects the figures of the consumers of some queues. A queue has one
-// subscription at most, and only the operator makes functions, so the series are bounded.
-// Listeners come and go under new names, and have none.
+// consumers collects the consumer metrics of the queues. Cardinality is bounded: a queue
+// has at most one subscription, and only the operator creates functions. Listeners have no
+// metrics, because their names change.
 func consumers(s sink, queues []queue) {
 	with := func(more ...string) []string {
 		return append([]string{"account", "region", "queue", "consumer"}, more...)
@@ -51,7 +51,8 @@ func consumers(s sink, queues []queue) {
 	}
 }
 
-// batchOutcomes has every outcome from the start: rate misses a series' first increase.
+// batchOutcomes includes zero counts, because rate() misses the first increase of a new
+// series.
 func batchOutcomes(c survey.Consumer) map[string]int64 {
 	n := c.Totals.Batches
 	return map[string]int64{

@@ -22,11 +22,11 @@ type Answer struct {
 	Handles []string `json:"handles,omitempty"`
 }
 
-// outcome is what several messages have in common.
+// outcome groups the messages that have the same outcome.
 type outcome struct {
 	Action string  `json:"action"`
 	Delay  *uint32 `json:"delay,omitempty"`
-	// Messages are places in the batch, from zero.
+	// Messages are indexes into the batch.
 	Messages []int `json:"messages"`
 }
 
@@ -37,7 +37,7 @@ var (
 	}
 )
 
-// AnswerOf prepares a result for its way to the server.
+// AnswerOf converts a result to its wire form.
 func AnswerOf(b consumer.Batch, r consumer.Result) Answer {
 	a := Answer{Batch: b.ID, Result: r.Kind, Status: r.Status, Text: r.Text, RetryAfter: uint32(r.RetryAfter.Seconds())}
 	for i, d := range b.Messages {

@@ -60,7 +60,7 @@ type attribute struct {
 	Value []byte `json:"value,omitempty"`
 }
 
-// Pack prepares a batch for its way to a worker.
+// Pack converts a batch to its wire form.
 func Pack(b consumer.Batch) Batch {
 	q := b.Queue
 	out := Batch{

@@ -1,9 +1,9 @@
 // Package relay is the JSON between the admin API and a worker on another machine, such
 // as "queues listen" and "queues function".
 //
-// The server keeps the consumer: it claims, settles and paces. The worker keeps the
-// [consumer.Target]. Batches travel one way and results the other, so a command makes
-// the very requests that the server would, from its own machine and with its own secret.
+// The server runs the consumer, which claims, settles and limits concurrency. The worker
+// runs the [consumer.Target]. So a command sends the same requests as the server would, but
+// from its own machine and with its own secret.
 package relay
 
 import (
@@ -35,11 +35,11 @@ const (
 
 // Join asks for work.
 type Join struct {
-	// Name is a queue or, for the format [Function], first of all a function of the server.
+	// Name is a queue. With the format [Function], a function of that name takes precedence.
 	Name string `json:"name"`
-	// Format is [Function] or that of a subscription.
+	// Format is [Function] or a subscription format.
 	Format string `json:"format"`
-	// Target tells people where the batches go. It has no secrets.
+	// Target is the destination, for display. It contains no secrets.
 	Target      string `json:"target,omitempty"`
 	Concurrency int    `json:"concurrency,omitempty"`
 	Options
@@ -72,17 +72,17 @@ type Joined struct {
 
 var itemFailures = []string{lambda.ItemFailuresAuto: "auto", lambda.ItemFailuresOn: "on", lambda.ItemFailuresOff: "off"}
 
-// SetAnswers notes how a function's results are read.
+// SetAnswers sets how a function's results are interpreted.
 func (j *Joined) SetAnswers(a lambda.Answers) {
 	j.ItemFailures, j.IgnoreOrder = itemFailures[a.ItemFailures], a.IgnoreOrder
 }
 
-// Answers returns what SetAnswers has noted, or the default.
+// Answers returns the value passed to SetAnswers, or the default.
 func (j *Joined) Answers() lambda.Answers {
 	return lambda.Answers{ItemFailures: lambda.ItemFailures(max(slices.Index(itemFailures, j.ItemFailures), 0)), IgnoreOrder: j.IgnoreOrder}
 }
 
-// Settled is what an answer did to the messages of a batch.
+// Settled counts the messages of an answered batch by outcome.
 type Settled struct {
 	Acked        int64 `json:"acked"`
 	Retried      int64 `json:"retried"`

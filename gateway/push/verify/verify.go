@@ -14,8 +14,8 @@ import (
 // MaxBytes is more than the body of any push.
 const MaxBytes = 8 << 20
 
-// Push reads the body of r. It returns it if it was signed with the
-// subscription's secret, within five minutes of this machine's clock.
+// Push returns the body of r if it was signed with the subscription's secret, and its
+// timestamp is within five minutes of this machine's clock.
 func Push(r *http.Request, secret string) ([]byte, error) {
 	hook, err := webhooks.NewWebhook(secret)
 	if err != nil {

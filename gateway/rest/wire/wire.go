@@ -1,5 +1,5 @@
-// Package wire is how the Queues API writes messages, names and times. Receives and
-// pushes share it, so a consumer can change from one to the other.
+// Package wire encodes messages, names and times for the Queues API. Receives and pushes
+// share it, so a consumer can switch between them.
 package wire
 
 import (

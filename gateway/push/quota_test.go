@@ -9,7 +9,7 @@ import (
 
 func TestSlowEndpointsLeaveRoom(t *testing.T) {
 	for _, c := range []struct{ slow, wantLeft int }{{1, 250}, {20, 20}, {1000, 1}} {
-		r := &New(Options{}).room
+		r := &New(Options{}).quota
 		for range 250 {
 			for i := range c.slow {
 				r.admit(strconv.Itoa(i))
@@ -27,12 +27,12 @@ func TestSlowEndpointsLeaveRoom(t *testing.T) {
 
 func TestFullRoomAdmitsInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &New(Options{MaxConnections: 1}).room
+		r := &New(Options{MaxConnections: 1}).quota
 		entered := make(chan string, 4)
 		impatient, giveUp := context.WithCancel(t.Context())
 		for i, ctx := range []context.Context{t.Context(), impatient, t.Context(), t.Context()} {
 			go func() {
-				if r.enter(ctx, strconv.Itoa(i)) == nil {
+				if r.acquire(ctx, strconv.Itoa(i)) == nil {
 					entered <- strconv.Itoa(i)
 				}
 			}()
@@ -44,7 +44,7 @@ func TestFullRoomAdmitsInOrder(t *testing.T) {
 			if got := <-entered; got != want || len(entered) > 0 {
 				t.Fatalf("%s and %d more entered, want %s", got, len(entered), want)
 			}
-			r.leave(want)
+			r.release(want)
 		}
 		if r.used+len(r.held)+len(r.waiting) != 0 {
 			t.Errorf("left behind: %+v", r)

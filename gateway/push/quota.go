@@ -6,13 +6,13 @@ import (
 	"sync"
 )
 
-// room shares out the requests that a node may have open.
+// quota divides a node's concurrent requests among its subscriptions.
 //
-// Half of it is kept for the first request of each subscription, so slow
-// endpoints stop nobody until there are that many of them. Of the other half a
-// subscription gets more only while it holds no more than is left. So the more
-// of them are slow, the less each takes.
-type room struct {
+// Half of the slots are reserved for each subscription's first request, so slow endpoints
+// block no others until they fill that half. A subscription gets a slot from the other half
+// only while it holds no more than remain free. So each share shrinks as more endpoints
+// become slow.
+type quota struct {
 	size int
 
 	mu      sync.Mutex
@@ -26,8 +26,8 @@ type waiter struct {
 	admitted chan struct{}
 }
 
-// enter waits for a place. After a nil error the owner must leave.
-func (r *room) enter(ctx context.Context, owner string) error {
+// acquire waits for a slot. On success the caller must call release.
+func (r *quota) acquire(ctx context.Context, owner string) error {
 	r.mu.Lock()
 	if r.admit(owner) {
 		r.mu.Unlock()
@@ -52,7 +52,7 @@ func (r *room) enter(ctx context.Context, owner string) error {
 	return ctx.Err()
 }
 
-func (r *room) leave(owner string) {
+func (r *quota) release(owner string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.used--
@@ -68,8 +68,8 @@ func (r *room) leave(owner string) {
 	})
 }
 
-// admit takes a place if the owner may have one.
-func (r *room) admit(owner string) bool {
+// admit takes a slot if the owner is entitled to one.
+func (r *quota) admit(owner string) bool {
 	sharedLeft := r.size/2 - (r.used - len(r.held))
 	if r.used == r.size || r.held[owner] > sharedLeft {
 		return false
