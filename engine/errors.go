@@ -136,3 +136,6 @@ func ErrorCode(err error) Code {
 	}
 	return Internal
 }
+
+// HasCode reports whether err is not nil and has the code.
+func HasCode(err error, code Code) bool { return err != nil && ErrorCode(err) == code }

@@ -45,6 +45,28 @@ func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, er
 	return e.store.Records(ctx, p)
 }
 
+// AllRecords returns all records of a kind, ordered by key.
+func (e *Engine) AllRecords(ctx context.Context, kind string) (all []Record, err error) {
+	for p := (ListRecordsParams{Kind: kind, Limit: 500}); ; p.After = all[len(all)-1].Key {
+		page, err := e.Records(ctx, p)
+		if all = append(all, page...); err != nil || len(page) < p.Limit {
+			return all, err
+		}
+	}
+}
+
+// Record returns one record, with version zero if it does not exist. All keys of
+// the kind must have the same length, as queue ids do.
+func (e *Engine) Record(ctx context.Context, kind, key string) (Record, error) {
+	last := len(key) - 1
+	previous := key[:last] + string(key[last]-1)
+	page, err := e.Records(ctx, ListRecordsParams{Kind: kind, After: previous, Limit: 1})
+	if err != nil || len(page) == 0 || page[0].Key != key {
+		return Record{Kind: kind, Key: key}, err
+	}
+	return page[0], nil
+}
+
 // PutRecord stores or removes a feature's record; see [Store].
 func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
 	stored, err := e.store.PutRecord(ctx, r)

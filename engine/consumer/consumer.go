@@ -146,5 +146,3 @@ func (c *consumer) logStoreError(ctx context.Context, err error) {
 		c.log.Warn("the state of a consumer could not be stored", slog.Any("error", err))
 	}
 }
-
-func hasCode(err error, code engine.Code) bool { return err != nil && engine.ErrorCode(err) == code }

@@ -46,7 +46,7 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 		if ctx.Err() != nil {
 			return
 		}
-		gone := hasCode(err, engine.QueueNotFound)
+		gone := engine.HasCode(err, engine.QueueNotFound)
 		c.enterStandby(err, gone)
 		warned = warned || gone && spec.QueueID == engine.QueueID{} && c.warnOfOtherNamespace(ctx, spec.Queue)
 		var retry time.Time

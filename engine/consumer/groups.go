@@ -111,7 +111,7 @@ func (r *Registry) partitionGroups(ctx context.Context, s stored) (stopped, free
 		sequences = append(sequences, h.Sequence)
 	}
 	found, err := s.Queue.in(r.engine).peek(ctx, sequences)
-	if err != nil && !hasCode(err, engine.QueueNotFound) {
+	if err != nil && !engine.HasCode(err, engine.QueueNotFound) {
 		return nil, nil, err
 	}
 	far := r.engine.Clock().Now().Add(2 * MaxDelay)

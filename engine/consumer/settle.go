@@ -110,11 +110,11 @@ func (s *settlement) withRetry(messages int, step func(context.Context) error) {
 	ctx, end := s.registry.writing.ctx, s.claimed.Add(s.config.Settings.Timeout+ClaimMargin)
 	for try := 0; messages > 0; try++ {
 		err := step(ctx)
-		if err == nil || hasCode(err, engine.QueueNotFound) {
+		if err == nil || engine.HasCode(err, engine.QueueNotFound) {
 			return
 		}
 		next := s.clock.Now().Add(doubled(firstWait, try, storeRetry))
-		if hasCode(err, engine.Closed) || next.After(end) || !await(ctx, s.clock, next, nil, nil) {
+		if engine.HasCode(err, engine.Closed) || next.After(end) || !await(ctx, s.clock, next, nil, nil) {
 			s.log.Warn("messages could not be settled, and will come again", slog.Int("messages", messages), slog.Any("error", err))
 			return
 		}
@@ -133,7 +133,7 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 	results, err := q.Acknowledge(ctx, engine.SettleParams{Handles: handles})
 	now := s.clock.Now()
 	for i, failure := range results {
-		if failure == nil || hasCode(failure, engine.MessageGone) { // the handler may have deleted it
+		if failure == nil || engine.HasCode(failure, engine.MessageGone) { // the handler may have deleted it
 			s.tally.Acked++
 			s.lag += max(0, now.Sub(s.ack[i].Sent).Seconds())
 		}

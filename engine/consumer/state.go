@@ -74,22 +74,17 @@ func (r *Registry) Refresh(ctx context.Context) error {
 }
 
 func (r *Registry) load(ctx context.Context) error {
+	records, err := r.engine.AllRecords(ctx, RecordKind)
+	if err != nil {
+		return err
+	}
 	states := map[string]stored{}
-	for p := (engine.ListRecordsParams{Kind: RecordKind, Limit: 500}); ; {
-		page, err := r.engine.Records(ctx, p)
-		if err != nil {
-			return err
+	for _, rec := range records {
+		s := r.states[rec.Key] // writers hold recordLock
+		if s.version != rec.Version {
+			s = r.decode(rec)
 		}
-		for _, rec := range page {
-			s := r.states[rec.Key] // writers hold recordLock
-			if s.version != rec.Version {
-				s = r.decode(rec)
-			}
-			states[rec.Key], p.After = s, rec.Key
-		}
-		if len(page) < p.Limit {
-			break
-		}
+		states[rec.Key] = s
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +119,7 @@ func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (
 			if err == nil {
 				err = r.write(ctx, engine.Record{Kind: RecordKind, Key: id, Version: old.version}, s)
 			}
-			if !hasCode(err, engine.RecordChanged) {
+			if !engine.HasCode(err, engine.RecordChanged) {
 				return err
 			}
 			if err := r.load(ctx); err != nil {

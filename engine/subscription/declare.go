@@ -22,7 +22,7 @@ func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View,
 // Preview returns what Declare would store, without secrets, and whether that is a
 // change. The queue need not exist.
 func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after *Subscription, differs bool, err error) {
-	r, err := s.read(ctx, q.ID)
+	r, err := s.engine.Record(ctx, recordKind, q.ID.String())
 	if err != nil {
 		return nil, false, err
 	}
@@ -34,7 +34,7 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 
 // Stored returns a queue's subscription without secrets; nil if it has none that can be read.
 func (s *Service) Stored(ctx context.Context, q *engine.Queue) (sub *Subscription, err error) {
-	r, err := s.read(ctx, q.ID)
+	r, err := s.engine.Record(ctx, recordKind, q.ID.String())
 	if e := decode(r, q); e.usable() == nil {
 		sub = e.redacted()
 	}

@@ -76,7 +76,7 @@ func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.
 		if err == nil {
 			_, err = s.put(ctx, e.Queue, e.version, nil)
 		}
-		if !is(err, engine.RecordChanged) {
+		if !engine.HasCode(err, engine.RecordChanged) {
 			return err
 		}
 	}
@@ -126,7 +126,7 @@ func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.Qu
 // store applies change to the stored subscription, and retries after a conflict.
 func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry) (Subscription, error)) (View, error) {
 	for {
-		r, err := s.read(ctx, q.ID)
+		r, err := s.engine.Record(ctx, recordKind, q.ID.String())
 		if err != nil {
 			return View{}, err
 		}
@@ -137,7 +137,7 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 		}
 		if !bytes.Equal(sub.encode(), r.Value) {
 			sub.Modified = s.engine.Clock().Now()
-			if r, err = s.put(ctx, q.ID, r.Version, sub.encode()); is(err, engine.RecordChanged) {
+			if r, err = s.put(ctx, q.ID, r.Version, sub.encode()); engine.HasCode(err, engine.RecordChanged) {
 				continue
 			} else if err != nil {
 				return View{}, err

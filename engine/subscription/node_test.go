@@ -159,7 +159,7 @@ func errOf[T any](_ T, err error) error { return err }
 
 func (n *node) fails(err error, code engine.Code, text string) {
 	n.t.Helper()
-	if !is(err, code) || !strings.Contains(err.Error(), text) {
+	if !engine.HasCode(err, code) || !strings.Contains(err.Error(), text) {
 		n.t.Errorf("got %v, want code %d and %q", err, code, text)
 	}
 }
@@ -221,7 +221,7 @@ func (n *node) push() Subscription {
 
 func (n *node) records(kind string) []engine.Record {
 	synctest.Wait()
-	all, err := n.service.readAll(n.ctx, kind)
+	all, err := n.service.engine.AllRecords(n.ctx, kind)
 	n.check(err)
 	return all
 }

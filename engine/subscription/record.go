@@ -2,7 +2,6 @@ package subscription
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 
 	"queues/engine"
@@ -10,7 +9,6 @@ import (
 
 const (
 	recordKind = "subscription"
-	pageSize   = 500
 	slugPrefix = "qsb_"
 	slugLength = len(slugPrefix) + 12
 
@@ -66,27 +64,3 @@ func (e entry) warning() string {
 	}
 	return ""
 }
-
-// read returns a queue's record, with version zero if it has none.
-func (s *Service) read(ctx context.Context, queue engine.QueueID) (engine.Record, error) {
-	key := queue.String()
-	last := len(key) - 1
-	// All keys are equally long, so none lies between these two.
-	before := key[:last] + string(key[last]-1)
-	page, err := s.engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, After: before, Limit: 1})
-	if err != nil || len(page) == 0 || page[0].Key != key {
-		return engine.Record{Kind: recordKind, Key: key}, err
-	}
-	return page[0], nil
-}
-
-func (s *Service) readAll(ctx context.Context, kind string) (all []engine.Record, err error) {
-	for p := (engine.ListRecordsParams{Kind: kind, Limit: pageSize}); ; p.After = all[len(all)-1].Key {
-		page, err := s.engine.Records(ctx, p)
-		if all = append(all, page...); err != nil || len(page) < pageSize {
-			return all, err
-		}
-	}
-}
-
-func is(err error, code engine.Code) bool { return err != nil && engine.ErrorCode(err) == code }

@@ -93,11 +93,11 @@ func (s *Service) pass(ctx context.Context) (count int, err error) {
 		return 0, err
 	}
 	defer func() { <-s.turn }()
-	states, err := s.readAll(ctx, consumer.RecordKind) // first: a state is always younger than its subscription
+	states, err := s.engine.AllRecords(ctx, consumer.RecordKind) // first: a state is always younger than its subscription
 	if err != nil {
 		return 0, err
 	}
-	stored, err := s.readAll(ctx, recordKind)
+	stored, err := s.engine.AllRecords(ctx, recordKind)
 	if err != nil {
 		return 0, err
 	}
@@ -136,7 +136,7 @@ func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, err
 		return entry{}, err
 	}
 	defer func() { <-s.turn }()
-	r, err := s.read(ctx, queue)
+	r, err := s.engine.Record(ctx, recordKind, queue.String())
 	if err == nil {
 		err = s.follow(ctx, queue, r)
 	}
@@ -150,9 +150,9 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 	}
 	// By id: a node that is behind may still have an earlier queue under the name.
 	q, err := s.engine.Lookup(ctx, engine.QueueKey{ID: queue})
-	if is(err, engine.QueueNotFound) {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		r.Value = nil
-		if _, err = s.engine.PutRecord(ctx, r); is(err, engine.RecordChanged) {
+		if _, err = s.engine.PutRecord(ctx, r); engine.HasCode(err, engine.RecordChanged) {
 			err = nil // another node was faster
 		}
 		return cmp.Or(err, s.replace(ctx, queue, entry{}))
@@ -172,7 +172,7 @@ func (s *Service) withQueue(ctx context.Context, e entry, q *engine.Queue) entry
 	e.queue, e.noDeadLetters = q, false
 	if q.Redrive != nil {
 		// Other errors are inconclusive and cause no warning.
-		e.noDeadLetters = is(s.engine.CheckRedrive(ctx, q.Name, q.Kind, q.Redrive.Target), engine.NoTarget)
+		e.noDeadLetters = engine.HasCode(s.engine.CheckRedrive(ctx, q.Name, q.Kind, q.Redrive.Target), engine.NoTarget)
 	}
 	return e
 }

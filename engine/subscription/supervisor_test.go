@@ -20,7 +20,7 @@ const storedForm = `{"id":"7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11","slug":"qsb_012
 
 // overwrite changes the record of "jobs" as another node would.
 func (n *node) overwrite(value string) {
-	r, err := n.service.read(n.ctx, n.open(engine.ActionFind, "jobs").ID)
+	r, err := n.service.engine.Record(n.ctx, recordKind, n.open(engine.ActionFind, "jobs").ID.String())
 	n.check(err)
 	r.Value = []byte(value)
 	n.check(errOf(n.engine.PutRecord(n.ctx, r)))
@@ -152,6 +152,7 @@ func TestStoreAwayAtTheStart(t *testing.T) {
 
 func TestManyAndIdle(t *testing.T) {
 	onNode(t, func(n *node) {
+		const pageSize = 500 // as in Engine.AllRecords
 		for i := range pageSize + 1 {
 			n.createQueue(fmt.Sprint(i))
 			n.must(n.service.Create(n.ctx, user, named(fmt.Sprint(i)), n.change(public)))

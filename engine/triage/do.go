@@ -85,7 +85,7 @@ func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) 
 	}
 	to, err := st.open(o.To)
 	switch {
-	case is(err, engine.QueueNotFound):
+	case engine.HasCode(err, engine.QueueNotFound):
 		return nil, &engine.Error{Code: engine.NoTarget, Text: "there is no queue " + o.To.Name + " to resend to"}
 	case err != nil:
 		return nil, err

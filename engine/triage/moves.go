@@ -48,7 +48,7 @@ func (s *Service) movesOf(ctx context.Context, who engine.Principal, source engi
 	if err == nil {
 		moves, err = g.Moves(ctx, limit)
 	}
-	if is(err, engine.AccessDenied) || is(err, engine.QueueNotFound) {
+	if engine.HasCode(err, engine.AccessDenied) || engine.HasCode(err, engine.QueueNotFound) {
 		return nil, nil
 	}
 	return moves, err

@@ -95,7 +95,7 @@ func (s *Service) find(ctx context.Context, id string) (record, error) {
 func (s *Service) put(ctx context.Context, r *record) error {
 	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
 	res, err := s.engine.PutRecord(ctx, stored)
-	if is(err, engine.Unavailable) && r.State == Cancelled {
+	if engine.HasCode(err, engine.Unavailable) && r.State == Cancelled {
 		var g engine.Grant
 		if g, err = s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID)); err == nil {
 			_, err = g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
@@ -131,7 +131,7 @@ func (s *Service) insert(ctx context.Context, r *record) error {
 		default:
 			r.key, r.version = freeKey(all), 0
 		}
-		if err := s.put(ctx, r); !is(err, engine.RecordChanged) {
+		if err := s.put(ctx, r); !engine.HasCode(err, engine.RecordChanged) {
 			return err
 		}
 	}

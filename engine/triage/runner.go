@@ -87,7 +87,7 @@ func (s *Service) try(ctx context.Context, r *record) bool {
 			s.log.Info("a task ended", slog.String("task", r.ID), slog.String("queue", r.Queue.Name), slog.String("state", string(r.State)),
 				slog.Int64("messages", r.Moved), slog.Any("left_out", r.LeftOut), slog.String("failure", r.Failure))
 		}
-	case ctx.Err() == nil && !is(err, engine.RecordChanged):
+	case ctx.Err() == nil && !engine.HasCode(err, engine.RecordChanged):
 		if _, again := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryPause)}); !again {
 			s.log.Warn("a task step failed and will be retried", slog.String("task", r.ID), slog.Any("error", err))
 		}

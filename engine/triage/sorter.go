@@ -170,9 +170,9 @@ func (s *sorter) target(name engine.QueueName) (engine.Grant, Reason, error) {
 	switch {
 	case errors.Is(err, errNotPinned):
 		return g, NotOpen, nil
-	case is(err, engine.AccessDenied):
+	case engine.HasCode(err, engine.AccessDenied):
 		return g, NotAllowed, nil
-	case is(err, engine.QueueNotFound), err == nil && g.Kind != s.look.Kind:
+	case engine.HasCode(err, engine.QueueNotFound), err == nil && g.Kind != s.look.Kind:
 		return g, SourceGone, nil
 	case err == nil:
 		s.targets[name] = g

@@ -15,7 +15,7 @@ const stepsPerSecond = 10
 // step takes one step of a task, and returns the task as it is stored then.
 func (s *Service) step(ctx context.Context, r record) (record, error) {
 	sorter, err := s.resume(ctx, &r)
-	if is(err, engine.QueueNotFound) {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return s.fail(ctx, r, r.Queue)
 	}
 	if err != nil {

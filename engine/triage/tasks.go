@@ -78,7 +78,7 @@ func (s *Service) Tasks(ctx context.Context, who engine.Principal, space engine.
 		switch task, err := s.showTo(ctx, who, space, r); {
 		case err == nil:
 			tasks = append(tasks, task)
-		case !is(err, engine.MoveNotFound):
+		case !engine.HasCode(err, engine.MoveNotFound):
 			return nil, err
 		}
 	}
@@ -121,7 +121,7 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 		switch err := s.put(ctx, &r); {
 		case err == nil:
 			return s.show(ctx, r)
-		case !is(err, engine.RecordChanged): // or a step came in between
+		case !engine.HasCode(err, engine.RecordChanged): // or a step came in between
 			return Task{}, err
 		}
 	}
@@ -132,7 +132,7 @@ func (s *Service) may(ctx context.Context, who engine.Principal, action engine.A
 	if r.Queue.Namespace != space {
 		return errNoTask
 	}
-	if _, err := s.engine.Open(ctx, who, action, r.Queue); !is(err, engine.QueueNotFound) {
+	if _, err := s.engine.Open(ctx, who, action, r.Queue); !engine.HasCode(err, engine.QueueNotFound) {
 		return err
 	}
 	return nil
@@ -140,7 +140,7 @@ func (s *Service) may(ctx context.Context, who engine.Principal, action engine.A
 
 func (s *Service) showTo(ctx context.Context, who engine.Principal, space engine.Namespace, r record) (Task, error) {
 	switch err := s.may(ctx, who, engine.ActionInspect, space, &r); {
-	case is(err, engine.AccessDenied):
+	case engine.HasCode(err, engine.AccessDenied):
 		return Task{}, errNoTask
 	case err != nil:
 		return Task{}, err
@@ -158,7 +158,7 @@ func (s *Service) show(ctx context.Context, r record) (Task, error) {
 		}
 	} else if r.First && r.Moved > 0 && r.Outcome == "" {
 		var err error
-		if r.Outcome, err = s.outcome(ctx, r.Trial); err != nil && !is(err, engine.QueueNotFound) {
+		if r.Outcome, err = s.outcome(ctx, r.Trial); err != nil && !engine.HasCode(err, engine.QueueNotFound) {
 			return Task{}, err
 		}
 		// The evidence for an outcome does not last, so store a final outcome.

@@ -77,4 +77,3 @@ func (s *Service) Close() {
 }
 
 // is reports whether err has the code.
-func is(err error, code engine.Code) bool { return err != nil && engine.ErrorCode(err) == code }

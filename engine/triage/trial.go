@@ -83,7 +83,7 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 		return t, nil
 	}
 	dead, err := s.engine.Reopen(ctx, engine.ActionInspect, target.Redrive.Target, engine.QueueID{})
-	if is(err, engine.QueueNotFound) {
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return t, nil
 	}
 	if err == nil {

@@ -129,7 +129,7 @@ func (w *world) equal(what string, want, got any) {
 
 func (w *world) wantCode(code engine.Code, err error) {
 	w.t.Helper()
-	if !is(err, code) {
+	if !engine.HasCode(err, code) {
 		w.t.Fatalf("want code %d, got %v", code, err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package declare makes a server's queues what a queues file says.
+// Package declare reconciles a server's queues with a queues file.
 //
 // A file owns the settings that it names, and no others. So it can share a queue with
 // Terraform or with an operator. A change by hand is not undone at once: it may be the fix
@@ -9,9 +9,9 @@
 // completed by the next, and two nodes can apply one file at once without a lease.
 // Queues come first and redrives second, which allows any order and cycles.
 //
-// What a file declared is a record in the store, keyed by the queue's id. So every node
-// shows the same differences, and pruning never takes a queue that somebody else created
-// under the same name. The records hold no secret.
+// Each declaration is a record in the store, keyed by the queue's id. So every node shows
+// the same differences, and pruning never deletes a queue that somebody else created under
+// the same name. The records hold no secret.
 //
 // Only a file that names its owner may prune. File names repeat, and an importer may skip a
 // queue that is still wanted. Imported files have no owner.

@@ -31,7 +31,7 @@ type Follower struct {
 
 	watcher *secretfile.Watcher
 	trouble atomic.Pointer[error]
-	// forced asks for an apply even if the file says what it said before.
+	// forced requests an apply even if the file is unchanged.
 	forced  atomic.Bool
 	owner   atomic.Pointer[string]
 	stop    context.CancelFunc

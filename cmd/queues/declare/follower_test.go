@@ -54,7 +54,7 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 		t.Error("Reload did not apply the file")
 	}
 	store.away.Store(true)
-	if f.Reload(); !is(f.Trouble(), engine.Unavailable) {
+	if f.Reload(); !engine.HasCode(f.Trouble(), engine.Unavailable) {
 		t.Errorf("without the store: %v", f.Trouble())
 	}
 	store.away.Store(false)

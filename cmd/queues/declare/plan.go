@@ -112,7 +112,7 @@ func (p *plan) find(ctx context.Context, s *step) (err error) {
 	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
 	}
-	if s.before, err = p.Engine.LookupName(ctx, s.Name); is(err, engine.QueueNotFound) {
+	if s.before, err = p.Engine.LookupName(ctx, s.Name); engine.HasCode(err, engine.QueueNotFound) {
 		s.before, s.creates, err = compat.DefaultQueue(s.Name), true, nil
 	}
 	return err
@@ -182,7 +182,7 @@ func (p *plan) checkRetention(ctx context.Context, s *step) error {
 	return err
 }
 
-// left returns the settings that this file once named, and that still have an effect.
+// left returns the settings that this file no longer declares but that are still in effect.
 func (p *plan) left(s *step, have settings) []string {
 	old, keys, usual := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
 	left := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
@@ -227,11 +227,11 @@ func (p *plan) project(s *step, keys []string) map[string]string {
 	return attributes
 }
 
-// subscription returns the one that the file declares, without secrets.
+// subscription returns the declared subscription, without secrets.
 func (p *plan) subscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
 	if s.Subscription != nil {
 		sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
-		if is(err, engine.InvalidSubscription) || is(err, engine.InvalidEndpoint) {
+		if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
 			p.refuse(s.Name, "subscription: %v", err)
 			err = nil
 		} else if isNew && s.Subscription.SigningSecret.Value == "" {

@@ -88,7 +88,8 @@ func (p *plan) checkUnused(ctx context.Context, q *engine.Queue) error {
 	return err
 }
 
-// drop deletes a queue that has left the file if told to, and else only gives it up.
+// drop handles a queue that was removed from the file. It deletes the queue only when
+// pruning.
 func (p *plan) drop(ctx context.Context, q *engine.Queue) error {
 	if !p.request.Prune {
 		return p.release(ctx, q)

@@ -29,7 +29,8 @@ const (
 	tagPrefix       = "tags."
 )
 
-// settings is a queue as texts that can be compared and shown. What is absent is empty.
+// settings holds a queue's settings as strings, for comparison and display. Absent values
+// are empty.
 type settings map[string]string
 
 func settingsOf(q *engine.Queue, sub *subscription.Subscription) settings {
@@ -52,7 +53,7 @@ func jsonOf(v any) string {
 	return string(data)
 }
 
-// record is what a file last said of a queue.
+// record is the last applied declaration of a queue.
 type record struct {
 	Owner    string           `json:"owner"`
 	Home     engine.Namespace `json:"home"`
@@ -68,7 +69,7 @@ type record struct {
 	Dropped bool     `json:"dropped,omitempty"`
 }
 
-// decode takes an unreadable record for none. Nothing is pruned by it then.
+// decode treats an unreadable record as absent, so it causes no pruning.
 func decode(stored engine.Record) (r record) {
 	if json.Unmarshal(stored.Value, &r) != nil {
 		return record{}
@@ -76,38 +77,24 @@ func decode(stored engine.Record) (r record) {
 	return r
 }
 
-// read returns a record, with version zero if there is none.
-func (s *Service) read(ctx context.Context, key string) (engine.Record, error) {
-	last := len(key) - 1 // all keys are equally long, so none lies between these two
-	page, err := s.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, After: key[:last] + string(key[last]-1), Limit: 1})
-	if err != nil || len(page) == 0 || page[0].Key != key {
-		return engine.Record{Kind: recordKind, Key: key}, err
-	}
-	return page[0], nil
-}
-
 func (s *Service) readAll(ctx context.Context) (map[string]record, error) {
+	stored, err := s.Engine.AllRecords(ctx, recordKind)
 	all := map[string]record{}
-	for p := (engine.ListRecordsParams{Kind: recordKind, Limit: pageSize}); ; {
-		page, err := s.Engine.Records(ctx, p)
-		for _, r := range page {
-			all[r.Key], p.After = decode(r), r.Key
-		}
-		if err != nil || len(page) < pageSize {
-			return all, err
-		}
+	for _, r := range stored {
+		all[r.Key] = decode(r)
 	}
+	return all, err
 }
 
 // write stores a record, or removes it for nil. The last writer wins.
 func (s *Service) write(ctx context.Context, key string, value []byte) error {
 	for {
-		r, err := s.read(ctx, key)
+		r, err := s.Engine.Record(ctx, recordKind, key)
 		if err != nil || bytes.Equal(r.Value, value) {
 			return err
 		}
 		r.Value = value
-		if _, err := s.Engine.PutRecord(ctx, r); !is(err, engine.RecordChanged) {
+		if _, err := s.Engine.PutRecord(ctx, r); !engine.HasCode(err, engine.RecordChanged) {
 			return err
 		}
 	}
@@ -115,7 +102,7 @@ func (s *Service) write(ctx context.Context, key string, value []byte) error {
 
 // Declared returns what a file owns of a queue; nil if no file names it.
 func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.Queue) (*api.Declared, error) {
-	stored, err := s.read(ctx, q.ID.String())
+	stored, err := s.Engine.Record(ctx, recordKind, q.ID.String())
 	r := decode(stored)
 	if r.Owner == "" || r.Dropped {
 		return nil, err

@@ -136,11 +136,9 @@ func (s *Service) allowed(ctx context.Context, a engine.Access, actions ...engin
 	return nil
 }
 
-func is(err error, code engine.Code) bool { return err != nil && engine.ErrorCode(err) == code }
-
 // except returns nil for an error that has the code.
 func except(err error, code engine.Code) error {
-	if is(err, code) {
+	if engine.HasCode(err, code) {
 		return nil
 	}
 	return err

@@ -75,7 +75,7 @@ func endingOf(text string) ending {
 	return midLine
 }
 
-// text returns the file's content. It is empty for a folder, and for what load will refuse.
+// text returns the file's content, or "" for a folder or a file that load will reject.
 func (s Source) text() string {
 	if info, err := os.Stat(s.Path); err != nil || !info.Mode().IsRegular() || info.Size() > queuefile.MaxBytes {
 		return ""
