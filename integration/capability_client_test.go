@@ -125,7 +125,7 @@ func (c *capClient) sqs(action, members string, a ...any) capAnswer {
 	return r
 }
 
-// takes checks that f returns after so many seconds of the bubble's time.
+// takes checks how many seconds of fake time f takes.
 func (c *capClient) takes(seconds time.Duration, f func()) {
 	c.t.Helper()
 	begun := time.Now()

@@ -220,7 +220,7 @@ func (m capMessage) received(times int) capMessage {
 	return m
 }
 
-// capWords gives n different words.
+// capWords returns n different words.
 func capWords(n int) []string {
 	words := make([]string, n)
 	for i := range words {

@@ -67,7 +67,7 @@ func (e *capEndpoint) silent() {
 	e.c.want(len(e.pushes) == 0, "%d pushes came, want none", len(e.pushes))
 }
 
-// answer gives results such as "a: ack; b: retry, delaySeconds: 5", by body.
+// answer returns results such as "a: ack; b: retry, delaySeconds: 5", by body.
 func (p capPush) answer(results string) {
 	var entries []string
 	for result := range strings.SplitSeq(results, "; ") {

@@ -92,7 +92,7 @@ func (u *subscriber) hold(body string) chan<- struct{} {
 	}
 }
 
-// awaitCounts waits until so many messages are visible, and none is in flight.
+// awaitCounts waits until the given number of messages is visible and none is in flight.
 func (u *subscriber) awaitCounts(s *server, visible int) {
 	u.t.Helper()
 	c := u.at(s)

@@ -170,7 +170,7 @@ func describeError(err error) string {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return "the endpoint closed the connection"
 	}
-	return "the endpoint broke off, or does not keep to HTTP or TLS"
+	return "the endpoint closed the connection, or sent invalid HTTP or TLS"
 }
 
 func is[E error](err error) bool {

@@ -97,7 +97,7 @@ func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
 	}
 	for name := range m.AttributeTypes {
 		if _, ok := m.Attributes[name]; !ok {
-			return nil, invalid("attributeTypes names %.80q, which is no attribute.", name)
+			return nil, invalid("attributeTypes names %.80q, which is not an attribute.", name)
 		}
 	}
 	typed := make(map[string]protocol.MessageAttributeValue, len(m.Attributes))

@@ -17,11 +17,11 @@ import (
 	"queues/cmd/queues/load"
 )
 
-// pushConcurrency is how many batches are under way at once, pushed or pulled. It is
+// pushConcurrency is how many batches are in flight at once, pushed or pulled. It is
 // the default of a subscription.
 const pushConcurrency = 10
 
-// subscribe gives a queue a subscription, and returns the path of that.
+// subscribe creates a subscription for a queue and returns its path.
 func (p *process) subscribe(ctx context.Context, queue string, settings args) (string, error) {
 	const queues = "/v1/projects/default/queues"
 	var found struct{ Queues []struct{ ID string } }

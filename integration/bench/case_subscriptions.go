@@ -117,7 +117,7 @@ func (s *subscribers) look() error {
 	return err
 }
 
-// next waits for a push to a healthy endpoint, and gives its time.
+// next waits for a push to a healthy endpoint, and returns its time.
 func (s *subscribers) next(ctx context.Context) (at time.Time, err error) {
 	select {
 	case at = <-s.arrived:
@@ -143,7 +143,7 @@ func (s *subscribers) burst(ctx context.Context) error {
 	return err
 }
 
-// delays sends to the healthy queues in turn. It gives the times from a send to its push
+// delays sends to the healthy queues in turn. It returns the times from a send to its push
 // in milliseconds, sorted.
 func (s *subscribers) delays(ctx context.Context, length time.Duration) (all []float64, err error) {
 	for begun := time.Now(); len(all) == 0 || time.Since(begun) < length; {

@@ -91,7 +91,7 @@ func (a *App) describeFunctions(b *strings.Builder) {
 		fmt.Fprintf(b, "            AWS_LAMBDA_RUNTIME_API=%s ./bootstrap\n", local)
 		fmt.Fprintf(b, "            docker run --restart always %s -e AWS_LAMBDA_RUNTIME_API=%s IMAGE\n", network, inside)
 		if !isLoopback(host) && len(a.config.LambdaFrom) == 0 {
-			b.WriteString("          Only loopback is heard. List other networks in --lambda-from, such as Docker's 172.16.0.0/12.\n")
+			b.WriteString("          Only loopback may connect. List other networks in --lambda-from, such as Docker's 172.16.0.0/12.\n")
 		}
 	}
 }

@@ -209,7 +209,7 @@ func (c *consumerView) advice() string {
 	case c.State == string(consumer.Paused):
 		return resume + " starts the deliveries again."
 	case c.State == string(consumer.Failing):
-		return fmt.Sprintf(`Fix the endpoint, and deliveries go on by themselves. "queues test %s %s" checks it.`, c.Queue, c.Name)
+		return fmt.Sprintf(`Fix the endpoint, and deliveries resume automatically. "queues test %s %s" checks it.`, c.Queue, c.Name)
 	}
 	return ""
 }

@@ -161,9 +161,9 @@ func (f *feed) state(j relay.Joined) {
 	idle := ""
 	switch resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer); {
 	case j.State == string(consumer.Paused):
-		idle = "Deliveries are " + stateWords(j.State, j.Reason) + ". " + resume + " goes on."
+		idle = "Deliveries are " + stateWords(j.State, j.Reason) + ". " + resume + " resumes them."
 	case j.State == string(consumer.Failing):
-		idle = "Everything fails, so single messages probe at no cost, ever more slowly. " + resume + " tries at once."
+		idle = "Deliveries keep failing. Probing with single messages at growing intervals, without counting receives. " + resume + " tries at once."
 	case j.Reason == consumer.ReasonOtherNode:
 		idle = "Another node runs this function. This worker stands by."
 	}
@@ -171,6 +171,6 @@ func (f *feed) state(j relay.Joined) {
 	defer f.mu.Unlock()
 	if idle != f.idle {
 		f.idle = idle
-		f.s.talk.say(warn, "%s", cmp.Or(idle, "Deliveries go on."))
+		f.s.talk.say(warn, "%s", cmp.Or(idle, "Deliveries have resumed."))
 	}
 }

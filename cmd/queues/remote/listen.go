@@ -36,8 +36,8 @@ type Listen struct {
 
 // Help returns the text printed below the usage.
 func (*Listen) Help() string {
-	return "It makes the requests of a push subscription from this machine, and obeys the answers: what succeeds is deleted. " +
-		"While the endpoint is down, nothing is received. Ctrl-C gives back what is under way."
+	return "It makes the requests of a push subscription from this machine, and obeys the answers: messages that succeed are deleted. " +
+		"While the endpoint is down, nothing is received. Ctrl-C releases the batches in flight."
 }
 
 func (c *Listen) run(ctx context.Context, s *session) error {

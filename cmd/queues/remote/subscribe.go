@@ -10,7 +10,7 @@ type Subscribe struct {
 	Flags         `json:"-"`
 	Name          string   `json:"-" arg:"" help:"The queue."`
 	To            string   `json:"endpoint,omitempty" placeholder:"URL" help:"Where the server posts."`
-	Update        bool     `json:"-" help:"Change the subscription that the queue has. What is not given stays."`
+	Update        bool     `json:"-" help:"Change the subscription that the queue has. Other settings keep their values."`
 	NewSecret     bool     `json:"-" help:"With --update: make a new signing secret. The old one also signs for a day."`
 	Format        string   `json:"format,omitempty" enum:",queues,lambda,sqsd" default:"" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
 	Header        []string `json:"-" short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
@@ -22,7 +22,7 @@ type Subscribe struct {
 	RetryDelay    *Seconds `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits (0s)."`
 	Backoff       *bool    `json:"backoff,omitempty" negatable:"" help:"Double that wait with each receive."`
 	MaxRetryDelay *Seconds `json:"max_retry_delay,omitempty" placeholder:"TIME" help:"Where the doubling ends (1h)."`
-	StopGroup     *bool    `json:"stop_group,omitempty" negatable:"" help:"FIFO: after its last retry a message stops its group, and is no dead letter."`
+	StopGroup     *bool    `json:"stop_group,omitempty" negatable:"" help:"FIFO: after its last retry a message stops its group instead of becoming a dead letter."`
 
 	Headers map[string]string `json:"headers,omitempty" kong:"-"`
 }

@@ -38,7 +38,7 @@ type Work struct {
 	BatchSize   *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
 	BatchWindow *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
 	Timeout     *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
-	Grace       time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may go on after Ctrl-C, before it is given back (${default})."`
+	Grace       time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may keep running after Ctrl-C before it is released (${default})."`
 	Bodies      bool          `short:"v" help:"Show the messages of each batch."`
 }
 
@@ -67,8 +67,8 @@ func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish rel
 	return w, err
 }
 
-// join joins the server or tells it that we are alive. It creates a missing queue, also
-// later on: "queues dev" forgets its queues when it restarts.
+// join registers the worker or sends its heartbeat. It creates a missing queue on every
+// call, because "queues dev" loses its queues when it restarts.
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
 	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
@@ -205,7 +205,7 @@ func (w *worker) leave(ctx context.Context) {
 	defer cancel()
 	var s relay.Settled
 	if err := w.api.call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
-		w.feed.say(warn, "The server was not told of the end. What was under way returns after its timeout.")
+		w.feed.say(warn, "Could not notify the server. Messages in flight become visible after their timeout.")
 	} else if s.GivenBack > 0 {
 		w.feed.say(plain, "Gave back %s.", messages(s.GivenBack))
 	}

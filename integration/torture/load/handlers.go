@@ -16,7 +16,7 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// handle works on a batch that is ours until a deadline, and records it. It gives the ids
+// handle works on a batch that is ours until a deadline, and records it. It returns the ids
 // of the messages that failed, and whether the handler broke down. The server never says
 // what it made of an answer, so the outcome of each is unknown.
 func (r *Rivals) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {

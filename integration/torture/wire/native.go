@@ -64,7 +64,7 @@ func (c *Client) Native(ctx context.Context, path string, in Args, out any) Answ
 }
 
 // CallNative makes an SQS call about messages over the Queues API, on the queue with
-// this id. It gives the answer in the form of SQS.
+// this id. It returns the answer in the form of SQS.
 func (c *Client) CallNative(ctx context.Context, id, action string, in Args) Answer {
 	var out struct {
 		Messages []struct {
