@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -60,7 +61,9 @@ func newEnv(t *testing.T, s *server, w wire) *env {
 // client returns a client of an account and a region.
 func (s *server) client(t *testing.T, w wire, account, region string) *env {
 	t.Helper()
-	transport := &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: 64}
+	// The client drops an idle connection before the server does. In a bubble, a test may
+	// wake at the very instant of the server's timeout, and its request would get EOF.
+	transport := &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: 64, IdleConnTimeout: 30 * time.Second}
 	t.Cleanup(transport.CloseIdleConnections)
 	client := &http.Client{
 		Transport:     plainBodies{transport},

@@ -31,7 +31,7 @@ var binaryDir string
 // it, and returns the path of its executable.
 var builtBinary = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(binaryDir, "queues")
-	args := []string{"build", "-o", path}
+	args := []string{"build", "-ldflags=-w", "-o", path} // debug information is slow to link
 	if raceEnabled {
 		args = append(args, "-race")
 	}
