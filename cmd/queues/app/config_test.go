@@ -61,7 +61,7 @@ func TestSettings(t *testing.T) {
 	for _, command := range []string{"serve", "dev"} {
 		check := func(t *testing.T, want Config, args ...string) {
 			t.Helper()
-			want.Dev = command == "dev"
+			want.Dev, want.TestBench = command == "dev", command == "dev"
 			var out bytes.Buffer
 			c, err := parse(append([]string{command}, args...), &out, &out)
 			got, ok := c.(serveCommand)
