@@ -61,8 +61,9 @@ package-test: dist ## run the image, the units, the completions and the man page
 	integration/packages/install
 	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
 
+# GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
 test: ## run all tests, the long ones in a short form (PKG=./engine/... for some)
-	$(TEST) -short -shuffle=on -timeout=20m $(PKG)
+	GOGC=400 $(TEST) -vet=off -short -shuffle=on -timeout=20m $(PKG)
 
 test-long: ## run all tests in full
 	$(TEST) -shuffle=on -timeout=20m $(PKG)

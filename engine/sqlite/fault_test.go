@@ -138,6 +138,14 @@ type memory struct {
 // remembered returns the writer's memory, and checks that it is what is on disk.
 func (f *fixture) remembered() map[string]memory {
 	f.t.Helper()
+	all := f.readState()
+	f.checkRows()
+	return all
+}
+
+// readState is remembered without checkRows.
+func (f *fixture) readState() map[string]memory {
+	f.t.Helper()
 	all := make(map[string]memory)
 	err := f.do(context.Background(), &request{name: "a look", run: func(t *tx) error {
 		for id, q := range t.w.byID {
@@ -186,6 +194,12 @@ func (f *fixture) remembered() map[string]memory {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+	return all
+}
+
+// checkRows checks the invariants of the data. It is slow: it compiles every rule.
+func (f *fixture) checkRows() {
+	f.t.Helper()
 	c, err := sqlitedb.Open(f.path(), "query_only = ON")
 	if err != nil {
 		f.t.Fatal(err)
@@ -193,7 +207,6 @@ func (f *fixture) remembered() map[string]memory {
 	if err := errors.Join(c.Exec("BEGIN"), rowRules().All(context.Background(), c, true), c.Exec("COMMIT"), c.Close()); err != nil {
 		f.t.Errorf("the data is broken: %v", err)
 	}
-	return all
 }
 
 // TestFailingStatements lets every statement of every call fail, and the
@@ -208,6 +221,7 @@ func TestFailingStatements(t *testing.T) {
 // staged is a store made ready for calls.
 type staged interface {
 	remembered() map[string]memory
+	readState() map[string]memory
 	sweep() engine.SweepResult
 	reopen()
 }
@@ -233,7 +247,7 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 			for len(points) > 0 {
 				fs := &faults{}
 				s := newStage(t, fs)
-				before := s.remembered()
+				before := s.readState()
 				failed, done := 0, false
 				for _, point := range points {
 					fs.arm(point, errDisk)
@@ -243,7 +257,7 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 					}
 					wantCode(t, point, err, engine.Unavailable)
 					fs.arm("", nil)
-					if d := cmp.Diff(before, s.remembered()); d != "" {
+					if d := cmp.Diff(before, s.readState()); d != "" {
 						t.Errorf("%s failed and changed (-before +after):\n%s", point, d)
 					}
 					if failed++; !testing.Short() {
@@ -252,15 +266,16 @@ func failEverywhere[S staged](t *testing.T, newStage func(*testing.T, *faults) S
 				}
 				fs.arm("", nil)
 				if !done {
+					s.remembered()
 					if err := call(s, t.Context()); err != nil {
 						t.Errorf("after %s had failed: %v", points[:failed], err)
 					}
 				}
 				s.remembered()
 				s.sweep()
-				after := s.remembered()
-				s.reopen()
-				if d := cmp.Diff(after, s.remembered()); d != "" {
+				after := s.readState()
+				s.reopen() // checks the rows, as the end of the test does
+				if d := cmp.Diff(after, s.readState()); d != "" {
 					t.Errorf("%s: a restart changed (-before +after):\n%s", points[:failed], d)
 				}
 				points = points[failed:]

@@ -14,8 +14,12 @@ import (
 // receive moves. Whatever a store remembers of what it has skipped, a receive
 // that says that there is no more has returned all that can be received.
 func testRedriveSkip(_ testing.TB, e *env) {
+	seeds := uint64(12)
+	if testing.Short() {
+		seeds = 3
+	}
 	for _, kind := range kinds {
-		for seed := range uint64(12) {
+		for seed := range seeds {
 			name := fmt.Sprint(kind, seed)
 			s := &skipWalk{e: e, rng: rand.New(rand.NewPCG(seed, 0)), name: name, fifo: kind == "fifo", grouped: kind != "plain"}
 			e.kind(kind, name+"dead")

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -101,7 +102,8 @@ func testSendAttributes(t testing.TB, e *env) {
 		})
 	}
 	e.sendAll(q, n)
-	if d := cmp.Diff(n.Message, e.one(q, "a").Message, cmpopts.EquateEmpty()); d != "" {
+	// By itself cmp takes a long time over each byte.
+	if d := cmp.Diff(n.Message, e.one(q, "a").Message, cmp.Comparer(bytes.Equal)); d != "" {
 		t.Errorf("(-sent +received):\n%s", d)
 	}
 }

@@ -93,6 +93,9 @@ func TestFigures(t *testing.T) {
 // A binary is compared with itself at the smallest size. The verdict is random,
 // but there must be one.
 func TestBinaryAgainstItself(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: make test-long runs it")
+	}
 	t.Parallel()
 	server, err := buildServer(t.Context(), t.TempDir(), io.Discard)
 	if err != nil {

@@ -18,16 +18,6 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// binary builds the real server.
-func binary(t *testing.T) string {
-	t.Helper()
-	path, err := build(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 // backupTest is a server with a few messages, and the judge of its copies.
 type backupTest struct {
 	*testing.T

@@ -251,7 +251,7 @@ func (t *torture) broken() bool { return len(t.violations) > t.before }
 // build builds the real binary into dir.
 func build(ctx context.Context, dir string) (string, error) {
 	binary := filepath.Join(dir, "queues")
-	out, err := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", binary, "queues/cmd/queues").CombinedOutput()
+	out, err := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-w", "-o", binary, "queues/cmd/queues").CombinedOutput()
 	if err != nil {
 		return "", errors.Join(fmt.Errorf("cannot build the server: %s", out), err)
 	}

@@ -83,12 +83,12 @@ func TestSettings(t *testing.T) {
 					check(t, want)
 				})
 			}
-			for _, s := range settings {
-				t.Run("Empty/"+s.env, func(t *testing.T) {
+			t.Run("Empty", func(t *testing.T) {
+				for _, s := range settings {
 					t.Setenv(s.env, "")
-					check(t, defaults)
-				})
-			}
+				}
+				check(t, defaults)
+			})
 			t.Run("FlagWins", func(t *testing.T) {
 				t.Setenv("QUEUES_REGION", "eu-west-1")
 				want := defaults

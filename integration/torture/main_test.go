@@ -1,0 +1,33 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"os"
+	"sync"
+	"testing"
+)
+
+// builtBinary builds the real server once for all tests.
+var builtBinary func() (string, error)
+
+func TestMain(m *testing.M) {
+	dir, err := os.MkdirTemp("", "queues-torture-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	builtBinary = sync.OnceValues(func() (string, error) { return build(context.Background(), dir) })
+	m.Run()
+}
+
+// binary returns the path of the real server.
+func binary(t *testing.T) string {
+	t.Helper()
+	path, err := builtBinary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
