@@ -48,7 +48,7 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 	}
 	defer func() { <-e.parked }()
 
-	over := e.clock.BeginReceive(ctx, p.Queue, p.Wait)
+	over := e.clock.BeginReceive(ctx, p)
 	defer over.Stop()
 	x := e.wakeups.join(p.Queue, p.Max)
 	more := false

@@ -15,7 +15,7 @@ type SteppedClock interface {
 	End()
 	// BeginReceive makes the caller an actor that waits for a queue's messages, until
 	// it stops the returned timeout.
-	BeginReceive(ctx context.Context, queue QueueID, wait time.Duration) Timer
+	BeginReceive(ctx context.Context, p ReceiveParams) Timer
 	// Select is [Signals.Select] for an actor. Nobody else may call it.
 	Select(s Signals) <-chan struct{}
 	// Outside is called by an actor with true before it waits for another program, and
@@ -68,6 +68,6 @@ func (plainClock) Frozen() bool                     { return false }
 func (c plainClock) NewPace(at time.Time) Timer     { return c.NewTimer(at) }
 func (c plainClock) NewTimeout(at time.Time) Timer  { return c.NewTimer(at) }
 
-func (c plainClock) BeginReceive(_ context.Context, _ QueueID, wait time.Duration) Timer {
-	return c.NewTimer(c.Now().Add(wait))
+func (c plainClock) BeginReceive(_ context.Context, p ReceiveParams) Timer {
+	return c.NewTimer(c.Now().Add(p.Wait))
 }

@@ -87,6 +87,9 @@ func Keep(ctx context.Context, store engine.Store) error {
 		return err
 	}
 	r.Value = nil
-	_, err = store.PutRecord(ctx, r)
-	return err
+	// The restore of a snapshot may have removed the record already.
+	if _, err = store.PutRecord(ctx, r); err != nil && engine.ErrorCode(err) != engine.RecordChanged {
+		return err
+	}
+	return nil
 }

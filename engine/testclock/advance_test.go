@@ -194,3 +194,40 @@ func TestRestart(t *testing.T) {
 		e.happensAfter(4*day, func() bool { return e.stats("q").Totals.Expired == 1 })
 	})
 }
+
+// interrupted runs a function after each change of a record.
+type interrupted struct {
+	engine.Store
+	after func()
+}
+
+func (s interrupted) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	defer s.after()
+	return s.Store.PutRecord(ctx, r)
+}
+
+func TestKeep(t *testing.T) {
+	run(t, "during a restore", func(e *env) {
+		snap := must(e.store.Snapshot(e.Context()))
+		restore := func() { want(e, e.store.Replace(e.Context(), snap), nil) }
+		want(e, testclock.Keep(e.Context(), interrupted{e.store, restore}), nil)
+	})
+}
+
+// receiver notes what a receive says of its waiting.
+type receiver chan bool
+
+func (receiver) Take(int64) bool      { return true }
+func (r receiver) Waiting(waits bool) { r <- waits }
+
+func TestReceiveDuringAnAdvance(t *testing.T) {
+	run(t, "counts as waiting", func(e *env) {
+		e.clock.Begin()
+		time.AfterFunc(2*sec, e.clock.End)
+		go func() { must(e.clock.Advance(e.Context(), sec)) }()
+		time.Sleep(sec)
+		r := make(receiver, 2)
+		e.clock.BeginReceive(e.Context(), engine.ReceiveParams{Wait: sec, Receiver: r}).Stop()
+		want(e, len(r) == 2 && <-r && !<-r, true)
+	})
+}

@@ -102,17 +102,21 @@ type receive struct {
 
 // BeginReceive waits for the end of a running advance, then makes the caller an actor
 // until it stops the timer.
-func (c *Clock) BeginReceive(ctx context.Context, queue engine.QueueID, wait time.Duration) engine.Timer {
+func (c *Clock) BeginReceive(ctx context.Context, p engine.ReceiveParams) engine.Timer {
 	c.mu.Lock()
 	if over := c.advancing; over != nil {
 		c.mu.Unlock()
+		if p.Receiver != nil { // else the request counts as stuck, and readiness fails
+			p.Receiver.Waiting(true)
+			defer p.Receiver.Waiting(false)
+		}
 		engine.Signals{over, ctx.Done()}.Select()
 		c.mu.Lock()
 	}
 	defer c.mu.Unlock()
 	c.Begin()
 	wall := c.wall.Now()
-	r := &receive{c.add(timeout, c.timeAt(wall).Add(wait), wall), queue}
+	r := &receive{c.add(timeout, c.timeAt(wall).Add(p.Wait), wall), p.Queue}
 	c.receives[r] = struct{}{}
 	nudge(c.chance)
 	return r
