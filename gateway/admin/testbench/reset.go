@@ -1,6 +1,7 @@
 package testbench
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -9,23 +10,23 @@ import (
 )
 
 func (b *Bench) reset(r *request) (any, error) {
-	// Pointers, so that a test's unset variable is an error and does not reset everything.
+	// Raw, so that a test's unset variable, "" or null, is an error and does not reset everything.
 	var in struct {
-		Account    *string `json:"account"`
-		Region     *string `json:"region"`
-		Queue      *string `json:"queue"`
-		KeepQueues bool    `json:"keep_queues"`
+		Account    json.RawMessage `json:"account"`
+		Region     json.RawMessage `json:"region"`
+		Queue      json.RawMessage `json:"queue"`
+		KeepQueues bool            `json:"keep_queues"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	var scope engine.QueueName
-	for part, given := range map[*string]*string{&scope.Account: in.Account, &scope.Region: in.Region, &scope.Name: in.Queue} {
+	for part, given := range map[*string]json.RawMessage{&scope.Account: in.Account, &scope.Region: in.Region, &scope.Name: in.Queue} {
 		if given == nil {
 			continue
 		}
-		if *part = *given; *part == "" {
-			return nil, invalid("Account, region and queue must not be empty. Leave one out to mean all.")
+		if json.Unmarshal(given, part) != nil || *part == "" {
+			return nil, invalid("Account, region and queue must be strings that are not empty. Leave one out to mean all.")
 		}
 	}
 	space, err := b.namespace(scope.Account, scope.Region)

@@ -32,6 +32,7 @@ func TestResetAndNamespaces(t *testing.T) {
 	e.call("POST /test/reset", `{"account":"`+space.Account+`"}`).want(204)
 	e.call("GET /test/queues/q/history?account="+space.Account, "").want(404)
 	e.call("POST /test/reset", `{"account":""}`).want(400)
+	e.call("POST /test/reset", `{"account":null}`).want(400)
 	e.call("POST /test/reset", `{"queue":"typo"}`).want(404)
 	e.has("other", "visible=1")
 
