@@ -54,19 +54,24 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	if err == nil && s.Embedded != nil {
 		err = s.Embedded.EndCooldowns(ctx, r.has)
 	}
+	if err == nil && r.applyFile {
+		err = s.applyFile()
+	}
 	if err != nil {
 		return err
 	}
-	// The failures of one test must not keep a consumer from delivering in the next.
+	return s.resumeConsumers(ctx, r)
+}
+
+// resumeConsumers keeps the failures and pauses of one test from stopping deliveries in
+// the next. A kept queue keeps its pause: its endpoint may be from a stranger's snapshot.
+func (s *State) resumeConsumers(ctx context.Context, r reset) error {
 	for _, c := range s.Consumers.List() {
-		if r.has(c.Queue) && c.State == consumer.Failing {
+		if r.has(c.Queue) && (c.State == consumer.Failing || c.State == consumer.Paused && !r.keep) {
 			if err := s.Consumers.Resume(ctx, c.ID); err != nil && !errors.Is(err, consumer.ErrNotFound) {
 				return err
 			}
 		}
-	}
-	if r.applyFile {
-		return s.applyFile()
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package testbench_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"queues/cmd/queues/app"
@@ -66,4 +67,18 @@ func TestResetKeepsTheQueuesFile(t *testing.T) {
 	e.sqs("SendMessage", sendFIFO).want(200)
 	(<-poll).want(200, "next")
 	(<-fifoPoll).want(200, "once")
+}
+
+func TestResetEndsAPause(t *testing.T) {
+	secret := tempFile(t, "secret", "whsec_"+strings.Repeat("A", 44))
+	file := tempFile(t, "queues.yaml", "queues:\n  q: {subscription: {endpoint: 'http://127.0.0.1:1/', signingSecret: {file: "+secret+"}}}\n")
+	e := start(t, func(c *app.Config) { c.Queues = file })
+	const consumer = " /api/queues/q/consumers/subscription"
+	e.call("POST"+consumer+"/pause", "").want(200)
+	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.call("GET"+consumer, "").want(200, `"state":"paused"`)
+	e.call("POST /test/reset", "").want(204)
+	e.fill("q", "next")
+	e.call("POST /test/clock", `{"advance":"10s"}`).want(200)
+	e.call("GET /test/queues/q/history", "").want(200, `"event":"received"`)
 }
