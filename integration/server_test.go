@@ -86,7 +86,7 @@ func (c *unreachable) Write(p []byte) (int, error) {
 // keeps the promises of production, except that it does not wait for the disk.
 func startInProcess(t *testing.T) *server {
 	t.Helper()
-	s, _ := startInProcessWith(t, app.Config{Data: t.TempDir()})
+	s, _ := startInProcessWith(t, app.Config{Data: emptyData(t)})
 	return s
 }
 
