@@ -33,7 +33,7 @@ lists the guides.
 // Page returns the man page, in roff.
 func Page(program *kong.Node, version string) string {
 	var p page
-	fmt.Fprintf(&p, head, escape(version))
+	_, _ = fmt.Fprintf(&p, head, escape(version))
 	p.text(program.Help)
 	p.flags(program.Flags)
 	p.WriteString(".SH COMMANDS\n")
@@ -89,7 +89,7 @@ func (p *page) flags(flags []*kong.Flag) {
 }
 
 func (p *page) item(name, help string) {
-	fmt.Fprintf(p, ".TP\n\\fB%s\\fR\n", escape(name))
+	_, _ = fmt.Fprintf(p, ".TP\n\\fB%s\\fR\n", escape(name))
 	p.text(help)
 }
 
@@ -98,7 +98,7 @@ func (p *page) text(s string) {
 	separator := ""
 	for line := range strings.Lines(s) {
 		if line = strings.TrimSpace(line); line != "" {
-			fmt.Fprintf(p, "%s\\&%s\n", separator, escape(line))
+			_, _ = fmt.Fprintf(p, "%s\\&%s\n", separator, escape(line))
 			separator = ".sp\n"
 		}
 	}

@@ -59,7 +59,7 @@ func TestWaitForMessages(t *testing.T) {
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"order 2","MessageAttributes":{"type":{"DataType":"String","StringValue":"paid"}}}`).want(200)
 	(<-paid).want(200, "order 2", `{"type":"paid"}`)
 	e.call(now+"attribute=type", "").want(200, "order 2")
-	e.call(now+"attribute=type=payed", "").want(417, "Saw body=`order 2` attribute=`type=paid`")
+	e.call(now+"attribute=type=unpaid", "").want(417, "Saw body=`order 2` attribute=`type=paid`")
 	e.call(now+"group=g", "").want(417)
 
 	e.fill("dead")
