@@ -71,6 +71,25 @@ func TestConsoleShowsFaultsAsInjected(t *testing.T) {
 	e.recorded("errors=true").want(200, `"injected":"latency"`, `"code":"MissingRequiredParameter"`, `"errors":1`)
 }
 
+func TestConsoleNamesEachFault(t *testing.T) {
+	e := start(t)
+	send := func(q string) {
+		e.sqs("SendMessageBatch", `{"QueueUrl":%q,"Entries":[{"Id":"a","MessageBody":"a"},{"Id":"b","MessageBody":"b"}]}`, q)
+	}
+	receive := func(q string) { e.sqs("ReceiveMessage", `{"QueueUrl":%q}`, q) }
+	ack := func(q string) { e.ack(q, e.take(q, 600)) }
+	for kind, provoke := range map[string]func(string){
+		"duplicate": send, "late": send, "partial_batch": send, "lost_answer": send, "throttle": send, "unavailable": send,
+		"out_of_order": receive, "empty_poll": receive, "lost_delete": ack, "stale_handle": ack,
+	} {
+		q := kind[1:] // a name that the search below does not find
+		e.fill(q, "a", "b")
+		e.call("POST /test/faults", `{"fault":"`+kind+`","queue":"`+q+`","count":1}`).want(200)
+		provoke(q)
+		e.recorded("find="+kind).want(200, `"injected":"`+kind+`"`)
+	}
+}
+
 func TestBadDayFromTheStart(t *testing.T) {
 	e := start(t, func(c *app.Config) { c.BadDay.Seed = new(int64(7)) })
 	e.call("POST /test/faults", `{"fault":"late"}`).want(200)

@@ -230,6 +230,29 @@ func TestRestoreAndAFunction(t *testing.T) {
 	}
 }
 
+func TestRestoreAppliesTheQueuesFile(t *testing.T) {
+	other := start(t)
+	other.sqs("CreateQueue", `{"QueueName":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
+	other.fill("q", "a")
+	other.fill("undeclared", "b")
+	other.call(save, "").want(200)
+	snapshot := tempFile(t, "bug.snapshot", other.call(download, "").want(200).body)
+	file := tempFile(t, "queues.yaml", "queues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  declared: {}\n")
+	e := start(t, func(c *app.Config) { c.Queues, c.Snapshot, c.Cooldowns = file, snapshot, "on" })
+	wantBoth := func() {
+		t.Helper()
+		e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)
+		e.has("q", "visible=1")
+		e.has("undeclared", "visible=1")
+		e.has("declared", "visible=0")
+	}
+	wantBoth()
+	e.take("q", 600)
+	e.fill("declared", "c")
+	e.call("POST /test/snapshots/start/restore", "").want(200)
+	wantBoth()
+}
+
 // BenchmarkSnapshot saves and restores 10,000 messages over HTTP.
 func BenchmarkSnapshot(b *testing.B) {
 	for _, size := range []int{100, 1024} {
