@@ -102,8 +102,7 @@ func TestImageInPodman(t *testing.T) {
 	options := []string{"run", "--rm", "--network=slirp4netns", "--runtime=runc", "--ulimit=nofile=4096", "--ulimit=nproc=4096"}
 	// The probe does not use the image, so a broken image cannot pass for a broken podman.
 	if out, err := podman(append(options, "--rootfs", install(t), "/bin/queues", "version")...).CombinedOutput(); err != nil {
-		t.Logf("podman cannot run here, so only the chroot tests the image: %v\n%s", err, out)
-		return
+		t.Skipf("podman cannot run here, so only the chroot tests the image: %v\n%s", err, out)
 	}
 	t.Cleanup(func() { podman("rm", "--all", "--force").Run() })
 	succeed(t, podman("load", "-i", dist+"queues-image.tar"))
