@@ -81,6 +81,10 @@ func regression(ctx context.Context, args []string, out, progress io.Writer) (er
 	if err != nil {
 		return err
 	}
+	// A server counts as our own work only after it has exited.
+	if err := c.stopAll(); err != nil {
+		return err
+	}
 	after, err := workSoFar()
 	if err == nil {
 		c.judgeMachine(after.othersShare(before))
