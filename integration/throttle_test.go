@@ -12,9 +12,9 @@ import (
 	"queues/cmd/queues/app"
 )
 
-// stalled is a disk that can be made to hang in its next commit.
+// stalled is a disk that can be made to hang in the next commit of a send.
 type stalled struct {
-	armed           atomic.Bool
+	armed, sending  atomic.Bool
 	reached, resume chan struct{}
 	once, resumed   sync.Once
 }
@@ -23,9 +23,13 @@ func newStalled() *stalled {
 	return &stalled{reached: make(chan struct{}), resume: make(chan struct{})}
 }
 
-// fault hangs in a commit once it is armed.
+// fault lets other commits pass. If the sweep at startup hung instead, one more send
+// would wait than the tests expect.
 func (s *stalled) fault(point string) error {
-	if point == "commit" && s.armed.Load() {
+	if point == "statement:send.messages" && s.armed.Load() {
+		s.sending.Store(true)
+	}
+	if point == "commit" && s.sending.Load() {
 		s.once.Do(func() { close(s.reached) })
 		<-s.resume
 	}
@@ -83,6 +87,9 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			for i := range room {
 				group.Go(send)
 				for deadline := time.Now().Add(patience); countsAt(t, a.AdminAddr()).Reserved < int64(i+2)<<20; {
+					if len(answers) > 0 {
+						t.Fatalf("a send was answered while send %d came: %+v", i, <-answers)
+					}
 					if time.Now().After(deadline) {
 						t.Fatalf("send %d does not come", i)
 					}
