@@ -48,6 +48,9 @@ type Options struct {
 	Authorizer Authorizer
 	// Admit may delay or refuse what is allowed. It is nil except in the test bench.
 	Admit func(ctx context.Context, action Action, queue QueueName) error
+	// Encrypts reports whether new messages of the queue are encrypted, or why its key
+	// cannot be used. Nil for never.
+	Encrypts func(q *Queue) (bool, error)
 	// MaxParked bounds the receives that wait at once; past it a receive looks
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int

@@ -81,6 +81,14 @@ const (
 	InvalidSubscription
 	// InvalidEndpoint: the server will not push to that address. The text is for the caller.
 	InvalidEndpoint
+	// BodyGone: the pieces of a large body are not there, or no longer.
+	BodyGone
+	// KeyDisabled: the encryption key is disabled.
+	KeyDisabled
+	// KeyNotFound: the key file has no such encryption key.
+	KeyNotFound
+	// KeyInvalid: the encryption key lacks the version that a message needs.
+	KeyInvalid
 	// Overloaded: too much work is waiting; nothing was done, try again.
 	Overloaded
 	// Throttled: the queue is over its rate; nothing was done, try again after

@@ -38,7 +38,15 @@ type Message struct {
 	// Dedup is the deduplication id; empty for none. On a FIFO queue every
 	// message has one.
 	Dedup string
+	// Key is the data key that encrypts the message; zero for none. Below the layer that
+	// encrypts, Body then holds arbitrary bytes.
+	Key KeyID
+	// Large is the body if it is kept in pieces; else nil. See [PieceStore].
+	Large *LargeBody
 }
+
+// KeyID identifies a data key. It is positive.
+type KeyID int64
 
 // NewMessage is a message to be sent.
 type NewMessage struct {
@@ -46,6 +54,9 @@ type NewMessage struct {
 	// Delay hides the message for this long; nil means the queue's delay. A
 	// zero delay is not nil: it overrides the queue's.
 	Delay *time.Duration
+	// OtherDedup is another form of Dedup; empty for none. The message is also a duplicate
+	// if an earlier call stored that one. A store never writes it down.
+	OtherDedup string
 }
 
 // Sent is the result of sending one message.

@@ -84,6 +84,9 @@ type Peeked struct {
 	// names of a body that is a JSON object. A store sets neither.
 	Redacted bool
 	Fields   []string
+	// KeyError says why the message cannot be decrypted. It then has no body, attributes
+	// or trace header. The layer that encrypts sets it.
+	KeyError error
 }
 
 // Standing describes what delays a message's next receive.

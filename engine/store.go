@@ -39,6 +39,8 @@ import (
 // A call that takes a QueueID returns QueueNotFound when that queue is
 // deleted, even if its name has a new owner.
 type Store interface {
+	PieceStore
+
 	// CreateQueue makes a queue, or finds the one that has the name. It returns
 	// QueueDeletedRecently for a name still in its cooldown, and TooManyQueues at
 	// the limit.
@@ -384,6 +386,14 @@ type ReceiveParams struct {
 	// AttemptID makes the receive repeatable, on FIFO queues only; empty for
 	// none.
 	AttemptID string
+	// Unreadable lists data keys in ascending order. The receive passes their messages
+	// by, and on a FIFO queue those behind them in their groups. They count no receive,
+	// stay visible in Counts and Peek, and expire and move as usual. A receive that does
+	// not list their key gets them: on a standard queue in their old place, unless very
+	// many come back at once. Passing by is bounded work whose progress is kept, so a
+	// backlog of such messages does not slow every receive. An attempt with such a
+	// message is not repeated.
+	Unreadable []KeyID
 	// Receiver limits the memory for the messages; nil for no limit.
 	Receiver Receiver
 	// Wait is how long the engine waits for a first message; stores ignore it.
@@ -414,6 +424,11 @@ type ReceiveResult struct {
 	// Limited is true when messages were there but the in-flight limit left no
 	// room for any.
 	Limited bool
+	// PassedBy is set in a result without messages, More or Limited: it is a key of
+	// Unreadable without which the receive would have returned a message. Zero for none.
+	PassedBy KeyID
+	// KeyError says what is wrong with that key. The layer that encrypts sets it.
+	KeyError error
 	// Short is true when the receive could not wait, because too many do. The engine
 	// sets it.
 	Short bool

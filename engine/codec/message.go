@@ -7,14 +7,19 @@ import (
 	"queues/engine"
 )
 
-// messageVersion is the first byte of every encoded message.
-const messageVersion = 1
+// The first byte of an encoded message is its version, plus a flag for each optional part.
+const (
+	messageVersion = 1
+	hasKey         = 2
+	hasLarge       = 4
+)
 
 // ErrMessage is returned for bytes that [EncodeMessage] cannot have produced.
 var ErrMessage = errors.New("the stored message cannot be read")
 
 // EncodeMessage packs everything of a message but its body: a version, the id,
-// then texts and attributes, each with its length before it.
+// then texts and attributes, each with its length before it. A large body's id and size,
+// and then the key, follow the id. They have fixed lengths, so that SQL can read them.
 func EncodeMessage(m *engine.Message) []byte {
 	size := 1 + 16 + len(m.Sender) + len(m.Trace) + len(m.Group) + len(m.Dedup) + 5*4
 	for _, a := range m.Attributes {
@@ -23,6 +28,7 @@ func EncodeMessage(m *engine.Message) []byte {
 	b := make([]byte, 0, size)
 	b = append(b, messageVersion)
 	b = append(b, m.ID[:]...)
+	b = appendOptional(b, m)
 	for _, s := range []string{m.Sender, m.Trace, m.Group, m.Dedup} {
 		b = appendText(b, s)
 	}
@@ -44,6 +50,49 @@ func EncodeMessage(m *engine.Message) []byte {
 	return b
 }
 
+func appendOptional(b []byte, m *engine.Message) []byte {
+	l := m.Large
+	if l != nil {
+		b[0] |= hasLarge
+		b = binary.BigEndian.AppendUint64(append(b, l.ID[:]...), uint64(l.Bytes))
+	}
+	if m.Key != 0 {
+		b[0] |= hasKey
+		b = binary.BigEndian.AppendUint64(b, uint64(m.Key))
+	}
+	if l != nil {
+		var text byte
+		if l.Text {
+			text = 1
+		}
+		b = appendText(appendText(append(b, text), l.Digest), l.Secret)
+	}
+	return b
+}
+
+func (d *reader) optional(flags byte, m *engine.Message) {
+	if flags&hasLarge != 0 {
+		m.Large = new(engine.LargeBody)
+		copy(m.Large.ID[:], d.take(16))
+		m.Large.Bytes = d.positive()
+	}
+	if flags&hasKey != 0 {
+		m.Key = engine.KeyID(d.positive())
+	}
+	if l := m.Large; l != nil {
+		l.Text, l.Digest, l.Secret = d.length() != 0, d.text(), d.text()
+	}
+}
+
+// positive reads a positive number of eight bytes.
+func (d *reader) positive() (n int64) {
+	if b := d.take(8); b != nil {
+		n = int64(binary.BigEndian.Uint64(b))
+	}
+	d.failed = d.failed || n <= 0
+	return n
+}
+
 func appendText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
@@ -52,11 +101,12 @@ func appendText(b []byte, s string) []byte {
 // b.
 func DecodeMessage(b []byte) (engine.Message, error) {
 	var m engine.Message
-	if len(b) < 1+16 || b[0] != messageVersion {
+	if len(b) < 1+16 || b[0]&^(hasKey|hasLarge) != messageVersion {
 		return m, ErrMessage
 	}
 	copy(m.ID[:], b[1:])
 	d := reader{rest: b[17:]}
+	d.optional(b[0], &m)
 	m.Sender, m.Trace, m.Group, m.Dedup = d.text(), d.text(), d.text(), d.text()
 	// Each attribute takes three bytes at least, which bounds the allocation.
 	if n := d.length(); n > 0 && n-1 <= uint64(len(d.rest))/3 {

@@ -15,6 +15,8 @@ import (
 
 // Store is one node of an [engine.Store] in PostgreSQL.
 type Store struct {
+	engine.PieceStore // not implemented yet
+
 	o      Options
 	log    *slog.Logger
 	secret [32]byte

@@ -16,6 +16,8 @@ import (
 // lock, one list of messages for each queue, every call looks at all of them.
 // It is what other stores are compared with.
 type Model struct {
+	engine.PieceStore // not implemented yet
+
 	world  *world
 	clock  engine.Clock
 	closed bool

@@ -149,3 +149,19 @@ func (n *nodes) PutRecord(ctx context.Context, p engine.Record) (engine.Record, 
 func (n *nodes) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 	return n.next().Lease(ctx, p)
 }
+
+func (n *nodes) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
+	return n.next().PutPiece(ctx, p)
+}
+
+func (n *nodes) DropUpload(ctx context.Context, body engine.BodyID) error {
+	return n.next().DropUpload(ctx, body)
+}
+
+func (n *nodes) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	return n.next().Piece(ctx, body, index)
+}
+
+func (n *nodes) Received(ctx context.Context, queue engine.QueueID, ref engine.Ref) (engine.Message, error) {
+	return n.next().Received(ctx, queue, ref)
+}

@@ -1,0 +1,80 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+const (
+	// PieceBytes is how much of a large body each piece holds, except the last.
+	PieceBytes = 1 << 20
+	// MaxBodyBytes bounds a large body.
+	MaxBodyBytes = 2 << 30
+	// UploadTimeout is how long an upload lives after its latest piece.
+	UploadTimeout = 10 * time.Minute
+)
+
+// BodyID is the random identity of a large body. It stays when its message moves.
+type BodyID uuid.UUID
+
+// LargeBody describes a body that the store keeps in pieces. It must not be modified.
+// A store acts on ID and Bytes, and only keeps the rest.
+type LargeBody struct {
+	ID BodyID
+	// Bytes is the length of the body, at least 1.
+	Bytes int64
+	// Text is true if SQS can carry the body as it is.
+	Text bool
+	// Digest is the SHA-256 of the body, as 32 bytes.
+	Digest string
+	// Secret is the key that encrypts the pieces; empty if they are plain. It is
+	// encrypted with its message, and must never leave the server.
+	Secret string
+}
+
+// Pieces returns how many pieces the body has.
+func (b *LargeBody) Pieces() int { return int((b.Bytes + PieceBytes - 1) / PieceBytes) }
+
+// PieceStore is the part of [Store] that keeps large bodies.
+//
+// Pieces that no message has taken are an upload. A Send of a message with a
+// [LargeBody] takes the upload in its commit. It returns BodyGone, and stores nothing,
+// unless the upload is alive, was made for that queue and has exactly the body's number
+// of pieces. A duplicate on a FIFO queue drops its upload.
+//
+// A body belongs to one message, and moves with it without being copied. Its Bytes count
+// in [QueueStats] and against [ByteLimits], but not against a [Receiver] or
+// [MaxPeekBytes]. The Content of an [Edit] may keep the body of the message that it
+// replaces; with any other large body the edit is left out with BodyGone.
+//
+// Sweep removes, a few at a time, the pieces of uploads that were dropped or timed out,
+// and of messages that are gone for any reason.
+type PieceStore interface {
+	// PutPiece adds the next piece to an upload, in a short transaction. Index zero
+	// begins one. It returns BodyGone if the upload has ended or the piece is not its
+	// next. It returns QueueFull or AccountFull if messages and live uploads together
+	// would exceed Limits. A piece is durable once a Send has taken it, at the latest.
+	PutPiece(ctx context.Context, p PutPieceParams) error
+	// DropUpload ends an upload. It leaves an unknown one, and a body that a message has
+	// taken, alone. So it is safe after a Send whose outcome is unknown.
+	DropUpload(ctx context.Context, body BodyID) error
+	// Piece returns one piece of a message's body, or BodyGone. It may still succeed
+	// between the end of the message and Sweep. It does not wait for writes.
+	Piece(ctx context.Context, body BodyID, index int) ([]byte, error)
+	// Received returns the message of a delivery, also after its deadline. It changes
+	// nothing. It returns InvalidReceipt, MessageGone or StaleReceipt as Acknowledge does.
+	Received(ctx context.Context, queue QueueID, ref Ref) (Message, error)
+}
+
+// PutPieceParams describe one piece of an upload.
+type PutPieceParams struct {
+	Queue QueueID
+	Body  BodyID
+	Index int
+	// Data has up to [PieceBytes], and a few more if it is encrypted. The caller may
+	// reuse it after a call that succeeded.
+	Data   []byte
+	Limits ByteLimits
+}
