@@ -1,16 +1,99 @@
 package engine
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 )
 
-// TagMaxSize is the queue tag that replaces MaxMessageBytes.
-const TagMaxSize = "queues:max-size"
+// The queue tags that lift AWS's limits. They are tags because every SDK and deployment
+// tool passes those through unchanged.
+const (
+	TagMaxDelay    = "queues:max-delay"
+	TagMaxSize     = "queues:max-size"
+	TagDedupWindow = "queues:dedup-window"
+)
+
+const (
+	// DefaultMaxDelay is the longest delay on a queue without [TagMaxDelay].
+	DefaultMaxDelay = 15 * time.Minute
+	// MaxDedupWindow is the longest window that [TagDedupWindow] can set.
+	MaxDedupWindow = time.Hour
+)
+
+// limitTag is the grammar of one tag: a whole number with an optional unit.
+type limitTag struct {
+	key      string
+	min, max int64
+	units    map[string]int64
+	want     string
+}
+
+var (
+	secondsIn = map[string]int64{"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
+	bytesIn   = map[string]int64{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
+
+	maxDelayTag    = limitTag{TagMaxDelay, 900, 14 * 86400, secondsIn, "a time from 15m to 14d, such as 86400 or 24h"}
+	maxSizeTag     = limitTag{TagMaxSize, 1 << 10, MaxBodyBytes, bytesIn, "a size from 1KiB to 2GiB, such as 16777216 or 16MiB"}
+	dedupWindowTag = limitTag{TagDedupWindow, 1, int64(MaxDedupWindow / time.Second), secondsIn, "a time from 1s to 1h, such as 600 or 10m"}
+)
+
+// of returns the tag's value in seconds or bytes; zero if it is missing or invalid.
+func (t *limitTag) of(tags map[string]string) int64 {
+	text, ok := tags[t.key]
+	if !ok {
+		return 0
+	}
+	unit := strings.TrimLeft(text, "0123456789")
+	number, err := strconv.ParseUint(text[:len(text)-len(unit)], 10, 32)
+	if n := int64(number) * t.units[unit]; err == nil && t.min <= n && n <= t.max {
+		return n
+	}
+	return 0
+}
 
 // MaxSize returns the largest [Message.Size] that the queue takes; zero for no limit.
-func (q *Queue) MaxSize() int64 {
-	if n, err := strconv.ParseInt(q.Tags[TagMaxSize], 10, 64); err == nil && n > 0 {
-		return min(n, MaxBodyBytes)
+func (q *Queue) MaxSize() int64 { return cmp.Or(maxSizeTag.of(q.Tags), int64(q.MaxMessageBytes)) }
+
+// MaxDelay returns the longest delay of the queue and its messages. A lifted limit stays
+// a second below the retention: a message delayed any longer would expire unseen.
+func (q *Queue) MaxDelay() time.Duration {
+	lifted := time.Duration(maxDelayTag.of(q.Tags)) * time.Second
+	return max(DefaultMaxDelay, min(lifted, q.Retention-time.Second))
+}
+
+// DedupWindow returns how long the queue remembers the deduplication id of a message that
+// is sent now. An id keeps its window when the queue's changes.
+func (q *Queue) DedupWindow() time.Duration {
+	return cmp.Or(time.Duration(dedupWindowTag.of(q.Tags))*time.Second, DedupWindow)
+}
+
+// CheckLimits returns InvalidLimit if a queue that had the old tags may not become q.
+// Tags that stay are not checked: they may be older than their meaning.
+func (q *Queue) CheckLimits(old map[string]string) error {
+	known := []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag}
+	for _, key := range slices.Sorted(maps.Keys(q.Tags)) {
+		if was, ok := old[key]; ok && was == q.Tags[key] || !strings.HasPrefix(key, "queues:") {
+			continue
+		}
+		switch i := slices.IndexFunc(known, func(t *limitTag) bool { return t.key == key }); {
+		case i < 0:
+			return invalidLimit("The tag %s is unknown. Use %s, %s or %s.", key, TagMaxDelay, TagMaxSize, TagDedupWindow)
+		case known[i].of(q.Tags) == 0:
+			return invalidLimit("The tag %s must be %s.", key, known[i].want)
+		}
 	}
-	return int64(q.MaxMessageBytes)
+	if q.Delay > q.MaxDelay() {
+		return invalidLimit("The queue's delay of %d seconds needs a tag %s of at least that, and a longer retention.",
+			int64(q.Delay/time.Second), TagMaxDelay)
+	}
+	return nil
+}
+
+func invalidLimit(format string, args ...any) error {
+	return &Error{Code: InvalidLimit, Text: fmt.Sprintf(format, args...)}
 }

@@ -66,12 +66,12 @@ type Sent struct {
 	// order of delivery. It is never zero.
 	Sequence uint64
 	// Duplicate is true when a FIFO queue did not store the message, because one
-	// with its deduplication id was sent less than [DedupWindow] ago. ID and
+	// with its deduplication id is still in its [Queue.DedupWindow]. ID and
 	// Sequence are then those of the earlier message.
 	Duplicate bool
 }
 
-// DedupWindow is how long a FIFO queue remembers a deduplication id, from the
+// DedupWindow is the default of [Queue.DedupWindow]. The window counts from the
 // send that was stored. Neither receiving nor deleting its message, nor a
 // further send of the id, changes it.
 const DedupWindow = 5 * time.Minute

@@ -64,7 +64,7 @@ type Peeked struct {
 	// Message has as much of the body as was asked for.
 	Message
 	Sequence uint64
-	// BodyBytes is the length of the whole body, Bytes the whole [Message.Size].
+	// BodyBytes is the whole [Message.BodySize], Bytes the whole [Message.Size].
 	BodyBytes, Bytes int
 	State            State
 	// Until is when the message stops being in flight or delayed; zero if it is visible.

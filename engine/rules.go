@@ -37,7 +37,7 @@ func (q *Queue) CheckIDs(group, dedup *string) error {
 
 // CheckSize returns MessageTooLong for a message that the queue does not take.
 func (q *Queue) CheckSize(m *Message) error {
-	if q.MaxMessageBytes > 0 && m.Size() > q.MaxMessageBytes {
+	if most := q.MaxSize(); most > 0 && int64(m.Size()) > most {
 		return &Error{Code: MessageTooLong, Text: "the message is longer than the queue takes"}
 	}
 	return nil
@@ -46,11 +46,19 @@ func (q *Queue) CheckSize(m *Message) error {
 // Size returns the bytes that count against limits: the body and the
 // attributes' names, types and values.
 func (m *Message) Size() int {
-	n := len(m.Body)
+	n := m.BodySize()
 	for _, a := range m.Attributes {
 		n += len(a.Name) + len(a.Type) + len(a.Value)
 	}
 	return n
+}
+
+// BodySize returns the length of the body, also if it is kept in pieces.
+func (m *Message) BodySize() int {
+	if m.Large != nil {
+		return len(m.Body) + int(m.Large.Bytes)
+	}
+	return len(m.Body)
 }
 
 // admit validates a new message and sets its content-based deduplication id, if
