@@ -116,6 +116,8 @@ func (x *export) Messages(q transfer.Queue, yield func(transfer.Message) error) 
 	}, q.Number, x.undelayed(q))
 }
 
+func (x *export) Pieces(engine.BodyID, func(int, []byte) error) error { return nil }
+
 func (x *export) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
 	each := func(r sqlitedb.Row) error {
 		return yield(transfer.Group{Name: r.Text(0), Members: r.Int(1), Head: r.Int(2), Hidden: r.Int(3), Turn: r.Int(4)})
@@ -138,7 +140,7 @@ func (x *export) Minutes(q transfer.Queue, yield func(codec.Minute) error) error
 
 func (x *export) Sends(yield func(transfer.Send) error) error {
 	return x.conn.Query(exportSendsSQL, func(r sqlitedb.Row) error {
-		s := transfer.Send{Epoch: r.Int(0), At: r.Int(1), Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
+		s := transfer.Send{Epoch: r.Int(0), At: r.Int(1), Until: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
 		copy(s.ID[:], r.Blob(5))
 		return yield(s)
 	}, x.store.Latest-forgetWindow)

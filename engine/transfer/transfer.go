@@ -17,6 +17,9 @@ type Source interface {
 	// Messages come by rising sequence number. Those that the source has already
 	// declared expired are left out.
 	Messages(q Queue, yield func(Message) error) error
+	// Pieces come in order, from index zero. The body is that of a message that Messages
+	// yields; see [engine.Message.Large].
+	Pieces(body engine.BodyID, yield func(index int, data []byte) error) error
 	Groups(q Queue, yield func(Group) error) error
 	Minutes(q Queue, yield func(codec.Minute) error) error
 	// Tasks come newest first.
@@ -37,7 +40,7 @@ type Store struct {
 	LastSequence int64
 	// Renewed: messages with a lower sequence number are from before the last restore.
 	Renewed int64
-	// Bytes is about the size of all messages.
+	// Bytes is about the size of all messages, with their large bodies.
 	Bytes int64
 }
 
@@ -56,7 +59,7 @@ type Queue struct {
 // Message is a message with all that has happened to it.
 type Message struct {
 	Sequence int64
-	// Meta is what [codec.EncodeMessage] made. Body is never nil.
+	// Meta is what [codec.EncodeMessage] made. Body is never nil, and may hold any bytes.
 	Meta, Body    []byte
 	Sent, Arrived int64
 	// State is as of the queue's last commit. Until ends any state but visible.
@@ -95,6 +98,8 @@ type Group struct {
 // Send is a deduplication id that a FIFO queue remembers.
 type Send struct {
 	Epoch, At int64
+	// Until is the end of its window: from then on the id is free again.
+	Until int64
 	// Group is empty unless the queue deduplicates within groups.
 	Group, Dedup string
 	ID           engine.MessageID
