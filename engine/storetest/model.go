@@ -16,8 +16,6 @@ import (
 // lock, one list of messages for each queue, every call looks at all of them.
 // It is what other stores are compared with.
 type Model struct {
-	engine.PieceStore // not implemented yet
-
 	world  *world
 	clock  engine.Clock
 	closed bool
@@ -51,6 +49,8 @@ type world struct {
 	arrivals   uint64
 	// moves are the move tasks, the oldest first.
 	moves []*modelMove
+	// bodies are the uploads and the large bodies, until they are swept.
+	bodies map[engine.BodyID]*modelBody
 
 	records  map[recordName]engine.Record
 	versions int64
@@ -119,6 +119,8 @@ type modelMessage struct {
 	ref      engine.Ref
 	// touched: the deadline was changed since the last receive.
 	touched bool
+	// passed: a receive could not read it since the last one that did.
+	passed bool
 	// arrival numbers the message's arrival in the queue, among all arrivals.
 	arrival uint64
 	// source is the queue whose redrive brought it here.
@@ -141,6 +143,7 @@ func NewModel(clock engine.Clock, report engine.ReportFunc) *Model {
 		queues:  make(map[engine.QueueID]*modelQueue),
 		deleted: make(map[engine.QueueName]time.Time),
 		refs:    make(map[engine.Ref]modelRef),
+		bodies:  make(map[engine.BodyID]*modelBody),
 		records: make(map[recordName]engine.Record),
 		leases:  make(map[string]modelLease),
 		changed: make(map[engine.QueueID]int),
@@ -323,6 +326,7 @@ func (m *Model) Sweep(ctx context.Context) (engine.SweepResult, error) {
 			}
 		}
 	}
+	result.Next = earlier(result.Next, m.world.sweepBodies(now))
 	return result, nil
 }
 

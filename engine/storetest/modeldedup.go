@@ -11,6 +11,7 @@ type modelSend struct {
 	id       engine.MessageID
 	sequence uint64
 	at       time.Time
+	window   time.Duration
 }
 
 // dedupKey is what a FIFO queue remembers a send by.
@@ -24,5 +25,13 @@ func (q *modelQueue) dedupKey(msg engine.Message) string {
 // sentBefore returns the send that a message is a duplicate of.
 func (q *modelQueue) sentBefore(msg engine.Message, now time.Time) (modelSend, bool) {
 	before, known := q.sends[q.dedupKey(msg)]
-	return before, q.Kind == engine.FIFO && known && now.Sub(before.at) < engine.DedupWindow
+	return before, q.Kind == engine.FIFO && known && now.Sub(before.at) < before.window
+}
+
+// sentAsOther returns the send that has the other form of a message's deduplication id.
+// Only sends up to the sequence last count: those of earlier calls.
+func (q *modelQueue) sentAsOther(n engine.NewMessage, last uint64, now time.Time) (modelSend, bool) {
+	n.Dedup = n.OtherDedup
+	before, again := q.sentBefore(n.Message, now)
+	return before, again && n.OtherDedup != "" && before.sequence <= last
 }

@@ -70,6 +70,8 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 		return none, fail(engine.NoTarget, "there is no other queue with the target's id")
 	case target.Kind != q.Kind && e.Content == nil:
 		return none, fail(engine.TargetOfOtherKind, "the target is of another kind")
+	case e.Content != nil && e.Content.Large != nil && (msg.Large == nil || msg.Large.ID != e.Content.Large.ID):
+		return none, fail(engine.BodyGone, "the content has the body of no message, or of another")
 	case e.Op == engine.EditDeadLetter:
 		m.tell(m.bury(q, target, []*modelMessage{msg}, now))
 	case e.Content == nil:

@@ -21,11 +21,21 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 	if err := m.world.room(q, p); err != nil {
 		return nil, err
 	}
-	report := m.settled(q, now)
+	if err := m.world.checkUploads(q, p.Messages, now); err != nil {
+		return nil, err
+	}
+	report, last := m.settled(q, now), q.sequence
 	sent := make([]engine.Sent, 0, len(p.Messages))
 	turns := make(map[string]modelTurn)
 	for _, n := range p.Messages {
-		if before, again := q.sentBefore(n.Message, now); again {
+		before, again := q.sentBefore(n.Message, now)
+		if !again {
+			before, again = q.sentAsOther(n, last, now)
+		}
+		if n.Large != nil {
+			m.world.bodies[n.Large.ID].end(!again)
+		}
+		if again {
 			sent = append(sent, engine.Sent{ID: before.id, Sequence: before.sequence, Duplicate: true})
 			continue
 		}
@@ -35,7 +45,7 @@ func (m *Model) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			delay = *n.Delay
 		}
 		q.postpone(msg, delay, &report, now)
-		q.sends[q.dedupKey(msg.Message)] = modelSend{msg.ID, msg.sequence, now}
+		q.sends[q.dedupKey(msg.Message)] = modelSend{msg.ID, msg.sequence, now, q.DedupWindow()}
 		sent = append(sent, engine.Sent{ID: msg.ID, Sequence: msg.sequence})
 		if _, known := turns[msg.Group]; !known {
 			turns[msg.Group] = q.turn(now)

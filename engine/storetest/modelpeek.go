@@ -10,7 +10,7 @@ import (
 // peeked returns a message as a peek shows it.
 func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 	p := engine.Peeked{
-		Message: copyMessage(msg.Message), Sequence: msg.sequence, BodyBytes: len(msg.Body), Bytes: msg.Size(),
+		Message: copyMessage(msg.Message), Sequence: msg.sequence, BodyBytes: msg.BodySize(), Bytes: msg.Size(),
 		State: engine.StateVisible, Sent: msg.sent, Arrived: msg.arrived, Receives: msg.receives, ReceivesHere: msg.here,
 		FirstReceived: msg.first, LastReceived: msg.last, Source: msg.source,
 	}
@@ -54,7 +54,7 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 		res.Scanned++
 		if found := msg.peeked(p.BodyBytes); p.State == engine.AnyState || p.State == found.State {
 			res.Messages = append(res.Messages, found)
-			bytes += found.Bytes
+			bytes += inlineSize(&msg.Message)
 		}
 	}
 	return res, nil

@@ -27,7 +27,7 @@ func (m *Model) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	}
 	size, refs := 0, make([]engine.Ref, 0, len(r.Messages))
 	for i := range r.Messages {
-		size += r.Messages[i].Size()
+		size += inlineSize(&r.Messages[i].Message)
 		refs = append(refs, r.Messages[i].Ref)
 	}
 	if p.Receiver.Take(int64(size)) {
@@ -56,7 +56,9 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		timeout = *p.Visibility
 	}
 
+	q.loosen(p.Unreadable, now)
 	offered, held := m.offer(q, now)
+	offered, passedBy := m.readable(q, offered, p.Unreadable)
 	room := p.Max
 	if p.InFlightLimit > 0 {
 		room = int(max(0, min(int64(room), p.InFlightLimit-int64(held))))
@@ -64,13 +66,14 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	taken := q.repeated(p.AttemptID, now)
 	rest := offered
 	var result engine.ReceiveResult
-	if taken != nil {
+	if taken != nil && !slices.ContainsFunc(taken, unreadable(p.Unreadable)) {
 		for _, msg := range taken {
 			msg.hide(now, timeout)
 			result.Messages = append(result.Messages, msg.delivered())
 		}
 	} else {
 		var dead []*modelMessage
+		taken = nil
 		for len(rest) > 0 && len(taken) < room {
 			msg := rest[0]
 			if m.deadLetters(q, msg) != nil {
@@ -100,6 +103,9 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	full := p.InFlightLimit > 0 && int64(len(taken)+held) >= p.InFlightLimit
 	result.More = !full && q.goesOn(rest, taken, timeout)
 	result.Limited = len(offered) > 0 && p.InFlightLimit > 0 && room == 0
+	if len(taken) == 0 && !result.More && room > 0 {
+		result.PassedBy = passedBy
+	}
 	if len(taken) < p.Max {
 		result.NextDue = q.next(now)
 	}
@@ -240,7 +246,7 @@ func (m *Model) deliver(q *modelQueue, msg *modelMessage, now time.Time, timeout
 		msg.first = now
 	}
 	msg.before, msg.last = msg.last, now
-	msg.touched = false
+	msg.touched, msg.passed = false, false
 	msg.hide(now, timeout)
 
 	msg.ref = engine.Ref(uuid.NewString())

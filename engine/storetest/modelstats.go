@@ -11,7 +11,7 @@ import (
 )
 
 // storedSize returns what a message adds to the bytes of its queue.
-func storedSize(m engine.Message) int64 { return int64(len(codec.EncodeMessage(&m)) + len(m.Body)) }
+func storedSize(m engine.Message) int64 { return int64(len(codec.EncodeMessage(&m)) + m.BodySize()) }
 
 // measure returns what the queue holds, whatever time has passed since it was settled.
 func (q *modelQueue) measure() (c engine.Counts, bytes int64) {

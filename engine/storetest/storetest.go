@@ -32,8 +32,8 @@ type Features struct {
 	Nodes int
 	// AboutLimits: concurrent receives may slightly exceed the in-flight limit.
 	AboutLimits bool
-	// TextOnly: bodies, names and ids are valid UTF-8 without zero bytes, which is
-	// all that the wires let through.
+	// TextOnly: names, ids and bodies without a key are valid UTF-8 without zero bytes,
+	// which is all that the wires let through.
 	TextOnly bool
 }
 
@@ -90,6 +90,11 @@ func areas(f Features) []area {
 		{"Edit", editTests()},
 		{"Hold", holdTests()},
 		{"Fair", fairTests()},
+		{"Uploads", uploadTests()},
+		{"Bodies", bodyTests()},
+		{"Unreadable", unreadableTests()},
+		{"UnreadableFIFO", unreadableFIFOTests()},
+		{"Lifted", liftedTests()},
 		{"Concurrent", concurrentTests()},
 		{"FIFOConcurrent", fifoConcurrentTests()},
 		{"Context", contextTests()},

@@ -97,7 +97,7 @@ func (w *walk) edges(q *walkQueue) []time.Time {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(mq.sends)) {
-		if end := mq.sends[key].at.Add(engine.DedupWindow); end.After(w.e.clock.Now()) && w.chance(10) {
+		if end := mq.sends[key].at.Add(mq.sends[key].window); end.After(w.e.clock.Now()) && w.chance(10) {
 			all = append(all, end)
 		}
 	}

@@ -1,0 +1,231 @@
+package storetest
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func bodyTests() []test {
+	return append(forKinds([]kindTest{
+		{"Cycle", testBodyCycle},
+		{"GoesWithItsMessage", testBodyEnds},
+		{"MovesWithItsMessage", testBodyMoves},
+		{"Edits", testBodyEdits},
+		{"Received", testReceived},
+	}), test{"Budgets", testBodyBudgets}, test{"ManyAreSwept", testBodyMany}, test{"AnyBytes", testBodyAnyBytes})
+}
+
+func testBodyCycle(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind, withDelay(time.Hour))
+	n, _ := e.sendLarge(q, "")
+	size := storedSize(n.Message)
+	e.restart()
+	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	e.sendWithin(engine.ByteLimits{Queue: size}, q, int(engine.QueueFull), e.message("b"))
+	peeked := e.wantPeek(q, engine.PeekParams{}, "")[0]
+	e.wantMessage(peeked.Message, n.Message)
+	if peeked.BodyBytes != n.BodySize() || peeked.Bytes != n.Size() {
+		t.Errorf("a peek says %d and %d bytes, want %d and %d", peeked.BodyBytes, peeked.Bytes, n.BodySize(), n.Size())
+	}
+	var got []engine.Delivery
+	for range 4 {
+		e.clock.Advance(time.Hour)
+		e.wantWhole(n.Large)
+		if got = e.receive(q, 10); len(got) != 1 {
+			t.Fatalf("received %d messages, want 1", len(got))
+		}
+		e.wantMessage(got[0].Message, n.Message)
+	}
+	e.ackAll(q, got)
+	e.restart()
+	e.wantSwept(n.Large)
+	e.wantTotals(q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
+}
+
+// testBodyEnds ends a message in flight, a visible one and a delayed one in each way.
+func testBodyEnds(_ testing.TB, e kindEnv) {
+	bystander, _ := e.sendLarge(e.create("other", e.kind), "x")
+	for i, end := range []func(*engine.Queue, []engine.Sent){
+		func(q *engine.Queue, sent []engine.Sent) {
+			e.edit(q, true, edits(engine.EditRemove, nil, sent...), ok, ok, ok)
+		},
+		func(*engine.Queue, []engine.Sent) { e.clock.Advance(time.Hour) },
+		func(q *engine.Queue, _ []engine.Sent) { e.purge(q) },
+		func(q *engine.Queue, _ []engine.Sent) { e.delete(q) },
+	} {
+		q := e.create(string(rune('a'+i)), e.kind, withRetention(time.Hour), withTimeout(2*time.Hour))
+		a, held := e.sendLarge(q, "a")
+		e.one(q, "a")
+		b, seen := e.sendLarge(q, "b")
+		e.setDelay(q, 2*time.Hour)
+		c, late := e.sendLarge(q, "c")
+		end(q, []engine.Sent{held, seen, late})
+		e.wantSwept(a.Large, b.Large, c.Large)
+	}
+	e.wantWhole(bystander.Large)
+
+	// The sweep of a purge spares what came after it.
+	q := e.create("q", e.kind)
+	before, _ := e.sendLarge(q, "a")
+	e.purge(q)
+	after, _ := e.sendLarge(q, "b")
+	e.wantSwept(before.Large)
+	e.expectBody(q, "b", after.Large)
+}
+
+func testBodyMoves(t testing.TB, e kindEnv) {
+	q, dead := e.deadly("q", "dead", e.kind)
+	last := e.create("last", e.kind)
+	n, _ := e.sendLarge(q, "a")
+	e.expectFor(q, 0, "a")
+	e.expectLook(q, 10, 0, "")
+	if here, there := e.stats(q).Bytes, e.stats(dead).Bytes; here != 0 || there < n.Large.Bytes {
+		t.Errorf("the queue has %d bytes and its dead letters %d, with a body of %d", here, there, n.Large.Bytes)
+	}
+	e.delete(q)
+	e.release(dead, e.expectBody(dead, "a", n.Large).Ref)
+
+	e.startMove(dead, last, 0)
+	e.moveAll()
+	if here, there := e.stats(dead).Bytes, e.stats(last).Bytes; here != 0 || there < n.Large.Bytes {
+		t.Errorf("the source has %d bytes and the target %d, with a body of %d", here, there, n.Large.Bytes)
+	}
+	e.purge(dead)
+	e.restart()
+	e.expectBody(last, "a", n.Large)
+	e.delete(last)
+	e.wantSwept(n.Large)
+}
+
+func testBodyEdits(t testing.TB, e kindEnv) {
+	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	n, sent := e.sendLarge(q, "a")
+	replace := func(from, to *engine.Queue, body *engine.LargeBody, want int) {
+		t.Helper()
+		edit := engine.Edit{Sequence: sent.Sequence, Op: engine.EditMove, Target: to.ID, Content: new(withBody(e.message("b"), body))}
+		if done := e.edit(from, true, []engine.Edit{edit}, want); want == ok {
+			sent = done[0].Sent
+		}
+	}
+	sent = e.edit(q, true, edits(engine.EditDeadLetter, other, sent), ok)[0].Sent
+	e.expectBody(other, "a", n.Large)
+	sent = e.edit(other, true, edits(engine.EditMove, q, sent), ok)[0].Sent
+	e.expectBody(q, "a", n.Large)
+	replace(q, q, n.Large, ok)
+	replace(q, other, n.Large, ok)
+	e.purge(q)
+	e.expectBody(other, "b", n.Large)
+
+	foreign, _ := e.sendLarge(q, "x")
+	for _, body := range []*engine.LargeBody{newBody(2), e.upload(other, 2), foreign.Large} {
+		replace(other, other, body, bodyGone)
+	}
+	e.wantWhole(n.Large)
+	replace(other, other, nil, ok)
+	replace(other, other, n.Large, bodyGone)
+	e.wantSwept(n.Large)
+	if got := e.one(other, "b"); got.Large != nil || e.stats(other).Bytes >= engine.PieceBytes {
+		t.Errorf("the replaced body stays: %+v, %d bytes", got.Large, e.stats(other).Bytes)
+	}
+	e.expectBody(q, "x", foreign.Large)
+}
+
+func testReceived(t testing.TB, e kindEnv) {
+	q, other := e.create("q", e.kind, withRetention(time.Hour)), e.create("other", e.kind)
+	want := func(q *engine.Queue, d engine.Delivery, outcome int) {
+		t.Helper()
+		got, err := e.store.Received(t.Context(), q.ID, d.Ref)
+		if e.wantOutcome("Received", err, outcome); err == nil {
+			e.wantMessage(got, d.Message)
+		}
+	}
+	e.sendLarge(q, "a")
+	e.put(q, "bc")
+	first := e.expect(q, "a b c")
+	want(q, first[0], ok)
+	want(q, first[1], ok)
+	want(other, first[0], int(engine.InvalidReceipt))
+	want(q, engine.Delivery{Ref: "\x07z"}, int(engine.InvalidReceipt))
+	e.wantSizes(q, 0, 3, 0)
+	e.clock.Advance(time.Minute)
+	e.restart()
+	want(q, first[0], ok)
+	e.wantSizes(q, 3, 0, 0)
+
+	second := e.expect(q, "a b c")
+	want(q, first[0], int(engine.StaleReceipt))
+	want(q, second[0], ok)
+	e.ackAll(q, second[:1])
+	want(q, second[0], int(engine.MessageGone))
+	e.clock.Advance(time.Hour - time.Minute)
+	want(q, second[1], int(engine.MessageGone))
+	e.put(q, "d")
+	purged := e.expectLook(q, 10, time.Minute, "d")[0]
+	e.purge(q)
+	want(q, purged, int(engine.MessageGone))
+	e.delete(q)
+	want(q, purged, int(engine.QueueNotFound))
+}
+
+// testBodyBudgets: pieces are read later, so they take no memory from a receive or a peek.
+func testBodyBudgets(t testing.TB, e *env) {
+	q := e.create("q")
+	for _, name := range []string{"a", "b", "c"} {
+		e.sendBody(q, name, e.upload(q, 5), ok)
+	}
+	page, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 10, BodyBytes: engine.WholeBody})
+	if err != nil || len(page.Messages) != 3 {
+		t.Errorf("a peek gave %d messages, %v; want 3", len(page.Messages), err)
+	}
+	if got := e.receiveAll(engine.ReceiveParams{Queue: q.ID, Max: 10, Receiver: &receiver{has: 10_000}}); len(got.Messages) != 3 {
+		t.Errorf("received %d messages, want 3", len(got.Messages))
+	}
+}
+
+func testBodyMany(_ testing.TB, e *env) {
+	q := e.create("q")
+	bodies := []*engine.LargeBody{e.upload(q, 70)}
+	for range 70 {
+		bodies = append(bodies, e.upload(q, 1))
+	}
+	var batch []engine.NewMessage
+	for _, body := range bodies {
+		batch = append(batch, withBody(message("a"), body))
+	}
+	e.sendAll(q, batch...)
+	e.wantWhole(bodies[0])
+	e.purge(q)
+	e.wantSwept(bodies...)
+}
+
+// testBodyAnyBytes sends ciphertext, which every store must take.
+func testBodyAnyBytes(t testing.TB, e *env) {
+	const text = "\x00\xff\xc3\x28é\x00\\x00'\xf0\x9f\x00"
+	for _, kind := range []func(*engine.CreateQueueParams){func(*engine.CreateQueueParams) {}, asFIFO} {
+		q, dead := e.deadly("q", "dead", kind)
+		n := grouped("a")
+		n.Body, n.Key = text, 1<<63-1
+		e.sendAll(q, n)
+		e.restart()
+		for cut := range len(text) + 1 {
+			page, err := e.store.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: cut})
+			if err != nil || len(page.Messages) != 1 {
+				t.Fatalf("Peek gave %+v, %v", page, err)
+			}
+			if got := page.Messages[0]; got.Body != text[:cut] || got.BodyBytes != len(text) || got.Key != n.Key {
+				t.Fatalf("a peek at %d bytes gave %q of %d, with the key %d", cut, got.Body, got.BodyBytes, got.Key)
+			}
+		}
+		e.wantMessage(e.expectFor(q, 0, text)[0].Message, n.Message)
+		e.expectLook(q, 10, 0, "")
+		e.startMove(dead, q, 0)
+		e.moveAll()
+		if got := e.one(q, text); got.Key != n.Key {
+			t.Errorf("after two moves the key is %d, want %d", got.Key, n.Key)
+		}
+		e.delete(q)
+		e.delete(dead)
+	}
+}

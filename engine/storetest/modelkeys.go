@@ -1,0 +1,49 @@
+package storetest
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+// unreadable returns a test for messages that have one of the keys.
+func unreadable(keys []engine.KeyID) func(*modelMessage) bool {
+	return func(msg *modelMessage) bool { return slices.Contains(keys, msg.Key) }
+}
+
+// readable drops the offered messages that have one of the keys, and on a FIFO queue those
+// behind them. It returns the first such key. Dead letters stay: moving needs no key.
+func (m *Model) readable(q *modelQueue, offered []*modelMessage, keys []engine.KeyID) (left []*modelMessage, first engine.KeyID) {
+	if len(keys) == 0 {
+		return offered, 0
+	}
+	waits := make(map[string]bool)
+	for _, msg := range offered {
+		switch {
+		case waits[msg.Group]:
+		case slices.Contains(keys, msg.Key) && m.deadLetters(q, msg) == nil:
+			waits[msg.Group], first = q.Kind == engine.FIFO, cmp.Or(first, msg.Key)
+		default:
+			left = append(left, msg)
+		}
+	}
+	return left, first
+}
+
+// loosen opens the place in the line of each group that has waited for a key: it may keep
+// its old one, or get any up to the end.
+func (q *modelQueue) loosen(keys []engine.KeyID, now time.Time) {
+	if q.Kind != engine.FIFO {
+		return
+	}
+	for _, msg := range q.messages {
+		msg.passed = msg.passed || slices.Contains(keys, msg.Key)
+	}
+	for _, run := range q.runs(now) {
+		if g := q.groupOf(run); g.head.passed {
+			g.latest = q.turn(now)
+		}
+	}
+}

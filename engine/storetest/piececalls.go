@@ -1,0 +1,128 @@
+package storetest
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/google/uuid"
+
+	"queues/engine"
+)
+
+const bodyGone = int(engine.BodyGone)
+
+// newBody describes a large body of that many pieces.
+func newBody(pieces int) *engine.LargeBody {
+	return &engine.LargeBody{
+		ID: engine.BodyID(uuid.New()), Bytes: int64(pieces)*engine.PieceBytes - 7, Text: true,
+		Digest: strings.Repeat("\x00\xff", 16), Secret: strings.Repeat("\xfe\x00", 16),
+	}
+}
+
+// pieceOf returns the data of a piece. It is short, since stores do not check lengths.
+func pieceOf(body *engine.LargeBody, index int) []byte {
+	return fmt.Appendf(nil, "\x00\xff%s/%d", body.ID[:], index)
+}
+
+// withBody gives a message a large body. Its Body stays, as an envelope would.
+func withBody(n engine.NewMessage, body *engine.LargeBody) engine.NewMessage {
+	n.Large = body
+	return n
+}
+
+// wantOutcome wants a code, or ok.
+func (e *env) wantOutcome(call string, err error, want int) {
+	e.t.Helper()
+	if want != ok {
+		e.wantCode(call, err, engine.Code(want))
+	} else if err != nil {
+		e.t.Fatalf("%s: %v", call, err)
+	}
+}
+
+// putPiece wants an outcome. Afterwards it overwrites the data, as a caller may.
+func (e *env) putPiece(q *engine.Queue, body *engine.LargeBody, index, want int) {
+	e.t.Helper()
+	data := pieceOf(body, index)
+	err := e.store.PutPiece(e.t.Context(), engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
+	e.wantOutcome(fmt.Sprintf("PutPiece(%d)", index), err, want)
+	if err == nil {
+		clear(data)
+	}
+}
+
+// upload puts all pieces of a new body.
+func (e *env) upload(q *engine.Queue, pieces int) *engine.LargeBody {
+	e.t.Helper()
+	body := newBody(pieces)
+	for i := range pieces {
+		e.putPiece(q, body, i, ok)
+	}
+	return body
+}
+
+// sendBody sends a message with a large body and wants an outcome.
+func (e *env) sendBody(q *engine.Queue, name string, body *engine.LargeBody, want int) {
+	e.t.Helper()
+	e.sendWithin(engine.ByteLimits{}, q, want, withBody(grouped(name), body))
+}
+
+// sendLarge uploads a body of two pieces and sends it.
+func (e kindEnv) sendLarge(q *engine.Queue, name string) (engine.NewMessage, engine.Sent) {
+	e.t.Helper()
+	n := withBody(e.message(name), e.upload(q, 2))
+	return n, e.sendAll(q, n)[0]
+}
+
+func (e *env) dropUpload(body *engine.LargeBody) {
+	e.t.Helper()
+	e.wantOutcome("DropUpload", e.store.DropUpload(e.t.Context(), body.ID), ok)
+}
+
+// wantWhole wants a body to have exactly its pieces, also after all sweeping.
+func (e *env) wantWhole(body *engine.LargeBody) {
+	e.t.Helper()
+	e.drain()
+	for i := range body.Pieces() {
+		got, err := e.store.Piece(e.t.Context(), body.ID, i)
+		if want := pieceOf(body, i); err != nil || !bytes.Equal(got, want) {
+			e.t.Fatalf("piece %d is %q (%v), want %q", i, got, err, want)
+		}
+		clear(got)
+	}
+	_, err := e.store.Piece(e.t.Context(), body.ID, body.Pieces())
+	e.wantCode("Piece after the last", err, engine.BodyGone)
+}
+
+// wantSwept wants sweeping to leave no piece of the bodies.
+func (e *env) wantSwept(bodies ...*engine.LargeBody) {
+	e.t.Helper()
+	e.drain()
+	for _, body := range bodies {
+		for i := range body.Pieces() {
+			_, err := e.store.Piece(e.t.Context(), body.ID, i)
+			e.wantCode("Piece after the sweep", err, engine.BodyGone)
+		}
+	}
+}
+
+func (e *env) wantMessage(got, want engine.Message) {
+	e.t.Helper()
+	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
+		e.t.Fatalf("the message differs (-want +got):\n%s", d)
+	}
+}
+
+// expectBody receives one message, which must have the whole body.
+func (e *env) expectBody(q *engine.Queue, name string, body *engine.LargeBody) engine.Delivery {
+	e.t.Helper()
+	d := e.one(q, name)
+	if d.Large == nil || *d.Large != *body {
+		e.t.Fatalf("%s has the body %+v, want %+v", name, d.Large, body)
+	}
+	e.wantWhole(body)
+	return d
+}

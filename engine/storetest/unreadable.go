@@ -1,0 +1,284 @@
+package storetest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func unreadableTests() []test {
+	return append(forKinds([]kindTest{
+		{"PassedBy", testUnreadable},
+		{"KeysComeBackApart", testUnreadableKeys},
+		{"Hidden", testUnreadableHidden},
+		{"Ends", testUnreadableEnds},
+		{"Moves", testUnreadableMoves},
+		{"DeadLetters", testUnreadableDeadLetters},
+		{"InFlightLimit", testUnreadableLimit},
+		{"Backlog", testUnreadableBacklog},
+	}), test{"OldPlace", testUnreadablePlace}, test{"NoisyGroup", testUnreadableNoisy})
+}
+
+// sendKeyed sends messages in one call. A name such as a:7 is the body a under the key 7.
+func (e kindEnv) sendKeyed(q *engine.Queue, names string) []engine.Sent {
+	e.t.Helper()
+	var all []engine.NewMessage
+	for name := range strings.FieldsSeq(names) {
+		body, key, _ := strings.Cut(name, ":")
+		n := e.message(body)
+		_, _ = fmt.Sscan(key, &n.Key)
+		all = append(all, n)
+	}
+	return e.sendAll(q, all...)
+}
+
+// receiveOn receives as the engine does: it retries an empty receive that reports more.
+func (e *env) receiveOn(p engine.ReceiveParams) engine.ReceiveResult {
+	e.t.Helper()
+	for range maxSweeps {
+		r := e.receiveAll(p)
+		if r.PassedBy != 0 && (len(r.Messages) > 0 || r.More || r.Limited) {
+			e.t.Fatalf("PassedBy is set in %+v", r)
+		}
+		if len(r.Messages) > 0 || !r.More {
+			return r
+		}
+	}
+	e.t.Fatalf("a receive says that there is more and gives nothing, %d times", maxSweeps)
+	return engine.ReceiveResult{}
+}
+
+// expectWithout receives everything that it can read without the keys, and wants these
+// bodies. On a FIFO queue their order is open, as is the place of a group that has waited.
+func (e *env) expectWithout(q *engine.Queue, bodies string, keys ...engine.KeyID) (all []engine.Delivery) {
+	e.t.Helper()
+	p := engine.ReceiveParams{Queue: q.ID, Max: 10, Unreadable: keys}
+	for got := e.receiveOn(p).Messages; len(got) > 0; got = e.receiveOn(p).Messages {
+		all = append(all, got...)
+	}
+	if q.Kind == engine.FIFO {
+		slices.SortStableFunc(all, func(a, b engine.Delivery) int { return strings.Compare(a.Group, b.Group) })
+	}
+	if bodiesOf(all) != bodies {
+		e.t.Fatalf("without the keys %v: received %q, want %q", keys, bodiesOf(all), bodies)
+	}
+	return all
+}
+
+// wantPassedBy wants a receive without the keys to be empty, and to blame one; zero for none.
+func (e *env) wantPassedBy(q *engine.Queue, want engine.KeyID, keys ...engine.KeyID) {
+	e.t.Helper()
+	if r := e.receiveOn(engine.ReceiveParams{Queue: q.ID, Max: 10, Unreadable: keys}); len(r.Messages) > 0 || r.PassedBy != want {
+		e.t.Fatalf("without the keys %v: received %q and passed by %d, want nothing and %d", keys, bodiesOf(r.Messages), r.PassedBy, want)
+	}
+}
+
+func testUnreadable(t testing.TB, e kindEnv) {
+	q, other := e.create("q", e.kind), e.create("other", e.kind)
+	e.wantPassedBy(q, 0, 7)
+	e.sendKeyed(q, "a:7 b c:7 d:8 e:7")
+	e.expectWithout(q, "b d", 3, 7, 9)
+	e.wantPassedBy(other, 0, 7)
+	e.restart()
+	e.wantPassedBy(q, 7, 3, 7, 8)
+	e.wantSizes(q, 3, 2, 0)
+	e.wantStates(q, "a c e", "b d", "")
+	if got := e.stats(q).Totals; got.Received != 2 || got.Undone != 0 || got.Returned != 0 {
+		t.Errorf("two messages were received, and the totals are %+v", got)
+	}
+
+	// A waiting receive would spin if looking woke it.
+	e.log.take()
+	e.wantPassedBy(q, 7, 7)
+	if e.drain(); e.log.take()[q.ID].Ready > 0 {
+		t.Error("looking again at unreadable messages reports them as ready")
+	}
+	e.setHold(q, true)
+	e.wantPassedBy(q, 0, 7)
+	e.setHold(q, false)
+
+	e.clock.Advance(time.Second)
+	e.restart()
+	for _, d := range e.expectWithout(q, "a c e") {
+		if d.Receives != 1 || !d.FirstReceived.Equal(e.clock.Now()) || d.Key != 7 {
+			t.Errorf("its first receive gave %+v", d)
+		}
+	}
+}
+
+func testUnreadableKeys(t testing.TB, e kindEnv) {
+	const far = 1 << 62
+	q := e.create("q", e.kind)
+	e.sendKeyed(q, fmt.Sprintf("a:1 b:%d c:1 d:%[1]d e:2", far))
+	e.expectWithout(q, "e", 1, far)
+	if r := e.receiveOn(engine.ReceiveParams{Queue: q.ID, Max: 1, Unreadable: []engine.KeyID{1}}); len(r.Messages) != 1 || !r.More {
+		t.Fatalf("two messages came back, and a receive of one gave %+v", r)
+	} else {
+		e.release(q, r.Messages[0].Ref)
+	}
+	e.expectWithout(q, "b d", 1)
+	e.wantPassedBy(q, 1, 1, far)
+	e.clock.Advance(time.Minute)
+	e.expectWithout(q, "a c", 2, far)
+	e.expectWithout(q, "b d e", 1)
+}
+
+// testUnreadableHidden: a hidden message is nothing that a receive passes by.
+func testUnreadableHidden(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind, withDelay(time.Minute))
+	e.sendKeyed(q, "a:7")
+	e.wantPassedBy(q, 0, 7)
+	e.clock.Advance(time.Minute)
+	e.wantPassedBy(q, 7, 7)
+	var d engine.Delivery
+	for receives := 1; receives <= 4; receives++ {
+		if d = e.expectWithout(q, "a")[0]; d.Receives != receives {
+			t.Fatalf("got %d receives, want %d", d.Receives, receives)
+		}
+		e.wantPassedBy(q, 0, 7)
+		e.clock.Advance(time.Minute)
+		e.wantPassedBy(q, 7, 7)
+	}
+	// Its last receiver may still hide it and delete it.
+	e.change(q, engine.StaleFails, time.Minute, []engine.Ref{d.Ref}, ok)
+	e.wantPassedBy(q, 0, 7)
+	e.expectWithout(q, "")
+	e.wantSizes(q, 0, 1, 0)
+	e.clock.Advance(time.Minute)
+	e.wantPassedBy(q, 7, 7)
+	e.ack(q, engine.StaleFails, []engine.Ref{d.Ref}, ok)
+	e.wantPassedBy(q, 0, 7)
+	e.wantSizes(q, 0, 0, 0)
+}
+
+func testUnreadableEnds(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind, withRetention(time.Hour))
+	for _, end := range []func([]engine.Sent){
+		func(sent []engine.Sent) { e.edit(q, false, edits(engine.EditRemove, nil, sent...), ok, ok) },
+		func([]engine.Sent) { e.purge(q) },
+		func([]engine.Sent) { e.clock.Advance(time.Hour) },
+		func([]engine.Sent) { e.wantNext(time.Hour); e.clock.Advance(time.Hour); e.drain() },
+	} {
+		sent := e.sendKeyed(q, "a:7 b:7")
+		e.wantPassedBy(q, 7, 7)
+		if c := e.counts(q); !c.Oldest.Equal(e.clock.Now()) {
+			t.Errorf("the oldest message is of %v, want %v", c.Oldest, e.clock.Now())
+		}
+		end(sent)
+		e.wantPassedBy(q, 0, 7)
+		e.expectWithout(q, "")
+		if e.wantSizes(q, 0, 0, 0); e.stats(q).Bytes != 0 {
+			t.Errorf("an empty queue has %d bytes", e.stats(q).Bytes)
+		}
+	}
+	e.sendKeyed(q, "c:7")
+	e.wantPassedBy(q, 7, 7)
+	e.delete(q)
+	if r := e.drain(); !r.Next.IsZero() {
+		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
+	}
+}
+
+func testUnreadableMoves(_ testing.TB, e kindEnv) {
+	q, target := e.create("q", e.kind), e.create("target", e.kind)
+	sent := e.sendKeyed(q, "a:7 b:7 c:7 d:7")
+	e.wantPassedBy(q, 7, 7)
+	e.edit(q, false, edits(engine.EditMove, target, sent[0]), ok)
+	e.edit(q, false, edits(engine.EditDeadLetter, target, sent[1]), ok)
+	task := e.startMove(q, target, 0)
+	e.moveAll()
+	e.wantTask(q, task, engine.MoveCompleted, task.Failure, 2)
+	e.wantPassedBy(q, 0, 7)
+	e.expectWithout(q, "")
+	e.wantPassedBy(target, 7, 7)
+	e.expectWithout(target, "a b c d")
+}
+
+func testUnreadableDeadLetters(_ testing.TB, e kindEnv) {
+	q, dead := e.deadly("q", "dead", e.kind)
+	e.sendKeyed(q, "a:7")
+	for range 3 {
+		e.wantPassedBy(q, 7, 7)
+	}
+	e.wantSizes(dead, 0, 0, 0)
+	e.expectFor(q, 0, "a")
+
+	// Its receives are used up, and moving it needs no key.
+	e.expectWithout(q, "", 7)
+	e.wantSizes(dead, 1, 0, 0)
+	e.wantPassedBy(q, 0, 7)
+	e.wantPassedBy(dead, 7, 7)
+	e.expectWithout(dead, "a")
+}
+
+func testUnreadableLimit(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind)
+	e.sendKeyed(q, "a:7 b:7 c d e")
+	p := engine.ReceiveParams{Queue: q.ID, Max: 1, InFlightLimit: 2, Unreadable: []engine.KeyID{7}}
+	got := slices.Concat(e.receiveOn(p).Messages, e.receiveOn(p).Messages)
+	if r := e.receiveOn(p); bodiesOf(got) != "c d" || !r.Limited {
+		t.Fatalf("received %q and then %+v, want c, d and the limit", bodiesOf(got), r)
+	}
+	e.ackAll(q, got)
+	e.expectWithout(q, "e", 7)
+	p.InFlightLimit, p.Unreadable = 1, nil
+	if r := e.receiveOn(p); !r.Limited {
+		t.Errorf("messages came back to a queue at its limit, and a receive gave %+v", r)
+	}
+}
+
+func testUnreadableBacklog(t testing.TB, e kindEnv) {
+	n := 2500
+	if testing.Short() {
+		n = 1100
+	}
+	q := e.create("q", e.kind)
+	var names []string
+	for i := range n {
+		names = append(names, fmt.Sprintf("%dx:7", i))
+	}
+	for part := range slices.Chunk(names, 100) {
+		e.sendKeyed(q, strings.Join(part, " "))
+	}
+	e.sendKeyed(q, "a")
+	e.ackAll(q, e.expectWithout(q, "a", 7))
+	e.restart()
+	e.sendKeyed(q, "b:8")
+	p := engine.ReceiveParams{Queue: q.ID, Max: 100, Unreadable: []engine.KeyID{7}}
+	if got := e.receiveAll(p).Messages; bodiesOf(got) != "b" {
+		t.Fatalf("the backlog was passed by before, and the first receive gave %q", bodiesOf(got))
+	}
+	e.wantSizes(q, int64(n), 1, 0)
+	seen := make(map[string]bool)
+	for got := e.look(q, 100, time.Hour); len(got) > 0; got = e.look(q, 100, time.Hour) {
+		for _, d := range got {
+			seen[d.Body] = d.Receives == 1 && !seen[d.Body]
+		}
+	}
+	for i := range n {
+		if !seen[fmt.Sprint(i, "x")] {
+			t.Fatalf("message %d did not come back exactly once", i)
+		}
+	}
+}
+
+func testUnreadablePlace(_ testing.TB, e *env) {
+	q, k := e.create("q"), kindEnv{env: e, message: message}
+	k.sendKeyed(q, "a:7 b c:8 d:7 e f:8")
+	e.release(q, refsOf(e.expectWithout(q, "b e", 7, 8))...)
+	k.sendKeyed(q, "g:7 h")
+	e.expectOne(q, "a")
+	e.expectWithout(q, "b c d e f g h")
+}
+
+func testUnreadableNoisy(_ testing.TB, e *env) {
+	q, k := e.create("q"), kindEnv{env: e, message: grouped}
+	e.hold(q, "a", noisyHeld)
+	k.sendKeyed(q, "a1:7 a2 b1:7 b2 c1:7 a3:7")
+	e.expectWithout(q, "b2 a2", 7)
+	e.expectWithout(q, "b1 c1 a1 a3")
+}

@@ -1,0 +1,54 @@
+package storetest
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// twoPieces is a limit that takes two whole pieces and a little more.
+const twoPieces = 5 * engine.PieceBytes / 2
+
+// putWithin puts a whole piece under limits, and wants an outcome.
+func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
+	e.t.Helper()
+	p := engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: index, Data: make([]byte, engine.PieceBytes), Limits: limits}
+	e.wantOutcome("PutPiece", e.store.PutPiece(e.t.Context(), p), want)
+}
+
+func testUploadQueueLimit(_ testing.TB, e *env) {
+	const full = int(engine.QueueFull)
+	q, limits := e.create("q"), engine.ByteLimits{Queue: twoPieces}
+	a, b, c, d := newBody(1), newBody(2), newBody(2), newBody(2)
+	e.putWithin(limits, q, a, 0, ok)
+	e.putWithin(limits, q, b, 0, ok)
+	e.putWithin(limits, q, b, 1, full)
+	e.putWithin(limits, e.create("other"), newBody(1), 0, ok)
+
+	// The body counts once, as an upload or as a message.
+	e.sendWithin(limits, q, ok, withBody(message("a"), a))
+	e.putWithin(limits, q, c, 0, full)
+	e.dropUpload(b)
+	e.putWithin(limits, q, c, 0, ok)
+	e.clock.Advance(engine.UploadTimeout)
+	e.drain()
+	e.putWithin(limits, q, d, 0, ok)
+	e.putWithin(limits, q, d, 1, full)
+	e.ackAll(q, e.expect(q, "a"))
+	e.putWithin(limits, q, d, 1, ok)
+	e.sendWithin(limits, q, ok, withBody(message("d"), d))
+}
+
+func testUploadAccountLimit(_ testing.TB, e *env) {
+	q, far, other := e.create("q"), e.create("far", inRegion), e.create("other", inAccount)
+	limits, a, b := engine.ByteLimits{Account: twoPieces}, newBody(1), newBody(1)
+	e.sendBody(far, "x", e.upload(far, 1), ok)
+	e.putWithin(limits, far, a, 0, ok)
+	e.clock.Advance(time.Second) // for other nodes
+	e.putWithin(limits, q, b, 0, int(engine.AccountFull))
+	e.putWithin(limits, other, newBody(1), 0, ok)
+	e.dropUpload(a)
+	e.clock.Advance(time.Second)
+	e.putWithin(limits, q, b, 0, ok)
+}

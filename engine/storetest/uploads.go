@@ -1,0 +1,207 @@
+package storetest
+
+import (
+	"bytes"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func uploadTests() []test {
+	return []test{
+		{"InOrder", testUploadOrder},
+		{"WholePieces", testUploadWholePieces},
+		{"SendNeedsAllOfIt", testUploadNeeded},
+		{"TakenOnce", testUploadTakenOnce},
+		{"BatchIsAllOrNothing", testUploadBatch},
+		{"Dropped", testUploadDropped},
+		{"Timeout", testUploadTimeout},
+		{"Duplicate", testUploadDuplicate},
+		{"DeletedQueue", testUploadDeletedQueue},
+		{"QueueLimit", testUploadQueueLimit},
+		{"AccountLimit", testUploadAccountLimit},
+		{"SendAgainstDrop", testUploadRace},
+	}
+}
+
+func testUploadOrder(_ testing.TB, e *env) {
+	q, a, b := e.create("q"), newBody(3), newBody(1)
+	e.putPiece(q, a, 1, bodyGone)
+	e.putPiece(q, a, 0, ok)
+	e.putPiece(q, b, 0, ok)
+	e.putPiece(q, a, 0, bodyGone)
+	e.putPiece(q, a, 2, bodyGone)
+	e.putPiece(q, a, 1, ok)
+	e.putPiece(q, a, 1, bodyGone)
+	e.drain()
+	e.putPiece(q, a, 2, ok)
+	e.wantTotals(q, engine.Totals{}, 0)
+	e.expect(q, "")
+	e.sendBody(q, "a", a, ok)
+	e.expectBody(q, "a", a)
+	e.sendBody(q, "b", b, ok)
+	e.expectBody(q, "b", b)
+	e.wantSwept(newBody(1))
+}
+
+func testUploadWholePieces(t testing.TB, e *env) {
+	q, body := e.create("q"), newBody(2)
+	body.Bytes = engine.PieceBytes + 1
+	pieces := [][]byte{randomBytes(engine.PieceBytes + 28), {0}}
+	for i, data := range pieces {
+		e.wantOutcome("PutPiece", e.store.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
+	}
+	e.sendBody(q, "", body, ok)
+	e.restart()
+	for i, want := range pieces {
+		if got, err := e.store.Piece(t.Context(), body.ID, i); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("piece %d came back with %d of %d bytes, or other ones: %v", i, len(got), len(want), err)
+		}
+	}
+}
+
+func testUploadNeeded(_ testing.TB, e *env) {
+	q, other := e.create("q"), e.create("other")
+	body := e.upload(q, 2)
+	e.sendBody(q, "unknown", newBody(2), bodyGone)
+	e.sendBody(other, "foreign", body, bodyGone)
+	for _, body.Bytes = range []int64{engine.PieceBytes, 2*engine.PieceBytes + 1} {
+		e.sendBody(q, "wrong", body, bodyGone)
+	}
+	e.wantTotals(q, engine.Totals{}, 0)
+	e.wantTotals(other, engine.Totals{}, 0)
+	body.Bytes = 2 * engine.PieceBytes
+	e.sendBody(q, "a", body, ok)
+	e.expectBody(q, "a", body)
+}
+
+func testUploadTakenOnce(_ testing.TB, e *env) {
+	q := e.create("q")
+	body := e.upload(q, 2)
+	e.sendWithin(engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
+	e.sendBody(q, "a", body, ok)
+	e.sendBody(q, "b", body, bodyGone)
+	e.putPiece(q, body, 0, bodyGone)
+	e.putPiece(q, body, 2, bodyGone)
+	e.dropUpload(body)
+	e.clock.Advance(2 * engine.UploadTimeout)
+	e.expectBody(q, "a", body)
+}
+
+func testUploadBatch(_ testing.TB, e *env) {
+	for _, q := range []*engine.Queue{e.create("q"), e.fifo("f")} {
+		a, b, c := withBody(grouped("a1"), e.upload(q, 1)), grouped("a2"), withBody(grouped("a3"), newBody(2))
+		e.putPiece(q, c.Large, 0, ok)
+		e.sendWithin(engine.ByteLimits{}, q, bodyGone, a, b, c)
+		e.wantTotals(q, engine.Totals{}, 0)
+		e.drain()
+		e.putPiece(q, c.Large, 1, ok)
+		e.sendWithin(engine.ByteLimits{Queue: engine.PieceBytes}, q, int(engine.QueueFull), a, b, c)
+		e.sendWithin(engine.ByteLimits{}, q, ok, a, b, c)
+		e.expect(q, "a1 a2 a3")
+		e.wantWhole(a.Large)
+		e.wantWhole(c.Large)
+	}
+}
+
+func testUploadDropped(t testing.TB, e *env) {
+	q := e.create("q")
+	body, kept := e.upload(q, 2), e.upload(q, 1)
+	e.dropUpload(newBody(1))
+	e.dropUpload(body)
+	e.dropUpload(body)
+	e.sendBody(q, "a", body, bodyGone)
+	e.putPiece(q, body, 2, bodyGone)
+	e.restart()
+	e.wantSwept(body)
+	e.dropUpload(kept)
+	if r := e.drain(); !r.Next.IsZero() {
+		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
+	}
+}
+
+func testUploadTimeout(t testing.TB, e *env) {
+	q, body := e.create("q"), newBody(3)
+	for i := range body.Pieces() {
+		e.putPiece(q, body, i, ok)
+		e.wantNext(engine.UploadTimeout)
+		e.clock.Advance(engine.UploadTimeout - time.Millisecond)
+		e.drain()
+	}
+	e.sendBody(q, "a", body, ok)
+	late := e.upload(q, 2)
+	e.clock.Advance(engine.UploadTimeout)
+	e.sendBody(q, "b", late, bodyGone)
+	e.putPiece(q, late, 2, bodyGone)
+	e.wantSwept(late)
+	e.ackAll(q, []engine.Delivery{e.expectBody(q, "a", body)})
+
+	abandoned := e.upload(q, 2)
+	e.restart()
+	e.clock.Advance(engine.UploadTimeout)
+	e.wantSwept(abandoned)
+	e.delete(q)
+	if r := e.drain(); !r.Next.IsZero() {
+		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
+	}
+}
+
+func testUploadDuplicate(t testing.TB, e *env) {
+	q := e.fifo("q")
+	first, second, third := e.upload(q, 2), e.upload(q, 1), e.upload(q, 2)
+	sent := e.sendAll(q, withBody(withDedup("a1", "x"), first), withBody(withDedup("a2", "x"), second))
+	sent = append(sent, e.sendAll(q, withBody(withDedup("a3", "x"), third))...)
+	if sent[0].Duplicate || !sent[1].Duplicate || !sent[2].Duplicate {
+		t.Fatalf("got %+v, want one message and two duplicates", sent)
+	}
+	e.sendBody(q, "b", second, bodyGone)
+	e.sendBody(q, "c", third, bodyGone)
+	e.wantSwept(second, third)
+	// A sender that repeats its call may get either answer, but harms nothing.
+	_, _ = e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{withBody(withDedup("a1", "x"), first)}})
+	e.expectBody(q, "a1", first)
+}
+
+func testUploadDeletedQueue(_ testing.TB, e *env) {
+	q := e.create("q")
+	body := e.upload(q, 1)
+	e.delete(q)
+	e.putPiece(q, body, 1, int(engine.QueueNotFound))
+	e.putPiece(q, newBody(1), 0, int(engine.QueueNotFound))
+	e.sendBody(e.create("q"), "a", body, bodyGone)
+	e.dropUpload(body)
+	e.wantSwept(body)
+}
+
+// testUploadRace has a send meet a drop: there is a message with its body, or neither.
+func testUploadRace(t testing.TB, e *env) {
+	q := e.create("q")
+	for range 10 {
+		body := e.upload(q, 2)
+		var sends atomic.Int64
+		e.parallel(3, func(worker int) error {
+			if worker == 0 {
+				if err := e.store.DropUpload(t.Context(), body.ID); err != nil {
+					return err
+				}
+				_, err := e.store.Sweep(t.Context())
+				return err
+			}
+			_, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{withBody(message("a"), body)}})
+			if err == nil {
+				sends.Add(1)
+			} else if engine.ErrorCode(err) != engine.BodyGone {
+				return err
+			}
+			return nil
+		})
+		if sends.Load() > 0 {
+			e.expectBody(q, "a", body)
+		} else {
+			e.expect(q, "")
+			e.wantSwept(body)
+		}
+	}
+}
