@@ -23,6 +23,8 @@ type attributeReader struct {
 	existing *engine.Queue
 	// guarded is true when policies are enforced.
 	guarded bool
+	// liftsDelay is true if the queue has, or is about to get, [engine.TagMaxDelay].
+	liftsDelay bool
 	// warning describes effects of the values that may surprise an operator.
 	warning string
 }

@@ -48,7 +48,7 @@ var attributes = map[string]attribute{
 	"LastModifiedTimestamp":                 readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.Modified.Unix(), 10) }),
 	"QueueArn":                              readOnly(func(q *engine.Queue) string { return queueARN(q.Name) }),
 
-	"DelaySeconds":                  seconds("DelaySeconds", rangeDelaySeconds, func(s *engine.Settings) *time.Duration { return &s.Delay }),
+	"DelaySeconds":                  {Parse: parseDelay, Get: delayIn(rangeDelaySeconds).Get},
 	"MaximumMessageSize":            {Parse: parseMaximumMessageSize, Get: getMaximumMessageSize},
 	"MessageRetentionPeriod":        seconds("MessageRetentionPeriod", rangeMessageRetentionPeriod, func(s *engine.Settings) *time.Duration { return &s.Retention }),
 	"ReceiveMessageWaitTimeSeconds": seconds("ReceiveMessageWaitTimeSeconds", rangeReceiveMessageWaitTimeSeconds, func(s *engine.Settings) *time.Duration { return &s.ReceiveWait }),

@@ -27,6 +27,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.Create
 		return Result{}, err
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: kind, creating: true, existing: existing, guarded: s.engine.Guarded()}
+	reader.liftsDelay = liftsDelay(in.Tags) || existing != nil && liftsDelay(existing.Tags)
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

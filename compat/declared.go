@@ -36,7 +36,7 @@ func WithAttributes(q *engine.Queue, given map[string]string, guarded bool) (*en
 	if _, ok := given[attrRedrivePolicy]; ok {
 		return nil, badAttribute(attrRedrivePolicy)
 	}
-	reader := attributeReader{queue: q.Name, kind: q.Kind, guarded: guarded}
+	reader := attributeReader{queue: q.Name, kind: q.Kind, guarded: guarded, liftsDelay: liftsDelay(q.Tags)}
 	e, err := reader.read(given)
 	if err != nil {
 		return nil, err

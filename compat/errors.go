@@ -100,6 +100,9 @@ func translate(err error, a about) *protocol.Error {
 	if d, ok := errors.AsType[*access.DeniedError](err); ok {
 		return denied(d, a)
 	}
+	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code == engine.InvalidLimit {
+		return &protocol.Error{Kind: protocol.InvalidParameterValue, Message: e.Text, Cause: err}
+	}
 	t, ok := translations[engine.ErrorCode(err)]
 	if !ok && (errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)) {
 		t, ok = translations[engine.Unavailable], true

@@ -64,6 +64,9 @@ func TestTranslate(t *testing.T) {
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
 	for code := range engine.DataUnusable + 1 {
+		if code == engine.InvalidLimit {
+			continue // its own text is for the caller
+		}
 		want, ok := tests[code]
 		if !ok {
 			t.Errorf("code %d has no row", code)

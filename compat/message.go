@@ -73,7 +73,7 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 		Dedup:      deref(m.DedupID),
 	}}
 	if q.CheckSize(&msg.Message) != nil {
-		return none, protocol.InvalidParameterValue.New(fmt.Sprintf("%s. Reason: Message must be shorter than %d bytes.", w.TooLong, q.MaxMessageBytes))
+		return none, protocol.InvalidParameterValue.New(fmt.Sprintf("%s. Reason: Message must be shorter than %d bytes.", w.TooLong, q.MaxSize()))
 	}
 	if msg.Trace, err = traceHeader(c, m.SystemAttributes); err != nil {
 		return none, err
@@ -115,8 +115,8 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 		return nil
 	case q.Kind == engine.FIFO && *seconds > 0:
 		return invalid(*seconds, member, textNotThisKind+".")
-	case !rangeDelaySeconds.holds(int64(*seconds)):
-		return invalid(*seconds, member, "DelaySeconds must be >= 0 and <= 900.")
+	case !DelayRange(q).holds(int64(*seconds)):
+		return invalid(*seconds, member, fmt.Sprintf("DelaySeconds must be >= 0 and <= %d.", DelayRange(q).Max))
 	}
 	return nil
 }

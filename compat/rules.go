@@ -25,7 +25,6 @@ type Range = span
 // The ranges that other doors share. Times are in seconds.
 var (
 	RangeBatch        = rangeMaxNumberOfMessages
-	RangeDelay        = rangeDelaySeconds
 	RangeMessageBytes = rangeMaximumMessageSize
 	RangeMoveRate     = rangeMoveRate
 	RangePage         = rangeMaxResults

@@ -60,8 +60,8 @@ func SendBatch(
 	for _, e := range entries {
 		size += messageSize(e.MessageBody, e.MessageAttributes)
 	}
-	if size > maxBatchBytes {
-		return nil, nil, protocol.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", maxBatchBytes, size))
+	if most := max(maxBatchBytes, q.MaxSize()); int64(size) > most {
+		return nil, nil, protocol.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", most, size))
 	}
 	out := &protocol.SendMessageBatchOutput{}
 	messages := make([]engine.NewMessage, 0, len(entries))

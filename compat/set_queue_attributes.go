@@ -16,7 +16,7 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *protocol
 	if len(in.Attributes) == 0 {
 		return Result{}, missing("Attribute.Name")
 	}
-	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, guarded: s.engine.Guarded()}
+	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, guarded: s.engine.Guarded(), liftsDelay: liftsDelay(q.Tags)}
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

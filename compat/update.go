@@ -25,6 +25,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		return nil, nil, err
 	}
 	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: g.Kind, existing: g.Queue, guarded: s.engine.Guarded()}
+	reader.liftsDelay = liftsDelay(u.Tags) || liftsDelay(g.Tags)
 	edit, wrong := reader.read(u.Attributes)
 	if wrong == nil {
 		wrong = checkTags(u.Tags)
@@ -50,7 +51,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		if is = *q; len(q.Tags) > maxTags {
 			return tooManyTags(name.Name)
 		}
-		return nil
+		return q.CheckLimits(was.Tags) // the engine does not see a dry run
 	}
 	if u.DryRun {
 		err = change(new(*g.Queue))

@@ -3,8 +3,6 @@ package engine
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -75,16 +73,12 @@ func (q *Queue) DedupWindow() time.Duration {
 // CheckLimits returns InvalidLimit if a queue that had the old tags may not become q.
 // Tags that stay are not checked: they may be older than their meaning.
 func (q *Queue) CheckLimits(old map[string]string) error {
-	known := []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag}
-	for _, key := range slices.Sorted(maps.Keys(q.Tags)) {
-		if was, ok := old[key]; ok && was == q.Tags[key] || !strings.HasPrefix(key, "queues:") {
+	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag} {
+		if was, had := old[t.key]; had && was == q.Tags[t.key] {
 			continue
 		}
-		switch i := slices.IndexFunc(known, func(t *limitTag) bool { return t.key == key }); {
-		case i < 0:
-			return invalidLimit("The tag %s is unknown. Use %s, %s or %s.", key, TagMaxDelay, TagMaxSize, TagDedupWindow)
-		case known[i].of(q.Tags) == 0:
-			return invalidLimit("The tag %s must be %s.", key, known[i].want)
+		if _, has := q.Tags[t.key]; has && t.of(q.Tags) == 0 {
+			return invalidLimit("The tag %s must be %s.", t.key, t.want)
 		}
 	}
 	if q.Delay > q.MaxDelay() {

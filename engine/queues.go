@@ -3,18 +3,22 @@ package engine
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 )
 
 // CreateQueue makes a queue or finds the one that has the name. It returns
-// AccessDenied, errors of the redrive's target as [Engine.CheckRedrive], and
+// AccessDenied, InvalidLimit, errors of the redrive's target as [Engine.CheckRedrive], and
 // others as for [Store]. The engine sets p.Cooldown and p.MaxQueues.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	switch found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags}); {
 	case err == nil:
 		return CreateQueueResult{Queue: found.Queue}, nil
 	case ErrorCode(err) != QueueNotFound:
+		return CreateQueueResult{}, err
+	}
+	if err := (&Queue{Settings: p.Settings, Tags: p.Tags}).CheckLimits(nil); err != nil {
 		return CreateQueueResult{}, err
 	}
 	if r := p.Settings.Redrive; r != nil && r.Target != p.Name {
@@ -69,7 +73,7 @@ var errUnchecked = errors.New("the redrive's target was not checked")
 // Update changes settings and tags, all or nothing. Change edits a copy of the
 // queue; it must be quick and must not call the engine, and it may run more than
 // once. Its error is the call's. Touch sets Modified. A new target of the redrive
-// is checked as by [Engine.CheckRedrive].
+// is checked as by [Engine.CheckRedrive], and the limits as by [Queue.CheckLimits].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
 	switch g.action {
 	case ActionConfigure, ActionTag, ActionUntag, ActionAllow, ActionDisallow:
@@ -84,7 +88,11 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 			if q.Redrive != nil {
 				before = q.Redrive.Target
 			}
+			tags := maps.Clone(q.Tags)
 			if err := change(q); err != nil {
+				return err
+			}
+			if err := q.CheckLimits(tags); err != nil {
 				return err
 			}
 			if q.Redrive != nil && q.Redrive.Target != before && q.Redrive.Target != checked {

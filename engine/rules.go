@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
+	"time"
 )
 
 // maxID is the most characters of a group, deduplication or attempt id.
@@ -69,6 +70,9 @@ func (q *Queue) admit(m *NewMessage) error {
 	}
 	if m.Delay != nil && q.Kind == FIFO {
 		return &Error{Code: DelayNotTaken, Text: "messages of a FIFO queue have the queue's delay"}
+	}
+	if m.Delay != nil && *m.Delay > q.MaxDelay() {
+		return invalidLimit("The queue delays a message for %d seconds at most.", int64(q.MaxDelay()/time.Second))
 	}
 	if err := q.CheckSize(&m.Message); err != nil {
 		return err

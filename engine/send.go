@@ -8,7 +8,7 @@ import (
 
 // Send stores messages in their order, each under a new id, and returns their
 // ids and numbers. A message that the queue does not take fails the call, with
-// a code of [Queue.CheckIDs], DelayNotTaken or MessageTooLong. A queue over its
+// a code of [Queue.CheckIDs], DelayNotTaken, InvalidLimit or MessageTooLong. A queue over its
 // rate returns Throttled; other errors as for [Store].
 //
 // Only an injected fault returns fewer results than messages, and only to a door that

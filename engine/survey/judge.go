@@ -22,7 +22,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 	f := notice.Queue{
 		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, HasDeadLetters: len(q.Sources) > 0,
 		Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
-		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.Queue.Delay, LastReceive: q.LastReceive,
+		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 	}
@@ -162,4 +162,13 @@ func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*notice.Gro
 		g.MaxReceives = q.Redrive.MaxReceives
 	}
 	return g, nil
+}
+
+// longestDelay returns how long the oldest message may have been delayed. One that is
+// delayed for days must not make a healthy queue look slow.
+func (q *Queue) longestDelay() time.Duration {
+	if most := q.Queue.MaxDelay(); q.Counts.Delayed > 0 && most > engine.DefaultMaxDelay {
+		return most
+	}
+	return q.Queue.Delay
 }

@@ -85,6 +85,7 @@ var translations = map[engine.Code]struct {
 	engine.SubscriptionNotFound: {404, "subscription_not_found", ""},
 	engine.SubscriptionExists:   {409, "subscription_exists", ""},
 	engine.InvalidSubscription:  {400, "invalid_request", ""},
+	engine.InvalidLimit:         {400, "invalid_request", ""},
 	engine.InvalidEndpoint:      {400, "invalid_endpoint", ""},
 	engine.Throttled:            {429, "throttled", ""},
 	engine.Overloaded:           {503, "overloaded", "Too much work is waiting. Nothing was done; try again."},

@@ -81,7 +81,7 @@ func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 	}
 	out.Message = engine.Message{Body: m.Body, Trace: m.Trace, Group: or(m.Group, ""), Dedup: or(m.Dedup, "")}
 	out.Attributes, err = m.checkAttributes()
-	if err = cmp.Or(q.CheckIDs(m.Group, m.Dedup), inRange("delaySeconds", m.Delay, compat.RangeDelay), err); err != nil {
+	if err = cmp.Or(q.CheckIDs(m.Group, m.Dedup), inRange("delaySeconds", m.Delay, compat.DelayRange(q)), err); err != nil {
 		return out, err
 	}
 	if q.CheckSize(&out.Message) != nil {

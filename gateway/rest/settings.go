@@ -49,7 +49,7 @@ func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error 
 	err := cmp.Or(
 		inRange("visibilityTimeoutSeconds", e.VisibilityTimeout, compat.RangeVisibility),
 		inRange("retentionSeconds", e.Retention, compat.RangeRetention),
-		inRange("delaySeconds", e.Delay, compat.RangeDelay),
+		inRange("delaySeconds", e.Delay, compat.RangeLiftedDelay),
 		inRange("receiveWaitSeconds", e.ReceiveWait, compat.RangeWait),
 		inRange("maxMessageBytes", e.MaxMessageBytes, compat.RangeMessageBytes),
 	)

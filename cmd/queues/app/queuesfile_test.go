@@ -184,3 +184,16 @@ func TestSkippedQueueIsNotPruned(t *testing.T) {
 	wantExit(t, 1, "queues import", "apply", script, "--prune", "--admin", r.AdminAddr())
 	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
 }
+
+func TestQueuesFileLiftsLimits(t *testing.T) {
+	t.Parallel()
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	file := func(delay, most string) string {
+		return withQueuesFile(t, `{queues: {a: {attributes: {DelaySeconds: `+delay+`}, tags: {"queues:max-delay": `+most+`}}}}`).Queues
+	}
+	wantExit(t, 1, "1:56: The tag queues:max-delay must be", "plan", file("3600", "long"), admin)
+	wantExit(t, 1, "delay of 3601 seconds needs", "plan", file("3601", "1h"), admin)
+	wantExit(t, 0, "Changed 1 queue", "apply", file("3600", "1h"), admin, "--table")
+	wantExit(t, 0, "Changed 1 queue", "apply", file("7200", "2h"), admin, "--table")
+	wantExit(t, 0, "Changed 1 queue", "apply", file("900", "15m"), admin, "--table")
+}

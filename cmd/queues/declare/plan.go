@@ -219,6 +219,9 @@ func (p *plan) project(s *step, keys []string) map[string]string {
 	switch after, wrong := compat.WithAttributes(s.after, attributes, p.Engine.Guarded()); {
 	case wrong == nil:
 		s.after = after
+		if err := after.CheckLimits(s.before.Tags); err != nil {
+			p.refuse(s.Name, "%v", err)
+		}
 	case wrong.Cause != nil:
 		p.refuse(s.Name, "%s %v", wrong.Message, wrong.Cause)
 	default:

@@ -75,12 +75,16 @@ func (r *reader) check(f *File) {
 func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 	// Attributes are added one by one, so that each mistake gets its own line.
 	good := map[string]string{}
+	q.Tags = e.Tags
 	for _, name := range slices.Sorted(maps.Keys(e.Attributes)) {
 		good[name] = e.Attributes[name]
 		if _, err := compat.WithAttributes(q, good, false); err != nil {
 			delete(good, name)
 			if strings.HasPrefix(err.Message, "Unknown") {
 				err.Message = name + " needs a FIFO queue, whose name ends in .fifo"
+			}
+			if name == "DelaySeconds" { // the grammar has checked the rest
+				err.Message = `"DelaySeconds" must be a whole number from 0 to 900`
 			}
 			r.wrongAt(e.at.to("attributes", name), "%s", err.Message)
 		}
@@ -94,6 +98,8 @@ func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 	for key, value := range e.Tags {
 		if err := compat.CheckTags(map[string]string{key: value}); err != nil {
 			r.wrongAt(e.at.to("tags", key), "%s", err.Message)
+		} else if err := (&engine.Queue{Tags: map[string]string{key: value}}).CheckLimits(nil); err != nil {
+			r.wrongAt(e.at.to("tags", key), "%v", err)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func grammar() *shape {
 
 func attributesShape() *shape {
 	return &shape{kind: mapping, asText: true, help: "Attributes by their names in SQS.", fields: fields{
-		"DelaySeconds":                  ranged(compat.RangeDelay, "Seconds that a new message is hidden."),
+		"DelaySeconds":                  ranged(compat.RangeLiftedDelay, "Seconds that a new message is hidden. Over 900 needs the tag queues:max-delay."),
 		"MaximumMessageSize":            ranged(compat.RangeMessageBytes, "The largest message, in bytes."),
 		"MessageRetentionPeriod":        ranged(compat.RangeRetention, "Seconds that a message is kept."),
 		"ReceiveMessageWaitTimeSeconds": ranged(compat.RangeWait, "Seconds that a receive waits for a message."),

@@ -96,7 +96,7 @@ func checkQueue(q *engine.Queue) error {
 	switch {
 	case q.ID == engine.QueueID{}, !compat.ValidName(q.Name.Name, q.Kind), !engine.IsAccount(q.Name.Account), !gateway.IsRegion(q.Name.Region):
 		return fmt.Errorf("no queue can be named %v", q.Name)
-	case !within(q.Delay, compat.RangeDelay), !within(q.Retention, compat.RangeRetention), !within(q.ReceiveWait, compat.RangeWait),
+	case !within(q.Delay, compat.DelayRange(q)), !within(q.Retention, compat.RangeRetention), !within(q.ReceiveWait, compat.RangeWait),
 		!within(q.VisibilityTimeout, compat.RangeVisibility), q.Redrive != nil && q.Redrive.MaxReceives < 1,
 		q.RedriveAllow != nil && q.RedriveAllow.Who > engine.AllowListed:
 		return fmt.Errorf("queue %s has a setting out of range", q.Name.Name)

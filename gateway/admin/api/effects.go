@@ -33,11 +33,17 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + notice.Age(age) + "."
 	}
+	if is.Retention < was.Retention && holds.Delayed > 0 && is.Retention <= was.MaxDelay() && was.MaxDelay() > engine.DefaultMaxDelay {
+		effects[0].Warning = true
+		effects[0].Text += " Messages with a longer delay will expire before they become visible."
+	}
 	span("visibility_timeout", "A receive hides a message for", was.VisibilityTimeout, is.VisibilityTimeout)
 	span("delay", "Messages are delayed for", was.Delay, is.Delay)
 	span("receive_wait", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
-	add(was.MaxMessageBytes != is.MaxMessageBytes, "max_message_bytes", "A new message may have %s bytes instead of %s.",
-		notice.Number(int64(is.MaxMessageBytes)), notice.Number(int64(was.MaxMessageBytes)))
+	add(was.MaxSize() != is.MaxSize(), "max_message_bytes", "A new message may have %s bytes instead of %s.",
+		notice.Number(is.MaxSize()), notice.Number(was.MaxSize()))
+	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "max_message_bytes",
+		"The largest message stays at %s bytes, because the tag %s overrides this setting.", notice.Number(is.MaxSize()), engine.TagMaxSize)
 	add(!was.ContentDedup && is.ContentDedup, "content_dedup", "A send without a deduplication id is deduplicated by its body.")
 	add(was.ContentDedup && !is.ContentDedup, "content_dedup", "A send without a deduplication id is refused.")
 	if r := is.Redrive; r != nil {

@@ -919,6 +919,14 @@ components:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
+        lifted:
+          type: object
+          additionalProperties: false
+          description: The limits that the queue's tags have changed, in seconds and bytes.
+          properties:
+            max_delay: {type: integer}
+            max_size: {type: integer}
+            dedup_window: {type: integer}
         url: {type: string}
         arn: {type: string}
         created: {type: string, format: date-time}

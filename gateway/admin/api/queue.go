@@ -17,6 +17,7 @@ type QueueDetail struct {
 	Queue
 	Settings     Settings          `json:"settings"`
 	Tags         map[string]string `json:"tags"`
+	Lifted       Lifted            `json:"lifted,omitzero"`
 	URL          string            `json:"url"`
 	ARN          string            `json:"arn"`
 	Created      string            `json:"created"`
@@ -49,7 +50,7 @@ type Caller struct {
 
 func (s *scene) detail(q *survey.Queue) *QueueDetail {
 	d := &QueueDetail{
-		Queue: s.row(q), Settings: settingsOf(q.Queue), Tags: map[string]string{},
+		Queue: s.row(q), Settings: settingsOf(q.Queue), Lifted: liftedOf(q.Queue), Tags: map[string]string{},
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
 		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
 		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []Caller{}, Can: s.can(q.Queue),

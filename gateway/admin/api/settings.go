@@ -40,6 +40,26 @@ func settingsOf(q *engine.Queue) Settings {
 	return s
 }
 
+// Lifted holds the limits that a queue's tags have changed, in seconds and bytes.
+type Lifted struct {
+	MaxDelay    int   `json:"max_delay,omitempty"`
+	MaxSize     int64 `json:"max_size,omitempty"`
+	DedupWindow int   `json:"dedup_window,omitempty"`
+}
+
+func liftedOf(q *engine.Queue) (l Lifted) {
+	if q.MaxDelay() != engine.DefaultMaxDelay {
+		l.MaxDelay = *inSeconds(q.MaxDelay())
+	}
+	if q.MaxSize() != int64(q.MaxMessageBytes) {
+		l.MaxSize = q.MaxSize()
+	}
+	if q.Kind == engine.FIFO && q.DedupWindow() != engine.DedupWindow {
+		l.DedupWindow = *inSeconds(q.DedupWindow())
+	}
+	return l
+}
+
 // attributes returns the settings as SQS's attributes. Half a redrive policy is
 // completed from the present one.
 func (s Settings) attributes(space engine.Namespace, present *engine.Redrive) (map[string]string, error) {

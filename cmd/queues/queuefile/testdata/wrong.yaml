@@ -6,7 +6,7 @@ queues:
   orders:
     attributes:
       visibilityTimeout: 5 # 7 did you mean VisibilityTimeout?
-      DelaySeconds: 901 # 21 from 0 to 900
+      DelaySeconds: -1 # 21 from 0 to 1209599
       MaximumMessageSize: "2048" # 27 without quotes
       RedrivePolicy: x # 7 write it as redrive
     redrive: {deadLetterQueue: orders} # 14 needs maxReceiveCount

@@ -150,7 +150,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
             <Input
               type="number"
               min={0}
-              max={900}
+              max={queue?.lifted?.max_delay ?? 900}
               placeholder={String(queue?.settings.delay ?? 0)}
               value={delay}
               set={setDelay}

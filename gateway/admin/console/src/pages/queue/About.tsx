@@ -5,7 +5,7 @@ import { Copy } from '../../parts/Copy'
 import { Time } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
-import { count, figure } from '../../text/format'
+import { count, figure, period } from '../../text/format'
 import { ConsumersOfQueue } from '../consumers/OfQueue'
 import { Declared, owned } from './Declared'
 import { SETTINGS, sizeOf, type Queue } from './queue'
@@ -14,7 +14,7 @@ type Caller = Schema['Caller']
 
 /** The sidebar beside a queue's messages. */
 export function About({ queue }: { queue: Queue }) {
-  const { name, can, settings, dead_letters } = queue
+  const { name, can, settings, lifted, dead_letters } = queue
   const tags = Object.entries(queue.tags)
   return (
     <aside aria-label="About the queue">
@@ -39,7 +39,7 @@ export function About({ queue }: { queue: Queue }) {
           {SETTINGS.map(({ key, label, aws, show }) => (
             <>
               <dt title={aws}>{label + owned(queue, aws)}</dt>
-              <dd>{show(settings[key] ?? 0)}</dd>
+              <dd>{show((key === 'max_message_bytes' && lifted?.max_size) || (settings[key] ?? 0))}</dd>
             </>
           ))}
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
@@ -47,7 +47,10 @@ export function About({ queue }: { queue: Queue }) {
           {queue.kind === 'fifo' && (
             <>
               <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
-              <dd>{settings.content_dedup ? 'by id or body' : 'by id'}</dd>
+              <dd>
+                {settings.content_dedup ? 'by id or body' : 'by id'}
+                {lifted?.dedup_window && `, within ${period(lifted.dedup_window)}`}
+              </dd>
             </>
           )}
         </dl>

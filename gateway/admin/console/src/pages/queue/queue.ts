@@ -33,7 +33,7 @@ export const SETTINGS = [
     show: period,
   },
   { key: 'retention', label: 'Kept for', aws: 'MessageRetentionPeriod', units: TIME_UNITS, show: period },
-  { key: 'delay', label: 'Delay', aws: 'DelaySeconds', units: TIME_UNITS.slice(0, 2), show: periodOrNone },
+  { key: 'delay', label: 'Delay', aws: 'DelaySeconds', units: TIME_UNITS, show: periodOrNone },
   {
     key: 'receive_wait',
     label: 'Wait of a receive',

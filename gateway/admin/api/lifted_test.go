@@ -1,0 +1,33 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+)
+
+func TestLiftedLimits(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q.fifo")
+	patch := func(body string) answer { return e.do("PATCH", "/api/queues/q.fifo", body) }
+	e.get("/api/queues/q.fifo").has("lifted", nil)
+	patch(`{"tags":{"queues:max-size":"big"},"dry_run":true}`).status(400)
+	patch(`{"settings":{"delay":7200},"tags":{"queues:max-delay":"2h","queues:max-size":"2KiB","queues:dedup-window":"1m"}}`).
+		has("queue.lifted.max_delay", 7200, "queue.lifted.max_size", 2048, "queue.lifted.dedup_window", 60,
+			"effects.1.text", "A new message may have 2,048 bytes instead of 1.04 M.")
+	patch(`{"settings":{"max_message_bytes":1024}}`).
+		has("effects.0.text", "The largest message stays at 2,048 bytes, because the tag queues:max-size overrides this setting.")
+}
+
+func TestALongDelayIsNoTrouble(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:max-delay":"2d"}}`).status(200)
+	e.do("POST", "/api/queues/q/messages", `{"messages":[{"body":"late","delay":172800},{"body":"now"}]}`).status(200)
+	e.consume("q", 1)
+	e.elapse(time.Hour)
+	e.send("q", "just sent")
+	e.get("/api/queues/q").has("waiting", 1, "notice", nil)
+	e.do("PATCH", "/api/queues/q", `{"settings":{"retention":86400},"dry_run":true}`).has("effects.0.warning", true)
+}
