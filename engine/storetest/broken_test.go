@@ -44,6 +44,10 @@ type bent struct {
 	// beforePeek and beforeEdit bend what those calls are given.
 	beforePeek func(context.Context, *engine.PeekParams)
 	beforeEdit func(context.Context, *engine.EditParams)
+	// beforePut gets a piece's upload, or nil. beforeReceived gets a reference's message.
+	beforePut      func(*engine.PutPieceParams, *modelBody)
+	beforeReceived func(*modelMessage, *engine.Ref)
+	dropUpload     func(context.Context, engine.BodyID) error
 	// reports bends every report.
 	reports func(engine.Report) engine.Report
 	// stats bends every result of Stats.
@@ -181,7 +185,8 @@ type brokenStore struct {
 func TestFaultsAreNoticed(t *testing.T) {
 	t.Parallel()
 	faults := slices.Concat(queueFaults(), sendFaults(), receiveFaults(), refFaults(), restFaults(), restartFaults(), editFaults(), statsFaults(),
-		fifoFaults(), lockFaults(), dedupFaults(), attemptFaults(), redriveFaults(), letterFaults(), moveFaults(), taskFaults(), fairFaults(), recordFaults())
+		fifoFaults(), lockFaults(), dedupFaults(), attemptFaults(), redriveFaults(), letterFaults(), moveFaults(), taskFaults(), fairFaults(), recordFaults(),
+		uploadFaults(), bodyFaults(), keyFaults(), liftedFaults())
 	names := make(map[string]bool)
 	for _, broken := range faults {
 		if names[broken.name] {

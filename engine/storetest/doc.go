@@ -14,7 +14,7 @@
 //   - Where the contract leaves a choice the suite accepts any answer: the
 //     order of messages among those that were returned three times and more,
 //     of groups that became available at one time, of dead letters that came
-//     together; reports that promise too much, lower bounds that are too low.
+//     together, of groups that waited for a key; reports that promise too much, lower bounds that are too low.
 //   - Every rule has a fault in broken*_test.go that breaks it, which proves that
 //     the suite notices. Numbers of the contract are constants of their own in the
 //     model and in each store.

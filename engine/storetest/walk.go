@@ -54,6 +54,10 @@ type walk struct {
 	// no report has announced more since. The value is the earliest time at which
 	// the waiter retries; zero for never.
 	parked map[*walkQueue]time.Time
+	// uploads are all large bodies ever begun, the oldest first.
+	uploads []*walkUpload
+	// lost are the keys that receives cannot read in this part of the walk.
+	lost []engine.KeyID
 	// log is what was done last, one line for each call.
 	log []string
 }
@@ -197,6 +201,7 @@ func (w *walk) id() (id engine.MessageID) {
 
 // finish makes everything visible and receives it.
 func (w *walk) finish() {
+	w.lost = nil
 	w.drainMoves()
 	w.e.clock.Advance(13 * time.Hour)
 	w.drainMoves()
@@ -211,4 +216,5 @@ func (w *walk) finish() {
 		}
 		w.checkCounts(q, true)
 	}
+	w.checkBodies(w.uploads...)
 }

@@ -46,6 +46,9 @@ func (w *walk) edit() {
 		var content *engine.NewMessage
 		if op == engine.EditMove && w.chance(2) {
 			content = new(w.newMessage(to))
+			if content.Large = found[i].Large; w.chance(4) {
+				content.Large = nil
+			}
 			w.ids[content.Body] = content.ID
 		}
 		w.note("Edit %v, in flight %v: op %d on %s, to %v, as %v", q, p.InFlight, op, found[i].Body, to, content)

@@ -27,6 +27,15 @@ func (w *walk) settings(kind engine.Kind) engine.Settings {
 	}
 }
 
+// tags makes the tags of a queue, now and then with a deduplication window.
+func (w *walk) tags(key string) map[string]string {
+	tags := map[string]string{key: fmt.Sprint(w.step)}
+	if w.chance(2) {
+		tags[engine.TagDedupWindow] = pick(w, "1s", "1m", "1h")
+	}
+	return tags
+}
+
 // queueName makes a name for a queue of a kind.
 func (w *walk) queueName(kind engine.Kind) engine.QueueName {
 	return engine.QueueName{
@@ -56,17 +65,21 @@ func (w *walk) newMessage(q *walkQueue) engine.NewMessage {
 	w.bodies++
 	n := engine.NewMessage{Message: engine.Message{
 		ID: w.id(), Body: fmt.Sprintf("m%d", w.bodies), Group: pick(w, "", "g", "g", "g", "h"), Sender: "walker",
+		Key:        pick[engine.KeyID](w, 0, 0, 0, 1, 2),
 		Attributes: []engine.Attribute{{Name: "n", Type: "Number", Value: fmt.Append(nil, w.bodies)}},
 	}}
 	if q.kind == engine.FIFO {
 		n.Group = pick(w, "g", "h", "i", "j")
-		n.Dedup = fmt.Sprint("d", w.bodies)
+		n.Dedup, n.OtherDedup = fmt.Sprint("d", w.bodies), pick(w, "", "", "", "x", "never")
 		if w.chance(3) {
-			n.Dedup = pick(w, "x", "y", "z")
+			n.Dedup, n.OtherDedup = pick(w, "x", "y", "z"), ""
 		}
 	}
 	if w.chance(3) {
 		delay := pick(w, 0, 0, time.Second, 10*time.Second, time.Minute, 15*time.Minute)
+		if w.chance(20) {
+			delay = 2 * day
+		}
 		n.Delay = &delay
 	}
 	return n

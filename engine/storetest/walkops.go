@@ -3,6 +3,7 @@ package storetest
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,10 @@ func walkOps(f Features) []walkOp {
 		{1, (*walk).cancelMove},
 		{1, (*walk).crowd},
 		{3, (*walk).repeat},
+		{6, (*walk).upload},
+		{2, (*walk).readBody},
+		{2, (*walk).received},
+		{2, (*walk).loseKeys},
 	}
 	if f.Persistent {
 		ops = append(ops, walkOp{1, (*walk).restart})
@@ -52,7 +57,7 @@ func (w *walk) createNamed(name engine.QueueName) {
 		kind = engine.FIFO
 	}
 	p := engine.CreateQueueParams{
-		Name: name, Kind: kind, DedupPerGroup: kind == engine.FIFO && w.chance(3), Settings: w.settings(kind), Tags: map[string]string{"t": fmt.Sprint(w.step)},
+		Name: name, Kind: kind, DedupPerGroup: kind == engine.FIFO && w.chance(3), Settings: w.settings(kind), Tags: w.tags("t"),
 		Cooldown: pick(w, 0, time.Minute),
 	}
 	w.note("CreateQueue %s/%s, cooldown %v, %+v", name.Region, name.Name, p.Cooldown, p.Settings)
@@ -122,10 +127,13 @@ func (w *walk) update() {
 	if w.released(q) {
 		settings.Delay = 0
 	}
-	refusal := errors.New("refused")
+	if len(w.lost) > 0 {
+		delete(w.parked, q) // a redrive decides which keys the waiter lacks
+	}
+	refusal, tags := errors.New("refused"), w.tags("u")
 	change := func(q *engine.Queue) error {
 		q.Settings = settings
-		q.Tags = map[string]string{"u": fmt.Sprint(w.step)}
+		q.Tags = maps.Clone(tags)
 		if fails {
 			return refusal
 		}
@@ -147,6 +155,10 @@ func (w *walk) send() {
 	messages := make([]engine.NewMessage, pick(w, 1, 1, 2, 3, 10))
 	for i := range messages {
 		messages[i] = w.newMessage(q)
+		// Whether the other form meets an id of the same call is open.
+		if slices.ContainsFunc(messages[:i], func(n engine.NewMessage) bool { return n.Dedup == messages[i].OtherDedup }) {
+			messages[i].OtherDedup = ""
+		}
 	}
 	w.sendAll(q, messages)
 }
@@ -156,7 +168,7 @@ func (w *walk) sendAll(q *walkQueue, messages []engine.NewMessage) {
 	w.t.Helper()
 	var names []string
 	for i := range messages {
-		name := fmt.Sprintf("%s(%s,%s)", messages[i].Body, messages[i].Group, messages[i].Dedup)
+		name := fmt.Sprintf("%s(%s,%s/%s,key %d)", messages[i].Body, messages[i].Group, messages[i].Dedup, messages[i].OtherDedup, messages[i].Key)
 		if delay := messages[i].Delay; delay != nil {
 			name += fmt.Sprintf("(delay %v)", *delay)
 		}
@@ -371,5 +383,11 @@ func (w *walk) sweep() {
 func (w *walk) restart() {
 	w.note("restart")
 	w.e.reopen()
+	// Whether an upload outlives a restart is open.
+	for _, u := range w.uploads {
+		if w.model.world.bodies[u.ID].alive(u.queue.model, w.e.clock.Now()) {
+			w.dropUpload(u)
+		}
+	}
 	clear(w.parked)
 }

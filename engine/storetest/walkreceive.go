@@ -19,7 +19,8 @@ func (w *walk) receive(q *walkQueue, p engine.ReceiveParams) int {
 	}
 	w.wakeUps()
 	w.quieten(q, &p)
-	w.note("Receive %v, max %d, timeout %s, limit %d, attempt %q", q, p.Max, timeout, p.InFlightLimit, p.AttemptID)
+	p.Unreadable = w.unreadable(q)
+	w.note("Receive %v, max %d, timeout %s, limit %d, attempt %q, without %v", q, p.Max, timeout, p.InFlightLimit, p.AttemptID, p.Unreadable)
 
 	p.Queue = q.real
 	got, err := w.e.store.Receive(w.t.Context(), p)
@@ -77,6 +78,7 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 		return
 	}
 	offered, _ := w.model.offer(mq, w.e.clock.Now())
+	offered, _ = w.model.readable(mq, offered, w.unreadable(q))
 	i := slices.IndexFunc(offered, func(msg *modelMessage) bool { return w.model.deadLetters(mq, msg) == nil })
 	w.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body
 }
@@ -143,13 +145,15 @@ func (w *walk) sameRest(q *walkQueue, p engine.ReceiveParams, got, want engine.R
 	}
 	switch {
 	case p.InFlightLimit > 0:
-	case timeout == 0 && got.More && !want.More:
+	case (timeout == 0 || len(p.Unreadable) > 0) && got.More && !want.More:
 	case mq.Redrive != nil && (got.More || !w.returnable(q, want.Messages)):
 	case got.More && !want.More && mq.Kind == engine.FIFO && w.holdsExpired(q): // one may lock a group
 	case got.More != want.More:
 		w.failf("more: %v, the model says %v", got.More, want.More)
 	}
-	if got.Limited != want.Limited {
+	w.samePassedBy(mq, p, got, want)
+	// Whether a limit counts as reached when only unreadable messages wait is open.
+	if got.Limited != want.Limited && (want.Limited || len(p.Unreadable) == 0) {
 		w.failf("limited: %v, the model says %v", got.Limited, want.Limited)
 	}
 	if len(got.Messages) == p.Max {

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -38,10 +39,11 @@ func (w *walk) receivable(q *walkQueue) bool {
 	}
 	now := w.e.clock.Now()
 	if mq.Kind == engine.FIFO {
-		return len(mq.inLine(nil, now)) > 0
+		left, _ := w.model.readable(mq, mq.inLine(nil, now), w.unreadable(q))
+		return len(left) > 0
 	}
 	for _, msg := range mq.messages {
-		if !mq.over(msg, now) && (msg.place == visible || !now.Before(msg.due)) {
+		if !mq.over(msg, now) && (msg.place == visible || !now.Before(msg.due)) && !slices.Contains(w.unreadable(q), msg.Key) {
 			return true
 		}
 	}

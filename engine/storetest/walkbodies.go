@@ -1,0 +1,114 @@
+package storetest
+
+import (
+	"bytes"
+
+	"queues/engine"
+)
+
+// walkUpload is one large body in both stores.
+type walkUpload struct {
+	*engine.LargeBody
+	number int
+	queue  *walkQueue
+	// next is how many pieces both stores have taken.
+	next int
+}
+
+// recentUpload chooses one of the last uploads, whatever has become of it.
+func (w *walk) recentUpload(among int) *walkUpload {
+	return w.uploads[len(w.uploads)-1-w.rng.IntN(min(among, len(w.uploads)))]
+}
+
+// upload begins an upload or goes on with one, and then mostly sends it.
+func (w *walk) upload() {
+	q := w.queue()
+	if q == nil || q.deleted || w.size(q) > maxWalkMessages {
+		return
+	}
+	u := &walkUpload{LargeBody: newBody(pick(w, 1, 2, 3)), number: len(w.uploads), queue: q}
+	if len(w.uploads) > 0 && w.chance(3) {
+		u = w.recentUpload(3)
+	} else {
+		u.ID = engine.BodyID(w.id())
+		w.uploads = append(w.uploads, u)
+		w.putPiece(u, 0)
+	}
+	for u.next < u.Pieces() && !w.chance(8) && w.putPiece(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
+		continue
+	}
+	switch n := w.newMessage(u.queue); {
+	case w.chance(8):
+		w.dropUpload(u)
+	case w.chance(4):
+	default:
+		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Pieces() {
+			// Whether a duplicate without its upload is refused is open.
+			n.Dedup, n.OtherDedup = n.Body, ""
+		}
+		n.Large = u.LargeBody
+		w.note("%s has body%d", n.Body, u.number)
+		w.sendAll(u.queue, []engine.NewMessage{n})
+	}
+}
+
+// putPiece reports whether both stores took the piece.
+func (w *walk) putPiece(u *walkUpload, index int) bool {
+	w.t.Helper()
+	w.note("PutPiece %v, body%d, %d of %d", u.queue, u.number, index, u.Pieces())
+	p := engine.PutPieceParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: pieceOf(u.LargeBody, index)}
+	err := w.e.store.PutPiece(w.t.Context(), p)
+	p.Queue = u.queue.model
+	if !w.sameError(err, w.model.PutPiece(w.t.Context(), p)) {
+		return false
+	}
+	u.next++
+	return true
+}
+
+func (w *walk) dropUpload(u *walkUpload) {
+	w.note("DropUpload body%d", u.number)
+	w.sameError(w.e.store.DropUpload(w.t.Context(), u.ID), w.model.DropUpload(w.t.Context(), u.ID))
+}
+
+func (w *walk) readBody() {
+	if len(w.uploads) > 0 {
+		w.checkBodies(w.recentUpload(10), w.recentUpload(len(w.uploads)))
+	}
+}
+
+// checkBodies sweeps both stores and compares the pieces that are left.
+func (w *walk) checkBodies(uploads ...*walkUpload) {
+	w.t.Helper()
+	w.e.drain()
+	w.sweep()
+	for _, u := range uploads {
+		if b := w.model.world.bodies[u.ID]; b != nil && !b.taken {
+			continue // whether an upload can be read is open
+		}
+		index := w.rng.IntN(u.Pieces())
+		w.note("Piece body%d, %d", u.number, index)
+		got, err := w.e.store.Piece(w.t.Context(), u.ID, index)
+		want, wantErr := w.model.Piece(w.t.Context(), u.ID, index)
+		if w.sameError(err, wantErr) && !bytes.Equal(got, want) {
+			w.failf("the piece is %q, want %q", got, want)
+		}
+	}
+}
+
+// received asks for the message of a delivery.
+func (w *walk) received() {
+	q := w.queue()
+	if q == nil {
+		return
+	}
+	for _, h := range w.deliveries(q) {
+		w.note("Received %v: %v", q, h)
+		got, err := w.e.store.Received(w.t.Context(), q.real, h.real)
+		want, wantErr := w.model.Received(w.t.Context(), q.model, h.model)
+		if w.sameError(err, wantErr) {
+			want.ID, want.Dedup = got.ID, got.Dedup // each store has its own after a move
+			w.e.wantMessage(got, want)
+		}
+	}
+}
