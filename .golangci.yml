@@ -97,6 +97,12 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
+        encryption:
+          files: ["${base-path}/engine/encryption/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd, queues/engine$, queues/engine/secretfile$, go.yaml.in/yaml/v4]
+          deny:
+            - { pkg: net/http, desc: only the gateway speaks HTTP }
         secretfile:
           files: ["${base-path}/engine/secretfile/*.go", "!$test"]
           list-mode: strict

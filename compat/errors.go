@@ -67,6 +67,10 @@ var translations = map[engine.Code]translation{
 	engine.MoveInProgress:    {protocol.InvalidParameterValue, text("There is already a task running. Only one active task is allowed for a source queue arn at a given time.")},
 	engine.MoveNotFound:      {protocol.ResourceNotFound, text("Task does not exist.")},
 	engine.MoveEnded:         {protocol.InvalidParameterValue, text("Only active tasks can be cancelled.")},
+	engine.KeyDisabled:       {protocol.KmsDisabled, nil},
+	engine.KeyNotFound:       {protocol.KmsNotFound, nil},
+	engine.KeyInvalid:        {protocol.KmsInvalidState, nil},
+	engine.KeyDenied:         {protocol.KmsAccessDenied, nil},
 	engine.Overloaded:        {protocol.RequestThrottled, text("The server has too much work waiting. Wait a short while and then retry the operation.")},
 	engine.Throttled:         {protocol.RequestThrottled, text("The queue is over its limit of requests a second. Wait a short while and then retry the operation.")},
 	engine.Unavailable:       {protocol.ServiceUnavailable, text("The server cannot do this at the moment. Retry later.")},
@@ -113,6 +117,9 @@ func translate(err error, a about) *protocol.Error {
 	e := &protocol.Error{Kind: t.Kind, Cause: err, RetryAfter: engine.RetryAfter(err)}
 	if t.Text != nil {
 		e.Message = t.Text(a)
+	}
+	if cause, ok := errors.AsType[*engine.Error](err); ok && engine.IsKeyError(err) {
+		e.Message = cause.Text // it names the key
 	}
 	return e
 }

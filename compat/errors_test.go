@@ -55,6 +55,7 @@ func TestTranslate(t *testing.T) {
 		engine.Unavailable:          {protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},
 		engine.OutcomeUnknown:       {protocol.ServiceUnavailable, "The server cannot tell whether this was done. Retry later."},
 		engine.Closed:               {protocol.ServiceUnavailable, "The server is shutting down."},
+		engine.BodyGone:             {protocol.InternalFailure, ""},
 		engine.DataInUse:            {protocol.InternalFailure, ""},
 		engine.DataNewer:            {protocol.InternalFailure, ""},
 		engine.SubscriptionNotFound: {protocol.InternalFailure, ""},
@@ -64,7 +65,7 @@ func TestTranslate(t *testing.T) {
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
 	for code := range engine.DataUnusable + 1 {
-		if code == engine.InvalidLimit {
+		if code == engine.InvalidLimit || engine.IsKeyError(&engine.Error{Code: code}) {
 			continue // its own text is for the caller
 		}
 		want, ok := tests[code]

@@ -55,8 +55,8 @@ func HighThroughput(q *engine.Queue) bool { return q.Extra[attrFifoThroughputLim
 
 // HasCustomerKey reports whether the queue names a KMS key other than AWS's own.
 func HasCustomerKey(q *engine.Queue) bool {
-	key := q.Extra[attrKmsMasterKeyID]
-	return key != "" && key != "alias/aws/sqs"
+	key := q.EncryptionKey()
+	return key != "" && key != engine.ServerKey
 }
 
 // CheckedPolicy is an access policy that a queue may have.

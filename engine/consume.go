@@ -68,7 +68,7 @@ func (w *Watch) Close() {
 }
 
 // Claim is [Grant.Receive] for the server's own consumers. It does not wait, queue rates
-// do not apply, and at the in-flight limit it finds nothing.
+// do not apply, and at the in-flight limit or among unreadable messages it finds nothing.
 func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
 	if err := g.permits(ActionReceive); err != nil {
 		return ReceiveResult{}, err

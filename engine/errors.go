@@ -90,8 +90,11 @@ const (
 	KeyDisabled
 	// KeyNotFound: the key file has no such encryption key.
 	KeyNotFound
-	// KeyInvalid: the encryption key lacks the version that a message needs.
+	// KeyInvalid: the encryption key lacks the material that a message needs, or the
+	// message is damaged.
 	KeyInvalid
+	// KeyDenied: the encryption key is for another account.
+	KeyDenied
 	// Overloaded: too much work is waiting; nothing was done, try again.
 	Overloaded
 	// Throttled: the queue is over its rate; nothing was done, try again after
@@ -150,3 +153,8 @@ func ErrorCode(err error) Code {
 
 // HasCode reports whether err is not nil and has the code.
 func HasCode(err error, code Code) bool { return err != nil && ErrorCode(err) == code }
+
+// IsKeyError reports whether err is about an encryption key. Its text is for the caller.
+func IsKeyError(err error) bool {
+	return err != nil && ErrorCode(err) >= KeyDisabled && ErrorCode(err) <= KeyDenied
+}

@@ -26,8 +26,11 @@ type news struct {
 // News returns a channel that is closed at the next news of the topic, from any
 // node. Call it before reading the state in question. Spurious wake-ups are
 // possible.
-func (e *Engine) News(t Topic) <-chan struct{} {
-	n := &e.wakeups.news
+func (e *Engine) News(t Topic) <-chan struct{} { return e.wakeups.News(t) }
+
+// News is [Engine.News] for the layers below the engine.
+func (w *Wakeups) News(t Topic) <-chan struct{} {
+	n := &w.news
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.next == nil {

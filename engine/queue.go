@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -86,6 +87,32 @@ type Settings struct {
 	RedriveAllow *RedriveAllow
 	// Extra holds protocol-specific settings. The engine only stores them.
 	Extra map[string]string
+}
+
+// The keys of [Settings].Extra that choose a queue's encryption key, and the alias of the
+// server's own key.
+const (
+	ExtraKey        = "KmsMasterKeyId"
+	ExtraManagedKey = "SqsManagedSseEnabled"
+	ServerKey       = "alias/aws/sqs"
+)
+
+// EncryptionKey returns the name or alias of the key for new messages, without the first
+// part of its ARN. It is empty if they are not to be encrypted.
+func (s *Settings) EncryptionKey() string {
+	id := s.Extra[ExtraKey]
+	if id == "" && s.Extra[ExtraManagedKey] != "false" {
+		return ServerKey
+	}
+	if strings.HasPrefix(id, "arn:") && strings.Count(id, ":") == 5 && strings.Contains(id, ":kms:") {
+		resource := id[strings.LastIndexByte(id, ':')+1:]
+		if name, ok := strings.CutPrefix(resource, "key/"); ok && name != "" {
+			return name
+		} else if strings.HasPrefix(resource, "alias/") {
+			return resource
+		}
+	}
+	return id
 }
 
 // Redrive is a queue's rule for messages that were received too often.

@@ -12,6 +12,9 @@ import (
 // with InFlightLimit. A queue over its rate returns Throttled. Other errors as for
 // [Store]. To remove what was received, open the queue for ActionAcknowledge.
 //
+// A receive that finds only messages that cannot be decrypted returns their key's error,
+// after its wait.
+//
 // If the context ends, claimed messages are released as if they had not been
 // received. The engine sets Queue and InFlightLimit.
 func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
@@ -29,6 +32,9 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	res, err := g.engine.receive(ctx, p)
 	if pay == payLater {
 		_ = g.throttle(payOwed) // never refused
+	}
+	if err == nil && res.KeyError != nil {
+		return ReceiveResult{}, res.KeyError
 	}
 	if err == nil && g.observer != nil {
 		g.observer.Received(res.Messages)

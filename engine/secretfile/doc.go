@@ -1,4 +1,4 @@
-// Package secretfile reads files with secrets, and reads them again when they change.
+// Package secretfile reads and changes files with secrets, and reads them again when they change.
 //
 // A file that somebody else can write is refused, and so is one whose path
 // somebody else can redirect. A change is noticed however it is made: in place,

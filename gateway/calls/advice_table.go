@@ -4,7 +4,7 @@ import "queues/engine"
 
 const (
 	wrongClock = "The clocks of client and server differ too much, or a presigned URL is too old. Check both clocks."
-	noKMS      = "This server uses no KMS. Remove KmsMasterKeyId from the queue."
+	noKMS      = "This server uses no key service. Its keys are in the file of --encryption-keys."
 	slowDown   = "Calls come faster than a limit allows. Slow down, use batches, or raise the limit."
 	checkKey   = "Check the secret key, and that the client signs for the right service."
 )
@@ -65,11 +65,11 @@ var adviceByCode = map[string]string{
 	"InvalidSecurity":              "Use Signature Version 4, and https:// if the server requires TLS.",
 	"InvalidAddress":               "Use the queue URL that CreateQueue or GetQueueUrl returns.",
 	"ResourceNotFound":             "Check the region, account and name in the ARN, or the task's handle.",
-	"KmsAccessDenied":              noKMS,
-	"KmsDisabled":                  noKMS,
+	"KmsAccessDenied":              "Give the queue a key that its account may use. \"queues encryption list\" shows them.",
+	"KmsDisabled":                  "Run \"queues encryption enable\". Until then the key's messages stay, and expire as usual.",
 	"KmsInvalidKeyUsage":           noKMS,
-	"KmsInvalidState":              noKMS,
-	"KmsNotFound":                  noKMS,
+	"KmsInvalidState":              "Put the key's material back into the key file, from your copy of it.",
+	"KmsNotFound":                  "Check KmsMasterKeyId against \"queues encryption list\", and that every node has the key file.",
 	"KmsOptInRequired":             noKMS,
 	"KmsThrottled":                 noKMS,
 	"InvalidParameterValue":        "Correct the value that the error names. A retry fails in the same way.",
@@ -114,6 +114,7 @@ var adviceOfQueuesAPI = map[string]string{
 	"queue_name_taken":           "Find the queue with ?name=, and change it with PATCH.",
 	"queue_limit_exceeded":       "Delete queues that nobody uses, or raise --max-project-queues or --max-queues.",
 	"subscription_exists":        "A queue has one subscription. Change it with PATCH.",
+	"encryption_key_unavailable": "Enable the key that the error names, or put it back into the key file. See \"queues encryption list\".",
 	"message_too_large":          "Raise the queue's maxMessageBytes, or send a reference to the content.",
 	"unavailable":                "Retry after Retry-After. If it goes on, see /health/ready and the server's log.",
 	"invalid_request":            adviceByCode["InvalidParameterValue"],

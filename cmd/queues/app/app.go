@@ -17,6 +17,7 @@ import (
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/consumer"
+	"queues/engine/encryption"
 	"queues/engine/fault"
 	"queues/engine/history"
 	"queues/engine/keyring"
@@ -47,6 +48,7 @@ type App struct {
 	// temporary is the data folder to remove at the end, or empty if there is none.
 	temporary  string
 	store      store
+	encrypted  *encryption.Store
 	engine     *engine.Engine
 	survey     *survey.Survey
 	keys       *keyring.Keyring
@@ -57,6 +59,8 @@ type App struct {
 	subscriptions *subscription.Service
 	pusher        *push.Pusher
 	functions     *lambda.Functions
+	// encryptionKeys is nil without --encryption-keys.
+	encryptionKeys *encryption.Keys
 	// history and testState are nil without the test bench.
 	history   *history.Store
 	testState *teststate.State
@@ -118,7 +122,7 @@ func (a *App) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.openKeys(); err != nil {
+	if err := errors.Join(a.openKeys(), a.openEncryptionKeys()); err != nil {
 		return err
 	}
 	if err := a.openPorts(); err != nil {
@@ -136,6 +140,9 @@ func (a *App) open(ctx context.Context) error {
 		return err
 	}
 	rules := engine.Options{Clock: c.Clock, Log: a.log, Wakeups: wakeups, MaxParked: c.MaxWaiting, MaxQueues: c.MaxQueues}
+	if err := a.openEncryption(ctx, &rules); err != nil {
+		return err
+	}
 	rules.InFlightLimit, rules.Nodes = c.InFlightLimit, a.nodes
 	if a.authorizer != nil {
 		rules.Authorizer = a.authorizer
@@ -357,6 +364,9 @@ func (a *App) release() error {
 	if a.engine != nil {
 		a.triage.Close()
 		a.engine.Close()
+	}
+	if a.encrypted != nil {
+		a.encrypted.Stop()
 	}
 	if a.store != nil {
 		errs = append(errs, a.store.Close())

@@ -43,6 +43,9 @@ type commands struct {
 	Move    moveCommand    `cmd:"" help:"Move the queues and messages of a data folder into PostgreSQL."`
 	Renew   renewCommand   `cmd:"" help:"Mark a PostgreSQL database as restored to an earlier state."`
 	Keys    keysCommand    `cmd:"" help:"Make, list, disable and remove access keys and tokens."`
+
+	Encryption encryptionCommand `cmd:"" help:"Make, rotate, disable and list the keys that encrypt messages at rest."`
+
 	Policy  policyCommand  `cmd:"" help:"Explain who may do what, and why."`
 	Guide   guideCommand   `cmd:"" help:"List the built-in guides, or print one."`
 	Bench   benchCommand   `cmd:"" help:"Put load on a server that speaks SQS and measure how fast it answers."`
@@ -193,6 +196,9 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 	case "keys":
 		chosen, _ := parsed.Selected().Target.Interface().(command)
 		return chosen, c.Keys.validate(chosen)
+	case "encryption":
+		chosen, _ := parsed.Selected().Target.Interface().(command)
+		return chosen, c.Encryption.New.key().Validate()
 	case "export":
 		return c.Export, nil
 	case "schema":

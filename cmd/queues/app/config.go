@@ -25,6 +25,7 @@ type Config struct {
 	Admin          string   `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of health checks, counts and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
 	AdminHost      []string `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
 	Keys           string   `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
+	EncryptionKeys string   `env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, made by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
 	Insecure       bool     `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
 	Queues         string   `env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
 	DryRun         bool     `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`

@@ -54,11 +54,14 @@ func (a *App) reloadOn(signals <-chan os.Signal) {
 	for range signals {
 		if a.follower != nil {
 			a.follower.Reload()
-		} else if a.keys == nil && a.certificate == nil {
+		} else if a.keys == nil && a.certificate == nil && a.encryptionKeys == nil {
 			a.log.LogAttrs(context.Background(), slog.LevelInfo, "there is nothing to read again: the server has no access keys")
 		}
 		if a.keys != nil {
 			_ = a.keys.Reload() // it is logged
+		}
+		if a.encryptionKeys != nil {
+			_ = a.encryptionKeys.Reload() // likewise
 		}
 		if a.certificate != nil {
 			_ = a.certificate.Reload() // it is logged too

@@ -41,7 +41,7 @@ func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
 	c = c.withDefaults()
 	a := &App{config: c, log: newLog(c, c.Output)}
 	_, badFile := c.checkQueuesFile()
-	if err := errors.Join(badFile, a.openKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
+	if err := errors.Join(badFile, a.openKeys(), a.openEncryptionKeys(), a.openCertificate(), a.closeSecrets()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"
@@ -65,6 +65,9 @@ func (a *App) closeSecrets() (err error) {
 	}
 	if a.keys != nil {
 		err = errors.Join(err, a.keys.Close())
+	}
+	if a.encryptionKeys != nil {
+		err = errors.Join(err, a.encryptionKeys.Close())
 	}
 	return err
 }

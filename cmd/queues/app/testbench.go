@@ -6,13 +6,13 @@ import (
 	"queues/gateway/admin/testbench"
 )
 
-// benchStore returns the store as the engine sees it. Only the test bench puts anything
-// between the two.
+// benchStore returns the store as the engine sees it. The test bench is above the
+// encryption, so that it sees plain text.
 func (a *App) benchStore() engine.Store {
 	if !a.config.TestBench {
-		return a.store
+		return a.encrypted
 	}
-	a.history = history.Wrap(a.store, a.config.Clock)
+	a.history = history.Wrap(a.encrypted, a.config.Clock)
 	return a.faults.Store(a.history)
 }
 

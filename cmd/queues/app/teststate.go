@@ -20,6 +20,7 @@ func (a *App) openTestState(ctx context.Context, wakeups *engine.Wakeups) error 
 	}
 	embedded, _ := a.store.(*sqlite.Store)
 	a.testState = &teststate.State{History: a.history, Embedded: embedded, Wakeups: wakeups, Consumers: a.consumers, Subscriptions: a.subscriptions}
+	a.testState.Encrypted = a.encrypted
 	if a.config.Snapshot == "" {
 		return nil
 	}

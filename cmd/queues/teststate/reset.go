@@ -9,6 +9,7 @@ import (
 	"queues/cmd/queues/declare"
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/encryption"
 	"queues/engine/history"
 	"queues/engine/sqlite"
 	"queues/engine/subscription"
@@ -20,6 +21,7 @@ type State struct {
 	History *history.Store
 	// Embedded is nil over PostgreSQL, where there are no snapshots.
 	Embedded      *sqlite.Store
+	Encrypted     *encryption.Store
 	Wakeups       *engine.Wakeups
 	Consumers     *consumer.Registry
 	Subscriptions *subscription.Service

@@ -43,7 +43,7 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 		if err != nil {
 			return nil, err
 		}
-		if err := s.Embedded.Replace(ctx, snap); err != nil {
+		if err := s.Encrypted.Replace(ctx, func() error { return s.Embedded.Replace(ctx, snap) }); err != nil {
 			return nil, err
 		}
 		for _, q := range before.Queues {

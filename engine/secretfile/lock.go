@@ -1,4 +1,4 @@
-package keyring
+package secretfile
 
 import (
 	"errors"
@@ -7,12 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-
-	"queues/engine/secretfile"
 )
 
-// lock waits until nobody else changes the keys at path. Whoever can open a file or
-// a folder can lock it, so the lock is a file beside the keys that only its owner
+// lock waits until nobody else changes the file at path. Whoever can open a file or
+// a folder can lock it, so the lock is a file beside it that only its owner
 // can open.
 func lock(path string) (unlock func() error, err error) {
 	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
@@ -46,7 +44,7 @@ func lock(path string) (unlock func() error, err error) {
 // holder has removed the file.
 func hold(file *os.File) (bool, error) {
 	// This refuses a file that another user has put into a folder like /tmp.
-	if _, err := secretfile.Follow(file.Name()); err != nil {
+	if _, err := Follow(file.Name()); err != nil {
 		return false, err
 	}
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); errors.Is(err, syscall.EINTR) {

@@ -1,0 +1,84 @@
+package encryption
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"crypto/subtle"
+)
+
+const (
+	keyBytes   = 32
+	nonceBytes = 24
+	tagBytes   = 16
+)
+
+// box is XAES-256-GCM (c2sp.org/XAES-256-GCM): half of a long random nonce derives an
+// AES-256-GCM key, and the other half is GCM's nonce. So no number of messages or nodes
+// exhausts the nonces, and nobody has to count them.
+type box struct {
+	block cipher.Block
+	// mask is CMAC's first subkey.
+	mask [aes.BlockSize]byte
+}
+
+func newBox(key []byte) *box {
+	b := &box{block: must(aes.NewCipher(key))}
+	b.block.Encrypt(b.mask[:], b.mask[:])
+	var carry byte
+	for i := len(b.mask) - 1; i >= 0; i-- {
+		b.mask[i], carry = b.mask[i]<<1|carry, b.mask[i]>>7
+	}
+	b.mask[len(b.mask)-1] ^= carry * 0x87
+	return b
+}
+
+// derive returns the cipher for the first half of a nonce.
+func (b *box) derive(nonce []byte) cipher.AEAD {
+	key := make([]byte, keyBytes)
+	for i := range 2 {
+		half := key[i*aes.BlockSize:][:aes.BlockSize]
+		half[1], half[2] = byte(i+1), 'X'
+		copy(half[4:], nonce[:nonceBytes/2])
+		subtle.XORBytes(half, half, b.mask[:])
+		b.block.Encrypt(half, half)
+	}
+	return must(cipher.NewGCM(must(aes.NewCipher(key))))
+}
+
+// seal encrypts in place. The text follows nonceBytes of room, and has the capacity for
+// tagBytes more.
+func (b *box) seal(room, bound []byte) []byte {
+	nonce := room[:nonceBytes]
+	_, _ = rand.Read(nonce) // never fails
+	return b.derive(nonce).Seal(nonce, nonce[nonceBytes/2:], room[nonceBytes:], bound)
+}
+
+// open decrypts in place.
+func (b *box) open(sealed, bound []byte) ([]byte, bool) {
+	if len(sealed) < nonceBytes+tagBytes {
+		return nil, false
+	}
+	nonce, text := sealed[:nonceBytes], sealed[nonceBytes:]
+	text, err := b.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, bound)
+	return text, err == nil
+}
+
+// sealCopy is seal for a text that must stay.
+func (b *box) sealCopy(text, bound []byte) []byte {
+	return b.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), bound)
+}
+
+func randomKey() []byte {
+	key := make([]byte, keyBytes)
+	_, _ = rand.Read(key) // never fails
+	return key
+}
+
+// must is for calls that fail only with a key of the wrong length.
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}

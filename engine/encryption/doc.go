@@ -1,0 +1,11 @@
+// Package encryption encrypts messages at rest, as a layer around an [engine.Store].
+//
+// There are three levels of keys. The key file has key encryption keys, each with versions
+// of material. A version wraps data keys, which the store keeps in records. Each message is
+// sealed under a key of its own, derived from a data key.
+//
+// The layer is there even without a key file. It then passes sends through, and treats
+// encrypted messages as unreadable, so that nobody ever receives ciphertext.
+//
+// DESIGN.md has the reasons.
+package encryption

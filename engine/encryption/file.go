@@ -1,0 +1,90 @@
+package encryption
+
+import (
+	"fmt"
+	"slices"
+
+	"queues/engine"
+)
+
+// File is the content of a key file. It is never modified. Nil stands for no file.
+type File struct {
+	Keys []*Key
+	// byID has every key under its name and its aliases.
+	byID map[string]*Key
+}
+
+// Key is a key encryption key.
+type Key struct {
+	Name    string
+	Aliases []string
+	// Account is the only one whose queues may use the key; empty for all.
+	Account string
+	Enabled bool
+	// Versions has at least one, in ascending order.
+	Versions []Version
+}
+
+// Version is one material of a key.
+type Version struct {
+	Number int
+	// Created is a note for people.
+	Created string
+	box     *box
+}
+
+// Newest returns the version that wraps new data keys.
+func (k *Key) Newest() Version { return k.Versions[len(k.Versions)-1] }
+
+func (k *Key) version(number int) (Version, error) {
+	i := slices.IndexFunc(k.Versions, func(v Version) bool { return v.Number == number })
+	if i < 0 {
+		return Version{}, keyError(engine.KeyInvalid, "The key file lacks version %d of the encryption key %q.", number, k.Name)
+	}
+	return k.Versions[i], nil
+}
+
+// disabled returns KeyDisabled or nil.
+func (k *Key) disabled() error {
+	if k.Enabled {
+		return nil
+	}
+	return keyError(engine.KeyDisabled, "The encryption key %q is disabled.", k.Name)
+}
+
+// find returns the key with that name or alias.
+func (f *File) find(id string) (*Key, error) {
+	if f == nil {
+		return nil, keyError(engine.KeyNotFound, "The encryption key %.100q is needed, but the server has no key file.", id)
+	}
+	if k := f.byID[id]; k != nil {
+		return k, nil
+	}
+	return nil, keyError(engine.KeyNotFound, "The key file has no encryption key %.100q.", id)
+}
+
+// server returns the server's own key, which every file has.
+func (f *File) server() *Key { return f.byID[engine.ServerKey] }
+
+// keyOf returns the key for new messages of the queue; nil if they stay plain.
+func (f *File) keyOf(q *engine.Queue) (*Key, error) {
+	if f == nil {
+		return nil, nil
+	}
+	id := q.EncryptionKey()
+	if id == "" {
+		return nil, nil
+	}
+	k, err := f.find(id)
+	if err != nil {
+		return nil, err
+	}
+	if k.Account != "" && k.Account != q.Name.Account {
+		return nil, keyError(engine.KeyDenied, "The encryption key %.100q is for another account.", id)
+	}
+	return k, k.disabled()
+}
+
+func keyError(code engine.Code, format string, args ...any) error {
+	return &engine.Error{Code: code, Text: fmt.Sprintf(format, args...)}
+}

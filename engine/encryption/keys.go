@@ -1,0 +1,94 @@
+package encryption
+
+import (
+	"log/slog"
+	"sync"
+
+	"queues/engine/secretfile"
+)
+
+// Keys follows a key file. It is safe for concurrent use.
+type Keys struct {
+	path  string
+	log   *slog.Logger
+	files *secretfile.Watcher
+
+	mu   sync.Mutex
+	file *File
+	// changed gets every file that is loaded; nil before a [Store] uses the keys.
+	changed func(*File)
+}
+
+// OpenKeys reads a key file and watches it until Close. Its errors say what to do.
+func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
+	k := &Keys{path: path, log: log}
+	var err error
+	k.files, err = secretfile.Watch(secretfile.Options{
+		Load: k.load,
+		Failed: func(err error) {
+			log.Error("cannot reload the encryption keys; the previous keys stay in use", slog.Any("error", err))
+		},
+		Unwatched: func(err error) {
+			log.Warn("changes of the encryption keys may go unnoticed until the server is told to read them", slog.Any("error", err))
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+// Reload reads the file again. If it fails, the old keys stay in use.
+func (k *Keys) Reload() error { return k.files.Reload() }
+
+// Close stops watching. The last loaded keys stay in use.
+func (k *Keys) Close() error { return k.files.Close() }
+
+func (k *Keys) load(files *secretfile.Watcher) error {
+	data, warnings, err := files.Read(k.path)
+	if err != nil {
+		return err
+	}
+	f, err := parse(k.path, data)
+	if err != nil {
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.file = f; k.changed != nil {
+		k.changed(f)
+	}
+	for _, warning := range warnings {
+		k.log.Warn("warning about encryption keys", slog.String("warning", warning))
+	}
+	disabled := 0
+	for _, key := range f.Keys {
+		if !key.Enabled {
+			disabled++
+		}
+	}
+	k.log.Info("encryption keys are read", slog.Int("keys", len(f.Keys)), slog.Int("disabled", disabled))
+	return nil
+}
+
+// follow calls changed with the present file and all later ones.
+func (k *Keys) follow(changed func(*File)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.changed = changed
+	changed(k.file)
+}
+
+// ReadFile reads a key file once.
+func ReadFile(path string) (f *File, warnings []string, err error) {
+	t, err := secretfile.Follow(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	data, warnings, err := t.Read(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err = parse(path, data)
+	return f, warnings, err
+}

@@ -1,0 +1,161 @@
+package encryption
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	// maxClaims bounds how often a receive starts over.
+	maxClaims = 8
+	// damagedPause is how long a damaged message stays hidden after a receive has met it.
+	damagedPause = time.Minute
+)
+
+// Receive decrypts the messages, and passes by those whose key cannot be used.
+func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	for range maxClaims {
+		r := s.ring.Load()
+		p.Unreadable = r.unreadable
+		res, err := s.Store.Receive(ctx, p)
+		if err != nil {
+			return res, err
+		}
+		if len(res.Messages) == 0 {
+			if res.PassedBy != 0 {
+				res.KeyError = r.keys[res.PassedBy].err
+				s.troubles.note(p.Queue, res.PassedBy)
+			}
+			return res, nil
+		}
+		if err := s.openAll(ctx, p.Queue, &res); err != nil {
+			return engine.ReceiveResult{}, err
+		}
+		if len(res.Messages) > 0 {
+			return res, nil
+		}
+	}
+	s.wake(p.Queue)
+	return engine.ReceiveResult{More: true}, nil
+}
+
+// openAll decrypts a receive's messages, and takes out those that it cannot deliver.
+func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.ReceiveResult) error {
+	all := res.Messages
+	r, err := s.learn(ctx, len(all), func(i int) *engine.Message { return &all[i].Message })
+	if err != nil {
+		return errors.Join(err, s.giveBack(ctx, queue, nil, all))
+	}
+	var damaged, undone []engine.Delivery
+	var stopped map[string]bool
+	kept := 0
+	for i := range all {
+		d := &all[i]
+		if stopped[d.Group] {
+			undone = append(undone, *d)
+			continue
+		}
+		switch err := r.open(&d.Message); {
+		case err == nil:
+			all[kept] = *d
+			kept++
+			continue
+		case errors.Is(err, errDamaged):
+			damaged = append(damaged, *d)
+		default:
+			undone = append(undone, *d)
+		}
+		if d.Dedup != "" { // only on a FIFO queue, whose groups must keep their order
+			if stopped == nil {
+				stopped = map[string]bool{}
+			}
+			stopped[d.Group] = true
+		}
+	}
+	if res.Messages = all[:kept]; kept == len(all) {
+		return nil
+	}
+	res.More = true
+	if err := s.giveBack(ctx, queue, damaged, undone); err != nil && kept == 0 {
+		return err
+	}
+	return nil // what was not given back returns at its deadline
+}
+
+// giveBack hides damaged messages for a while, and undoes the receive of the others. A
+// damaged one keeps its receive, so that it becomes a dead letter like any that fails.
+func (s *Store) giveBack(ctx context.Context, queue engine.QueueID, damaged, undone []engine.Delivery) error {
+	ctx, cancel := engine.SeeThrough(ctx)
+	defer cancel()
+	hide := engine.ChangeVisibilityParams{Queue: queue}
+	for _, d := range damaged {
+		s.troubles.note(queue, 0)
+		s.o.Log.LogAttrs(ctx, slog.LevelError, "an encrypted message is damaged and cannot be delivered",
+			slog.String("queue_id", queue.String()), slog.String("message_id", d.ID.String()))
+		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedPause})
+	}
+	var refs []engine.Ref
+	for _, d := range undone {
+		// Release needs them in flight, which they are not after a timeout of zero.
+		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedPause})
+		refs = append(refs, d.Ref)
+	}
+	_, err := s.ChangeVisibility(ctx, hide)
+	if len(refs) > 0 {
+		err = errors.Join(err, s.Release(ctx, queue, refs))
+	}
+	return err
+}
+
+// Received decrypts the message of a delivery, or returns its key's error.
+func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.Ref) (engine.Message, error) {
+	m, err := s.Store.Received(ctx, queue, ref)
+	if err != nil {
+		return m, err
+	}
+	r, err := s.learn(ctx, 1, func(int) *engine.Message { return &m })
+	if err == nil {
+		err = r.open(&m)
+	}
+	if err != nil {
+		return engine.Message{}, err
+	}
+	return m, nil
+}
+
+// Peek decrypts the messages, or sets their KeyError.
+func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
+	cut := p.BodyBytes
+	if s.o.Keys != nil {
+		p.BodyBytes = engine.WholeBody // only a whole envelope opens; MaxPeekBytes bounds the page
+	}
+	res, err := s.Store.Peek(ctx, p)
+	if err != nil {
+		return res, err
+	}
+	r, err := s.learn(ctx, len(res.Messages), func(i int) *engine.Message { return &res.Messages[i].Message })
+	if err != nil {
+		return engine.PeekResult{}, err
+	}
+	for i := range res.Messages {
+		if m := &res.Messages[i]; m.Key != 0 || len(m.Body) > cut {
+			r.openPeeked(m, cut)
+		}
+	}
+	return res, nil
+}
+
+func (r *ring) openPeeked(m *engine.Peeked, cut int) {
+	if m.KeyError = r.open(&m.Message); m.KeyError != nil {
+		blank(&m.Message)
+		return
+	}
+	m.BodyBytes, m.Bytes = m.BodySize(), m.Size()
+	if len(m.Body) > cut {
+		m.Body = string([]byte(m.Body[:cut])) // lets go of the rest
+	}
+}

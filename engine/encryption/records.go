@@ -1,0 +1,124 @@
+package encryption
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+)
+
+// inTurn runs steps that read or write data keys, until one fails.
+func (s *Store) inTurn(ctx context.Context, steps ...func(context.Context) error) error {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read returns the store's data keys.
+func (s *Store) read(ctx context.Context) (all []wrapped, _ error) {
+	for p := (engine.ListRecordsParams{Kind: recordKind, Limit: 500}); ; {
+		page, err := s.Store.Records(ctx, p)
+		for _, r := range page {
+			if w, ok := readRecord(r); ok {
+				all = append(all, w)
+			}
+			p.After = r.Key
+		}
+		if err != nil || len(page) < p.Limit {
+			return all, err
+		}
+	}
+}
+
+// load puts the store's data keys into the ring.
+func (s *Store) load(ctx context.Context) error {
+	stored, err := s.read(ctx)
+	if err == nil {
+		s.change(func(r *ring) *ring { return r.withStored(stored) })
+	}
+	return err
+}
+
+// put stores a data key. If another node was first, it loads that node's.
+func (s *Store) put(ctx context.Context, w wrapped) error {
+	r, err := s.Store.PutRecord(ctx, w.record())
+	switch {
+	case engine.HasCode(err, engine.RecordChanged):
+		return s.load(ctx)
+	case engine.HasCode(err, engine.OutcomeUnknown): // of the key: the caller's own work has not begun
+		return &engine.Error{Code: engine.Unavailable, Text: "a data key could not be stored", Err: err}
+	case err != nil:
+		return err
+	}
+	w.stored = r.Version
+	s.change(func(r *ring) *ring { return r.with(w) })
+	return nil
+}
+
+// provide gives the store the data keys that it has lost, and makes the server's.
+func (s *Store) provide(ctx context.Context) error {
+	for _, d := range s.ring.Load().keys {
+		if d.stored == 0 && d.Key != "" {
+			if err := s.put(ctx, d.wrapped); err != nil {
+				return err
+			}
+		}
+	}
+	r := s.ring.Load()
+	if r.file == nil {
+		return nil
+	}
+	server := r.file.server()
+	if d, err := r.hasher(); d == nil && err == nil {
+		w := wrap(dedupID, randomKey(), server, 0)
+		if old := r.keys[dedupID]; old != nil {
+			s.o.Log.Warn("replacing the key of the deduplication ids, since the key file lacks its material; earlier sends may be repeated once")
+			w.stored = old.stored
+		}
+		if err := s.put(ctx, w); err != nil {
+			return err
+		}
+	}
+	return s.provideFor(ctx, server)
+}
+
+// provideFor makes a data key for the newest version of a key, unless there is one.
+func (s *Store) provideFor(ctx context.Context, k *Key) error {
+	if !k.Enabled || s.ring.Load().sealing[k.Name] != nil {
+		return nil
+	}
+	return s.put(ctx, wrap(randomID(), randomKey(), k, k.Newest().Number))
+}
+
+// learn returns a ring that has the data keys of these messages, which another node may
+// have made a moment ago.
+func (s *Store) learn(ctx context.Context, n int, message func(int) *engine.Message) (*ring, error) {
+	r := s.ring.Load()
+	var unknown []engine.KeyID
+	for i := range n {
+		if m := message(i); !r.knows(m) && !slices.Contains(unknown, m.Key) {
+			unknown = append(unknown, m.Key)
+		}
+	}
+	if unknown == nil {
+		return r, nil
+	}
+	err := s.inTurn(ctx, s.load, func(context.Context) error {
+		for _, id := range unknown {
+			if s.ring.Load().keys[id] == nil {
+				s.change(func(r *ring) *ring { return r.with(wrapped{id: id}) })
+			}
+		}
+		return nil
+	})
+	return s.ring.Load(), err
+}

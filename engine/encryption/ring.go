@@ -1,0 +1,121 @@
+package encryption
+
+import (
+	"maps"
+	"slices"
+
+	"queues/engine"
+)
+
+// ring is the key file and the data keys at one moment. It is never modified.
+type ring struct {
+	file *File
+	keys map[engine.KeyID]*dataKey
+	// unreadable is in ascending order.
+	unreadable []engine.KeyID
+	// sealing has, by the name of a key, the data key for new messages. If that has an
+	// error, the file has the wrong material.
+	sealing map[string]*dataKey
+}
+
+func newRing(f *File, keys map[engine.KeyID]*dataKey) *ring {
+	r := &ring{file: f, keys: keys, sealing: map[string]*dataKey{}}
+	for _, id := range slices.Sorted(maps.Keys(keys)) {
+		d := keys[id]
+		if id == dedupID {
+			continue
+		}
+		if d.err != nil {
+			r.unreadable = append(r.unreadable, id)
+		}
+		k, err := f.find(d.Key)
+		if err != nil || d.Made != k.Newest().Number {
+			continue
+		}
+		// Nodes may each have made one. A key that the store lacks would lose its messages.
+		if other := r.sealing[d.Key]; (other == nil || other.err != nil) && d.stored != 0 {
+			r.sealing[d.Key] = d
+		}
+	}
+	return r
+}
+
+// withFile returns the ring after a reload.
+func (r *ring) withFile(f *File) *ring {
+	keys := make(map[engine.KeyID]*dataKey, len(r.keys))
+	for id, d := range r.keys {
+		keys[id] = d.unwrap(f)
+	}
+	return newRing(f, keys)
+}
+
+// withStored returns the ring with the store's data keys. It forgets none.
+func (r *ring) withStored(stored []wrapped) *ring {
+	keys := make(map[engine.KeyID]*dataKey, len(r.keys))
+	for id, d := range r.keys {
+		keys[id] = new(*d)
+		keys[id].stored = 0
+	}
+	for _, w := range stored {
+		d := w.unwrap(r.file)
+		if old := keys[w.id]; d.box == nil && old != nil && old.box != nil {
+			// Another node has rewrapped it under a version that our file does not have yet.
+			d, old.stored = old, w.stored
+		}
+		keys[w.id] = d
+	}
+	return newRing(r.file, keys)
+}
+
+// with returns the ring with one data key added or replaced.
+func (r *ring) with(w wrapped) *ring {
+	keys := maps.Clone(r.keys)
+	keys[w.id] = w.unwrap(r.file)
+	return newRing(r.file, keys)
+}
+
+// sealerOf returns the queue's key, nil if its messages stay plain, and the data key for
+// them, nil if there is none yet.
+func (r *ring) sealerOf(q *engine.Queue) (*Key, *dataKey, error) {
+	k, err := r.file.keyOf(q)
+	if k == nil || err != nil {
+		return nil, nil, err
+	}
+	d := r.sealing[k.Name]
+	if d != nil && d.err != nil {
+		// Messages under the wrong material would be lost once the right file is back.
+		return nil, nil, d.err
+	}
+	return k, d, nil
+}
+
+// hasher returns the data key for deduplication ids. It returns nil if one is to be made:
+// there is none, or the server's key has left its material behind. A file that is only out
+// of date must not replace it.
+func (r *ring) hasher() (*dataKey, error) {
+	d, server := r.keys[dedupID], r.file.server()
+	switch {
+	case d != nil && d.err == nil && d.stored != 0:
+		return d, nil
+	case d == nil || d.err == nil || d.stored == 0 || d.Key != server.Name || d.Version < server.Newest().Number:
+		return nil, nil
+	}
+	return nil, d.err
+}
+
+// open decrypts a stored message in place. The ring must have its key.
+func (r *ring) open(m *engine.Message) error {
+	switch d := r.keys[m.Key]; {
+	case m.Key == 0:
+		return nil
+	case m.Key == dedupID:
+		return errDamaged
+	case d.err != nil:
+		return d.err
+	default:
+		return d.open(m)
+	}
+}
+
+// knows reports whether the ring has the data key of a message.
+func (r *ring) knows(m *engine.Message) bool { return m.Key == 0 || r.keys[m.Key] != nil }

@@ -1,0 +1,7 @@
+package encryption
+
+import "queues/engine"
+
+type troubles struct{}
+
+func (*troubles) note(engine.QueueID, engine.KeyID) {}

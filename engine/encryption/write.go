@@ -1,0 +1,96 @@
+package encryption
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+)
+
+// Encrypts is the function for [engine.Options].
+func (s *Store) Encrypts(q *engine.Queue) (bool, error) {
+	k, _, err := s.ring.Load().sealerOf(q)
+	return k != nil, err
+}
+
+// keysFor returns the data keys for new messages of a queue. sealer is nil if they stay
+// plain. hasher is nil on a standard queue, and may be if they stay plain.
+func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hasher *dataKey, _ error) {
+	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: queue})
+	// A second round is rare. A third needs a reload in between.
+	for round := 0; err == nil && round < 4; round++ {
+		r := s.ring.Load()
+		var k *Key
+		var unusable error
+		if q.Kind == engine.FIFO {
+			hasher, unusable = r.hasher()
+		}
+		switch k, sealer, err = r.sealerOf(q); {
+		case k == nil:
+			return nil, hasher, err
+		case unusable != nil:
+			return nil, nil, unusable
+		case sealer != nil && (hasher != nil || q.Kind != engine.FIFO):
+			return sealer, hasher, nil
+		}
+		err = s.inTurn(ctx, s.load, s.provide, func(ctx context.Context) error { return s.provideFor(ctx, k) })
+	}
+	if err == nil {
+		err = &engine.Error{Code: engine.Unavailable, Text: "the encryption keys keep changing"}
+	}
+	return nil, nil, err
+}
+
+// Send seals the messages under their queue's key. It stores nothing if that cannot be used.
+func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	if s.o.Keys == nil {
+		return s.Store.Send(ctx, p)
+	}
+	sealer, hasher, err := s.keysFor(ctx, p.Queue)
+	if err != nil {
+		return nil, err
+	}
+	if sealer != nil || hasher != nil {
+		p.Messages = slices.Clone(p.Messages) // the caller goes on with the plain ones
+	}
+	for i := range p.Messages {
+		m := &p.Messages[i]
+		// The other form finds an earlier send from before encryption was turned on or off.
+		plain, hashed := m.Dedup, ""
+		if hasher != nil {
+			hashed = hasher.hash(p.Queue, plain)
+			m.OtherDedup = hashed
+		}
+		if sealer != nil {
+			m.Message = sealer.seal(&m.Message)
+			m.Dedup, m.OtherDedup = hashed, plain
+		}
+	}
+	return s.Store.Send(ctx, p)
+}
+
+// Edit seals new content under its target's key. Other moves keep a message's key.
+func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	p.Edits = slices.Clone(p.Edits)
+	for i, e := range p.Edits {
+		if e.Content != nil && e.Content.Key != 0 {
+			return engine.EditResult{}, keyError(engine.KeyInvalid, "A message that cannot be decrypted cannot be changed.")
+		}
+		if e.Content == nil || s.o.Keys == nil {
+			continue
+		}
+		sealer, _, err := s.keysFor(ctx, e.Target)
+		if engine.HasCode(err, engine.QueueNotFound) {
+			// The store leaves the edit out, and says why.
+			p.Edits[i].Content = &engine.NewMessage{Message: engine.Message{Group: e.Content.Group, Large: e.Content.Large}}
+		} else if err != nil {
+			return engine.EditResult{}, err
+		}
+		if sealer != nil {
+			content := e.Content.Message
+			content.Dedup = "" // the store makes one
+			p.Edits[i].Content = &engine.NewMessage{Message: sealer.seal(&content), Delay: e.Content.Delay}
+		}
+	}
+	return s.Store.Edit(ctx, p)
+}
