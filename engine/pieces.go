@@ -49,6 +49,8 @@ func (b *LargeBody) Pieces() int { return int((b.Bytes + PieceBytes - 1) / Piece
 // [MaxPeekBytes]. The Content of an [Edit] may keep the body of the message that it
 // replaces; with any other large body the edit is left out with BodyGone.
 //
+// An upload may end early if the node that wrote to it closes or dies.
+//
 // Sweep removes, a few at a time, the pieces of uploads that were dropped or timed out,
 // and of messages that are gone for any reason.
 type PieceStore interface {

@@ -253,6 +253,7 @@ type Store interface {
 // calls return, and those of other nodes as soon as it learns of them. The
 // function must not block or call the store.
 type Report struct {
+	// Queue is zero in a report that only says when Sweep has work.
 	Queue QueueID
 	// Ready is how many messages the commit may have made receivable, 0 for none.
 	// Too many is allowed, too few is not. Room freed under an in-flight limit, for

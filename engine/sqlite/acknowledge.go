@@ -11,7 +11,8 @@ import (
 const (
 	// SELECT then DELETE took 18 µs a message; DELETE with RETURNING took 23 µs (32
 	// messages a commit, alternating runs in one process).
-	acknowledgeSQL = `SELECT d.state, coalesce(m.grp, d.grp), ` + sizeColumn + ` FROM deliveries AS d LEFT JOIN messages AS m ON m.id = d.id
+	acknowledgeSQL = `SELECT d.state, coalesce(m.grp, d.grp), ` + sizeColumn + `, m.large
+		FROM deliveries AS d LEFT JOIN messages AS m ON m.id = d.id
 		WHERE d.id = ? AND d.queue = ? AND d.stamp = ? AND d.receives > 0`
 	acknowledgeUnexpiredSQL = acknowledgeSQL + ` AND d.state = 2 AND d.due > ?`
 	removeMessagesSQL       = `DELETE FROM messages WHERE id IN (`
@@ -71,9 +72,9 @@ func (q *queue) acknowledge(t *tx, ref engine.Ref, p engine.AcknowledgeParams) (
 
 // remove removes the message with its delivery row, when the receipt is its latest.
 func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
-	q, state, group, size := r.q, fresh, int64(0), int64(0)
+	q, state, group, size, large := r.q, fresh, int64(0), int64(0), int64(0)
 	take := func(row sqlitedb.Row) error {
-		removed, state, group, size = true, class(row.Int(0)), row.Int(1), row.Int(2)
+		removed, state, group, size, large = true, stateClass(row.Int(0)), row.Int(1), row.Int(2), row.Int(3)
 		return nil
 	}
 	// No flush is needed. Buffered removals are of other messages, and buffered
@@ -89,7 +90,12 @@ func (r receipt) remove(t *tx, unexpired bool) (removed bool, err error) {
 	if err := t.runNow(t.w.removeDeliveryRow, nil, r.Message); err != nil {
 		return false, err
 	}
-	t.grow(q, -size)
+	if large > 0 {
+		if err := t.freeBodies(t.w.freeBody, r.Message); err != nil {
+			return false, err
+		}
+	}
+	t.grow(q, -size-large)
 	t.count(q).Deleted++
 	if err := q.kind().reclass(t, r.Message, group, state, absent); err != nil {
 		return true, err

@@ -37,7 +37,7 @@ func rowRules() datafile.Rules {
 				return checkRules(ctx, c, fileRules)
 			}
 			return errors.Join(checkStored(ctx, c),
-				checkRules(ctx, c, slices.Concat(fileRules, startRules, rules, fifoRules, fairRules)))
+				checkRules(ctx, c, slices.Concat(fileRules, startRules, rules, fifoRules, fairRules, bodyRules)))
 		},
 	}
 }
@@ -88,7 +88,7 @@ var rules = []rule{
 		WHERE m.fresh = 1 AND m.id > s.cursor`},
 	{"a delivery in a state that cannot be", `SELECT 'message ' || d.id FROM deliveries AS d JOIN messages AS m ON m.id = d.id
 		LEFT JOIN queue_state AS s ON s.epoch = m.queue LEFT JOIN queues AS k ON k.number = s.number
-		WHERE d.state NOT IN (1, 2, 3, 4) OR (d.state IN (1, 2)) <> (d.due IS NOT NULL)
+		WHERE d.state = 0 OR d.state > 4 OR (d.state < 0 AND k.kind = 1) OR (d.state IN (1, 2)) <> (d.due IS NOT NULL)
 		OR d.receives < 0 OR (d.receives = 0) <> (d.first_receive IS NULL)
 		OR (d.state = 1 AND (d.receives > 0 OR m.fresh = 1))
 		OR (d.state = 3 AND d.receives > 2 AND k.kind = 0) OR (d.state = 4 AND k.kind = 1) OR (d.state = 4 AND d.receives < 3)`},
@@ -110,7 +110,7 @@ var rules = []rule{
 	{"bytes that differ from the rows", `SELECT 'queue ' || s.number || ' counts ' || s.bytes || ' has ' || coalesce(r.bytes, 0)
 		FROM queue_state AS s LEFT JOIN (
 			SELECT queue, sum(size) AS bytes FROM (
-				SELECT queue, ` + sizeColumn + ` AS size FROM messages LIMIT -1 -- or bodies would be sorted too
+				SELECT queue, ` + sizeColumn + ` + coalesce(large, 0) AS size FROM messages LIMIT -1 -- or bodies would be sorted too
 			) GROUP BY queue
 		) AS r ON r.queue = s.epoch
 		WHERE s.number > 0 AND s.bytes <> coalesce(r.bytes, 0)`},
@@ -121,7 +121,7 @@ var rules = []rule{
 		FROM queue_state AS s LEFT JOIN (
 			SELECT m.queue AS epoch, sum(d.id IS NULL AND (k.kind IS NOT 1 OR m.id <= s.cursor)) AS fresh,
 				sum(d.state IS 1 OR d.id IS NULL AND k.kind = 1 AND m.id > s.cursor) AS delayed,
-				sum(d.state IS 2) AS in_flight, sum(d.state IS 3) AS again, sum(d.state IS 4) AS late
+				sum(d.state IS 2) AS in_flight, sum(d.state = 3 OR d.state < 0) AS again, sum(d.state IS 4) AS late
 			FROM messages AS m LEFT JOIN deliveries AS d ON d.id = m.id
 			LEFT JOIN queue_state AS s ON s.epoch = m.queue LEFT JOIN queues AS k ON k.number = s.number GROUP BY m.queue
 		) AS r ON r.epoch = s.epoch
@@ -139,12 +139,7 @@ var readings = []struct {
 	{`SELECT ` + moveColumns + ` FROM moves`, func(r sqlitedb.Row) error { _, err := readMove(r); return err }},
 	{`SELECT ledger FROM queue_state`, func(r sqlitedb.Row) error { _, err := codec.DecodeLedger(r.Blob(0)); return err }},
 	{`SELECT figures FROM minutes`, func(r sqlitedb.Row) error { _, err := codec.DecodeMinute(r.Blob(0)); return err }},
-	{`SELECT id, meta FROM messages`, func(r sqlitedb.Row) error {
-		if _, err := codec.DecodeMessage(r.Blob(1)); err != nil {
-			return fmt.Errorf("message %d: %w", r.Int(0), err)
-		}
-		return nil
-	}},
+	{messageCopiesSQL, checkMessage},
 }
 
 // checkStored decodes all encoded values.

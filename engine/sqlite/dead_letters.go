@@ -7,9 +7,9 @@ import (
 
 const (
 	// The body never leaves the database.
-	copyMessageSQL = `INSERT INTO messages (id, queue, fresh, arrived, grp, meta, body)
-		SELECT ?1, ?2, ?7, ?3, ?6, coalesce(?4, meta), body FROM messages WHERE id = ?5
-		RETURNING octet_length(meta) + octet_length(body)`
+	copyMessageSQL = `INSERT INTO messages (id, queue, fresh, arrived, grp, meta, body, large)
+		SELECT ?1, ?2, ?7, ?3, ?6, coalesce(?4, meta), body, large FROM messages WHERE id = ?5
+		RETURNING octet_length(meta) + octet_length(body), large`
 	insertMovedSQL = `INSERT INTO moved (id, queue, sent, prior, first, account, region, name)
 		SELECT ?1, ?2, CASE WHEN ?3 THEN coalesce(b.sent, m.arrived) END,
 			coalesce(b.prior, 0) + coalesce(d.receives, 0), coalesce(nullif(b.first, 0), d.first_receive, 0), ?4, ?5, ?6
@@ -104,14 +104,14 @@ func (q *queue) copyRow(t *tx, from int64, meta, group any, isFresh int64) (id i
 	id = t.w.nextID
 	t.w.nextID++
 	t.moves++
-	found := false
+	found, large := false, false
 	err = t.runNow(t.w.copyMessage, func(r sqlitedb.Row) error {
-		found = true
+		found, large = true, r[1] != nil
 		t.movedBytes += r.Int(0)
 		if meta == nil {
-			t.grow(q, r.Int(0))
+			t.grow(q, r.Int(0)+r.Int(1))
 		} else {
-			t.stored(q, r.Int(0))
+			t.stored(q, r.Int(0)+r.Int(1))
 		}
 		return nil
 	}, id, q.epoch, t.now, meta, from, group, isFresh)
@@ -121,7 +121,10 @@ func (q *queue) copyRow(t *tx, from int64, meta, group any, isFresh int64) (id i
 	if !found {
 		return 0, internal("message %d is not there to be moved", from)
 	}
-	return id, nil
+	if large {
+		err = t.runNow(t.w.moveBody, nil, from, id)
+	}
+	return id, err
 }
 
 // leaveDeadLetters notes for the sweeper that a receive has skipped dead letters.

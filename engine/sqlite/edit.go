@@ -29,7 +29,7 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 	}}
 	for _, e := range p.Edits {
 		if e.Content != nil {
-			r.bytes += e.Content.Size()
+			r.bytes += rowSize(&e.Content.Message)
 		}
 	}
 	if err := s.do(ctx, r); err != nil {
@@ -37,6 +37,9 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 	}
 	return res, nil
 }
+
+// rowSize is [engine.Message.Size] without a large body.
+func rowSize(m *engine.Message) int { return m.Size() - m.BodySize() + len(m.Body) }
 
 func moves(e engine.Edit) bool { return e.Op == engine.EditMove || e.Op == engine.EditDeadLetter }
 
@@ -91,8 +94,8 @@ func (q *queue) growth(t *tx, e engine.Edit) (int64, error) {
 	if err != nil || !m.live {
 		return 0, err
 	}
-	n := int64(len(codec.EncodeMessage(&e.Content.Message)) + len(e.Content.Body))
-	err = t.run(t.w.size, func(r sqlitedb.Row) error { n -= r.Int(0); return nil }, m.id)
+	n := int64(len(codec.EncodeMessage(&e.Content.Message)) + e.Content.BodySize())
+	err = t.run(t.w.size, func(r sqlitedb.Row) error { n -= r.Int(0) + r.Int(1); return nil }, m.id)
 	return n, err
 }
 
@@ -106,7 +109,7 @@ type chosen struct {
 
 func (q *queue) choose(t *tx, id int64) (m chosen, err error) {
 	err = t.run(t.w.chosen, func(r sqlitedb.Row) error {
-		m.candidate = candidate{id: id, class: class(r.Int(0)), receives: r.Int(2), group: r.Int(3), moved: r.Int(4) != 0}
+		m.candidate = candidate{id: id, class: stateClass(r.Int(0)), receives: r.Int(2), group: r.Int(3), moved: r.Int(4) != 0}
 		m.live = id > q.watermark && (!t.expiry || r[5] == nil || !q.outlived(t, r.Int(5)))
 		m.held = m.class == inFlight && r.Int(1) > t.now
 		return nil
@@ -166,10 +169,17 @@ func (q *queue) transfer(t *tx, e engine.Edit, m candidate) (done engine.Edited,
 		return done, err
 	}
 	var content engine.Message
+	if e.Content == nil || e.Content.Large != nil {
+		if content, err = t.metaOf(m.id); err != nil {
+			return done, err
+		}
+	}
 	if e.Content != nil {
+		had, has := content.Large, e.Content.Large
+		if has != nil && (had == nil || had.ID != has.ID || had.Bytes != has.Bytes) {
+			return engine.Edited{Err: errBodyGone()}, nil
+		}
 		content = e.Content.Message
-	} else if content, err = t.metaOf(m.id); err != nil {
-		return done, err
 	}
 	done.ID, done.Sequence = content.ID, uint64(t.w.nextID)
 	if e.Op == engine.EditDeadLetter {
@@ -188,7 +198,9 @@ func (q *queue) transfer(t *tx, e engine.Edit, m candidate) (done engine.Edited,
 		_, err = to.kind().copyIn(t, m, meta)
 	} else {
 		n := engine.NewMessage{Message: content, Delay: e.Content.Delay}
-		err = to.kind().send(t, []packedMessage{pack(&n, meta)}, make([]engine.Sent, 1))
+		if err = to.kind().send(t, []packedMessage{pack(&n, meta)}, make([]engine.Sent, 1)); err == nil {
+			err = t.takeBody(content.Large, done.Sent)
+		}
 	}
 	if err != nil {
 		return done, err

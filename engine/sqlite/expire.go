@@ -9,10 +9,10 @@ const (
 		WHERE queue = ? AND fresh = 0 AND id > ? ORDER BY id LIMIT 1`
 	messageFromSQL = `SELECT id, arrived FROM messages WHERE id >= ? ORDER BY id LIMIT 1`
 
-	countFreshSQL = `SELECT count(*), max(id), sum(state IS NULL), sum(state = 1), sum(state = 2), sum(state = 3), sum(state = 4) FROM (
+	countFreshSQL = `SELECT count(*), max(id), sum(state IS NULL), sum(state = 1), sum(state = 2), sum(state = 3 OR state < 0), sum(state = 4) FROM (
 		SELECT m.id AS id, d.state AS state FROM messages AS m INDEXED BY messages_fresh LEFT JOIN deliveries AS d ON d.id = m.id
 		WHERE m.queue = ?1 AND m.fresh = 1 AND m.id <= ?2 ORDER BY m.id LIMIT ?3)`
-	countHeldSQL = `SELECT count(*), max(id), sum(state IS NULL), sum(state = 1), sum(state = 2), sum(state = 3), sum(state = 4) FROM (
+	countHeldSQL = `SELECT count(*), max(id), sum(state IS NULL), sum(state = 1), sum(state = 2), sum(state = 3 OR state < 0), sum(state = 4) FROM (
 		SELECT m.id AS id, d.state AS state FROM messages AS m INDEXED BY messages_held LEFT JOIN deliveries AS d ON d.id = m.id
 		WHERE m.queue = ?1 AND m.fresh = 0 AND m.id <= ?2 ORDER BY m.id LIMIT ?3)`
 
@@ -198,9 +198,9 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 			return r, err
 		}
 	}
-	for _, kind := range []struct{ count, size, removeDeliveries, remove *sqlitedb.Stmt }{
-		{t.w.countFresh, t.w.sizeFresh, t.w.removeFreshDue, t.w.removeFreshRows},
-		{t.w.countHeld, t.w.sizeHeld, t.w.removeHeldDue, t.w.removeHeldRows},
+	for _, kind := range []struct{ count, size, free, removeDeliveries, remove *sqlitedb.Stmt }{
+		{t.w.countFresh, t.w.sizeFresh, t.w.freeFresh, t.w.removeFreshDue, t.w.removeFreshRows},
+		{t.w.countHeld, t.w.sizeHeld, t.w.freeHeld, t.w.removeHeldDue, t.w.removeHeldRows},
 	} {
 		var n, last int64
 		err := t.run(kind.count, func(row sqlitedb.Row) error {
@@ -227,10 +227,8 @@ func removeRows(t *tx, q *queue, epoch, upTo, limit int64) (removal, error) {
 				}
 			}
 		}
-		if q != nil {
-			if err := t.shrink(q, kind.size, epoch, last); err != nil {
-				return r, err
-			}
+		if err := t.shrink(q, kind.size, kind.free, epoch, last); err != nil {
+			return r, err
 		}
 		if err := t.run(kind.removeDeliveries, nil, epoch, last); err != nil {
 			return r, err

@@ -58,7 +58,7 @@ func (q *queue) isOutlived(t *tx, id int64) (bool, error) {
 func (q *queue) removeOutlived(t *tx, limit int64) (removed int64, err error) {
 	var over []candidate
 	err = t.run(t.w.outlived, func(r sqlitedb.Row) error {
-		over = append(over, candidate{id: r.Int(0), class: class(r.Int(1)), group: r.Int(2), moved: true})
+		over = append(over, candidate{id: r.Int(0), class: stateClass(r.Int(1)), group: r.Int(2), moved: true})
 		return nil
 	}, q.epoch, t.now-spanMS(q.snapshot.Retention), limit)
 	if err != nil {
@@ -100,7 +100,7 @@ func (q *queue) drop(t *tx, m candidate) error {
 	if err := q.kind().reclass(t, m.id, m.group, m.class, absent); err != nil {
 		return err
 	}
-	if err := t.shrink(q, t.w.size, m.id); err != nil {
+	if err := t.shrink(q, t.w.size, t.w.freeBody, m.id); err != nil {
 		return err
 	}
 	t.remove(m.id)

@@ -33,20 +33,23 @@ const (
 	// Beside min(), SQLite takes a bare column from the row of the minimum: the head. A
 	// group whose stored head has expired may have no turn yet. It goes to the end.
 	exportLineSQL = `SELECT g.name, count(*), min(m.id), sum(` + exportState + ` > 1),
-			CASE WHEN ` + exportState + ` > 1 THEN 0 WHEN g.state = 1 THEN g.turn
-				ELSE m.id + coalesce((SELECT max(turn) FROM groups WHERE queue = s.epoch AND state = 1), 0) END
+			CASE WHEN ` + exportState + ` > 1 THEN 0 WHEN g.state = 1 THEN abs(g.turn)
+				ELSE m.id + coalesce((SELECT max(abs(turn)) FROM groups WHERE queue = s.epoch AND state = 1), 0) END
 		FROM queue_state AS s CROSS JOIN groups AS g ON g.queue = s.epoch CROSS JOIN messages AS m ON m.grp = g.number AND m.id > s.cut
 			LEFT JOIN deliveries AS d ON d.id = m.id
 		WHERE s.number = ?1 GROUP BY g.name`
-	exportFairSQL = `SELECT g.name, sum(d.state = 3), min(iif(d.state = 3, d.id, NULL)), sum(d.state = 2), min(iif(d.state = 3, d.id, NULL))
+	exportInPlace  = `(d.state = 3 OR d.state < 0 AND d.receives <= 2)`
+	exportFairHead = `min(iif(` + exportInPlace + `, d.id, NULL))`
+	exportFairSQL  = `SELECT g.name, sum(` + exportInPlace + `), ` + exportFairHead + `, sum(d.state = 2), ` + exportFairHead + `
 		FROM queue_state AS s CROSS JOIN fair_groups AS g ON g.queue = s.epoch CROSS JOIN deliveries AS d ON d.grp = g.number AND d.id > s.cut
 			LEFT JOIN moved AS b ON b.id = d.id
-		WHERE s.number = ?1 AND b.sent IS NOT 0 AND d.state IN (2, 3) GROUP BY g.name`
+		WHERE s.number = ?1 AND b.sent IS NOT 0 AND (d.state = 2 OR ` + exportInPlace + `) GROUP BY g.name`
 
 	exportRecent      = ` WHERE at > ? AND queue IN (SELECT epoch FROM queue_state WHERE number > 0)`
 	exportSendsSQL    = `SELECT queue, at, grp, id, sequence, message FROM dedup` + exportRecent
 	exportAttemptsSQL = `SELECT queue, at, id, number, members FROM attempts` + exportRecent
 	exportStampSQL    = `SELECT stamp FROM deliveries WHERE id = ? AND attempt = ?`
+	exportPiecesSQL   = `SELECT number, data FROM pieces WHERE body = ? ORDER BY number`
 	exportTasksSQL    = `SELECT ` + moveColumns + `, due FROM moves WHERE source = ? ORDER BY number DESC`
 	exportRecordsSQL  = `SELECT kind, key, version, value FROM records`
 	exportNamesSQL    = `SELECT account, region, name, deleted FROM dropped_names ORDER BY number`
@@ -116,7 +119,9 @@ func (x *export) Messages(q transfer.Queue, yield func(transfer.Message) error) 
 	}, q.Number, x.undelayed(q))
 }
 
-func (x *export) Pieces(engine.BodyID, func(int, []byte) error) error { return nil }
+func (x *export) Pieces(body engine.BodyID, yield func(index int, data []byte) error) error {
+	return x.conn.Query(exportPiecesSQL, func(r sqlitedb.Row) error { return yield(int(r.Int(0)), r.Blob(1)) }, body[:])
+}
 
 func (x *export) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
 	each := func(r sqlitedb.Row) error {

@@ -12,6 +12,9 @@ type fifo struct {
 	// redriven is the place in the line up to which the sweeper has moved dead
 	// letters.
 	redriven int64
+	// lastGeneration is the latest that may have ids of the queue; zero when it has to
+	// be looked up.
+	lastGeneration int64
 	// receding is true while the cursor may be past messages that are delayed.
 	receding bool
 	// caughtUp is the transaction that has removed expired rows.

@@ -57,6 +57,9 @@ func (c *claim) repeat(t *tx, q *fifo, p engine.ReceiveParams) error {
 		if id <= q.watermark {
 			return nil
 		}
+		if key, err := c.missingKey(t, id); err != nil || key != 0 {
+			return err
+		}
 		err := t.runNow(t.w.readMember, func(r sqlitedb.Row) error {
 			rows = append(rows, claimedRow{id: id, stamp: r.Int(0), receives: r.Int(1), first: r.Int(2)})
 			return nil

@@ -20,9 +20,11 @@ var fifoRules = []rule{
 		LEFT JOIN deliveries AS d ON d.id = g.head
 		WHERE g.state NOT IN (0, 1, 2) OR (g.state = 2) <> (d.state IS 2)
 			OR (g.state = 0) <> (d.id IS NULL AND g.head > s.cursor)`},
-	{"two groups in one place", `SELECT 'group ' || max(number) FROM groups WHERE state = 1 GROUP BY queue, turn HAVING count(*) > 1`},
+	{"two groups in one place", `SELECT 'group ' || max(number) FROM groups WHERE state = 1 GROUP BY queue, abs(turn) HAVING count(*) > 1`},
+	{"a group set aside that cannot come back", `SELECT 'group ' || number FROM groups
+		WHERE turn < 0 AND (state = 1 AND data_key > 0 AND receives >= 0) IS NOT TRUE`},
 	{"a deduplication id that cannot be", `SELECT 'sequence ' || d.sequence FROM dedup AS d JOIN queue_state AS o ON o.number = 0
-		WHERE d.queue >= o.epoch OR d.sequence >= o.cursor OR d.at > o.cut OR d.generation <> d.at / 300000`},
+		WHERE d.queue >= o.epoch OR d.sequence >= o.cursor OR d.at > o.cut + 3300000 OR d.generation <> d.at / 300000`},
 	{"a deduplication id of no FIFO queue", `SELECT 'sequence ' || d.sequence FROM dedup AS d
 		JOIN queue_state AS s ON s.epoch = d.queue JOIN queues AS k ON k.number = s.number WHERE k.kind <> 1`},
 	{"an attempt that cannot be", `SELECT 'attempt ' || a.number FROM attempts AS a JOIN queue_state AS o ON o.number = 0

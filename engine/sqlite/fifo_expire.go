@@ -42,7 +42,7 @@ func (q *fifo) removeExpiredRows(t *tx, limit int64) (removed int64, err error) 
 		t.ready(q.queue, 1) // room under an in-flight limit
 	}
 	t.count(q.queue).Expired += removed
-	if err := t.shrink(q.queue, t.w.sizeFresh, q.epoch, last); err != nil {
+	if err := t.shrink(q.queue, t.w.sizeFresh, t.w.freeFresh, q.epoch, last); err != nil {
 		return 0, err
 	}
 	if err := t.run(t.w.removeFreshDue, nil, q.epoch, last); err != nil {

@@ -39,7 +39,9 @@ func (q *fifo) setGroup(t *tx, g group, state groupState, head int64) error {
 		return nil
 	}
 	if g.state == groupInLine && state == groupInLine {
-		t.writes++
+		if t.writes++; q.aside {
+			t.ready(q.queue, 1) // the new head may be readable
+		}
 		return t.run(t.w.moveHead, func(r sqlitedb.Row) error {
 			q.line.headChanged(r.Int(0))
 			return nil

@@ -2,7 +2,10 @@ package sqlite
 
 import "queues/engine/sqlite/sqlitedb"
 
-const lastTurnSQL = `SELECT max(turn) FROM groups INDEXED BY groups_line WHERE queue = ? AND state = 1`
+// Groups that are set aside keep their turns, as negative numbers.
+const lastTurnSQL = `SELECT max(
+	(SELECT max(turn) FROM groups INDEXED BY groups_line WHERE queue = ?1 AND state = 1),
+	-(SELECT min(turn) FROM groups INDEXED BY groups_line WHERE queue = ?1 AND state = 1))`
 
 // groupState is where a message group of a FIFO queue stands: the values of
 // groups.state.

@@ -4,7 +4,7 @@ import "queues/engine"
 
 const (
 	lockGroupsSQL = `UPDATE groups SET state = 2, turn = 0 WHERE number IN (`
-	moveHeadSQL   = `UPDATE groups SET head = ?2 WHERE number = ?1 RETURNING turn`
+	moveHeadSQL   = `UPDATE groups SET head = ?2, turn = abs(turn) WHERE number = ?1 RETURNING turn`
 )
 
 // receive claims from the groups in line. It takes up to maxSteps more steps
@@ -50,8 +50,8 @@ func (q *fifo) receive(t *tx, p engine.ReceiveParams, c *claim) error {
 		}
 	}
 	c.nextDue = q.afterReceive(t)
-	if q.count[inFlight] > 0 && q.nextExpiry > t.now {
-		// A locked group unlocks when its head expires.
+	if (q.count[inFlight] > 0 || q.aside) && q.nextExpiry > t.now {
+		// A group that is locked or set aside may be free when its head expires.
 		c.nextDue = min(c.nextDue, q.nextExpiry)
 	}
 	return nil

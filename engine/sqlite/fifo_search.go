@@ -38,6 +38,8 @@ type search struct {
 	// skipped is how many groups were skipped, and corrected how many were in line that
 	// should not be.
 	skipped, corrected int
+	// passed is how many groups it has set aside.
+	passed int
 }
 
 // groupRun is a group of which messages were taken, and the first of them.
@@ -90,7 +92,7 @@ func (s *search) visit(g place) error {
 		s.skip(g.turn)
 		return nil
 	}
-	before := len(s.messages)
+	before, passed := len(s.messages), s.passed
 	blocked, err := s.take(g.group)
 	switch {
 	case err != nil:
@@ -98,6 +100,8 @@ func (s *search) visit(g place) error {
 	case len(s.messages) > before:
 		s.runs = append(s.runs, groupRun{g.group, s.messages[before].id})
 	case s.more:
+	case s.passed > passed:
+		s.unfinished = s.passed == asideRows
 	case blocked || g.head <= s.q.watermark:
 		blocked = true
 		s.skip(g.turn)
@@ -121,11 +125,11 @@ func (s *search) skip(turn int64) {
 	}
 }
 
-// take takes the first messages of a group, up to one that is not visible. It
-// moves the dead letters that it meets. If it cannot, it stops and sets
-// blocked.
+// take takes the first messages of a group, up to one that is not visible or not
+// readable. It moves the dead letters that it meets. If it cannot, it stops and sets
+// blocked. It sets the group aside if nothing comes before an unreadable message.
 func (s *search) take(g group) (blocked bool, err error) {
-	after, ended := s.q.watermark, false
+	after, before, ended := s.q.watermark, len(s.messages), false
 	for !ended {
 		limit := max(s.room, 1)
 		if s.stays {
@@ -147,7 +151,14 @@ func (s *search) take(g group) (blocked bool, err error) {
 		ended = ended || int64(len(members)) < limit
 		for _, m := range members {
 			after = m.id
-			if s.room == 0 {
+			key, err := s.c.missingKey(s.t, m.id)
+			switch stops := key != 0 && !s.overLimit(m); {
+			case err != nil || stops && len(s.messages) > before:
+				return false, err
+			case stops:
+				s.passed++
+				return false, s.q.setAside(s.t, g.number, m, key)
+			case s.room == 0:
 				s.more = true
 				return false, nil
 			}
@@ -165,13 +176,18 @@ func (s *search) take(g group) (blocked bool, err error) {
 	return false, nil
 }
 
+// overLimit reports whether a message is a dead letter.
+func (s *search) overLimit(m candidate) bool {
+	return s.q.target(s.t) != nil && m.class == again && m.receives >= int64(max(1, s.q.snapshot.Redrive.MaxReceives))
+}
+
 // judge moves a message that is a dead letter; blocked is true when the transaction
 // moves no more.
 func (s *search) judge(m candidate) (leaves, blocked bool, err error) {
-	q, to := s.q, s.q.target(s.t)
-	if to == nil || m.class != again || m.receives < int64(max(1, q.snapshot.Redrive.MaxReceives)) {
+	if !s.overLimit(m) {
 		return false, false, nil
 	}
+	q, to := s.q, s.q.target(s.t)
 	if s.c.movesNone || !s.t.mayMove(q.queue) {
 		q.leaveDeadLetters(s.t)
 		return false, true, nil

@@ -22,7 +22,7 @@ func (q *fifo) send(t *tx, messages []packedMessage, sent []engine.Sent) error {
 	for i := range messages {
 		m := &messages[i]
 		if duplicate[i] {
-			if sent[i], err = q.recall(t, m); err != nil {
+			if sent[i], err = q.recall(t, m, first+int64(i), first); err != nil {
 				return err
 			}
 			continue

@@ -73,6 +73,9 @@ func (q standard) moveSome(t *tx, m *moveTask, n int64) error {
 	if q.groups > 0 {
 		walks = append(walks, q.walkGroups(t, again, n+1, nil), q.walkGroups(t, late, n+1, nil))
 	}
+	if q.aside {
+		walks = append(walks, q.walkAside(t, n+1))
+	}
 	for _, w := range walks {
 		w.below = m.boundary + 1
 	}

@@ -29,8 +29,6 @@ func SchemaVersion() int { return datafile.SchemaVersion() }
 
 // Store is the embedded store.
 type Store struct {
-	engine.PieceStore // not implemented yet
-
 	o        Options
 	log      *slog.Logger
 	file     *datafile.File

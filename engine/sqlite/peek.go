@@ -32,7 +32,7 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		bytes := 0
 		err = v.each(ids[:res.Scanned], p.State, p.BodyBytes, func(m viewed) bool {
 			res.Messages = append(res.Messages, m.Peeked)
-			if bytes += m.Bytes; bytes < engine.MaxPeekBytes && len(res.Messages) < p.Limit {
+			if bytes += m.Bytes - m.large; bytes < engine.MaxPeekBytes && len(res.Messages) < p.Limit {
 				return true
 			}
 			res.Scanned = slices.Index(ids, idOf(m.Sequence)) + 1

@@ -27,8 +27,8 @@ const maxTries = 1000
 
 // picker picks the messages of a receive where not every visible message may be
 // returned: some have to move to the dead-letter target first, some are
-// outlived, and some belong to groups whose turn is later. It judges only the
-// messages that the receive reaches.
+// outlived or unreadable, and some belong to groups whose turn is later. It judges
+// only the messages that the receive reaches.
 type picker struct {
 	t      *tx
 	q      *queue
@@ -44,6 +44,8 @@ type picker struct {
 	only  bool
 	// skipped is how many messages were skipped behind one that cannot leave.
 	skipped int
+	// passed is how many messages it has set aside.
+	passed int
 }
 
 func (q standard) newPicker(t *tx, c *claim) *picker {
@@ -75,7 +77,7 @@ func (q standard) pick(t *tx, room int64, c *claim) (*picker, error) {
 // fill takes up to room messages from walks, the oldest first, and returns the
 // room left.
 func (p *picker) fill(room int64, walks ...*walk) (int64, error) {
-	for room > 0 {
+	for room > 0 && p.passed < asideRows {
 		w, m, err := oldest(walks...)
 		if err != nil || w == nil {
 			return room, err
@@ -106,8 +108,8 @@ func (p *picker) mustLeave(m candidate) (expired, overLimit bool) {
 	return expired, !expired && p.target != nil && m.class != fresh && m.receives >= p.limit
 }
 
-// judge reports whether a message may be returned, and otherwise removes or
-// moves it. blocked is true if the transaction has reached its limit for that.
+// judge reports whether a message may be returned, and otherwise removes it, moves
+// it or sets it aside. blocked is true if the transaction has reached its limit for that.
 func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 	expired, overLimit := p.mustLeave(m)
 	switch {
@@ -125,7 +127,14 @@ func (p *picker) judge(m candidate) (good, blocked bool, err error) {
 		}
 		return false, false, p.q.deadLetter(p.t, p.target, m)
 	}
-	return true, false, nil
+	key, err := p.c.missingKey(p.t, m.id)
+	if err != nil || key == 0 {
+		return true, false, err
+	}
+	if p.passed++; p.passed == asideRows {
+		p.c.unseen = true
+	}
+	return false, false, standard{p.q}.setAside(p.t, m, key)
 }
 
 // goAround bypasses m, which cannot leave in this transaction. It replaces the
@@ -210,7 +219,11 @@ func (p *picker) end(room int64, walks ...*walk) error {
 			if !ok {
 				break
 			}
-			if expired, overLimit := p.mustLeave(m); looks == lookRows || !expired && !overLimit {
+			key, err := c.missingKey(p.t, m.id)
+			if err != nil {
+				return err
+			}
+			if expired, overLimit := p.mustLeave(m); looks == lookRows || !expired && !overLimit && key == 0 {
 				c.rest = true
 				return nil
 			}

@@ -83,6 +83,8 @@ type queue struct {
 	unknown bool
 	// expired is true while there may be rows up to the watermark.
 	expired bool
+	// aside is true while messages or groups may be set aside: see aside.go.
+	aside bool
 	// deadLetters is true while skipped dead letters remain to be moved.
 	// deadLettersAt is when the sweeper last worked on them.
 	deadLetters   bool
@@ -129,6 +131,9 @@ type kind interface {
 	// With new meta it counts as just sent; without, it is a dead letter and visible
 	// at once.
 	copyIn(t *tx, from candidate, meta any) (id int64, err error)
+	// bringBack returns to their places up to limit messages or groups that were set
+	// aside under a key, and have at least so many receives.
+	bringBack(t *tx, key, receives, limit int64) (n int64, err error)
 	// redrive moves the dead letters that receives have skipped.
 	redrive(t *tx) error
 	// moveSome moves up to n messages for a move task, and ends the task when none are
@@ -171,6 +176,7 @@ func (q *queue) grouped() bool { return q.fifo != nil || q.groups > 0 }
 // forget resets the cached hints, so that they are looked up again.
 func (q *queue) forget() {
 	q.nextDue, q.nextExpiry, q.expired, q.deadLetters = never, never, false, false
+	q.aside = q.count[again] > 0 || q.fifo != nil && q.count[fresh] > 0
 	if q.fifo != nil {
 		*q.fifo = fifo{queue: q, receding: q.snapshot.Delay > 0 && q.rows() > 0}
 	}

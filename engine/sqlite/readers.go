@@ -47,7 +47,7 @@ type reader struct {
 	view              viewStatements
 	list, sources     *sqlitedb.Stmt
 	moveSource, moves *sqlitedb.Stmt
-	records           *sqlitedb.Stmt
+	records, piece    *sqlitedb.Stmt
 
 	stats, queueStats, minutes *sqlitedb.Stmt
 }
@@ -80,6 +80,7 @@ func openReader(path string, o *Options) (*reader, error) {
 		{&r.sources, "read.sources", listSourcesSQL},
 		{&r.moveSource, "read.move_source", moveSourceSQL},
 		{&r.moves, "read.moves", listMovesSQL},
+		{&r.piece, "read.piece", readPieceSQL},
 		{&r.records, "read.records", listRecordsSQL},
 	})
 	return r, nil

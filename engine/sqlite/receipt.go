@@ -16,15 +16,9 @@ type receipt struct {
 
 // resolve decodes a reference. It sets outcome if the message cannot exist.
 func (q *queue) resolve(t *tx, ref engine.Ref) (r receipt, outcome, err error) {
-	decoded, ok := codec.DecodeRef(ref)
-	r = receipt{q, decoded}
-	switch {
-	case !ok:
-		return r, &engine.Error{Code: engine.InvalidReceipt, Text: "the reference is malformed"}, nil
-	case r.Queue != q.number:
-		return r, &engine.Error{Code: engine.InvalidReceipt, Text: "the reference belongs to another queue"}, nil
-	case r.Epoch != q.epoch:
-		return r, &engine.Error{Code: engine.MessageGone, Text: "the message was purged"}, nil
+	decoded, outcome := decodeRef(ref, q.number, q.epoch)
+	if r = (receipt{q, decoded}); outcome != nil {
+		return r, outcome, nil
 	}
 	expired := r.Message <= q.watermark
 	if !expired {
@@ -34,6 +28,24 @@ func (q *queue) resolve(t *tx, ref engine.Ref) (r receipt, outcome, err error) {
 		outcome = &engine.Error{Code: engine.MessageGone, Text: "the message has expired"}
 	}
 	return r, outcome, err
+}
+
+// decodeRef decodes a reference, which must belong to a queue and its epoch.
+func decodeRef(ref engine.Ref, queue, epoch int64) (codec.Ref, error) {
+	r, ok := codec.DecodeRef(ref)
+	switch {
+	case !ok:
+		return r, &engine.Error{Code: engine.InvalidReceipt, Text: "the reference is malformed"}
+	case r.Queue != queue:
+		return r, &engine.Error{Code: engine.InvalidReceipt, Text: "the reference belongs to another queue"}
+	case r.Epoch != epoch:
+		return r, &engine.Error{Code: engine.MessageGone, Text: "the message was purged"}
+	}
+	return r, nil
+}
+
+func errStale() error {
+	return &engine.Error{Code: engine.StaleReceipt, Text: "the message was received again since"}
 }
 
 // deliveryRow is a row of deliveries.
@@ -52,7 +64,7 @@ func (r receipt) delivery(t *tx) (deliveryRow, error) {
 	}
 	err := t.runNow(t.w.readDelivery, func(row sqlitedb.Row) error {
 		d = deliveryRow{
-			found: true, state: class(row.Int(0)), due: row.Int(1),
+			found: true, state: stateClass(row.Int(0)), due: row.Int(1),
 			stamp: row.Int(2), receives: row.Int(3), received: row.Int(4), group: row.Int(5),
 		}
 		return nil
@@ -72,7 +84,7 @@ func (r receipt) judge(t *tx, d deliveryRow, stale engine.StaleRule, refuseExpir
 	case !d.found:
 		return false, &engine.Error{Code: engine.MessageGone, Text: "the message is acknowledged or gone"}
 	case d.stamp != r.Stamp && stale == engine.StaleFails:
-		return false, &engine.Error{Code: engine.StaleReceipt, Text: "the message was received again since"}
+		return false, errStale()
 	case d.stamp != r.Stamp && stale == engine.StaleIgnored:
 		return false, nil
 	case refuseExpired && (d.state != inFlight || d.due <= t.now):

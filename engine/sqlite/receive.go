@@ -46,13 +46,14 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	if p.Visibility != nil {
 		p.Visibility = new(*p.Visibility)
 	}
+	p.Unreadable = slices.Clone(p.Unreadable)
 	selfFrom := int64(0)
 	for turn := 1; ; turn++ {
 		var c claim
 		err := s.do(ctx, &request{
 			name: "a receive",
 			run: func(t *tx) error {
-				c = claim{selfFrom: selfFrom, movesNone: turn > 1, newcomers: turn == 2}
+				c = claim{selfFrom: selfFrom, movesNone: turn > 1, newcomers: turn == 2, unreadable: p.Unreadable}
 				return c.take(t, p, turn == maxTurns)
 			},
 			vanished: func(t *tx) error { return c.undo(t, p.Queue) },
@@ -74,7 +75,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 			}
 			continue
 		}
-		r := engine.ReceiveResult{Messages: messages, More: c.more || c.unfinished, Limited: c.limited, Sweep: c.sweep}
+		r := engine.ReceiveResult{Messages: messages, More: c.more || c.unfinished, Limited: c.limited, Sweep: c.sweep, PassedBy: engine.KeyID(c.passedBy)}
 		if len(messages) < p.Max && c.nextDue != never {
 			r.NextDue = fromMS(c.nextDue)
 		}
@@ -92,6 +93,8 @@ type claim struct {
 	// selfFrom is the first message that the receive moved within its queue; it
 	// looks at none from there on. Zero for none.
 	selfFrom int64
+	// unreadable lists the keys whose messages it passes by.
+	unreadable []engine.KeyID
 
 	number, epoch int64 // of the queue
 	// origins is true when some messages of the queue come from other queues.
@@ -106,6 +109,8 @@ type claim struct {
 	more, limited bool
 	// unfinished requests another turn: the search stopped early and found nothing.
 	unfinished bool
+	// passedBy is the key of a message that is set aside, if nothing else is there.
+	passedBy int64
 	// nextDue is when the queue should be looked at again.
 	nextDue int64
 	// sweep is true if work remains for the sweeper.
@@ -146,7 +151,7 @@ func (c *claim) take(t *tx, p engine.ReceiveParams, last bool) error {
 		}
 	}
 	c.number, c.epoch, c.origins = q.number, q.epoch, q.moved > 0
-	if err := q.kind().receive(t, p, c); err != nil {
+	if err := c.receive(t, q, p); err != nil {
 		return err
 	}
 	if n := int64(len(c.rows)); n > 0 {
@@ -246,12 +251,13 @@ func (q standard) claim(t *tx, p engine.ReceiveParams, room int64, c *claim) err
 	var nAgain, nFresh, nLate int64
 	var err error
 	// Where some of the visible messages may not be returned, they are picked one by one.
-	if q.lagging(t) || c.selfFrom > 0 || q.count[again]+q.count[late] > 0 && q.target(t) != nil {
+	unreadable := q.aside || len(c.unreadable) > 0
+	if unreadable || q.lagging(t) || c.selfFrom > 0 || q.count[again]+q.count[late] > 0 && q.target(t) != nil {
 		picker, err := q.pick(t, room, c)
 		if err != nil {
 			return err
 		}
-		if c.blocked {
+		if c.blocked || unreadable {
 			return q.claimPicked(t, p, picker.picked, c)
 		}
 		// They are the first of their class: those before them have left.

@@ -37,16 +37,18 @@ var schemaQueues = map[string]struct {
 	since int
 	want  string
 }{
-	"standard":  {1, "again fresh attributes delayed held late"},
-	"purged":    {1, "after"},
-	"paused":    {1, "hidden shown"},
-	"line.fifo": {2, "a-1 a-2 b-1 c-1 c-2 d-1"},
-	"slow.fifo": {2, "a-1 b-1"},
-	"source":    {3, "stays"},
-	"letters":   {3, "dead-1 dead-2 moving-1 moving-2"},
-	"target":    {3, ""},
-	"shared":    {4, "a-1 a-2 b-1 plain"},
-	"counted":   {8, "first second"},
+	"standard":    {1, "again fresh attributes delayed held late"},
+	"purged":      {1, "after"},
+	"paused":      {1, "hidden shown"},
+	"line.fifo":   {2, "a-1 a-2 b-1 c-1 c-2 d-1"},
+	"slow.fifo":   {2, "a-1 b-1"},
+	"source":      {3, "stays"},
+	"letters":     {3, "dead-1 dead-2 moving-1 moving-2"},
+	"target":      {3, ""},
+	"shared":      {4, "a-1 a-2 b-1 plain"},
+	"counted":     {8, "first second"},
+	"sealed":      {9, "large unreadable \x00\xff"},
+	"sealed.fifo": {9, "unreadable behind"},
 }
 
 // fill uses every feature of a schema version.
@@ -114,6 +116,21 @@ func fill(f *fixture, version int) {
 		f.clock.advance(time.Minute)
 		send(counted, 0, "second")
 	}
+	if version >= 9 {
+		fillSealed(f, create("sealed"))
+	}
+}
+
+func fillSealed(f *fixture, sealed *engine.Queue) {
+	line := f.createFIFO("sealed.fifo", func(p *engine.CreateQueueParams) {
+		p.Settings.Retention, p.Tags = keptForever, map[string]string{engine.TagDedupWindow: "1h"}
+	})
+	f.sendAll(sealed, engine.Message{Body: "unreadable", Key: 7})
+	f.sendAll(line, engine.Message{Body: "unreadable", Key: 7, Group: "a", Dedup: "1"}, engine.Message{Body: "behind", Group: "a", Dedup: "2"})
+	f.without(sealed, 1, 7)
+	f.without(line, 1, 7)
+	f.sendAll(sealed, engine.Message{Body: "large", Large: f.upload(sealed, 1)}, engine.Message{Body: "\x00\xff"})
+	f.upload(sealed, 1)
 }
 
 // sendSlow sends a message with the queue's own delay.
@@ -297,6 +314,9 @@ func wantQueue(f *fixture, n, want string, handles []engine.Ref) {
 			got = append(got, d.Body)
 			if d.Body == "attributes" && (len(d.Attributes) != 3 || string(d.Attributes[1].Value) != "\x00\xff" || !strings.HasPrefix(d.Trace, "Root=")) {
 				f.t.Errorf("%s: the message came as %+v", n, d.Message)
+			}
+			if d.Body == "large" {
+				f.wantPieces(d.Large)
 			}
 			if strings.HasPrefix(d.Body, "dead") && (d.Source.Name != "source" || d.Receives != 2) {
 				f.t.Errorf("%s: the dead letter %s is of %q, received %d times", n, d.Body, d.Source.Name, d.Receives)

@@ -38,6 +38,7 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		meta := codec.EncodeMessage(&m.Message)
 		c.messages[i] = pack(m, meta)
 		c.bytes += len(meta) + len(m.Body)
+		c.size += c.messages[i].size
 	}
 	c.name, c.brief = "a send", true
 	c.run = c.store
@@ -53,6 +54,7 @@ type send struct {
 	request
 	queue    engine.QueueID
 	limits   engine.ByteLimits
+	size     int64 // with the large bodies
 	messages []packedMessage
 	sent     []engine.Sent
 	one      [1]packedMessage
@@ -66,28 +68,39 @@ func (c *send) store(t *tx) error {
 	if err := t.room(); err != nil {
 		return err
 	}
-	if size := int64(c.bytes); c.limits != (engine.ByteLimits{}) {
-		if err := c.limits.Check(q.bytes+size, t.w.accountBytes[q.snapshot.Name.Account]+size); err != nil {
+	if c.limits != (engine.ByteLimits{}) {
+		if err := c.limits.Check(q.bytes+c.size, t.w.accountBytes[q.snapshot.Name.Account]+c.size); err != nil {
 			return err
 		}
 	}
-	return q.kind().send(t, c.messages, c.sent)
+	if err := q.checkUploads(t, c.messages); err != nil {
+		return err
+	}
+	err = q.kind().send(t, c.messages, c.sent)
+	for i := 0; i < len(c.messages) && err == nil; i++ {
+		err = t.takeBody(c.messages[i].large, c.sent[i])
+	}
+	return err
 }
 
 // packedMessage is a message ready to be written: meta and body are arguments
 // of the statement. The delay is -1 for the queue's.
 type packedMessage struct {
-	id    engine.MessageID
-	meta  any
-	body  any
-	group string
-	dedup string
-	delay int64
-	size  int64
+	id                engine.MessageID
+	meta              any
+	body              any
+	large             *engine.LargeBody
+	group             string
+	dedup, otherDedup string
+	delay             int64
+	size              int64
 }
 
 func pack(m *engine.NewMessage, meta []byte) packedMessage {
-	p := packedMessage{id: m.ID, meta: meta, body: m.Body, group: m.Group, dedup: m.Dedup, delay: -1, size: int64(len(meta) + len(m.Body))}
+	p := packedMessage{
+		id: m.ID, meta: meta, body: m.Body, large: m.Large, group: m.Group, dedup: m.Dedup, otherDedup: m.OtherDedup,
+		delay: -1, size: int64(len(meta) + m.BodySize()),
+	}
 	if m.Delay != nil {
 		p.delay = spanMS(*m.Delay)
 	}

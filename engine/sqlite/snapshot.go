@@ -19,7 +19,7 @@ const (
 var ErrSnapshotSize = errors.New("a snapshot holds at most 128 MiB and a million rows")
 
 // Snapshot is the state of a store at one moment, in memory, for the test bench. It lacks
-// the store's secret, purged messages and the figures of single minutes.
+// the store's secret, purged messages, uploads and the figures of single minutes.
 type Snapshot struct {
 	Saved            time.Time
 	Queues, Messages int64

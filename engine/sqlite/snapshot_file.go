@@ -32,9 +32,13 @@ var foreignRules = []rule{
 		UNION ALL SELECT number FROM groups UNION ALL SELECT number FROM fair_groups UNION ALL SELECT grp FROM messages
 		UNION ALL SELECT cut FROM queue_state WHERE number > 0 AND cut <> 0)
 		WHERE n < 1 OR n >= (SELECT cursor FROM queue_state WHERE number = 0)`},
-	{"a message that cannot be", `SELECT 'message ' || id FROM messages WHERE fresh NOT IN (0, 1) OR ` + sizeColumn + ` > 2 << 20`},
+	{"a message that cannot be", `SELECT 'message ' || id FROM messages WHERE fresh NOT IN (0, 1) OR ` + sizeColumn + ` > 2 << 20
+		OR large > 2 << 30`},
 	{"a count out of range", `SELECT 'count ' || n FROM (SELECT receives AS n FROM deliveries UNION ALL SELECT prior FROM moved
-		UNION ALL SELECT turn FROM groups UNION ALL SELECT rate FROM moves UNION ALL SELECT moved FROM moves) WHERE n NOT BETWEEN 0 AND 1 << 40`},
+		UNION ALL SELECT iif(turn < 0, -turn, turn) FROM groups
+		UNION ALL SELECT rate FROM moves UNION ALL SELECT moved FROM moves) WHERE n NOT BETWEEN 0 AND 1 << 40`},
+	{"a body that no message has", `SELECT 'body ' || hex(id) FROM bodies WHERE coalesce(queue, due) IS NOT NULL`},
+	{"a piece that cannot be", `SELECT 'body ' || hex(body) FROM pieces WHERE octet_length(data) > 2 << 20`},
 	{"a group in line without a turn", `SELECT 'group ' || number FROM groups WHERE state = 1 AND turn = 0`},
 }
 

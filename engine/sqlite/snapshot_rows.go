@@ -18,15 +18,19 @@ type savedTable struct{ name, columns, where string }
 const (
 	notPurged    = `+queue IN (SELECT epoch FROM queue_state WHERE number > 0)`
 	notForgotten = notPurged + ` AND at > $forgotten`
+	savedBodies  = `(SELECT b.id FROM bodies AS b CROSS JOIN messages AS m ON m.id = b.message WHERE +m.queue IN (
+		SELECT epoch FROM queue_state WHERE number > 0))`
 )
 
 var savedTables = []savedTable{
 	{"queues", "id number:own slug account region name kind created:time modified:time purged:time settings tags dedup_per_group", "true"},
 	{"queue_state", "number:queue epoch:epoch cursor cut fresh delayed in_flight again late moved fair_groups bytes ledger:ledger", "number > 0"},
-	{"messages", "id queue:epoch fresh arrived:time grp meta body", notPurged},
+	{"messages", "id queue:epoch fresh arrived:time grp meta body large", notPurged},
+	{"bodies", "id message queue due pieces bytes", "id IN " + savedBodies},
+	{"pieces", "body number data", "body IN " + savedBodies},
 	{"deliveries", "id queue:epoch state due:time stamp receives first_receive:time received:time attempt grp", notPurged},
 	{"moved", "id queue:epoch sent:time prior first:time account region name", notPurged},
-	{"groups", "number queue:epoch name state turn head", notPurged},
+	{"groups", "number queue:epoch name state turn head data_key receives", notPurged},
 	{"fair_groups", "number queue:epoch name in_flight head late_head", notPurged},
 	{"dedup", "at:time generation:generation queue:epoch grp id sequence message", notForgotten},
 	{"attempts", "at:time generation:generation queue:epoch id number members", notForgotten},

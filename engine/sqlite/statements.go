@@ -22,6 +22,8 @@ type statements struct {
 
 	fifoStatements
 	fairStatements
+	bodyStatements
+	asideStatements
 
 	holdMessage, chosen *sqlitedb.Stmt
 
@@ -134,6 +136,8 @@ func (w *statements) prepare(c *sqlitedb.Conn) {
 	}
 	w.prepareFIFO(c)
 	w.prepareFair(c)
+	w.prepareBodies(c)
+	w.prepareAside(c)
 }
 
 // preparation is a statement to prepare and where it goes. The name is its
@@ -160,12 +164,12 @@ type fifoStatements struct {
 	dueMembers, flipMembers, waitingGroups              *sqlitedb.Stmt
 	countRange, countRangeBack, lastBefore, rangeHeads  *sqlitedb.Stmt
 	expiredRows                                         *sqlitedb.Stmt
-	recall, forgetDedup, oldestDedup                    *sqlitedb.Stmt
+	recall, forgetDedup, oldestDedup, hasGeneration     *sqlitedb.Stmt
 	addAttempt, findAttempt, readMember, repeatMember   *sqlitedb.Stmt
 	forgetAttempts, oldestAttempt                       *sqlitedb.Stmt
 	groupName, holdDeadLetter, freshMembers, headInLine *sqlitedb.Stmt
 
-	claimEach, lockGroups, remember *sqlitedb.Multi
+	claimEach, lockGroups, remember, rememberAny *sqlitedb.Multi
 }
 
 // prepareFIFO prepares them on the writer's connection.
@@ -196,6 +200,7 @@ func (w *statements) prepareFIFO(c *sqlitedb.Conn) {
 		{&w.lastBefore, "promote.last_before", lastBeforeSQL},
 		{&w.expiredRows, "expire.rows", expiredRowsSQL},
 		{&w.recall, "dedup.recall", recallSQL},
+		{&w.hasGeneration, "dedup.generation", hasGenerationSQL},
 		{&w.forgetDedup, "dedup.forget", forgetDedupSQL},
 		{&w.oldestDedup, "dedup.oldest", oldestDedupSQL},
 		{&w.addAttempt, "attempt.add", addAttemptSQL},
@@ -213,6 +218,7 @@ func (w *statements) prepareFIFO(c *sqlitedb.Conn) {
 		{&w.claimEach, "receive.claim_members", claimEachSQL, claimEachParams, claimEachTail},
 		{&w.lockGroups, "receive.lock_groups", lockGroupsSQL, "?", ")"},
 		{&w.remember, "dedup.remember", rememberSQL, rememberParams, rememberTail},
+		{&w.rememberAny, "dedup.remember_any", rememberSQL, rememberAnyParams, rememberAnyTail},
 	} {
 		*p.to = c.PrepareMulti(p.name, p.head, p.params, p.behind)
 	}

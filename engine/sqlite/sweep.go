@@ -57,6 +57,8 @@ type sweep struct {
 	t *tx
 	// left is how many rows the step may still touch.
 	left int64
+	// freed is true if it has removed a large body.
+	freed bool
 }
 
 func (s *sweep) run(r *engine.SweepResult) error {
@@ -66,6 +68,11 @@ func (s *sweep) run(r *engine.SweepResult) error {
 		most = sharedRows
 	}
 	s.left = most
+	if t.w.nextBody <= t.now {
+		if err := s.removeBodies(); err != nil {
+			return err
+		}
+	}
 	for visits := 0; visits < stepQueues && s.left > 0; visits++ {
 		q := t.w.agenda.first()
 		if q == nil || q.at > t.now {
@@ -85,20 +92,20 @@ func (s *sweep) run(r *engine.SweepResult) error {
 			return err
 		}
 	}
-	first := t.w.agenda.first()
-	r.More = s.left <= 0 || t.w.garbage || first != nil && first.at <= t.now || t.w.nextForget <= t.now
-	if r.More {
+	next := min(t.w.nextForget, t.w.nextBody)
+	if first := t.w.agenda.first(); first != nil {
+		next = min(next, first.at)
+	}
+	if r.More = s.left <= 0 || t.w.garbage || next <= t.now; r.More {
 		return nil
 	}
-	if first != nil {
-		r.Next = fromMS(first.at)
-	}
-	if t.w.nextForget != never && (r.Next.IsZero() || t.w.nextForget < toMS(r.Next)) {
-		r.Next = fromMS(t.w.nextForget)
+	if next != never {
+		r.Next = fromMS(next)
 	}
 	if s.left == most && t.alone {
 		return s.shrink(r)
 	}
+	r.More = s.freed // the next step returns the space to the file system
 	return nil
 }
 

@@ -11,10 +11,14 @@ const (
 	removeMinutesSQL = `DELETE FROM minutes WHERE slot BETWEEN ?1 * 64 AND ?1 * 64 + 63`
 
 	// SQLite reads sizes from the heads of rows and touches no page of a body.
+	// sizeColumn leaves out a large body, whose size is in the next column.
 	sizeColumn   = `octet_length(meta) + octet_length(body)`
-	sizeSQL      = `SELECT ` + sizeColumn + ` FROM messages WHERE id = ?`
-	sizeFreshSQL = `SELECT sum(` + sizeColumn + `) FROM messages INDEXED BY messages_fresh WHERE queue = ? AND fresh = 1 AND id <= ?`
-	sizeHeldSQL  = `SELECT sum(` + sizeColumn + `) FROM messages INDEXED BY messages_held WHERE queue = ? AND fresh = 0 AND id <= ?`
+	sizeSQL      = `SELECT ` + sizeColumn + `, large FROM messages WHERE id = ?`
+	sizeFreshSQL = `SELECT sum(` + sizeColumn + `), sum(large)` + freshUpTo
+	sizeHeldSQL  = `SELECT sum(` + sizeColumn + `), sum(large)` + heldUpTo
+
+	freshUpTo = ` FROM messages INDEXED BY messages_fresh WHERE queue = ? AND fresh = 1 AND id <= ?`
+	heldUpTo  = ` FROM messages INDEXED BY messages_held WHERE queue = ? AND fresh = 0 AND id <= ?`
 )
 
 // minuteSlots is how many rows a queue can have in minutes.
@@ -42,9 +46,20 @@ func (t *tx) grow(q *queue, bytes int64) {
 	t.w.setBytes(q, q.bytes+bytes)
 }
 
-// shrink frees the bytes that a statement sums up, before their rows are removed.
-func (t *tx) shrink(q *queue, size *sqlitedb.Stmt, args ...any) error {
-	return t.runNow(size, func(r sqlitedb.Row) error { t.grow(q, -r.Int(0)); return nil }, args...)
+// shrink frees the bytes and the large bodies of messages that are about to be removed.
+// Both statements take the same arguments. q is nil for a dead epoch.
+func (t *tx) shrink(q *queue, size, free *sqlitedb.Stmt, args ...any) error {
+	large := false
+	err := t.runNow(size, func(r sqlitedb.Row) error {
+		if large = r[1] != nil; q != nil {
+			t.grow(q, -r.Int(0)-r.Int(1))
+		}
+		return nil
+	}, args...)
+	if err != nil || !large {
+		return err
+	}
+	return t.freeBodies(free, args...)
 }
 
 // stored counts a new message.

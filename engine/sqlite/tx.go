@@ -39,6 +39,9 @@ type tx struct {
 	moves, dropped int
 	movedBytes     int64
 
+	// bodiesDue is when the sweeper should look at large bodies, zero for no news.
+	bodiesDue int64
+
 	// groups are groups of FIFO queues as they were before the current request, and
 	// disturbed those whose head it has changed: see fifo_groups.go.
 	groups    map[int64]group
@@ -270,7 +273,7 @@ func (t *tx) rollback() error {
 		t.undo[i]()
 	}
 	t.w.conn.DropRows()
-	t.w.garbage, t.w.nextForget = true, 0 // swept rows are back
+	t.w.garbage, t.w.nextForget, t.w.nextBody = true, 0, 0 // swept rows are back
 	for _, q := range t.touched {
 		// Correct the account's size now; the queue may be reloaded much later.
 		t.w.setBytes(q, q.bytes-q.effect.bytes)
@@ -298,6 +301,9 @@ func (t *tx) done() []engine.Report {
 			reports = append(reports, r)
 		}
 		q.effect = nil
+	}
+	if t.bodiesDue > 0 {
+		reports = append(reports, engine.Report{Due: fromMS(t.bodiesDue)})
 	}
 	if len(t.touched) > 0 {
 		t.w.store.revisions.publish(t.w.revision, t.now, t.touched)

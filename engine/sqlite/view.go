@@ -53,7 +53,7 @@ const (
 type viewStatements struct {
 	begin, end, queue, messages, groupFlights *sqlitedb.Stmt
 	all, allBack, hidden, hiddenBack          *sqlitedb.Stmt
-	members, retried                          *sqlitedb.Stmt
+	members, retried, received                *sqlitedb.Stmt
 }
 
 func (v *viewStatements) prepare(c *sqlitedb.Conn) {
@@ -68,6 +68,7 @@ func (v *viewStatements) prepare(c *sqlitedb.Conn) {
 		{&v.hidden, "view.hidden", hiddenIDsSQL + rising},
 		{&v.hiddenBack, "view.hidden_back", hiddenIDsSQL + falling},
 		{&v.members, "view.members", memberIDsSQL},
+		{&v.received, "view.received", receivedSQL},
 		{&v.retried, "view.retried", retriedIDsSQL},
 	})
 }
@@ -76,16 +77,16 @@ func (v *viewStatements) prepare(c *sqlitedb.Conn) {
 // memory, and works out from the clock what the writer has not yet promoted or expired.
 type view struct {
 	*viewStatements
-	store             *Store
-	snapshot          *engine.Queue
-	epoch, watermark  int64
-	delayed, inFlight int64
+	store                    *Store
+	snapshot                 *engine.Queue
+	number, epoch, watermark int64
+	delayed, inFlight        int64
 	// expiredUntil is the last send time whose retention is over.
 	now, expiredUntil int64
 }
 
-// view runs look on a reader.
-func (s *Store) view(ctx context.Context, queue engine.QueueID, look func(*view) error) error {
+// look runs read on one of the readers that may look at messages.
+func (s *Store) look(ctx context.Context, read func(*reader) error) error {
 	if err := s.enter(ctx); err != nil {
 		return err
 	}
@@ -96,8 +97,16 @@ func (s *Store) view(ctx context.Context, queue engine.QueueID, look func(*view)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	if err := s.readers.with(read); err != nil {
+		return unavailable(err)
+	}
+	return nil
+}
+
+// view runs look on a reader.
+func (s *Store) view(ctx context.Context, queue engine.QueueID, look func(*view) error) error {
 	v := &view{store: s}
-	err := s.readers.with(func(r *reader) (err error) {
+	err := s.look(ctx, func(r *reader) (err error) {
 		v.viewStatements = &r.view
 		if err := v.begin.Run(nil); err != nil {
 			return err
@@ -112,13 +121,10 @@ func (s *Store) view(ctx context.Context, queue engine.QueueID, look func(*view)
 		}
 		return look(v)
 	})
-	switch {
-	case err != nil:
-		return unavailable(err)
-	case v.snapshot == nil:
+	if err == nil && v.snapshot == nil {
 		return errQueueNotFound()
 	}
-	return nil
+	return err
 }
 
 func (v *view) takeQueue(r sqlitedb.Row) (err error) {
@@ -126,6 +132,7 @@ func (v *view) takeQueue(r sqlitedb.Row) (err error) {
 		return err
 	}
 	clock := v.store.o.Clock
+	v.number = r.Int(0)
 	v.epoch, v.watermark, v.delayed, v.inFlight = r.Int(13), r.Int(14), r.Int(15), r.Int(16)
 	v.now, v.expiredUntil = max(r.Int(17), toMS(clock.Now())), -1
 	// graceUntil does not change after Open.
@@ -146,6 +153,8 @@ func (v *view) ids(s *sqlitedb.Stmt, of, above, below int64, limit int) ([]int64
 type viewed struct {
 	engine.Peeked
 	group int64
+	// large is the size of its large body, which takes no memory.
+	large int
 }
 
 // errEnough stops a statement early.
@@ -194,9 +203,10 @@ func (v *view) message(r sqlitedb.Row) viewed {
 		}
 	}
 	stored.takeOrigin(r)
+	large := stored.message.BodySize()
 	m := engine.Peeked{
 		Message: stored.message, Sequence: uint64(r.Int(0)), State: engine.State(r.Int(11)),
-		BodyBytes: int(r.Int(16)), Bytes: int(r.Int(16)) + stored.message.Size(),
+		BodyBytes: int(r.Int(16)) + large, Bytes: int(r.Int(16)) + stored.message.Size(),
 		Sent: fromMS(stored.sent), Arrived: fromMS(r.Int(1)), Source: stored.origin.source,
 		Receives: int(stored.origin.receives + r.Int(13)), ReceivesHere: int(r.Int(13)),
 	}
@@ -210,5 +220,5 @@ func (v *view) message(r sqlitedb.Row) viewed {
 	if stored.origin.first > 0 {
 		m.FirstReceived = fromMS(stored.origin.first)
 	}
-	return viewed{m, r.Int(17)}
+	return viewed{m, r.Int(17), large}
 }

@@ -48,6 +48,8 @@ type writer struct {
 	nextNumber, nextID int64
 	// nextForget is when deduplication and attempt ids are looked at next.
 	nextForget int64
+	// nextBody is a lower bound on when a large body is to be removed.
+	nextBody int64
 	// latest is the time of the latest transaction.
 	latest int64
 	// graceUntil is when expiry begins after an opening that found the stored
@@ -101,7 +103,7 @@ func newWriter(c *sqlitedb.Conn, s *Store) (*writer, error) {
 	w.renewed = s.file.Renewed
 	w.startClock()
 	w.openReserve()
-	return w, nil
+	return w, w.endUploads()
 }
 
 // manyAnswered is the batch size from which the writer yields before taking the

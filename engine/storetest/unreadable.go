@@ -178,6 +178,7 @@ func testUnreadableEnds(t testing.TB, e kindEnv) {
 	e.sendKeyed(q, "c:7")
 	e.wantPassedBy(q, 7, 7)
 	e.delete(q)
+	e.clock.Advance(time.Hour) // deduplication ids may outlive their queue
 	if r := e.drain(); !r.Next.IsZero() {
 		t.Errorf("nothing is left and the next sweep is at %v", r.Next)
 	}
