@@ -70,7 +70,8 @@ func appendOptional(b []byte, m *engine.Message) []byte {
 	return b
 }
 
-func (d *reader) optional(flags byte, m *engine.Message) {
+// head reads the optional parts that have fixed lengths.
+func (d *reader) head(flags byte, m *engine.Message) {
 	if flags&hasLarge != 0 {
 		m.Large = new(engine.LargeBody)
 		copy(m.Large.ID[:], d.take(16))
@@ -79,6 +80,10 @@ func (d *reader) optional(flags byte, m *engine.Message) {
 	if flags&hasKey != 0 {
 		m.Key = engine.KeyID(d.positive())
 	}
+}
+
+func (d *reader) optional(flags byte, m *engine.Message) {
+	d.head(flags, m)
 	if l := m.Large; l != nil {
 		l.Text, l.Digest, l.Secret = d.length() != 0, d.text(), d.text()
 	}

@@ -63,6 +63,13 @@ func (all *accounts) get(name string, now int64) *account {
 	return a
 }
 
+// forget makes the next call read the size of an account again.
+func (all *accounts) forget(name string) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.byName, name)
+}
+
 // accountBytes returns the size of the other queues of a queue's account. Near
 // the limit it includes everything committed before the call. Far from it, it
 // may be a second old.

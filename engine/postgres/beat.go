@@ -94,8 +94,8 @@ func (h *heart) pulse(ctx context.Context, c *conn) error {
 	)
 	mark := h.news.mark()
 	work := h.store.newOverdue()
-	err := c.QueryRow(ctx, beatSQL, h.id, work.now, work.alarmsFrom, work.garbageFrom).
-		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard, &work.alarm, &work.garbage, &work.task, &work.arrivals)
+	err := c.QueryRow(ctx, beatSQL, h.id, work.now, work.alarmsFrom, work.garbageFrom, work.uploadsFrom).
+		Scan(&h.now, &h.snapshot, &ids, &names, &versions, &heard, &work.alarm, &work.garbage, &work.task, &work.upload, &work.arrivals)
 	if err != nil {
 		return err
 	}

@@ -29,6 +29,8 @@ func Check(ctx context.Context, o Options) error {
 			return err
 		case version > schema.Version:
 			return schema.ErrNewer
+		case version < piecesSince:
+			return unusable("the schema "+s.o.Schema+" is of an older version; run `queues migrate` first", nil)
 		}
 		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+patient); err != nil {
 			return err

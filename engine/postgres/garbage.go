@@ -18,12 +18,15 @@ const garbageRows = 500
 
 // collectGarbageSQL does a step for the epoch that has waited longest and that
 // no other node is collecting. Unless that was its last step, the epoch goes to
-// the end of the line.
+// the end of the line. It finds a message's large body as codec.DecodeHead does. To spare
+// every sweep a statement, it also says when the first upload ends.
 const collectGarbageSQL = `with
 	g as (delete from garbage where ctid = (
 		select ctid from garbage where at >= $1 order by at, epoch limit 1 for update skip locked) returning *),
 	m as (delete from message where ctid = any(array(select r.ctid from g cross join lateral (
-		select ctid from message where epoch = g.epoch and id >= g.next_id order by id limit $2) r)) returning id),
+		select ctid from message where epoch = g.epoch and id >= g.next_id order by id limit $2) r)) returning id, substr(meta, 1, 33) as head),
+	loose as (insert into upload (body, until) select encode(substr(head, 18), 'hex')::uuid, $3 from m
+		where substr(head, 1, 1) in ('\x05', '\x07') and length(head) = 33 on conflict do nothing),
 	d as (delete from delivery where ctid = any(array(select r.ctid from g cross join lateral (
 		select ctid from delivery where epoch = g.epoch and id between g.next_id and (select max(id) from m) order by id limit $2) r))),
 	p as (delete from grp where ctid = any(array(select r.ctid from g cross join lateral (
@@ -32,18 +35,24 @@ const collectGarbageSQL = `with
 	again as (insert into garbage (epoch, next_id, next_grp)
 		select epoch, coalesce((select max(id) + 1 from m), next_id), coalesce((select max(grp::text collate "C")::uuid from p), next_grp)
 		from g where (select count(*) from m) = $2 or (select count(*) from p) = $2)
-	select exists (select from g), least((select at from garbage where at >= $1 order by at, epoch limit 1), ` + databaseNow + `), ` + databaseNow
+	select exists (select from g), least((select at from garbage where at >= $1 order by at, epoch limit 1), ` + databaseNow + `), ` + databaseNow + `,
+		(select until from upload where until > 0 and until >= $4 order by until limit 1)`
 
 // collectGarbage deletes some rows that a purge or a deletion has left, and reports whether
-// there were any.
-func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, err error) {
-	var first, now int64
-	from := s.sweeps.garbage.from(s)
-	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows).Scan(&found, &first, &now); err != nil {
-		return false, err
+// there were any. It returns when the first upload ends, too.
+func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, uploadEnds int64, err error) {
+	var first, databaseTime int64
+	var until *int64
+	now, from, uploadsFrom := s.now(), s.sweeps.garbage.from(s), s.sweeps.uploads.from(s)
+	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom).Scan(&found, &first, &databaseTime, &until); err != nil {
+		return false, 0, err
 	}
-	s.sweeps.garbage.found(from, first, now)
-	return found, nil
+	if uploadEnds = window.Never; until != nil {
+		uploadEnds = *until
+	}
+	s.sweeps.garbage.found(from, first, databaseTime)
+	s.sweeps.uploads.found(uploadsFrom, uploadEnds, now)
+	return found, uploadEnds, nil
 }
 
 // Durations for litter collection, in milliseconds.

@@ -18,7 +18,7 @@ const (
 		exists (select from queue) or exists (select from record where kind > '\x00') or exists (select from arrival), nextval('number')`
 	// Rows left by deleted queues may collide with the imported numbers.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
-		delete from minute; delete from dropped; delete from cleared`
+		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece`
 	importSecretSQL = `update meta set secret = $1 where one`
 	importNumberSQL = `select setval('number', $1)`
 )
@@ -50,6 +50,7 @@ func Import(ctx context.Context, o Options, from transfer.Source, progress func(
 		im.refuseUsed, // the lock would stop nodes that serve
 		func() error { return im.exec("begin" + patient + "; lock table meta, node, queue") },
 		im.refuseUsed,
+		im.refuseOlder,
 		func() error { return im.exec(importClearSQL) },
 		func() error { return from.Queues(im.queue) },
 		func() error { return from.Sends(im.send) },
@@ -99,6 +100,14 @@ func (im *importer) refuseUsed() error {
 	}
 	im.number = max(im.number, im.store.LastNumber)
 	return nil
+}
+
+func (im *importer) refuseOlder() error {
+	var oldest int
+	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= piecesSince {
+		return err
+	}
+	return unusable("the schema's upgrade is not finished; run `queues migrate` first", nil)
 }
 
 // table names a table and, with spaces between them, the columns that an import fills.

@@ -60,7 +60,7 @@ func (qi *queueImport) message(t transfer.Message) error {
 	}
 	m := window.Message{
 		ID: t.Sequence, Arrived: t.Arrived, Sent: t.Sent, Size: int64(len(t.Meta) + len(t.Body)),
-		Group: window.GroupOf(qi.q.Kind, content.Group), Origin: (*window.Origin)(t.Origin),
+		Group: window.GroupOf(qi.q.Kind, content.Group), Origin: (*window.Origin)(t.Origin), Large: content.Large,
 	}
 	fifo := qi.q.Kind == engine.FIFO
 	switch {
@@ -74,6 +74,9 @@ func (qi *queueImport) message(t transfer.Message) error {
 	qi.state.Tally(&m, qi.q.Kind)
 	qi.done.Messages++
 	qi.done.Bytes += m.Size
+	if err := qi.pieces(m.Large); err != nil {
+		return err
+	}
 
 	var sent, run, fair, list any
 	if m.Sent < m.Arrived {
@@ -82,7 +85,7 @@ func (qi *queueImport) message(t transfer.Message) error {
 	if fifo {
 		run = [16]byte(m.Group)
 	} else {
-		fair, list = nullIfZero([16]byte(m.Group)), nullIfZero([16]byte(m.List()))
+		fair, list = nullIfZero([16]byte(m.Group)), nullIfZero([16]byte(m.List(qi.q.Kind)))
 	}
 	err = qi.add(table{"message", "epoch id arrived sent grp origin meta body"}, int(m.Size),
 		qi.q.Epoch, m.ID, m.Arrived, sent, run, m.Origin.Encode(), t.Meta, t.Body)
@@ -91,6 +94,16 @@ func (qi *queueImport) message(t transfer.Message) error {
 	}
 	return qi.add(table{"delivery", "epoch id due stamp first received previous receives place touched grp list"}, 0,
 		qi.q.Epoch, m.ID, nullIfZero(m.Due), t.Stamp, t.First, t.Last, t.Last, t.Receives, int16(m.Place), !t.Repeatable, fair, list)
+}
+
+func (im *importer) pieces(l *engine.LargeBody) error {
+	if l == nil {
+		return nil
+	}
+	return im.from.Pieces(l.ID, func(index int, data []byte) error {
+		im.done.Bytes += int64(len(data))
+		return im.add(table{"piece", "body n data"}, len(data), [16]byte(l.ID), index, data)
+	})
 }
 
 func (qi *queueImport) group(g transfer.Group) error {
@@ -137,12 +150,19 @@ func (qi *queueImport) putTasks() error {
 	return tasks.put(qi.ctx, qi.conn)
 }
 
-func (im *importer) memo(epoch, at int64, key window.Key, value []byte) error {
-	return im.add(table{"memo", "generation epoch key version at value"}, len(value), at/window.MemoSpan, epoch, [16]byte(key), firstVersion, at, value)
+func (im *importer) memo(epoch int64, m window.Memo) error {
+	for generation := range m.Generations {
+		err := im.add(table{"memo", "generation epoch key version at until value"}, len(m.Value),
+			generation, epoch, [16]byte(m.Key), firstVersion, m.At, m.Until, m.Value)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (im *importer) send(s transfer.Send) error {
-	return im.memo(s.Epoch, s.At, window.DedupKey(s.Group, s.Dedup), window.SentMemo(s.ID, s.Sequence))
+	return im.memo(s.Epoch, window.Memo{Key: window.DedupKey(s.Group, s.Dedup), At: s.At, Until: s.Until, Value: window.SentMemo(s.ID, s.Sequence)})
 }
 
 func (im *importer) attempt(a transfer.Attempt) error {
@@ -150,7 +170,7 @@ func (im *importer) attempt(a transfer.Attempt) error {
 	for _, d := range a.Deliveries {
 		value = binary.AppendUvarint(binary.AppendUvarint(value, uint64(d.Sequence)), uint64(d.Stamp))
 	}
-	return im.memo(a.Epoch, a.At, window.AttemptKey(a.ID), value)
+	return im.memo(a.Epoch, window.Memo{Key: window.AttemptKey(a.ID), At: a.At, Until: a.At + window.MemoSpan, Value: value})
 }
 
 func (im *importer) record(r engine.Record) error {

@@ -38,13 +38,20 @@ func (s *Store) otherBytes(ctx context.Context, e *entry, limit int64) (int64, e
 // Send stores messages.
 func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
 	return onQueue(ctx, s, p.Queue, func(e *entry, sent *[]engine.Sent) error {
+		bytes, large := 0, false
+		for i := range p.Messages {
+			m := &p.Messages[i]
+			if bytes += m.Size(); m.Large != nil {
+				bytes, large = bytes-int(m.Large.Bytes), true // its pieces are stored already
+			}
+		}
+		if large { // it may take more than ampleRoom
+			s.accounts.forget(e.Name.Account)
+			defer s.accounts.forget(e.Name.Account)
+		}
 		others, err := s.otherBytes(ctx, e, p.Limits.Account)
 		if err != nil {
 			return err
-		}
-		bytes := 0
-		for i := range p.Messages {
-			bytes += p.Messages[i].Size()
 		}
 		return s.submit(ctx, e, "a send", bytes, &call{
 			expect: func(w *window.Window) { w.ExpectSend(&p) },
@@ -63,7 +70,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		return s.submit(ctx, e, "a receive", 0, &call{
 			expect: func(w *window.Window) { w.ExpectReceive(&p) },
 			run: func(w *window.Window) (err error) {
-				repeated = w.Repeats(p.AttemptID)
+				repeated = w.Repeats(&p)
 				*res, err = w.Receive(p)
 				return err
 			},

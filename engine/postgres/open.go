@@ -15,8 +15,6 @@ import (
 
 // Store is one node of an [engine.Store] in PostgreSQL.
 type Store struct {
-	engine.PieceStore // not implemented yet
-
 	o      Options
 	log    *slog.Logger
 	secret [32]byte
@@ -27,13 +25,17 @@ type Store struct {
 	pool   *pool
 	// shared is a semaphore for the connections used outside the lanes.
 	shared chan struct{}
-	lanes  []*lane
+	// pieceWrites and pieceReads leave some of those to other calls.
+	pieceWrites, pieceReads chan struct{}
+	lanes                   []*lane
 	// writeTexts has the result of writeStatement for each set of parts.
 	writeTexts sync.Map
 
 	watchdog  watchdog
 	condition condition
 	history   history
+	// upgraded is true once the schema is known to admit no node that lacks large and encrypted messages.
+	upgraded atomic.Bool
 
 	clock    clock
 	registry *registry
@@ -57,6 +59,7 @@ func newStore(o Options) (*Store, error) {
 	}
 	d := &dialer{url: o.URL, schema: o.Schema}
 	s := &Store{o: o, log: o.Log, dialer: d, shared: make(chan struct{}, sharedConnections)}
+	s.pieceWrites, s.pieceReads = make(chan struct{}, pieceWriters), make(chan struct{}, pieceReaders)
 	s.pool = newPool(o.Lanes+sharedConnections+1, d.dial) // one for the watchdog
 	s.registry = newRegistry(s)
 	s.node = newNode(s)

@@ -5,23 +5,24 @@ import "queues/engine"
 // overdueAfter is how long work may wait, in milliseconds, before every node tries it.
 const overdueAfter = 1000
 
-// overdueColumns are a part of [beatSQL]: the times of the first alarm, garbage and step
-// of a move task, and whether anybody has ever sent in SQL.
+// overdueColumns are a part of [beatSQL]: the times of the first alarm, garbage, step
+// of a move task and end of an upload, and whether anybody has ever sent in SQL.
 const overdueColumns = `least((select at from alarm where at >= $3 and at < $2 order by at, queue limit 1), $2),
 	least((select at from garbage where at >= $4 order by at, epoch limit 1), ` + databaseNow + `),
 	least((select min(greatest(m.due, m.stepped)) from ` + activeTasks + `), $2),
+	least((select until from upload where until > 0 and until >= $5 and until < $2 order by until limit 1), $2),
 	pg_sequence_last_value('arrival_number') is not null`
 
 // overdue is the heartbeat's check for abandoned background work: the node that
 // knew of it has died, or a notification was lost.
 type overdue struct {
-	now, alarmsFrom, garbageFrom int64
-	alarm, garbage, task         int64
-	arrivals                     bool
+	now, alarmsFrom, garbageFrom, uploadsFrom int64
+	alarm, garbage, task, upload              int64
+	arrivals                                  bool
 }
 
 func (s *Store) newOverdue() overdue {
-	return overdue{now: s.now(), alarmsFrom: s.sweeps.alarms.from(s), garbageFrom: s.sweeps.garbage.from(s)}
+	return overdue{now: s.now(), alarmsFrom: s.sweeps.alarms.from(s), garbageFrom: s.sweeps.garbage.from(s), uploadsFrom: s.sweeps.uploads.from(s)}
 }
 
 // wake wakes the workers that have work. written is true if transactions have
@@ -29,13 +30,14 @@ func (s *Store) newOverdue() overdue {
 func (o overdue) wake(s *Store, databaseTime int64, written bool) {
 	s.sweeps.alarms.found(o.alarmsFrom, o.alarm, o.now)
 	s.sweeps.garbage.found(o.garbageFrom, o.garbage, databaseTime)
+	s.sweeps.uploads.found(o.uploadsFrom, o.upload, o.now)
 	if o.arrivals && written {
 		s.intake.glance.ring()
 	}
 	if s.o.Wakeups == nil {
 		return
 	}
-	if o.alarm < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(s.sweeps.litter.ended.Load(), o.now, fullLook) {
+	if min(o.alarm, o.upload) < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(s.sweeps.litter.ended.Load(), o.now, fullLook) {
 		s.o.Wakeups.Prompt(engine.Sweeping)
 	}
 	if o.task < o.now-overdueAfter {

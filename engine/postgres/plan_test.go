@@ -26,6 +26,7 @@ var excused = map[string][]string{
 	"updateRecordSQL": {"filter on record_pkey (version = $3)"},
 	"returnLeaseSQL":  {"filter on lease_pkey (holder = $2)"},
 	"readArrivalsSQL": {"filter on arrival_pkey (queue = ANY"},
+	"nextPieceSQL":    {"filter on upload_pkey ("},
 	"trimDroppedSQL":  {"filter on dropped_pkey (deleted < $1)"},
 	// They read all active move tasks.
 	"beatSQL":      {"no start in moving_pkey"},
@@ -64,6 +65,8 @@ var bigTables = map[string]string{
 	"move":     `q, i, i, i, ''`,
 	"moving":   `i`,
 	"arrival":  `i, q::text::xid8, q, now(), g, 1, null, '', '', '', '', null, null, null, null, ''`,
+	"upload":   `md5(i::text)::uuid, q, i, i, i`,
+	"piece":    `g, i, ''`,
 	"cleared":  `i, pg_current_snapshot(), i, i`,
 }
 

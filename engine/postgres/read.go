@@ -1,9 +1,12 @@
 package postgres
 
 import (
+	"bytes"
+
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"queues/engine/codec"
 	"queues/engine/postgres/window"
 )
 
@@ -12,9 +15,11 @@ import (
 const (
 	fromAsks = ` from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[], $5::bigint[], $6::bigint[])
 		with ordinality a(epoch, key, start, start_id, most, inline, n) cross join lateral `
-	messageSize    = `octet_length(m.meta) + octet_length(m.body)`
+	messageSize = `octet_length(m.meta) + octet_length(m.body)`
+	// Without its content a message comes with codec.HeadBytes of meta.
 	selectMessages = `select a.n, m.id, m.arrived, m.sent, ` + messageSize + `, coalesce(m.grp, d.grp), m.origin,
-		case when ` + messageSize + ` <= a.inline then m.meta end, case when ` + messageSize + ` <= a.inline then m.body end,
+		case when ` + messageSize + ` <= a.inline then m.meta else substr(m.meta, 1, 49) end,
+		case when ` + messageSize + ` <= a.inline then m.body end,
 		d.place, d.due, d.stamp, d.first, d.received, d.previous, d.receives, d.touched` + fromAsks
 	withDelivery = ` m left join lateral (select * from delivery where epoch = a.epoch and id = m.id limit 1) d on true`
 	withMessage  = ` d cross join lateral (select * from message where epoch = a.epoch and id = d.id limit 1) m`
@@ -36,13 +41,17 @@ const (
 	readGroupSQL = selectGroups + `(select * from grp where epoch = a.epoch and grp = a.key order by version desc limit 1) g`
 	readLineSQL  = selectGroups + `(select * from grp where epoch = a.epoch and turn >= a.start order by turn limit a.most) g`
 
-	// newestMemo finds the memo of a.key that is valid at the time a.start:
-	// window.MemoSpan.
+	// newestMemo finds the memo of a.key that is valid at the time a.start. The
+	// number is window.MemoSpan.
 	newestMemo = `(select m.* from (values (0), (1)) back(n) cross join lateral (
-			select at, value from memo where generation = a.start / 300000 - back.n and epoch = a.epoch and key = a.key
+			select at, coalesce(until, at + 300000) as until, value from memo
+			where generation = a.start / 300000 - back.n and epoch = a.epoch and key = a.key
 			order by version desc limit 1) m
-		where m.at > a.start - 300000 limit 1) m`
-	readMemoSQL = `select a.n, m.at, m.value` + fromAsks + newestMemo
+		where m.until > a.start limit 1) m`
+	readMemoSQL = `select a.n, m.at, m.until, m.value` + fromAsks + newestMemo
+
+	// The lock keeps a sweep, a drop and a further piece away until the send has committed.
+	readUploadSQL = `select a.n, u.*` + fromAsks + `(select queue, pieces, until from upload where body = a.key limit 1 for update) u`
 )
 
 // readStatement returns the statement for a kind of ask, and the function that
@@ -67,6 +76,8 @@ func readStatement(kind window.ListKind) (string, func(pgx.Rows, []*window.Ask) 
 		return readGroupSQL, takeGroups
 	case window.OneMemo:
 		return readMemoSQL, takeMemos
+	case window.OneUpload:
+		return readUploadSQL, takeUploads
 	}
 	return readMessageSQL, takeMessages
 }
@@ -96,11 +107,11 @@ func takeMessages(rows pgx.Rows, asks []*window.Ask) error {
 		row                                                          window.Message
 		sent, place, due, stamp, first, received, previous, receives pgtype.Int8
 		group                                                        pgtype.UUID
-		origin, body                                                 pgtype.DriverBytes
+		origin, meta, body                                           pgtype.DriverBytes
 		touched                                                      pgtype.Bool
 	)
 	_, err := pgx.ForEachRow(rows, []any{
-		&n, &row.ID, &row.Arrived, &sent, &row.Size, &group, &origin, &row.Meta, &body,
+		&n, &row.ID, &row.Arrived, &sent, &row.Size, &group, &origin, &meta, &body,
 		&place, &due, &stamp, &first, &received, &previous, &receives, &touched,
 	}, func() error {
 		m := row
@@ -108,8 +119,12 @@ func takeMessages(rows pgx.Rows, asks []*window.Ask) error {
 			m.Sent = sent.Int64
 		}
 		m.Delivery = window.Delivery{
-			Place: window.Place(place.Int64), Due: due.Int64, Stamp: stamp.Int64, First: first.Int64,
+			Due: due.Int64, Stamp: stamp.Int64, First: first.Int64,
 			Received: received.Int64, Previous: previous.Int64, Receives: receives.Int64, Touched: touched.Bool,
+		}
+		m.SetStoredPlace(place.Int64)
+		if m.Key, m.Large = codec.DecodeHead(meta); body != nil {
+			m.Meta = bytes.Clone(meta)
 		}
 		m.Origin, m.Damage = window.DecodeOrigin(origin)
 		asks[n-1].Messages = append(asks[n-1].Messages, &m)
@@ -133,8 +148,18 @@ func takeGroups(rows pgx.Rows, asks []*window.Ask) error {
 func takeMemos(rows pgx.Rows, asks []*window.Ask) error {
 	var n int64
 	var m window.Memo
-	_, err := pgx.ForEachRow(rows, []any{&n, &m.At, &m.Value}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&n, &m.At, &m.Until, &m.Value}, func() error {
 		asks[n-1].Memo = m
+		return nil
+	})
+	return err
+}
+
+func takeUploads(rows pgx.Rows, asks []*window.Ask) error {
+	var n int64
+	var u window.Upload
+	_, err := pgx.ForEachRow(rows, []any{&n, &u.Queue, &u.Pieces, &u.Until}, func() error {
+		asks[n-1].Upload = u
 		return nil
 	})
 	return err

@@ -41,6 +41,11 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 
 // PutRecord stores or removes a record that still has the version given.
 func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if r.Kind == dataKeyKind {
+		if err := s.needUpgrade(ctx, "encryption"); err != nil {
+			return engine.Record{}, err
+		}
+	}
 	return ask(ctx, s, func(ctx context.Context, c *conn) (stored engine.Record, err error) {
 		if _, err := c.Exec(ctx, "begin"); err != nil {
 			return stored, err

@@ -37,8 +37,8 @@ const (
 
 // sweeps holds a node's state between sweeps. It is only an optimization.
 type sweeps struct {
-	alarms, garbage beginning
-	litter          litter
+	alarms, garbage, uploads beginning
+	litter                   litter
 }
 
 // beginning is where a scan in the order of time starts. Before it are only deleted rows,
@@ -84,12 +84,19 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	r, failure := s.sweepQueues(ctx)
 	// Also after a failure: a damaged queue must not fill the disk.
 	err := s.with(ctx, func(ctx context.Context, c *conn) error {
-		garbage, err := s.collectGarbage(ctx, c)
+		garbage, uploadEnds, err := s.collectGarbage(ctx, c)
 		if err != nil {
 			return err
 		}
+		pieces, err := s.collectPieces(ctx, c, uploadEnds)
+		if err != nil {
+			return err
+		}
+		if r.Next.IsZero() || !pieces.Next.IsZero() && pieces.Next.Before(r.Next) {
+			r.Next = pieces.Next
+		}
 		litter, err := s.sweeps.litter.collect(ctx, c, s.now())
-		r.More = r.More || garbage || litter
+		r.More = r.More || garbage || pieces.More || litter
 		return err
 	})
 	if r.More && err == nil {

@@ -85,7 +85,7 @@ func TestSweepWalksDeletedRowsOnce(t *testing.T) {
 	b.sql.do("delete from alarm; delete from garbage; delete from memo")
 	look := func() [2]int {
 		o := b.newOverdue()
-		return [...]int{b.pages(nextAlarmsSQL, o.alarmsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1)}
+		return [...]int{b.pages(nextAlarmsSQL, o.alarmsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom)}
 	}
 	if n := b.pages(nextAlarmsSQL, 0, b.now(), 1); n < 50 {
 		t.Fatalf("the deleted rows cost only %d pages", n)

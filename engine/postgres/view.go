@@ -39,10 +39,11 @@ const (
 // clock what no exchange has promoted or expired yet. After an error it finds
 // nothing more.
 type view struct {
-	ctx   context.Context
-	conn  *conn
-	log   *slog.Logger
-	queue *engine.Queue
+	ctx    context.Context
+	conn   *conn
+	log    *slog.Logger
+	queue  *engine.Queue
+	number int64
 	window.State
 	// expiredUntil is the last send time whose retention is over.
 	now, expiredUntil int64
@@ -79,7 +80,7 @@ func (s *Store) openView(ctx context.Context, c *conn, e *entry) (*view, error) 
 	if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"); err != nil {
 		return nil, err
 	}
-	v := &view{ctx: ctx, conn: c, log: s.log, expiredUntil: -1}
+	v := &view{ctx: ctx, conn: c, log: s.log, number: e.number, expiredUntil: -1}
 	var data []byte
 	v.each(viewStateSQL, []any{e.number}, []any{&data}, func() (err error) {
 		v.State, err = window.DecodeState(data)
@@ -130,7 +131,7 @@ func (v *view) group(key window.Key) (g window.Group) {
 type viewed struct {
 	engine.Peeked
 	group window.Key
-	// size is no less than the message's [engine.Message.Size].
+	// size is no less than the message's [engine.Message.Size] without a large body.
 	size int64
 }
 
@@ -142,8 +143,10 @@ func (v *view) live(ids ...int64) []viewed {
 	found := slices.Grow([]viewed(nil), len(ids))
 	var m window.Message
 	var origin []byte
-	scans := []any{&m.ID, &m.Arrived, &m.Sent, &m.Size, &origin, (*[16]byte)(&m.Group), (*int16)(&m.Place), &m.Due, &m.Receives, &m.First, &m.Received}
+	var place int64
+	scans := []any{&m.ID, &m.Arrived, &m.Sent, &m.Size, &origin, (*[16]byte)(&m.Group), &place, &m.Due, &m.Receives, &m.First, &m.Received}
 	v.each(viewMessagesSQL, []any{v.Epoch, ids}, scans, func() (err error) {
+		m.SetStoredPlace(place)
 		m.Origin, err = window.DecodeOrigin(origin)
 		v.noteDamage(m.ID, err)
 		if m.Sent > v.expiredUntil && (m.ID > v.CutID || m.Sent > v.CutSent) {
@@ -200,7 +203,7 @@ func (v *view) fill(messages []engine.Peeked, bodyBytes int) {
 		if v.fifo() && m.Source.Name != "" {
 			m.Dedup = m.ID.String()
 		}
-		m.BodyBytes, m.Bytes = whole, whole+m.Size()
+		m.BodyBytes, m.Bytes = whole+m.BodySize(), whole+m.Size()
 		m.Body = string(body)
 		i++
 		return nil

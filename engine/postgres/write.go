@@ -37,6 +37,9 @@ const (
 	newGroup
 	oldGroup
 	newMemo
+	timedMemo
+	takenBody
+	looseBody
 	newAlarm
 	oldAlarm
 	newMinute
@@ -79,6 +82,9 @@ func (p writePart) text() string {
 			from (select #, %, #, #, #, #, #, #) a(epoch, grp, version, head, members, hidden, turn, now)` + ok,
 		oldGroup:  remove("grp", "#, %, #", "epoch, grp, version"),
 		newMemo:   `insert into memo (generation, epoch, version, at, key, value) select * from (select #, #, #, #, %, &) a` + ok,
+		timedMemo: `insert into memo (generation, epoch, version, at, until, key, value) select * from (select #, #, #, #, #, %, &) a` + ok,
+		takenBody: `delete from upload where body = any (array(select * from (select %) a` + ok + `))`,
+		looseBody: `insert into upload (until, body) select * from (select #, %) a` + ok + ` on conflict (body) do update set queue = 0, until = excluded.until`,
 		newAlarm:  `insert into alarm (at, queue) select * from (select #, #) a` + ok,
 		oldAlarm:  remove("alarm", "#, #", "at, queue"),
 		newMinute: `insert into minute (queue, minute, figures) select * from (select #, #, &) a` + ok,
@@ -143,7 +149,14 @@ func (t *write) add(w *window.Window, c *window.Changes, verify bool) {
 		t[oldGroup].row().ints(w.Epoch).keys(g.Key).ints(g.Version)
 	}
 	for _, m := range c.Memos {
-		t[newMemo].row().ints(m.At/window.MemoSpan, w.Epoch, w.Version, m.At).keys(m.Key).bytes(m.Value)
+		t.addMemo(w, m)
+	}
+	for id, body := range c.Bodies {
+		if body.Loose {
+			t[looseBody].row().ints(w.Now).keys(window.Key(id))
+		} else if body.Taken {
+			t[takenBody].row().keys(window.Key(id))
+		}
 	}
 	if w.Alarm != c.Before.Alarm {
 		if t[oldAlarm].row().ints(c.Before.Alarm, w.Number); w.Alarm != window.Never {
@@ -155,10 +168,20 @@ func (t *write) add(w *window.Window, c *window.Changes, verify bool) {
 	}
 }
 
+func (t *write) addMemo(w *window.Window, m window.Memo) {
+	if m.Until-m.At == window.MemoSpan {
+		t[newMemo].row().ints(m.At/window.MemoSpan, w.Epoch, w.Version, m.At).keys(m.Key).bytes(m.Value)
+		return
+	}
+	for generation := range m.Generations {
+		t[timedMemo].row().ints(generation, w.Epoch, w.Version, m.At, m.Until).keys(m.Key).bytes(m.Value)
+	}
+}
+
 func (t *write) addMessage(w *window.Window, m *window.Message) {
-	run, fair, list := window.Key{}, m.Group, m.List()
+	run, fair, list := window.Key{}, m.Group, m.List(w.Queue.Kind)
 	if w.Queue.Kind == engine.FIFO {
-		run, fair, list = m.Group, window.Key{}, window.Key{}
+		run, fair = m.Group, window.Key{}
 	}
 	message, delivery := m.Rows()
 	switch message {
@@ -180,7 +203,7 @@ func (t *write) addMessage(w *window.Window, m *window.Message) {
 	if m.Touched {
 		touched = 1
 	}
-	t[part].row().ints(w.Epoch, m.ID, m.Due, m.Stamp, m.First, m.Received, m.Previous, m.Receives, int64(m.Place), touched).keys(fair, list)
+	t[part].row().ints(w.Epoch, m.ID, m.Due, m.Stamp, m.First, m.Received, m.Previous, m.Receives, m.StoredPlace(), touched).keys(fair, list)
 }
 
 // queue adds the statement to a batch, unless it has no parts. It sets holds to false if a

@@ -31,7 +31,7 @@ const (
 	statesSQL  = `select queue, version, token, epoch, latest, bytes, data from state`
 	alarmsSQL  = `select queue, at from alarm`
 	minutesSQL = `select queue, minute, figures from minute`
-	memosSQL   = `select epoch, generation, version, at, octet_length(value) from memo`
+	memosSQL   = `select epoch, generation, version, at, coalesce(until, at + 300000), octet_length(value) from memo`
 	tasksSQL   = `select queue, coalesce(tasks, '[]'), moving.queue is not null from move full join moving using (queue)`
 )
 
@@ -43,6 +43,7 @@ type queue struct {
 	// stored is nil unless a state was read, and counted is what the rows add up to.
 	stored  *window.State
 	counted window.State
+	shelves map[window.Shelf]window.Extent
 	// arrived is the time of arrival of the last message seen.
 	arrived int64
 }
@@ -66,7 +67,7 @@ func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
 		return nil, err
 	}
 	a := &audit{byNumber: map[int64]*queue{}, byEpoch: map[int64]*queue{}, garbage: map[int64]bool{}, broken: map[string]int{}}
-	for _, step := range []func(){a.queues, a.states, a.alarms, a.messages, a.groups, a.memos, a.minutes, a.tasks} {
+	for _, step := range []func(){a.queues, a.states, a.alarms, a.messages, a.bodies, a.groups, a.memos, a.minutes, a.tasks} {
 		step()
 	}
 	if err := c.SendBatch(ctx, &a.batch).Close(); err != nil {
@@ -101,7 +102,7 @@ func (a *audit) queues() {
 	var kind int16
 	a.each(queuesSQL, []any{&number, &row.revision, &row.name, &kind, &settings, &tags, &a.lastNumber}, func() {
 		q := row
-		q.Kind, q.counted = engine.Kind(kind), window.NewState(0, 0, 0)
+		q.Kind, q.counted, q.shelves = engine.Kind(kind), window.NewState(0, 0, 0), map[window.Shelf]window.Extent{}
 		if codec.DecodeSettings(string(settings), string(tags), &q.Queue) != nil || q.Kind > engine.FIFO {
 			a.report("a queue that cannot be read", "queue %s", q.name)
 		}
@@ -153,10 +154,12 @@ func (a *audit) alarms() {
 
 // memos skips the memos of other epochs, which are deleted by age.
 func (a *audit) memos() {
-	var epoch, generation, version, at, size int64
-	a.each(memosSQL, []any{&epoch, &generation, &version, &at, &size}, func() {
+	var epoch, generation, version, size int64
+	var m window.Memo
+	a.each(memosSQL, []any{&epoch, &generation, &version, &m.At, &m.Until, &size}, func() {
 		q := a.byEpoch[epoch]
-		if q != nil && (!q.fifo() || generation != at/window.MemoSpan || at > q.stored.Latest || version > q.stored.Version || size == 0) {
+		timely := m.Until-m.At <= window.Millis(engine.MaxDedupWindow) && slices.Contains(slices.Collect(m.Generations), generation)
+		if q != nil && (!q.fifo() || !timely || m.At > q.stored.Latest || version > q.stored.Version || size == 0) {
 			a.report("a deduplication id or attempt that cannot be", "queue %s", q.name)
 		}
 	})
@@ -209,6 +212,9 @@ func (a *audit) compare(q *queue) {
 		if !covers(list, rows.Lists[kind]) {
 			a.report("a list that differs from the rows", "queue %s, list %d says %+v, is %+v", q.name, kind, list, rows.Lists[kind])
 		}
+	}
+	if !maps.EqualFunc(maps.Collect(st.Shelves), q.shelves, covers) {
+		a.report("shelves that differ from the rows", "queue %s", q.name)
 	}
 	if st.Alarm != rows.Alarm {
 		a.report("an alarm that differs from the state", "queue %s", q.name)

@@ -19,8 +19,8 @@ const (
 			coalesce(r.first, 0), coalesce(r.members, 0), coalesce(r.hidden, 0), coalesce(r.open, false),
 			count(*) over (partition by epoch, grp), lag(turn) over (partition by epoch order by turn)
 		from grp g full join (
-			select epoch, m.grp, min(id) as first, count(*) as members, count(due) as hidden,
-				min(id) = min(id) filter (where due is null) as open
+			select epoch, m.grp, min(id) as first, count(*) as members, count(due) + count(list) as hidden,
+				min(id) = min(id) filter (where due is null and list is null) as open
 			from message m left join delivery using (epoch, id) where m.grp is not null group by epoch, m.grp
 			union all
 			select epoch, grp, min(id) filter (where place = 3), count(*) filter (where place = 3), count(*) filter (where place = 2), bool_or(place = 3)
@@ -46,11 +46,11 @@ type messageRow struct {
 }
 
 func (a *audit) messages() {
-	var epoch int64
+	var epoch, place int64
 	var m messageRow
 	scans := []any{
 		&epoch, &m.ID, &m.Arrived, &m.sent, &m.run, &m.origin, &m.Meta, &m.Size, &m.delivered,
-		(*int16)(&m.Place), &m.due, &m.First, &m.Received, &m.Receives, &m.fair, &m.list,
+		&place, &m.due, &m.First, &m.Received, &m.Receives, &m.fair, &m.list,
 	}
 	a.each(messagesSQL, scans, func() {
 		q := a.owner(epoch, "a message of no queue")
@@ -60,6 +60,8 @@ func (a *audit) messages() {
 		if m.Sent, m.Due, m.Size = m.Arrived, m.due.Int64, m.Size+int64(len(m.Meta)); m.sent.Valid {
 			m.Sent = m.sent.Int64
 		}
+		m.SetStoredPlace(place)
+		m.Key, m.Large = codec.DecodeHead(m.Meta)
 		if m.Group = m.fair.Bytes; q.fifo() {
 			m.Group = m.run.Bytes
 		}
@@ -68,6 +70,11 @@ func (a *audit) messages() {
 		}
 		if q.arrived = m.Arrived; m.hasPlace() {
 			q.counted.Tally(&m.Message, q.Kind)
+		}
+		if m.Aside {
+			extent := q.shelves[m.Shelf()]
+			extent.Include(m.ID)
+			q.shelves[m.Shelf()] = extent
 		}
 	})
 	a.each(strayDeliveriesSQL, []any{&epoch, &m.ID}, func() {
@@ -94,7 +101,7 @@ func (m *messageRow) breaks(q *queue) string {
 		return "a message in the wrong group"
 	case !m.placeFits(q):
 		return "a delivery in a state that cannot be"
-	case q.fifo() && m.list.Valid, !q.fifo() && m.list.Bytes != m.List():
+	case m.list.Bytes != m.List(q.Kind):
 		return "a message in the wrong list"
 	}
 	return ""
@@ -102,6 +109,9 @@ func (m *messageRow) breaks(q *queue) string {
 
 func (m *messageRow) placeFits(q *queue) bool {
 	if m.due.Valid != m.Place.Hidden() || m.Receives < 0 || (m.Receives == 0) != (m.First == 0) {
+		return false
+	}
+	if m.Aside && (m.Key == 0 || m.Place.Hidden()) {
 		return false
 	}
 	switch m.Place {

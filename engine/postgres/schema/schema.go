@@ -24,7 +24,7 @@ import (
 
 // Version is the number of the last migration. Each node records it in the
 // table node.
-const Version = 1
+const Version = 3
 
 //go:embed migrations/*.sql
 var files embed.FS

@@ -19,6 +19,7 @@ type Changes struct {
 	// Groups have the Version of the row that they replace.
 	Groups []Group
 	Memos  []Memo
+	Bodies map[engine.BodyID]BodyChange
 	// Minute is one that has ended; its Number is zero for none.
 	Minute codec.Minute
 	Report engine.Report
@@ -55,7 +56,7 @@ func rowChange(was, is, differs bool) RowChange {
 // Changes finishes the rules' work and returns what to write. If the write
 // succeeds, [Window.Committed] must follow.
 func (w *Window) Changes() Changes {
-	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Report: w.tx.report}
+	c := Changes{Before: &w.stored, Assumed: w.tx.assumed, Messages: w.tx.messages, Bodies: w.tx.bodies, Report: w.tx.report}
 	if c.Report.Queue = w.Queue.ID; !w.offers() && w.nextSweep() > w.Now && w.Epoch == w.stored.Epoch {
 		c.Report.Ready = 0 // a receive that woke would find nothing
 	}
@@ -69,6 +70,7 @@ func (w *Window) Changes() Changes {
 	for i := range w.lists {
 		w.lists[i].storeFloor()
 	}
+	w.storeShelves()
 	w.Alarm = min(w.Alarm, w.nextSweep())
 	if ended, keep := w.Ledger.Record(w.Now, w.tx.totals, w.Counts().Level()); keep {
 		c.Minute, w.Ledger.Closed = ended, ended.Number
@@ -89,7 +91,7 @@ func (l *list) storeFloor() {
 // [Window.Weight] to about weight bytes or less.
 func (w *Window) Committed(weight int) {
 	for _, m := range w.tx.messages {
-		if m.gone || m.Place.Hidden() || m.Size > inlineBytes {
+		if m.gone || m.Place.Hidden() || m.Aside || m.Size > inlineBytes {
 			w.dropContent(m)
 		}
 		if m.gone {

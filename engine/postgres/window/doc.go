@@ -15,6 +15,7 @@
 //   - list.go, read.go, prefetch.go: how rows come into a window
 //   - window.go, group.go: how rows change
 //   - settle.go, work.go: what time does, and how much at once
-//   - send.go, offer.go, receive.go, receipt.go, move.go, edit.go, queue.go: the calls
+//   - send.go, offer.go, merge.go, receive.go, receipt.go, move.go, edit.go, queue.go: the calls
+//   - aside.go, bodies.go: messages that a receive cannot read, and who owns a large body
 //   - changes.go: how rows leave a window
 package window

@@ -8,8 +8,8 @@ import "queues/engine"
 func (w *Window) Edit(p engine.EditParams, otherAccountBytes int64, targets []*Window) ([]engine.Edited, error) {
 	w.loadEdited(p.Edits)
 	err := p.CheckGrowth(otherAccountBytes+w.Bytes, func(e engine.Edit) (int64, error) {
-		if m := w.find(int64(e.Sequence)); m != nil {
-			return storedSize(&e.Content.Message) - m.Size, nil
+		if m := w.find(int64(e.Sequence)); m != nil && m.keepsBody(e.Content) {
+			return storedSize(&e.Content.Message) - m.Bytes(), nil
 		}
 		return 0, nil
 	})
@@ -77,6 +77,8 @@ func (w *Window) editMove(e engine.Edit, m *Message, to *Window) (none engine.Se
 	switch {
 	case to == nil || to == w && e.Op == engine.EditDeadLetter:
 		return none, refuse(engine.NoTarget, "there is no other queue with the target's id")
+	case e.Content != nil && !m.keepsBody(e.Content):
+		return none, refuse(engine.BodyGone, "the large body is not that of the message")
 	case e.Content != nil:
 		return w.resend(m, to, *e.Content), nil
 	case to.Queue.Kind != w.Queue.Kind:

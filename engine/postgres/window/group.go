@@ -47,7 +47,7 @@ func (w *Window) adoptGroup(row Group) {
 // countInGroup is the part of count for the group of a message.
 func (w *Window) countInGroup(m *Message, n int64) {
 	g := w.group(m.Group)
-	if m.Place == InFlight || m.Place == Delayed && w.fifo() {
+	if m.Place == InFlight || w.fifo() && (m.Place == Delayed || m.Aside) {
 		g.Hidden += n
 	}
 	if !g.dirty {
@@ -90,10 +90,11 @@ func (w *Window) reline() {
 // mixed reports whether a FIFO group has both hidden and visible messages.
 func (g *group) mixed() bool { return g.Hidden > 0 && g.Hidden < g.Members.Size }
 
-// available reports whether the first message of a FIFO group is visible.
+// available reports whether the first message of a FIFO group is visible and on no shelf.
 func (w *Window) available(g *group) bool {
 	if g.mixed() {
-		return !w.head(g).Place.Hidden()
+		head := w.head(g)
+		return !head.Place.Hidden() && !head.Aside
 	}
 	return g.Hidden < g.Members.Size
 }

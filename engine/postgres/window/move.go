@@ -81,7 +81,7 @@ func (w *Window) loadMoving(to *Window, messages []*Message) {
 func (w *Window) moveDeadLetter(m *Message, to *Window) engine.Sent {
 	content, origin := w.content(m), m.history()
 	origin.Source = w.Queue.Name
-	letter := &Message{Sent: min(m.Sent, to.Now), Group: m.Group, Origin: &origin, Meta: m.Meta, Body: m.Body}
+	letter := &Message{Sent: min(m.Sent, to.Now), Group: m.Group, Origin: &origin, Key: m.Key, Large: m.Large, Meta: m.Meta, Body: m.Body}
 	if to.fifo() {
 		letter.Sent = to.Now
 		if to.LastID+1 == m.ID { // each queue counts for itself, and the sequence number must change
@@ -89,6 +89,7 @@ func (w *Window) moveDeadLetter(m *Message, to *Window) engine.Sent {
 		}
 	}
 	w.remove(m)
+	w.setLoose(m.Large, false)
 	to.insert(letter, 0)
 	w.tx.totals.DeadLettered++
 	to.tx.totals.DeadArrived++
@@ -110,6 +111,7 @@ func (w *Window) resend(m *Message, to *Window, n engine.NewMessage) engine.Sent
 		n.Dedup = n.ID.String()
 	}
 	w.remove(m)
+	w.setLoose(n.Large, false)
 	sent := to.store(n)
 	to.reline()
 	return sent

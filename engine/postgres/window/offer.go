@@ -1,9 +1,6 @@
 package window
 
-import (
-	"slices"
-	"sort"
-)
+import "sort"
 
 // verdict says how a walk over the offered messages continues.
 type verdict uint8
@@ -20,37 +17,30 @@ const (
 const noisyHeld, noisyShare = 30, 10
 
 // offer passes the receivable messages to judge in order, and reports whether
-// it reached the end. judge must not change anything.
-func (w *Window) offer(judge func(*Message) verdict) bool {
+// it reached the end. It leaves out the shelves of unreadable keys. judge must not
+// change anything.
+func (w *Window) offer(unreadable keys, judge func(*Message) verdict) bool {
 	if w.fifo() {
-		return w.offerRuns(judge)
+		return w.offerShelvedRuns(unreadable, judge) && w.offerRuns(judge)
 	}
 	if w.CutID != 0 {
 		w.offerBehindExpired(judge)
 		return false
 	}
 	quiet := merge{w: w, line: true, cursors: []cursor{{list: &w.lists[FreshList]}, {list: &w.lists[ReadyList]}}}
-	return quiet.run(judge) && w.offerLate(false, judge) && (&merge{w: w, cursors: quiet.noisy}).run(judge) && w.offerLate(true, judge)
+	return quiet.withShelves(Ready, quietSide, unreadable).run(judge) &&
+		w.offerLate(quietSide, unreadable, judge) &&
+		(&merge{w: w, cursors: quiet.noisy}).withShelves(Ready, noisySide, unreadable).run(judge) &&
+		w.offerLate(noisySide, unreadable, judge)
 }
 
-// offerLate offers the late messages of the noisy groups, or of the others. Far
-// back in the list all count as noisy, which bounds the search. It returns
-// false when told to stop.
-func (w *Window) offerLate(noisy bool, judge func(*Message) verdict) bool {
-	l := &w.lists[LateList]
-	for i := 0; noisy || i < maxStep; i++ {
-		e, ok := w.at(l, i)
-		if !ok {
-			break
-		}
-		if noisy != (i >= maxStep || w.noisy(l.known()[i:])) {
-			continue
-		}
-		if v := judge(e.message); v != goOn {
-			return v != stop
-		}
+// offerLate offers the late messages of one side. It returns false when told to stop.
+func (w *Window) offerLate(of side, unreadable keys, judge func(*Message) verdict) bool {
+	if w.Count[Late] == 0 {
+		return true
 	}
-	return true
+	late := merge{w: w, cursors: []cursor{{list: &w.lists[LateList], side: of}}}
+	return late.withShelves(Late, of, unreadable).run(judge)
 }
 
 // noisy reports whether the first entry's group is noisy. If it must read that
@@ -105,15 +95,42 @@ func (w *Window) offerRuns(judge func(*Message) verdict) bool {
 		if _, ok := w.at(&w.lists[LineList], i); !ok {
 			return true
 		}
-		run := w.runInLine(i)
-		for j, v := 0, goOn; v == goOn; j++ {
-			e, ok := w.at(run, j)
-			if !ok || e.message.Place.Hidden() {
+		if !w.offerRun(w.runInLine(i), judge) {
+			return false
+		}
+	}
+}
+
+// offerShelvedRuns is offerRuns for the groups on readable shelves. They come first: they
+// were at the front of the line when they left it.
+func (w *Window) offerShelvedRuns(unreadable keys, judge func(*Message) verdict) bool {
+	const ahead = 10
+	for _, s := range w.shelves {
+		for i := 0; !unreadable.has(s.Key); i++ {
+			if i%ahead == 0 {
+				w.loadRuns(w.leading(&s.list, i+ahead, func(*Message) bool { return true }))
+			}
+			e, ok := w.at(&s.list, i)
+			if !ok {
 				break
 			}
-			if v = judge(e.message); v == stop {
+			if !w.offerRun(&w.group(e.message.Group).run, judge) {
 				return false
 			}
+		}
+	}
+	return true
+}
+
+// offerRun returns false when told to stop.
+func (w *Window) offerRun(run *list, judge func(*Message) verdict) bool {
+	for i := 0; ; i++ {
+		e, ok := w.at(run, i)
+		if !ok || e.message.Place.Hidden() {
+			return true
+		}
+		if v := judge(e.message); v != goOn {
+			return v != stop
 		}
 	}
 }
@@ -131,78 +148,4 @@ func (w *Window) runInLine(i int) *list {
 		as.read()
 	}
 	return run
-}
-
-// merge walks several lists of a standard queue together, the lowest id first.
-type merge struct {
-	w *Window
-	// cursors have not loaded their next message yet. Those in sorted have, and
-	// are ordered by its id.
-	cursors, sorted []cursor
-	// If line is set, quiet groups join when their turn comes. The next fields
-	// count the groups visited and hold the noisy ones.
-	line   bool
-	joined int
-	noisy  []cursor
-}
-
-type cursor struct {
-	list *list
-	next int
-	head *Message
-}
-
-func (m *merge) run(judge func(*Message) verdict) bool {
-	for m.sort() {
-		id := int64(Never)
-		if len(m.sorted) > 0 {
-			id = m.sorted[0].head.ID
-		}
-		if m.line && m.join(id) {
-			continue
-		}
-		if id == Never {
-			return true
-		}
-		c := m.sorted[0]
-		m.sorted = slices.Delete(m.sorted, 0, 1)
-		switch judge(c.head) {
-		case stop:
-			return false
-		case goOn:
-			m.cursors = append(m.cursors, cursor{list: c.list, next: c.next + 1})
-		}
-	}
-	return false
-}
-
-// sort moves the cursors into sorted. It returns false if a search gives up.
-func (m *merge) sort() bool {
-	for _, c := range m.cursors {
-		if !m.w.reach(c.list, c.next, true) {
-			return false
-		}
-		if known := c.list.known(); c.next < len(known) {
-			c.head = known[c.next].message
-			i := sort.Search(len(m.sorted), func(i int) bool { return m.sorted[i].head.ID > c.head.ID })
-			m.sorted = slices.Insert(m.sorted, i, c)
-		}
-	}
-	m.cursors = m.cursors[:0]
-	return true
-}
-
-// join adds the next group of the line if it has a message before an id.
-func (m *merge) join(before int64) bool {
-	e, ok := m.w.at(&m.w.lists[LineList], m.joined)
-	if !ok || e.Key > before {
-		return false
-	}
-	if m.w.Noisy(e.group.Hidden) {
-		m.noisy = append(m.noisy, cursor{list: &e.group.run})
-	} else {
-		m.cursors = append(m.cursors, cursor{list: m.w.runInLine(m.joined)})
-	}
-	m.joined++
-	return true
 }

@@ -11,17 +11,21 @@ type expected struct {
 	groups, memos []Key
 	// messages is how many the receives want together, and most what the largest wants.
 	messages, most int
+	unreadable     keys
 }
 
 // ExpectSend announces a send to [Prefetch].
 func (w *Window) ExpectSend(p *engine.SendParams) {
 	for i := range p.Messages {
-		m := &p.Messages[i].Message
+		m := &p.Messages[i]
 		if m.Group != "" {
 			w.tx.expected.groups = append(w.tx.expected.groups, GroupKey(m.Group))
 		}
 		if w.fifo() {
-			w.tx.expected.memos = append(w.tx.expected.memos, w.dedupKey(m))
+			w.tx.expected.memos = append(w.tx.expected.memos, w.dedupKey(m.Group, m.Dedup))
+		}
+		if w.fifo() && m.OtherDedup != "" {
+			w.tx.expected.memos = append(w.tx.expected.memos, w.dedupKey(m.Group, m.OtherDedup))
 		}
 	}
 }
@@ -32,7 +36,7 @@ func (w *Window) ExpectReceive(p *engine.ReceiveParams) {
 		return
 	}
 	e := &w.tx.expected
-	e.messages, e.most = min(e.messages+p.Max, maxRead), max(e.most, p.Max)
+	e.messages, e.most, e.unreadable = min(e.messages+p.Max, maxRead), max(e.most, p.Max), p.Unreadable
 	if w.fifo() && p.AttemptID != "" {
 		e.memos = append(e.memos, AttemptKey(p.AttemptID))
 	}
@@ -108,6 +112,11 @@ func (w *Window) askOffered(as *asks) {
 		l := &w.lists[kind]
 		if len(l.known()) < want && (kind != LateList || w.Count[Fresh]+w.Count[Ready] < int64(want)) {
 			as.first(w, l, ahead, inlineBytes)
+		}
+	}
+	for _, s := range w.shelves {
+		if len(s.known()) < want && !w.tx.expected.unreadable.has(s.Key) {
+			as.first(w, &s.list, ahead, inlineBytes)
 		}
 	}
 	before := len(*as)

@@ -70,7 +70,7 @@ func (w *Window) Sweep() (more bool) {
 func (w *Window) sweepDeadLetters() {
 	dead, looked := deadLetters{from: w}, 0
 	w.Spent = 0
-	w.offer(func(m *Message) verdict {
+	w.offer(nil, func(m *Message) verdict {
 		switch looked++; {
 		case looked > 2*maxStep:
 			return stop

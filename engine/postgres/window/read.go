@@ -25,6 +25,8 @@ const (
 	OneGroup
 	// OneMemo wants the newest memo that is valid at the time in From.Key.
 	OneMemo
+	// OneUpload locks the upload whose body is Key.
+	OneUpload
 	// Kinds is the number of all kinds.
 	Kinds
 )
@@ -45,6 +47,7 @@ type Ask struct {
 	Messages []*Message
 	Groups   []Group
 	Memo     Memo
+	Upload   Upload
 
 	window *Window
 	list   *list
@@ -267,15 +270,15 @@ func (w *Window) find(id int64) *Message {
 	return nil
 }
 
-// recall returns the value of an unexpired memo; nil for none.
-func (w *Window) recall(key Key) []byte {
+// recall returns an unexpired memo; zero for none.
+func (w *Window) recall(key Key) Memo {
 	var as asks
 	as.memo(w, key)
 	as.read()
-	return w.tx.memos[key].Value
+	return w.tx.memos[key]
 }
 
-func (w *Window) remember(key Key, value []byte) {
-	put(&w.tx.memos, key, Memo{Key: key, At: w.Now, Value: value})
+func (w *Window) remember(key Key, span int64, value []byte) {
+	put(&w.tx.memos, key, Memo{Key: key, At: w.Now, Until: w.Now + span, Value: value})
 	put(&w.tx.newMemos, key, true)
 }

@@ -3,6 +3,7 @@ package window
 import (
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 
 	"queues/engine"
 	"queues/engine/codec"
@@ -23,10 +24,11 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 		w.tx.report.Ready++
 		return engine.ReceiveResult{More: true, Sweep: true}, nil
 	}
-	taken := w.repeated(p.AttemptID)
+	taken := w.repeated(&p)
 	repeated, room, all := taken != nil, w.room(&p), false
+	var passedBy engine.KeyID
 	if !repeated && room > 0 {
-		taken, all = w.choose(room)
+		taken, all, passedBy = w.choose(room, p.Unreadable)
 	}
 	if !fits(p.Receiver, taken) {
 		return res, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
@@ -35,19 +37,22 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 	if p.Visibility != nil {
 		timeout = Millis(*p.Visibility)
 	}
-	res.Limited = room == 0 && w.offers()
+	res.Limited = room == 0 && w.offersReadable(p.Unreadable, nil)
 	res.Messages = w.deliver(taken, timeout, repeated)
 	if !repeated {
 		w.rememberAttempt(p.AttemptID, taken)
 	}
 	due := w.lists[DueList].floor()
-	res.More = !all && w.room(&p) > 0 && w.offers() || due <= w.Now
+	res.More = !all && w.room(&p) > 0 && w.offersReadable(p.Unreadable, taken) || due <= w.Now
 	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && due > w.Now {
 		res.More = false // the same messages do not count as more
 	}
 	res.Sweep = w.Spent != 0 || w.behind()
 	if len(taken) < p.Max {
 		res.NextDue = toTime(max(due, w.Now+1))
+	}
+	if !res.More && len(taken) == 0 {
+		res.PassedBy = passedBy
 	}
 	if res.More && len(taken) == 0 {
 		w.tx.report.Ready++
@@ -64,10 +69,10 @@ func (w *Window) room(p *engine.ReceiveParams) int {
 	return p.Max
 }
 
-// offers reports whether a receive would find a message.
+// offers reports whether a receive that can read all keys would find a message.
 func (w *Window) offers() bool {
 	if w.fifo() {
-		return w.Lists[LineList].Size > 0
+		return w.Lists[LineList].Size > 0 || slices.ContainsFunc(w.shelves, func(s *shelf) bool { return s.Size > 0 })
 	}
 	return w.Counts().Visible > 0
 }
@@ -83,14 +88,17 @@ func fits(r engine.Receiver, messages []*Message) bool {
 }
 
 // choose returns up to n messages to deliver, and moves the dead letters that it meets. It
-// reports whether they are all that can be received.
-func (w *Window) choose(n int) (taken []*Message, all bool) {
-	dead, passed, most := deadLetters{from: w}, 0, w.work.skips()
-	all = w.offer(func(m *Message) verdict {
+// reports whether they are all that can be received, and an unreadable key that it has passed by.
+func (w *Window) choose(n int, unreadable keys) (taken []*Message, all bool, passedBy engine.KeyID) {
+	dead, pass, passed, most := deadLetters{from: w}, w.passing(), 0, w.work.skips()
+	all = w.offer(unreadable, func(m *Message) verdict {
 		if w.expired(m) { // a dead letter that has arrived in this transaction
 			return goOn
 		}
 		if !dead.is(m) {
+			if unreadable.has(m.Key) {
+				return pass.by(m)
+			}
 			if taken = append(taken, m); len(taken) == n {
 				return stop
 			}
@@ -109,8 +117,9 @@ func (w *Window) choose(n int) (taken []*Message, all bool) {
 		return goOn
 	})
 	dead.move()
+	pass.setAside()
 	w.work.skipped += passed
-	return taken, all && passed <= most && dead.to != w
+	return taken, all && passed <= most && dead.to != w, pass.key(unreadable)
 }
 
 // deliver hides messages for their receiver.
@@ -183,21 +192,21 @@ func Fill(windows []*Window) {
 	}
 }
 
-// Repeats reports whether a receive with this attempt id would repeat an earlier one.
-func (w *Window) Repeats(attempt string) bool { return w.repeated(attempt) != nil }
+// Repeats reports whether a receive would repeat an earlier one.
+func (w *Window) Repeats(p *engine.ReceiveParams) bool { return w.repeated(p) != nil }
 
-// repeated returns the messages of an earlier receive with this attempt id, if all are still
-// in flight and untouched.
-func (w *Window) repeated(attempt string) (messages []*Message) {
-	if attempt == "" || !w.fifo() {
+// repeated returns the messages of an earlier receive with the same attempt id, if all are
+// still in flight, untouched and readable.
+func (w *Window) repeated(p *engine.ReceiveParams) (messages []*Message) {
+	if p.AttemptID == "" || !w.fifo() {
 		return nil
 	}
-	for memo := w.recall(AttemptKey(attempt)); len(memo) > 0; {
+	for memo := w.recall(AttemptKey(p.AttemptID)).Value; len(memo) > 0; {
 		var id, stamp int64
 		id, memo = number(memo)
 		stamp, memo = number(memo)
 		m := w.find(id)
-		if m == nil || !w.held(m) || m.Stamp != stamp || m.Touched {
+		if m == nil || !w.held(m) || m.Stamp != stamp || m.Touched || keys(p.Unreadable).has(m.Key) {
 			return nil
 		}
 		messages = append(messages, m)
@@ -214,5 +223,5 @@ func (w *Window) rememberAttempt(attempt string, messages []*Message) {
 	for _, m := range messages {
 		memo = binary.AppendUvarint(binary.AppendUvarint(memo, uint64(m.ID)), uint64(m.Stamp))
 	}
-	w.remember(AttemptKey(attempt), memo)
+	w.remember(AttemptKey(attempt), MemoSpan, memo)
 }

@@ -82,6 +82,9 @@ type Message struct {
 	Size   int64
 	Group  Key
 	Origin *Origin
+	// Key and the ID and Bytes of Large repeat what Meta has.
+	Key   engine.KeyID
+	Large *engine.LargeBody
 	// Damage reports why Origin could not be read. It fails only the calls that
 	// need the content.
 	Damage error
@@ -95,6 +98,14 @@ type Message struct {
 	isNew, gone, dirty bool
 }
 
+// Bytes returns what a message counts against the limits.
+func (m *Message) Bytes() int64 {
+	if m.Large != nil {
+		return m.Size + m.Large.Bytes
+	}
+	return m.Size
+}
+
 // Delivery is what changes about a message. It is zero for a fresh one.
 type Delivery struct {
 	Place Place
@@ -104,12 +115,31 @@ type Delivery struct {
 	// one of its Receives in this queue.
 	First, Received, Previous, Receives int64
 	Touched                             bool
+	// Aside is true while a visible message is on a [Shelf].
+	Aside bool
 }
 
-// List returns the key of the list that has a message of a standard queue; zero for a
-// fresh or hidden one.
-func (m *Message) List() Key {
+// asideBit is added to the place of a message on a shelf.
+const asideBit = 8
+
+// StoredPlace returns what the column delivery.place has.
+func (d *Delivery) StoredPlace() int64 {
+	if d.Aside {
+		return int64(d.Place) | asideBit
+	}
+	return int64(d.Place)
+}
+
+// SetStoredPlace reads what [Delivery.StoredPlace] returned.
+func (d *Delivery) SetStoredPlace(n int64) { d.Place, d.Aside = Place(n&^asideBit), n&asideBit != 0 }
+
+// List returns what the column delivery.list has for a message; zero for none.
+func (m *Message) List(kind engine.Kind) Key {
 	switch {
+	case m.Aside:
+		return m.Shelf().List()
+	case kind == engine.FIFO:
+		return Key{}
 	case m.Place == Late:
 		return LateList.Key()
 	case m.Place != Ready:
@@ -167,21 +197,30 @@ type Group struct {
 	Version int64
 	// Members is the extent of its RunList or FairList.
 	Members Extent
-	// Hidden counts its messages in flight and, on a FIFO queue, the delayed ones.
+	// Hidden counts its messages in flight and, on a FIFO queue, those delayed or on a shelf.
 	Hidden int64
 	// Turn is its place in line; zero for none. On a standard queue it is the id of its
 	// first member.
 	Turn int64
 }
 
-// MemoSpan is how long a memo is valid, in milliseconds.
+// MemoSpan is how long a memo is valid by default, and the length of a generation, in milliseconds.
 const MemoSpan = int64(engine.DedupWindow / 1e6)
 
 // Memo is a row of the table memo.
 type Memo struct {
-	Key   Key
-	At    int64
-	Value []byte
+	Key Key
+	// It is valid from At to just before Until.
+	At, Until int64
+	Value     []byte
+}
+
+// Generations returns those in which the memo needs a row. A look-up reads the current
+// generation and the one before it.
+func (m Memo) Generations(yield func(int64) bool) {
+	for g := m.At / MemoSpan; g*MemoSpan < m.Until && yield(g); {
+		g += 2
+	}
 }
 
 // DedupKey returns the key of the memo of a send. The group is empty unless the queue

@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/google/uuid"
@@ -21,9 +22,18 @@ func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Se
 			return nil, err
 		}
 	}
+	if err := w.checkUploads(p.Messages); err != nil {
+		return nil, err
+	}
 	sent := make([]engine.Sent, len(p.Messages))
+	for i := range p.Messages {
+		if n := &p.Messages[i]; n.OtherDedup != "" && w.fifo() { // first: only earlier calls count
+			sent[i] = w.earlier(w.dedupKey(n.Group, n.OtherDedup), 0)
+		}
+	}
 	for i, n := range p.Messages {
-		sent[i] = w.storeOnce(n, 0)
+		sent[i] = w.storeOnce(n, 0, sent[i])
+		w.takeUpload(n.Large, sent[i].Duplicate)
 	}
 	w.reline()
 	w.tx.confirm = true
@@ -35,35 +45,46 @@ func (w *Window) Send(p engine.SendParams, otherAccountBytes int64) ([]engine.Se
 // far apart must not merge because they waited together.
 func (w *Window) Admit(messages []engine.NewMessage, waited []int64) {
 	for i, n := range messages {
-		w.storeOnce(n, waited[i])
+		w.storeOnce(n, waited[i], engine.Sent{})
 	}
 	w.reline()
 }
 
-func storedSize(m *engine.Message) int64 { return int64(len(codec.EncodeMessage(m)) + len(m.Body)) }
+func storedSize(m *engine.Message) int64 { return int64(len(codec.EncodeMessage(m)) + m.BodySize()) }
 
-func (w *Window) dedupKey(m *engine.Message) Key {
+func (w *Window) dedupKey(group, id string) Key {
 	if w.Queue.DedupPerGroup {
-		return DedupKey(m.Group, m.Dedup)
+		return DedupKey(group, id)
 	}
-	return DedupKey("", m.Dedup)
+	return DedupKey("", id)
 }
 
-// storeOnce stores a message unless it is a duplicate.
-func (w *Window) storeOnce(n engine.NewMessage, waited int64) engine.Sent {
+// earlier returns the send that a message would repeat; zero for none.
+func (w *Window) earlier(key Key, waited int64) (none engine.Sent) {
+	memo := w.recall(key)
+	if len(memo.Value) <= len(none.ID) {
+		return none
+	}
+	sequence, rest := number(memo.Value[len(none.ID):])
+	firstWaited, _ := number(rest) // zero if it is left out
+	if apart := (w.Now - waited) - (memo.At - firstWaited); max(apart, -apart) >= memo.Until-memo.At {
+		return none
+	}
+	return engine.Sent{ID: engine.MessageID(memo.Value), Sequence: uint64(sequence), Duplicate: true}
+}
+
+// storeOnce stores a message unless it is a duplicate. other is the send that its
+// OtherDedup repeats.
+func (w *Window) storeOnce(n engine.NewMessage, waited int64, other engine.Sent) engine.Sent {
 	if !w.fifo() {
 		return w.store(n)
 	}
-	key := w.dedupKey(&n.Message)
-	if memo := w.recall(key); len(memo) > len(n.ID) {
-		sequence, rest := number(memo[len(n.ID):])
-		firstWaited, _ := number(rest) // zero if it is left out
-		if apart := (w.Now - waited) - (w.tx.memos[key].At - firstWaited); max(apart, -apart) < MemoSpan {
-			return engine.Sent{ID: engine.MessageID(memo), Sequence: uint64(sequence), Duplicate: true}
-		}
+	key := w.dedupKey(n.Group, n.Dedup)
+	if first := cmp.Or(w.earlier(key, waited), other); first.Duplicate {
+		return first
 	}
 	sent := w.store(n)
-	w.remember(key, binary.AppendUvarint(SentMemo(sent.ID, int64(sent.Sequence)), uint64(waited)))
+	w.remember(key, Millis(w.Queue.DedupWindow()), binary.AppendUvarint(SentMemo(sent.ID, int64(sent.Sequence)), uint64(waited)))
 	return sent
 }
 
@@ -75,10 +96,10 @@ func (w *Window) store(n engine.NewMessage) engine.Sent {
 	if n.Delay != nil && !w.fifo() {
 		delay = *n.Delay
 	}
-	m := &Message{Sent: w.Now, Group: GroupOf(w.Queue.Kind, n.Group), Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
+	m := &Message{Sent: w.Now, Group: GroupOf(w.Queue.Kind, n.Group), Key: n.Key, Large: n.Large, Meta: codec.EncodeMessage(&n.Message), Body: n.Body}
 	w.insert(m, delay)
 	w.tx.totals.Sent++
-	w.tx.totals.SentBytes += m.Size
+	w.tx.totals.SentBytes += m.Bytes()
 	return engine.Sent{ID: n.ID, Sequence: uint64(m.ID)}
 }
 

@@ -48,6 +48,8 @@ type State struct {
 	// Alarm is the time in the queue's alarm row; Never for none.
 	Alarm  int64
 	Ledger codec.Ledger
+	// Aside has the extents of the shelves; see [State.Shelves].
+	Aside string
 	// Newer holds fields added by later versions. This version preserves them, so
 	// both can run together.
 	Newer string
@@ -87,11 +89,18 @@ func (s *State) each(visit func(*int64)) {
 	}
 }
 
+// asideTag begins the field Aside, which the first version takes for a part of Newer.
+const asideTag = 1
+
 // Encode returns the stored form.
 func (s *State) Encode() []byte {
 	b := make([]byte, 0, 256)
 	s.each(func(n *int64) { b = binary.AppendUvarint(b, uint64(*n)) })
-	b = append(binary.AppendUvarint(b, uint64(len(s.Newer))), s.Newer...)
+	added := s.Newer
+	if s.Aside != "" {
+		added = string(binary.AppendUvarint([]byte{asideTag}, uint64(len(s.Aside)))) + s.Aside + added
+	}
+	b = append(binary.AppendUvarint(b, uint64(len(added))), added...)
 	return s.Ledger.Append(b)
 }
 
@@ -102,7 +111,14 @@ func DecodeState(b []byte) (s State, err error) {
 	if uint64(size) > uint64(len(b)) {
 		return State{}, ErrState
 	}
-	s.Newer, b = string(b[:size]), b[size:]
+	added, b := b[:size], b[size:]
+	if len(added) > 0 && added[0] == asideTag {
+		if size, added = number(added[1:]); size <= 0 || size > int64(len(added)) {
+			return State{}, ErrState
+		}
+		s.Aside, added = string(added[:size]), added[size:]
+	}
+	s.Newer = string(added)
 	if s.Ledger, err = codec.DecodeLedger(b); err != nil || len(b) == 0 {
 		return State{}, ErrState
 	}

@@ -6,10 +6,10 @@ import (
 
 // Tally counts a stored message into a state that began as [NewState]. It is
 // for callers that scan all rows of a queue. The floors that it leaves are
-// exact.
+// exact. It leaves out the shelves.
 func (s *State) Tally(m *Message, kind engine.Kind) {
 	s.Count[m.Place]++
-	s.Bytes += m.Size
+	s.Bytes += m.Bytes()
 	s.Oldest = min(s.Oldest, m.Sent)
 	s.Lists[AllList].Include(m.ID)
 	if m.Sent < m.Arrived {
@@ -18,7 +18,7 @@ func (s *State) Tally(m *Message, kind engine.Kind) {
 	switch {
 	case m.Place.Hidden():
 		s.Lists[DueList].Include(m.Due)
-	case kind == engine.FIFO:
+	case kind == engine.FIFO, m.Aside:
 	case m.Place == Fresh:
 		s.Lists[FreshList].Include(m.ID)
 	case m.Place == Late:

@@ -26,6 +26,7 @@ type Window struct {
 	messages     map[int64]*Message
 	groups       map[Key]*group
 	lists        [queueLists]list
+	shelves      []*shelf
 	contentBytes int
 	// commits counts the transactions that the window has lived through.
 	commits int
@@ -45,6 +46,7 @@ type transaction struct {
 	newMemos          map[Key]bool
 	assumed           []Key
 	claims            []claim
+	bodies            map[engine.BodyID]BodyChange
 	// alive: all messages before this id are expired or hidden. Zero until it is needed.
 	alive int64
 	// moved counts what has left for other queues.
@@ -68,6 +70,10 @@ func (w *Window) empty() {
 	w.messages, w.groups, w.contentBytes = make(map[int64]*Message), nil, 0
 	for kind := range queueLists {
 		w.lists[kind] = list{kind: kind, key: kind.Key(), Extent: &w.Lists[kind], unread: Position{Key: w.Lists[kind].Floor}}
+	}
+	w.shelves = nil
+	for s, extent := range w.Shelves {
+		w.addShelf(s, extent)
 	}
 }
 
@@ -99,6 +105,8 @@ func (w *Window) placeList(m *Message) *list {
 	switch {
 	case m.Place.Hidden():
 		return &w.lists[DueList]
+	case m.Aside:
+		return w.shelfOf(m)
 	case w.fifo():
 		return nil
 	case m.Place == Fresh:
@@ -152,7 +160,7 @@ func (w *Window) insert(m *Message, delay time.Duration) {
 	w.count(m, 1)
 	w.allLists(m, (*list).add)
 	w.messages[m.ID] = m
-	w.Bytes += m.Size
+	w.Bytes += m.Bytes()
 	w.contentBytes += int(m.Size)
 	w.Oldest = min(w.Oldest, m.Sent)
 }
@@ -163,9 +171,10 @@ func (w *Window) remove(m *Message) {
 	w.count(m, -1)
 	w.allLists(m, (*list).remove)
 	m.gone = true
-	w.Bytes -= m.Size
-	if m.Place == InFlight {
-		w.tx.report.Ready++ // there is room under the in-flight limit
+	w.Bytes -= m.Bytes()
+	w.setLoose(m.Large, true)
+	if m.Place == InFlight || m.Key != 0 && w.fifo() {
+		w.tx.report.Ready++ // there is room under the in-flight limit, or a group no longer waits for a key
 	}
 	if w.Lists[AllList].Size == 0 {
 		w.Oldest = Never
@@ -173,10 +182,13 @@ func (w *Window) remove(m *Message) {
 }
 
 // place moves a message to another place or due time.
-func (w *Window) place(m *Message, p Place, due int64) {
+func (w *Window) place(m *Message, p Place, due int64) { w.shift(m, p, due, false) }
+
+// shift is place, and puts the message on a shelf or takes it off.
+func (w *Window) shift(m *Message, p Place, due int64, aside bool) {
 	w.count(m, -1)
 	w.placeList(m).with(m, (*list).remove)
-	m.Place, m.Due = p, due
+	m.Place, m.Due, m.Aside = p, due, aside
 	w.count(m, 1)
 	w.placeList(m).with(m, (*list).add)
 }
