@@ -61,12 +61,18 @@ func FuzzDecodeMessage(f *testing.F) {
 	f.Add(EncodeMessage(&engine.Message{}))
 	f.Add([]byte{})
 	f.Add([]byte{2})
+	f.Add(EncodeMessage(&engine.Message{Key: 7}))
+	f.Add(EncodeMessage(&engine.Message{Key: 1 << 62, Large: &engine.LargeBody{Bytes: 9}}))
 	f.Add(append(EncodeMessage(&engine.Message{}), 0))
 	f.Add(append(make([]byte, 17), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1))
 	f.Fuzz(func(t *testing.T, b []byte) {
+		key := MessageKey(b[:min(len(b), MessageKeyBytes)])
 		m, err := DecodeMessage(b)
 		if err != nil {
 			return
+		}
+		if key != m.Key {
+			t.Errorf("MessageKey gives %d, want %d", key, m.Key)
 		}
 		again, err := DecodeMessage(EncodeMessage(&m))
 		if err != nil {

@@ -16,7 +16,7 @@ func TestCheckFindsFIFO(t *testing.T) {
 		"GroupOfNoQueue":  {"UPDATE groups SET queue = 77 WHERE name = 'a'", "group of no queue"},
 		"HeadIsGone":      {"UPDATE groups SET head = 99 WHERE name = 'b'", "group without its head"},
 		"HeadIsLater":     {"UPDATE groups SET head = head + 1 WHERE name = 'a'", "group without its head"},
-		"EmptyGroup":      {"INSERT INTO groups VALUES (99, 1, 'x', 1, 99, 99)", "group without its head"},
+		"EmptyGroup":      {"INSERT INTO groups VALUES (99, 1, 'x', 1, 99, 99, NULL, NULL)", "group without its head"},
 		"LockedInLine":    {"UPDATE groups SET state = 1, turn = 99 WHERE state = 2", "state that is not its head's"},
 		"LockedForNobody": {"UPDATE groups SET state = 2 WHERE name = 'b'", "state that is not its head's"},
 		"WaitingForNone":  {"UPDATE groups SET state = 0 WHERE name = 'b'", "state that is not its head's"},

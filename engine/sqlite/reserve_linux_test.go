@@ -116,6 +116,42 @@ func TestRoomIsForDeletions(t *testing.T) {
 	}
 }
 
+// TestUploadFillsTheDisk has an upload take all the room. It fails before it has used the
+// reserve, and its pieces leave without needing more.
+func TestUploadFillsTheDisk(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+	f.sendAll(q, engine.Message{Large: f.upload(q, 2)})
+	fs.arm("reserve", syscall.ENOSPC)
+	p := engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID{1}, Data: make([]byte, engine.PieceBytes)}
+	var err error
+	for ; err == nil && p.Index < 20; p.Index++ {
+		err = f.PutPiece(t.Context(), p)
+	}
+	wantCode(t, "a piece", err, engine.Unavailable)
+	data, log := disk(t, f.path()), disk(t, f.path()+"-wal")
+	if left := data - f.number("PRAGMA page_count")*pageSize; left < 10<<20 {
+		t.Errorf("%d bytes are left of the reserve", left)
+	}
+	f.ack(q, f.receive(q, 1)...)
+	if err := f.DropUpload(t.Context(), p.Body); err != nil {
+		t.Fatal(err)
+	}
+	f.sweep()
+	if free := f.number("PRAGMA freelist_count") * pageSize; f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.PieceBytes {
+		t.Errorf("%d pieces are left, and %d bytes are free", f.rows("pieces"), free)
+	}
+	if f.number("PRAGMA page_count")*pageSize > data || walBytes(t, f) > log {
+		t.Error("the removal needed more room than there was")
+	}
+	fs.arm("", nil)
+	f.clock.advance(time.Minute)
+	f.counts(q) // the writer looks for room after each transaction
+	f.upload(q, 1)
+}
+
 // fillUp sends until the store reports a full disk.
 func (f *fixture) fillUp(q *engine.Queue) {
 	f.t.Helper()

@@ -121,6 +121,8 @@ func FuzzDecodeSnapshot(f *testing.F) {
 		seed.receive(q, 1)
 	}
 	f.Add(seed.snapshotFile())
+	fillSealed(seed, plain)
+	f.Add(seed.snapshotFile())
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var queues []*engine.Queue
 		snap, err := DecodeSnapshot(t.Context(), bytes.NewReader(file), func(q *engine.Queue) error { queues = append(queues, q); return nil })
