@@ -66,13 +66,13 @@ func FuzzDecodeMessage(f *testing.F) {
 	f.Add(append(EncodeMessage(&engine.Message{}), 0))
 	f.Add(append(make([]byte, 17), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		key := MessageKey(b[:min(len(b), MessageKeyBytes)])
+		key, _ := DecodeHead(b[:min(len(b), HeadBytes)])
 		m, err := DecodeMessage(b)
 		if err != nil {
 			return
 		}
 		if key != m.Key {
-			t.Errorf("MessageKey gives %d, want %d", key, m.Key)
+			t.Errorf("DecodeHead gives %d, want %d", key, m.Key)
 		}
 		again, err := DecodeMessage(EncodeMessage(&m))
 		if err != nil {

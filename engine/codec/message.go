@@ -132,21 +132,6 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	return m, nil
 }
 
-// MessageKeyBytes is how much of an encoded message [MessageKey] needs at most.
-const MessageKeyBytes = 1 + 16 + 16 + 8 + 8
-
-// MessageKey returns the key of an encoded message; zero if it has none or is damaged.
-func MessageKey(stored []byte) engine.KeyID {
-	if len(stored) == 0 || stored[0]&hasKey == 0 {
-		return 0
-	}
-	d := reader{rest: stored}
-	if d.take(1 + 16); stored[0]&hasLarge != 0 {
-		d.take(16 + 8)
-	}
-	return engine.KeyID(max(d.positive(), 0))
-}
-
 // SetMessageID replaces the id of an encoded message in place.
 func SetMessageID(stored []byte, id engine.MessageID) error {
 	if len(stored) < 1+len(id) {

@@ -60,11 +60,11 @@ func (c *claim) missingKey(t *tx, id int64) (key int64, err error) {
 		return 0, nil
 	}
 	err = t.run(t.w.metaHead, func(r sqlitedb.Row) error {
-		if k := int64(codec.MessageKey(r.Blob(0))); !c.canRead(k) {
-			key = k
+		if k, _ := codec.DecodeHead(r.Blob(0)); !c.canRead(int64(k)) {
+			key = int64(k)
 		}
 		return nil
-	}, id, int64(codec.MessageKeyBytes))
+	}, id, int64(codec.HeadBytes))
 	return key, err
 }
 

@@ -44,6 +44,9 @@
 // through the visible messages in steps. All moves of one transaction are
 // bounded together.
 //
+// A large body lies in pieces beside its message, and follows it through a move. A
+// message that a receive cannot decrypt is set aside until one can: see aside.go.
+//
 // # Files
 //
 // A file calls those below it in this list, which is also the order to read them
@@ -51,11 +54,12 @@
 //
 // To open, copy and close a store:
 //
-//   - backup.go, export.go, open.go, check.go, fifo_check.go, fair_check.go, health.go
+//   - backup.go, export.go, open.go, check.go, fifo_check.go, fair_check.go,
+//     bodies_check.go, health.go
 //
 // The methods of the contract, each with its code for standard queues:
 //
-//   - send.go, receive.go, release.go, acknowledge.go, visibility.go, counts.go
+//   - send.go, receive.go, release.go, acknowledge.go, visibility.go, counts.go, pieces.go
 //   - edit.go, peek.go, view.go, stats.go: chosen messages, and looking without the writer
 //   - queues.go, settings.go, list.go, moves.go, sweep.go, records.go, leases.go
 //
@@ -69,7 +73,8 @@
 //
 // Rules that all kinds share, and how messages are found:
 //
-//   - move_step.go, pick.go, dead_letters.go, receipt.go, expire.go, expire_moved.go
+//   - move_step.go, pick.go, aside.go, dead_letters.go, receipt.go
+//   - expire.go, expire_moved.go, bodies.go
 //   - fair_walk.go, walk.go: visible messages, oldest first
 //   - fair_groups.go, fifo_groups.go, fifo_line.go: message groups
 //

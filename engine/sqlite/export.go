@@ -145,7 +145,7 @@ func (x *export) Minutes(q transfer.Queue, yield func(codec.Minute) error) error
 
 func (x *export) Sends(yield func(transfer.Send) error) error {
 	return x.conn.Query(exportSendsSQL, func(r sqlitedb.Row) error {
-		s := transfer.Send{Epoch: r.Int(0), At: r.Int(1), Until: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
+		s := transfer.Send{Epoch: r.Int(0), At: min(r.Int(1), x.store.Latest), Until: r.Int(1) + forgetWindow, Group: r.Text(2), Dedup: r.Text(3), Sequence: r.Int(4)}
 		copy(s.ID[:], r.Blob(5))
 		return yield(s)
 	}, x.store.Latest-forgetWindow)

@@ -25,6 +25,10 @@ const (
 		WHERE m.id = ?1 AND m.queue = ?2 AND coalesce(b.sent, m.arrived) > ?3`
 )
 
+// cachedPieces is after how many pieces of an upload the writer empties its page cache.
+// Otherwise they would fill it, and the writer never reads them.
+const cachedPieces = 4
+
 func errBodyGone() error {
 	return &engine.Error{Code: engine.BodyGone, Text: "the large body is not there, or its upload has ended"}
 }
@@ -70,6 +74,11 @@ func (q *queue) putPiece(t *tx, p engine.PutPieceParams) error {
 		}
 		if err := p.Limits.Check(ofQueue, ofAccount); err != nil {
 			return err
+		}
+	}
+	if p.Index%cachedPieces == cachedPieces-1 {
+		if err := t.w.conn.Exec("PRAGMA shrink_memory"); err != nil {
+			return t.fail("shrink_memory", err)
 		}
 	}
 	due := t.now + spanMS(engine.UploadTimeout)

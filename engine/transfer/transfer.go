@@ -97,6 +97,8 @@ type Group struct {
 
 // Send is a deduplication id that a FIFO queue remembers.
 type Send struct {
+	// At is the time of the send if the window is the default. Else it is only some time
+	// up to [Store].Latest.
 	Epoch, At int64
 	// Until is the end of its window: from then on the id is free again.
 	Until int64
