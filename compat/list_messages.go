@@ -72,7 +72,11 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 		}
 		before := size
 		for i := range page.Messages {
-			size += page.Messages[i].Bytes
+			m := &page.Messages[i]
+			if m.Large != nil { // a listing reads no pieces
+				m.Body, m.Large = engine.PointerTo(m.Large, c.BaseURL).Body(), nil
+			}
+			size += m.Size()
 		}
 		all = append(all, page.Messages...)
 		if len(all) > maxListedMessages || size > maxListedBytes {

@@ -20,7 +20,7 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 	if err != nil {
 		return Result{}, err
 	}
-	p.Receiver = c.Receiver
+	p.Receiver, p.Carrier.BaseURL = c.Receiver, c.BaseURL
 	res, failure := q.Receive(ctx, p)
 	if failure != nil && q.Kind == engine.FIFO && engine.ErrorCode(failure) == engine.InFlightLimit {
 		failure = nil // a FIFO queue at its limit returns no messages

@@ -54,6 +54,8 @@ const (
 	ActionListMoves        Action = "list moves"
 	ActionPeek             Action = "peek" // read messages without receiving them
 	ActionEdit             Action = "edit" // remove, release and move chosen messages
+	// ActionFetch reads the body of a delivery. Only its receipt handle allows that.
+	ActionFetch Action = "fetch a body"
 	// ActionList applies to an account in a region, not to one queue.
 	ActionList Action = "list queues"
 )

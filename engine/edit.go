@@ -100,8 +100,8 @@ type EditResult struct {
 
 // Edit removes, releases and moves messages in one commit; see [Store]. Every queue
 // that an edit names as its target must be among targets, opened for ActionSend.
-// Content that its target does not take fails the call, as in [Grant.Send]. The
-// engine sets Queue and AccountLimit.
+// Content that its target does not take fails the call, as in [Grant.Send], and so
+// does a new body over [PieceBytes]. The engine sets Queue and AccountLimit.
 func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditResult, error) {
 	if err := g.permits(ActionEdit); err != nil {
 		return EditResult{}, err
@@ -144,6 +144,8 @@ func (e Edit) check(target *Queue) error {
 		return &Error{Code: Internal, Text: "the target of an edit was not opened to send"}
 	case e.Content == nil:
 		return nil
+	case e.Content.needsPieces():
+		return &Error{Code: MessageTooLong, Text: "an edited body has at most 1 MiB"}
 	}
 	m := *e.Content
 	if target.Kind == FIFO {

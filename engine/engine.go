@@ -19,6 +19,7 @@ type Engine struct {
 	sweeper *sweeper
 	mover   *sweeper
 	parked  chan struct{}
+	putting chan struct{}
 	tails   *tails
 }
 
@@ -44,6 +45,9 @@ type Options struct {
 	MaxQueues int
 	// MaxBytes bounds what each queue and each account may hold.
 	MaxBytes ByteLimits
+	// MaxWhole is the longest text that a receiver gets whole, not as a [Pointer]. Zero
+	// means [DefaultMaxWhole].
+	MaxWhole int64
 	// Authorizer decides who may do what. Nil lets everybody do everything.
 	Authorizer Authorizer
 	// Admit may delay or refuse what is allowed. It is nil except in the test bench.
@@ -68,6 +72,7 @@ const defaultInFlightLimit = 120_000
 func New(store Store, o Options) *Engine {
 	o.MaxParked = cmp.Or(o.MaxParked, defaultMaxParked)
 	o.InFlightLimit = cmp.Or(o.InFlightLimit, defaultInFlightLimit)
+	o.MaxWhole = cmp.Or(o.MaxWhole, DefaultMaxWhole)
 	return &Engine{
 		options: o,
 		store:   store,
@@ -78,6 +83,7 @@ func New(store Store, o Options) *Engine {
 		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.prompts[Sweeping]),
 		mover:   newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.prompts[Moving]),
 		parked:  make(chan struct{}, o.MaxParked),
+		putting: make(chan struct{}, maxPutting),
 		tails:   &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
 	}
 }

@@ -47,18 +47,22 @@ func (g Grant) SealRights(ctx context.Context, who Principal, deliveries []Deliv
 	g.engine.sealer.sealAll(deliveries, rights)
 }
 
-// OpenHandle opens the queue that issued a receipt handle, to acknowledge or to change
-// visibility. The handle carries the permission, so no policy is asked. It returns
+// OpenHandle opens the queue that issued a receipt handle, to acknowledge, to change
+// visibility or to fetch. The handle carries the permission, so no policy is asked. It returns
 // UnknownReceipt, AccessDenied, or QueueNotFound once the queue is deleted.
 func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, handle string) (Grant, error) {
-	if rightTo[action] == 0 {
+	right := rightTo[action]
+	if action == ActionFetch {
+		right = plainHandle // its receiver was allowed the body
+	}
+	if right == 0 {
 		return Grant{}, &Error{Code: Internal, Text: "a receipt handle was used to " + string(action)}
 	}
 	ref, rights, err := e.sealer.open(handle)
 	if err != nil {
 		return Grant{}, err
 	}
-	if e.Guarded() && rights&rightTo[action] == 0 {
+	if e.Guarded() && rights&right == 0 {
 		return Grant{}, &Error{Code: AccessDenied, Text: "this receipt handle needs a credential to " + string(action) +
 			": its receiver lacked that permission, or received by the SQS API"}
 	}

@@ -96,6 +96,9 @@ type Delivery struct {
 	// Handle is the sealed form of Ref that callers hold. The engine sets it;
 	// a store leaves it empty.
 	Handle string
+	// Pointer is set if Body only says where to fetch the body. The engine sets it or
+	// reads the body, so no receiver gets Large.
+	Pointer *Pointer
 	// Sequence is the number that its send returned.
 	Sequence uint64
 	// Sent is when the message was sent.

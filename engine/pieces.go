@@ -31,7 +31,7 @@ type LargeBody struct {
 	Digest string
 	// Secret is the key that encrypts the pieces; empty if they are plain. It is
 	// encrypted with its message, and must never leave the server.
-	Secret string
+	Secret string `json:"-"`
 }
 
 // Pieces returns how many pieces the body has.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -142,6 +143,9 @@ func (e *Engine) claim(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 		return ReceiveResult{}, err
 	}
 	e.sealer.sealAll(res.Messages, plainHandle)
+	if slices.ContainsFunc(res.Messages, hasLarge) {
+		return e.present(ctx, p, res)
+	}
 	return res, nil
 }
 

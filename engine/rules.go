@@ -38,8 +38,12 @@ func (q *Queue) CheckIDs(group, dedup *string) error {
 
 // CheckSize returns MessageTooLong for a message that the queue does not take.
 func (q *Queue) CheckSize(m *Message) error {
-	if most := q.MaxSize(); most > 0 && int64(m.Size()) > most {
+	size, most := m.Size(), q.MaxSize()
+	switch {
+	case most > 0 && int64(size) > most, m.BodySize() > MaxBodyBytes:
 		return &Error{Code: MessageTooLong, Text: "the message is longer than the queue takes"}
+	case size-m.BodySize() > PieceBytes: // they are never kept in pieces
+		return &Error{Code: MessageTooLong, Text: "the attributes of a message have at most 1 MiB together"}
 	}
 	return nil
 }
@@ -53,6 +57,10 @@ func (m *Message) Size() int {
 	}
 	return n
 }
+
+// HeldSize is [Message.Size] without a body that is kept in pieces: what the message takes
+// in memory.
+func (m *Message) HeldSize() int { return m.Size() - m.BodySize() + len(m.Body) }
 
 // BodySize returns the length of the body, also if it is kept in pieces.
 func (m *Message) BodySize() int {
@@ -78,10 +86,19 @@ func (q *Queue) admit(m *NewMessage) error {
 		return err
 	}
 	if q.Kind == FIFO && m.Dedup == "" {
-		sum := sha256.Sum256([]byte(m.Body))
+		sum := m.digest()
 		m.Dedup = hex.EncodeToString(sum[:])
 	}
 	return nil
+}
+
+// digest returns the SHA-256 of the body.
+func (m *Message) digest() (sum [sha256.Size]byte) {
+	if m.Large == nil {
+		return sha256.Sum256([]byte(m.Body))
+	}
+	copy(sum[:], m.Large.Digest)
+	return sum
 }
 
 // given is nil for an id that is empty.

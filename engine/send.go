@@ -9,23 +9,44 @@ import (
 // Send stores messages in their order, each under a new id, and returns their
 // ids and numbers. A message that the queue does not take fails the call, with
 // a code of [Queue.CheckIDs], DelayNotTaken, InvalidLimit or MessageTooLong. A queue over its
-// rate returns Throttled; other errors as for [Store].
+// rate returns Throttled; other errors as for [Store]. A body over [PieceBytes] is kept
+// in pieces.
 //
 // Only an injected fault returns fewer results than messages, and only to a door that
 // expects it. The remaining messages are not stored.
 func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) {
+	if err := g.beginSend(); err != nil {
+		return nil, err
+	}
+	defer g.endSend()
+	return g.send(ctx, messages)
+}
+
+// beginSend applies the limits on sends. After a success, call endSend.
+func (g Grant) beginSend() error {
 	if err := g.permits(ActionSend); err != nil {
-		return nil, err
+		return err
 	}
-	if g.limits != nil && g.limits.MaxSends > 0 {
-		if !g.engine.senders.enter(g.ID, g.limits.MaxSends) {
-			return nil, &Error{Code: Overloaded, Text: "too many sends to the queue are under way"}
-		}
-		defer g.engine.senders.leave(g.ID)
+	if g.countsSenders() && !g.engine.senders.enter(g.ID, g.limits.MaxSends) {
+		return &Error{Code: Overloaded, Text: "too many sends to the queue are under way"}
 	}
-	if err := g.throttle(payNow); err != nil {
-		return nil, err
+	err := g.throttle(payNow)
+	if err != nil {
+		g.endSend()
 	}
+	return err
+}
+
+func (g Grant) endSend() {
+	if g.countsSenders() {
+		g.engine.senders.leave(g.ID)
+	}
+}
+
+func (g Grant) countsSenders() bool { return g.limits != nil && g.limits.MaxSends > 0 }
+
+func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, err error) {
+	long := false
 	for i := range messages {
 		if err := g.admit(&messages[i]); err != nil {
 			return nil, err
@@ -34,9 +55,14 @@ func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) 
 		if err != nil {
 			return nil, &Error{Code: Internal, Text: "no random bytes for a message id", Err: err}
 		}
-		messages[i].ID = MessageID(id)
+		messages[i].ID, long = MessageID(id), long || messages[i].needsPieces()
 	}
-	sent, err := g.engine.store.Send(ctx, SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes})
+	p := SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes}
+	if long {
+		sent, err = g.sendInPieces(ctx, p)
+	} else {
+		sent, err = g.engine.store.Send(ctx, p)
+	}
 	messages = messages[:len(sent)]
 	if err == nil && g.observer != nil {
 		g.observer.Sent(messages)

@@ -397,6 +397,8 @@ type ReceiveParams struct {
 	Unreadable []KeyID
 	// Receiver limits the memory for the messages; nil for no limit.
 	Receiver Receiver
+	// Carrier says how the engine hands over large bodies; stores ignore it.
+	Carrier Carrier
 	// Wait is how long the engine waits for a first message; stores ignore it.
 	Wait time.Duration
 }

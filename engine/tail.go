@@ -202,7 +202,7 @@ func (ts *tails) tell(q *Queue, messages []NewMessage, sent []Sent) {
 
 // justSent copies a message, so that it keeps no request's memory alive.
 func justSent(q *Queue, n *NewMessage, s Sent, now time.Time) Peeked {
-	m := Peeked{Sequence: s.Sequence, BodyBytes: len(n.Body), Bytes: n.Size(), State: StateVisible, Sent: now, Arrived: now}
+	m := Peeked{Sequence: s.Sequence, BodyBytes: n.BodySize(), Bytes: n.Size(), State: StateVisible, Sent: now, Arrived: now}
 	m.Message = Message{
 		ID: s.ID, Body: strings.Clone(n.Body[:min(len(n.Body), MaxTailBody)]),
 		Sender: strings.Clone(n.Sender), Group: strings.Clone(n.Group),

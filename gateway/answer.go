@@ -48,7 +48,7 @@ func (x *Exchange) Write(a Answer) {
 	}
 	// A body timeout also cancels the context, though the client is still there. If
 	// messages were claimed, it is worth checking the socket too.
-	if x.Request.Context().Err() != nil && x.refusal != slowBody || x.Undo != nil && x.conn.hungUp() {
+	if x.Request.Context().Err() != nil && x.refusal != slowBody && x.refusal != cutOff || x.Undo != nil && x.conn.hungUp() {
 		x.gone = true
 		x.takeBack()
 		return
@@ -86,7 +86,7 @@ func (x *Exchange) Write(a Answer) {
 		return
 	}
 	x.Undo = nil
-	if x.unread {
+	if x.unread && x.refusal != cutOff {
 		x.linger()
 	}
 }

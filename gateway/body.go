@@ -13,8 +13,8 @@ const (
 	firstRoom = 8 << 10
 	// largeBody is the size, in bytes, from which a body may be refused unread.
 	largeBody = 64 << 10
-	// mostPayload is the largest payload of a body, in bytes. The rest is encoding
-	// overhead.
+	// mostPayload is the most of a body that waits for the store at once, in bytes. The
+	// rest is encoding overhead, or follows piece by piece.
 	mostPayload = 1 << 20
 	// lingerTimeout bounds the reading of a body after its request was refused.
 	lingerTimeout = 5 * time.Second

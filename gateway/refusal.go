@@ -64,6 +64,7 @@ type Refusal struct {
 var (
 	internal    = &Refusal{Reason: Internal, Status: http.StatusInternalServerError, Text: "The server has failed."}
 	stopping    = &Refusal{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
+	cutOff      = &Refusal{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
 	full        = &Refusal{Reason: Full, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
 	noMemory    = &Refusal{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server holds too many bytes of requests and answers. Try again."}
 	busy        = &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}

@@ -87,6 +87,9 @@ type Server struct {
 	portStays atomic.Bool
 	listener  atomic.Pointer[limitedListener]
 	running   atomic.Int64
+	// transfers ends when a stopping server can wait no longer for streamed bodies.
+	transfers    context.Context
+	cutTransfers context.CancelFunc
 	// ended gets a value when the last running request ended while draining.
 	ended chan struct{}
 	// keyRates counts the requests of access keys, by their ids.
@@ -109,6 +112,7 @@ func New(o Options) *Server {
 	for _, origin := range o.AllowOrigins {
 		s.origins[strings.ToLower(strings.TrimRight(origin, "/"))] = true
 	}
+	s.transfers, s.cutTransfers = context.WithCancel(context.Background())
 	s.keyRates.Nodes = o.Nodes
 	s.memory.limit = s.limits.MaxMemory
 	s.conns = newConnections(s.limits)
@@ -160,8 +164,8 @@ func (s *Server) Connections() int64 { return s.conns.open.Load() }
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
 // Shutdown stops the server gracefully. It refuses new requests with 503, ends waiting
-// receives with no messages, and lets other requests finish. If ctx ends or
-// Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
+// receives with no messages, and lets other requests finish. Streamed bodies get half the
+// time. If ctx ends or Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
 // requests that ignore their context can outlive it.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.draining.Store(true)
@@ -170,6 +174,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, s.limits.StopTimeout)
 	defer cancel()
+	defer time.AfterFunc(s.limits.StopTimeout/2, s.cutTransfers).Stop()
 	s.part(limited)
 	err := s.http.Shutdown(limited)
 	if err != nil {

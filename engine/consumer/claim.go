@@ -14,7 +14,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	var res engine.ReceiveResult
 	q, err := a.open(ctx, engine.ActionReceive)
 	if err == nil {
-		res, err = q.Claim(ctx, engine.ReceiveParams{Max: a.size, Visibility: new(a.config.Settings.Timeout + ClaimMargin), Receiver: &a.reservation})
+		res, err = q.Claim(ctx, engine.ReceiveParams{Max: a.size, Visibility: new(a.config.Settings.Timeout + ClaimMargin), Receiver: &a.reservation, Carrier: a.carrier()})
 	}
 	a.snapshot, a.claimed = q.Queue, a.clock.Now()
 	rest := settlement{attempt: a}
@@ -38,6 +38,18 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	}
 	signal(a.wake)
 	return batch
+}
+
+// carrier says which large bodies go into a batch.
+func (a *attempt) carrier() engine.Carrier {
+	settings, o := &a.config.Settings, &a.registry.options
+	// A body that needs more of the memory could wait for ever behind other consumers.
+	c := engine.Carrier{BaseURL: o.BaseURL, MaxWhole: a.memory.limit / 8}
+	if settings.MaxBytes > 0 {
+		c.MaxWhole = min(c.MaxWhole, int64(settings.MaxBytes))
+		c.Fits = func(d *engine.Delivery) bool { return settings.Size(d) <= settings.MaxBytes }
+	}
+	return c
 }
 
 // inTime reports whether a claim may still be delivered. A slow store call may have

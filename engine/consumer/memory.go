@@ -61,14 +61,23 @@ type reservation struct {
 func (r *reservation) Take(bytes int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.released || r.maxBytes > 0 && bytes > r.maxBytes || !r.fits(bytes) {
+	// A claim with large bodies takes twice. Its first part must not keep the second out.
+	before := r.taken
+	r.set(0)
+	if bytes += before; r.released || r.maxBytes > 0 && bytes > r.maxBytes || !r.fits(bytes) {
+		r.set(before)
 		r.refused = bytes
 		return false
 	}
-	r.taken += bytes
-	r.held += bytes
-	r.used += bytes
+	r.set(bytes)
 	return true
+}
+
+// set changes how much is taken. The caller holds mu.
+func (r *reservation) set(bytes int64) {
+	r.held += bytes - r.taken
+	r.used += bytes - r.taken
+	r.taken = bytes
 }
 
 func (*reservation) Waiting(bool) {}
@@ -77,17 +86,16 @@ func (*reservation) Waiting(bool) {}
 func (r *reservation) refusal() (bytes int64, holds bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.refused, r.held > 0
+	return r.refused, r.held > r.taken
 }
 
 func (r *reservation) release() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.held -= r.taken
-	r.used -= r.taken
-	r.released = true
 	if r.freed != nil && r.taken > 0 {
 		close(r.freed)
 		r.freed = nil
 	}
+	r.set(0)
+	r.released = true
 }

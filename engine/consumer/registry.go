@@ -30,6 +30,8 @@ type Options struct {
 	Log *slog.Logger
 	// Memory limits the bytes of the messages in flight; zero means 128 MiB.
 	Memory int64
+	// BaseURL is where targets reach the API port, to fetch large bodies.
+	BaseURL string
 	// AutoPause is how long a consumer may fail before it is paused; zero means forever.
 	AutoPause time.Duration
 }

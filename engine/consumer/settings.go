@@ -53,6 +53,9 @@ type Settings struct {
 	// alone. Size measures a message; nil means [engine.Message.Size].
 	BatchBytes int
 	Size       func(*engine.Delivery) int
+	// MaxBytes, unless zero, is the size from which a message has a pointer in place of its
+	// large body.
+	MaxBytes int
 	// Window is how long a message waits for its batch to fill.
 	Window time.Duration
 	// MaxConcurrency limits the batches in flight; zero means 250.

@@ -64,6 +64,9 @@ func (s *store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			delay += r.delay
 			p.Messages[i].Delay = &delay
 		}
+		if m.Large != nil { // its pieces belong to one message
+			continue
+		}
 		if r := s.in.strike(Duplicate, t, id); r != nil {
 			m.Delay = new(delay + r.delay)
 			p.Messages = append(p.Messages, m)

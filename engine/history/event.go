@@ -35,8 +35,13 @@ type Event struct {
 	body  string
 }
 
-// with copies the message, whose texts may be parts of a much larger request.
+// with copies the message, whose texts may be parts of a much larger request. Of a
+// large body it keeps the size and the digest.
 func (e Event) with(m *engine.Message) Event {
+	if m.Large != nil {
+		large, copied := *m.Large, *m
+		large.Secret, copied.Large, m = "", &large, &copied
+	}
 	e.meta, e.body = codec.EncodeMessage(m), strings.Clone(m.Body)
 	return e
 }

@@ -16,6 +16,8 @@ type criteria struct {
 	// forText are the patterns that do not look into the body. Only they can match a body
 	// that is no JSON.
 	all, forText []*filter.Pattern
+	// needsBody is true if a pattern names the body.
+	needsBody bool
 	// wholeRecord is true if a pattern names more than the body.
 	wholeRecord bool
 }
@@ -34,7 +36,7 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 		for _, path := range p.Paths() {
 			switch key, _, nested := strings.Cut(path, "."); key {
 			case "body":
-				needsJSON = needsJSON || nested
+				needsJSON, c.needsBody = needsJSON || nested, true
 			case "messageId", "attributes", "messageAttributes", "eventSource", "eventSourceARN", "awsRegion":
 				c.wholeRecord = true
 			default: // it would match nothing, and so empty the queue
@@ -50,6 +52,9 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 }
 
 func (c *criteria) match(d *engine.Delivery) bool {
+	if d.Pointer != nil && c.needsBody {
+		return true // a body that nobody has looked at is no reason to delete its message
+	}
 	record := map[string]any{}
 	if c.wholeRecord {
 		rest := *d

@@ -91,7 +91,8 @@ func DefaultSettings() consumer.Settings {
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	return consumer.Settings{
-		BatchSize: plainBatch, BatchBytes: event.MaxBytes, Size: func(d *engine.Delivery) int { return event.Size(largest, d) },
+		BatchSize: plainBatch, BatchBytes: event.MaxBytes, MaxBytes: event.MaxBytes,
+		Size:           func(d *engine.Delivery) int { return event.Size(largest, d) },
 		MaxConcurrency: maxConcurrency, FixedConcurrency: true,
 		Timeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
 	}

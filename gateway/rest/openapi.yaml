@@ -191,6 +191,25 @@ paths:
           description: The messages are stored.
           content: {application/json: {schema: {$ref: '#/components/schemas/SendResult'}}}
         default: {$ref: '#/components/responses/Error'}
+  /v1/projects/{project}/queues/{queue}/messages/bytes:
+    parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
+    post:
+      operationId: SendBytes
+      summary: Send the request's body as one message
+      description: Any bytes, streamed, up to what the queue takes. Its tag `queues:max-size` allows up to 2 GiB. The Content-Type is ignored.
+      parameters:
+        - {name: groupId, in: query, schema: {type: string, maxLength: 128}}
+        - {name: dedupId, in: query, schema: {type: string, maxLength: 128}}
+        - {name: delaySeconds, in: query, schema: {$ref: '#/components/schemas/Delay'}}
+        - {name: traceHeader, in: query, schema: {type: string, maxLength: 1024}}
+        - {name: Queues-Attributes, in: header, description: The `attributes` of a message as JSON., schema: {type: string}}
+        - {name: Queues-Attribute-Types, in: header, description: Its `attributeTypes` as JSON., schema: {type: string}}
+      requestBody: {required: true, content: {'*/*': {}}}
+      responses:
+        '200':
+          description: The message is stored.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SentBytes'}}}
+        default: {$ref: '#/components/responses/Error'}
   /v1/projects/{project}/queues/{queue}/messages/receive:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
     post:
@@ -249,6 +268,29 @@ paths:
         '200':
           description: When the message is visible again, or the outcome of each entry.
           content: {application/json: {schema: {$ref: '#/components/schemas/VisibilityResult'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /live/v1/body:
+    get:
+      operationId: FetchBody
+      summary: Fetch the body of a received message by its handle alone
+      description: If the body cannot be read to its end, the connection is closed before Content-Length is reached.
+      security: []
+      parameters:
+        - {name: Queues-Receipt-Handle, in: header, required: true, schema: {type: string}}
+        - {name: Range, in: header, description: One range of bytes., schema: {type: string}}
+        - {name: If-Range, in: header, description: The `ETag` of the first part., schema: {type: string}}
+      responses:
+        '200':
+          description: The body.
+          headers:
+            ETag: {required: true, description: The SHA-256 of the body in hexadecimal., schema: {type: string}}
+            Repr-Digest: {required: true, description: The same as in RFC 9530., schema: {type: string}}
+          content: {application/octet-stream: {}}
+        '206':
+          description: The range. `ETag` and `Repr-Digest` are those of the whole body.
+          headers:
+            Content-Range: {required: true, schema: {type: string}}
+          content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Error'}
   /v1/projects/{project}/queues/{queue}/subscription:
     parameters: [{$ref: '#/components/parameters/project'}, {$ref: '#/components/parameters/queue'}, {$ref: '#/components/parameters/region'}]
@@ -518,6 +560,26 @@ components:
         sequence: {type: string}
         state: {type: string, enum: [visible, delayed]}
         deduplicated: {type: boolean, description: Nothing was stored. Id and sequence are those of the first send.}
+    SentBytes:
+      type: object
+      additionalProperties: false
+      required: [messageId, sequence, state, deduplicated, size, sha256]
+      properties:
+        messageId: {type: string}
+        sequence: {type: string}
+        state: {type: string, enum: [visible, delayed]}
+        deduplicated: {type: boolean}
+        size: {type: integer, description: The bytes that have arrived.}
+        sha256: {type: string, description: Their SHA-256 in hexadecimal.}
+    LargeBody:
+      type: object
+      description: Present if the body is binary or too large for this answer. `body` then holds the same, as JSON under `queuesLargeBody`.
+      additionalProperties: false
+      required: [size, sha256, url]
+      properties:
+        size: {type: integer}
+        sha256: {type: string}
+        url: {type: string, description: Where the receipt handle fetches the body.}
     Receive:
       type: object
       description: The defaults are one message and the settings of the queue.
@@ -540,6 +602,7 @@ components:
         messageId: {type: string}
         receiptHandle: {type: string, maxLength: 512, description: A secret. It works until the next receive of the message.}
         body: {type: string}
+        largeBody: {$ref: '#/components/schemas/LargeBody'}
         attributes: {type: object, maxProperties: 10, additionalProperties: {type: string}}
         attributeTypes: {type: object, maxProperties: 10, additionalProperties: {type: string}, description: Left out if all are String.}
         groupId: {type: string}
@@ -693,6 +756,7 @@ components:
             queue_in_use, receipt_handle_stale, queue_name_taken, queue_deleted_recently, queue_limit_exceeded, # 409
             subscription_exists, redrive_in_progress, redrive_ended, # 409
             message_too_large, batch_too_large, too_many_attributes, attribute_name_too_long, # 413
+            invalid_range, # 416
             throttled, purge_too_soon, in_flight_limit, storage_limit, # 429
             internal, # 500
             overloaded, unavailable] # 503

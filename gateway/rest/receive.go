@@ -26,6 +26,7 @@ func (d *Door) receiveMessages(r *request) (any, error) {
 	}
 	res, err := d.o.Limits.on(g).Receive(r.ctx, engine.ReceiveParams{
 		Max: or(in.Max, 1), Wait: or(duration(in.Wait), g.ReceiveWait), Visibility: duration(in.Visibility), Receiver: r.x,
+		Carrier: engine.Carrier{BaseURL: r.x.BaseURL()},
 	})
 	if err != nil {
 		return nil, err

@@ -53,7 +53,7 @@ func (r *request) read(to *route) error {
 	if r.vars.project != "" {
 		refusal = x.RequireToken()
 	}
-	if refusal == nil {
+	if refusal == nil && !to.streams {
 		r.body, refusal = x.Body()
 	}
 	if refusal != nil {

@@ -48,12 +48,15 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	if err != nil {
 		answer = failure(x, err)
 	}
-	write(x, answer)
+	if answer.Status != 0 {
+		write(x, answer)
+	}
 }
 
 // Refuse says why the front refused the request.
 func (*Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) { write(x, failure(x, refused(r))) }
 
+// answer returns an answer without a status if the operation has written its own.
 func (d *Door) answer(x *gateway.Exchange) (none gateway.Answer, err error) {
 	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
 		return gateway.Answer{Status: http.StatusNoContent}, nil
@@ -74,6 +77,8 @@ func (d *Door) answer(x *gateway.Exchange) (none gateway.Answer, err error) {
 	switch out := out.(type) {
 	case nil:
 		return gateway.Answer{Status: http.StatusNoContent}, nil
+	case streamed:
+		return none, nil
 	case gateway.Answer:
 		return out, nil
 	}
@@ -86,9 +91,13 @@ func jsonAnswer(status int, body []byte) gateway.Answer {
 }
 
 func write(x *gateway.Exchange, a gateway.Answer) {
+	setHeaders(x)
+	x.Write(a)
+}
+
+func setHeaders(x *gateway.Exchange) {
 	x.Entry.Protocol = "rest"
 	x.SetHeader("Queues-Request-Id", x.ID)
 	x.SetHeader("Cache-Control", "no-store")
 	x.Expose("Queues-Request-Id, Queues-Poll, Location, Retry-After")
-	x.Write(a)
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"queues/engine"
 	"queues/gateway"
 )
 
@@ -27,7 +28,10 @@ type route struct {
 	changes bool
 	// brief is true for frequent calls that need not notice a client that hangs up.
 	brief bool
-	// serve returns a value to send as JSON, a complete [gateway.Answer], or nil for 204.
+	// streams is true if serve reads the body itself.
+	streams bool
+	// serve returns a value to send as JSON, a complete [gateway.Answer], [streamed], or nil
+	// for 204.
 	serve func(*Door, *request) (any, error)
 }
 
@@ -39,6 +43,11 @@ var routes = []route{
 	{method: "POST", path: livePrefix + "visibility", action: "ChangeVisibility", brief: true, serve: (*Door).changeVisibility},
 	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*Door).acknowledge},
 	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*Door).changeVisibility},
+	{
+		method: "POST", path: bytesPath, action: "SendBytes", query: []string{"groupId", "dedupId", "delaySeconds", "traceHeader"},
+		streams: true, serve: (*Door).sendBytes,
+	},
+	{method: "GET", path: engine.BodyPath, action: "FetchBody", serve: (*Door).fetchBody},
 
 	{method: "GET", path: queuesPath, action: "ListQueues", query: []string{"prefix", "name", "type", "limit", "cursor", "include"}, serve: (*Door).listQueues},
 	{method: "POST", path: queuesPath, action: "CreateQueue", status: 201, changes: true, serve: (*Door).createQueue},

@@ -3,7 +3,9 @@ package rest
 import (
 	"cmp"
 	"encoding/base64"
+	"fmt"
 	"net/http"
+	"time"
 
 	"queues/compat"
 	"queues/engine"
@@ -28,6 +30,14 @@ type sentMessage struct {
 	Deduplicated bool   `json:"deduplicated"`
 }
 
+func sentAs(s engine.Sent, delay time.Duration) sentMessage {
+	out := sentMessage{s.ID.String(), s.Sequence, "visible", s.Duplicate}
+	if delay > 0 {
+		out.State = "delayed"
+	}
+	return out
+}
+
 type messageList[T any] struct {
 	Messages []T `json:"messages"`
 }
@@ -50,16 +60,13 @@ func (d *Door) sendMessages(r *request) (any, error) {
 		messages[i].Sender = r.who.ID
 		size += messages[i].Size()
 	}
-	if limit := max(defaultMessageBytes, g.MaxMessageBytes); size > limit {
+	if limit := max(defaultMessageBytes, g.MaxSize()); int64(size) > limit {
 		return nil, errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
 	}
 	sent, err := d.o.Limits.on(g).Send(r.ctx, messages)
 	out := make([]sentMessage, len(sent))
 	for i, s := range sent {
-		out[i] = sentMessage{s.ID.String(), s.Sequence, "visible", s.Duplicate}
-		if or(messages[i].Delay, g.Delay) > 0 {
-			out[i].State = "delayed"
-		}
+		out[i] = sentAs(s, or(messages[i].Delay, g.Delay))
 	}
 	return messageList[sentMessage]{out}, err
 }
@@ -72,6 +79,13 @@ func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 	case !protocol.ValidText(m.Body):
 		return out, errorf(http.StatusBadRequest, "invalid_message_contents",
 			"The body has a control character other than a tab or line end, U+FFFE or U+FFFF. Encode binary content as base64.")
+	}
+	return m.checkHead(q)
+}
+
+// checkHead is check without the rules for the body's text.
+func (m *newMessage) checkHead(q *engine.Queue) (out engine.NewMessage, err error) {
+	switch {
 	case len(m.Trace) > compat.MaxTraceHeader || !protocol.ValidText(m.Trace):
 		return out, invalid("traceHeader must be text of at most %d bytes.", compat.MaxTraceHeader)
 	case q.Kind != engine.FIFO:
@@ -85,10 +99,18 @@ func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 		return out, err
 	}
 	if q.CheckSize(&out.Message) != nil {
-		return out, errorf(http.StatusRequestEntityTooLarge, "message_too_large",
-			"The message has %d bytes with its attributes. The queue's maxMessageBytes is %d.", out.Size(), q.MaxMessageBytes)
+		return out, tooLarge(q, fmt.Sprintf("The message has %d bytes with its attributes.", out.Size()))
 	}
 	return out, nil
+}
+
+// tooLarge adds the queue's limit to a sentence about a message.
+func tooLarge(q *engine.Queue, sentence string) error {
+	const status, code = http.StatusRequestEntityTooLarge, "message_too_large"
+	if q.MaxSize() == int64(q.MaxMessageBytes) {
+		return errorf(status, code, "%s The queue's maxMessageBytes is %d.", sentence, q.MaxMessageBytes)
+	}
+	return errorf(status, code, "%s The queue's tag %s allows %d, of which 1 MiB may be attributes.", sentence, engine.TagMaxSize, q.MaxSize())
 }
 
 func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {

@@ -152,6 +152,8 @@ func (a *App) open(ctx context.Context) error {
 	}
 	rules.QueueRates = engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate}
 	rules.MaxBytes = engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)}
+	// Escaped, a text can take seven times its size in the budget.
+	rules.MaxWhole = int64(min(c.MaxBody, c.MaxMemory/8))
 	if c.Cooldowns != off {
 		rules.NameCooldown, rules.PurgeCooldown = cooldown, cooldown
 	}
@@ -201,7 +203,7 @@ func (a *App) apiDoor() gateway.Door {
 	}
 	api, native, probes := a.faulty(sqs.New(o), true), a.faulty(a.restAPI(), false), a.probes()
 	return gateway.Choice(func(x *gateway.Exchange) gateway.Door {
-		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || !sqs.Owns(x)) {
+		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || rest.Streams(x.Request) || !sqs.Owns(x)) {
 			return native
 		}
 		if probes.Owns(x.Request.URL.Path) && !sqs.Owns(x) {

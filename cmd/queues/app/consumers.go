@@ -28,6 +28,7 @@ func (a *App) openConsumers(functions []lambda.Function) (err error) {
 	}
 	a.consumers = consumer.New(a.engine, consumer.Options{
 		Log: a.log, AutoPause: *a.config.PushAutoPause, Memory: max(leastConsumerMemory, int64(a.config.MaxMemory)/4),
+		BaseURL: a.endpoint("localhost"),
 	})
 	a.subscriptions = subscription.New(a.engine, subscription.Options{
 		Consumers: a.consumers, Pusher: a.pusher, Operates: a.operates, Log: a.log,

@@ -70,7 +70,7 @@ func (a *API) nextBatch(r *request) (any, error) {
 		return nil, err
 	}
 	r.x.Undo = giveBack
-	return relay.Pack(call.Batch), nil
+	return relay.Pack(call.Batch).PointingTo(a.o.Endpoint(r.x.Host())), nil
 }
 
 func (a *API) answerBatch(r *request) (any, error) {

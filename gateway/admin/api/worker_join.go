@@ -178,6 +178,7 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 			sub.BatchSize, largest = 1, 1
 		}
 		s = sub.ConsumerSettings()
+		s.MaxBytes = relay.MaxMessageBytes
 	}
 	s.RetryAfterVisibility = s.RetryAfterVisibility && in.RetryDelay == nil
 	err := cmp.Or(

@@ -41,17 +41,18 @@ type message struct {
 	ID       uuid.UUID `json:"message_id"`
 	Handle   string    `json:"handle"`
 	// Body is base64, which grows by a third. Escaped text can grow sixfold.
-	Body          []byte      `json:"body,omitempty"`
-	Attributes    []attribute `json:"attributes,omitempty"`
-	Sender        string      `json:"sender,omitempty"`
-	Trace         string      `json:"trace,omitempty"`
-	Group         string      `json:"group,omitempty"`
-	Dedup         string      `json:"dedup,omitempty"`
-	Source        name        `json:"source,omitzero"`
-	Sent          time.Time   `json:"sent"`
-	FirstReceived time.Time   `json:"first_received"`
-	Deadline      time.Time   `json:"visible"`
-	Receives      int         `json:"receives"`
+	Body          []byte          `json:"body,omitempty"`
+	Pointer       *engine.Pointer `json:"large_body,omitempty"`
+	Attributes    []attribute     `json:"attributes,omitempty"`
+	Sender        string          `json:"sender,omitempty"`
+	Trace         string          `json:"trace,omitempty"`
+	Group         string          `json:"group,omitempty"`
+	Dedup         string          `json:"dedup,omitempty"`
+	Source        name            `json:"source,omitzero"`
+	Sent          time.Time       `json:"sent"`
+	FirstReceived time.Time       `json:"first_received"`
+	Deadline      time.Time       `json:"visible"`
+	Receives      int             `json:"receives"`
 }
 
 type attribute struct {
@@ -75,7 +76,7 @@ func Pack(b consumer.Batch) Batch {
 	}
 	for _, d := range b.Messages {
 		m := message{
-			Sequence: d.Sequence, ID: uuid.UUID(d.ID), Handle: d.Handle, Body: []byte(d.Body),
+			Sequence: d.Sequence, ID: uuid.UUID(d.ID), Handle: d.Handle, Body: []byte(d.Body), Pointer: d.Pointer,
 			Sender: d.Sender, Trace: d.Trace, Group: d.Group, Dedup: d.Dedup, Source: nameOf(d.Source),
 			Sent: d.Sent.UTC(), FirstReceived: d.FirstReceived.UTC(), Deadline: d.Deadline.UTC(), Receives: d.Receives,
 		}
@@ -85,6 +86,17 @@ func Pack(b consumer.Batch) Batch {
 		out.Messages = append(out.Messages, m)
 	}
 	return out
+}
+
+// PointingTo makes the pointers to large bodies name the API port as the worker reaches it.
+func (b Batch) PointingTo(endpoint string) Batch {
+	for i := range b.Messages {
+		if m := &b.Messages[i]; m.Pointer != nil {
+			m.Pointer = &engine.Pointer{Size: m.Pointer.Size, SHA256: m.Pointer.SHA256, URL: endpoint + engine.BodyPath}
+			m.Body = []byte(m.Pointer.Body())
+		}
+	}
+	return b
 }
 
 // Unpack returns the batch as if it were sent now. Its queue has no settings.
@@ -102,7 +114,7 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 	for _, m := range b.Messages {
 		d := engine.Delivery{
 			Message: engine.Message{ID: engine.MessageID(m.ID), Body: string(m.Body), Sender: m.Sender, Trace: m.Trace, Group: m.Group, Dedup: m.Dedup},
-			Handle:  m.Handle, Sequence: m.Sequence, Source: m.Source.full(),
+			Handle:  m.Handle, Pointer: m.Pointer, Sequence: m.Sequence, Source: m.Source.full(),
 			Sent: m.Sent, FirstReceived: m.FirstReceived, Deadline: m.Deadline, Receives: m.Receives,
 		}
 		for _, a := range m.Attributes {

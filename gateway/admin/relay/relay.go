@@ -22,6 +22,8 @@ const (
 	// MaxConcurrency bounds the batches of one worker. Each takes a connection of the
 	// admin port, which has few.
 	MaxConcurrency = 16
+	// MaxMessageBytes keeps a batch, in base64, within the memory of the admin port.
+	MaxMessageBytes = 17 << 20
 	// Function is the format of a worker that runs a Lambda function.
 	Function = "function"
 )

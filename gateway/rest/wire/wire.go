@@ -44,6 +44,10 @@ func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 	b = appendField(b, `{"messageId":`, d.ID.String())
 	b = appendField(b, `,"receiptHandle":`, d.Handle)
 	b = protocol.AppendJSONString(append(b, `,"body":`...), d.Body)
+	if p := d.Pointer; p != nil { // a sender can forge the body, but not this
+		b = strconv.AppendInt(append(b, `,"largeBody":{"size":`...), p.Size, 10)
+		b = append(appendField(appendField(b, `,"sha256":`, p.SHA256), `,"url":`, p.URL), '}')
+	}
 	b = appendAttributes(append(b, `,"attributes":`...), d.Attributes, valueOf)
 	if slices.ContainsFunc(d.Attributes, func(a engine.Attribute) bool { return a.Type != PlainType }) {
 		b = appendAttributes(append(b, `,"attributeTypes":`...), d.Attributes, func(a engine.Attribute) string { return a.Type })

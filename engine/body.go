@@ -1,0 +1,104 @@
+package engine
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// errDamaged is the cause of an error for a body that is not what was sent.
+var errDamaged = errors.New("a stored body is damaged")
+
+// Body is the body of one message, open for reading.
+type Body struct {
+	Bytes int64
+	// Digest is the SHA-256 of the body, as 32 bytes.
+	Digest string
+
+	store Store
+	short string
+	large *LargeBody
+}
+
+// ReceivedBody opens the body of a delivery, whatever its size. It takes the grant of
+// [Engine.OpenHandle] for ActionFetch, and fails as an acknowledgement does under StaleFails.
+func (g Grant) ReceivedBody(ctx context.Context, handle string) (*Body, error) {
+	if err := g.permits(ActionFetch); err != nil {
+		return nil, err
+	}
+	ref, _, err := g.engine.sealer.open(handle)
+	if err != nil {
+		return nil, err
+	}
+	m, err := g.engine.store.Received(ctx, g.ID, ref)
+	if err != nil {
+		return nil, err
+	}
+	return g.engine.bodyOf(&m), nil
+}
+
+// PeekedBody opens the body of a message that this grant for ActionPeek has returned.
+// Unless it is large, the peek must have asked for [WholeBody].
+func (g Grant) PeekedBody(m *Peeked) (*Body, error) {
+	if err := g.permits(ActionPeek); err != nil {
+		return nil, err
+	}
+	if m.KeyError != nil {
+		return nil, m.KeyError
+	}
+	return g.engine.bodyOf(&m.Message), nil
+}
+
+func (e *Engine) bodyOf(m *Message) *Body {
+	if l := m.Large; l != nil {
+		return &Body{Bytes: l.Bytes, Digest: l.Digest, store: e.store, large: l}
+	}
+	sum := m.digest()
+	return &Body{Bytes: int64(len(m.Body)), Digest: string(sum[:]), short: m.Body}
+}
+
+// Copy writes the bytes from one offset up to another, with one write for each piece. It
+// returns BodyGone if the message goes meanwhile. It checks a whole body against its
+// digest before the last write, so a damaged one never arrives complete.
+func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
+	if b.large == nil {
+		_, err := io.WriteString(w, b.short[from:to])
+		return err
+	}
+	sum, whole, seal := sha256.New(), from == 0 && to == b.Bytes, b.large.cipher()
+	var piece []byte
+	for index := int(from / PieceBytes); from < to; index++ {
+		stored, err := b.store.Piece(ctx, b.large.ID, index)
+		if err != nil {
+			return err
+		}
+		start := int64(index) * PieceBytes
+		end := min(start+PieceBytes, b.Bytes)
+		piece, err = seal.open(piece, index, stored)
+		if whole {
+			sum.Write(piece)
+		}
+		if err != nil || int64(len(piece)) != end-start || whole && end == to && string(sum.Sum(nil)) != b.Digest {
+			return &Error{Code: Internal, Text: fmt.Sprintf("checking up to piece %d", index), Err: errDamaged}
+		}
+		if _, err := w.Write(piece[from-start : min(to, end)-start]); err != nil {
+			return err
+		}
+		from = end
+	}
+	return nil
+}
+
+// Start returns up to n bytes from the start of the body.
+func (b *Body) Start(ctx context.Context, n int64) (string, error) {
+	var start strings.Builder
+	n = min(n, b.Bytes)
+	start.Grow(int(n))
+	if err := b.Copy(ctx, &start, 0, n); err != nil {
+		return "", err
+	}
+	return start.String(), nil
+}

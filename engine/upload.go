@@ -1,0 +1,207 @@
+package engine
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+)
+
+// maxPutting bounds the pieces that wait for the store at once, so that many uploads
+// cannot crowd out other writes.
+const maxPutting = 4
+
+// Stream is a body that arrives bit by bit.
+type Stream struct {
+	io.Reader
+	// Length is the number of bytes; negative if unknown.
+	Length int64
+}
+
+// Streamed is the result of sending a [Stream].
+type Streamed struct {
+	Sent
+	Bytes int64
+	// Digest is the SHA-256 of the body, as 32 bytes.
+	Digest string
+}
+
+// SendStream is [Grant.Send] for one message with any bytes as its body. It holds one
+// piece in memory, and checks what it can before it reads. Short text becomes an ordinary
+// message. An error of the reader is returned as it is, and nothing is sent.
+func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Streamed, error) {
+	if err := g.beginSend(); err != nil {
+		return Streamed{}, err
+	}
+	defer g.endSend()
+	trial := m
+	trial.Large = &LargeBody{Bytes: min(max(body.Length, 1), MaxBodyBytes+1)}
+	if err := g.admit(&trial); err != nil {
+		return Streamed{}, err
+	}
+	if err := g.engine.options.MaxBytes.Check(body.Length, body.Length); err != nil {
+		return Streamed{}, err
+	}
+	digest, err := g.upload(ctx, &m.Message, body)
+	if err != nil {
+		return Streamed{}, err
+	}
+	sent, err := g.send(ctx, []NewMessage{m})
+	if err != nil {
+		g.drop(ctx, m.Large)
+		return Streamed{}, uploadError(err)
+	}
+	return Streamed{sent[0], int64(m.BodySize()), digest}, nil
+}
+
+// sendInPieces is the store's Send for messages of which some are too long for it.
+func (g Grant) sendInPieces(ctx context.Context, p SendParams) (sent []Sent, err error) {
+	p.Messages = slices.Clone(p.Messages)
+	defer func() {
+		for i := len(sent); i < len(p.Messages); i++ {
+			g.drop(ctx, p.Messages[i].Large)
+		}
+	}()
+	for i := range p.Messages {
+		if m := &p.Messages[i]; m.needsPieces() {
+			body := Stream{strings.NewReader(m.Body), int64(len(m.Body))}
+			m.Body = ""
+			if _, err := g.upload(ctx, &m.Message, body); err != nil {
+				return nil, err
+			}
+		}
+	}
+	sent, err = g.engine.store.Send(ctx, p)
+	return sent, uploadError(err)
+}
+
+func (m *Message) needsPieces() bool { return len(m.Body) > PieceBytes }
+
+// upload gives a message without a body its Body or Large, and returns the body's digest.
+// After an error no upload remains.
+func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest string, err error) {
+	large, err := g.newLargeBody()
+	if err != nil {
+		return "", err
+	}
+	in, sum, text, seal := newCutter(body), sha256.New(), textCheck{}, large.cipher()
+	begun := false
+	defer func() {
+		if err != nil && begun {
+			g.drop(ctx, large)
+		}
+	}()
+	for index, last := 0, false; !last; index++ {
+		var piece []byte
+		if piece, last, err = in.next(); err != nil {
+			return "", err
+		}
+		large.Bytes += int64(len(piece))
+		if err := g.CheckSize(&Message{Attributes: m.Attributes, Large: large}); err != nil {
+			return "", err
+		}
+		sum.Write(piece)
+		if text.add(piece); index == 0 && last && text.valid() {
+			m.Body = string(piece)
+			return string(sum.Sum(nil)), nil
+		}
+		begun = true
+		if err := g.putPiece(ctx, PutPieceParams{Body: large.ID, Index: index, Data: seal.seal(index, piece)}); err != nil {
+			return "", err
+		}
+	}
+	large.Text, large.Digest, m.Large = text.valid(), string(sum.Sum(nil)), large
+	return large.Digest, nil
+}
+
+func (g Grant) newLargeBody() (*LargeBody, error) {
+	b := new(LargeBody)
+	_, _ = rand.Read(b.ID[:]) // never fails
+	if g.engine.options.Encrypts == nil {
+		return b, nil
+	}
+	encrypts, err := g.engine.options.Encrypts(g.Queue)
+	if encrypts {
+		var secret [32]byte
+		_, _ = rand.Read(secret[:])
+		b.Secret = string(secret[:])
+	}
+	return b, err
+}
+
+func (g Grant) putPiece(ctx context.Context, p PutPieceParams) error {
+	select {
+	case g.engine.putting <- struct{}{}:
+		defer func() { <-g.engine.putting }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	p.Queue, p.Limits = g.ID, g.engine.options.MaxBytes
+	err := g.engine.store.PutPiece(ctx, p)
+	if HasCode(err, OutcomeUnknown) { // the piece may be there, but the message is not
+		return &Error{Code: Unavailable, Text: "a piece of the body could not be stored", Err: err}
+	}
+	return uploadError(err)
+}
+
+// uploadError reports an upload that the store has ended, for example after a restart of
+// its database, as a reason to try again.
+func uploadError(err error) error {
+	if HasCode(err, BodyGone) {
+		return &Error{Code: Unavailable, Text: "the upload of a large body has ended", Err: err}
+	}
+	return err
+}
+
+// drop ends the upload of a body, if there is one. If that fails, the upload times out.
+func (g Grant) drop(ctx context.Context, b *LargeBody) {
+	if b == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	_ = g.engine.store.DropUpload(ctx, b.ID)
+}
+
+// cutter cuts a stream into pieces. It reads a byte ahead, to know which is the last.
+type cutter struct {
+	Stream
+	buffer []byte
+	read   int64
+	ahead  byte
+}
+
+func newCutter(s Stream) *cutter {
+	size := int64(PieceBytes)
+	if s.Length >= 0 {
+		size = min(size, s.Length)
+	}
+	return &cutter{Stream: s, buffer: make([]byte, size+1, size+pieceOverhead)}
+}
+
+// next returns a piece with room for [pieceOverhead]. It is valid until the next call.
+func (c *cutter) next() (piece []byte, last bool, err error) {
+	n := 0
+	if c.read > 0 {
+		c.buffer[0], n = c.ahead, 1
+	}
+	// Not io.ReadFull: its error for a short last piece is that of a broken HTTP body.
+	for n < len(c.buffer) && err == nil {
+		var more int
+		more, err = c.Read(c.buffer[n:])
+		n, c.read = n+more, c.read+int64(more)
+	}
+	switch last = n < len(c.buffer); {
+	case err != nil && !errors.Is(err, io.EOF):
+		return nil, false, err
+	case c.Length >= 0 && (c.read > c.Length || last && c.read < c.Length):
+		return nil, false, &Error{Code: Internal, Text: "a body does not have the length that was announced"}
+	case !last:
+		n--
+		c.ahead = c.buffer[n]
+	}
+	return c.buffer[:n], last, nil
+}

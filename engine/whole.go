@@ -1,0 +1,138 @@
+package engine
+
+import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"slices"
+)
+
+// BodyPath is where the API port serves the body of a receipt handle.
+const BodyPath = "/live/v1/body"
+
+// DefaultMaxWhole is the default of [Options].MaxWhole.
+const DefaultMaxWhole = 16 << 20
+
+// Pointer stands for a body that its receiver must fetch.
+type Pointer struct {
+	Size int64 `json:"size"`
+	// SHA256 is hexadecimal.
+	SHA256 string `json:"sha256"`
+	URL    string `json:"url"`
+}
+
+// PointerTo returns the pointer to a large body on the server at baseURL.
+func PointerTo(b *LargeBody, baseURL string) *Pointer {
+	return &Pointer{b.Bytes, hex.EncodeToString([]byte(b.Digest)), baseURL + BodyPath}
+}
+
+// Body returns the text that a receiver gets in place of the body.
+func (p *Pointer) Body() string {
+	text, _ := json.Marshal(map[string]*Pointer{"queuesLargeBody": p}) // texts and numbers cannot fail
+	return string(text)
+}
+
+// Carrier describes how a receiver takes bodies that are kept in pieces.
+type Carrier struct {
+	// BaseURL begins the URL of a [Pointer].
+	BaseURL string
+	// MaxWhole lowers [Options].MaxWhole, unless it is zero.
+	MaxWhole int64
+	// Fits, unless nil, is asked about each body that was read whole.
+	Fits func(*Delivery) bool
+}
+
+func hasLarge(d Delivery) bool { return d.Large != nil }
+
+// present gives every delivery a Body. Text that the receiver can carry is read whole, and
+// anything else becomes a [Pointer]. Which of the two never depends on the load: short of
+// memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
+// ones and releases the rest, so a FIFO queue stays in order.
+func (e *Engine) present(ctx context.Context, p ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
+	most, all := e.options.MaxWhole, res.Messages
+	if p.Carrier.MaxWhole > 0 {
+		most = min(most, p.Carrier.MaxWhole)
+	}
+	n := reserveWhole(all, most, p.Receiver)
+	var err error
+	if n == 0 {
+		err = &Error{Code: Overloaded, Text: "there is no memory for a large message"}
+	}
+	rest := all[n:]
+	for i := range n {
+		if err = e.fill(ctx, &all[i], most, &p.Carrier); err == nil {
+			continue
+		}
+		if n, rest = i, all[i:]; errors.Is(err, errDamaged) || HasCode(err, BodyGone) {
+			// The receive counts, so that the message ends as a dead letter and blocks nothing.
+			rest, err = all[i+1:], e.unreadable(ctx, p.Queue, &all[i], err)
+		}
+		break
+	}
+	if len(rest) > 0 {
+		// If the release fails, the messages return when their timeout expires.
+		_ = e.release(context.WithoutCancel(ctx), p.Queue, rest)
+		clear(rest)
+	}
+	if res.Messages, res.More = all[:n], res.More || n < len(all); n > 0 || err == nil {
+		return res, nil
+	}
+	return ReceiveResult{}, err
+}
+
+// wholeBytes returns how much of the delivery's body is read for a receiver.
+func (d *Delivery) wholeBytes(most int64) int64 {
+	if d.Large == nil || !d.Large.Text || d.Large.Bytes > most {
+		return 0
+	}
+	return d.Large.Bytes
+}
+
+// reserveWhole returns how many of the deliveries go out, and reserves the memory for their
+// large bodies. With one of those, a result of several messages stays within most.
+func reserveWhole(all []Delivery, most int64, r Receiver) (n int) {
+	var held, need, kept int64
+	for i := range all {
+		held += int64(all[i].HeldSize())
+	}
+	for ; n < len(all); n++ {
+		whole, small := all[n].wholeBytes(most), int64(all[n].HeldSize())
+		if n > 0 && need+whole > 0 && need+whole+kept+small > most {
+			break
+		}
+		need, kept = need+whole, kept+small
+	}
+	// What the store has reserved for messages that are released serves the others.
+	for ; r != nil && n > 0 && need+kept > held && !r.Take(need+kept-held); n-- {
+		need, kept = need-all[n-1].wholeBytes(most), kept-int64(all[n-1].HeldSize())
+	}
+	return n
+}
+
+// fill replaces a delivery's Large by the body or by a pointer.
+func (e *Engine) fill(ctx context.Context, d *Delivery, most int64, c *Carrier) (err error) {
+	large, body, whole := d.Large, d.Message, d.wholeBytes(most) > 0
+	if large == nil {
+		return nil
+	}
+	if d.Large = nil; whole {
+		if d.Body, err = e.bodyOf(&body).Start(ctx, large.Bytes); err != nil || c.Fits == nil || c.Fits(d) {
+			return err
+		}
+	}
+	d.Pointer = PointerTo(large, c.BaseURL)
+	d.Body = d.Pointer.Body()
+	return nil
+}
+
+// unreadable returns the error for a delivery whose body cannot be read, or nil if its
+// message has gone since the receive.
+func (e *Engine) unreadable(ctx context.Context, queue QueueID, d *Delivery, cause error) error {
+	if _, err := e.store.Received(ctx, queue, d.Ref); err != nil && slices.Contains([]Code{MessageGone, StaleReceipt, QueueNotFound}, ErrorCode(err)) {
+		return nil
+	}
+	e.options.Log.LogAttrs(ctx, slog.LevelError, "a large body is damaged", slog.String("message_id", d.ID.String()), slog.Any("error", cause))
+	return &Error{Code: Internal, Text: "the body of message " + d.ID.String() + " cannot be read", Err: cause}
+}

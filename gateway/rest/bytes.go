@@ -1,0 +1,104 @@
+package rest
+
+import (
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+
+	"queues/engine"
+	"queues/gateway"
+	"queues/protocol"
+)
+
+const bytesPath = queuePath + "/messages/bytes"
+
+// Streams reports whether a request is a send of plain bytes. Nothing may read its body
+// to find a door for it.
+func Streams(r *http.Request) bool {
+	_, ok := match(bytesPath, r.URL.Path)
+	return ok
+}
+
+// sendBytes stores the request's body, whatever it is, as one message.
+func (d *Door) sendBytes(r *request) (any, error) {
+	g, err := r.open(engine.ActionSend)
+	if err != nil {
+		return nil, err
+	}
+	in, err := r.streamedMessage()
+	if err != nil {
+		return nil, err
+	}
+	m, err := in.checkHead(g.Queue)
+	if err != nil {
+		return nil, err
+	}
+	m.Sender = r.who.ID
+	length := r.x.Request.ContentLength
+	if refusal := r.x.BeginTransfer(length); refusal != nil {
+		return nil, refused(refusal)
+	}
+	body, done := r.x.Upload()
+	defer done()
+	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: &notEmpty{Reader: body}, Length: length})
+	switch {
+	case errors.Is(err, gateway.ErrRefused):
+		return nil, refused(r.x.Refusal())
+	case engine.HasCode(err, engine.MessageTooLong):
+		return nil, tooLarge(g.Queue, "The message has too many bytes with its attributes.")
+	}
+	return struct {
+		sentMessage
+		Size   int64  `json:"size"`
+		SHA256 string `json:"sha256"`
+	}{sentAs(sent.Sent, or(m.Delay, g.Delay)), sent.Bytes, hex.EncodeToString([]byte(sent.Digest))}, err
+}
+
+// streamedMessage reads all of a message but its body. Attributes are in headers, because
+// proxies log URLs.
+func (r *request) streamedMessage() (m newMessage, err error) {
+	given := func(name string) *string {
+		if !r.query.Has(name) {
+			return nil
+		}
+		return new(r.query.Get(name))
+	}
+	m = newMessage{Group: given("groupId"), Dedup: given("dedupId"), Trace: r.query.Get("traceHeader")}
+	if text := given("delaySeconds"); text != nil {
+		n, err := strconv.Atoi(*text)
+		if m.Delay = &n; err != nil {
+			return m, invalid("delaySeconds must be a whole number.")
+		}
+	}
+	if r.x.Request.Header.Get("Content-Encoding") != "" {
+		return m, invalid("The body is stored as it is sent. Name its encoding in an attribute, not in Content-Encoding.")
+	}
+	return m, cmp.Or(r.decodeHeader("Queues-Attributes", &m.Attributes), r.decodeHeader("Queues-Attribute-Types", &m.AttributeTypes))
+}
+
+func (r *request) decodeHeader(name string, into *map[string]string) error {
+	values := r.x.Request.Header.Values(name)
+	if len(values) > 1 || len(values) == 1 && (!protocol.ValidText(values[0]) || json.Unmarshal([]byte(values[0]), into) != nil) {
+		return invalid("The header %s must be one JSON object of strings.", name)
+	}
+	return nil
+}
+
+// notEmpty fails at the end of an empty body. Looking ahead instead would tell the client
+// to go on before the engine has agreed.
+type notEmpty struct {
+	io.Reader
+	begun bool
+}
+
+func (r *notEmpty) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if r.begun = r.begun || n > 0; !r.begun && errors.Is(err, io.EOF) {
+		return 0, invalid("A message needs a body of at least one byte.")
+	}
+	return n, err
+}

@@ -1,0 +1,97 @@
+package rest
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"queues/engine"
+)
+
+// handleHeader carries a receipt handle, which a URL would leave in logs.
+const handleHeader = "Queues-Receipt-Handle"
+
+// streamed is the result of an operation that has written its own answer.
+type streamed struct{}
+
+// fetchBody streams the body of the delivery that a receipt handle names.
+func (d *Door) fetchBody(r *request) (any, error) {
+	x := r.x
+	body, err := d.openBody(r)
+	if err != nil {
+		return nil, goneAsStale(err)
+	}
+	tag, status := `"`+hex.EncodeToString([]byte(body.Digest))+`"`, http.StatusOK
+	from, to, ranged := parseRange(x.Request.Header.Get("Range"), body.Bytes)
+	switch {
+	case !ranged || cmp.Or(x.Request.Header.Get("If-Range"), tag) != tag:
+		from, to = 0, body.Bytes
+	case from >= to:
+		x.SetHeader("Content-Range", fmt.Sprintf("bytes */%d", body.Bytes))
+		return nil, errorf(http.StatusRequestedRangeNotSatisfiable, "invalid_range", "The body has %d bytes.", body.Bytes)
+	default:
+		status = http.StatusPartialContent
+	}
+	return streamed{}, goneAsStale(x.Download(func() int {
+		setHeaders(x)
+		x.Expose("Queues-Request-Id, Content-Range, ETag, Repr-Digest")
+		x.SetHeader("Content-Type", "application/octet-stream")
+		x.SetHeader("X-Content-Type-Options", "nosniff")
+		x.SetHeader("Content-Length", strconv.FormatInt(to-from, 10))
+		x.SetHeader("Accept-Ranges", "bytes")
+		x.SetHeader("Etag", tag)
+		x.SetHeader("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString([]byte(body.Digest))+":")
+		if status == http.StatusPartialContent {
+			x.SetHeader("Content-Range", fmt.Sprintf("bytes %d-%d/%d", from, to-1, body.Bytes))
+		}
+		return status
+	}, func(w io.Writer) error { return body.Copy(r.ctx, w, from, to) }))
+}
+
+func (d *Door) openBody(r *request) (*engine.Body, error) {
+	handle := r.x.Request.Header.Get(handleHeader)
+	if handle == "" {
+		return nil, invalid("Send the receipt handle in the header %s.", handleHeader)
+	}
+	g, err := r.engine.OpenHandle(r.ctx, r.who, engine.ActionFetch, handle)
+	if err = cmp.Or(d.countLive(r, engine.HasCode(err, engine.UnknownReceipt)), err); err != nil {
+		return nil, err
+	}
+	r.queue = g.Queue // for the log
+	if refusal := r.x.BeginTransfer(-1); refusal != nil {
+		return nil, refused(refusal)
+	}
+	return g.ReceivedBody(r.ctx, handle)
+}
+
+// goneAsStale reports a deleted queue or body as a handle's holder sees it.
+func goneAsStale(err error) error {
+	if engine.HasCode(err, engine.QueueNotFound) || engine.HasCode(err, engine.BodyGone) {
+		return &engine.Error{Code: engine.MessageGone, Text: "the message is gone", Err: err}
+	}
+	return err
+}
+
+// parseRange returns the offsets that a Range header asks of a body. They are equal if the
+// range is outside it. Like any server may, it ignores other units and several ranges.
+func parseRange(header string, size int64) (from, to int64, ok bool) {
+	spec, isBytes := strings.CutPrefix(header, "bytes=")
+	firstText, lastText, isRange := strings.Cut(spec, "-")
+	first, firstErr := strconv.ParseUint(firstText, 10, 63)
+	last, lastErr := strconv.ParseUint(lastText, 10, 63)
+	switch {
+	case !isBytes || !isRange:
+		return 0, 0, false
+	case firstText == "" && lastErr == nil: // the last bytes
+		return max(0, size-int64(last)), size, true
+	case lastText == "":
+		last, lastErr = math.MaxInt64, nil
+	}
+	return min(int64(first), size), min(int64(last), size-1) + 1, firstErr == nil && lastErr == nil && first <= last
+}

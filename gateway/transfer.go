@@ -1,0 +1,140 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"time"
+
+	"queues/engine"
+)
+
+// transferRoom is the memory of one streamed body: a piece, and the store's copy of it.
+const transferRoom = 2 * engine.PieceBytes
+
+// ErrRefused is what the reader of [Exchange.Upload] fails with. [Exchange.Refusal] says why.
+var ErrRefused = errors.New("the front has refused the request")
+
+// Refusal returns why the front has refused the request; nil if it has not.
+func (x *Exchange) Refusal() *Refusal { return x.refusal }
+
+// BeginTransfer reserves the memory to stream a body of that length in either direction;
+// negative if it is unknown. It takes the place of Body, and must follow authentication:
+// nothing checks a signature over a streamed body.
+func (x *Exchange) BeginTransfer(length int64) *Refusal {
+	room := int64(transferRoom)
+	if length >= 0 {
+		room = 2 * min(length, engine.PieceBytes)
+	}
+	if x.refusal == nil && !x.s.memory.reserveBody(room) {
+		x.refusal = noMemory
+	}
+	if x.refusal == nil {
+		x.held += room
+		x.Waiting(false)
+	}
+	return x.refusal
+}
+
+// Upload returns the body as a stream of any length. The client has Limits.BodyTimeout for
+// each MiB. Its first read answers "Expect: 100-continue". Call done before responding.
+func (x *Exchange) Upload() (body io.Reader, done func()) {
+	u := &upload{x: x, control: http.NewResponseController(x.w)}
+	return u, x.onCut(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
+}
+
+// onCut calls cut if a stopping server ends its transfers before done is called.
+func (x *Exchange) onCut(cut func()) (done func()) {
+	called := make(chan struct{})
+	stop := context.AfterFunc(x.s.transfers, func() {
+		defer close(called)
+		cut()
+	})
+	return func() {
+		if !stop() {
+			<-called // the connection may soon serve another request
+		}
+	}
+}
+
+type upload struct {
+	x       *Exchange
+	control *http.ResponseController
+	// waited is how long the client has taken for the last bytes, which are fewer than a MiB.
+	waited time.Duration
+	bytes  int
+}
+
+func (u *upload) Read(p []byte) (int, error) {
+	x, began := u.x, time.Now()
+	if !x.unread {
+		return 0, io.EOF
+	}
+	_ = u.control.SetReadDeadline(began.Add(x.s.limits.BodyTimeout - u.waited))
+	n, err := 0, x.s.transfers.Err() // after the deadline is set, or it would undo a cut
+	if err == nil {
+		x.Waiting(true)
+		n, err = x.Request.Body.Read(p)
+		x.Waiting(false)
+	}
+	if u.bytes, u.waited = u.bytes+n, u.waited+time.Since(began); u.bytes >= 1<<20 {
+		u.bytes, u.waited = 0, 0
+	}
+	switch {
+	case err == nil:
+		return n, nil
+	case errors.Is(err, io.EOF):
+		_ = u.control.SetReadDeadline(time.Time{}) // as in readBody
+		x.unread = false
+		return n, io.EOF
+	case x.s.transfers.Err() != nil:
+		x.refusal = cutOff
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		x.refusal = slowBody
+	default:
+		x.refusal = brokenBody
+	}
+	return n, ErrRefused
+}
+
+// Download streams a response that write produces, in writes of up to a MiB. The client has
+// Limits.WriteTimeout for each. The first write calls begin, which sets the headers and
+// returns the status. An error before that is returned, so that the door can answer it. A
+// later one cuts the connection, and Download does not return.
+func (x *Exchange) Download(begin func() (status int), write func(io.Writer) error) error {
+	defer x.onCut(func() {
+		if x.conn != nil {
+			_ = x.conn.Close()
+		}
+	})()
+	err := write(&download{x, x.Stream(), begin})
+	if err == nil || !x.written {
+		return err
+	}
+	if x.gone = x.gone || x.Request.Context().Err() != nil; !x.gone {
+		x.Entry.Code, x.Entry.Text, x.Entry.Cause = "cut_off", "The body could not be read to its end.", err
+		if engine.ErrorCode(err) == engine.Internal {
+			x.status = http.StatusInternalServerError // for the log
+		}
+	}
+	panic(http.ErrAbortHandler)
+}
+
+type download struct {
+	x     *Exchange
+	w     http.ResponseWriter
+	begin func() int
+}
+
+func (d *download) Write(p []byte) (int, error) {
+	if !d.x.written {
+		d.w.WriteHeader(d.begin())
+	}
+	d.x.Waiting(true)
+	defer d.x.Waiting(false)
+	n, err := d.w.Write(p)
+	d.x.gone = err != nil
+	return n, err
+}
