@@ -53,10 +53,16 @@ func (p *probe) onReceive(f func(context.Context, engine.ReceiveParams) (engine.
 // inBubble runs f in a time bubble with a started engine.
 func inBubble(t *testing.T, o engine.Options, f func(t *testing.T, b *bubble)) {
 	t.Helper()
+	inWrappedBubble(t, o, func(s engine.Store) engine.Store { return s }, f)
+}
+
+// inWrappedBubble is inBubble with something around the model.
+func inWrappedBubble(t *testing.T, o engine.Options, wrap func(engine.Store) engine.Store, f func(t *testing.T, b *bubble)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		clock := engine.NewSystemClock()
 		o.Clock, o.Log, o.Wakeups = clock, slog.New(slog.DiscardHandler), engine.NewWakeups(clock)
-		b := &bubble{t: t, store: &probe{Store: storetest.NewModel(clock, o.Wakeups.Report)}}
+		b := &bubble{t: t, store: &probe{Store: wrap(storetest.NewModel(clock, o.Wakeups.Report))}}
 		b.Engine = engine.New(b.store, o)
 		b.Start()
 		defer b.Close()

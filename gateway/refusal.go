@@ -70,6 +70,7 @@ var (
 	busy        = &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
 	slowBody    = &Refusal{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
 	brokenBody  = &Refusal{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
+	emptyBody   = &Refusal{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
 	badHost     = &Refusal{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
 	foreignPage = &Refusal{Reason: ForeignPage, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}

@@ -38,8 +38,9 @@ func (x *Exchange) BeginTransfer(length int64) *Refusal {
 	return x.refusal
 }
 
-// Upload returns the body as a stream of any length. The client has Limits.BodyTimeout for
-// each MiB. Its first read answers "Expect: 100-continue". Call done before responding.
+// Upload returns the body as a stream of one byte or more. The client has
+// Limits.BodyTimeout for each MiB. The first read answers "Expect: 100-continue". Call done
+// before responding.
 func (x *Exchange) Upload() (body io.Reader, done func()) {
 	u := &upload{x: x, control: http.NewResponseController(x.w)}
 	return u, x.onCut(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
@@ -65,12 +66,13 @@ type upload struct {
 	// waited is how long the client has taken for the last bytes, which are fewer than a MiB.
 	waited time.Duration
 	bytes  int
+	begun  bool
 }
 
 func (u *upload) Read(p []byte) (int, error) {
 	x, began := u.x, time.Now()
 	if !x.unread {
-		return 0, io.EOF
+		return 0, u.end()
 	}
 	_ = u.control.SetReadDeadline(began.Add(x.s.limits.BodyTimeout - u.waited))
 	n, err := 0, x.s.transfers.Err() // after the deadline is set, or it would undo a cut
@@ -82,13 +84,13 @@ func (u *upload) Read(p []byte) (int, error) {
 	if u.bytes, u.waited = u.bytes+n, u.waited+time.Since(began); u.bytes >= 1<<20 {
 		u.bytes, u.waited = 0, 0
 	}
-	switch {
+	switch u.begun = u.begun || n > 0; {
 	case err == nil:
 		return n, nil
 	case errors.Is(err, io.EOF):
 		_ = u.control.SetReadDeadline(time.Time{}) // as in readBody
 		x.unread = false
-		return n, io.EOF
+		return n, u.end()
 	case x.s.transfers.Err() != nil:
 		x.refusal = cutOff
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -97,6 +99,15 @@ func (u *upload) Read(p []byte) (int, error) {
 		x.refusal = brokenBody
 	}
 	return n, ErrRefused
+}
+
+// end returns the error for the end of the body.
+func (u *upload) end() error {
+	if u.begun {
+		return io.EOF
+	}
+	u.x.refusal = emptyBody
+	return ErrRefused
 }
 
 // Download streams a response that write produces, in writes of up to a MiB. The client has

@@ -102,7 +102,7 @@ func (c *census) full() bool {
 
 func (c *census) add(m *engine.Peeked) bool {
 	c.Sampled++
-	c.bytes += m.Bytes
+	c.bytes += m.HeldSize()
 	recent, seen := 0, 0
 	if m.Arrived.After(c.hourAgo) {
 		recent, c.Since = 1, m.Arrived

@@ -56,8 +56,9 @@ func (p *Progress) leave(it item, why Reason) {
 type item struct {
 	engine.Edit
 	target engine.Grant
-	bytes  int
-	change jsonfield.Change
+	// bytes is its size. A commit does not touch the part that is in pieces.
+	bytes, inPieces int
+	change          jsonfield.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
 }
@@ -105,6 +106,9 @@ func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item
 // sort returns what is to happen to a message, or why it stays.
 func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
 	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
+	if m.Large != nil {
+		it.inPieces = int(m.Large.Bytes)
+	}
 	if s.Kind == Resend && s.look.Kind == engine.FIFO {
 		hash := fnv.New64a()
 		_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
@@ -126,8 +130,10 @@ func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reas
 	it.Op, it.Target = engine.EditMove, it.target.ID
 	switch why = s.change(&it, m); {
 	case why != "":
-	case it.target.MaxMessageBytes > 0 && it.bytes > it.target.MaxMessageBytes:
+	case it.target.MaxSize() > 0 && int64(it.bytes) > it.target.MaxSize():
 		why = TooLarge
+	case it.Content != nil && len(it.Content.Body) > engine.PieceBytes:
+		why = LargeBody
 	case held[it.group] || len(held) >= maxHeld:
 		why = BehindGroup
 	}
@@ -138,6 +144,9 @@ func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reas
 func (s *sorter) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""
+	}
+	if m.Large != nil {
+		return LargeBody
 	}
 	change, err := jsonfield.Set(m.Body, s.Set.Path, s.Set.Value)
 	switch {
@@ -189,7 +198,7 @@ type batch struct {
 // add also counts the value that a change replaces, which stays in memory with the item.
 func (b *batch) add(it item) {
 	b.items = append(b.items, it)
-	b.bytes += it.bytes + len(it.change.Before)
+	b.bytes += it.bytes - it.inPieces + len(it.change.Before)
 }
 
 func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }

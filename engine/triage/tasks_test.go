@@ -258,7 +258,7 @@ func TestLargeMessagesTakeSeveralCommits(t *testing.T) {
 				_, err := w.engine.CreateQueue(w.t.Context(), root, engine.CreateQueueParams{Name: o.Queue, Settings: settings})
 				w.check(err)
 				for range 5 {
-					w.send("large", `{"p":"`+strings.Repeat("x", batchBytes/4)+`"}`)
+					w.send("large", `{"p":"`+strings.Repeat("x", batchBytes/4-len(`{"p":""}`))+`"}`)
 				}
 				w.wantTask("done, 5 of 5", w.after(time.Minute, w.start(o)))
 				w.equal("commits", int64(2), w.store.edits.Load())

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"strconv"
 
@@ -44,7 +43,7 @@ func (d *Door) sendBytes(r *request) (any, error) {
 	}
 	body, done := r.x.Upload()
 	defer done()
-	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: &notEmpty{Reader: body}, Length: length})
+	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
 	case errors.Is(err, gateway.ErrRefused):
 		return nil, refused(r.x.Refusal())
@@ -86,19 +85,4 @@ func (r *request) decodeHeader(name string, into *map[string]string) error {
 		return invalid("The header %s must be one JSON object of strings.", name)
 	}
 	return nil
-}
-
-// notEmpty fails at the end of an empty body. Looking ahead instead would tell the client
-// to go on before the engine has agreed.
-type notEmpty struct {
-	io.Reader
-	begun bool
-}
-
-func (r *notEmpty) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if r.begun = r.begun || n > 0; !r.begun && errors.Is(err, io.EOF) {
-		return 0, invalid("A message needs a body of at least one byte.")
-	}
-	return n, err
 }

@@ -114,8 +114,12 @@ func TestGolden(t *testing.T) {
 	say("POST", q+"/purge", "")
 	say("DELETE", q, "")
 
-	const file = "testdata/conversation.golden"
-	got := withoutChance(talk.String())
+	golden(t, "testdata/conversation.golden", talk.String())
+}
+
+func golden(t *testing.T, file, talk string) {
+	t.Helper()
+	got := withoutChance(talk)
 	if *update {
 		os.WriteFile(file, []byte(got), 0o644)
 	}
@@ -128,7 +132,7 @@ func TestGolden(t *testing.T) {
 // withoutChance numbers what is random, so that it still shows which values are the same.
 func withoutChance(text string) string {
 	text = regexp.MustCompile(`"requestId":"[^"]+"`).ReplaceAllString(text, `"requestId":"…"`)
-	for kind, pattern := range map[string]string{"ID": `[0-9a-f-]{36}`, "SLUG": `\bque_\w{12}\b`, "HANDLE": `AQEB[\w-]+`} {
+	for kind, pattern := range map[string]string{"ID": `[0-9a-f]{8}-[0-9a-f-]{27}`, "SLUG": `\bque_\w{12}\b`, "HANDLE": `AQEB[\w-]+`} {
 		var seen []string
 		text = regexp.MustCompile(pattern).ReplaceAllStringFunc(text, func(s string) string {
 			if !slices.Contains(seen, s) {

@@ -86,12 +86,15 @@ type message struct {
 	Sent                                time.Time
 	Receives, Size                      int64
 	Cut                                 bool
+	Large                               *largeBody `json:"large_body"`
 	Start, Body                         string
 	Fields                              []string
 	Attributes                          []attribute
 	Why                                 sentence
 	Events                              []event
 }
+
+type largeBody struct{ SHA256 string }
 
 type event struct {
 	At               time.Time

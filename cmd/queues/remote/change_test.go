@@ -25,7 +25,7 @@ func TestSend(t *testing.T) {
 	}{
 		{"", "a\nb\n", 0, "Sent to jobs: ID", "a\nb\n|"},
 		{"", "", 1, "refused", ""},
-		{"", large + "x", 1, "1 MiB at most", ""},
+		{"", large + "x", 1, "queues:max-size", ""},
 		{"x --lines", "", 2, "leave out the body", ""},
 		{"--lines", "a\r\n\n" + large + "\nb", 0, "Sent 3 messages", "a|" + large + "|b|"},
 		{"--lines", "a\n" + large + "xyz\nb", 1, "stopped after line 1", "a|"},

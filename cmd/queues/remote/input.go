@@ -25,11 +25,12 @@ func (s *session) choose(format string, args ...any) (byte, error) {
 	return strings.ToLower(answer + " ")[0], err
 }
 
-// sizeOf returns the size of a file, and zero for anything else.
+// sizeOf returns how much of a file is left to read, and zero for anything else.
 func sizeOf(r io.Reader) int64 {
 	if file, ok := r.(*os.File); ok {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			return info.Size()
+			at, _ := file.Seek(0, io.SeekCurrent) // a regular file has a position
+			return info.Size() - at
 		}
 	}
 	return 0

@@ -52,10 +52,16 @@ func (s *session) printMessage(m *message) {
 		// The bar keeps a body from posing as our own lines.
 		s.out.write(s.out.paint(soft, "│ ") + escape(strings.TrimSuffix(line, "\n")) + "\n")
 	}
+	if m.Large != nil {
+		s.out.say(soft, "The body is binary or large, so this is at most its start. The console and the admin API download it.")
+	}
 	s.out.gap()
 	facts := []row{
 		cells("ID", m.ID), cells("MessageId", m.MessageID), cells("Size", count(m.Size, "byte", "bytes")), cells("Receives", number(m.Receives)),
 		cells("Sender", m.Sender), cells("Group", m.Group), cells("Deduplication id", m.Dedup), cells("Came from", m.Source),
+	}
+	if m.Large != nil {
+		facts = append(facts, cells("SHA-256", m.Large.SHA256))
 	}
 	for _, a := range m.Attributes {
 		facts = append(facts, cells("Attribute "+a.Name, strings.TrimSpace(a.Value+" ("+a.Type+")")))

@@ -47,7 +47,7 @@ func Dial(address, token string) (*Port, error) {
 	// Use no proxy and follow no redirects: either would expose the token.
 	return &Port{address, u.String(), token, &http.Transport{
 		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
-		IdleConnTimeout: time.Second, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
+		IdleConnTimeout: time.Second, ExpectContinueTimeout: connectTimeout, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
 	}}, nil
 }
 
@@ -57,7 +57,7 @@ func (p *Port) Close() { p.transport.CloseIdleConnections() }
 // errNoAnswer marks a request that may or may not have arrived.
 var errNoAnswer = errors.New("no server answers")
 
-// Do sends a request, with a body of JSON or nil.
+// Do sends a request, with a body of JSON, an upload or nil.
 func (p *Port) Do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, p.base+path, body)
 	if err != nil {
@@ -65,6 +65,9 @@ func (p *Port) Do(ctx context.Context, method, path string, body io.Reader) (*ht
 	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
+	}
+	if u, ok := body.(*upload); ok {
+		u.prepare(req)
 	}
 	if p.token != "" {
 		req.Header.Set("Authorization", "Bearer "+p.token)

@@ -25,7 +25,8 @@ type Send struct {
 	Flags
 	Name      string            `arg:"" help:"The queue."`
 	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
-	Lines     bool              `xor:"dedup" help:"Send each line of standard input as a message, and skip empty ones."`
+	Lines     bool              `xor:"dedup,binary" help:"Send each line of standard input as a message, and skip empty ones."`
+	Binary    bool              `xor:"binary" help:"Allow a body that is not text. One over 1 MiB may always be."`
 	Attribute map[string]string `short:"a" mapsep:"none" placeholder:"NAME=VALUE" help:"A message attribute of type String. Can be repeated."`
 	Delay     *int              `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
 	Group     string            `placeholder:"ID" help:"Message group. FIFO queues need one."`
@@ -81,8 +82,15 @@ func (c *Send) run(ctx context.Context, s *session) error {
 		return nil
 	}
 	body, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case len(body) <= maxBytes && c.Binary:
+		return out.stream(ctx, bytes.NewReader(body), int64(len(body)))
+	case len(body) > maxBytes && c.Body != nil:
+		return out.stream(ctx, strings.NewReader(*c.Body), int64(len(*c.Body)))
+	case len(body) > maxBytes:
+		return out.stream(ctx, io.MultiReader(bytes.NewReader(body), in), s.inBytes)
 	}
 	return cmp.Or(out.add(ctx, body, 1), out.flush(ctx))
 }
@@ -127,7 +135,7 @@ func (s *sender) add(ctx context.Context, body []byte, line int) error {
 	case size > maxBytes:
 		return cmp.Or(s.flush(ctx), errors.New("a message can have 1 MiB at most"))
 	case !utf8.Valid(body): // JSON would replace such bytes silently
-		return cmp.Or(s.flush(ctx), errors.New("a message must be text in UTF-8: send other data as base64"))
+		return cmp.Or(s.flush(ctx), errors.New("a message must be text in UTF-8: send other data as base64, or with --binary"))
 	case len(s.batch) == maxBatch || s.bytes+size > maxBytes:
 		if err := s.flush(ctx); err != nil {
 			return err

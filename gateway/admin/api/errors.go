@@ -73,6 +73,7 @@ var translations = map[engine.Code]Error{
 	engine.PurgeInProgress:      {409, "purged_recently", "Nothing was purged: a queue can be purged only once in 60 seconds."},
 	engine.AccessDenied:         {403, "forbidden", ""},
 	engine.MessageGone:          {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
+	engine.BodyGone:             {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
 	engine.MessageInFlight:      {409, "in_flight", ""},
 	engine.MessageNotInFlight:   {409, "not_in_flight", ""},
 	engine.NoGroup:              {400, "invalid", ""},

@@ -55,9 +55,9 @@ func (a *API) exportMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, contentType := export{line: jsonLine}, "application/jsonl"
+	e, contentType := export{exportFormat: jsonFormat}, "application/jsonl"
 	if format == "csv" || !r.query.Has("format") && strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv") {
-		e.line, format, contentType = csvLine, "csv", "text/csv; charset=utf-8"
+		e.exportFormat, format, contentType = csvFormat, "csv", "text/csv; charset=utf-8"
 		e.part.WriteString(csvHead)
 	}
 	r.x.SetHeader("Queues-Until", formatSequence(until))
@@ -73,8 +73,10 @@ func (a *API) exportMessages(r *request) (any, error) {
 
 // export writes the messages of a search to a client.
 type export struct {
-	w     http.ResponseWriter
-	line  func(*bytes.Buffer, *exported)
+	exportFormat
+	w http.ResponseWriter
+	// large is the message that ended the last step. Other searches must not wait for its body.
+	large *engine.Peeked
 	part  bytes.Buffer
 	count int
 }
@@ -88,6 +90,9 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 			return err
 		}
 		progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, e.add)
+		if err == nil && e.large != nil {
+			err, e.large = e.addLarge(r, g, e.large), nil
+		}
 		if err != nil {
 			return err
 		}
@@ -96,11 +101,19 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 }
 
 func (e *export) add(m *engine.Peeked) bool {
+	if m.Large != nil && m.KeyError == nil {
+		e.large = m
+		return false
+	}
+	e.addLine(m)
+	return e.part.Len() < exportPart
+}
+
+func (e *export) addLine(m *engine.Peeked) {
 	row := exported{rowOf(m), m.Dedup, m.Sender, m.Trace}
 	row.Start, row.Body, row.Attributes = "", m.Body, attributesOf(m.Attributes)
 	e.line(&e.part, &row)
 	e.count++
-	return e.part.Len() < exportPart
 }
 
 func (e *export) flush() error {

@@ -48,7 +48,7 @@ func (a *API) getMessage(r *request) (any, error) {
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
-	if d.Start, d.Body = "", m.Body; !m.Redacted {
+	if d.Start, d.Body = r.startOfLarge(g, m), m.Body; m.Large == nil && !m.Redacted {
 		d.MD5 = protocol.MD5OfBody(m.Body)
 	}
 	d.Why, err = r.whyNot(g, m, known[m.Receives].Who, d.MaxReceives)
@@ -63,6 +63,9 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	m, err := r.wholeMessage(g)
 	if err != nil {
 		return nil, err
+	}
+	if m.Large != nil {
+		return nil, r.downloadLarge(g, m)
 	}
 	if m.Bytes > smallAnswer && !r.x.Take(int64(m.Bytes)) {
 		return nil, errNoMemory

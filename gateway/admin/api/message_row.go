@@ -28,6 +28,7 @@ type messageRow struct {
 	Start      string      `json:"start,omitempty"`
 	Fields     []string    `json:"fields,omitempty"`
 	Body       string      `json:"body,omitempty"`
+	Large      *largeBody  `json:"large_body,omitempty"`
 	Attributes []attribute `json:"attributes,omitempty"`
 }
 
@@ -35,7 +36,7 @@ type messageRow struct {
 func rowOf(m *engine.Peeked) messageRow {
 	row := messageRow{
 		ID: formatSequence(m.Sequence), MessageID: m.ID.String(), State: stateNames[m.State], Sent: stamp(m.Sent), Until: stamp(m.Until),
-		Receives: m.Receives, Size: m.Bytes, Group: m.Group, Source: m.Source.Name, Fields: m.Fields,
+		Receives: m.Receives, Size: m.Bytes, Group: m.Group, Source: m.Source.Name, Fields: m.Fields, Large: largeBodyOf(m.Large),
 		// A copy, or each row would keep its whole body in memory.
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), startBytes)], "")),
 	}

@@ -283,6 +283,25 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/queues/{name}/messages.bytes:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: sendBytes
+      summary: Send the request's body as one message
+      description: >-
+        Any bytes, streamed, up to what the queue takes. Needs sqs:SendMessage.
+      parameters:
+        - {name: group, in: query, schema: {type: string}}
+        - {name: dedup, in: query, schema: {type: string}}
+        - {name: delay, in: query, schema: {type: integer}}
+        - {name: Queues-Attributes, in: header, schema: {type: string}, description: A JSON object of attributes of type String.}
+      requestBody: {required: true, content: {'*/*': {}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/SendResult'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/queues/{name}/messages.jsonl:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
     get:
@@ -290,6 +309,7 @@ paths:
       summary: Export messages, one per line
       description: >-
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
+        A binary body is in `body_base64`, and in CSV it follows `data:;base64,`.
         `Accept: text/csv` returns CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
         If the export fails, the connection is aborted: the file is complete only if the transfer ends without an error. Needs queue:Peek.
         `ids` and `except` take up to 1,000 ids each, provided that the URL and the headers fit in 16 KiB.
@@ -702,6 +722,7 @@ components:
         group: {type: string}
         dedup: {type: string}
         body: {type: string, format: byte}
+        large_body: {type: object, properties: {size: {type: integer}, sha256: {type: string}, url: {type: string}}, description: Present if `body` only says where to fetch the body.}
         attributes: {type: array, items: {type: object, properties: {name: {type: string}, type: {type: string}, value: {type: string, format: byte}}}}
         source: {$ref: '#/components/schemas/WorkerQueue'}
         sent: {type: string, format: date-time}
@@ -1127,8 +1148,18 @@ components:
         start: {type: string, description: The first KB of the body.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without `bodies`."}
         body: {type: string, description: Only in a full tail.}
+        large_body: {$ref: '#/components/schemas/LargeBody'}
         cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
+    LargeBody:
+      type: object
+      description: The body is binary or over 1 MiB. Only its download and an export have it, and no search looks into it.
+      additionalProperties: false
+      required: [size, text]
+      properties:
+        size: {type: integer}
+        sha256: {type: string}
+        text: {type: boolean}
     MessageList:
       type: object
       additionalProperties: false
@@ -1171,6 +1202,8 @@ components:
         receives: {type: integer}
         max_receives: {type: integer}
         body: {type: string}
+        large_body: {$ref: '#/components/schemas/LargeBody'}
+        start: {type: string, description: The first KB of a large body that is text.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
         sender: {type: string}
@@ -1354,7 +1387,7 @@ components:
       additionalProperties: false
       required: [reason, text, count]
       properties:
-        reason: {type: string, enum: [in_flight, no_json, no_field, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
+        reason: {type: string, enum: [in_flight, no_json, no_field, large_body, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
         text: {type: string}
         count: {type: integer}
     Consumer:

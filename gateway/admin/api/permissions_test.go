@@ -33,6 +33,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
 	"getMessage":         {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
 	"getShared":          {"GET /queues/q/shared?find=s", "queue:Peek@q"},
+	"sendBytes":          {"POST /queues/q/messages.bytes m", "sqs:SendMessage@q"},
 	"getMessageBody":     {"GET /queues/q/messages/ID/body", "queue:Peek@q"},
 	"exportMessages":     {"GET /queues/q/messages.jsonl", "queue:Peek@q"},
 	"deleteMessage":      {"DELETE /queues/q/messages/ID", "queue:Edit@q"},

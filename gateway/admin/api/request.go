@@ -150,13 +150,18 @@ func (r *request) park(until time.Time) (context.Context, context.CancelFunc) {
 // an error, the connection is aborted, so a partial file cannot pass for complete.
 func (r *request) stream(contentType, filename string) http.ResponseWriter {
 	r.endTurn()
+	r.beginFile(contentType, filename)
+	w := r.x.Stream()
+	w.WriteHeader(http.StatusOK)
+	return w
+}
+
+// beginFile sets the headers of a download.
+func (r *request) beginFile(contentType, filename string) {
 	r.streaming = true
 	Protect(r.x)
 	r.x.SetHeader("Content-Type", contentType)
 	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
-	w := r.x.Stream()
-	w.WriteHeader(http.StatusOK)
-	return w
 }
 
 // stamp formats a time for an answer. The zero time is empty.

@@ -39,6 +39,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"deadLetterMessage": (*API).deadLetterMessage,
 	"resendMessage":     (*API).resendMessage,
 	"sendMessages":      (*API).sendMessages,
+	"sendBytes":         (*API).sendBytes,
 	"tailMessages":      (*API).tailMessages,
 
 	// Subscriptions and functions.

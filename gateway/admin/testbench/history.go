@@ -2,6 +2,7 @@ package testbench
 
 import (
 	"encoding/base64"
+	"encoding/hex"
 	"slices"
 	"strings"
 
@@ -15,12 +16,22 @@ const maxAnswer = 8 << 20
 type message struct {
 	ID         string            `json:"message_id"`
 	Body       string            `json:"body"`
+	Large      *largeBody        `json:"large_body,omitempty"`
 	Attributes map[string]string `json:"attributes"`
 	Group      string            `json:"group,omitempty"`
 }
 
+// largeBody stands for a body that is kept in pieces. The history keeps no copy of it.
+type largeBody struct {
+	Size   int64  `json:"size"`
+	SHA256 string `json:"sha256"`
+}
+
 func messageOf(m engine.Message) *message {
 	out := &message{ID: m.ID.String(), Body: m.Body, Group: m.Group, Attributes: map[string]string{}}
+	if l := m.Large; l != nil {
+		out.Large = &largeBody{l.Bytes, hex.EncodeToString([]byte(l.Digest))}
+	}
 	for _, a := range m.Attributes {
 		if out.Attributes[a.Name] = string(a.Value); strings.HasPrefix(a.Type, "Binary") {
 			out.Attributes[a.Name] = base64.StdEncoding.EncodeToString(a.Value)
@@ -66,7 +77,7 @@ func (b *Bench) history(r *request) (any, error) {
 		}
 		shown := historyEvent{Event: e.Kind, At: stamp(e.At), Receives: e.Receives}
 		if m, known := e.Message(); known {
-			shown.message, bytes = messageOf(m), bytes+m.Size()
+			shown.message, bytes = messageOf(m), bytes+m.HeldSize()
 		}
 		if len(out.Events) == limit || bytes > maxAnswer {
 			out.Complete = false

@@ -267,7 +267,8 @@ components:
       required: [message_id, body, attributes]
       properties:
         message_id: {type: string}
-        body: {type: string}
+        body: {type: string, description: Empty if there is a `large_body`.}
+        large_body: {type: object, description: The body is binary or over 1 MiB., required: [size, sha256], properties: {size: {type: integer}, sha256: {type: string}}}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
         group: {type: string}
     Messages:

@@ -108,7 +108,7 @@ func (s *search) consider(stored engine.Message) {
 	same := func(other *message) bool { return other.ID == m.ID }
 	switch matches := s.matches(m); {
 	case matches && !slices.ContainsFunc(s.found, same):
-		s.found, s.bytes = append(s.found, m), s.bytes+stored.Size()
+		s.found, s.bytes = append(s.found, m), s.bytes+stored.HeldSize()
 	case !matches && !slices.ContainsFunc(s.misses, same):
 		s.misses = append(s.misses[max(0, len(s.misses)+1-shownMisses):], m)
 	}
@@ -119,6 +119,9 @@ func (s *search) missing(c history.Counts) string {
 	fmt.Fprintf(&b, "messages with count=%d%s. Found %d, with %d sent", s.count, s.pattern, len(s.found), c.Sent)
 	for _, m := range s.misses {
 		fmt.Fprintf(&b, ". Saw%s", m.pattern())
+		if m.Large != nil {
+			fmt.Fprintf(&b, " with a large body of %d bytes, which no wait looks into", m.Large.Size)
+		}
 	}
 	if c.Dropped > 0 {
 		fmt.Fprintf(&b, ". The history has dropped its %d oldest events", c.Dropped)

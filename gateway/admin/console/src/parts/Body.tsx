@@ -1,4 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
+import { urlOf, type Schema } from '../api/client'
 import { encode, hexLines } from '../body/binary'
 import { firstOf, plainLines } from '../body/lines'
 import { pretty } from '../body/pretty'
@@ -11,14 +12,19 @@ const FORMS = ['Pretty', 'As sent', 'Hex'] as const
 const FIRST_BYTES = 64 * 1024
 
 interface Content {
+  id: string
   message_id: string
   size: number
   body?: string
+  start?: string
+  large_body?: Schema['LargeBody']
   fields?: string[]
 }
 
 /** A message's body, or what a reader without the right to bodies may know of it. */
-export function Body({ message: { message_id, size, body, fields } }: { message: Content }) {
+export function Body({ queue, message }: { queue: string; message: Content }) {
+  const { message_id, size, body, fields, large_body: large } = message
+  if (large) return <Large queue={queue} id={message.id} start={message.start} large={large} />
   if (body !== undefined) return <Forms key={message_id} name={message_id} body={body} />
   return (
     <>
@@ -30,6 +36,35 @@ export function Body({ message: { message_id, size, body, fields } }: { message:
       <p class="soft above-1">
         {!!fields?.length && 'These are the names of its fields. '}Values need the permission queue:Peek.
       </p>
+    </>
+  )
+}
+
+/** A body that is too large for the page, or binary. The browser saves it as it arrives. */
+function Large({
+  queue,
+  id,
+  start,
+  large,
+}: {
+  queue: string
+  id: string
+  start?: string
+  large: Schema['LargeBody']
+}) {
+  return (
+    <>
+      <div class="bar">
+        <h2>Body</h2>
+        <span class="soft grow">
+          {large.text ? 'Text' : 'Binary'}, {count(large.size, 'byte')}
+        </span>
+        <a class="button" download href={urlOf('/api/queues/{name}/messages/{id}/body', { name: queue, id })}>
+          Download
+        </a>
+      </div>
+      {start && <Code label="Start of the body" lines={plainLines(start)} wrap />}
+      <p class="soft above-1">{start && 'This is the first KB. '}Such a body cannot be searched or edited.</p>
     </>
   )
 }

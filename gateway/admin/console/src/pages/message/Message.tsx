@@ -65,7 +65,10 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
       {content && (
         <div class="content">
           <div>
-            <Body message={{ ...content, body: content.body ?? passed?.start }} />
+            <Body
+              queue={name}
+              message={{ ...content, body: content.body ?? (passed && (passed.start ?? '')) }}
+            />
             {passed && content.body === undefined && (
               <p class="soft above-1">
                 This is the first KB at most: of large bodies, and on a busy queue, the page keeps no more.

@@ -64,11 +64,13 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
             <Story message={message} />{' '}
             <a href={href(queuePath(name, message.id), { order: 'newest' })}>See what happened</a>
           </p>
-          <Body message={message} />
+          <Body queue={name} message={message} />
           {can.edit && (
             <div class="bar above-4">
               {choose && <button onClick={choose}>Choose it</button>}
-              {can.bodies && <button onClick={() => edit(message)}>Edit and resend</button>}
+              {can.bodies && !message.large_body && (
+                <button onClick={() => edit(message)}>Edit and resend</button>
+              )}
               <span class="push">
                 <DeleteButton key={message.id} onDelete={() => remove(message.id)} />
               </span>

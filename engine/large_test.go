@@ -1,0 +1,316 @@
+package engine_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"queues/engine"
+)
+
+const piece = engine.PieceBytes
+
+// pieces is a store that notes uploads, and can spoil what it is asked for.
+type pieces struct {
+	engine.Store
+	put, dropped int
+	last         []byte
+	putErr       error
+	spoil        func(index int, data []byte) ([]byte, error)
+}
+
+func (p *pieces) PutPiece(ctx context.Context, put engine.PutPieceParams) error {
+	if p.put, p.last = p.put+1, bytes.Clone(put.Data); put.Index > 0 && p.putErr != nil {
+		return p.putErr
+	}
+	return p.Store.PutPiece(ctx, put)
+}
+
+func (p *pieces) DropUpload(ctx context.Context, body engine.BodyID) error {
+	if ctx.Err() == nil {
+		p.dropped++
+	}
+	return p.Store.DropUpload(ctx, body)
+}
+
+func (p *pieces) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	data, err := p.Store.Piece(ctx, body, index)
+	if err != nil || p.spoil == nil {
+		return data, err
+	}
+	return p.spoil(index, bytes.Clone(data))
+}
+
+// withPieces runs f over a queue that takes 4 MiB.
+func withPieces(t *testing.T, o engine.Options, kind engine.Kind, f func(t *testing.T, b *bubble, p *pieces)) {
+	t.Helper()
+	var p *pieces
+	inWrappedBubble(t, o, func(s engine.Store) engine.Store { p = &pieces{Store: s}; return p }, func(t *testing.T, b *bubble) {
+		b.queue = b.createAs("large", kind, engine.Settings{MaxMessageBytes: 4 * piece, ContentDedup: kind == engine.FIFO})
+		f(t, b, p)
+	})
+}
+
+func (b *bubble) stream(body io.Reader, length int64) (engine.Streamed, error) {
+	m := engine.NewMessage{Message: engine.Message{Group: "g"}}
+	return b.to(engine.ActionSend).SendStream(b.t.Context(), m, engine.Stream{Reader: body, Length: length})
+}
+
+func (b *bubble) mustStream(body string) engine.Streamed {
+	b.t.Helper()
+	sent, err := b.stream(strings.NewReader(body), -1)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return sent
+}
+
+func (b *bubble) fetch(handle string, from, to int64) (string, error) {
+	b.t.Helper()
+	g, err := b.OpenHandle(b.t.Context(), who, engine.ActionFetch, handle)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	body, err := g.ReceivedBody(b.t.Context(), handle)
+	if err != nil {
+		return "", err
+	}
+	var got strings.Builder
+	err = body.Copy(b.t.Context(), &got, from, min(to, body.Bytes))
+	return got.String(), err
+}
+
+func encrypting(on bool) engine.Options {
+	return engine.Options{MaxWhole: 2 * piece, Encrypts: func(*engine.Queue) (bool, error) { return on, nil }}
+}
+
+func TestAnyBodyComesBack(t *testing.T) {
+	t.Parallel()
+	full := strings.Repeat("0123456789abcdef", piece/16)
+	for name, test := range map[string]struct {
+		body    string
+		pieces  int
+		pointer bool
+	}{
+		"a byte of text":                 {"a", 0, false},
+		"a byte of binary":               {"\x00", 1, true},
+		"a piece of text":                {full, 0, false},
+		"a piece of binary":              {full[1:] + "\xff", 1, true},
+		"a character across the border":  {full[1:] + "€", 2, false},
+		"half a character at the end":    {full + "€"[:2], 2, true},
+		"the longest that is read whole": {full + full, 2, false},
+		"a byte more":                    {full + full + "x", 3, true},
+	} {
+		for _, encrypted := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", encrypted ", encrypted), func(t *testing.T) {
+				withPieces(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+					size, length := int64(len(test.body)), int64(-1)
+					if encrypted {
+						length = size
+					}
+					sum := sha256.Sum256([]byte(test.body))
+					sent, err := b.stream(iotest.DataErrReader(strings.NewReader(test.body)), length)
+					if err != nil || sent.Bytes != size || sent.Digest != string(sum[:]) || p.put != test.pieces || p.dropped != 0 {
+						t.Fatalf("got %d bytes in %d pieces, %d drops, %v; want %d in %d", sent.Bytes, p.put, p.dropped, err, size, test.pieces)
+					}
+					if plain := strings.HasSuffix(test.body, string(p.last)); p.put > 0 && plain == encrypted {
+						t.Errorf("the last piece is plain: %t", plain)
+					}
+					d, want := b.take(), test.body
+					if test.pointer {
+						want = fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"/live/v1/body"}}`, size, sum)
+					}
+					if d.Body != want || d.Large != nil || (d.Pointer != nil) != test.pointer {
+						t.Errorf("received %.200q, pointer %v, want %.200q", d.Body, d.Pointer, want)
+					}
+					for _, from := range []int64{0, max(0, size-3)} {
+						if got, err := b.fetch(d.Handle, from, size); got != test.body[from:] || err != nil {
+							t.Errorf("fetched %d bytes from %d, %v; want the rest of %d", len(got), from, err, size)
+						}
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestFailedUploadsAreDropped(t *testing.T) {
+	t.Parallel()
+	zeros := func(n int) io.Reader { return bytes.NewReader(make([]byte, n)) }
+	code := func(c engine.Code) error { return &engine.Error{Code: c} }
+	unread := iotest.ErrReader(errors.New("the body was read"))
+	for name, test := range map[string]struct {
+		body         io.Reader
+		length       int64
+		putErr, want error
+		dropped      int
+	}{
+		"announced too long":    {unread, 4*piece + 1, nil, code(engine.MessageTooLong), 0},
+		"announced over limits": {unread, 4 * piece, nil, code(engine.QueueFull), 0},
+		"broken off":            {io.MultiReader(zeros(piece+9), iotest.ErrReader(io.ErrUnexpectedEOF)), -1, nil, io.ErrUnexpectedEOF, 1},
+		"shorter than said":     {zeros(piece + 9), piece + 10, nil, code(engine.Internal), 1},
+		"longer than said":      {zeros(10), 9, nil, code(engine.Internal), 0},
+		"over limits":           {zeros(4 * piece), -1, nil, code(engine.QueueFull), 1},
+		"ended by the store":    {zeros(piece + 9), -1, code(engine.BodyGone), code(engine.Unavailable), 1},
+		"a piece in doubt":      {zeros(piece + 9), -1, code(engine.OutcomeUnknown), code(engine.Unavailable), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPieces(t, engine.Options{MaxBytes: engine.ByteLimits{Queue: 3 * piece}}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+				p.putErr = test.putErr
+				_, err := b.stream(test.body, test.length)
+				if !errors.Is(err, test.want) && !engine.HasCode(err, engine.ErrorCode(test.want)) || p.dropped != test.dropped {
+					t.Errorf("got %v and %d drops, want code %d and %d", err, p.dropped, engine.ErrorCode(test.want), test.dropped)
+				}
+				if counts, _ := b.to(engine.ActionInspect).Counts(t.Context()); counts.Visible != 0 {
+					t.Error("a message was sent")
+				}
+			})
+		})
+	}
+	withPieces(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+		if _, err := b.stream(zeros(9*piece), -1); !engine.HasCode(err, engine.MessageTooLong) || p.put != 4 || p.dropped != 1 {
+			t.Errorf("too long: got %v after %d pieces and %d drops", err, p.put, p.dropped)
+		}
+		long := engine.NewMessage{Message: engine.Message{Body: strings.Repeat("x", piece+1)}}
+		p.putErr = code(engine.Unavailable)
+		if _, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{long}); err == nil || p.dropped != 2 {
+			t.Errorf("send: got %v and %d drops", err, p.dropped)
+		}
+		edit := engine.Edit{Sequence: 1, Op: engine.EditMove, Target: b.to(engine.ActionSend).ID, Content: &long}
+		_, err := b.to(engine.ActionEdit).Edit(t.Context(), engine.EditParams{Edits: []engine.Edit{edit}}, b.to(engine.ActionSend))
+		if !engine.HasCode(err, engine.MessageTooLong) {
+			t.Errorf("edit: got %v", err)
+		}
+	})
+}
+
+func TestStreamsAndSendsShareContentIDs(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
+		for _, body := range []string{"short", strings.Repeat("x", piece+1), strings.Repeat("x", piece+2)} {
+			first := b.mustStream(body)
+			again, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: body, Group: "g"}}})
+			if err != nil || first.Duplicate || !again[0].Duplicate || again[0].ID != first.ID {
+				t.Errorf("%d bytes: got %+v, then %+v, %v", len(body), first.Sent, again, err)
+			}
+		}
+	})
+}
+
+// room is a receiver with so many bytes.
+type room int64
+
+func (r *room) Take(n int64) bool {
+	if n > int64(*r) {
+		return false
+	}
+	*r -= room(n)
+	return true
+}
+
+func (*room) Waiting(bool) {}
+
+func TestReceiveReturnsFewerLargeMessages(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{MaxWhole: 3 * piece}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
+		for _, name := range "abcde" {
+			b.mustStream(string(name) + strings.Repeat("x", piece))
+		}
+		b.mustStream("f")
+		for _, step := range []struct {
+			room room
+			want string
+		}{{piece, "overloaded"}, {9 * piece, "ab"}, {2 * piece, "c"}, {9 * piece, "def"}} {
+			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Receiver: &step.room})
+			got := ""
+			if engine.HasCode(err, engine.Overloaded) {
+				got = "overloaded"
+			}
+			for _, d := range res.Messages {
+				if got += d.Body[:1]; d.Receives != 1 {
+					t.Errorf("%s was received %d times", got, d.Receives)
+				}
+				b.to(engine.ActionAcknowledge).Acknowledge(t.Context(), engine.SettleParams{Handles: []string{d.Handle}})
+			}
+			if got != step.want {
+				t.Fatalf("got %q, %v; want %q", got, err, step.want)
+			}
+		}
+	})
+}
+
+func TestDamagedBodyIsAnError(t *testing.T) {
+	t.Parallel()
+	body := strings.Repeat("x", piece+9)
+	for name, spoil := range map[string]func(int, []byte) ([]byte, error){
+		"a bit":     func(i int, data []byte) ([]byte, error) { data[0] ^= byte(1 - i); return data, nil },
+		"cut short": func(i int, data []byte) ([]byte, error) { return data[i:], nil },
+		"missing":   func(int, []byte) ([]byte, error) { return nil, &engine.Error{Code: engine.BodyGone} },
+	} {
+		for _, encrypted := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", encrypted ", encrypted), func(t *testing.T) {
+				withPieces(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+					b.mustStream(body)
+					handle := b.take().Handle
+					b.mustStream(body)
+					b.send(0, "behind")
+					p.spoil = spoil
+					if got, err := b.fetch(handle, 0, 9*piece); err == nil || len(got) == len(body) {
+						t.Errorf("fetched %d bytes, %v", len(got), err)
+					}
+					if _, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10}); !engine.HasCode(err, engine.Internal) {
+						t.Errorf("receive: got %v", err)
+					}
+					if d := b.take(); d.Body != "behind" || d.Receives != 1 {
+						t.Errorf("then got %.20q, received %d times", d.Body, d.Receives)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestReceiveOfABodyThatCannotBeReadNow(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+		b.mustStream(strings.Repeat("x", piece+1))
+		p.spoil = func(int, []byte) ([]byte, error) { return nil, &engine.Error{Code: engine.Unavailable} }
+		g := b.to(engine.ActionReceive)
+		if _, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1}); !engine.HasCode(err, engine.Unavailable) {
+			t.Errorf("got %v, want Unavailable", err)
+		}
+		purged := false
+		p.spoil = func(int, []byte) ([]byte, error) {
+			purged = p.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: g.ID}) == nil
+			return nil, &engine.Error{Code: engine.BodyGone}
+		}
+		if res, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1}); !purged || err != nil || len(res.Messages) != 0 {
+			t.Errorf("during a purge (%t): got %d messages, %v", purged, len(res.Messages), err)
+		}
+	})
+}
+
+func TestOnlyAPeekOpensABody(t *testing.T) {
+	t.Parallel()
+	withPieces(t, encrypting(true), engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
+		b.mustStream("\x00binary")
+		res, _ := b.to(engine.ActionInspect).Peek(t.Context(), engine.PeekParams{})
+		if m := res.Messages[0]; m.Large != nil || m.BodyBytes != 7 {
+			t.Errorf("redacted: got %+v", m)
+		}
+		res, _ = b.to(engine.ActionPeek).Peek(t.Context(), engine.PeekParams{})
+		if _, err := b.to(engine.ActionInspect).PeekedBody(&res.Messages[0]); err == nil {
+			t.Error("a grant to inspect opened the body")
+		}
+		body, _ := b.to(engine.ActionPeek).PeekedBody(&res.Messages[0])
+		if start, err := body.Start(t.Context(), 4); start != "\x00bin" {
+			t.Errorf("got %q, %v", start, err)
+		}
+	})
+}

@@ -1,0 +1,26 @@
+package engine
+
+import (
+	"slices"
+	"testing"
+
+	"queues/protocol"
+)
+
+// FuzzTextCheck holds the engine to the rule of SQS, wherever the pieces end.
+func FuzzTextCheck(f *testing.F) {
+	for _, seed := range []string{"a\t\r\n\x7f", "ü€😀\uFFFD", "\x00", "\uFFFE", "\uFFFF", "€"[:2], "\xe2a", "\xed\xa0\x80", "\xc0\x80", "\xf0\x9f€"} {
+		for size := range uint8(5) {
+			f.Add([]byte(seed), size)
+		}
+	}
+	f.Fuzz(func(t *testing.T, body []byte, size uint8) {
+		var c textCheck
+		for piece := range slices.Chunk(body, int(size)+1) {
+			c.add(piece)
+		}
+		if want := protocol.ValidText(string(body)); c.valid() != want {
+			t.Errorf("%q in pieces of %d: got %t, want %t", body, size+1, c.valid(), want)
+		}
+	})
+}

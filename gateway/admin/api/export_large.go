@@ -1,0 +1,80 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"strings"
+
+	"queues/engine"
+)
+
+// exportFormat is how an export writes a message.
+type exportFormat struct {
+	line func(*bytes.Buffer, *exported)
+	// A large body goes where a line without a body ends with end. It stands between
+	// beforeText or beforeBinary, and after.
+	end, beforeText, beforeBinary, after string
+	// escape need not know characters, because text has no other bytes to escape.
+	escape *strings.Replacer
+}
+
+var (
+	jsonFormat = exportFormat{
+		line: jsonLine, end: "}\n", beforeText: `,"body":"`, beforeBinary: `,"body_base64":"`, after: "\"}\n",
+		escape: strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`),
+	}
+	// The apostrophe is that of csvLine. It is always there, so the start need not be known.
+	csvFormat = exportFormat{
+		line: csvLine, end: "\"\r\n", beforeText: "'", beforeBinary: "data:;base64,", after: "\"\r\n",
+		escape: strings.NewReplacer(`"`, `""`),
+	}
+)
+
+// addLarge streams the line of a message with a large body. It leaves out a message that
+// has gone since the peek.
+func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
+	body, err := g.PeekedBody(m)
+	if err != nil {
+		return err
+	}
+	begun, encoder := false, base64.NewEncoder(base64.StdEncoding, &e.part)
+	err = body.Copy(r.ctx, writerFunc(func(piece []byte) (int, error) {
+		if !begun {
+			begun = true
+			e.beginLarge(m)
+		}
+		// Writes to a buffer do not fail.
+		if m.Large.Text {
+			_, _ = e.escape.WriteString(&e.part, string(piece))
+		} else {
+			_, _ = encoder.Write(piece)
+		}
+		return len(piece), cmp.Or(e.flush(), r.api.serving.Err())
+	}), 0, body.Bytes)
+	switch {
+	case !begun && engine.HasCode(err, engine.BodyGone):
+		return nil
+	case err == nil:
+		_ = encoder.Close()
+		e.part.WriteString(e.after)
+	case begun: // close the cell, so that the quote of cutOff stays open
+		e.part.WriteString(`"`)
+		_ = e.flush()
+	}
+	return err
+}
+
+func (e *export) beginLarge(m *engine.Peeked) {
+	e.addLine(m)
+	e.part.Truncate(e.part.Len() - len(e.end))
+	if m.Large.Text {
+		e.part.WriteString(e.beforeText)
+	} else {
+		e.part.WriteString(e.beforeBinary)
+	}
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

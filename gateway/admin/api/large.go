@@ -1,0 +1,126 @@
+package api
+
+import (
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway"
+)
+
+// largeBody describes a body that is kept in pieces. Only a download or an export has it.
+type largeBody struct {
+	Size   int64  `json:"size"`
+	SHA256 string `json:"sha256,omitempty"`
+	Text   bool   `json:"text"`
+}
+
+func largeBodyOf(b *engine.LargeBody) *largeBody {
+	if b == nil {
+		return nil
+	}
+	return &largeBody{b.Bytes, hex.EncodeToString([]byte(b.Digest)), b.Text}
+}
+
+// startOfLarge returns the start of a large text. It reads one piece.
+func (r *request) startOfLarge(g engine.Grant, m *engine.Peeked) string {
+	if m.Large == nil || !m.Large.Text {
+		return ""
+	}
+	body, err := g.PeekedBody(m)
+	if err != nil {
+		return ""
+	}
+	start, _ := body.Start(r.ctx, startBytes) // the rest of the page helps most when this fails
+	return strings.ToValidUTF8(start, "")
+}
+
+// downloadLarge streams a large body as a file.
+func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
+	body, err := g.PeekedBody(m)
+	if err != nil {
+		return err
+	}
+	if refusal := r.x.BeginTransfer(body.Bytes); refusal != nil {
+		return Refused(refusal)
+	}
+	r.endTurn()
+	name := m.ID.String() + ".bin"
+	if m.Large.Text {
+		name = m.ID.String() + ".txt"
+	}
+	return r.x.Download(func() int {
+		r.x.SetHeader("Content-Length", strconv.FormatInt(body.Bytes, 10))
+		r.beginFile("application/octet-stream", name)
+		return r.status
+	}, func(w io.Writer) error { return body.Copy(r.ctx, w, 0, body.Bytes) })
+}
+
+// sendBytes stores the request's body, whatever it is, as one message.
+func (a *API) sendBytes(r *request) (any, error) {
+	g, err := r.open(engine.ActionSend)
+	if err != nil {
+		return nil, err
+	}
+	m, err := r.streamedMessage(g.Queue)
+	if err != nil {
+		return nil, err
+	}
+	length := r.x.Request.ContentLength
+	if refusal := r.x.BeginTransfer(length); refusal != nil {
+		return nil, Refused(refusal)
+	}
+	body, done := r.x.Upload()
+	defer done()
+	sent, err := g.SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
+	switch {
+	case errors.Is(err, gateway.ErrRefused):
+		return nil, Refused(r.x.Refusal())
+	case engine.HasCode(err, engine.MessageTooLong):
+		return nil, errorf(http.StatusRequestEntityTooLarge, "too_large", "The queue takes messages of %d bytes at most. Its tag %s raises that.", g.MaxSize(), engine.TagMaxSize)
+	case err != nil:
+		return nil, err
+	}
+	r.audit("1 sent")
+	return resultOf(sent.Sent), nil
+}
+
+// streamedMessage reads and checks all of a message but its body.
+func (r *request) streamedMessage(q *engine.Queue) (none engine.NewMessage, err error) {
+	in := newMessage{Body: new("-")} // SQS's rules want one
+	for name, field := range map[string]**string{"group": &in.Group, "dedup": &in.Dedup} {
+		if r.query.Has(name) {
+			*field = new(r.query.Get(name))
+		}
+	}
+	delay, err := r.number("delay", -1, 0, math.MaxInt32)
+	if r.query.Has("delay") {
+		in.Delay = new(int32(delay))
+	}
+	var attributes map[string]string
+	if text := r.x.Request.Header.Get("Queues-Attributes"); text != "" && json.Unmarshal([]byte(text), &attributes) != nil {
+		err = invalid("The header Queues-Attributes must be a JSON object of strings.")
+	}
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		in.Attributes = append(in.Attributes, attribute{name, "String", attributes[name]})
+	}
+	entry, entryErr := in.entry(0)
+	if err := cmp.Or(err, entryErr); err != nil {
+		return none, err
+	}
+	m, failure := compat.NewMessage(r.caller(), q, entry)
+	if m.Body = ""; failure != nil {
+		return none, failure
+	}
+	return m, nil
+}

@@ -1,0 +1,97 @@
+package api_test
+
+import (
+	"encoding/base64"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+var (
+	longText = `{"a":"` + strings.Repeat("x", engine.PieceBytes-7) + `é\""}` + "\r\n\t"
+	binary   = "\x00\xffbinary"
+)
+
+func roomy(s *engine.Settings) { s.MaxMessageBytes = 2 << 20 }
+
+// withLarge returns a queue q with a long text, a short one and a binary, and their ids.
+func withLarge(t *testing.T) (e *env, ids []string) {
+	e = newEnv(t)
+	e.create("q", roomy)
+	for _, body := range []string{longText, `{"a":"short"}`, binary} {
+		ids = append(ids, e.do("POST", "/api/queues/q/messages.bytes?group=g", body, "Queues-Attributes", `{"k":"v"}`).status(200).at("id"))
+	}
+	return e, ids
+}
+
+func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
+	t.Parallel()
+	e, ids := withLarge(t)
+	e.get("/api/queues/q/messages").has("messages.0.large_body.size", len(longText), "messages.1.large_body", nil, "messages.2.large_body.text", false)
+	e.get("/api/queues/q/messages/"+ids[0]).has("start", longText[:1024], "body", nil, "md5", nil, "attributes.0.value", "v", "group", "g")
+	e.get("/api/queues/q/messages/"+ids[2]).has("start", nil, "size", len(binary+"kStringv"))
+	for id, want := range map[string]string{ids[0]: longText, ids[2]: binary} {
+		got := e.get("/api/queues/q/messages/" + id + "/body")
+		if got.Body.String() != want || got.Header().Get("Content-Length") != fmt.Sprint(len(want)) || got.Header().Get("Content-Disposition") == "" {
+			t.Errorf("got %d bytes with %v, want %d", got.Body.Len(), got.Header(), len(want))
+		}
+	}
+	e.do("POST", "/api/queues/q/messages.bytes", longText+longText).fails(413, "too_large")
+	e.do("POST", "/api/queues/q/messages.bytes?dedup=d", binary).fails(400, "invalid")
+	e.do("POST", "/api/queues/q/messages.bytes", binary, "Queues-Attributes", "[]").fails(400, "invalid")
+}
+
+// The console's "Save them to a file first" relies on this.
+func TestExportHasLargeBodies(t *testing.T) {
+	t.Parallel()
+	e, _ := withLarge(t)
+	var got []string
+	for line := range strings.Lines(e.get("/api/queues/q/messages.jsonl").Body.String()) {
+		var m struct {
+			Body   string
+			Binary []byte `json:"body_base64"`
+		}
+		e.must(json.Unmarshal([]byte(line), &m))
+		got = append(got, m.Body+string(m.Binary))
+	}
+	if len(got) != 3 || got[0] != longText || got[2] != binary {
+		t.Errorf("got %.50q", got)
+	}
+	rows, err := csv.NewReader(e.get("/api/queues/q/messages.jsonl?format=csv").Body).ReadAll()
+	e.must(err)
+	const body = 13
+	// The reader turns \r\n into \n.
+	if len(rows) != 4 || rows[1][body] != "'"+strings.ReplaceAll(longText, "\r", "") || rows[3][body] != "data:;base64,"+base64.StdEncoding.EncodeToString([]byte(binary)) {
+		t.Errorf("got %.50q", rows)
+	}
+}
+
+func TestResendOfLargeMessages(t *testing.T) {
+	t.Parallel()
+	e, _ := withLarge(t)
+	e.create("small")
+	e.create("roomy", roomy)
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"small","dry_run":true}`).status(200).has("count", 2, "left_out.0.reason", "too_large")
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"roomy","dry_run":true,"set":{"path":"a","value":"b"}}`).status(200).
+		has("count", 1, "left_out.0.reason", "large_body", "left_out.0.count", 2)
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"roomy"}`).status(200).has("count", 3)
+	if got := e.receive("roomy", 3); len(got) != 3 || got[0].Body != longText || got[2].Pointer == nil {
+		t.Errorf("got %d messages, or other bodies", len(got))
+	}
+}
+
+func TestTailAndWorkersMeetLargeMessages(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q", roomy)
+	next := e.get("/api/queues/q/tail").at("next")
+	e.do("POST", "/api/queues/q/messages.bytes", binary).status(200)
+	e.send("q", longText)
+	e.get("/api/queues/q/tail?full=true&after="+next).has("messages.*.cut", "[true true]", "messages.0.size", len(binary), "messages.1.start", longText[:1024])
+	e.do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batch_size":1}`).status(200)
+	e.do("POST", "/api/workers/w/next?wait=20", nil).status(200).has("messages.0.large_body.url", "http://localhost:9324/live/v1/body")
+}

@@ -1,0 +1,184 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+const largeQueue = `{"name":"q","tags":{"queues:max-size":"2MiB"}}`
+
+// with makes a call with pairs of headers, and holds it to the contract.
+func (e *env) with(method, path, body string, headers ...string) answer {
+	e.t.Helper()
+	r := e.request(method, path, body)
+	r.Header.Set("Content-Type", "application/octet-stream")
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	w, err := contract.Serve(e.front, r)
+	if err != nil {
+		e.t.Errorf("%v\n%.200s", err, w.Body)
+	}
+	return answer{e.t, w}
+}
+
+func (e *env) fetch(handle string, headers ...string) answer {
+	e.t.Helper()
+	return e.as("").with("GET", engine.BodyPath, "", append(headers, handleHeader, handle)...)
+}
+
+func TestBytesUpAndDown(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q, body := e.create(largeQueue), strings.Repeat("\x00\x01\xfe\xff", 1<<18)+"end"
+	sum, size := fmt.Sprintf("%x", sha256.Sum256([]byte(body))), len(body)
+	e.with("POST", q+"/messages/bytes?groupId=g&traceHeader=Root", body, "Queues-Attributes", `{"n":"1"}`, "Queues-Attribute-Types", `{"n":"Number"}`).
+		want(200, "size", size, "sha256", sum, "state", "visible")
+	handle := e.as("sqs:ReceiveMessage").receive(q, "").want(200,
+		"messages.0.largeBody", fmt.Sprintf("map[sha256:%s size:%d url:http://localhost:9324/live/v1/body]", sum, size),
+		"messages.0.attributeTypes.n", "Number", "messages.0.groupId", "g", "messages.0.traceHeader", "Root", "messages.0.sender", "AIDAUSER",
+	).get("messages.0.receiptHandle")
+
+	for _, test := range []struct {
+		ask, ifRange, got, contentRange string
+	}{
+		{"", "", body, ""},
+		{"bytes=1048575-", `"` + sum + `"`, "\xffend", "bytes 1048575-1048578/1048579"},
+		{"bytes=1-2", "", "\x01\xfe", "bytes 1-2/1048579"},
+		{"bytes=1-2", `"other"`, body, ""},
+	} {
+		a := e.fetch(handle, "Range", test.ask, "If-Range", test.ifRange)
+		if a.Body.String() != test.got || (a.Code == 206) != (test.contentRange != "") {
+			t.Errorf("%s: got %d with %d bytes, want %d bytes", test.ask, a.Code, a.Body.Len(), len(test.got))
+		}
+		a.hasHeader("Content-Range", test.contentRange)
+		a.hasHeader("Content-Length", fmt.Sprint(len(test.got)))
+		a.hasHeader("Etag", `"`+sum+`"`)
+	}
+	e.fetch(handle, "Range", "bytes=1048579-").fails(416, "invalid_range").hasHeader("Content-Range", "bytes */1048579")
+	e.call("DELETE", q, "").want(204)
+	e.fetch(handle).fails(409, "receipt_handle_stale")
+	if n := e.front.Reserved(); n != 0 || strings.Contains(e.log.String(), handle) {
+		t.Errorf("%d bytes are still reserved, or the log has the handle:\n%s", n, e.log)
+	}
+}
+
+func TestGoldenBytes(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q := e.create(largeQueue)
+	var talk strings.Builder
+	talk.WriteString(e.with("POST", q+"/messages/bytes", "\x00\xffbytes").Body.String())
+	received := e.receive(q, "")
+	talk.WriteString(received.Body.String())
+	fetched := e.fetch(received.get("messages.0.receiptHandle"), "Range", "bytes=2-")
+	fetched.Header().WriteSubset(&talk, map[string]bool{"Queues-Request-Id": true})
+	talk.WriteString(fetched.Body.String() + "\n")
+	talk.WriteString(e.with("POST", q+"/messages/bytes", strings.Repeat("x", 2<<20+1)).Body.String())
+	golden(t, "testdata/bytes.golden", strings.ReplaceAll(talk.String(), "\r", ""))
+}
+
+func TestBytesAreRefused(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q, fifo := e.create(largeQueue)+"/messages/bytes", e.create(`{"name":"f","type":"fifo"}`)+"/messages/bytes"
+	e.as("").with("POST", q, "x").fails(401, "unauthenticated")
+	e.as("sqs:ReceiveMessage").with("POST", q, "x").fails(403, "access_denied")
+	e.with("POST", q, "").fails(400, "invalid_request")
+	e.with("POST", q+"?delaySeconds=soon", "x").fails(400, "invalid_request")
+	e.with("POST", q+"?delaySeconds=901", "x").fails(400, "invalid_request")
+	e.with("POST", q, "x", "Queues-Attributes", `{"n":1}`).fails(400, "invalid_request")
+	e.with("POST", q, "x", "Content-Encoding", "gzip").fails(400, "invalid_request")
+	e.with("POST", fifo, "x").fails(400, "missing_group_id")
+	e.with("POST", fifo+"?groupId=g&dedupId=d", strings.Repeat("x", defaultMessageBytes+1)).fails(413, "message_too_large")
+	e.with("POST", q+"?delaySeconds=5", "x").want(200, "state", "delayed")
+}
+
+func TestJSONSendsFollowTheTag(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q, body := e.create(largeQueue), strings.Repeat("x", 1<<20+1)
+	e.send(q, `{"body":"`+body+`"}`, `{"body":"`+body+`"}`).fails(413, "batch_too_large")
+	e.send(q, `{"body":"x","attributes":{"a":"`+body+`"}}`).fails(413, "message_too_large")
+	e.send(q, `{"body":"`+body+`"}`).want(200)
+	if got := e.receive(q, "").get("messages.0.body"); got != body {
+		t.Errorf("got %.100s, want the whole body", got)
+	}
+}
+
+func TestFetchNeedsACurrentHandle(t *testing.T) {
+	t.Parallel()
+	e := setup{limits: Limits{ForgedRate: 1}}.start(t)
+	q := e.create(`{"name":"q","visibilityTimeoutSeconds":0}`)
+	handle := strings.Trim(e.held(q), `"`)
+	a := e.fetch(handle).want(200)
+	if a.hasHeader("Repr-Digest", "sha-256=:"+digestOf("secret body")+":"); a.Body.String() != "secret body" {
+		t.Errorf("got %s", a.Body)
+	}
+	e.raw(e.request("GET", engine.BodyPath+"?receiptHandle="+handle, "")).fails(400, "invalid_request")
+	e.raw(e.request("GET", engine.BodyPath, "")).fails(400, "invalid_request")
+	e.receive(q, "")
+	e.fetch(handle).fails(409, "receipt_handle_stale")
+	e.fetch("forged").fails(400, "receipt_handle_invalid")
+	e.fetch("forged").fails(429, "throttled")
+}
+
+// holed is a store that has lost one piece of each body.
+type holed struct {
+	engine.Store
+	index int
+}
+
+func (s *holed) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	if index == s.index {
+		return nil, nil
+	}
+	return s.Store.Piece(ctx, body, index)
+}
+
+func TestDamagedBodyIsCutOff(t *testing.T) {
+	t.Parallel()
+	store := &holed{}
+	e := setup{store: func(s engine.Store) engine.Store { store.Store = s; return store }}.start(t)
+	q := e.create(largeQueue)
+	e.with("POST", q+"/messages/bytes", strings.Repeat("\x00", 1<<20+1)).want(200)
+	handle := e.receive(q, "").get("messages.0.receiptHandle")
+	e.fetch(handle).fails(500, "internal")
+	defer func() {
+		if got := recover(); got != http.ErrAbortHandler || strings.Count(e.log.String(), "damaged") < 2 { //nolint:errorlint // net/http compares it too
+			t.Errorf("got %v, want the connection cut and both failures in the log:\n%s", got, e.log)
+		}
+	}()
+	store.index = 1
+	e.fetch(handle)
+}
+
+func FuzzRange(f *testing.F) {
+	for header, want := range map[string]string{
+		"bytes=0-": "0 10", "bytes=2-4": "2 5", "bytes=2-99": "2 10", "bytes=-3": "7 10", "bytes=-99": "0 10", "bytes=-0": "10 10", "bytes=99-": "10 10",
+		"bytes=4-2": "", "bytes=-": "", "bytes=0-1,3-4": "", "lines=1-2": "", "bytes=+1-2": "", "bytes=0-9223372036854775807": "0 10",
+	} {
+		f.Add(header)
+		if from, to, ok := parseRange(header, 10); ok != (want != "") || ok && fmt.Sprint(from, to) != want {
+			f.Errorf("%s: got %d %d %t, want %s", header, from, to, ok, cmp.Or(want, "none"))
+		}
+	}
+	f.Fuzz(func(t *testing.T, header string) {
+		if from, to, ok := parseRange(header, 10); ok && (from < 0 || from > to || to > 10) {
+			t.Errorf("%q: got %d to %d", header, from, to)
+		}
+	})
+}
+
+func digestOf(body string) string {
+	sum := sha256.Sum256([]byte(body))
+	return base64.StdEncoding.EncodeToString(sum[:])
+}

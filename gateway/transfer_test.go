@@ -1,0 +1,134 @@
+package gateway_test
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/gateway"
+)
+
+const mebibyte = 1 << 20
+
+// transfers counts the bytes of a POST, and answers a GET with 100 MiB.
+type transfers struct{}
+
+func (d transfers) Serve(x *gateway.Exchange) {
+	if refusal := x.BeginTransfer(-1); refusal != nil {
+		d.Refuse(x, refusal)
+		return
+	}
+	if x.Request.Method == http.MethodGet {
+		x.Download(func() int { return 200 }, func(w io.Writer) (err error) {
+			for i, piece := 0, make([]byte, mebibyte); i < 100 && err == nil; i++ {
+				_, err = w.Write(piece)
+			}
+			return err
+		})
+		return
+	}
+	body, done := x.Upload()
+	n, err := io.Copy(io.Discard, body)
+	if done(); err != nil {
+		d.Refuse(x, x.Refusal())
+		return
+	}
+	x.Write(gateway.Answer{Status: 200, Body: fmt.Append(nil, n)})
+}
+
+func (transfers) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+	x.Write(gateway.Answer{Status: r.Status, Body: []byte(r.Text)})
+}
+
+// withTransfers runs a server with room for two transfers. begin starts a request.
+func withTransfers(t *testing.T, test func(t *testing.T, s *gateway.Server, begin func(method string) net.Conn)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newPipeListener(t)
+		s := gateway.New(gateway.Options{Door: transfers{}, Log: slog.New(slog.DiscardHandler), Limits: gateway.Limits{MaxBody: mebibyte, MaxMemory: 8 * mebibyte}})
+		go s.Serve(l)
+		defer s.Close()
+		test(t, s, func(method string) net.Conn {
+			c := l.dial()
+			t.Cleanup(func() { c.Close() })
+			length := map[string]int{"POST": 5 * mebibyte}[method]
+			fmt.Fprintf(c, "%s / HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n", method, length)
+			synctest.Wait()
+			return c
+		})
+		time.Sleep(time.Second) // net/http lingers after an unread body
+		if s.Running() != 0 || s.Reserved() != 0 {
+			t.Errorf("%d requests still hold %d bytes", s.Running(), s.Reserved())
+		}
+	})
+}
+
+func wantAnswer(t *testing.T, c net.Conn, status int, text string) {
+	t.Helper()
+	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, _ := io.ReadAll(resp.Body)
+	if c.Close(); resp.StatusCode != status || !strings.Contains(string(body), text) {
+		t.Errorf("got %d %s, want %d %s", resp.StatusCode, body, status, text)
+	}
+}
+
+func TestSteadyUploadHasTime(t *testing.T) {
+	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
+		c := begin("POST")
+		for range 5 {
+			time.Sleep(29 * time.Second)
+			if err := s.Stuck(); err != nil {
+				t.Error(err)
+			}
+			c.Write(make([]byte, mebibyte))
+		}
+		wantAnswer(t, c, 200, "5242880")
+	})
+}
+
+func TestTricklingUploadEnds(t *testing.T) {
+	withTransfers(t, func(t *testing.T, _ *gateway.Server, begin func(string) net.Conn) {
+		c, began := begin("POST"), time.Now()
+		for range 4 {
+			time.Sleep(7 * time.Second)
+			c.Write(make([]byte, 1000))
+		}
+		if wantAnswer(t, c, 503, "in time"); time.Since(began) != 30*time.Second {
+			t.Errorf("it ended after %v, want 30s", time.Since(began))
+		}
+	})
+}
+
+func TestUnreadDownloadsEndAndLeaveRoom(t *testing.T) {
+	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
+		begin("GET")
+		begin("GET")
+		wantAnswer(t, begin("GET"), 503, "too many bytes")
+		time.Sleep(time.Minute - time.Second)
+		if err := s.Stuck(); err != nil || s.Reserved() != 4*mebibyte {
+			t.Errorf("got %v with %d bytes, want half of the budget", err, s.Reserved())
+		}
+		time.Sleep(10 * time.Second)
+	})
+}
+
+func TestShutdownEndsTransfers(t *testing.T) {
+	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
+		up, _, began, stopped := begin("POST"), begin("GET"), time.Now(), make(chan error)
+		go func() { stopped <- s.Shutdown(t.Context()) }()
+		wantAnswer(t, up, 503, "shutting down")
+		if err := <-stopped; err != nil || time.Since(began).Truncate(5*time.Second) != 5*time.Second {
+			t.Errorf("got %v after %v, want none after 5s", err, time.Since(began))
+		}
+	})
+}
