@@ -13,11 +13,11 @@ const (
 	attrAll                  = "All"
 	attrFifoQueue            = "FifoQueue"
 	attrKmsDataKeyReuse      = "KmsDataKeyReusePeriodSeconds"
-	attrKmsMasterKeyID       = "KmsMasterKeyId"
+	attrKmsMasterKeyID       = engine.ExtraKey
 	attrPolicy               = "Policy"
 	attrRedriveAllowPolicy   = "RedriveAllowPolicy"
 	attrRedrivePolicy        = "RedrivePolicy"
-	attrSqsManagedSseEnabled = "SqsManagedSseEnabled"
+	attrSqsManagedSseEnabled = engine.ExtraManagedKey
 	attrDeduplicationScope   = "DeduplicationScope"
 	attrFifoThroughputLimit  = "FifoThroughputLimit"
 	attrContentBasedDedup    = "ContentBasedDeduplication"

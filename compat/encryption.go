@@ -8,13 +8,13 @@ import (
 )
 
 // A queue's messages are encrypted with a KMS key, with a key of the service,
-// or not at all. Nothing here encrypts: the three attributes are kept and shown
-// as AWS shows them. Choosing a KMS key turns the service's key off, and the
-// reverse.
+// or not at all. The three attributes are kept and shown as AWS shows them.
+// Choosing a KMS key turns the service's key off, and the reverse. With a key file,
+// engine/encryption acts on them; see [engine.Settings.EncryptionKey].
 
 // parseKmsMasterKeyID accepts any key without checking that it exists.
 func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.Error) {
-	if len(value) > maxKmsMasterKeyID || !protocol.ValidText(value) {
+	if value != "" && !ValidKeyID(value) {
 		return nil, badAttribute(attrKmsMasterKeyID)
 	}
 	return func(s *engine.Settings) {
@@ -62,4 +62,15 @@ func getSqsManagedSse(q *engine.Queue, _ engine.Counts) (string, bool) {
 		return value, true
 	}
 	return defaultSqsManagedSseEnabled, true
+}
+
+// ValidKeyID reports whether a queue can name the key.
+func ValidKeyID(id string) bool {
+	return id != "" && len(id) <= maxKmsMasterKeyID && protocol.ValidText(id)
+}
+
+// SetKey chooses a queue's key as SQS would. The empty id is the server's own.
+func SetKey(s *engine.Settings, id string) {
+	setExtra(attrKmsMasterKeyID, id)(s)
+	setExtra(attrSqsManagedSseEnabled, strconv.FormatBool(id == ""))(s)
 }

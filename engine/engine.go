@@ -112,6 +112,15 @@ func (e *Engine) Health(ctx context.Context) error { return e.store.Health(ctx) 
 // Guarded reports whether an [Authorizer] decides who may do what.
 func (e *Engine) Guarded() bool { return e.options.Authorizer != nil }
 
+// Encrypts reports whether new messages of the queue are encrypted, or why its key cannot
+// be used.
+func (e *Engine) Encrypts(q *Queue) (bool, error) {
+	if e.options.Encrypts == nil {
+		return false, nil
+	}
+	return e.options.Encrypts(q)
+}
+
 // Clock is the clock of the engine's messages.
 func (e *Engine) Clock() SteppedClock { return e.clock }
 

@@ -1,6 +1,7 @@
 package encryption
 
 import (
+	"crypto/hkdf"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -17,9 +18,10 @@ import (
 // refuses plain text once there is one.
 const recordKind = "data-key"
 
-// dedupID is the data key that hashes deduplication ids. It seals nothing. There is one for
-// the whole store, so that an id keeps its hash whatever happens to its queue's key.
-const dedupID engine.KeyID = 1
+// commonID is the data key that hashes deduplication ids and seals records, but no message.
+// There is one for the whole store, so that an id keeps its hash whatever happens to its
+// queue's key.
+const commonID engine.KeyID = 1
 
 // wrapped is a data key as its record has it.
 type wrapped struct {
@@ -42,6 +44,8 @@ type dataKey struct {
 	// secret and box are nil if the file lacks the material.
 	secret []byte
 	box    *box
+	// hashing is derived from the secret of the common key.
+	hashing []byte
 	// err says why its messages are unreadable.
 	err error
 }
@@ -66,7 +70,7 @@ func (w *wrapped) record() engine.Record {
 // key that nothing unwraps.
 func readRecord(r engine.Record) (w wrapped, ok bool) {
 	id, err := strconv.ParseInt(r.Key, 16, 64)
-	if json.Unmarshal(r.Value, &w) != nil || !validName.MatchString(w.Key) {
+	if json.Unmarshal(r.Value, &w) != nil || !validName.MatchString(w.Key) || len(w.Sealed) != nonceBytes+keyBytes+tagBytes {
 		w = wrapped{}
 	}
 	w.id, w.stored = engine.KeyID(id), r.Version
@@ -88,20 +92,23 @@ func (w wrapped) unwrap(f *File) *dataKey {
 		return d
 	}
 	secret, ok := v.box.open(slices.Clone(w.Sealed), w.bound())
-	if !ok || len(secret) != keyBytes {
+	if !ok {
 		d.err = keyError(engine.KeyInvalid, "The key file has other material for version %d of the encryption key %q than the data was encrypted with.", w.Version, w.Key)
 		return d
 	}
-	d.secret, d.box = secret, newBox(secret)
-	if w.id != dedupID { // disabling the server's key must not stop the FIFO queues of other keys
-		d.err = k.disabled()
+	if d.secret = secret; w.id != commonID {
+		d.box, d.err = newBox(secret), k.disabled()
+		return d
 	}
+	// It ignores a disabled server's key, which must not stop the FIFO queues of other keys.
+	derived := must(hkdf.Expand(sha256.New, secret, "common", 2*keyBytes))
+	d.box, d.hashing = newBox(derived[:keyBytes]), derived[keyBytes:]
 	return d
 }
 
 // hash returns the stored form of a deduplication id.
 func (k *dataKey) hash(queue engine.QueueID, dedup string) string {
-	h := hmac.New(sha256.New, k.secret)
+	h := hmac.New(sha256.New, k.hashing)
 	b := append(append(make([]byte, 0, 144), queue[:]...), dedup...)
 	h.Write(b)
 	return hashedDedup + base64.RawURLEncoding.EncodeToString(h.Sum(b[:0]))

@@ -3,6 +3,7 @@ package encryption
 import (
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"queues/engine/secretfile"
 )
@@ -12,6 +13,8 @@ type Keys struct {
 	path  string
 	log   *slog.Logger
 	files *secretfile.Watcher
+	// stale is true while the latest version of the file is refused.
+	stale atomic.Bool
 
 	mu   sync.Mutex
 	file *File
@@ -26,6 +29,7 @@ func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
 	k.files, err = secretfile.Watch(secretfile.Options{
 		Load: k.load,
 		Failed: func(err error) {
+			k.stale.Store(true)
 			log.Error("cannot reload the encryption keys; the previous keys stay in use", slog.Any("error", err))
 		},
 		Unwatched: func(err error) {
@@ -53,6 +57,7 @@ func (k *Keys) load(files *secretfile.Watcher) error {
 	if err != nil {
 		return err
 	}
+	k.stale.Store(false)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.file = f; k.changed != nil {

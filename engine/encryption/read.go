@@ -28,6 +28,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		if len(res.Messages) == 0 {
 			if res.PassedBy != 0 {
 				res.KeyError = r.keys[res.PassedBy].err
+			}
+			if len(r.unreadable) > 0 && !res.More && !res.Limited {
 				s.troubles.note(p.Queue, res.PassedBy)
 			}
 			return res, nil
@@ -93,7 +95,7 @@ func (s *Store) giveBack(ctx context.Context, queue engine.QueueID, damaged, und
 	defer cancel()
 	hide := engine.ChangeVisibilityParams{Queue: queue}
 	for _, d := range damaged {
-		s.troubles.note(queue, 0)
+		s.troubles.damaged.Add(1)
 		s.o.Log.LogAttrs(ctx, slog.LevelError, "an encrypted message is damaged and cannot be delivered",
 			slog.String("queue_id", queue.String()), slog.String("message_id", d.ID.String()))
 		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedPause})

@@ -78,10 +78,10 @@ func (s *Store) provide(ctx context.Context) error {
 		return nil
 	}
 	server := r.file.server()
-	if d, err := r.hasher(); d == nil && err == nil {
-		w := wrap(dedupID, randomKey(), server, 0)
-		if old := r.keys[dedupID]; old != nil {
-			s.o.Log.Warn("replacing the key of the deduplication ids, since the key file lacks its material; earlier sends may be repeated once")
+	if d, err := r.common(); d == nil && err == nil {
+		w := wrap(commonID, randomKey(), server, 0)
+		if old := r.keys[commonID]; old != nil {
+			s.o.Log.Warn("the key file lacks the material of the common data key, so it is replaced; deduplication forgets earlier sends")
 			w.stored = old.stored
 		}
 		if err := s.put(ctx, w); err != nil {

@@ -22,7 +22,7 @@ func newRing(f *File, keys map[engine.KeyID]*dataKey) *ring {
 	r := &ring{file: f, keys: keys, sealing: map[string]*dataKey{}}
 	for _, id := range slices.Sorted(maps.Keys(keys)) {
 		d := keys[id]
-		if id == dedupID {
+		if id == commonID {
 			continue
 		}
 		if d.err != nil {
@@ -74,26 +74,28 @@ func (r *ring) with(w wrapped) *ring {
 	return newRing(r.file, keys)
 }
 
-// sealerOf returns the queue's key, nil if its messages stay plain, and the data key for
-// them, nil if there is none yet.
-func (r *ring) sealerOf(q *engine.Queue) (*Key, *dataKey, error) {
-	k, err := r.file.keyOf(q)
-	if k == nil || err != nil {
-		return nil, nil, err
+// keysOf returns the queue's key, nil if its messages stay plain, and the data keys that
+// seal them and hash their deduplication ids. Each is nil if there is none yet.
+func (r *ring) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err error) {
+	var unusable error
+	if r.file != nil && q.Kind == engine.FIFO {
+		hasher, unusable = r.common()
 	}
-	d := r.sealing[k.Name]
-	if d != nil && d.err != nil {
+	if k, err = r.file.keyOf(q); k == nil || err != nil {
+		return nil, nil, hasher, err
+	}
+	if sealer = r.sealing[k.Name]; sealer != nil && sealer.err != nil {
 		// Messages under the wrong material would be lost once the right file is back.
-		return nil, nil, d.err
+		unusable = sealer.err
 	}
-	return k, d, nil
+	return k, sealer, hasher, unusable
 }
 
-// hasher returns the data key for deduplication ids. It returns nil if one is to be made:
+// common returns the common data key. It returns nil if one is to be made:
 // there is none, or the server's key has left its material behind. A file that is only out
 // of date must not replace it.
-func (r *ring) hasher() (*dataKey, error) {
-	d, server := r.keys[dedupID], r.file.server()
+func (r *ring) common() (*dataKey, error) {
+	d, server := r.keys[commonID], r.file.server()
 	switch {
 	case d != nil && d.err == nil && d.stored != 0:
 		return d, nil
@@ -108,7 +110,7 @@ func (r *ring) open(m *engine.Message) error {
 	switch d := r.keys[m.Key]; {
 	case m.Key == 0:
 		return nil
-	case m.Key == dedupID:
+	case m.Key == commonID:
 		return errDamaged
 	case d.err != nil:
 		return d.err

@@ -83,6 +83,7 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 	old := s.ring.Load()
 	r := next(old)
 	s.ring.Store(r)
+	s.troubles.review(r)
 	for _, id := range r.unreadable {
 		if !slices.Contains(old.unreadable, id) {
 			s.o.Log.Warn("messages under a data key cannot be read", slog.String("data_key", r.keys[id].record().Key), slog.Any("error", r.keys[id].err))

@@ -1,7 +1,76 @@
 package encryption
 
-import "queues/engine"
+import (
+	"maps"
+	"sync"
+	"sync/atomic"
 
-type troubles struct{}
+	"queues/engine"
+)
 
-func (*troubles) note(engine.QueueID, engine.KeyID) {}
+// maxPassed bounds the queues that are remembered as passed by. Deleted ones stay among them.
+const maxPassed = 100_000
+
+// troubles is what this node has seen of unreadable messages.
+type troubles struct {
+	// version grows whenever a result of [Store.Trouble] may have changed.
+	version, damaged atomic.Uint64
+
+	mu sync.Mutex
+	// passed has the data key that the last empty receive of a queue passed by.
+	passed map[engine.QueueID]engine.KeyID
+}
+
+// note records the PassedBy of an empty receive.
+func (t *troubles) note(queue engine.QueueID, key engine.KeyID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.passed[queue] == key {
+		return
+	}
+	if t.passed == nil || len(t.passed) >= maxPassed {
+		t.passed = map[engine.QueueID]engine.KeyID{}
+	}
+	if t.passed[queue] = key; key == 0 {
+		delete(t.passed, queue)
+	}
+	t.version.Add(1)
+}
+
+// review forgets the keys that a new ring can read.
+func (t *troubles) review(r *ring) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.passed, func(_ engine.QueueID, key engine.KeyID) bool { return r.keys[key].err == nil })
+	t.version.Add(1)
+}
+
+// Trouble returns why the queue takes no sends, and why its receives on this node pass
+// messages by. Either may be nil.
+func (s *Store) Trouble(q *engine.Queue) (sends, receives error) {
+	s.troubles.mu.Lock()
+	key := s.troubles.passed[q.ID]
+	s.troubles.mu.Unlock()
+	r := s.ring.Load()
+	if key != 0 {
+		receives = r.keys[key].err
+	}
+	_, _, _, sends = r.keysOf(q)
+	return sends, receives
+}
+
+// TroubleVersion changes whenever a result of Trouble may have, for the same queue.
+func (s *Store) TroubleVersion() uint64 { return s.troubles.version.Load() }
+
+// Status is the state of encryption on this node.
+type Status struct {
+	// Stale is true while the latest version of the key file is refused.
+	Stale bool
+	// Damaged counts how often a receive has met a message that its key does not open.
+	Damaged uint64
+}
+
+// Status does not block.
+func (s *Store) Status() Status {
+	return Status{Stale: s.o.Keys != nil && s.o.Keys.stale.Load(), Damaged: s.troubles.damaged.Load()}
+}

@@ -9,8 +9,8 @@ import (
 
 // Encrypts is the function for [engine.Options].
 func (s *Store) Encrypts(q *engine.Queue) (bool, error) {
-	k, _, err := s.ring.Load().sealerOf(q)
-	return k != nil, err
+	k, _, _, err := s.ring.Load().keysOf(q)
+	return k != nil && err == nil, err
 }
 
 // keysFor returns the data keys for new messages of a queue. sealer is nil if they stay
@@ -19,19 +19,10 @@ func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hash
 	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: queue})
 	// A second round is rare. A third needs a reload in between.
 	for round := 0; err == nil && round < 4; round++ {
-		r := s.ring.Load()
 		var k *Key
-		var unusable error
-		if q.Kind == engine.FIFO {
-			hasher, unusable = r.hasher()
-		}
-		switch k, sealer, err = r.sealerOf(q); {
-		case k == nil:
-			return nil, hasher, err
-		case unusable != nil:
-			return nil, nil, unusable
-		case sealer != nil && (hasher != nil || q.Kind != engine.FIFO):
-			return sealer, hasher, nil
+		k, sealer, hasher, err = s.ring.Load().keysOf(q)
+		if k == nil || err != nil || sealer != nil && (hasher != nil || q.Kind != engine.FIFO) {
+			return sealer, hasher, err
 		}
 		err = s.inTurn(ctx, s.load, s.provide, func(ctx context.Context) error { return s.provideFor(ctx, k) })
 	}
@@ -71,6 +62,11 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 
 // Edit seals new content under its target's key. Other moves keep a message's key.
 func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
+	if p.Record != nil && s.o.Keys != nil {
+		if err := s.sealRecord(ctx, &p); err != nil {
+			return engine.EditResult{}, err
+		}
+	}
 	p.Edits = slices.Clone(p.Edits)
 	for i, e := range p.Edits {
 		if e.Content != nil && e.Content.Key != 0 {
@@ -92,5 +88,7 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 			p.Edits[i].Content = &engine.NewMessage{Message: sealer.seal(&content), Delay: e.Content.Delay}
 		}
 	}
-	return s.Store.Edit(ctx, p)
+	res, err := s.Store.Edit(ctx, p)
+	s.ring.Load().openRecord(&res.Record)
+	return res, err
 }

@@ -1,6 +1,7 @@
 package notice
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ const (
 	Store           Code = "store"
 	Holdup          Code = "holdup"
 	Full            Code = "full"
+	KeyUnavailable  Code = "key_unavailable"
 	Expiring        Code = "expiring"
 	ConsumerPaused  Code = "consumer_paused"
 	ConsumerFailing Code = "consumer_failing"
@@ -44,7 +46,7 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, Holdup, Full, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Store, Holdup, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes,
 	}
 	if n == nil {
@@ -92,6 +94,7 @@ type Queue struct {
 	Blocked *Group
 	// Consumers are its subscription and functions.
 	Consumers []Consumer
+	Keys      Keys
 }
 
 // Activity counts what happened to messages.
@@ -163,9 +166,9 @@ func NextChange(q Queue, now time.Time) time.Time {
 func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
 
 // Judge returns a queue's most severe notice, or nil. A queue that is on hold,
-// idle or has never been received from gets none unless it is full.
+// idle or has never been received from gets none unless it is full or lacks a key.
 func Judge(q Queue, now time.Time) *Notice {
-	if n := full(q); n != nil || q.OnHold {
+	if n := cmp.Or(full(q), keyUnavailable(q)); n != nil || q.OnHold {
 		return n
 	}
 	var worst *Notice

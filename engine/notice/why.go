@@ -10,6 +10,7 @@ type Reason string
 
 // The reasons, in the order in which they are looked for.
 const (
+	Unreadable         Reason = "unreadable"
 	Held               Reason = "on_hold"
 	StopsGroup         Reason = "stops_group"
 	Delayed            Reason = "delayed"
@@ -53,11 +54,15 @@ type Message struct {
 	// Ahead is how many messages are received before it; there may be more if AndMore.
 	Ahead   int64
 	AndMore bool
+	// Unreadable says why it cannot be decrypted; empty if it can.
+	Unreadable string
 }
 
 // WhyNot returns why a message that is in the queue is not delivered at a time.
 func WhyNot(q Queue, m Message, now time.Time) Why {
 	switch {
+	case m.Unreadable != "":
+		return Why{Unreadable, "It cannot be decrypted, so no receive gets it. " + m.Unreadable, time.Time{}}
 	case q.OnHold:
 		return Why{Held, "The queue is on hold: receives get nothing until it is released.", time.Time{}}
 	case stopsGroup(q, m.Sequence):

@@ -26,7 +26,8 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 	}
-	q.ArrivedHour = 0
+	q.keys = s.keysOf(q.Queue)
+	f.Keys, q.ArrivedHour = q.keys, 0
 	for i := range q.hour {
 		m := &q.hour[i]
 		if f.DeadHour == 0 && m.of[Died] > 0 {

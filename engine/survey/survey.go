@@ -32,6 +32,9 @@ type Witness interface {
 
 // Survey keeps the latest [View]. It is safe for concurrent use.
 type Survey struct {
+	// Keys may be set before the first look.
+	Keys Keys
+
 	engine    *engine.Engine
 	witness   Witness
 	consumers func() []consumer.Status
@@ -77,8 +80,8 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	}
 	v := *old
 	v.Now, v.Revision = res.Now, res.Revision
-	v.roster = rosterOf(s.consumers())
-	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) && maps.EqualFunc(v.roster, old.roster, sameConsumers) {
+	v.roster, v.keys = rosterOf(s.consumers()), s.keysVersion()
+	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) && v.keys == old.keys && maps.EqualFunc(v.roster, old.roster, sameConsumers) {
 		return &v, nil
 	}
 	v.Version++
@@ -90,6 +93,9 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	}
 	if len(v.roster)+len(old.roster) > 0 {
 		v.attach()
+	}
+	if v.keys != old.keys {
+		s.reviewKeys(&v)
 	}
 	var suspects []*Queue
 	v.due = v.Now.Add(time.Hour)

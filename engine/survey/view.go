@@ -23,6 +23,8 @@ type View struct {
 	// due is when the first queue must be judged again.
 	due    time.Time
 	roster roster
+	// keys is [Keys.TroubleVersion].
+	keys uint64
 }
 
 // Queue is a queue with its figures and what follows from them.
@@ -48,6 +50,7 @@ type Queue struct {
 	hour    hour
 	probed  probed
 	account notice.Usage
+	keys    notice.Keys
 	// triage is that of its dead-letter queue.
 	triage triage
 	// due is when it must be judged again, and owner the version of the view that made

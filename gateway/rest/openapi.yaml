@@ -407,6 +407,14 @@ components:
     Delay: {type: integer, minimum: 0, maximum: 1209599, description: "How long a new message is hidden. Over 900 needs the queue tag queues:max-delay, and a longer retention."}
     Wait: {type: integer, minimum: 0, maximum: 20, description: How long a receive waits for a first message.}
     MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: Body and attributes together. The default is 262144.}
+    EncryptionKey:
+      type: string
+      nullable: true
+      minLength: 1
+      maxLength: 2048
+      description: >-
+        The name, alias or ARN of the key for new messages; SQS's `KmsMasterKeyId`. Null chooses the server's own key.
+        It is not checked until a send. Without a key file on the server it has no effect.
     NewQueue:
       type: object
       additionalProperties: false
@@ -420,6 +428,7 @@ components:
         receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
         maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
         contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        encryptionKey: {$ref: '#/components/schemas/EncryptionKey'}
         redrive: {$ref: '#/components/schemas/RedriveRule'}
         tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
     QueueChange:
@@ -432,6 +441,7 @@ components:
         receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
         maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
         contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        encryptionKey: {$ref: '#/components/schemas/EncryptionKey'}
         redrive: {$ref: '#/components/schemas/RedriveRule'}
     Queue:
       type: object
@@ -449,7 +459,12 @@ components:
         receiveWaitSeconds: {$ref: '#/components/schemas/Wait'}
         maxMessageBytes: {$ref: '#/components/schemas/MessageBytes'}
         contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        encryptionKey: {$ref: '#/components/schemas/EncryptionKey'}
         redrive: {$ref: '#/components/schemas/RedriveRule'}
+        encryption:
+          type: string
+          enum: [active, key_unavailable]
+          description: Whether new messages are encrypted at rest. Absent if they stay plain.
         onHold: {type: boolean, description: An operator has put the queue on hold. Receives return no messages.}
         partitions: {type: integer, description: Always 1.}
         counts: {$ref: '#/components/schemas/Counts'}
@@ -750,7 +765,7 @@ components:
             missing_group_id, missing_dedup_id, unsupported_for_queue_type, invalid_message_contents, # 400
             receipt_handle_invalid, visibility_limit_exceeded, too_many_tags, not_a_dead_letter_queue, # 400
             unauthenticated, # 401
-            access_denied, # 403
+            access_denied, encryption_key_unavailable, # 403
             not_found, queue_not_found, subscription_not_found, redrive_not_found, policy_not_found, # 404
             method_not_allowed, # 405
             queue_in_use, receipt_handle_stale, queue_name_taken, queue_deleted_recently, queue_limit_exceeded, # 409

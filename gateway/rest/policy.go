@@ -57,9 +57,11 @@ func (r *request) setPolicy(document string) error {
 	}
 	return g.Update(r.ctx, true, func(q *engine.Queue) error {
 		if policy.Wildcard && compat.HasCustomerKey(q) {
-			return invalidPolicy("The policy of a queue with a customer key must name each principal that it allows.")
+			return invalidPolicy(textWildcard)
 		}
 		policy.Set(&q.Settings)
 		return nil
 	})
 }
+
+const textWildcard = "The policy of a queue with a customer key must name each principal that it allows."

@@ -29,13 +29,15 @@ type queueObject struct {
 // inspected holds the fields that require permission to inspect the queue.
 type inspected struct {
 	settings
-	Redrive      *redriveRule `json:"redrive"`
-	OnHold       bool         `json:"onHold"`
-	Partitions   int          `json:"partitions"`
-	Counts       *counts      `json:"counts,omitempty"`
-	Subscription *string      `json:"subscription"`
-	CreatedAt    string       `json:"createdAt"`
-	UpdatedAt    string       `json:"updatedAt"`
+	Redrive       *redriveRule `json:"redrive"`
+	EncryptionKey string       `json:"encryptionKey,omitempty"`
+	Encryption    string       `json:"encryption,omitempty"`
+	OnHold        bool         `json:"onHold"`
+	Partitions    int          `json:"partitions"`
+	Counts        *counts      `json:"counts,omitempty"`
+	Subscription  *string      `json:"subscription"`
+	CreatedAt     string       `json:"createdAt"`
+	UpdatedAt     string       `json:"updatedAt"`
 }
 
 type counts struct {
@@ -54,6 +56,12 @@ func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObjec
 		return o, nil
 	}
 	o.inspected = &inspected{settings: settingsOf(q), OnHold: q.OnHold, Partitions: 1, CreatedAt: wire.Time(q.Created), UpdatedAt: wire.Time(q.Modified)}
+	o.EncryptionKey = q.Extra[engine.ExtraKey]
+	if on, unusable := r.engine.Encrypts(q); unusable != nil {
+		o.Encryption = "key_unavailable"
+	} else if on {
+		o.Encryption = "active"
+	}
 	if sub, ok := d.o.Subscriptions.Of(q.ID); ok {
 		o.Subscription = &sub.Slug
 	}

@@ -86,7 +86,7 @@ func (d *Door) updateQueue(r *request) (any, error) {
 	}
 	q, err := r.update(g, true, func(q *engine.Queue) error {
 		in.apply(&q.Settings)
-		return nil
+		return in.checkKey(q)
 	})
 	if err != nil {
 		return nil, err

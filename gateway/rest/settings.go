@@ -37,6 +37,8 @@ func settingsOf(q *engine.Queue) settings {
 type edit struct {
 	settings
 	Redrive optional[redriveRule] `json:"redrive"`
+	// Key is null for the server's own.
+	Key optional[string] `json:"encryptionKey"`
 	// resolved is Redrive after check.
 	resolved *engine.Redrive
 }
@@ -45,6 +47,9 @@ type edit struct {
 func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error {
 	if kind != engine.FIFO && or(e.ContentDedup, false) {
 		return errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Only FIFO queues have contentBasedDedup.")
+	}
+	if key := e.Key.Value; key != nil && !compat.ValidKeyID(*key) {
+		return invalid("encryptionKey must be the name, alias or ARN of a key, or null for the server's own.")
 	}
 	err := cmp.Or(
 		inRange("visibilityTimeoutSeconds", e.VisibilityTimeout, compat.RangeVisibility),
@@ -87,6 +92,21 @@ func (e *edit) apply(s *engine.Settings) {
 	if e.Redrive.Given {
 		s.Redrive = e.resolved
 	}
+	if e.Key.Given {
+		compat.SetKey(s, or(e.Key.Value, ""))
+	}
+}
+
+// checkKey refuses a customer key beside a policy that allows everybody. A queue that got
+// both through SQS can still change its other settings.
+func (e *edit) checkKey(q *engine.Queue) error {
+	if !e.Key.Given || !compat.HasCustomerKey(q) {
+		return nil
+	}
+	if policy, _ := compat.CheckPolicy(compat.PolicyOf(q), false); policy.Wildcard {
+		return invalidPolicy(textWildcard)
+	}
+	return nil
 }
 
 func seconds(d time.Duration) int { return int(d / time.Second) }

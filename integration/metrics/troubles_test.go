@@ -135,8 +135,11 @@ var troubles = map[string]trouble{
 		s.subscribe("q.fifo", 500, `"max_retries":0,"stop_group":true`)
 		s.await(`code="group_stopped"`, time.Second/4)
 	}},
-	"NoWorkers":     {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *server) { s.abandon("orders") }},
-	"FilterDeletes": {alerts: []string{"QueueFilterDeletes"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
+	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *server) { s.abandon("orders") }},
+	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
+	"KeysRefused":    {alerts: []string{"QueuesEncryptionKeysRefused"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
+	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
+	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
 	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *server) {
 		for range 13 {
 			s.send("orders", 10)

@@ -182,6 +182,7 @@ func (a *App) open(ctx context.Context) error {
 	}
 	if c.Admin != off {
 		a.survey = survey.New(a.engine, a.calls, a.consumers.List, a.log)
+		a.survey.Keys = a.encrypted
 		a.admin = admin.New(admin.Options{
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,
 			Stuck: a.gateway.Stuck, Tokens: a.tokens(), Sessions: a.sessions(), MayOperate: a.mayOperate, Policy: a.policyOf,

@@ -21,5 +21,6 @@ func (a *App) metrics() http.Handler {
 	return metrics.New(metrics.Options{
 		Survey: a.survey, MaxQueues: a.config.MetricsQueues, Front: a.gateway, Calls: a.calls,
 		Store: a.store.Status, Commits: a.commits, Version: Version(), Log: a.log, FileTrouble: a.fileTrouble,
+		Encryption: a.encrypted.Status,
 	})
 }

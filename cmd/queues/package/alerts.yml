@@ -76,6 +76,21 @@ groups:
           summary: "{{ $labels.instance }} cannot apply its queues file."
           description: "The server keeps serving, but it would not start with a mistake in the file. The console and the log name the cause."
 
+      - alert: QueuesEncryptionKeysRefused
+        expr: queues_encryption_keys_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read its encryption keys again."
+          description: "It keeps the previous keys, also one that you meant to disable, and would not start. The log names the line."
+
+      - alert: QueuesMessageDamaged
+        expr: increase(queues_encryption_damaged_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has met an encrypted message that is damaged."
+          description: "Nobody gets it. The log has its id. Check the disk, then delete the message or restore a backup."
+
       - alert: QueuesLeftOut
         expr: queues_queues_left_out > 0
         for: 15m
@@ -122,6 +137,14 @@ groups:
         annotations:
           summary: "Messages of {{ $labels.queue }} are about to expire."
           description: "Raise the queue's retention, or receive, resend or export them."
+
+      - alert: QueueKeyUnavailable
+        expr: queues_notice{code="key_unavailable"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.queue }} lacks an encryption key."
+          description: "Sends fail, or receives pass messages by until they expire. The console names the key: enable it, or put it back into the key file."
 
       - alert: QueueConsumerPaused
         expr: queues_notice{code="consumer_paused"}

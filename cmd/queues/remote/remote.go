@@ -41,6 +41,8 @@ type Commands struct {
 
 	Plan  Plan  `cmd:"" help:"Show what a queues file would change on a running server."`
 	Apply Apply `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
+
+	Rewrap Rewrap `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
 }
 
 // Command is a pointer to one of the [Commands].

@@ -11,6 +11,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/encryption"
 	"queues/engine/sqlite"
 	"queues/engine/subscription"
 	"queues/gateway"
@@ -65,7 +66,7 @@ func (s *State) Export(name string) (func(io.Writer) error, error) {
 		return nil, err
 	}
 	safe := *snap
-	safe.Records = subscription.Disarm(snap.Records)
+	safe.Records = portable(snap.Records)
 	return func(w io.Writer) error {
 		z := gzip.NewWriter(w)
 		return errors.Join(safe.Encode(z), z.Close())
@@ -83,9 +84,14 @@ func (s *State) Import(ctx context.Context, name string, file io.Reader) (testbe
 			text := fmt.Sprintf("The file is no usable snapshot, and nothing has changed: %.300q.", err)
 			return nil, &api.Error{Status: http.StatusBadRequest, Code: "invalid_snapshot", Text: text}
 		}
-		snap.Records = subscription.Disarm(snap.Records)
+		snap.Records = portable(snap.Records)
 		return snap, nil
 	})
+}
+
+// portable returns the records that a snapshot file may have.
+func portable(records []engine.Record) []engine.Record {
+	return append(subscription.Disarm(records), encryption.DataKeys(records)...)
 }
 
 // checkQueue refuses a queue that no door would have made.

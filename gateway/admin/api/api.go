@@ -16,6 +16,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/encryption"
 	"queues/engine/subscription"
 	"queues/engine/survey"
 	"queues/engine/triage"
@@ -44,6 +45,8 @@ type Options struct {
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       Files
 	FileTrouble func() error
+	// Rewrap wraps the data keys under the newest versions of their keys.
+	Rewrap func(context.Context) (encryption.Rewrapped, error)
 	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.
 	Bench func() string
 	// Version is the server's version.

@@ -20,6 +20,7 @@ import (
 	"queues/engine"
 	"queues/engine/access"
 	"queues/engine/consumer"
+	"queues/engine/encryption"
 	"queues/engine/policy"
 	"queues/engine/postgres"
 	"queues/engine/postgres/pgtest"
@@ -115,6 +116,9 @@ func (s setup) start(t testing.TB) *env {
 	t.Cleanup(e.engine.Drain)
 	e.calls = calls.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
+	o.Rewrap = func(context.Context) (encryption.Rewrapped, error) {
+		return encryption.Rewrapped{Keys: []encryption.RewrappedKey{{Name: "server", Newest: 2, Rewrapped: 1, Unneeded: []int{1}}}, Problems: []string{}}, nil
+	}
 	o.Store = func() engine.StoreStatus { return engine.StoreStatus{} }
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()

@@ -236,6 +236,17 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/rewrap:
+    post:
+      operationId: rewrap
+      summary: Wrap the data keys under the newest versions of their encryption keys
+      description: >-
+        Reads the node's key file again first. It changes no message, and is safe to interrupt and to repeat. Needs queue:Operate.
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Rewrapped'}}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
   /api/wiring:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -812,10 +823,27 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
+    Rewrapped:
+      type: object
+      additionalProperties: false
+      required: [keys, problems]
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [name, newest, rewrapped, unneeded]
+            properties:
+              name: {type: string}
+              newest: {type: integer, description: The key's newest version.}
+              rewrapped: {type: integer, description: How many data keys this call has changed.}
+              unneeded: {type: array, items: {type: integer}, description: Older versions that only earlier backups still need.}
+        problems: {type: array, items: {type: string}, description: Why data keys could not be rewrapped.}
     FileText:
       type: object
       additionalProperties: false
@@ -1226,7 +1254,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [on_hold, stops_group, delayed, in_flight, behind_group, next_receive_moves_it, in_flight_limit, consumer, nobody_asks, late, noisy_group, ahead]}
+        code: {type: string, enum: [unreadable, on_hold, stops_group, delayed, in_flight, behind_group, next_receive_moves_it, in_flight_limit, consumer, nobody_asks, late, noisy_group, ahead]}
         text: {type: string}
         until: {type: string, format: date-time}
         message: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: The message that it waits for.}

@@ -30,6 +30,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"getWiring":       (*API).getWiring,
 	"applyFile":       (*API).applyFile,
 	"exportFile":      (*API).exportFile,
+	"rewrap":          (*API).rewrap,
 
 	// One message, and sends.
 	"getMessage":        (*API).getMessage,

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"queues/engine"
+	"queues/engine/encryption"
 	"queues/engine/survey"
 	"queues/gateway"
 	"queues/gateway/calls"
@@ -33,10 +34,11 @@ type Options struct {
 	Front *gateway.Server
 	Calls *calls.Log
 	// Store must not wait for the store's writer.
-	Store   func() engine.StoreStatus
-	Commits *Commits
-	Version string
-	Log     *slog.Logger
+	Store      func() engine.StoreStatus
+	Commits    *Commits
+	Version    string
+	Log        *slog.Logger
+	Encryption func() encryption.Status
 	// FileTrouble returns why the queues file is not applied. It alone may be nil.
 	FileTrouble func() error
 }

@@ -1,0 +1,86 @@
+package encryption
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+)
+
+// Rewrapped is the result of [Store.Rewrap].
+type Rewrapped struct {
+	Keys []RewrappedKey `json:"keys"`
+	// Problems say why data keys stay under older versions.
+	Problems []string `json:"problems"`
+}
+
+// RewrappedKey is the result for one key of the file.
+type RewrappedKey struct {
+	Name   string `json:"name"`
+	Newest int    `json:"newest"`
+	// Rewrapped counts the data keys that this call has changed.
+	Rewrapped int `json:"rewrapped"`
+	// Unneeded are the older versions that wrap nothing in the store.
+	Unneeded []int `json:"unneeded"`
+}
+
+// Rewrap reads the key file again, and wraps every data key under the newest version of its
+// key. It touches no message. Each data key changes in a commit of its own, so it is safe to
+// interrupt and to repeat.
+func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
+	if s.o.Keys == nil {
+		return res, keyError(engine.KeyNotFound, "The server has no key file. Start it with --encryption-keys.")
+	}
+	if err := s.o.Keys.Reload(); err != nil {
+		return res, keyError(engine.KeyInvalid, "The key file cannot be read: %v", err)
+	}
+	file, done := s.ring.Load().file, map[string]int{}
+	res.Problems = []string{}
+	rewrapAll := func(ctx context.Context) error {
+		stored, err := s.read(ctx)
+		for _, w := range stored {
+			d := w.unwrap(file)
+			if d.err != nil {
+				if !slices.Contains(res.Problems, d.err.Error()) {
+					res.Problems = append(res.Problems, d.err.Error())
+				}
+			} else if k := file.byID[w.Key]; err == nil && w.Version < k.Newest().Number {
+				next := wrap(w.id, d.secret, k, w.Made)
+				next.stored = w.stored
+				err = s.put(ctx, next)
+				done[w.Key]++
+			}
+		}
+		return err
+	}
+	report := func(ctx context.Context) error {
+		stored, err := s.read(ctx) // what another node has done meanwhile counts too
+		for _, k := range file.Keys {
+			res.Keys = append(res.Keys, RewrappedKey{k.Name, k.Newest().Number, done[k.Name], k.unneeded(stored)})
+		}
+		return err
+	}
+	err := s.inTurn(ctx, s.load, s.provide, rewrapAll, report)
+	return res, err
+}
+
+func (k *Key) unneeded(stored []wrapped) []int {
+	numbers := []int{}
+	for _, v := range k.Versions[:len(k.Versions)-1] {
+		if !slices.ContainsFunc(stored, func(w wrapped) bool { return w.Key == k.Name && w.Version == v.Number }) {
+			numbers = append(numbers, v.Number)
+		}
+	}
+	return numbers
+}
+
+// DataKeys returns the data keys among some records. They are wrapped, and so may leave the
+// server with the messages that need them.
+func DataKeys(records []engine.Record) (keys []engine.Record) {
+	for _, r := range records {
+		if w, ok := readRecord(r); r.Kind == recordKind && ok && w.Key != "" {
+			keys = append(keys, w.record())
+		}
+	}
+	return keys
+}
