@@ -53,7 +53,7 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result
 		case engine.StateDelayed:
 			shown = l.Delayed
 		}
-		if shown {
+		if shown && m.KeyError == nil { // a receive would pass it by too
 			out.Messages = append(out.Messages, l.message(q.Queue, m))
 		}
 	}

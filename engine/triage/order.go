@@ -61,6 +61,7 @@ const (
 	InFlight      Reason = "in_flight"
 	NotJSON       Reason = "no_json"
 	NoField       Reason = "no_field"
+	Unreadable    Reason = "unreadable"
 	LargeBody     Reason = "large_body"
 	TooLarge      Reason = "too_large"
 	NoSource      Reason = "no_source"
@@ -76,6 +77,7 @@ var reasonTexts = map[Reason]string{
 	InFlight:      "in flight: a receiver holds them",
 	NotJSON:       "the body is no JSON object",
 	NoField:       "the body lacks the field, or has it twice",
+	Unreadable:    "they cannot be decrypted, and so cannot be changed",
 	LargeBody:     "the body is binary or over 1 MiB, or would be, and such a body cannot be changed",
 	TooLarge:      "too large for the queue that they would go to",
 	NoSource:      "sent here directly, so there is no queue to go back to",

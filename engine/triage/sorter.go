@@ -145,6 +145,9 @@ func (s *sorter) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""
 	}
+	if m.KeyError != nil {
+		return Unreadable
+	}
 	if m.Large != nil {
 		return LargeBody
 	}

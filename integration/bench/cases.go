@@ -15,6 +15,7 @@ const (
 	rowSendInstant  = "send-instant"
 	rowSendOne      = "send-one"
 	rowSigned       = "signed"
+	rowEncrypted    = "encrypted"
 	rowSendBatch    = "send-batch"
 	rowReceiveBatch = "receive-batch"
 	rowDeleteBatch  = "delete-batch"
@@ -75,6 +76,7 @@ var cases = []benchCase{
 	{"single sends under load", []string{rowSendRate, rowSendCPU, rowSendInstant}, (*bench).sendLoad},
 	{"single sends on one connection", []string{rowSendOne}, (*bench).sendOne},
 	{"signed sends", []string{rowSigned}, (*bench).signedSends},
+	{"encrypted sends", []string{rowEncrypted}, (*bench).encryptedSends},
 	{"sends by ten", []string{rowSendBatch}, (*bench).sendBatches},
 	{"receives and deletes by ten", []string{rowReceiveBatch, rowDeleteBatch}, (*bench).settleBatches},
 	{"latencies", []string{rowLatency}, (*bench).latency},

@@ -87,7 +87,7 @@ type message struct {
 	Receives, Size                      int64
 	Cut                                 bool
 	Large                               *largeBody `json:"large_body"`
-	Start, Body                         string
+	Start, Body, Unreadable             string
 	Fields                              []string
 	Attributes                          []attribute
 	Why                                 sentence

@@ -11,6 +11,9 @@ import (
 // text returns as much of the body as the server gave, or what a reader without
 // queue:Peek may know of it.
 func (m *message) text() string {
+	if m.Unreadable != "" {
+		return "(cannot be decrypted)"
+	}
 	return cmp.Or(m.Body, m.Start, "("+strings.Join(append([]string{count(m.Size, "byte", "bytes")}, m.Fields...), ", ")+")")
 }
 

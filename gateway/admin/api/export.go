@@ -137,6 +137,9 @@ func plainJSON(memory io.Writer, v any) {
 // csvLine quotes every cell, which encoding/csv cannot: some spreadsheets also split at
 // a semicolon or a tab. An apostrophe keeps a cell from being run as a formula.
 func csvLine(b *bytes.Buffer, m *exported) {
+	if m.Unreadable != "" {
+		m.State = "unreadable" // else it would pass for an empty message
+	}
 	var attributes strings.Builder
 	if len(m.Attributes) > 0 {
 		plainJSON(&attributes, m.Attributes)

@@ -48,7 +48,7 @@ func (a *API) getMessage(r *request) (any, error) {
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
-	if d.Start, d.Body = r.startOfLarge(g, m), m.Body; m.Large == nil && !m.Redacted {
+	if d.Start, d.Body = r.startOfLarge(g, m), m.Body; m.Large == nil && !m.Redacted && m.KeyError == nil {
 		d.MD5 = protocol.MD5OfBody(m.Body)
 	}
 	d.Why, err = r.whyNot(g, m, known[m.Receives].Who, d.MaxReceives)
@@ -63,6 +63,9 @@ func (a *API) getMessageBody(r *request) (any, error) {
 	m, err := r.wholeMessage(g)
 	if err != nil {
 		return nil, err
+	}
+	if m.KeyError != nil {
+		return nil, m.KeyError
 	}
 	if m.Large != nil {
 		return nil, r.downloadLarge(g, m)
@@ -134,6 +137,9 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 		Sequence: m.Sequence, InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
 		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
 		Blocked: standing.WaitsFor != 0, Noisy: standing.Noisy, Late: standing.Late, Ahead: int64(standing.Ahead), AndMore: standing.More,
+	}
+	if m.KeyError != nil {
+		facts.Unreadable = m.KeyError.Error()
 	}
 	if maxReceives > 0 {
 		facts.Target = g.Redrive.Target.Name

@@ -100,7 +100,7 @@ func (r *request) messageTrace(edit engine.Grant) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return m.Trace, nil
+	return m.Trace, m.KeyError // nobody can have edited what nobody can read
 }
 
 // messageHead returns the message in the path without its body.

@@ -30,6 +30,8 @@ type messageRow struct {
 	Body       string      `json:"body,omitempty"`
 	Large      *largeBody  `json:"large_body,omitempty"`
 	Attributes []attribute `json:"attributes,omitempty"`
+	// Unreadable says why the message cannot be decrypted.
+	Unreadable string `json:"unreadable,omitempty"`
 }
 
 // rowOf returns a row without Body and Attributes.
@@ -39,6 +41,9 @@ func rowOf(m *engine.Peeked) messageRow {
 		Receives: m.Receives, Size: m.Bytes, Group: m.Group, Source: m.Source.Name, Fields: m.Fields, Large: largeBodyOf(m.Large),
 		// A copy, or each row would keep its whole body in memory.
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), startBytes)], "")),
+	}
+	if m.KeyError != nil {
+		row.Unreadable, row.Large = m.KeyError.Error(), nil
 	}
 	if row.Source != "" {
 		row.Arrived = stamp(m.Arrived)

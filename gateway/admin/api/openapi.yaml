@@ -321,6 +321,7 @@ paths:
       description: >-
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedup`, `sender` and `trace`.
         A binary body is in `body_base64`, and in CSV it follows `data:;base64,`.
+        A message that cannot be decrypted has the field `unreadable`, and in CSV that state.
         `Accept: text/csv` returns CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
         If the export fails, the connection is aborted: the file is complete only if the transfer ends without an error. Needs queue:Peek.
         `ids` and `except` take up to 1,000 ids each, provided that the URL and the headers fit in 16 KiB.
@@ -1177,6 +1178,7 @@ components:
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without `bodies`."}
         body: {type: string, description: Only in a full tail.}
         large_body: {$ref: '#/components/schemas/LargeBody'}
+        unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         cut: {type: boolean, description: The message is longer than `body`.}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}, description: Only in a full tail.}
     LargeBody:
@@ -1231,6 +1233,7 @@ components:
         max_receives: {type: integer}
         body: {type: string}
         large_body: {$ref: '#/components/schemas/LargeBody'}
+        unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         start: {type: string, description: The first KB of a large body that is text.}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without `bodies`."}
         attributes: {type: array, items: {$ref: '#/components/schemas/Attribute'}}
@@ -1415,7 +1418,7 @@ components:
       additionalProperties: false
       required: [reason, text, count]
       properties:
-        reason: {type: string, enum: [in_flight, no_json, no_field, large_body, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
+        reason: {type: string, enum: [in_flight, no_json, no_field, unreadable, large_body, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone]}
         text: {type: string}
         count: {type: integer}
     Consumer:

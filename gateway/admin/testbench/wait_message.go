@@ -84,7 +84,9 @@ func (s *search) look(ctx context.Context, store *history.Store, queue engine.Qu
 			return "", err
 		}
 		for _, m := range page.Messages {
-			s.consider(m.Message)
+			if m.KeyError == nil {
+				s.consider(m.Message)
+			}
 			s.sequence = m.Sequence
 		}
 		s.sequence, more = max(s.sequence, page.Next), page.Next != 0

@@ -19,11 +19,19 @@ interface Content {
   start?: string
   large_body?: Schema['LargeBody']
   fields?: string[]
+  unreadable?: string
 }
 
 /** A message's body, or what a reader without the right to bodies may know of it. */
 export function Body({ queue, message }: { queue: string; message: Content }) {
   const { message_id, size, body, fields, large_body: large } = message
+  if (message.unreadable)
+    return (
+      <>
+        <h2>Body</h2>
+        <p class="soft">It cannot be decrypted. {message.unreadable}</p>
+      </>
+    )
   if (large) return <Large queue={queue} id={message.id} start={message.start} large={large} />
   if (body !== undefined) return <Forms key={message_id} name={message_id} body={body} />
   return (

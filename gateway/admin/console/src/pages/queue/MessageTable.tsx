@@ -105,6 +105,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
 }
 
 function Brief({ row, fields, order, same }: { row: Row; fields: Fields; order: string[]; same: Fields }) {
+  if (row.unreadable) return <span class="soft">Cannot be decrypted</span>
   if (!row.start?.trim())
     return (
       <>

@@ -68,7 +68,7 @@ export function Letter({ queue, id, opened, close, choose }: Props) {
           {can.edit && (
             <div class="bar above-4">
               {choose && <button onClick={choose}>Choose it</button>}
-              {can.bodies && !message.large_body && (
+              {can.bodies && !message.large_body && !message.unreadable && (
                 <button onClick={() => edit(message)}>Edit and resend</button>
               )}
               <span class="push">

@@ -1,0 +1,43 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"queues/cmd/queues/load"
+	"queues/engine/encryption"
+)
+
+// encryptedSends compares the sends of a server with a key file and of one without.
+func (b *bench) encryptedSends(ctx context.Context) error {
+	keys := filepath.Join(b.dir, "encryption.yaml")
+	if err := encryption.AddKey(keys, encryption.NewKey{}); err != nil {
+		return err
+	}
+	const plain, encrypted = "SendMessage (beside encrypted ones)", "SendMessage, encrypted"
+	var sides []side
+	for _, one := range [][]string{{plain}, {encrypted, "--encryption-keys", keys}} {
+		server, err := b.serve(ctx, one[1:]...)
+		if err != nil {
+			return err
+		}
+		queue, err := server.createQueue(ctx, "sends")
+		if err != nil {
+			return err
+		}
+		sides = append(sides, b.under(one[0], server, load.Options{Conns: b.conns, Duration: b.duration}, server.on(queue).Send()))
+	}
+	got, err := b.turns(ctx, sides...)
+	if err != nil {
+		return err
+	}
+	cpu := got[encrypted].ratio(got[plain], load.Measure.CPU)
+	b.add(rowEncrypted, row{
+		"Durable SendMessage, 1 KB, encrypted: server CPU", atMost(1.1, 0, "≤ 1.1 × without encryption"), cpu,
+		fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), got[encrypted].over(load.Measure.CPU), got[plain].over(load.Measure.CPU)),
+	})
+	return nil
+}
