@@ -52,9 +52,10 @@ func TestPassingIsKept(t *testing.T) {
 			}
 			passed := 0
 			for _, name := range cost() {
-				if name == "state.put" {
+				switch name {
+				case "state.put":
 					passed = 0
-				} else if name == "aside.set" || name == "aside.set_group" {
+				case "aside.set", "aside.set_group":
 					passed++
 				}
 				if passed > asideRows {

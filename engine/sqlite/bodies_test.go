@@ -78,7 +78,7 @@ func TestBodyPlans(t *testing.T) {
 		"NextGroupKey":    {nextGroupKeySQL, "groups_aside (queue=? AND data_key>?)"},
 		"BringGroupsBack": {bringGroupsBackSQL, "groups_aside (queue=? AND data_key=? AND receives>?)"},
 		"RememberAny":     {rememberSQL + rememberAnyParams + rememberAnyTail, ofDedup},
-		"HasGeneration":   {hasGenerationSQL, "dedup USING PRIMARY KEY (generation=? AND queue=?)"},
+		"LastGeneration":  {lastGenerationSQL, "USING PRIMARY KEY (generation=? AND queue=?)"},
 	})
 }
 

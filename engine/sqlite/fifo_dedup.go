@@ -39,7 +39,8 @@ var (
 
 	recallSQL = `SELECT sequence, message FROM dedup
 		WHERE ` + counting("?1", "?2") + ` AND queue = ?3 AND grp = ?4 AND id = ?5 AND sequence < ?6`
-	hasGenerationSQL = `SELECT 1 FROM dedup WHERE generation = ? AND queue = ? LIMIT 1`
+	lastGenerationSQL = `WITH RECURSIVE ahead (n) AS (SELECT ?1 UNION ALL SELECT n + 1 FROM ahead WHERE n < ?2)
+		SELECT max(n) FROM ahead WHERE EXISTS (SELECT 1 FROM dedup WHERE generation = n AND queue = ?3)`
 )
 
 // forgetWindow is how long attempt ids count, and by default deduplication ids, and the
@@ -103,12 +104,11 @@ func (q *fifo) remember(t *tx, messages []packedMessage, first int64) (duplicate
 
 // findLastGeneration looks the last generation up unless it is known.
 func (q *fifo) findLastGeneration(t *tx) error {
-	for g := generation(t.now + furthestAhead); q.lastGeneration == 0 && g > generation(t.now); g-- {
-		if err := t.runNow(t.w.hasGeneration, func(sqlitedb.Row) error { q.lastGeneration = g; return nil }, g, q.epoch); err != nil {
-			return err
-		}
+	if q.lastGeneration > 0 {
+		return nil
 	}
-	return nil
+	return t.runNow(t.w.lastGeneration, func(r sqlitedb.Row) error { q.lastGeneration = r.Int(0); return nil },
+		generation(t.now), generation(t.now+furthestAhead), q.epoch)
 }
 
 // recall returns the message that m repeats. m would have had the sequence number own,

@@ -138,3 +138,31 @@ func TestForget(t *testing.T) {
 		}
 	}
 }
+
+// After a restart a queue finds its ids in all later generations, whatever its window is now.
+func TestLongWindowsAfterRestart(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.createFIFO("q")
+	windows := []string{"11m", "1h", "30m", "5m"}
+	for _, window := range windows {
+		_, err := f.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+			q.Tags = map[string]string{engine.TagDedupWindow: window}
+			return nil
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.sendOnce(q, "a-1", window)
+	}
+	f.reopen()
+	for _, window := range windows {
+		if !f.sendOnce(q, "a-2", window).Duplicate {
+			t.Errorf("the id with a window of %s is forgotten", window)
+		}
+	}
+	f.clock.advance(time.Hour + 5*time.Minute)
+	if f.sweep(); f.rows("dedup") != 0 {
+		t.Errorf("%d ids are left", f.rows("dedup"))
+	}
+}

@@ -22,7 +22,7 @@ const (
 		WHERE b.id = ? AND b.message IS NOT NULL AND p.number = ?`
 	receivedSQL = `SELECT m.id, m.arrived, iif(d.stamp = ?4, m.meta, NULL), iif(d.stamp = ?4, m.body, NULL)` + originColumns + `
 		FROM messages AS m CROSS JOIN deliveries AS d ON d.id = m.id LEFT JOIN moved AS b ON b.id = m.id
-		WHERE m.id = ?1 AND m.queue = ?2 AND coalesce(b.sent, m.arrived) > ?3`
+		WHERE m.id = ?1 AND m.queue = ?2 AND coalesce(b.sent, m.arrived) > ?3 AND m.id > ?5`
 )
 
 // cachedPieces is after how many pieces of an upload the writer empties its page cache.
@@ -135,11 +135,9 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 	err := s.view(ctx, queue, func(v *view) error {
 		var r codec.Ref
 		if r, outcome = decodeRef(ref, v.number, v.epoch); outcome != nil {
-			return nil
+			return nil //nolint:nilerr // the caller's outcome, not a failure of the read
 		}
-		if outcome = errMessageGone(); r.Message <= v.watermark {
-			return nil
-		}
+		outcome = errMessageGone()
 		return v.received.Run(func(row sqlitedb.Row) (err error) {
 			if row[2] == nil {
 				outcome = errStale()
@@ -150,7 +148,7 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 			stored.message.Body = row.Text(3)
 			stored.takeOrigin(row)
 			return err
-		}, r.Message, v.epoch, v.expiredUntil, r.Stamp)
+		}, r.Message, v.epoch, v.expiredUntil, r.Stamp, v.watermark)
 	})
 	if err != nil {
 		return engine.Message{}, err

@@ -74,7 +74,7 @@ func checkPlans(t *testing.T, plans map[string]plan) {
 			t.Fatal(err)
 		}
 		for _, step := range steps {
-			if strings.HasPrefix(step, "SCAN") && !strings.Contains(step, "(subquery") && !strings.Contains(step, "VIRTUAL TABLE") && !strings.Contains(step, "CONSTANT ROW") || strings.Contains(step, "TEMP B-TREE") {
+			if strings.HasPrefix(step, "SCAN") && step != "SCAN ahead" && !strings.Contains(step, "(subquery") && !strings.Contains(step, "VIRTUAL TABLE") && !strings.Contains(step, "CONSTANT ROW") || strings.Contains(step, "TEMP B-TREE") {
 				t.Errorf("%s: %s", name, step)
 			}
 		}

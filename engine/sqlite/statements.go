@@ -164,7 +164,7 @@ type fifoStatements struct {
 	dueMembers, flipMembers, waitingGroups              *sqlitedb.Stmt
 	countRange, countRangeBack, lastBefore, rangeHeads  *sqlitedb.Stmt
 	expiredRows                                         *sqlitedb.Stmt
-	recall, forgetDedup, oldestDedup, hasGeneration     *sqlitedb.Stmt
+	recall, forgetDedup, oldestDedup, lastGeneration    *sqlitedb.Stmt
 	addAttempt, findAttempt, readMember, repeatMember   *sqlitedb.Stmt
 	forgetAttempts, oldestAttempt                       *sqlitedb.Stmt
 	groupName, holdDeadLetter, freshMembers, headInLine *sqlitedb.Stmt
@@ -200,7 +200,7 @@ func (w *statements) prepareFIFO(c *sqlitedb.Conn) {
 		{&w.lastBefore, "promote.last_before", lastBeforeSQL},
 		{&w.expiredRows, "expire.rows", expiredRowsSQL},
 		{&w.recall, "dedup.recall", recallSQL},
-		{&w.hasGeneration, "dedup.generation", hasGenerationSQL},
+		{&w.lastGeneration, "dedup.generation", lastGenerationSQL},
 		{&w.forgetDedup, "dedup.forget", forgetDedupSQL},
 		{&w.oldestDedup, "dedup.oldest", oldestDedupSQL},
 		{&w.addAttempt, "attempt.add", addAttemptSQL},
