@@ -18,7 +18,6 @@ import (
 	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
-	"queues/integration/torture/wire"
 )
 
 // ballastCount is how many messages make a copy take its time.
@@ -39,7 +38,11 @@ type copier struct {
 
 // backups runs the "backup" part.
 func backups(ctx context.Context, t *torture) (err error) {
-	c, err := newCopier(t, ballastCount)
+	count := ballastCount
+	if t.keys != "" {
+		count /= 10 // the large bodies do the rest
+	}
+	c, err := newCopier(t, count)
 	if err != nil {
 		return err
 	}
@@ -47,13 +50,16 @@ func backups(ctx context.Context, t *torture) (err error) {
 		return err
 	}
 	defer func() { c.server.kill() }()
-	if err := errors.Join(load.Create(ctx, c.load.Client), fillBallast(ctx, c.load.Client, c.ballast)); err != nil {
+	if err := errors.Join(c.load.Create(ctx), fillBallast(ctx, c.load.Client, c.ballast)); err != nil {
 		return err
 	}
 	working, stop := context.WithCancel(ctx)
 	defer c.load.Wait()
 	defer stop()
 	c.load.Start(working)
+	if err := c.load.AwaitHuge(ctx); err != nil {
+		return err
+	}
 	for n := 0; n < c.Copies && ctx.Err() == nil && !t.broken(); n++ {
 		c.load.Open()
 		if err := c.once(ctx, n); err != nil {
@@ -70,7 +76,7 @@ func backups(ctx context.Context, t *torture) (err error) {
 	if t.broken() {
 		return keepHistory(c.load.History, c.dir)
 	}
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || t.keys != "" {
 		return ctx.Err()
 	}
 	return cutBackups(ctx, t)
@@ -78,14 +84,14 @@ func backups(ctx context.Context, t *torture) (err error) {
 
 // newCopier makes the folders of a copier.
 func newCopier(t *torture, ballast int) (*copier, error) {
-	c := &copier{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: load.New(wire.New(), t.Seed), ended: make(map[string]int)}
+	c := &copier{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: t.newLoad(), ended: make(map[string]int)}
 	c.data, c.copies = filepath.Join(c.dir, "data"), filepath.Join(c.dir, "copies")
 	return c, os.MkdirAll(c.copies, 0o700)
 }
 
 // start starts the server, with its admin port.
 func (c *copier) start() (err error) {
-	if c.server, err = startServer(c.torture.server, c.data, nil, "--admin=127.0.0.1:0"); err != nil {
+	if c.server, err = c.startServer(c.data, nil, "--admin=127.0.0.1:0"); err != nil {
 		return err
 	}
 	if err := c.server.await(); err != nil {
@@ -159,6 +165,9 @@ func (c *copier) once(ctx context.Context, n int) error {
 		c.load.Shut()
 		c.load.Settle()
 	}
+	if err := c.scan(c.copies); err != nil { // finished or not
+		c.violated("backup: %v", err)
+	}
 	_, there := os.Stat(file)
 	switch {
 	case there == nil && (failure == nil || victim != "nobody"): // a client may be killed when the name is there
@@ -207,7 +216,7 @@ func (c *copier) judge(ctx context.Context, file string, before, after time.Dura
 			return nil
 		}
 	}
-	found, err := contents.Of(ctx, data)
+	found, err := c.contentsOf(ctx, data)
 	if err != nil {
 		c.violated("backup: %s restored: %v", file, err)
 		return nil
@@ -247,7 +256,7 @@ func (c *copier) end(ctx context.Context) {
 	}
 	var found contents.Found
 	if err == nil {
-		found, err = contents.Of(ctx, filepath.Join(c.dir, "copy"))
+		found, err = c.contentsOf(ctx, filepath.Join(c.dir, "copy"))
 	}
 	if err != nil {
 		c.violated("backup: the original: %v", err)

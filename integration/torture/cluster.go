@@ -18,7 +18,8 @@ const clusterSchema = "torture"
 
 // cluster is several nodes over one PostgreSQL, with a proxy on every wire.
 type cluster struct {
-	binary string
+	// launch starts a node's process.
+	launch func(data string, env []string, args ...string) (*server, error)
 	nodes  []*node
 	// There are two database hosts. The primary is on one, and the standby, if
 	// there is any, on the other.
@@ -65,7 +66,7 @@ func (c *cluster) open(ctx context.Context, nodes int) (err error) {
 
 // startNode starts a node that is new or dead, and waits until it serves.
 func (c *cluster) startNode(n *node) error {
-	s, err := startServer(c.binary, "", nil, "--store="+pgtest.URLOf(n.wires[0].Addr(), n.wires[1].Addr()), "--store-schema="+clusterSchema)
+	s, err := c.launch("", nil, "--store="+pgtest.URLOf(n.wires[0].Addr(), n.wires[1].Addr()), "--store-schema="+clusterSchema)
 	if err != nil {
 		return err
 	}

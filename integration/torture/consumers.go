@@ -144,7 +144,7 @@ func (c *contest) undrained(ctx context.Context) (left []string) {
 // judge compares the history with what the stopped server has stored.
 func (c *contest) judge(ctx context.Context) error {
 	h := c.rivals.History
-	if err := examine(ctx, h, &history.State{At: h.Now()}, c.data, filepath.Join(c.dir, "copy")); err != nil {
+	if err := c.examine(ctx, h, &history.State{At: h.Now()}, c.data, filepath.Join(c.dir, "copy")); err != nil {
 		c.violated("consumers: %v", err)
 	}
 	for _, found := range h.Check() {

@@ -11,10 +11,9 @@ import (
 	"time"
 
 	"queues/integration/torture/load"
-	"queues/integration/torture/wire"
 )
 
-// quietEvery is the number of kills between full checks.
+// quietEvery is the number of kills between full checks. With encryption each has one.
 const quietEvery = 12
 
 // crasher kills a server again and again while clients use it.
@@ -35,33 +34,41 @@ type crasher struct {
 }
 
 // moments are when a kill may come.
-var moments = []string{"at any time", "after an answer", "after a purge or deletion", "in a move task", "at the start"}
+var moments = []string{"at any time", "after an answer", "after a purge or deletion", "in a move task", "at the start", "in an upload"}
 
 // crash runs the "crash" part.
 func crash(ctx context.Context, t *torture) error {
-	c := &crasher{torture: t, dir: filepath.Join(t.dir, "crash"), kills: make(map[string]int), load: load.New(wire.New(), t.Seed)}
-	c.wanted = t.Kills
-	set(&c.wanted, 220, 40, t.Short)
+	c := &crasher{torture: t, dir: filepath.Join(t.dir, "crash"), kills: make(map[string]int), load: t.newLoad()}
+	c.wanted = t.killsOf(220, 40)
 	c.data = filepath.Join(c.dir, "data")
 	if err := c.start(); err != nil {
 		return err
 	}
 	defer func() { c.server.kill() }()
-	if err := load.Create(ctx, c.load.Client); err != nil {
+	if err := c.load.Create(ctx); err != nil {
 		return err
 	}
 	working, stop := context.WithCancel(ctx)
 	defer c.load.Wait()
 	defer stop()
 	c.load.Start(working)
-	for c.total < c.wanted && ctx.Err() == nil {
+	for round := 0; c.total < c.wanted && ctx.Err() == nil; round++ {
 		c.load.Open()
+		if round%quietEvery == 0 {
+			if err := c.load.AwaitHuge(ctx); err != nil {
+				return err
+			}
+		}
 		c.killOnce()
+		if err := c.scan(c.data); err != nil { // before a start takes the WAL away
+			t.violated("crash: %v", err)
+			break
+		}
 		if err := c.start(); err != nil {
 			t.violated("crash: after %d kills: %v", c.total, err)
 			break
 		}
-		if c.total-c.checked >= quietEvery || c.total >= c.wanted {
+		if c.total-c.checked >= quietEvery || c.total >= c.wanted || t.keys != "" {
 			if err := c.check(ctx); err != nil {
 				return err
 			}
@@ -72,6 +79,11 @@ func crash(ctx context.Context, t *torture) error {
 	}
 	stop()
 	c.load.Wait()
+	if t.keys != "" && !t.broken() && ctx.Err() == nil {
+		if err := c.awaitSweep(ctx); err != nil {
+			t.violated("crash: %v", err)
+		}
+	}
 	c.summary()
 	if t.broken() {
 		return keepHistory(c.load.History, c.dir)
@@ -83,7 +95,7 @@ func crash(ctx context.Context, t *torture) error {
 // killed in the middle of its start, up to three times in a row.
 func (c *crasher) start() error {
 	for again := 0; again < 3 && c.total > 0 && c.random.IntN(4) == 0; again++ {
-		s, err := startServer(c.torture.server, c.data, nil)
+		s, err := c.startServer(c.data, nil)
 		if err != nil {
 			return err
 		}
@@ -92,7 +104,7 @@ func (c *crasher) start() error {
 		c.count("at the start")
 	}
 	var err error
-	if c.server, err = startServer(c.torture.server, c.data, nil); err != nil {
+	if c.server, err = c.startServer(c.data, nil); err != nil {
 		return err
 	}
 	if err := c.server.await(); err != nil {
@@ -111,6 +123,9 @@ func (c *crasher) count(moment string) {
 // killOnce lets the clients work for a while and kills the server under them.
 func (c *crasher) killOnce() {
 	moment := moments[c.random.IntN(4)]
+	if c.keys != "" && c.random.IntN(2) == 0 {
+		moment = "in an upload"
+	}
 	most := 200*time.Millisecond + time.Duration(c.random.Int64N(int64(1300*time.Millisecond)))
 	reached := make(chan struct{})
 	var answers atomic.Int64
@@ -134,6 +149,14 @@ func (c *crasher) killOnce() {
 		most, pause = 4*time.Second, time.Duration(c.random.Int64N(int64(40*time.Millisecond)))
 		c.load.Watch(func(action string) {
 			if action == "PurgeQueue" || action == "DeleteQueue" {
+				reach()
+			}
+		})
+	case "in an upload":
+		// The store needs a moment for the first pieces.
+		most, pause = 4*time.Second, time.Duration(c.random.Int64N(int64(40*time.Millisecond)))
+		c.load.Watch(func(action string) {
+			if action == load.Uploading && answers.Add(1) > after%4 {
 				reach()
 			}
 		})
@@ -175,7 +198,7 @@ func (c *crasher) check(ctx context.Context) error {
 		c.violated("crash: %v", err)
 		return nil
 	}
-	if err := examine(ctx, c.load.History, state, c.data, filepath.Join(c.dir, "copy")); err != nil {
+	if err := c.examine(ctx, c.load.History, state, c.data, filepath.Join(c.dir, "copy")); err != nil {
 		c.violated("crash: %v", err)
 		return nil
 	}
@@ -190,6 +213,9 @@ func (c *crasher) check(ctx context.Context) error {
 	for _, stored := range state.Contents {
 		c.stored += len(stored)
 	}
+	if c.keys != "" && c.checks%quietEvery != 0 {
+		return c.start()
+	}
 	spent := time.Since(c.begun).Seconds()
 	c.say("crash: %d of %d kills (%.1f a minute), %d calls, %d events, %d checks, %d violations",
 		c.total, c.wanted, float64(c.total)/spent*60, c.load.Client.Calls(), c.load.History.Len(), c.checks, len(c.violations)-c.before)
@@ -200,7 +226,9 @@ func (c *crasher) check(ctx context.Context) error {
 func (c *crasher) summary() {
 	var by []string
 	for _, moment := range moments {
-		by = append(by, fmt.Sprintf("%d %s", c.kills[moment], moment))
+		if n := c.kills[moment]; n > 0 {
+			by = append(by, fmt.Sprintf("%d %s", n, moment))
+		}
 	}
 	c.say("crash: %d kills: %s", c.total, strings.Join(by, ", "))
 	c.say("crash: %d calls, %d events in the history; %d checks of the whole, %d messages found stored in them",

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/powercut"
 )
@@ -136,7 +135,7 @@ func (r *recording) judge(ctx context.Context, length int64, dir string) ([]hist
 			return nil, err
 		}
 	}
-	found, err := contents.Of(ctx, dir)
+	found, err := r.contentsOf(ctx, dir)
 	if err != nil {
 		return nil, err
 	}

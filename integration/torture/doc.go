@@ -22,6 +22,11 @@
 //     every copy that was finished is restored. Then the power of both is cut:
 //     the data is as in power, an acknowledged copy exists and is complete,
 //     and one that was not finished is refused.
+//   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup: a third
+//     of those parts again, with a key file whose keys rotate, and with bodies of some
+//     MiB over SQS and as streams. Kills come in the middle of uploads, and clients
+//     abandon some. Every message must have its whole body, and no piece may outlast
+//     the sweep without a message. No file, image, copy or log line may show plain text.
 //   - overload: more clients, larger messages and slower peers than a server has
 //     room for. Honest clients must go on, and memory and WAL stay bounded.
 //   - surroundings: the server's environment misbehaves, all at once and in
@@ -37,6 +42,7 @@
 //     each fault every node must do real work again. At the end an asynchronous
 //     standby is promoted, and the check must find the loss. It runs only when
 //     asked for, with PostgreSQL's programs from QUEUES_TEST_POSTGRES_BIN.
+//     The part encrypted-postgres does the same with keys and large bodies.
 //   - litestream: Litestream replicates a loaded server, and each is killed in turn.
 //     It runs only when asked for.
 //   - soak: the clients of crash, and some that come and go, for hours on one

@@ -53,11 +53,11 @@ func quiet(ctx context.Context, l *load.Load) (*history.State, error) {
 
 // examine looks into a data folder that no process has open, through a copy,
 // and adds what is there to the history.
-func examine(ctx context.Context, h *history.History, state *history.State, data, copied string) error {
+func (t *torture) examine(ctx context.Context, h *history.History, state *history.State, data, copied string) error {
 	if err := contents.Copy(data, copied); err != nil {
 		return err
 	}
-	found, err := contents.Of(ctx, copied)
+	found, err := t.contentsOf(ctx, copied)
 	if err != nil {
 		return err
 	}

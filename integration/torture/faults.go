@@ -14,7 +14,6 @@ import (
 
 	"queues/integration/torture/load"
 	"queues/integration/torture/powercut"
-	"queues/integration/torture/wire"
 )
 
 // breaker lets the disk fail under a server.
@@ -35,7 +34,7 @@ type breaker struct {
 
 // breaking runs the "faults" part.
 func breaking(ctx context.Context, t *torture) error {
-	b := &breaker{torture: t, dir: filepath.Join(t.dir, "faults"), load: load.New(wire.New(), t.Seed), results: make(map[string]int), fired: make(map[string]int)}
+	b := &breaker{torture: t, dir: filepath.Join(t.dir, "faults"), load: t.newLoad(), results: make(map[string]int), fired: make(map[string]int)}
 	b.data, b.faultFile = filepath.Join(b.dir, "data"), filepath.Join(b.dir, "control")
 	if err := os.MkdirAll(b.data, 0o700); err != nil {
 		return err
@@ -52,7 +51,7 @@ func breaking(ctx context.Context, t *torture) error {
 		return err
 	}
 	defer func() { b.server.kill() }()
-	if err := load.Create(ctx, b.load.Client); err != nil {
+	if err := b.load.Create(ctx); err != nil {
 		return err
 	}
 	b.load.Watch(func(action string) {
@@ -68,13 +67,21 @@ func breaking(ctx context.Context, t *torture) error {
 	defer stop()
 	b.load.Start(working)
 	all := scenarios()
+	if b.keys != "" {
+		// Large bodies change what is written, and little else.
+		all = slices.DeleteFunc(all, func(s scenario) bool { return s.starting || s.fault.Kind == powercut.ReadAt })
+	}
 	if b.Fault != "" {
 		all = slices.DeleteFunc(all, func(s scenario) bool { return !strings.Contains(s.name, b.Fault) })
 	} else if b.Short {
 		b.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		// Always include some read faults.
 		reads := slices.DeleteFunc(slices.Clone(all), func(s scenario) bool { return s.fault.Kind != powercut.ReadAt })
-		all = append(all[:16], reads[:4]...)
+		if b.keys == "" {
+			all = append(all[:16], reads[:4]...)
+		} else {
+			all = all[:2]
+		}
 	}
 	for _, s := range all {
 		if ctx.Err() != nil {
@@ -93,8 +100,10 @@ func breaking(ctx context.Context, t *torture) error {
 	}
 	stop()
 	b.load.Wait()
-	if err := b.freshStarts(ctx); err != nil {
-		return err
+	if b.keys == "" {
+		if err := b.freshStarts(ctx); err != nil {
+			return err
+		}
 	}
 	b.summary(len(all))
 	if b.broken() {
@@ -105,7 +114,7 @@ func breaking(ctx context.Context, t *torture) error {
 
 // launch starts the server under the recorder without waiting for it.
 func (b *breaker) launch() (err error) {
-	b.server, err = startServer(b.torture.server, b.data, []string{
+	b.server, err = b.startServer(b.data, []string{
 		"LD_PRELOAD=" + b.library, "TORTURE_DATA=" + b.data, "TORTURE_FAULTS=" + b.faultFile, "TORTURE_READS=1",
 	})
 	return err
@@ -250,6 +259,9 @@ func (b *breaker) check(ctx context.Context, name string) error {
 		}
 	}
 	b.load.Settle()
+	if err := b.scan(b.data); err != nil { // before a start takes the WAL away
+		b.violated("faults: %s: %v", name, err)
+	}
 	if err := b.start(); err != nil {
 		b.violated("faults: %s: afterwards: %v", name, err)
 		return err
@@ -259,7 +271,7 @@ func (b *breaker) check(ctx context.Context, name string) error {
 		return err
 	}
 	b.server.kill()
-	if err := examine(ctx, b.load.History, state, b.data, filepath.Join(b.dir, "copy")); err != nil {
+	if err := b.examine(ctx, b.load.History, state, b.data, filepath.Join(b.dir, "copy")); err != nil {
 		b.violated("faults: %s: %v", name, err)
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/integration/torture/history"
+	"queues/integration/torture/load"
 	"queues/integration/torture/wire"
 )
 
@@ -18,17 +19,25 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	const name = "full disk"
 	// There must be something to remove.
 	b.load.Open()
+	if err := b.load.AwaitHuge(ctx); err != nil {
+		return err
+	}
 	enough := b.changes.Load() + 400
 	b.await(10*time.Second, func() bool { return b.changes.Load() >= enough })
 	const ballast = "ballast-of-full-disk"
-	if a := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": ballast}); a.Outcome != history.Done {
+	tags := map[string]string{"queues:max-size": "8MiB"}
+	if a := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": ballast, "tags": tags}); a.Outcome != history.Done {
 		return fmt.Errorf("%s: CreateQueue: status %d %s", name, a.Status, a.Message)
 	}
 	// Another program has taken all free space.
 	b.faults.Limit(1)
-	isFull := false
+	isFull, size := false, 500_000
+	if b.keys != "" {
+		size = 5 << 20 // the room ends between two pieces
+	}
+	in := wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat(load.Marker, size/len(load.Marker))}
 	b.await(30*time.Second, func() bool {
-		a := b.load.Client.Call(ctx, "SendMessage", wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat("x", 500_000)})
+		a := b.load.Client.Call(ctx, "SendMessage", in)
 		isFull = a.Outcome == history.Refused && a.Status == 503
 		return isFull
 	})
@@ -46,6 +55,9 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 			break
 		}
 		removed++
+		if b.keys != "" {
+			b.load.Client.Call(ctx, "SendMessage", in) // takes the room that large bodies leave
+		}
 	}
 	b.await(10*time.Second, func() bool { return b.deletes.Load() >= before+50 })
 	receives = int(b.deletes.Load() - before)
@@ -53,7 +65,8 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 		b.violated("faults: %s: %d purges, then %q; %d deletes by the clients, want 50\n%s", name, removed, refused, receives, b.server.text())
 	}
 	still := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": "no-room"})
-	if still.Status != 503 {
+	// The pieces of one refused or deleted body make room for many queues.
+	if still.Status != 503 && b.keys == "" {
 		b.violated("faults: %s: a creation was answered with %d on a full disk", name, still.Status)
 	}
 	if a := b.load.Client.Call(ctx, "DeleteQueue", wire.Args{"QueueUrl": wire.QueueURL(ballast)}); a.Outcome != history.Done {
@@ -62,5 +75,8 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	b.say("faults: %s: %d calls found no room; meanwhile %d purges and %d deletes were done, and a creation got %d %s", name, b.faults.Refused(), removed, receives, still.Status, still.Code)
 	b.faults.Limit(0)
 	b.checkRecovery(scenario{name: name})
+	if err := b.load.AwaitHuge(ctx); err != nil {
+		b.violated("faults: %s: afterwards: %v", name, err)
+	}
 	return b.check(ctx, name)
 }

@@ -63,9 +63,14 @@ var parts = []part{
 	{name: "faults", run: breaking},
 	{name: "upgrade", run: upgrade},
 	{name: "backup", run: backups},
+	{name: "encrypted-crash", run: encrypted(crash)},
+	{name: "encrypted-power", run: encrypted(power)},
+	{name: "encrypted-faults", run: encrypted(breaking)},
+	{name: "encrypted-backup", run: encrypted(backups)},
 	{name: "overload", run: overloading},
 	{name: "surroundings", run: surroundings},
 	{name: "postgres", run: overPostgres, asked: true},
+	{name: "encrypted-postgres", run: encrypted(overPostgres), asked: true},
 	{name: "litestream", run: litestream, asked: true},
 	{name: "soak", run: soak, asked: true},
 }
@@ -133,6 +138,7 @@ func doubled(args []string) []string {
 // torture is one run of the program.
 type torture struct {
 	settings
+	secrecy
 	server, dir string
 	random      *rand.Rand
 	out         io.Writer
@@ -231,6 +237,9 @@ func set[T int | time.Duration](value *T, full, short T, isShort bool) {
 
 // say prints one line, after the time since the start.
 func (t *torture) say(format string, args ...any) {
+	if t.keys != "" {
+		format = "encrypted " + format
+	}
 	// Nothing can be done about a terminal that is gone.
 	_, _ = fmt.Fprintf(t.out, "%7.1fs  %s\n", time.Since(t.begun).Seconds(), fmt.Sprintf(format, args...))
 }

@@ -35,11 +35,10 @@ func (w *wrecker) plan() (plan []mishap) {
 			plan = append(plan, kinds[i%len(kinds)])
 		}
 	}
-	kills := w.Kills
-	set(&kills, 100, 10, w.Short)
+	kills := w.killsOf(100, 10)
 	crashes, outages := kills, kills/4
 	if w.Short {
-		crashes, outages = kills/10, kills/2
+		crashes, outages = (kills+9)/10, kills/2
 	}
 	add(crashes, mishap{name: "lone database killed", cause: (*wrecker).killDatabase, lone: true})
 	lone := len(plan)

@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
 	"queues/integration/torture/wire"
@@ -47,7 +46,7 @@ type wrecker struct {
 
 // overPostgres runs the "postgres" part.
 func overPostgres(ctx context.Context, t *torture) (err error) {
-	w := &wrecker{torture: t, cluster: cluster{binary: t.server}, load: load.New(wire.New(), t.Seed), recoveries: make(map[string][]time.Duration)}
+	w := &wrecker{torture: t, cluster: cluster{launch: t.startServer}, load: t.newLoad(), recoveries: make(map[string][]time.Duration)}
 	w.load.Cluster, w.load.Pace, w.load.Patience = true, 40*time.Millisecond, 200*time.Millisecond
 	w.load.Look = func(action string, a *wire.Answer) {
 		if see := w.onAnswer.Load(); see != nil && a.Outcome == history.Done {
@@ -63,7 +62,7 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 		return err
 	}
 	w.load.Client.Use(w.urls(nil)...)
-	if err := load.Create(ctx, w.load.Client); err != nil {
+	if err := w.load.Create(ctx); err != nil {
 		return err
 	}
 	working, stop := context.WithCancel(ctx)
@@ -98,7 +97,9 @@ func (w *wrecker) wreck(ctx context.Context) error {
 			w.say("postgres: %d of %d faults, %d calls, %d events", w.faults, len(plan), w.load.Client.Calls(), w.load.History.Len())
 		}
 	}
-	w.summary()
+	if w.summary(); w.keys != "" {
+		return nil
+	}
 	return w.loseOnPurpose(ctx)
 }
 
@@ -180,6 +181,9 @@ func (w *wrecker) check(ctx context.Context) error {
 			w.violated("postgres: %s has stood still since %v", queue, w.checked)
 		}
 	}
+	if err := w.load.AwaitHuge(ctx); err != nil {
+		return err
+	}
 	w.load.Shut()
 	defer w.load.Open()
 	w.load.Settle()
@@ -207,7 +211,7 @@ func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 	if !inTime(ctx, func() bool { state, err = quiet(ctx, w.load); return err == nil }) {
 		return nil, err
 	}
-	check := exec.CommandContext(ctx, w.binary, "check", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)
+	check := exec.CommandContext(ctx, w.server, "check", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)
 	check.Env = withoutSettings(os.Environ())
 	if out, err := check.CombinedOutput(); err != nil {
 		w.violated("postgres: queues check: %v\n%s", err, out)
@@ -216,11 +220,18 @@ func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := contents.OfDatabase(ctx, copied.URL(), clusterSchema)
+	found, err := w.keys.OfDatabase(ctx, copied.URL(), clusterSchema)
 	if err := errors.Join(err, copied.Close()); err != nil {
 		return nil, err
 	}
 	w.stored += found.Total
+	w.tally(found)
+	if err := w.scan(w.primary.Dir()); err != nil {
+		w.violated("postgres: %v", err)
+	}
+	if w.keys != "" {
+		w.scanner.scan([]byte(w.logs.String() + w.primary.Log()))
+	}
 	state.Contents = found.Messages
 	w.load.History.AddState(*state)
 	return w.load.History.Check(), nil

@@ -14,7 +14,6 @@ import (
 
 	"queues/integration/torture/load"
 	"queues/integration/torture/powercut"
-	"queues/integration/torture/wire"
 )
 
 // recording is a server at work under the recorder.
@@ -53,6 +52,9 @@ func power(ctx context.Context, t *torture) error {
 		sync string
 		cuts int
 	}{{"full", t.Cuts}, {"normal", t.Cuts / 4}, {"off", t.Cuts / 4}} {
+		if t.keys != "" && mode.sync != "full" {
+			break // the others show that cuts can do harm, and once is enough for that
+		}
 		r, err := newRecording(t, "power-"+mode.sync, library)
 		if err != nil {
 			return err
@@ -61,6 +63,10 @@ func power(ctx context.Context, t *torture) error {
 		defer func() { _ = r.faults.Close() }() // the program is about to end
 		if err := r.record(ctx); err != nil {
 			return fmt.Errorf("sync=%s: %w", mode.sync, err)
+		}
+		// The recording has every byte that was ever written to the data folder.
+		if err := t.scan(r.log); err != nil {
+			t.violated("%s: %v", r.name, err)
 		}
 		records, err := powercut.Read(r.log)
 		if err != nil {
@@ -77,7 +83,7 @@ func power(ctx context.Context, t *torture) error {
 
 // newRecording makes the folder of a recording.
 func newRecording(t *torture, dir, library string) (*recording, error) {
-	r := &recording{torture: t, dir: filepath.Join(t.dir, dir), library: library, load: load.New(wire.New(), t.Seed)}
+	r := &recording{torture: t, dir: filepath.Join(t.dir, dir), library: library, load: t.newLoad()}
 	r.data, r.log = filepath.Join(r.dir, "data"), filepath.Join(r.dir, "log")
 	if err := os.MkdirAll(r.data, 0o700); err != nil {
 		return nil, err
@@ -89,7 +95,7 @@ func newRecording(t *torture, dir, library string) (*recording, error) {
 
 // start starts the server under the recorder.
 func (r *recording) start() (err error) {
-	r.server, err = startServer(r.torture.server, r.data, []string{
+	r.server, err = r.startServer(r.data, []string{
 		"LD_PRELOAD=" + r.library, "TORTURE_DATA=" + r.data, "TORTURE_LOG=" + r.log, "TORTURE_FAULTS=" + filepath.Join(r.dir, "faults"),
 	}, append([]string{"--sync=" + r.sync}, r.args...)...)
 	if err != nil {
@@ -128,7 +134,7 @@ func (r *recording) record(ctx context.Context) error {
 		return err
 	}
 	defer func() { r.server.kill() }()
-	if err := load.Create(ctx, r.load.Client); err != nil {
+	if err := r.load.Create(ctx); err != nil {
 		return err
 	}
 	r.ready = r.length()
@@ -140,6 +146,9 @@ func (r *recording) record(ctx context.Context) error {
 	defer r.load.Wait()
 	defer stop()
 	r.load.Start(working)
+	if err := r.load.AwaitHuge(ctx); err != nil {
+		return err
+	}
 	ends := []func() error{r.stopNow, r.killNow}
 	if r.sync == "full" {
 		ends = append(ends, r.failSync(powercut.WAL), r.failSync(powercut.Database))
@@ -165,6 +174,8 @@ func (r *recording) work(ctx context.Context, end func() error) error {
 	spell := 2500 * time.Millisecond
 	if r.Short {
 		spell = 700 * time.Millisecond
+	} else if r.keys != "" {
+		spell /= 2 // large bodies fill the recording, which must fit in memory
 	}
 	r.load.Open()
 	select {

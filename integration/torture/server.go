@@ -37,17 +37,24 @@ type server struct {
 	err   error
 	mu    sync.Mutex
 	log   strings.Builder
+	// scan, when set, sees each line of the log.
+	scan func(line []byte)
 }
 
 // startServer starts the binary on a data folder, or on none if args name a
 // database. It does not wait for it.
 func startServer(binary, data string, env []string, args ...string) (*server, error) {
 	s := newServer(binary, data, env, args...)
+	return s, s.launch()
+}
+
+// launch starts the process with its log in a pipe.
+func (s *server) launch() error {
 	output, err := s.cmd.StderrPipe()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return s, s.start(output)
+	return s.start(output)
 }
 
 // newServer makes a server that start starts.
@@ -91,6 +98,9 @@ func (s *server) follow(output io.Reader) {
 	lines := bufio.NewScanner(output)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
+		if s.scan != nil {
+			s.scan(lines.Bytes())
+		}
 		s.mu.Lock()
 		if s.log.Len() < most && !strings.Contains(lines.Text(), " msg=request ") {
 			fmt.Fprintln(&s.log, lines.Text())

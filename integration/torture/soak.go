@@ -178,7 +178,7 @@ func (s *soaker) check(ctx context.Context, l *load.Load, last bool) error {
 		}
 	}
 	if source != "" {
-		if err := examine(ctx, l.History, state, source, copied); err != nil {
+		if err := s.examine(ctx, l.History, state, source, copied); err != nil {
 			s.violated("soak: %v", err)
 			return nil
 		}

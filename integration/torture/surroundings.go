@@ -262,7 +262,7 @@ func (s *surrounded) check(ctx context.Context, n int) error {
 		return nil
 	}
 	s.server.kill()
-	if err := examine(ctx, s.load.History, state, s.data, filepath.Join(s.dir, "copy")); err != nil {
+	if err := s.examine(ctx, s.load.History, state, s.data, filepath.Join(s.dir, "copy")); err != nil {
 		s.violated("surroundings: after %d rounds: %v", n, err)
 		return nil
 	}

@@ -4,7 +4,7 @@
 // It reads through the store, since only messages that the store finds can
 // reach a client. It opens a copy of the folder under a clock that is hours
 // ahead, so that whatever was in flight or delayed is visible, and receives
-// everything.
+// everything. Then it sweeps, and no piece of a large body may be left.
 package contents
 
 import (
@@ -19,7 +19,6 @@ import (
 	"queues/engine/postgres"
 	"queues/engine/sqlite"
 	"queues/integration/torture/history"
-	"queues/integration/torture/load"
 )
 
 // ahead is how far the clock is ahead: longer than any message can be hidden,
@@ -33,14 +32,31 @@ type Found struct {
 	Messages map[string][]history.Stored
 	// Total is the number of messages.
 	Total int
+	// Large is how many of them have their body in pieces.
+	Large int
+	// Loose is how many pieces belonged to none of them, and waited for a sweep.
+	Loose int
 }
 
-// Of looks into a data folder that no process has open. It first runs the
-// store's own check, whose findings are an error. The folder cannot be reused.
-func Of(ctx context.Context, dir string) (Found, error) {
-	found := Found{Messages: make(map[string][]history.Stored)}
+// Keys is the path of a server's key file; empty for a server that does not encrypt.
+type Keys string
+
+// Of is [Keys.Of] for a server that does not encrypt.
+func Of(ctx context.Context, dir string) (Found, error) { return Keys("").Of(ctx, dir) }
+
+// Of looks into a data folder that no process has open. Plain text in spite of keys is an
+// error, and so are the findings of the store's own check. The folder cannot be reused.
+func (k Keys) Of(ctx context.Context, dir string) (found Found, err error) {
+	if k != "" {
+		if err := ScanFiles(dir); err != nil {
+			return found, err
+		}
+	}
 	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond)}
-	s, err := sqlite.Open(ctx, sqlite.Options{Dir: dir, Clock: clock, Sync: sqlite.Off})
+	open := func() (engine.Store, error) {
+		return sqlite.Open(ctx, sqlite.Options{Dir: dir, Clock: clock, Sync: sqlite.Off})
+	}
+	s, err := open()
 	if err != nil {
 		return found, fmt.Errorf("the data cannot be opened: %w", err)
 	}
@@ -52,27 +68,30 @@ func Of(ctx context.Context, dir string) (Found, error) {
 		return found, fmt.Errorf("the data is broken: %w", err)
 	}
 	clock.at = clock.at.Add(ahead)
-	if s, err = sqlite.Open(ctx, sqlite.Options{Dir: dir, Clock: clock, Sync: sqlite.Off}); err != nil {
-		return found, fmt.Errorf("the data cannot be opened again: %w", err)
-	}
-	err = errors.Join(found.read(ctx, s), s.Close())
-	return found, err
+	return k.readAll(ctx, clock, piecesInFile(filepath.Join(dir, "queues.db")), open)
 }
 
 // OfDatabase looks into a schema that no node has open. The schema cannot be
 // reused.
-func OfDatabase(ctx context.Context, url, schema string) (Found, error) {
-	found := Found{Messages: make(map[string][]history.Stored)}
+func (k Keys) OfDatabase(ctx context.Context, url, schema string) (Found, error) {
 	clock := &later{at: time.Now().UTC().Truncate(time.Millisecond).Add(ahead)}
-	s, err := postgres.Open(ctx, postgres.Options{URL: url, Schema: schema, Clock: clock, NoListen: true})
-	if err != nil {
-		return found, fmt.Errorf("the database cannot be opened: %w", err)
-	}
-	err = errors.Join(found.read(ctx, s), s.Close())
-	return found, err
+	return k.readAll(ctx, clock, piecesInSchema(url, schema), func() (engine.Store, error) {
+		return postgres.Open(ctx, postgres.Options{URL: url, Schema: schema, Clock: clock, NoListen: true})
+	})
 }
 
-func (f *Found) read(ctx context.Context, s engine.Store) error {
+// reader takes the messages out of a store.
+type reader struct {
+	Found
+	store  engine.Store
+	engine *engine.Engine
+	// secret: the messages are those of a secret load.
+	secret bool
+}
+
+func (r *reader) read(ctx context.Context) error {
+	s := r.store
+	r.Messages = make(map[string][]history.Stored)
 	list, err := s.ListQueues(ctx, engine.ListQueuesParams{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Limit: 1000})
 	if err != nil {
 		return err
@@ -85,30 +104,33 @@ func (f *Found) read(ctx context.Context, s engine.Store) error {
 		}
 	}
 	for _, q := range list.Queues {
-		f.Messages[q.Name.Name] = nil
-		if err := f.readQueue(ctx, s, q); err != nil {
+		r.Messages[q.Name.Name] = nil
+		if err := r.readQueue(ctx, q); err != nil {
 			return fmt.Errorf("%s: %w", q.Name.Name, err)
 		}
 	}
 	return nil
 }
 
-func (f *Found) readQueue(ctx context.Context, s engine.Store, q *engine.Queue) error {
-	hidden := time.Hour
+func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
+	s, hidden := r.store, time.Hour
 	for {
 		got, err := s.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 100, Visibility: &hidden})
 		if err != nil {
 			return err
 		}
-		if len(got.Messages) == 0 {
-			return nil
+		if len(got.Messages) == 0 && !got.More {
+			return got.KeyError
 		}
 		refs := make([]engine.Ref, len(got.Messages))
 		for i, m := range got.Messages {
-			key, altered := load.Key(m.Body)
+			key, altered, err := r.identify(ctx, q, m.Message)
+			if err != nil {
+				return err
+			}
 			refs[i] = m.Ref
-			f.Total++
-			f.Messages[q.Name.Name] = append(f.Messages[q.Name.Name], history.Stored{
+			r.Total++
+			r.Messages[q.Name.Name] = append(r.Messages[q.Name.Name], history.Stored{
 				Key: key, ID: m.ID.String(), Group: m.Group, Altered: altered,
 			})
 		}

@@ -9,6 +9,19 @@ import (
 // Ballast begins the keys of messages whose bodies are all large.
 const Ballast = "ballast"
 
+// Marker is in every body and attribute, again and again, so that plain text can be found.
+// No encoding of a request changes it.
+const Marker = "PlainTextMark"
+
+// AttributeName names the attribute that the messages of a secret load have.
+const AttributeName = Marker + "Name"
+
+// Attribute returns the value of the attribute of the message with this key.
+func Attribute(key string) string { return Marker + key }
+
+// binary is what makes a body one that SQS cannot carry.
+const binary = "\x00\xff"
+
 // ballastSize is the size of a ballast body, and largeSize the maximum message
 // size. For speed such bodies repeat a block whose size does not divide a page.
 const (
@@ -36,15 +49,25 @@ func Body(key string) string {
 	if strings.HasPrefix(key, large+"-") {
 		return (key + "|" + strings.Repeat(text(random, ballastPart), largeSize/ballastPart+1))[:largeSize]
 	}
-	return key + "|" + text(random, size)
+	if strings.HasPrefix(key, huge+"-") {
+		// Half are no text, and half end near the end of a piece.
+		block := text(random, ballastPart-len(binary)) + []string{binary, "zz"}[random.IntN(2)]
+		size = []int{largeSize + 1 + random.IntN(2*largeSize), 2*largeSize - 1 + random.IntN(3)}[random.IntN(2)]
+		return (key + "|" + strings.Repeat(block, size/ballastPart+1))[:size]
+	}
+	return key + "|" + text(random, len(Marker)+size)
 }
 
-// text returns size random letters.
+// text returns size letters: random ones, and the marker at the start of every 300.
 func text(random *rand.Rand, size int) string {
 	var b strings.Builder
 	b.Grow(size)
-	for range size {
-		b.WriteByte('a' + byte(random.Uint64()%26))
+	for i := range size {
+		if at := i % 300; at < len(Marker) {
+			b.WriteByte(Marker[at])
+		} else {
+			b.WriteByte('a' + byte(random.Uint64()%26))
+		}
 	}
 	return b.String()
 }

@@ -2,7 +2,7 @@
 // judge.
 //
 //   - Every message has a key of its own, and a body that follows from the key,
-//     so that an altered body shows.
+//     so that an altered body shows. A marker in it shows where it lies as plain text.
 //   - Every receive names its timeout, so that it is known who holds what.
 //   - A lane is one queue, or one family of queues, and the clients that use it
 //     in one way. Lanes do not touch each other's queues.

@@ -100,9 +100,13 @@ func attributes(queue string) map[string]string {
 		a["MessageRetentionPeriod"] = strconv.Itoa(int(rule.Retention / time.Second))
 	}
 	if rule.DeadLetters != "" {
-		a["RedrivePolicy"] = fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, wire.QueueARN(rule.DeadLetters), rule.MaxReceives)
+		a["RedrivePolicy"] = redrivePolicy(rule)
 	}
 	return a
+}
+
+func redrivePolicy(rule history.Queue) string {
+	return fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, wire.QueueARN(rule.DeadLetters), rule.MaxReceives)
 }
 
 // Create makes all queues; dead-letter queues come before their sources. It

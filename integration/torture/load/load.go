@@ -37,6 +37,8 @@ type Load struct {
 
 	// perform makes the calls of the clients.
 	perform func(ctx context.Context, action string, in wire.Args) wire.Answer
+	// secrets is nil unless the load is for a server that encrypts.
+	secrets *secrets
 	// groupLife is how many messages a sender sends before it switches to new
 	// FIFO groups.
 	groupLife int
@@ -78,6 +80,9 @@ func (l *Load) Start(ctx context.Context) {
 	all := clients()
 	for range l.Large {
 		all = append(all, largeSender, consumer(large, orderly))
+	}
+	if l.secrets != nil {
+		all = append(all, hugeClients()...)
 	}
 	l.start(ctx, all)
 }

@@ -39,6 +39,9 @@ func (w *worker) sendAll(queue string, messages []outgoing, delays bool) []histo
 	entries := make([]wire.Args, len(messages))
 	for i, m := range messages {
 		entries[i] = wire.Args{"Id": strconv.Itoa(i), "MessageBody": Body(m.key)}
+		if w.secrets != nil {
+			entries[i]["MessageAttributes"] = map[string]wire.Args{AttributeName: {"DataType": "String", "StringValue": Attribute(m.key)}}
+		}
 		if m.group != "" {
 			entries[i]["MessageGroupId"] = m.group
 		}

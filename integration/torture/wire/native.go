@@ -27,7 +27,6 @@ type nativeError struct{ Code, Message string }
 
 // Native posts to a path of the Queues API, and reads a good answer into out.
 func (c *Client) Native(ctx context.Context, path string, in Args, out any) Answer {
-	c.count.Add(1)
 	body, err := json.Marshal(in)
 	if err != nil {
 		panic(err) // the arguments are ours
@@ -36,7 +35,14 @@ func (c *Client) Native(ctx context.Context, path string, in Args, out any) Answ
 	if err != nil {
 		return Answer{Outcome: history.Refused, Message: err.Error()}
 	}
-	req.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer any"}}
+	req.Header.Set("Content-Type", "application/json")
+	return c.native(req, func(text []byte) error { return json.Unmarshal(text, out) })
+}
+
+// native makes a request of the Queues API, and passes the body of a good answer to read.
+func (c *Client) native(req *http.Request, read func(text []byte) error) Answer {
+	c.count.Add(1)
+	req.Header.Set("Authorization", "Bearer any")
 	res, err := c.http.Do(req)
 	if err != nil {
 		return Answer{Outcome: unanswered(err), Message: err.Error()}
@@ -48,15 +54,12 @@ func (c *Client) Native(ctx context.Context, path string, in Args, out any) Answ
 	}
 	a := Answer{Status: res.StatusCode}
 	var failed struct{ Error nativeError }
-	switch {
-	case a.Status < 300:
-		a.Outcome = history.Done
-	case a.Status < 500:
-		a.Outcome, out = history.Refused, &failed
-	default:
-		out = &failed
+	if a.Status < 300 {
+		a.Outcome, err = history.Done, read(text)
+	} else if err = json.Unmarshal(text, &failed); a.Status < 500 {
+		a.Outcome = history.Refused
 	}
-	if err := json.Unmarshal(text, out); err != nil {
+	if err != nil {
 		return Answer{Status: http.StatusInternalServerError, Message: fmt.Sprintf("an answer of status %d that cannot be read: %.200s", a.Status, text)}
 	}
 	a.Code, a.Message = failed.Error.Code, failed.Error.Message

@@ -1,0 +1,117 @@
+package contents
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	_ "github.com/mattn/go-sqlite3" // to count pieces
+
+	"queues/engine"
+	"queues/engine/encryption"
+	"queues/integration/torture/load"
+)
+
+// pieceCounter counts all pieces of large bodies in a store's table: no call of a store
+// shows those without a message.
+type pieceCounter func(ctx context.Context) (int, error)
+
+func piecesInFile(file string) pieceCounter {
+	return func(ctx context.Context) (n int, err error) {
+		db, err := sql.Open("sqlite3", "file:"+file)
+		if err != nil {
+			return 0, err
+		}
+		err = db.QueryRowContext(ctx, "SELECT count(*) FROM pieces").Scan(&n)
+		return n, errors.Join(err, db.Close())
+	}
+}
+
+func piecesInSchema(url, schema string) pieceCounter {
+	return func(ctx context.Context) (n int, err error) {
+		conn, err := pgx.Connect(ctx, url)
+		if err != nil {
+			return 0, err
+		}
+		err = conn.QueryRow(ctx, "SELECT count(*) FROM "+pgx.Identifier{schema, "piece"}.Sanitize()).Scan(&n)
+		return n, errors.Join(err, conn.Close(ctx))
+	}
+}
+
+// readAll takes every message out of a store and closes it. No piece may be left then.
+func (k Keys) readAll(ctx context.Context, clock engine.Clock, pieces pieceCounter, open func() (engine.Store, error)) (found Found, err error) {
+	before, err := pieces(ctx)
+	if err != nil {
+		return found, err
+	}
+	s, err := open()
+	if err != nil {
+		return found, fmt.Errorf("the data cannot be opened: %w", err)
+	}
+	found, err = k.decrypt(ctx, clock, s)
+	for more := before > 0; more && err == nil; {
+		var swept engine.SweepResult
+		swept, err = s.Sweep(ctx)
+		more = swept.More
+	}
+	if err := errors.Join(err, s.Close()); err != nil {
+		return found, err
+	}
+	found.Loose += before
+	left, err := pieces(ctx)
+	if left > 0 {
+		err = fmt.Errorf("%d pieces are left without any message, after all sweeping", left)
+	}
+	return found, err
+}
+
+// decrypt reads a store as a server does, through the layer that encrypts.
+func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (found Found, err error) {
+	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
+	if k != "" {
+		if o.Keys, err = encryption.OpenKeys(string(k), o.Log); err != nil {
+			return found, err
+		}
+		defer func() { err = errors.Join(err, o.Keys.Close()) }()
+	}
+	layer, err := encryption.Wrap(ctx, s, o)
+	if err != nil {
+		return found, err
+	}
+	defer layer.Stop()
+	r := reader{store: layer, secret: k != "", engine: engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})}
+	err = r.read(ctx)
+	return r.Found, err
+}
+
+// identify returns the key of a message, and whether anything of it is altered.
+func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message) (key string, altered bool, err error) {
+	if m.Large != nil {
+		if m.Body, err = r.largeBody(ctx, q, m); err != nil {
+			return "", false, fmt.Errorf("the message %v is without its body: %w", m.ID, err)
+		}
+		r.Large++
+		r.Loose -= m.Large.Pieces()
+	}
+	key, altered = load.Key(m.Body)
+	if a := m.Attributes; r.secret && !strings.HasPrefix(key, load.Ballast) {
+		altered = altered || len(a) != 1 || a[0].Name != load.AttributeName || string(a[0].Value) != load.Attribute(key)
+	}
+	return key, altered, nil
+}
+
+func (r *reader) largeBody(ctx context.Context, q *engine.Queue, m engine.Message) (string, error) {
+	g, err := r.engine.Open(ctx, engine.Principal{}, engine.ActionPeek, q.Name)
+	if err != nil {
+		return "", err
+	}
+	body, err := g.PeekedBody(&engine.Peeked{Message: m})
+	if err != nil {
+		return "", err
+	}
+	return body.Start(ctx, body.Bytes)
+}

@@ -1,0 +1,142 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"queues/engine/encryption"
+	"queues/integration/torture/contents"
+	"queues/integration/torture/load"
+	"queues/integration/torture/wire"
+)
+
+// secrecy is what a part has if its servers encrypt. It is zero otherwise.
+type secrecy struct {
+	keys contents.Keys
+	// loads are those that the part has made.
+	loads []*load.Load
+	// looks counts the stores that were read, large and loose their large bodies and the
+	// pieces that waited for a sweep.
+	looks, large, loose int
+	scanner             *logScanner
+}
+
+// logScanner looks for plain text in the logs of servers.
+type logScanner struct {
+	mu    sync.Mutex
+	lines int
+	first error
+}
+
+func (l *logScanner) scan(line []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lines++; l.first == nil {
+		l.first = contents.Scan("a line of the server's log", line)
+	}
+}
+
+// encrypted returns a part that runs another with encryption on and with large bodies.
+// It does a third as much of everything.
+func encrypted(run func(context.Context, *torture) error) func(context.Context, *torture) error {
+	return func(ctx context.Context, whole *torture) (err error) {
+		t := *whole
+		defer func() { whole.violations = t.violations }()
+		if err := t.encrypt(); err != nil {
+			return err
+		}
+		t.Cuts, t.Copies, t.Failovers = third(t.Cuts), third(t.Copies), third(t.Failovers)
+		if err := run(ctx, &t); err != nil {
+			return err
+		}
+		t.judgeSecrecy()
+		return nil
+	}
+}
+
+func third(n int) int { return (n + 2) / 3 }
+
+// encrypt gives the part a folder of its own, with a key file.
+func (t *torture) encrypt() error {
+	dir, err := os.MkdirTemp(t.dir, "encrypted-")
+	keys := filepath.Join(dir, "keys")
+	t.dir, t.secrecy = dir, secrecy{keys: contents.Keys(keys), scanner: &logScanner{}}
+	if err != nil {
+		return err
+	}
+	return encryption.AddKey(keys, encryption.NewKey{Name: load.CustomerKey})
+}
+
+// judgeSecrecy ends an encrypted part, whose servers have all ended.
+func (t *torture) judgeSecrecy() {
+	if t.scanner.first != nil {
+		t.violated("log: %v", t.scanner.first)
+	}
+	for _, l := range t.loads {
+		t.say("large bodies: %s", l.Huge())
+	}
+	t.say("stores: %d were searched for plain text and read; they had %d large bodies, and %d loose pieces for the sweep; %d log lines were searched",
+		t.looks, t.large, t.loose, t.scanner.lines)
+}
+
+// killsOf returns the number of kills in a part that usually has so many.
+func (t *torture) killsOf(full, short int) int {
+	if t.keys != "" {
+		full, short = third(full), third(short)
+	}
+	n := t.Kills
+	set(&n, full, short, t.Short)
+	return n
+}
+
+// newLoad makes the clients of a part.
+func (t *torture) newLoad() *load.Load {
+	if t.keys == "" {
+		return load.New(wire.New(), t.Seed)
+	}
+	t.loads = append(t.loads, load.NewSecret(wire.New(), t.Seed))
+	return t.loads[len(t.loads)-1]
+}
+
+// startServer is the function of that name, with the part's binary and keys. Now and then
+// it first rotates a key: the new data key must be as durable as its first message.
+func (t *torture) startServer(data string, env []string, args ...string) (*server, error) {
+	if t.keys == "" {
+		return startServer(t.server, data, env, args...)
+	}
+	if t.random.IntN(3) == 0 {
+		name := []string{encryption.ServerName, load.CustomerKey}[t.random.IntN(2)]
+		if err := encryption.Rotate(string(t.keys), name); err != nil {
+			return nil, err
+		}
+	}
+	s := newServer(t.server, data, env, append(args, "--encryption-keys="+string(t.keys), "--log-level=debug")...)
+	s.scan = t.scanner.scan
+	return s, s.launch()
+}
+
+// contentsOf reads a data folder that no process has open, and counts what it found.
+func (t *torture) contentsOf(ctx context.Context, dir string) (contents.Found, error) {
+	found, err := t.keys.Of(ctx, dir)
+	t.tally(found)
+	return found, err
+}
+
+func (s *secrecy) tally(found contents.Found) {
+	s.looks, s.large, s.loose = s.looks+1, s.large+found.Large, s.loose+found.Loose
+}
+
+// scan fails if files of an encrypted part show plain text.
+func (s *secrecy) scan(paths ...string) (err error) {
+	for _, path := range paths {
+		if s.keys != "" {
+			err = errors.Join(err, contents.ScanFiles(path))
+		}
+	}
+	return err
+}

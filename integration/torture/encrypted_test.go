@@ -1,0 +1,115 @@
+//go:build linux
+
+package main
+
+import (
+	"database/sql"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine/encryption"
+	"queues/integration/torture/contents"
+	"queues/integration/torture/history"
+	"queues/integration/torture/load"
+	"queues/integration/torture/wire"
+)
+
+// leaveLargeBody returns the data folder of a killed server with one large message. Its
+// queue encrypts or not.
+func leaveLargeBody(t *testing.T, encrypts string) (*torture, string) {
+	t.Helper()
+	part := &torture{server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 0))}
+	if err := part.encrypt(); err != nil {
+		t.Fatal(err)
+	}
+	data := filepath.Join(part.dir, "data")
+	s, err := part.startServer(data, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.kill()
+	if err := s.await(); err != nil {
+		t.Fatal(err)
+	}
+	c := wire.New()
+	c.Use(s.url)
+	const key = "huge-1-1"
+	for _, a := range []wire.Answer{
+		c.Call(t.Context(), "CreateQueue", wire.Args{
+			"QueueName": "q", "Attributes": map[string]string{"SqsManagedSseEnabled": encrypts}, "tags": map[string]string{"queues:max-size": "8MiB"},
+		}),
+		c.Call(t.Context(), "SendMessage", wire.Args{
+			"QueueUrl": wire.QueueURL("q"), "MessageBody": key + "|" + strings.Repeat(load.Marker, 90_000),
+		}),
+	} {
+		if a.Outcome != history.Done {
+			t.Fatalf("%+v", a)
+		}
+	}
+	return part, data
+}
+
+// TestPlainTextIsFound has a real server write plain text in spite of its keys.
+func TestPlainTextIsFound(t *testing.T) {
+	t.Parallel()
+	part, data := leaveLargeBody(t, "false")
+	if _, err := part.contentsOf(t.Context(), data); !errors.Is(err, contents.ErrPlainText) || !strings.Contains(err.Error(), "queues.db") {
+		t.Errorf("got %v, want plain text in the data", err)
+	}
+	if part.judgeSecrecy(); part.broken() || part.scanner.lines == 0 {
+		t.Fatalf("%d lines of a good log gave %q", part.scanner.lines, part.violations)
+	}
+	part.scanner.scan([]byte("level=DEBUG body=" + load.Body("k")))
+	if part.judgeSecrecy(); !part.broken() {
+		t.Error("a body in the log passes")
+	}
+}
+
+// TestEncryptedCanFail feeds damaged data to the judge of the encrypted parts.
+func TestEncryptedCanFail(t *testing.T) {
+	t.Parallel()
+	part, data := leaveLargeBody(t, "true")
+	judge := func(t *testing.T, damage string) (contents.Found, error) {
+		t.Helper()
+		dir := t.TempDir()
+		db, err := sql.Open("sqlite3", filepath.Join(dir, "queues.db"))
+		// The lock's file would tell the store to miss the WAL, which the damage applies.
+		if err := errors.Join(err, contents.Copy(data, dir), os.Remove(filepath.Join(dir, "lock"))); err != nil {
+			t.Fatal(err)
+		}
+		if _, err = db.ExecContext(t.Context(), damage); errors.Join(err, db.Close()) != nil {
+			t.Fatal(err)
+		}
+		return part.contentsOf(t.Context(), dir)
+	}
+	// The body is whole, but not the one of its key.
+	found, err := judge(t, "SELECT 1")
+	if got := found.Messages["q"]; err != nil || found.Large != 1 || found.Loose != 0 || len(got) != 1 || !got[0].Altered {
+		t.Fatalf("found %+v, %v; want one large message that is altered", found, err)
+	}
+	found, err = judge(t, `INSERT INTO bodies (id, due, pieces, bytes) VALUES (zeroblob(16), 0, 1, 1); INSERT INTO pieces VALUES (zeroblob(16), 0, x'00')`)
+	if err != nil || found.Loose != 1 {
+		t.Errorf("found %+v, %v; want one piece that waits for the sweep", found, err)
+	}
+	for damage, says := range map[string]string{
+		"DELETE FROM pieces WHERE number = 1":                                    "without its whole body",
+		"UPDATE pieces SET data = zeroblob(octet_length(data)) WHERE number = 1": "is without its body",
+		"INSERT INTO pieces VALUES (zeroblob(16), 0, x'00')":                     "piece without its body",
+	} {
+		if _, err := judge(t, damage); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%s: got %v, want %q in it", damage, err, says)
+		}
+	}
+	if err := encryption.SetEnabled(string(part.keys), encryption.ServerName, false); err != nil {
+		t.Fatal(err)
+	}
+	if found, err := judge(t, "SELECT 1"); err == nil {
+		t.Errorf("found %+v without the key", found)
+	}
+}

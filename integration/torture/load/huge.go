@@ -1,0 +1,131 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/wire"
+)
+
+// The queues whose bodies the server keeps in pieces. Their keys begin with huge.
+const (
+	huge       = "huge"
+	hugeOrders = "huge-orders.fifo"
+	hugePurged = "huge-purged"
+)
+
+const (
+	// CustomerKey encrypts one queue of a secret load. The server's key file must have it.
+	CustomerKey = "torture"
+	// Uploading is the action that [Load.Watch] sees in the middle of a stream, once the
+	// server has been given more than a piece.
+	Uploading = "Uploading"
+	// mostHuge is how many messages a huge queue has before its sender rests.
+	mostHuge = 3
+)
+
+// secrets is what a load has if it is for a server that encrypts.
+type secrets struct {
+	// ids has the id of each huge queue by its URL.
+	ids map[string]string
+	// These count what became of huge bodies.
+	overSQS, streamed, cutOff, abandoned, whole, fetched atomic.Int64
+}
+
+// NewSecret is [New] for a server that encrypts. Each message has an attribute, and more
+// lanes carry bodies of some MiB.
+func NewSecret(client *wire.Client, seed uint64) *Load {
+	all := queues()
+	maps.Copy(all, hugeQueues())
+	l := over(all, client, seed)
+	l.secrets, l.perform = &secrets{ids: make(map[string]string)}, l.performHuge
+	l.Pace *= 3 // small messages must leave room for the huge ones
+	return l
+}
+
+func hugeQueues() map[string]history.Queue {
+	return map[string]history.Queue{
+		huge: {Lasting: true, DeadLetters: dead(huge), MaxReceives: 2}, dead(huge): {Lasting: true},
+		hugeOrders: {Lasting: true, FIFO: true}, hugePurged: {Lasting: true},
+	}
+}
+
+// Create is the function [Create], for all queues of this load.
+func (l *Load) Create(ctx context.Context) error {
+	if err := Create(ctx, l.Client); err != nil || l.secrets == nil {
+		return err
+	}
+	for _, queue := range []string{dead(huge), huge, hugeOrders, hugePurged} {
+		rule, url := l.History.Queues[queue], wire.QueueURL(queue)
+		in, set := wire.Args{"name": strings.TrimSuffix(queue, ".fifo")}, map[string]string{"SqsManagedSseEnabled": "true"}
+		if rule.FIFO {
+			in["type"], set = "fifo", map[string]string{"KmsMasterKeyId": CustomerKey}
+		}
+		if rule.DeadLetters != "" {
+			set["RedrivePolicy"] = redrivePolicy(rule)
+		}
+		var made struct{ ID string }
+		for _, a := range []wire.Answer{
+			l.Client.Native(ctx, wire.Queues, in, &made),
+			l.Client.Call(ctx, "SetQueueAttributes", wire.Args{"QueueUrl": url, "Attributes": set}),
+			l.Client.Call(ctx, "TagQueue", wire.Args{"QueueUrl": url, "Tags": map[string]string{"queues:max-size": "8MiB"}}),
+		} {
+			if a.Outcome != history.Done {
+				return fmt.Errorf("cannot create %s: status %d %s %s", queue, a.Status, a.Code, a.Message)
+			}
+		}
+		l.secrets.ids[url] = made.ID
+	}
+	return nil
+}
+
+func hugeClients() []func(*worker) {
+	brisk := habits{hidden: []time.Duration{2 * time.Second, 3 * time.Second}, letGo: 30}
+	return []func(*worker){
+		hugeSender(huge), consumer(huge, brisk), consumer(dead(huge), brisk), abandoner(huge),
+		hugeSender(hugeOrders), consumer(hugeOrders, brisk),
+		hugeSender(hugePurged), purger(hugePurged),
+	}
+}
+
+// hugeSender sends to a huge queue. On a FIFO queue it repeats what was not answered, and
+// some of what was: a duplicate must leave no body behind.
+func hugeSender(queue string) func(*worker) {
+	return func(w *worker) {
+		for w.rest(15 * w.Pace) {
+			if w.live[queue].Load() > mostHuge && !w.chance(10) {
+				continue
+			}
+			m, fifo := w.next(queue, ""), w.History.Queues[queue].FIFO
+			if fifo {
+				m.group = fmt.Sprint("g", w.sent/3) // a kill blocks the groups in flight
+			}
+			for again := true; again && w.rest(w.Pace); {
+				done := w.sendNow(queue, []outgoing{m})[0] == history.Done
+				if again = fifo && (!done || w.chance(4)); again && done {
+					w.live[queue].Add(-1)
+				} else if again {
+					w.rest(8 * w.Pace)
+				}
+			}
+		}
+	}
+}
+
+// abandoner hangs up in the middle of its streams. Their messages must never appear.
+func abandoner(queue string) func(*worker) {
+	return func(w *worker) {
+		for w.rest(40 * w.Pace) {
+			key := w.next(queue, "").key
+			_, start, end, ok := w.call(abandon, wire.Args{"QueueUrl": wire.QueueURL(queue), "MessageBody": Body(key)})
+			if ok {
+				w.History.Add(history.Event{Op: history.Send, Queue: queue, Key: key, Start: start, End: end, Outcome: history.Refused})
+			}
+		}
+	}
+}

@@ -1,0 +1,121 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"queues/integration/torture/history"
+	"queues/integration/torture/wire"
+)
+
+// abandon is the action of a send whose last bytes never come.
+const abandon = "Abandon"
+
+// performHuge makes a call. It streams most huge bodies, and fetches those that a
+// receive only points to.
+func (l *Load) performHuge(ctx context.Context, action string, in wire.Args) wire.Answer {
+	id := l.secrets.ids[fmt.Sprint(in["QueueUrl"])]
+	body, _ := in["MessageBody"].(string)
+	if id != "" && body != "" && (action == abandon || strings.Contains(body, binary) || rand.IntN(4) == 0) {
+		return l.stream(ctx, id, action == abandon, body, in)
+	}
+	a := l.Client.Call(ctx, action, in)
+	if id == "" {
+		return a
+	}
+	if body != "" && a.Outcome == history.Done {
+		l.secrets.overSQS.Add(1)
+	}
+	for i, m := range a.Messages {
+		if !strings.HasPrefix(m.Body, `{"queuesLargeBody":`) {
+			l.secrets.whole.Add(1)
+			continue
+		}
+		var fetch wire.Answer
+		if a.Messages[i].Body, fetch = l.Client.Fetch(ctx, m.ReceiptHandle); fetch.Outcome != history.Done {
+			// Only the body tells which message it was, so the receive is as good as lost.
+			fetch.Outcome = history.Unknown
+			return fetch
+		}
+		l.secrets.fetched.Add(1)
+	}
+	return a
+}
+
+// stream sends a body as plain bytes, with a pause after its first piece.
+func (l *Load) stream(ctx context.Context, id string, hangUp bool, body string, in wire.Args) wire.Answer {
+	var begun atomic.Bool
+	pause := readerFunc(func() error {
+		begun.Store(true)
+		if watch := l.watch.Load(); watch != nil {
+			(*watch)(Uploading)
+		}
+		time.Sleep(rand.N(3 * l.Pace))
+		if hangUp {
+			return errors.New("the client hangs up")
+		}
+		return io.EOF
+	})
+	cut := max(len(body)-1-rand.IntN(largeSize/2), min(len(body)-1, largeSize+1))
+	key, _, _ := strings.Cut(body, "|")
+	s := wire.Stream{
+		Body:   io.MultiReader(strings.NewReader(body[:cut]), pause, strings.NewReader(body[cut:])),
+		Length: []int64{-1, int64(len(body))}[rand.IntN(2)], Dedup: key, Attributes: map[string]string{AttributeName: Attribute(key)},
+	}
+	s.Group, _ = in["MessageGroupId"].(string)
+	a := l.Client.SendBytes(ctx, id, s)
+	switch {
+	case a.Outcome == history.Done:
+		l.secrets.streamed.Add(1)
+	case begun.Load() && hangUp:
+		l.secrets.abandoned.Add(1)
+	case begun.Load():
+		l.secrets.cutOff.Add(1)
+	}
+	return a
+}
+
+// readerFunc is a reader without bytes.
+type readerFunc func() error
+
+func (f readerFunc) Read([]byte) (int, error) { return 0, f() }
+
+// Huge says in words what became of the huge bodies of a secret load.
+func (l *Load) Huge() string {
+	s := l.secrets
+	return fmt.Sprintf("%d sent over SQS, %d streamed, %d streams failed and %d were abandoned halfway; %d received whole, %d fetched",
+		s.overSQS.Load(), s.streamed.Load(), s.cutOff.Load(), s.abandoned.Load(), s.whole.Load(), s.fetched.Load())
+}
+
+// AwaitHuge opens a secret load, and waits until huge bodies have gone in and out in every
+// way once more. On a slow machine a part would otherwise prove nothing about them. For
+// other loads it does nothing.
+func (l *Load) AwaitHuge(ctx context.Context) error {
+	s := l.secrets
+	if s == nil {
+		return nil
+	}
+	l.Open()
+	ctx, cancel := context.WithTimeout(ctx, 2*wait)
+	defer cancel()
+	before := make(map[*atomic.Int64]int64)
+	for _, count := range []*atomic.Int64{&s.overSQS, &s.streamed, &s.abandoned, &s.whole, &s.fetched} {
+		before[count] = count.Load()
+	}
+	for count, was := range before {
+		for count.Load() == was {
+			select {
+			case <-time.After(10 * time.Millisecond):
+			case <-ctx.Done():
+				return fmt.Errorf("large bodies stand still: %s", l.Huge())
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"queues/integration/torture/contents"
+)
+
+// sweepLimit is the longest that awaitSweep lets a server idle.
+const sweepLimit = 20 * time.Second
+
+// awaitSweep wants the server itself to remove the pieces that a kill or a client has left
+// without a message. Only its end shows them, so it gets more and more time.
+func (c *crasher) awaitSweep(ctx context.Context) error {
+	copied := filepath.Join(c.dir, "copy")
+	for idle := 100 * time.Millisecond; ; idle *= 4 {
+		time.Sleep(min(idle, sweepLimit))
+		c.server.kill()
+		if err := contents.Copy(c.data, copied); err != nil {
+			return err
+		}
+		found, err := c.contentsOf(ctx, copied)
+		switch {
+		case err != nil:
+			return err
+		case found.Loose == 0:
+			return os.RemoveAll(copied)
+		case idle >= sweepLimit:
+			return fmt.Errorf("after %v of rest the server has %d pieces without a message", sweepLimit, found.Loose)
+		}
+		if err := os.RemoveAll(copied); err != nil {
+			return err
+		}
+		if err := c.start(); err != nil {
+			return err
+		}
+	}
+}

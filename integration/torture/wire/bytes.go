@@ -1,0 +1,52 @@
+package wire
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+
+	"queues/integration/torture/history"
+)
+
+// Stream is a message whose body is sent as plain bytes.
+type Stream struct {
+	Body io.Reader
+	// Length is negative for a body that is sent in chunks.
+	Length       int64
+	Group, Dedup string
+	Attributes   map[string]string
+}
+
+// SendBytes sends a stream to the queue with this id. It returns the answer in the form of SQS.
+func (c *Client) SendBytes(ctx context.Context, id string, s Stream) Answer {
+	query := url.Values{}
+	if s.Group != "" {
+		query = url.Values{"groupId": {s.Group}, "dedupId": {s.Dedup}}
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base()+Queues+"/"+id+"/messages/bytes?"+query.Encode(), s.Body)
+	if err != nil {
+		return Answer{Outcome: history.Refused, Message: err.Error()}
+	}
+	attributes, err := json.Marshal(s.Attributes)
+	if err != nil {
+		panic(err) // the arguments are ours
+	}
+	req.ContentLength, req.Header = s.Length, http.Header{"Queues-Attributes": {string(attributes)}}
+	var sent struct{ MessageID, Sequence string }
+	a := c.native(req, func(text []byte) error { return json.Unmarshal(text, &sent) })
+	a.MessageId, a.SequenceNumber = sent.MessageID, sent.Sequence
+	return a
+}
+
+// Fetch returns the body of a delivery.
+func (c *Client) Fetch(ctx context.Context, handle string) (body string, a Answer) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base()+"/live/v1/body", http.NoBody)
+	if err != nil {
+		return "", Answer{Outcome: history.Refused, Message: err.Error()}
+	}
+	req.Header.Set("Queues-Receipt-Handle", handle)
+	a = c.native(req, func(text []byte) error { body = string(text); return nil })
+	return body, a
+}
