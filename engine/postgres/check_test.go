@@ -65,6 +65,16 @@ var damages = []struct {
 	{"the wrong place", `update grp set turn = 2 where turn > 2 and grp in (select grp from message)`},
 	{"the wrong place", `update grp set turn = turn + 9 where grp in (select grp from delivery)`},
 	{"attempt that cannot be", `update memo set generation = 1`},
+	{"attempt that cannot be", `update memo set until = at + 7200000`},
+	{"a body without its message", `delete from upload`},
+	{"a body without its message", `delete from message where body = ''`},
+	{"without its whole body", `delete from piece where n = 1`},
+	{"without its whole body", `update piece set n = 2 where n = 1`},
+	{"several owners", `insert into upload (body, until) select body, 1 from piece where n = 1`},
+	{"an upload that differs", `update upload set pieces = 2`},
+	{"shelves that differ", `update delivery set place = 3 where place = 11`},
+	{"shelves that differ", func(s *window.State) { s.Aside = "\x07\x03\x01\x01" }},
+	{"the wrong list", `update delivery set list = null where place = 11`},
 	{"a minute that cannot be read", `insert into minute values (1, 1, 'x')`},
 	{"without its source", `update move set queue = 999`},
 	{"tasks that cannot be read", `update move set tasks = '['`},
@@ -80,6 +90,11 @@ func TestCheckFindsDamage(t *testing.T) {
 		_, err := b.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
 		b.ok(err)
 	}
+	other := b.create("other")
+	b.upload(other, 1)
+	b.sendKeyed(other, 1, func(int) engine.Message { return engine.Message{Key: 7} })
+	b.receiveWithout(other, 1, 7)
+	b.ok(b.sendLarge(other, b.upload(other, 2)))
 	_, err := b.StartMove(ctx, engine.StartMoveParams{Source: standard.ID})
 	b.ok(errors.Join(err, b.Close(), Check(ctx, b.o)))
 	for _, d := range damages {

@@ -4,6 +4,7 @@ package postgres
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"queues/compat"
 	"queues/engine"
@@ -132,6 +134,48 @@ func TestSQLSendJudgesAsSendMessage(t *testing.T) {
 		t.Logf("%s: %d cases, %d messages", name, len(cases), received)
 		if received == 0 {
 			t.Errorf("%s has taken nothing", name)
+		}
+	}
+}
+
+func TestSQLSendObeysTheTags(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	values := strings.Split("|x|0|899|901|0901|901s|20m|2h|1d|4d|14d|15d|1H|1 h|+901|1023|1024|2KiB|2kib|1MiB|16MiB|2GiB|3GiB|4294968320|"+strings.Repeat("9", 256), "|")
+	for i, value := range values {
+		q := b.create(fmt.Sprint("q", i), func(p *engine.CreateQueueParams) {
+			p.Settings.MaxMessageBytes = 1500
+			p.Tags = map[string]string{engine.TagMaxDelay: value, engine.TagMaxSize: value, "a": "\x00é", `a,"` + engine.TagMaxSize: "3KiB"}
+		})
+		size, delay := min(q.MaxSize(), engine.PieceBytes), int64(q.MaxDelay()/time.Second)
+		for args, want := range map[[2]int64]string{{size, delay}: "", {size + 1, 0}: "22023", {1, delay + 1}: "22023"} {
+			if _, err := b.sql.Exec(t.Context(), "select send($1, repeat('x', $2), delay_seconds => $3)", q.Name.Name, args[0], args[1]); sqlState(err) != want {
+				t.Errorf("tags of %q, size and delay %v: got %v, want the code %q", value, args, err, want)
+			}
+		}
+	}
+	b.takeIn()
+	b.wantRows(len(values), "delivery where place = 1")
+}
+
+func TestSQLSendRefusesAQueueThatEncrypts(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	const sse, kms = "SqsManagedSseEnabled", "KmsMasterKeyId"
+	extras := map[string]map[string]string{
+		"default": nil, "managed": {sse: "true"}, "customer": {sse: "false", kms: "alias/own"}, "plain": {sse: "false"}, "plain-again": {sse: "false", kms: ""},
+	}
+	for name, extra := range extras {
+		b.create(name, func(p *engine.CreateQueueParams) { p.Settings.Extra = extra })
+		b.sql.do("select send($1, 'no key file yet')", name)
+	}
+	_, err := b.PutRecord(t.Context(), engine.Record{Kind: dataKeyKind, Key: "1", Value: []byte("wrapped")})
+	b.ok(err)
+	for name := range extras {
+		_, err := b.sql.Exec(t.Context(), "select send($1, 'secret')", name)
+		e, refused := errors.AsType[*pgconn.PgError](err)
+		if refused == strings.HasPrefix(name, "plain") || refused && (e.Code != "55000" || !strings.Contains(e.Hint, sse)) {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

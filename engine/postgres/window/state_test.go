@@ -3,6 +3,8 @@ package window
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"strings"
 	"testing"
 
 	"queues/engine"
@@ -37,6 +39,19 @@ func TestStoredState(t *testing.T) {
 	}
 }
 
+// The first version must find the shelves inside what it takes for Newer.
+func TestStoredShelves(t *testing.T) {
+	stored := strings.Replace(storedState, "\x03new", "\x0e\x01\x09\x07\x03\xac\x02\x05\x08\x04\x01\x02new", 1)
+	st, err := DecodeState([]byte(stored))
+	want := map[Shelf]Extent{{7, Ready}: {300, 5}, {8, Late}: {1, 2}}
+	if got := maps.Collect(st.Shelves); err != nil || !maps.Equal(got, want) || st.Newer != "new" || string(st.Encode()) != stored {
+		t.Errorf("decoded %v and %q, %v; encoded %q", got, st.Newer, err, st.Encode())
+	}
+	if _, err := DecodeState([]byte(strings.Replace(stored, "\x0e\x01\x09", "\x0e\x01\x0d", 1))); !errors.Is(err, ErrState) {
+		t.Errorf("shelves that are too long: %v", err)
+	}
+}
+
 func TestStoredOrigin(t *testing.T) {
 	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, First: 300}
 	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want || string(want.Encode()) != storedOrigin {
@@ -56,6 +71,7 @@ func TestStoredKeys(t *testing.T) {
 		"109d79437bb9079b50bca1cf364a334f":     AttemptKey("id"),
 		"00000000000000000000000000000004":     ReadyList.Key(),
 		"00000000000000000000000000000005":     LateList.Key(),
+		"000000000000012c0000000000000004":     Shelf{300, Late}.List(),
 		"01000000000000000000000000000000ac02": SentMemo(engine.MessageID{1}, 300),
 	} {
 		if fmt.Sprintf("%x", got) != want {
@@ -66,8 +82,10 @@ func TestStoredKeys(t *testing.T) {
 
 func FuzzDecodeState(f *testing.F) {
 	f.Add([]byte(storedState))
+	f.Add([]byte(strings.Replace(storedState, "\x03new", "\x06\x01\x04\x07\x03\x01\x01", 1)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if s, err := DecodeState(b); err == nil {
+			New(&engine.Queue{}, 1, s) // it reads the shelves
 			if again, err := DecodeState(s.Encode()); err != nil || again != s {
 				t.Errorf("%+v comes back as %+v, %v", s, again, err)
 			}
