@@ -23,7 +23,7 @@ import (
 	"queues/engine/transfer"
 )
 
-var importAtEnd = flag.String("import.end", "/Walk/", "the cases of TestImportSuite whose data is imported at their end, if no restart has done it")
+var importAtEnd = flag.String("import.end", "/Walk/|/Bodies/(Cycle|Moves)", "the cases of TestImportSuite whose data is imported at their end, if no restart has done it")
 
 // folder is a data folder with the schema that it will move to.
 type folder struct {
@@ -101,7 +101,14 @@ func (f *folder) contents(s engine.Store) map[engine.QueueID][]any {
 			page, err := s.Peek(ctx, p)
 			f.ok(err)
 			for _, m := range page.Messages {
-				all[id] = append(all[id], fmt.Sprintf("%+v", m))
+				large := m.Large
+				m.Large = nil // it would print as an address
+				all[id] = append(all[id], fmt.Sprintf("%+v", m), large)
+				for i := 0; large != nil && i < large.Pieces(); i++ {
+					data, err := s.Piece(ctx, large.ID, i)
+					f.ok(err)
+					all[id] = append(all[id], crc32.ChecksumIEEE(data))
+				}
 			}
 			if p.After = page.Next; p.After == 0 {
 				break
