@@ -160,7 +160,7 @@ func (a *audit) memos() {
 		q := a.byEpoch[epoch]
 		timely := m.Until-m.At <= window.Millis(engine.MaxDedupWindow) && slices.Contains(slices.Collect(m.Generations), generation)
 		if q != nil && (!q.fifo() || !timely || m.At > q.stored.Latest || version > q.stored.Version || size == 0) {
-			a.report("a deduplication id or attempt that cannot be", "queue %s", q.name)
+			a.report("a deduplication id or attempt that cannot be", "queue %s, from %d to %d", q.name, m.At, m.Until)
 		}
 	})
 }
