@@ -2,9 +2,9 @@ package postgres
 
 import (
 	"context"
-	"errors"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"queues/engine"
 	"queues/engine/postgres/window"
@@ -35,7 +35,9 @@ const (
 		from upload u cross join lateral (select account from queue where number = u.queue limit 1) q where u.until > 0 and u.until > $3`
 
 	dropUploadSQL = `update upload set queue = 0, until = least(until, $2) where body = $1`
-	readPieceSQL  = `select data from piece where body = $1 and n = $2 and not exists (select from upload where body = $1)`
+	// A piece comes in slices: for one long row the driver would keep buffers of twice its size.
+	readPieceSQL = `select octet_length(data), at, substr(data, at + 1, 120000) from piece, generate_series(0, octet_length(data), 120000) at
+		where body = $1 and n = $2 and not exists (select from upload where body = $1)`
 )
 
 // inTurn is [ask] for a call that must first get one of a few turns.
@@ -133,7 +135,17 @@ func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
 // Piece returns one piece of a message's body.
 func (s *Store) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
 	return inTurn(ctx, s, s.pieceReads, func(ctx context.Context, c *conn) (data []byte, err error) {
-		if err = c.QueryRow(ctx, readPieceSQL, [16]byte(body), index).Scan(&data); errors.Is(err, pgx.ErrNoRows) {
+		var size, at int
+		var slice pgtype.DriverBytes
+		rows, _ := c.Query(ctx, readPieceSQL, [16]byte(body), index) // the rows have the error
+		_, err = pgx.ForEachRow(rows, []any{&size, &at, &slice}, func() error {
+			if data == nil {
+				data = make([]byte, size)
+			}
+			copy(data[at:], slice)
+			return nil
+		})
+		if err == nil && data == nil {
 			err = &engine.Error{Code: engine.BodyGone, Text: "no message has this piece of a body"}
 		}
 		return data, err
