@@ -64,6 +64,15 @@ var capsOfSending = []capability{
 		q.sendLabelled("a", capWords(11)...).ends("413 too_many_attributes", badParam)
 		q.sendLabelled("a", strings.Repeat("n", 257)).ends("413 attribute_name_too_long", badParam)
 	})},
+	{"45", "AQueueMayTakeLargeBodies", func(c *capClient) {
+		q, body := c.queue(), strings.Repeat("\x00", 1<<20+1)
+		at := apiQueue{path: capQueues + "/" + q.id}
+		c.env().upload(c.t, at, "", body[:256<<10+1]).fails(c.t, 413, "message_too_large")
+		q.api("PUT /tags", "tags: {'queues:max-size': 2GiB}").ok()
+		c.env().upload(c.t, at, "", body).want(c.t, 200, nil)
+		m := q.receive().has("messages: [{largeBody: {size: %d}}]", len(body))
+		c.env().wantPointer(c.t, m.text("messages.0.body"), m.text("messages.0.receiptHandle"), body)
+	}},
 	{"46", "AMessageKeepsItsId", capBoth(func(c *capClient) {
 		q, dead := c.withDead(2, "visibilityTimeoutSeconds: 0")
 		path := c.either("messages.0.messageId", "MessageId")

@@ -55,6 +55,17 @@ func (w logWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// A server that held the body would miss the target by half.
+func TestLargeBodyStaysOutOfMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: make test-long runs it")
+	}
+	t.Parallel()
+	if err := run(t.Context(), []string{"-run", "^large-", "-body", "96"}, logWriter{t}, logWriter{t}); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestEveryRow runs everything against the built binary, at the smallest size.
 func TestEveryRow(t *testing.T) {
 	if testing.Short() {
@@ -64,7 +75,7 @@ func TestEveryRow(t *testing.T) {
 	args := []string{
 		"-rounds", "2", "-duration", "50ms", "-conns", "8", "-settle", "200ms", "-window", "200ms",
 		"-shallow", "100", "-deep", "500", "-busy", "10", "-polls", "50", "-wakes", "10", "-starts", "2",
-		"-deepest", "3000", "-many", "20", "-standing", "200", "-mass", "2000",
+		"-deepest", "3000", "-many", "20", "-standing", "200", "-mass", "2000", "-body", "2",
 	}
 	b, _, err := parse(args, logWriter{t})
 	if err != nil {

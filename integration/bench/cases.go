@@ -62,6 +62,9 @@ const (
 	rowPushDelay  = "push-delay"
 	rowPushMemory = "push-memory"
 	rowPushConns  = "push-connections"
+
+	rowLarge          = "large-plain"
+	rowLargeEncrypted = "large-encrypted"
 )
 
 // benchCase measures one or several rows with the same servers.
@@ -96,6 +99,7 @@ var cases = []benchCase{
 	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesideSearch, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, (*bench).neighbours},
 	{"push against pull", []string{rowPushCPU}, (*bench).pushCost},
 	{"many subscriptions", []string{rowPushDelay, rowPushMemory, rowPushConns}, (*bench).manySubscriptions},
+	{"a large body", []string{rowLarge, rowLargeEncrypted}, (*bench).largeBodies},
 	{"idle long polls", []string{rowPollCPU, rowPollMemory}, (*bench).idlePolls},
 	{"wake-up of a long poll", []string{rowWakeUp}, (*bench).wakeUp},
 	{"start", []string{rowStart}, (*bench).start},

@@ -104,6 +104,8 @@ func parse(args []string, progress io.Writer) (b *bench, file string, err error)
 	f.IntVar(&b.many, "many", d.many, "number of queues in the many-queues cases")
 	f.IntVar(&b.standing, "standing", d.standing, "groups, delayed messages and messages in flight to keep, up to 100,000 each")
 	f.IntVar(&b.mass, "mass", d.mass, "messages of a job beside a neighbour")
+	f.IntVar(&b.body, "body", d.body, "size of the large body, in MiB")
+	f.StringVar(&b.store, "store", "", "keep the large body in this throwaway PostgreSQL `URL`")
 	f.IntVar(&b.wakes, "wakes", d.wakes, "wake-ups to measure")
 	f.IntVar(&b.starts, "starts", d.starts, "starts to measure")
 	if b.run, err = parseRows(f, args, pattern); err != nil {

@@ -32,13 +32,16 @@ type settings struct {
 	deepest, many, standing, mass int
 	// wakes and starts are how often a wake-up and a start are measured.
 	wakes, starts int
+	// body is the size of the large body, in MiB. store is a database for it, if not empty.
+	body  int
+	store string
 }
 
 func defaultSettings() settings {
 	return settings{
 		duration: 3 * time.Second, rounds: 5, conns: 64, settle: 20 * time.Second, window: 10 * time.Second,
 		shallow: 10_000, deep: 1_000_000, busy: 1000, polls: 10_000, wakes: 500, starts: 11,
-		deepest: 10_000_000, many: 10_000, standing: 100_000, mass: 1_000_000,
+		deepest: 10_000_000, many: 10_000, standing: 100_000, mass: 1_000_000, body: 1024,
 	}
 }
 
@@ -48,13 +51,13 @@ func shortSettings() settings {
 	return settings{
 		duration: 300 * time.Millisecond, rounds: 2, conns: 64, settle: 2 * time.Second, window: 2 * time.Second,
 		shallow: 2000, deep: 50_000, busy: 200, polls: 2000, wakes: 50, starts: 3,
-		deepest: 200_000, many: 2000, standing: 5000, mass: 20_000,
+		deepest: 200_000, many: 2000, standing: 5000, mass: 20_000, body: 128,
 	}
 }
 
 // check refuses sizes that mean nothing or that the server refuses.
 func (s settings) check() error {
-	if min(s.rounds, s.conns, s.deep, s.busy, s.polls, s.wakes, s.starts, s.many, s.mass) < 1 || s.shallow < 2*s.conns {
+	if min(s.rounds, s.conns, s.deep, s.busy, s.polls, s.wakes, s.starts, s.many, s.mass, s.body) < 1 || s.shallow < 2*s.conns {
 		return errors.New("a size is out of its range: all are at least 1, the smaller backlog twice the connections")
 	}
 	if s.deepest < 2*s.shallow || s.standing < 1 || s.standing > maxInFlight {

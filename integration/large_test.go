@@ -1,0 +1,281 @@
+package integration
+
+import (
+	"bytes"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"queues/cmd/queues/app"
+	"queues/engine"
+	"queues/engine/encryption"
+)
+
+const mebibyte = 1 << 20
+
+// textOf returns so many bytes that begin with a name, and that both protocols must escape.
+func textOf(name string, size int) string {
+	return name + strings.Repeat(`<"0123456789abcdefghijklmnopqr>`+"\n", size/32+1)[len(name):size]
+}
+
+func (c apiClient) createLarge(t *testing.T, kind string) apiQueue {
+	t.Helper()
+	return c.create(t, args{"name": freshName(), "type": kind, "tags": attrs{engine.TagMaxSize: "32MiB"}})
+}
+
+// exchange makes a call with plain bytes. header has pairs of a name and a value.
+func (e *env) exchange(t *testing.T, method, path string, body io.Reader, header ...string) apiAnswer {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, e.server.url+path, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; i < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+	resp, err := e.http.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	read, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return apiAnswer{resp.StatusCode, resp.Header, read}
+}
+
+// upload sends in chunks, with curl's Content-Type and without a token.
+func (e *env) upload(t *testing.T, q apiQueue, query, body string) apiAnswer {
+	t.Helper()
+	return e.exchange(t, "POST", q.path+"/messages/bytes"+query, io.MultiReader(strings.NewReader(body)), "Content-Type", "application/x-www-form-urlencoded")
+}
+
+func (e *env) fetch(t *testing.T, handle string) apiAnswer {
+	t.Helper()
+	return e.exchange(t, "GET", "/live/v1/body", nil, "Queues-Receipt-Handle", handle)
+}
+
+// wantPointer checks that a received body points to want, and that the handle fetches that.
+func (e *env) wantPointer(t *testing.T, body, handle, want string) {
+	t.Helper()
+	if pointer := fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"%s/live/v1/body"}}`, len(want), sha256.Sum256([]byte(want)), e.server.url); body != pointer {
+		t.Errorf("got %.300s, want %s", body, pointer)
+	}
+	if got := e.fetch(t, handle); string(got.body) != want {
+		t.Errorf("fetched %d %.100q, want %d bytes", got.status, got.body, len(want))
+	}
+}
+
+func wantMD5(t *testing.T, m types.Message) {
+	t.Helper()
+	if want := fmt.Sprintf("%x", md5.Sum([]byte(*m.Body))); *m.MD5OfBody != want {
+		t.Errorf("the MD5 is %s, want %s", *m.MD5OfBody, want)
+	}
+}
+
+func TestLargeMessagesOverSQS(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		q, text, binary := e.api().createLarge(t, "standard"), textOf("text", mebibyte+1), "Action=SendMessage&\x00\xff"
+		e.send(t, q.SQS.URL, text)
+		m := e.receiveOne(t, q.SQS.URL)
+		if wantMD5(t, m); *m.Body != text {
+			t.Errorf("got %d bytes, want the %d that were sent", len(*m.Body), len(text))
+		}
+		e.upload(t, q, "", binary).want(t, 200, nil)
+		m = e.receiveOne(t, q.SQS.URL)
+		wantMD5(t, m)
+		e.wantPointer(t, *m.Body, *m.ReceiptHandle, binary)
+		e.delete(t, q.SQS.URL, m)
+		e.fetch(t, *m.ReceiptHandle).fails(t, 409, "receipt_handle_stale")
+	})
+}
+
+func TestLargestMessageOverSQS(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: make test-long runs it")
+	}
+	eachWire(t, []place{inBubble}, wires, func(t *testing.T, e *env) {
+		q, text := e.api().createLarge(t, "standard"), strings.Repeat("x", 16*mebibyte-1024)
+		e.send(t, q.SQS.URL, text)
+		e.upload(t, q, "", text+text[:1025]).want(t, 200, nil)
+		got := e.receive(t, q.SQS.URL, upTo(10))
+		if len(got) != 2 || *got[0].Body != text {
+			t.Fatalf("got %d messages, want the whole text and a pointer", len(got))
+		}
+		e.wantPointer(t, *got[1].Body, *got[1].ReceiptHandle, text+text[:1025])
+	})
+}
+
+func TestPointersOfTheExtendedClientPassThrough(t *testing.T) {
+	forEachInBubble(t, func(t *testing.T, e *env) {
+		const pointer = `["software.amazon.payloadoffloading.PayloadS3Pointer",{"s3BucketName":"bucket","s3Key":"5f6a3c1e-8f0b-4c55-9d1a-0c9e6b7d2a41"}]`
+		url := e.api().createLarge(t, "standard").SQS.URL
+		e.send(t, url, pointer, func(in *sqs.SendMessageInput) {
+			in.MessageAttributes = map[string]types.MessageAttributeValue{"ExtendedPayloadSize": {DataType: aws.String("Number"), StringValue: aws.String("2147483648")}}
+		})
+		m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) { in.MessageAttributeNames = []string{"ExtendedPayloadSize"} })
+		if size := m.MessageAttributes["ExtendedPayloadSize"]; *m.Body != pointer || aws.ToString(size.StringValue) != "2147483648" || *size.DataType != "Number" {
+			t.Errorf("got %s with %+v", *m.Body, m.MessageAttributes)
+		}
+	})
+}
+
+// With the least memory, a receive of ten returns one at a time, even if XML makes it six
+// times as long. What could never fit becomes a pointer.
+func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, most := app.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}, 12*mebibyte
+		if testing.Short() {
+			c.MaxBody, most = mebibyte+1, mebibyte+1
+		}
+		s, _ := startInProcessWith(t, c)
+		e := newEnv(t, s, wireJSON.other())
+		q := e.api().createLarge(t, "fifo")
+		sent := []string{strings.Repeat(`"`, most), textOf("b", most), textOf("c", most+1)}
+		for i, body := range sent {
+			e.upload(t, q, fmt.Sprint("?groupId=g&dedupId=", i), body).want(t, 200, nil)
+		}
+		m := e.receiveOne(t, q.SQS.URL, upTo(10))
+		if e.delete(t, q.SQS.URL, m); *m.Body != sent[0] {
+			t.Fatalf("got %.100s, want the first", *m.Body)
+		}
+		last := e.api().receive(t, q, args{"maxMessages": 10})
+		if len(last) != 2 || last[0].Body != sent[1] || last[1].ReceiveCount != 1 {
+			t.Fatalf("got %d messages, want the last two for the first time", len(last))
+		}
+		e.wantPointer(t, last[1].Body, last[1].ReceiptHandle, sent[2])
+	})
+}
+
+func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
+	t.Parallel()
+	e := shared.get(t).client(t, wireJSON, homeAccount, "us-east-1")
+	q := e.api().createLarge(t, "standard")
+	for length, want := range map[int64]int{32*mebibyte + 1: 413, 3: 200} {
+		continued := false
+		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{Got100Continue: func() { continued = true }})
+		req, _ := http.NewRequestWithContext(ctx, "POST", e.server.url+q.path+"/messages/bytes", bytes.NewReader(make([]byte, length)))
+		req.Header.Set("Expect", "100-continue")
+		req.Close = true
+		resp, err := (&http.Transport{ExpectContinueTimeout: startDeadline}).RoundTrip(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if resp.Body.Close(); resp.StatusCode != want || continued != (want == 200) {
+			t.Errorf("%d bytes: got %d, told to continue: %t", length, resp.StatusCode, continued)
+		}
+	}
+}
+
+func TestAHangUpFreesTheRoomOfItsUpload(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, _ := startInProcessWith(t, app.Config{Data: t.TempDir(), MaxQueueBytes: 3 * mebibyte})
+		e := newEnv(t, s, wireJSON)
+		q, body := e.api().createLarge(t, "standard"), strings.Repeat("\x00", 2*mebibyte+1)
+		c, _ := s.dial(t.Context(), "", "")
+		fmt.Fprintf(c, "POST %s/messages/bytes HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", q.path, len(body)+1, body)
+		synctest.Wait()
+		e.upload(t, q, "", body[:mebibyte+1]).fails(t, 429, "storage_limit")
+		c.Close()
+		synctest.Wait()
+		e.wantNothing(t, q.SQS.URL)
+		e.upload(t, q, "", body).want(t, 200, nil)
+	})
+}
+
+func TestHandleOfSQSFetchesOnAServerWithKeys(t *testing.T) {
+	t.Parallel()
+	e := startGuarded(t).as(t, wireJSON, ann)
+	url := e.create(t, nil)
+	e.send(t, url, "short")
+	if got := e.fetch(t, *e.receiveOne(t, url).ReceiptHandle); string(got.body) != "short" {
+		t.Errorf("got %d %s", got.status, got.body)
+	}
+}
+
+func TestLargeBodyFollowsItsKey(t *testing.T) {
+	t.Parallel()
+	keys := filepath.Join(t.TempDir(), "keys.yaml")
+	if err := encryption.AddKey(keys, encryption.NewKey{Name: "own"}); err != nil {
+		t.Fatal(err)
+	}
+	// Each start reads the key file. The data stays.
+	c, stop := app.Config{Data: t.TempDir(), EncryptionKeys: keys}, func() {}
+	start := func(enabled bool) *env {
+		stop()
+		if err := encryption.SetEnabled(keys, "own", enabled); err != nil {
+			t.Fatal(err)
+		}
+		var s *server
+		s, stop = startInProcessWith(t, c)
+		return s.client(t, wireJSON, homeAccount, "us-east-1")
+	}
+	e, body := start(true), textOf("\x00", mebibyte+1)
+	q := e.api().createLarge(t, "standard")
+	e.setAttributes(t, q.SQS.URL, attrs{"KmsMasterKeyId": "own"})
+	e.upload(t, q, "", body).want(t, 200, nil)
+	m := e.receiveOne(t, q.SQS.URL)
+	e = start(false)
+	e.fetch(t, *m.ReceiptHandle).fails(t, 403, "encryption_key_unavailable")
+	e.upload(t, q, "", "\x00").fails(t, 403, "encryption_key_unavailable")
+	start(true).wantPointer(t, *m.Body, *m.ReceiptHandle, body)
+}
+
+func TestLargeMessagesArePushed(t *testing.T) {
+	for _, format := range []string{"queues", "lambda", "sqsd"} {
+		t.Run(format, func(t *testing.T) {
+			withPush(t, "standard", args{"format": format, "batchSize": 1}, func(t *testing.T, r *pushRig) {
+				r.client.setTag(t, r.queue.SQS.URL, engine.TagMaxSize, "8MiB").wantOK(t)
+				text := textOf("text", mebibyte+1)
+				for _, body := range []string{text, "\x00"} {
+					r.client.upload(t, r.queue, "", body).want(t, 200, nil)
+					p := r.next()
+					m := append(append(p.Messages, p.Records...), apiMessage{Body: string(p.body), ReceiptHandle: p.header.Get("Queues-Receipt-Handle")})[0]
+					if body != text {
+						r.client.wantPointer(t, m.Body, m.ReceiptHandle, body)
+					} else if m.Body != text {
+						t.Errorf("got %.100s, want the whole text", m.Body)
+					}
+					p.answer(204, "")
+				}
+				r.wantEmpty()
+			})
+		})
+	}
+}
+
+func TestLargeMessagesReachAFunction(t *testing.T) {
+	withLambda(t, "jobs", `,filter={"body":{"keep":[true]}}`, func(t *testing.T, r *lambdaRig, url string) {
+		r.setTag(t, url, engine.TagMaxSize, "8MiB").wantOK(t)
+		object := func(keep bool, filler string) string {
+			text, _ := json.Marshal(args{"keep": keep, "rest": filler})
+			return string(text)
+		}
+		// The last is under 6 MiB, but not once the event has escaped it.
+		long, tooLong := strings.Repeat("x", mebibyte), object(false, strings.Repeat(`"`, 3*mebibyte/2))
+		w := r.worker()
+		r.send(t, url, object(false, long))
+		r.send(t, url, object(true, long))
+		w.post(w.ask().take(`{"keep":tr#1`), "response", "")
+		r.send(t, url, tooLong)
+		call := w.ask().take(`{"queuesLa#1`)
+		r.wantPointer(t, call.Records[0].Body, call.Records[0].ReceiptHandle, tooLong)
+		w.post(call, "response", "")
+		r.wantLeft(url, 0, 0)
+	})
+}
