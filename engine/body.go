@@ -69,15 +69,14 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		return err
 	}
 	sum, whole, seal := sha256.New(), from == 0 && to == b.Bytes, b.large.cipher()
-	var piece []byte
 	for index := int(from / PieceBytes); from < to; index++ {
-		stored, err := b.store.Piece(ctx, b.large.ID, index)
+		piece, err := b.store.Piece(ctx, b.large.ID, index)
 		if err != nil {
 			return err
 		}
 		start := int64(index) * PieceBytes
 		end := min(start+PieceBytes, b.Bytes)
-		piece, err = seal.open(piece, index, stored)
+		piece, err = seal.open(index, piece)
 		if whole {
 			sum.Write(piece)
 		}

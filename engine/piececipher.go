@@ -41,10 +41,10 @@ func (c pieceCipher) seal(index int, piece []byte) []byte {
 	return c.aead.Seal(piece[:0], nonceOf(index), piece, c.body[:])
 }
 
-// open decrypts a piece into room, because the store may still own the piece.
-func (c pieceCipher) open(room []byte, index int, piece []byte) ([]byte, error) {
+// open decrypts a piece in place.
+func (c pieceCipher) open(index int, piece []byte) ([]byte, error) {
 	if c.aead == nil {
 		return piece, nil
 	}
-	return c.aead.Open(room[:0], nonceOf(index), piece, c.body[:])
+	return c.aead.Open(piece[:0], nonceOf(index), piece, c.body[:])
 }

@@ -63,7 +63,8 @@ type PieceStore interface {
 	// taken, alone. So it is safe after a Send whose outcome is unknown.
 	DropUpload(ctx context.Context, body BodyID) error
 	// Piece returns one piece of a message's body, or BodyGone. It may still succeed
-	// between the end of the message and Sweep. It does not wait for writes.
+	// between the end of the message and Sweep. It does not wait for writes. The caller may
+	// change the piece.
 	Piece(ctx context.Context, body BodyID, index int) ([]byte, error)
 	// Received returns the message of a delivery, also after its deadline. It changes
 	// nothing. It returns InvalidReceipt, MessageGone or StaleReceipt as Acknowledge does.

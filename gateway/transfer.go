@@ -82,7 +82,7 @@ func (u *upload) Read(p []byte) (int, error) {
 		x.Waiting(false)
 	}
 	if u.bytes, u.waited = u.bytes+n, u.waited+time.Since(began); u.bytes >= 1<<20 {
-		u.bytes, u.waited = 0, 0
+		u.bytes, u.waited, x.worked = 0, 0, 0 // a transfer is not slow for being long
 	}
 	switch u.begun = u.begun || n > 0; {
 	case err == nil:
@@ -145,6 +145,7 @@ func (d *download) Write(p []byte) (int, error) {
 	}
 	d.x.Waiting(true)
 	defer d.x.Waiting(false)
+	d.x.worked = 0 // as for an upload
 	n, err := d.w.Write(p)
 	d.x.gone = err != nil
 	return n, err

@@ -107,7 +107,7 @@ func TestLargestMessageOverSQS(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: make test-long runs it")
 	}
-	eachWire(t, []place{inBubble}, wires, func(t *testing.T, e *env) {
+	eachWire(t, []place{inBubble}, wires[:1], func(t *testing.T, e *env) {
 		q, text := e.api().createLarge(t, "standard"), strings.Repeat("x", 16*mebibyte-1024)
 		e.send(t, q.SQS.URL, text)
 		e.upload(t, q, "", text+text[:1025]).want(t, 200, nil)

@@ -47,6 +47,22 @@ func TestSend(t *testing.T) {
 	w.run(typed(""), "send q.fifo x --group g --dedup d").ends(0, "is a duplicate")
 }
 
+func TestSendAndShowALargeMessage(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, app.Config{})
+	w.sqs("CreateQueue", `{"QueueName":"jobs","tags":{"queues:max-size":"2MiB"}}`)
+	large := "start" + strings.Repeat("y", 1<<20)
+	w.run(piped(large), "send --table jobs -a k=v").ends(0, "Sent to jobs: ID 1")
+	w.run(piped("\xff"), "send --table jobs").ends(1, "--binary")
+	w.run(piped("\xff"), "send --table jobs --binary").ends(0, "Sent to jobs: ID 2")
+	for _, says := range []string{"│ starty", "at most its start", "Attribute k"} {
+		w.run(typed(""), "show jobs 1").ends(0, says)
+	}
+	if got := w.receive("jobs"); len(got) != 2 || got[0].Body != large || !strings.Contains(got[1].Body, `"size":1,`) {
+		t.Errorf("got %d messages, or other bodies", len(got))
+	}
+}
+
 // Lines are sent as they arrive, throttled sends are retried, and Ctrl-C stops reading.
 func TestSendLinesOfASlowWriter(t *testing.T) {
 	t.Parallel()

@@ -26,7 +26,8 @@ func batch(kind engine.Kind) consumer.Batch {
 				ID: engine.MessageID{byte(i)}, Body: "<é>", Sender: "s", Trace: "t", Group: string(group), Dedup: "d",
 				Attributes: []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0xff}}},
 			},
-			Handle: fmt.Sprint(i), Sequence: 1<<63 + 1, Receives: 2, Source: engine.QueueName{Namespace: home, Name: "from"},
+			Pointer: &engine.Pointer{Size: 7, SHA256: "ab", URL: "http://h/live/v1/body"},
+			Handle:  fmt.Sprint(i), Sequence: 1<<63 + 1, Receives: 2, Source: engine.QueueName{Namespace: home, Name: "from"},
 			Sent: now.Add(-time.Hour), FirstReceived: now.Add(-time.Second), Deadline: now.Add(time.Hour),
 		})
 	}

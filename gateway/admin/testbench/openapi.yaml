@@ -286,6 +286,7 @@ components:
         at: {type: string, format: date-time}
         message_id: {type: string}
         body: {type: string}
+        large_body: {$ref: '#/components/schemas/Message/properties/large_body'}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
         group: {type: string}
         receives: {type: integer, description: The receive count of the delivery.}
