@@ -1,0 +1,133 @@
+package encryption
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+)
+
+func TestNodeLearnsTheDataKeysOfOthers(t *testing.T) {
+	t.Parallel()
+	a := start(t)
+	b := a.beside(a.path)
+	q := a.queue("q", "own")
+	a.send(q, "m")
+	b.below.away.Store(true)
+	_, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+	wantCode(t, err, engine.Unavailable)
+	b.below.away.Store(false)
+	b.want(q, "m")
+}
+
+func TestNodeWithAnOldFileCountsNoReceive(t *testing.T) {
+	t.Parallel()
+	for _, visibility := range []time.Duration{0, time.Second} {
+		a := start(t)
+		old := a.beside(copyOf(t, a.path))
+		q, dead := a.queue("q", ""), a.queue("dead", "")
+		a.update(q, func(q *engine.Queue) {
+			q.Redrive, q.VisibilityTimeout = &engine.Redrive{Target: dead.Name, MaxReceives: 1}, visibility
+		})
+		a.after(Rotate(a.path, ServerName))
+		a.send(q, "new")
+		wantCode(t, old.want(q, "").KeyError, engine.KeyInvalid)
+		old.send(q, "old")
+		a.want(q, "new old")
+	}
+}
+
+func TestFullDiskDoesNotPreventAStart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := blankNode(t).beside(keyFile(t), func(f *flaky) { f.full.Store(true) })
+		q := n.queue("q", "")
+		n.refuses(q, engine.Unavailable)
+		n.below.full.Store(false)
+		time.Sleep(firstPause)
+		synctest.Wait()
+		equal(t, len(n.records(recordKind)), 2)
+		n.send(q, "m")
+	})
+}
+
+func TestLostDataKeysAreStoredAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t)
+		q := n.queue("q.fifo", "own")
+		n.send(q, "a")
+		n.below.full.Store(true)
+		check(t, n.Replace(t.Context(), n.loseDataKeys))
+		n.refuses(q, engine.Unavailable)
+		wantCode(t, n.beside("").want(q, "").KeyError, engine.KeyInvalid)
+		n.below.full.Store(false)
+		n.send(q, "a2")
+		n.beside(n.path).want(q, "a a2")
+
+		n.send(q, "c")
+		check(t, n.loseDataKeys()) // as a failover may
+		n.o.Wakeups.Tell(engine.Vacancies)
+		synctest.Wait()
+		n.beside(n.path).want(q, "c")
+	})
+}
+
+// watch gives the node a real watcher, as Rewrap needs.
+func (n *node) watch() {
+	n.o.Keys = must(OpenKeys(n.path, slog.New(slog.DiscardHandler)))
+	n.t.Cleanup(func() { n.o.Keys.Close() })
+	n.o.Keys.follow(n.reload)
+}
+
+func TestRewrap(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.watch()
+	q, own := n.queue("q.fifo", ""), n.queue("own", "own")
+	n.send(q, "a")
+	n.send(own, "b c")
+	stale := n.beside(copyOf(t, n.path))
+	check(t, Rotate(n.path, ServerName))
+	check(t, Rotate(n.path, "own"))
+	check(t, SetEnabled(n.path, "own", false))
+	rewraps := func(want string) {
+		t.Helper()
+		equal(t, fmt.Sprint(must(n.Rewrap(t.Context()))), want)
+	}
+	n.below.full.Store(true)
+	_, err := n.Rewrap(t.Context())
+	wantCode(t, err, engine.Unavailable)
+	n.below.full.Store(false)
+	rewraps(`{[{server 2 2 [1]} {own 2 0 []}] [The encryption key "own" is disabled.]}`)
+	check(t, SetEnabled(n.path, "own", true))
+	rewraps(`{[{server 2 0 [1]} {own 2 1 [1]}] []}`)
+	rewraps(`{[{server 2 0 [1]} {own 2 0 [1]}] []}`)
+
+	// A node that lacks the new version goes on with what it has.
+	check(t, stale.inTurn(t.Context(), stale.load, stale.provide))
+	stale.want(own, "b c")
+	stale.send(own, "d")
+
+	check(t, dropFirstVersions(n.path))
+	fresh := n.beside(n.path)
+	equal(t, must(fresh.try(q, "a")).Duplicate, true)
+	fresh.send(q, "b")
+	if stored := n.stored(q); stored[0].Key == stored[1].Key {
+		t.Error("a data key that the old version has wrapped seals new messages")
+	}
+	fresh.want(q, "a b")
+	fresh.want(own, "d")
+
+	check(t, os.WriteFile(n.path, []byte("keys: ["), 0o600))
+	_, err = n.Rewrap(t.Context())
+	wantCode(t, err, engine.KeyInvalid)
+	equal(t, n.Status().Stale, true)
+	n.send(q, "with the previous keys")
+	_, err = n.beside("").Rewrap(t.Context())
+	wantCode(t, err, engine.KeyNotFound)
+}
