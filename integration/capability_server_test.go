@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/app"
+	"queues/engine/encryption"
 	"queues/gateway/gatewaytest"
 )
 
@@ -113,6 +114,26 @@ var capsOfOperation = []capability{
 		q.admits(bob, true)
 		c.signed(root, "SetQueueAttributes", args{"QueueUrl": q.url, "Attributes": attrs{"KmsMasterKeyId": "own"}}).wantOK(c.t)
 		q.api("PUT /policy", "Statement: [{Effect: Allow, Principal: '*', Action: queue:Send, Resource: %q}]", q.arn).is("400 invalid_policy")
+	}},
+	{"125", "ADisabledKeyHidesItsMessagesUntilItIsBack", func(c *capClient) {
+		c.config.EncryptionKeys = encryptionKeys(c.t)
+		q := c.queue()
+		q.get().has("encryption: active, encryptionKey: null")
+		q.api("PATCH", "encryptionKey: alias/mine").ok().has("encryptionKey: alias/mine")
+		q.put("old")
+		q.api("PATCH", "encryptionKey: null").ok()
+		q.put("new")
+		q.api("PATCH", "encryptionKey: own").ok()
+		c.must(encryption.SetEnabled(c.config.EncryptionKeys, "own", false))
+		c.restart()
+		q.get().has("encryption: key_unavailable")
+		q.send("refused").ends("403 encryption_key_unavailable", "KMS.DisabledException")
+		q.gives("new")
+		q.receive().ends("403 encryption_key_unavailable", "KMS.DisabledException")
+		q.counts(1, 1, 0)
+		c.must(encryption.SetEnabled(c.config.EncryptionKeys, "own", true))
+		c.restart()
+		q.gives("old")
 	}},
 	{"126", "PlainHTTPCanBeRefused", func(c *capClient) {
 		certificate, key, err := gatewaytest.NewCertificate("queues")

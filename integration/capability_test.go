@@ -20,14 +20,13 @@ var capabilitiesWithoutTest = map[string]string{
 	"54":  "Messages have no content type. A body is text: see 39.",
 	"73":  "A channel for each group is how another broker is built. No caller can see it.",
 	"94d": "There is no client library of our own. Plain HTTP and the SDKs of AWS serve.",
-	"125": "Nothing is encrypted at rest. The attributes are only stored: see 36 and DIFFERENCES.md.",
 	"130": "Nothing is billed, so billable requests are not metered.",
 	"134": "The guides are Markdown, but there is no llms.txt.",
 }
 
 // capabilitiesInRealTime have servers that watch files or whose disk hangs. Both would
 // stop the time of a bubble.
-var capabilitiesInRealTime = []string{"56", "84", "85", "122", "123", "124", "126"}
+var capabilitiesInRealTime = []string{"56", "84", "85", "122", "123", "124", "125", "126"}
 
 func allCapabilities() []capability {
 	return slices.Concat(capsOfQueues, capsOfSettings, capsOfSending, capsOfGroups, capsOfReceiving, capsOfDeadLetters, capsOfPush, capsOfOperation)

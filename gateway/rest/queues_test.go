@@ -167,7 +167,11 @@ func TestTagsAndPolicyRefuse(t *testing.T) {
 
 	const open = `{"Statement":{"Effect":"Allow","Principal":{"AWS":["\u002a"]},"Action":"queue:Send"}}`
 	e.call("PUT", q+"/policy", open).want(200)
+	e.call("PATCH", q, `{"encryptionKey":"alias/mine"}`).fails(400, "invalid_policy")
+	e.call("PATCH", q, `{"encryptionKey":""}`).fails(400, "invalid_request")
+	e.call("PATCH", q, `{"encryptionKey":"arn:aws:kms:us-east-1:000000000000:alias/aws/sqs"}`).want(200, "encryption", nil)
 	e.setExtra("q", "KmsMasterKeyId", "alias/mine")
+	e.call("PATCH", q, `{"delaySeconds":1}`).want(200, "encryptionKey", "alias/mine")
 	for _, wrong := range []string{"", "{}", "[", open} {
 		e.call("PUT", q+"/policy", wrong).fails(400, "invalid_policy")
 	}

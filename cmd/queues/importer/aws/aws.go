@@ -124,7 +124,7 @@ func (e *export) read(ctx context.Context, url string) (*queuefile.Queue, error)
 		}
 	}
 	if got.Attributes["KmsMasterKeyId"] != "" {
-		e.note("%s: KmsMasterKeyId is kept, but Queues does not encrypt messages", owner.Resource)
+		e.note("%s: KmsMasterKeyId is kept: to encrypt, the server needs a key of that name in its --encryption-keys", owner.Resource)
 	}
 	return queuefile.FromAttributes(got.Attributes, tagged.Tags)
 }
