@@ -83,10 +83,9 @@ func (k Keys) OfDatabase(ctx context.Context, url, schema string) (Found, error)
 // reader takes the messages out of a store.
 type reader struct {
 	Found
-	store  engine.Store
+	store engine.Store
+	// engine opens large bodies. It is nil unless the messages are those of a secret load.
 	engine *engine.Engine
-	// secret: the messages are those of a secret load.
-	secret bool
 }
 
 func (r *reader) read(ctx context.Context) error {

@@ -69,28 +69,31 @@ func (k Keys) readAll(ctx context.Context, clock engine.Clock, pieces pieceCount
 	return found, err
 }
 
-// decrypt reads a store as a server does, through the layer that encrypts.
+// decrypt reads a store. With keys it does so as a server does, through the layer that encrypts.
 func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (found Found, err error) {
-	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
-	if k != "" {
-		if o.Keys, err = encryption.OpenKeys(string(k), o.Log); err != nil {
-			return found, err
-		}
-		defer func() { err = errors.Join(err, o.Keys.Close()) }()
+	r := reader{store: s}
+	if k == "" {
+		err = r.read(ctx)
+		return r.Found, err
 	}
+	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
+	if o.Keys, err = encryption.OpenKeys(string(k), o.Log); err != nil {
+		return found, err
+	}
+	defer func() { err = errors.Join(err, o.Keys.Close()) }()
 	layer, err := encryption.Wrap(ctx, s, o)
 	if err != nil {
 		return found, err
 	}
 	defer layer.Stop()
-	r := reader{store: layer, secret: k != "", engine: engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})}
+	r.store, r.engine = layer, engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})
 	err = r.read(ctx)
 	return r.Found, err
 }
 
 // identify returns the key of a message, and whether anything of it is altered.
 func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message) (key string, altered bool, err error) {
-	if m.Large != nil {
+	if m.Large != nil && r.engine != nil {
 		if m.Body, err = r.largeBody(ctx, q, m); err != nil {
 			return "", false, fmt.Errorf("the message %v is without its body: %w", m.ID, err)
 		}
@@ -98,7 +101,7 @@ func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message
 		r.Loose -= m.Large.Pieces()
 	}
 	key, altered = load.Key(m.Body)
-	if a := m.Attributes; r.secret && !strings.HasPrefix(key, load.Ballast) {
+	if a := m.Attributes; r.engine != nil && !strings.HasPrefix(key, load.Ballast) {
 		altered = altered || len(a) != 1 || a[0].Name != load.AttributeName || string(a[0].Value) != load.Attribute(key)
 	}
 	return key, altered, nil
