@@ -132,7 +132,7 @@ func TestPushWaitsForItsKey(t *testing.T) {
 	enableOwn(t, r.config, false)
 	r.start()
 	r.client.call(t, "POST", q.path+"/subscription", args{"endpoint": "http://worker.test/jobs", "batchTimeoutSeconds": 0}).want(t, 201, new(any))
-	r.want("readable:1").answer(200, "")
+	r.want("readable:1").reply <- func(http.ResponseWriter) {}
 	enableOwn(t, r.config, true)
-	r.want("sealed:1").answer(200, "")
+	r.want("sealed:1").reply <- func(http.ResponseWriter) {}
 }
