@@ -3,7 +3,6 @@ package engine
 import (
 	"crypto/aes"
 	"crypto/cipher"
-
 	"encoding/binary"
 )
 
