@@ -25,6 +25,8 @@ func (a *App) openEncryptionKeys() (err error) {
 // openEncryption puts the encrypting layer around the store, also without a key file: the
 // store may hold messages of a server that had one.
 func (a *App) openEncryption(ctx context.Context, o *engine.Options) (err error) {
+	ctx, cancel := engine.SeeThrough(ctx) // a stop during the start is no failure
+	defer cancel()
 	a.encrypted, err = encryption.Wrap(ctx, a.store, encryption.Options{Keys: a.encryptionKeys, Wakeups: o.Wakeups, Log: a.log})
 	if err != nil {
 		return fmt.Errorf("the data keys in %s cannot be read: %w", a.place(), err)
