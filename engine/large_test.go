@@ -87,7 +87,11 @@ func (b *bubble) fetch(handle string, from, to int64) (string, error) {
 }
 
 func encrypting(on bool) engine.Options {
-	return engine.Options{MaxWhole: 2 * piece, Encrypts: func(*engine.Queue) (bool, error) { return on, nil }}
+	o := engine.Options{MaxWhole: 2 * piece}
+	if on {
+		o.Encrypts = func(*engine.Queue) (bool, error) { return true, nil }
+	}
+	return o
 }
 
 func TestAnyBodyComesBack(t *testing.T) {

@@ -30,7 +30,7 @@ type LargeBody struct {
 	// Digest is the SHA-256 of the body, as 32 bytes.
 	Digest string
 	// Secret is the key that encrypts the pieces; empty if they are plain. It is
-	// encrypted with its message, and must never leave the server.
+	// encrypted if its message is, and must never leave the server.
 	Secret string `json:"-"`
 }
 

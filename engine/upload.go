@@ -123,12 +123,11 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	if g.engine.options.Encrypts == nil {
 		return b, nil
 	}
-	encrypts, err := g.engine.options.Encrypts(g.Queue)
-	if encrypts {
-		var secret [32]byte
-		_, _ = rand.Read(secret[:])
-		b.Secret = string(secret[:])
-	}
+	// Also for a queue that does not encrypt: it may before the upload ends.
+	var secret [32]byte
+	_, _ = rand.Read(secret[:])
+	b.Secret = string(secret[:])
+	_, err := g.engine.options.Encrypts(g.Queue)
 	return b, err
 }
 
