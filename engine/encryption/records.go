@@ -77,23 +77,29 @@ func (s *Store) provide(ctx context.Context) error {
 	if r.file == nil {
 		return nil
 	}
-	server := r.file.server()
 	if d, err := r.common(); d == nil && err == nil {
-		w := wrap(commonID, randomKey(), server, 0)
-		if old := r.keys[commonID]; old != nil {
-			s.o.Log.Warn("the key file lacks the material of the common data key, so it is replaced; deduplication forgets earlier sends")
-			w.stored = old.stored
-		}
-		if err := s.put(ctx, w); err != nil {
+		if err := s.makeCommon(ctx, r); err != nil {
 			return err
 		}
 	}
-	return s.provideFor(ctx, server)
+	return s.provideFor(ctx, r.file.server())
 }
 
-// provideFor makes a data key for the newest version of a key, unless there is one.
+// makeCommon stores a new common data key, in place of the ring's.
+func (s *Store) makeCommon(ctx context.Context, r *ring) error {
+	w := wrap(commonID, randomKey(), r.file.server(), 0)
+	if old := r.keys[commonID]; old != nil {
+		s.o.Log.Warn("the common data key cannot be read, so it is replaced; deduplication forgets earlier sends")
+		w.stored = old.stored
+	}
+	return s.put(ctx, w)
+}
+
+// provideFor makes a data key for the newest version of a key, unless there is one. A file
+// that does not open the common data key makes none.
 func (s *Store) provideFor(ctx context.Context, k *Key) error {
-	if !k.Enabled || s.ring.Load().sealing[k.Name] != nil {
+	r := s.ring.Load()
+	if common, _ := r.common(); common == nil || !k.Enabled || r.sealing[k.Name] != nil {
 		return nil
 	}
 	return s.put(ctx, wrap(randomID(), randomKey(), k, k.Newest().Number))

@@ -60,8 +60,19 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 		}
 		return err
 	}
-	err := s.inTurn(ctx, s.load, s.provide, rewrapAll, report)
+	err := s.inTurn(ctx, s.load, s.giveUpCommon, s.provide, rewrapAll, report)
 	return res, err
+}
+
+// giveUpCommon replaces the common data key if the server's key has left its material
+// behind. A file that is only out of date must not replace it.
+func (s *Store) giveUpCommon(ctx context.Context) error {
+	r := s.ring.Load()
+	d, server := r.keys[commonID], r.file.server()
+	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {
+		return nil
+	}
+	return s.makeCommon(ctx, r)
 }
 
 func (k *Key) unneeded(stored []wrapped) []int {

@@ -84,25 +84,26 @@ func (r *ring) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err err
 	if k, err = r.file.keyOf(q); k == nil || err != nil {
 		return nil, nil, hasher, err
 	}
-	if sealer = r.sealing[k.Name]; sealer != nil && sealer.err != nil {
-		// Messages under the wrong material would be lost once the right file is back.
+	// Messages under the wrong material would be lost once the right file is back.
+	if sealer = r.sealing[k.Name]; sealer == nil {
+		_, unusable = r.common()
+	} else if sealer.err != nil {
 		unusable = sealer.err
 	}
 	return k, sealer, hasher, unusable
 }
 
-// common returns the common data key. It returns nil if one is to be made:
-// there is none, or the server's key has left its material behind. A file that is only out
-// of date must not replace it.
+// common returns the common data key, or nil if one is to be made. An error means that the
+// file may be the wrong one.
 func (r *ring) common() (*dataKey, error) {
-	d, server := r.keys[commonID], r.file.server()
-	switch {
-	case d != nil && d.err == nil && d.stored != 0:
-		return d, nil
-	case d == nil || d.err == nil || d.stored == 0 || d.Key != server.Name || d.Version < server.Newest().Number:
+	switch d := r.keys[commonID]; {
+	case d == nil || d.stored == 0 || d.Key == "":
 		return nil, nil
+	case d.err != nil:
+		return nil, d.err
+	default:
+		return d, nil
 	}
-	return nil, d.err
 }
 
 // open decrypts a stored message in place. The ring must have its key.

@@ -1,6 +1,7 @@
 package encryption
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -130,11 +131,52 @@ func TestWithoutTheRightFile(t *testing.T) {
 	wantCode(t, wrong.want(q, "").KeyError, engine.KeyInvalid)
 	wrong.refuses(q, engine.KeyInvalid)
 	wrong.refuses(fifo, engine.KeyInvalid)
-	// A rotation is the way out if the right file is lost for good.
-	wrong.after(Rotate(wrong.path, ServerName))
+	// A rotation and a rewrap are the way out if the right file is lost for good.
+	wrong.watch()
+	check(t, Rotate(wrong.path, ServerName))
+	must(wrong.Rewrap(t.Context()))
 	wrong.send(fifo, "new")
 	wrong.want(fifo, "new")
 	n.want(q, "sealed")
+}
+
+func TestWrongFileLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	q, own, fifo := n.queue("q", ""), n.queue("own", "own"), n.queue("q.fifo", "")
+	n.send(fifo, "a")
+	path := keyFile(t, NewKey{Name: "own"})
+	check(t, Rotate(path, ServerName))
+	wrong := n.beside(path)
+	for _, q := range []*engine.Queue{q, own, fifo} {
+		wrong.refuses(q, engine.KeyInvalid)
+	}
+
+	right := n.beside(n.path)
+	equal(t, must(right.try(fifo, "a")).Duplicate, true)
+	right.after(Rotate(n.path, ServerName))
+	right.send(q, "m")
+	right.send(own, "m")
+}
+
+// meanwhile is an empty reader that runs a function.
+type meanwhile func()
+
+func (f meanwhile) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
+func TestEncryptionBeginsDuringAnUpload(t *testing.T) {
+	t.Parallel()
+	n, ctx := start(t), t.Context()
+	q := n.queue("q", "none")
+	g := must(n.engine.Reopen(ctx, engine.ActionSend, q.Name, q.ID))
+	body := io.MultiReader(meanwhile(func() { n.setKey(q, "own") }), strings.NewReader("private\x00"))
+	must(g.SendStream(ctx, engine.NewMessage{}, engine.Stream{Reader: body, Length: -1}))
+	stored := n.stored(q)[0]
+	equal(t, stored.Key != 0 && stored.Large.Secret == "", true)
+	lacks(t, must(n.model.Piece(ctx, stored.Large.ID, 0)), "private")
 }
 
 func TestDeduplicationOutlivesEveryChange(t *testing.T) {
