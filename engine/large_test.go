@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"queues/engine"
 )
@@ -244,6 +245,36 @@ func TestReceiveReturnsFewerLargeMessages(t *testing.T) {
 			}
 			if got != step.want {
 				t.Fatalf("got %q, %v; want %q", got, err, step.want)
+			}
+		}
+	})
+}
+
+func TestAttemptWithLargeMessagesIsRepeated(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
+		b.mustStream(strings.Repeat("a", piece+1))
+		b.mustStream(strings.Repeat("b", piece+1))
+		for try := range 2 {
+			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, AttemptID: "x"})
+			if err != nil || len(res.Messages) != 1 || res.Messages[0].Body[0] != 'a' {
+				t.Fatalf("try %d: got %d messages, %v; want the first", try, len(res.Messages), err)
+			}
+		}
+	})
+}
+
+func TestZeroTimeoutUsesUpNoReceiveOfOtherMessages(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
+		redrive := &engine.Redrive{Target: b.to(engine.ActionSend).Name, MaxReceives: 1}
+		b.queue = b.createAs("source", engine.Standard, engine.Settings{MaxMessageBytes: 4 * piece, Redrive: redrive})
+		b.mustStream(strings.Repeat("a", piece+1))
+		b.mustStream(strings.Repeat("b", piece+1))
+		for _, want := range []byte("ab") {
+			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Visibility: new(time.Duration)})
+			if err != nil || len(res.Messages) != 1 || res.Messages[0].Body[0] != want {
+				t.Fatalf("got %d messages, %v; want %c", len(res.Messages), err, want)
 			}
 		}
 	})

@@ -29,7 +29,7 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 	if err := g.throttle(pay); err != nil {
 		return ReceiveResult{}, err
 	}
-	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
+	p.Queue, p.InFlightLimit, p.Max = g.ID, g.engine.options.InFlightLimit, g.mostToClaim(&p)
 	res, err := g.engine.receive(ctx, p)
 	if pay == payLater {
 		_ = g.throttle(payOwed) // never refused

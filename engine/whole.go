@@ -46,6 +46,20 @@ type Carrier struct {
 
 func hasLarge(d Delivery) bool { return d.Large != nil }
 
+// mostToClaim lowers a receive's Max if releasing part of it would do harm: an attempt could
+// not be repeated, and a timeout of zero would make dead letters of messages that nobody got.
+func (g Grant) mostToClaim(p *ReceiveParams) int {
+	hidden := g.VisibilityTimeout
+	if p.Visibility != nil {
+		hidden = *p.Visibility
+	}
+	harmful := p.AttemptID != "" && g.Kind == FIFO || hidden == 0 && g.Redrive != nil
+	if !harmful || g.MaxSize() <= PieceBytes {
+		return p.Max
+	}
+	return min(p.Max, int(max(1, g.engine.options.MaxWhole/g.MaxSize())))
+}
+
 // present gives every delivery a Body. Text that the receiver can carry is read whole, and
 // anything else becomes a [Pointer]. Which of the two never depends on the load: short of
 // memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
