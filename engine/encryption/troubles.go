@@ -15,6 +15,8 @@ const maxPassed = 100_000
 type troubles struct {
 	// version grows whenever a result of [Store.Trouble] may have changed.
 	version, damaged atomic.Uint64
+	// lacking is the result of [Store.Lacking].
+	lacking atomic.Uint64
 
 	mu sync.Mutex
 	// passed has the data key that the last empty receive of a queue passed by.
@@ -42,6 +44,11 @@ func (t *troubles) review(r *ring) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.passed, func(_ engine.QueueID, key engine.KeyID) bool { return r.keys[key].err == nil })
+	if len(r.unreadable) == 0 {
+		t.lacking.Store(0)
+	} else {
+		t.lacking.Store(t.version.Load() + 1)
+	}
 	t.version.Add(1)
 }
 
@@ -59,7 +66,10 @@ func (s *Store) Trouble(q *engine.Queue) (sends, receives error) {
 	return sends, receives
 }
 
-// TroubleVersion changes whenever a result of Trouble may have, for the same queue.
+// Lacking is zero while every data key can be read. Otherwise it changes with the keys.
+func (s *Store) Lacking() uint64 { return s.troubles.lacking.Load() }
+
+// TroubleVersion changes whenever a result of Lacking or Trouble may have, for the same queue.
 func (s *Store) TroubleVersion() uint64 { return s.troubles.version.Load() }
 
 // Status is the state of encryption on this node.

@@ -1,6 +1,7 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -27,7 +28,11 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 	}
 	q.keys = s.keysOf(q.Queue)
+	if lacking := s.lacking(); lacking != q.lacking {
+		q.lacking, q.probed.version, q.probed.unreadable = lacking, 0, ""
+	}
 	f.Keys, q.ArrivedHour = q.keys, 0
+	f.Keys.Receives = cmp.Or(f.Keys.Receives, q.probed.unreadable)
 	for i := range q.hour {
 		m := &q.hour[i]
 		if f.DeadHour == 0 && m.of[Died] > 0 {
@@ -87,6 +92,7 @@ type probed struct {
 	blocked     *notice.Group
 	oneReceiver bool
 	stillThere  time.Time
+	unreadable  string
 }
 
 // A probe costs as much as judging a thousand queues. An update runs one for
@@ -113,7 +119,7 @@ func (q *Queue) probeVersion() uint64 {
 }
 
 func (q *Queue) needsProbe(now time.Time) bool {
-	return q.probed.version != q.probeVersion() && (q.mayBeBlocked(now) || q.mayBeHandled() || q.hasDeadLetterNotice())
+	return q.probed.version != q.probeVersion() && (q.mayBeBlocked(now) || q.mayBeHandled() || q.hasDeadLetterNotice() || q.mayBeUnreadable())
 }
 
 // probe looks closer at the queues that have waited longest for it.
@@ -129,6 +135,9 @@ func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, re
 		}
 		if err == nil && q.mayBeHandled() {
 			q.probed.stillThere, err = s.stillThere(ctx, q)
+		}
+		if err == nil && q.mayBeUnreadable() {
+			q.probed.unreadable, err = s.unreadable(ctx, q.Queue)
 		}
 		switch {
 		case err == nil:

@@ -133,7 +133,7 @@ func (v *View) merge(res engine.StatsResult) (rewired bool) {
 		} else {
 			old := v.Queues[i]
 			if v.Queues[i], q.Sources = q, old.Sources; old.Queue.ID == stats.Queue.ID {
-				q.hour, q.probed = old.hour, old.probed
+				q.hour, q.probed, q.lacking = old.hour, old.probed, old.lacking
 			}
 			rewired = rewired || old.target() != q.target()
 		}

@@ -51,6 +51,8 @@ type Queue struct {
 	probed  probed
 	account notice.Usage
 	keys    notice.Keys
+	// lacking is [Keys.Lacking] when it was last judged.
+	lacking uint64
 	// triage is that of its dead-letter queue.
 	triage triage
 	// due is when it must be judged again, and owner the version of the view that made

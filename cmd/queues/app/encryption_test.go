@@ -94,7 +94,7 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.ask(t, "GET "+q, "", 200, "")
 	r.changeKeys(t, "disable", "own")
 	r.waitOutput(t, "messages under a data key cannot be read")
-	r.ask(t, "GET "+q, "", 200, "Sends fail. "+why)
+	r.ask(t, "GET "+q, "", 200, "Sends fail. Receives pass messages by, and those expire as usual. "+why)
 	r.want(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 400, "KmsDisabled")
 	r.ask(t, "GET /metrics", "", 200, `code="key_unavailable"`)
@@ -116,6 +116,26 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.waitOutput(t, "the previous keys stay in use")
 	r.ask(t, "GET /metrics", "", 200, "queues_encryption_keys_failing 1")
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+}
+
+// A busy queue has no empty receive, and a dead-letter queue no receive at all.
+func TestUnreadableMessagesAreNoticedWithoutAnEmptyReceive(t *testing.T) {
+	t.Parallel()
+	r := run(t, keyed(t))
+	const q = "GET /api/queues/q"
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"old"}`, 200, "")
+	r.want(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"new"}`, 200, "")
+	r.ask(t, q, "", 200, "")
+	r.changeKeys(t, "disable", "own")
+	r.ask(t, q, "", 200, "Receives pass messages by")
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "new")
+	r.ask(t, "GET /metrics", "", 200, `code="key_unavailable"`)
+	r.changeKeys(t, "enable", "own")
+	if got := r.ask(t, q, "", 200, ""); strings.Contains(got, "key_unavailable") {
+		t.Errorf("the notice stays: %s", got)
+	}
 }
 
 func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
