@@ -42,7 +42,7 @@ func parseTree(path string, data []byte) (*yaml.Node, error) {
 	err := d.Decode(&tree)
 	switch {
 	case errors.Is(err, io.EOF) || err == nil && len(tree.Content) != 1:
-		return nil, fmt.Errorf(`%s is empty: remove it, and make one with "queues encryption new"`, path)
+		return nil, fmt.Errorf(`%s is empty: restore it from your copy, or remove it and make a first one with "queues encryption new"`, path)
 	case err != nil:
 		if line := lineOf.FindStringSubmatch(err.Error()); line != nil {
 			path += ":" + line[1]

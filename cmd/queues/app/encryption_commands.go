@@ -3,8 +3,11 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -45,8 +48,14 @@ func (c newEncryptionKey) key() encryption.NewKey {
 }
 
 func (c newEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
-	if err := encryption.AddKey(c.File, c.key()); err != nil {
+	_, before := os.Stat(c.File)
+	switch err := encryption.AddKey(c.File, c.key()); {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%s cannot be created: make its folder first: %w", c.File, err)
+	case err != nil:
 		return err
+	case before != nil: // whoever forgot the flag, or lost the file, must not take this for the server's
+		tell(stderr, []string{c.File + " is a new file: it cannot decrypt messages that were encrypted with another"})
 	}
 	tell(stderr, []string{fmt.Sprintf("%s now has the key %s: keep a copy of the file, apart from the backups", c.File, cmp.Or(c.Name, encryption.ServerName))})
 	return nil

@@ -68,7 +68,8 @@ func TestEncryptionCommands(t *testing.T) {
 	with := func(args string) []string { return append(strings.Fields(args), "--encryption-keys", file) }
 	wantExit(t, exitFailed, "queues encryption new", with("dev --dry-run")...)
 	wantExit(t, exitFailed, "does not exist", with("encryption rotate")...)
-	wantExit(t, exitOK, "the key server", with("encryption new")...)
+	wantExit(t, exitOK, "is a new file", with("encryption new")...)
+	wantExit(t, exitFailed, "make its folder", "encryption", "new", "--encryption-keys", filepath.Join(file+".d", "keys"))
 	wantExit(t, exitFailed, "already", with("encryption new")...)
 	wantExit(t, exitUsage, "an alias is", with("encryption new own --alias mine")...)
 	wantExit(t, exitUsage, "needs a name", with("encryption new --account 000000000001")...)
