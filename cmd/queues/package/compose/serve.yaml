@@ -7,6 +7,8 @@ services:
     pull_policy: never # see "queues guide install"
     environment:
       QUEUES_KEYS: /keys/keys.yaml
+      # To encrypt messages, add the next line, and "run --rm queues encryption new" once.
+      # QUEUES_ENCRYPTION_KEYS: /keys/encryption.yaml
     # Add TLS before you open these to other machines: see "queues guide network".
     ports:
       - 127.0.0.1:9324:9324
