@@ -20,9 +20,9 @@ import (
 	"queues/integration/torture/wire"
 )
 
-// leaveLargeBody returns the data folder of a killed server with one large message. Its
-// queue encrypts or not.
-func leaveLargeBody(t *testing.T, encrypts string) (*torture, string) {
+// leaveMessage returns the data folder of a killed server with one message of so many
+// markers. Its queue encrypts or not.
+func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string) {
 	t.Helper()
 	part := &torture{server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 0))}
 	if err := part.encrypt(); err != nil {
@@ -45,7 +45,7 @@ func leaveLargeBody(t *testing.T, encrypts string) (*torture, string) {
 			"QueueName": "q", "Attributes": map[string]string{"SqsManagedSseEnabled": encrypts}, "tags": map[string]string{"queues:max-size": "8MiB"},
 		}),
 		c.Call(t.Context(), "SendMessage", wire.Args{
-			"QueueUrl": wire.QueueURL("q"), "MessageBody": key + "|" + strings.Repeat(load.Marker, 90_000),
+			"QueueUrl": wire.QueueURL("q"), "MessageBody": key + "|" + strings.Repeat(load.Marker, markers),
 		}),
 	} {
 		if a.Outcome != history.Done {
@@ -58,7 +58,7 @@ func leaveLargeBody(t *testing.T, encrypts string) (*torture, string) {
 // TestPlainTextIsFound has a real server write plain text in spite of its keys.
 func TestPlainTextIsFound(t *testing.T) {
 	t.Parallel()
-	part, data := leaveLargeBody(t, "false")
+	part, data := leaveMessage(t, "false", 1) // with keys, pieces are never plain
 	if _, err := part.contentsOf(t.Context(), data); !errors.Is(err, contents.ErrPlainText) || !strings.Contains(err.Error(), "queues.db") {
 		t.Errorf("got %v, want plain text in the data", err)
 	}
@@ -74,7 +74,7 @@ func TestPlainTextIsFound(t *testing.T) {
 // TestEncryptedCanFail feeds damaged data to the judge of the encrypted parts.
 func TestEncryptedCanFail(t *testing.T) {
 	t.Parallel()
-	part, data := leaveLargeBody(t, "true")
+	part, data := leaveMessage(t, "true", 90_000)
 	judge := func(t *testing.T, damage string) (contents.Found, error) {
 		t.Helper()
 		dir := t.TempDir()

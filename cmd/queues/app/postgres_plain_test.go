@@ -45,6 +45,7 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 	ok(err)
 	t.Cleanup(func() { server.Close() })
 	node := nodeOf(Database{server.URL(), "queues"})
+	keyless := run(t, node) // only such a node writes plain pieces
 	node.EncryptionKeys = filepath.Join(t.TempDir(), "keys.yaml")
 	ok(encryption.AddKey(node.EncryptionKeys, encryption.NewKey{}))
 	a, b := run(t, node), run(t, node)
@@ -52,7 +53,7 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 	a.want(t, "CreateQueue", fmt.Sprintf(create, "secret.fifo", ""), http.StatusOK, "secret")
 	a.want(t, "CreateQueue", fmt.Sprintf(create, "open.fifo", `,"SqsManagedSseEnabled":"false"`), http.StatusOK, "open")
 	// The open queue proves that the search finds what is there.
-	hidden, shown := sendMarked(t, a, "secret.fifo", "hidden-"), sendMarked(t, a, "open.fifo", "shown-")
+	hidden, shown := sendMarked(t, a, "secret.fifo", "hidden-"), sendMarked(t, keyless, "open.fifo", "shown-")
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"secret.fifo","MaxNumberOfMessages":2}`, http.StatusOK, "hidden-piecehidden-piece")
 
 	c, err := pgx.Connect(ctx, server.URL())
@@ -74,7 +75,7 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 		_, err := c.PgConn().CopyTo(ctx, &tables, "copy queues."+name+" to stdout")
 		ok(err)
 	}
-	for _, r := range []*running{a, b} {
+	for _, r := range []*running{a, b, keyless} {
 		ok(r.end(t))
 	}
 	ok(server.Stop())
