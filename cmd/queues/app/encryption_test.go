@@ -92,7 +92,7 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
 	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"{\"a\":\"kept\"}"}`, 200, "")
 	r.ask(t, "GET "+q+"/messages?find=kept", "", 200, "kept")
-	r.ask(t, "GET "+q, "", 200, "")
+	wantExit(t, exitOK, "Encrypted by   own", "show", "q", "--table", "--admin", r.AdminAddr())
 	r.changeKeys(t, "disable", "own")
 	r.waitOutput(t, "messages under a data key cannot be read")
 	r.ask(t, "GET "+q, "", 200, "Sends fail. Receives pass messages by, and those expire as usual. "+why)

@@ -55,6 +55,7 @@ type queue struct {
 	// Lists do not have the rest.
 	Consumers    []consumerView
 	URL, ARN     string
+	EncryptedBy  string `json:"encrypted_by"`
 	Sources      []string
 	FirstExpires time.Time `json:"first_expires"`
 	Settings     struct {

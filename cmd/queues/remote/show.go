@@ -146,6 +146,7 @@ func (s *session) printQueue(q *queue) {
 	s.out.facts(
 		cells("URL", q.URL),
 		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
+		cells("Encrypted by", q.EncryptedBy),
 		cells("Declared in", strings.TrimSuffix(q.Declared.Owner+": "+strings.Join(q.Declared.Settings, ", "), ": ")),
 		cells("Consumed by", strings.Join(consumers, "; ")),
 		cells("Dead letters to", target),

@@ -969,6 +969,7 @@ components:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
         tags: {type: object, additionalProperties: {type: string}}
+        encrypted_by: {type: string, description: The key that encrypts new messages. Absent if they stay plain.}
         lifted:
           type: object
           additionalProperties: false

@@ -18,6 +18,7 @@ type QueueDetail struct {
 	Settings     Settings          `json:"settings"`
 	Tags         map[string]string `json:"tags"`
 	Lifted       Lifted            `json:"lifted,omitzero"`
+	EncryptedBy  string            `json:"encrypted_by,omitempty"`
 	URL          string            `json:"url"`
 	ARN          string            `json:"arn"`
 	Created      string            `json:"created"`
@@ -54,6 +55,9 @@ func (s *scene) detail(q *survey.Queue) *QueueDetail {
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
 		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
 		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []Caller{}, Can: s.can(q.Queue),
+	}
+	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
+		d.EncryptedBy = q.Queue.EncryptionKey()
 	}
 	if len(q.Queue.Tags) > 0 && s.api.engine.May(s.ctx, s.who, engine.ActionListTags, q.Queue) {
 		d.Tags = q.Queue.Tags

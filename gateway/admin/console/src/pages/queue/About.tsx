@@ -44,6 +44,12 @@ export function About({ queue }: { queue: Queue }) {
           ))}
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{dead_letters ? `after ${count(dead_letters.max_receives, 'receive')}` : 'none'}</dd>
+          {queue.encrypted_by && (
+            <>
+              <dt title="KmsMasterKeyId">Encrypted by</dt>
+              <dd>{queue.encrypted_by}</dd>
+            </>
+          )}
           {queue.kind === 'fifo' && (
             <>
               <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
