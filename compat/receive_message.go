@@ -16,11 +16,10 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 	if err != nil {
 		return Result{}, err
 	}
-	p, err := receiveParams(q.Queue, in)
-	if err != nil {
+	p := engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait, Receiver: c.Receiver, Carrier: engine.Carrier{BaseURL: c.BaseURL}}
+	if err := readReceive(&p, q.Queue, in); err != nil {
 		return Result{}, err
 	}
-	p.Receiver, p.Carrier.BaseURL = c.Receiver, c.BaseURL
 	res, failure := q.Receive(ctx, p)
 	if failure != nil && q.Kind == engine.FIFO && engine.ErrorCode(failure) == engine.InFlightLimit {
 		failure = nil // a FIFO queue at its limit returns no messages
@@ -31,36 +30,40 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 	if len(res.Messages) == 0 {
 		return Result{Output: &protocol.ReceiveMessageOutput{}}, nil
 	}
+	return answerReceive(q, in, res.Messages), nil
+}
+
+// answerReceive is a function of its own to keep the stack of a waiting receive small.
+func answerReceive(q engine.Grant, in *protocol.ReceiveMessageInput, messages []engine.Delivery) Result {
 	system := selectNames(slices.Concat(in.AttributeNames, in.MessageSystemAttributeNames))
 	user := selectNames(in.MessageAttributeNames)
-	out := &protocol.ReceiveMessageOutput{Messages: make([]protocol.Message, len(res.Messages))}
-	for i := range res.Messages {
-		out.Messages[i] = received(q.Queue, &res.Messages[i], system, user)
+	out := &protocol.ReceiveMessageOutput{Messages: make([]protocol.Message, len(messages))}
+	for i := range messages {
+		out.Messages[i] = received(q.Queue, &messages[i], system, user)
 	}
 	return Result{Output: out, Undo: func(ctx context.Context) {
 		// If the release fails, the messages return when their timeout expires.
-		_ = q.Release(ctx, res.Messages)
-	}}, nil
+		_ = q.Release(ctx, messages)
+	}}
 }
 
-// receiveParams validates a receive and fills in the queue's defaults.
-func receiveParams(q *engine.Queue, in *protocol.ReceiveMessageInput) (engine.ReceiveParams, *protocol.Error) {
-	p := engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait}
+// readReceive validates the members of a receive, and puts those that are given into p.
+func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *protocol.ReceiveMessageInput) *protocol.Error {
 	if n := in.MaxNumberOfMessages; n != nil {
 		if !rangeMaxNumberOfMessages.holds(int64(*n)) {
-			return p, invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
+			return invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
 		}
 		p.Max = int(*n)
 	}
 	if n := in.WaitTimeSeconds; n != nil {
 		if !rangeReceiveMessageWaitTimeSeconds.holds(int64(*n)) {
-			return p, invalid(*n, "WaitTimeSeconds", "Must be >= 0 and <= 20, if provided.")
+			return invalid(*n, "WaitTimeSeconds", "Must be >= 0 and <= 20, if provided.")
 		}
 		p.Wait = time.Duration(*n) * time.Second
 	}
 	if n := in.VisibilityTimeout; n != nil {
 		if !rangeVisibilityTimeout.holds(int64(*n)) {
-			return p, invalid(*n, "VisibilityTimeout", "Must be >= 0 and <= 43200, if provided.")
+			return invalid(*n, "VisibilityTimeout", "Must be >= 0 and <= 43200, if provided.")
 		}
 		hide := time.Duration(*n) * time.Second
 		p.Visibility = &hide
@@ -69,11 +72,11 @@ func receiveParams(q *engine.Queue, in *protocol.ReceiveMessageInput) (engine.Re
 	if id := in.ReceiveRequestAttemptID; id != nil && q.Kind == engine.FIFO {
 		if !engine.ValidID(*id) {
 			const member = "ReceiveRequestAttemptId"
-			return p, invalid(*id, member, member+textBadID+".")
+			return invalid(*id, member, member+textBadID+".")
 		}
 		p.AttemptID = *id
 	}
-	return p, nil
+	return nil
 }
 
 // received returns the wire form of one delivery.

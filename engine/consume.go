@@ -74,7 +74,7 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
-	res, err := g.engine.claim(ctx, p)
+	res, err := g.engine.claim(ctx, &p)
 	if g.engine.Guarded() {
 		// The target's answer can do both anyway.
 		g.engine.sealer.sealAll(res.Messages, mayAcknowledge|mayChangeVisibility)

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"slices"
 	"time"
 )
 
@@ -30,7 +29,7 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 		return ReceiveResult{}, err
 	}
 	p.Queue, p.InFlightLimit, p.Max = g.ID, g.engine.options.InFlightLimit, g.mostToClaim(&p)
-	res, err := g.engine.receive(ctx, p)
+	res, err := g.engine.receive(ctx, &p)
 	if pay == payLater {
 		_ = g.throttle(payOwed) // never refused
 	}
@@ -47,15 +46,17 @@ func (g Grant) Receive(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 // store.
 const retryPause = time.Second
 
-func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
+// receive avoids copies of its parameters and results. If the stack of a waiting receive
+// outgrows 8 KiB, its memory grows by a third; "make regression" measures it.
+func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResult, err error) {
 	if p.Wait <= 0 || !e.park() {
-		res, err := e.receiveNow(ctx, p)
+		res, err = e.receiveNow(ctx, p)
 		res.Short = p.Wait > 0
 		return res, err
 	}
 	defer func() { <-e.parked }()
 
-	over := e.clock.BeginReceive(ctx, p)
+	over := e.clock.BeginReceive(ctx, *p)
 	defer over.Stop()
 	x := e.wakeups.join(p.Queue, p.Max)
 	more := false
@@ -64,7 +65,7 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 		if !e.wakeups.look(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
 		}
-		res, err := e.claim(ctx, p)
+		res, err = e.claim(ctx, p)
 		if waited && err != nil && e.options.Nodes != nil && ErrorCode(err) == Unavailable {
 			// The database may be back before the wait is over. If not, the last attempt
 			// returns the error.
@@ -85,7 +86,7 @@ func (e *Engine) receive(ctx context.Context, p ReceiveParams) (ReceiveResult, e
 		case over.C():
 			p.waiting(false)
 			// A message that arrived right at the deadline still counts.
-			res, err := e.claim(ctx, p)
+			res, err = e.claim(ctx, p)
 			more = res.More || err != nil
 			return res, err
 		case e.wakeups.drained:
@@ -118,7 +119,7 @@ func (e *Engine) park() bool {
 }
 
 // receiveNow receives without waiting.
-func (e *Engine) receiveNow(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
+func (e *Engine) receiveNow(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
 	res, err := e.claim(ctx, p)
 	if err == nil && res.Limited && p.Wait <= 0 {
 		return ReceiveResult{}, &Error{Code: InFlightLimit, Text: "too many messages of the queue are in flight"}
@@ -128,8 +129,8 @@ func (e *Engine) receiveNow(ctx context.Context, p ReceiveParams) (ReceiveResult
 
 // claim receives from the store and seals the handles. Claims for a context
 // that ended meanwhile are undone.
-func (e *Engine) claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error) {
-	res, err := e.store.Receive(ctx, p)
+func (e *Engine) claim(ctx context.Context, p *ReceiveParams) (ReceiveResult, error) {
+	res, err := e.store.Receive(ctx, *p)
 	if err != nil {
 		return ReceiveResult{}, err
 	}
@@ -143,8 +144,10 @@ func (e *Engine) claim(ctx context.Context, p ReceiveParams) (ReceiveResult, err
 		return ReceiveResult{}, err
 	}
 	e.sealer.sealAll(res.Messages, plainHandle)
-	if slices.ContainsFunc(res.Messages, hasLarge) {
-		return e.present(ctx, p, res)
+	for i := range res.Messages {
+		if res.Messages[i].Large != nil {
+			return e.present(ctx, p, res)
+		}
 	}
 	return res, nil
 }

@@ -44,8 +44,6 @@ type Carrier struct {
 	Fits func(*Delivery) bool
 }
 
-func hasLarge(d Delivery) bool { return d.Large != nil }
-
 // mostToClaim lowers a receive's Max if releasing part of it would do harm: an attempt could
 // not be repeated, and a timeout of zero would make dead letters of messages that nobody got.
 func (g Grant) mostToClaim(p *ReceiveParams) int {
@@ -64,7 +62,7 @@ func (g Grant) mostToClaim(p *ReceiveParams) int {
 // anything else becomes a [Pointer]. Which of the two never depends on the load: short of
 // memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
 // ones and releases the rest, so a FIFO queue stays in order.
-func (e *Engine) present(ctx context.Context, p ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
+func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
 	most, all := e.options.MaxWhole, res.Messages
 	if p.Carrier.MaxWhole > 0 {
 		most = min(most, p.Carrier.MaxWhole)
