@@ -59,14 +59,19 @@ func startUnread(t *testing.T, args ...string) (p *process, log *bufio.Reader, h
 func (p *process) send(t *testing.T, total int) {
 	t.Helper()
 	const clients = 16
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients}, Timeout: patience}
-	defer client.CloseIdleConnections()
-	if err := callPlainly(client, p.url, "CreateQueue", `{"QueueName":"jobs"}`); err != nil {
+	// A shared pool dials spare connections, and may first use one just as the server's
+	// header timeout closes it.
+	newClient := func() *http.Client { return &http.Client{Transport: &http.Transport{}, Timeout: patience} }
+	first := newClient()
+	defer first.CloseIdleConnections()
+	if err := callPlainly(first, p.url, "CreateQueue", `{"QueueName":"jobs"}`); err != nil {
 		t.Fatal(err)
 	}
 	var all sync.WaitGroup
 	for range clients {
 		all.Go(func() {
+			client := newClient()
+			defer client.CloseIdleConnections()
 			for range total / clients {
 				if err := callPlainly(client, p.url, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"x"}`); err != nil {
 					t.Error(err)
