@@ -29,7 +29,11 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 	}
 	q.keys = s.keysOf(q.Queue)
 	if lacking := s.lacking(); lacking != q.lacking {
-		q.lacking, q.probed.version, q.probed.unreadable = lacking, 0, ""
+		// The finding stays until the next probe. Otherwise each reload would hide the notice.
+		q.lacking, q.probed.version = lacking, 0
+	}
+	if !q.mayBeUnreadable() {
+		q.probed.unreadable = ""
 	}
 	f.Keys, q.ArrivedHour = q.keys, 0
 	f.Keys.Receives = cmp.Or(f.Keys.Receives, q.probed.unreadable)
