@@ -175,19 +175,27 @@ func (x *Exchange) Take(size int64) bool {
 // failure it undoes the request's claim. It never fails for a small response or for a
 // request that cannot be undone.
 func (x *Exchange) HoldAnswer(size int) *Refusal {
-	n := max(0, int64(size)-x.prepaid)
-	if n > maxUnheld && x.Undo != nil {
-		if !x.s.memory.reserve(n) {
-			x.takeBack()
-			x.refusal = noMemory
-			return noMemory
-		}
-	} else {
+	if x.hold(int64(size)) {
+		return nil
+	}
+	x.takeBack()
+	x.refusal = noMemory
+	return noMemory
+}
+
+// hold takes the lock because a store may still call Take for a receive that was abandoned.
+func (x *Exchange) hold(size int64) bool {
+	x.room.Lock()
+	defer x.room.Unlock()
+	n := max(0, size-x.prepaid)
+	if n <= maxUnheld || x.Undo == nil {
 		x.s.memory.force(n)
+	} else if !x.s.memory.reserve(n) {
+		return false
 	}
 	x.held += n
 	x.prepaid += n
-	return nil
+	return true
 }
 
 // Borrow reserves n bytes of the memory budget until Return.
