@@ -387,6 +387,9 @@ type ReceiveParams struct {
 	// AttemptID makes the receive repeatable, on FIFO queues only; empty for
 	// none.
 	AttemptID string
+	// NoRedrive returns messages that are over their receive limit instead of moving
+	// them, on FIFO queues only. Other receives and Sweep may still move them.
+	NoRedrive bool
 	// Unreadable lists data keys in ascending order. The receive passes their messages
 	// by, and on a FIFO queue those behind them in their groups. They count no receive,
 	// stay visible in Counts and Peek, and expire and move as usual. A receive that does

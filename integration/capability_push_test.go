@@ -173,7 +173,7 @@ var capsOfPush = []capability{
 	}},
 	{"113", "ARetryWaitsInFlight", func(c *capClient) {
 		e, q := c.endpoint(), c.queue()
-		capPushSetting(c, "retryDelaySeconds", 0, 0, 43_200)
+		capPushSetting(c, "retryDelaySeconds", "null", 0, 43_200)
 		q.put("a").subscribe(capAtOnce + "retryDelaySeconds: 7").ok()
 		e.gets("a").answer("a: retry")
 		q.counts(0, 1, 0)

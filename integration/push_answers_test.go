@@ -144,25 +144,16 @@ func TestPush410Pauses(t *testing.T) {
 	})
 }
 
-func TestPushBreakerOpensWithoutRaisingReceiveCount(t *testing.T) {
+func TestPushOutageReportedAsRetriesIsFailing(t *testing.T) {
 	withPush(t, "standard", args{"batchSize": 1}, func(t *testing.T, r *pushRig) {
 		r.send("a b c d e f g h i j")
-		failures := 0
-		for ; failures < 10 && r.subscription("GET", "", nil, 200).State != "failing"; failures++ {
-			r.next().answer(500, "")
-		}
-		for range 3 { // probes
-			r.next().answer(500, "")
+		for range 9 {
+			p := r.next()
+			p.retry(p.Messages[0].Body)
 		}
 		r.wantState("failing endpoint_failing")
-		burnt := 0
 		for range 10 {
-			p := r.next()
-			burnt += p.Messages[0].ReceiveCount - 1
-			p.answer(204, "")
-		}
-		if burnt > failures {
-			t.Errorf("%d receives were counted, but the breaker opened after %d", burnt, failures)
+			r.next().answer(204, "")
 		}
 		r.wantState("active")
 		r.wantEmpty()

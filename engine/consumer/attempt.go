@@ -23,7 +23,9 @@ const (
 type attempt struct {
 	*dispatcher
 	// size is how many messages to claim.
-	size              int
+	size int
+	// round is the length of the limiter's streak at the claim.
+	round             int
 	probe, dueUnknown bool
 	reservation       reservation
 	// snapshot is the queue at the time of the claim.
@@ -50,9 +52,14 @@ func (a *attempt) execute(ctx context.Context, slot Slot) {
 		a.record(&res, rec, 0)
 		return
 	}
-	s := a.settlement(b.Messages, &res, a.updateLimiter(b.Messages, &res))
+	s := a.settlement(b.Messages, &res)
+	a.updateLimiter(b.Messages, s)
 	s.settle()
-	rec.Tally, rec.RetryIn, rec.Probe = s.tally, s.retryIn, a.probe
+	rec.Tally = s.tally
+	rec.Probe = a.probe
+	if s.retryIn != nil {
+		rec.RetryIn = *s.retryIn
+	}
 	a.record(&res, rec, s.lag)
 }
 
@@ -116,20 +123,24 @@ func (c *consumer) addDelivering(n int) {
 	c.delivering += n
 }
 
-// updateLimiter passes a result to the limiter, and returns the action for messages without
-// an outcome.
-func (a *attempt) updateLimiter(batch []engine.Delivery, res *Result) Action {
-	now, settings, action := a.clock.Now(), &a.config.Settings, Undo
+// addressChanged reports whether the consumer has got another address since the claim.
+// Failures of the old one do not count.
+func (a *attempt) addressChanged() bool { return a.spec.Load().Address != a.config.Address }
+
+// updateLimiter tells the limiter how a batch ended.
+func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
+	now := a.clock.Now()
+	settings := &a.config.Settings
+	res := s.result
 	a.mu.Lock()
 	l := &a.limiter
-	before, quiet := l.State, now.Sub(l.LastErrorAt) > maxWait
+	before := l.State
+	quiet := now.Sub(l.LastErrorAt) > 2*maxWait
 	switch {
-	case res.Kind == Answered:
-		l.succeeded(settings, batch, a.more || a.batcher.wanted > 0, now)
-		action = Ack
-	case a.spec.Load().Address != a.config.Address: // ignore failures of the old address
-	case l.failed(settings, batch, res, a.probe, now):
-		action = Retry
+	case s.succeeded:
+		l.succeeded(settings, s.ack, a.more || a.batcher.wanted > 0, now)
+	case !a.addressChanged():
+		l.failed(settings, batch, res, a.round, now)
 	}
 	if limit := a.registry.options.AutoPause; limit > 0 && l.failingFor(limit) {
 		l.enter(Paused, ReasonEndpointFailing, now)
@@ -137,11 +148,11 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, res *Result) Action {
 	after := l.health
 	a.mu.Unlock()
 
-	text := res.Text
+	text := failureText(res)
 	if res.Quoted {
 		text = `not logged, since it may quote a message: see "queues consumers" or the console`
 	}
-	if res.Kind != Answered {
+	if !s.succeeded {
 		level := slog.LevelDebug
 		if quiet {
 			level = slog.LevelInfo
@@ -150,12 +161,11 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, res *Result) Action {
 	}
 	switch after.State {
 	case before:
-		return action
+		return
 	case Active:
 		a.log.Info("a consumer delivers again")
 	default:
 		a.log.Warn("a consumer has stopped delivering; messages wait in the queue", slog.Any("state", after.State), slog.String("reason", after.Reason), slog.String("error", text))
 	}
 	signal(a.changed)
-	return action
 }

@@ -14,7 +14,13 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	var res engine.ReceiveResult
 	q, err := a.open(ctx, engine.ActionReceive)
 	if err == nil {
-		res, err = q.Claim(ctx, engine.ReceiveParams{Max: a.size, Visibility: new(a.config.Settings.Timeout + ClaimMargin), Receiver: &a.reservation, Carrier: a.carrier()})
+		res, err = q.Claim(ctx, engine.ReceiveParams{
+			Max:        a.size,
+			Visibility: new(a.config.Settings.Timeout + ClaimMargin),
+			NoRedrive:  a.config.Settings.Exhausted == ExhaustedStopGroup,
+			Receiver:   &a.reservation,
+			Carrier:    a.carrier(),
+		})
 	}
 	a.snapshot, a.claimed = q.Queue, a.clock.Now()
 	rest := settlement{attempt: a}
@@ -31,6 +37,10 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	defer a.mu.Unlock()
 	a.more, a.shortage = res.More, shortage{}
 	a.batcher.end(&res, a.size, a.dueUnknown)
+	if len(batch) > 0 && len(rest.undo) > 0 {
+		// Their window has ended. In a new one, a failing message could get ahead of them again.
+		a.batcher.urgent = true
+	}
 	if err != nil {
 		a.claimFailed(err)
 	} else if a.here {
@@ -129,7 +139,7 @@ func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []eng
 		return nil
 	}
 	settings := &a.config.Settings
-	from, to, bytes := 0, 0, 0
+	to, bytes := 0, 0
 	for i := range claimed {
 		if bytes += settings.Size(&claimed[i]); i == 0 || bytes <= settings.BatchBytes {
 			to++
@@ -137,20 +147,20 @@ func (a *attempt) selectBatch(claimed []engine.Delivery, rest *settlement) []eng
 	}
 	a.mu.Lock()
 	a.sizeLimit = int(max(1, min(MaxBatchSize, int64(settings.BatchBytes)*int64(len(claimed))/int64(max(bytes, 1)))))
-	if a.probe {
-		from = a.limiter.chooseProbe(claimed, a.snapshot.Kind == engine.FIFO)
-		to = from + 1
-	} else if n, singles := a.limiter.batchable(claimed); n < to {
-		to, a.singles = n, singles
-	} else if a.singles > 0 && a.limiter.isolated(&claimed[0]) {
+	n, singles := a.limiter.batchable(claimed)
+	switch {
+	case n < to:
+		to = n
+		a.singles = singles
+	case a.singles > 0 && a.limiter.isolated(&claimed[0]):
 		a.singles--
-	} else {
+	default:
 		a.singles = 0
 	}
 	a.mu.Unlock()
-	if to-from == len(claimed) {
+	if to == len(claimed) {
 		return claimed
 	}
-	rest.undo = slices.Concat(rest.undo, claimed[:from], claimed[to:])
-	return slices.Clone(claimed[from:to])
+	rest.undo = append(rest.undo, claimed[to:]...)
+	return slices.Clone(claimed[:to])
 }

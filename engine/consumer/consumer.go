@@ -35,6 +35,8 @@ type consumer struct {
 	// inFlight counts the batches between claim and settlement. delivering counts those that
 	// the target has.
 	inFlight, delivering int
+	// releases are ordered by due time.
+	releases []delayedRelease
 	// stats holds the parts of the status that deliveries update. Recent is oldest first.
 	stats Status
 }
@@ -54,7 +56,9 @@ func (c *consumer) change(spec *Spec) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.spec.Store(spec)
-	c.limiter.until, c.limiter.probes = time.Time{}, 0 // the change may have fixed the endpoint
+	// The change may have fixed the endpoint.
+	c.limiter.until = time.Time{}
+	c.limiter.streak.length = min(c.limiter.streak.length, failingStreak)
 	c.stopDispatcher()
 	signal(c.changed)
 }
@@ -100,7 +104,9 @@ func (c *consumer) run() {
 	c.clock.Outside(true)
 	c.attempts.Wait()
 	c.clock.Outside(false)
-	c.logStoreError(c.registry.writing.ctx, c.publish(c.registry.writing.ctx))
+	writing := c.registry.writing.ctx
+	_, err := c.releaseDue(writing, c.clock.Now().Add(MaxDelay))
+	c.logStoreError(writing, errors.Join(err, c.publish(writing)))
 	l.want(c, false)
 }
 
@@ -131,14 +137,17 @@ func (c *consumer) startDispatcher(spec *Spec, l *lease) {
 	}
 }
 
-// maintain updates the stored state, and returns when to do so again.
+// maintain makes the due releases and updates the stored state. It returns when to do so
+// again; zero for no fixed time.
 func (c *consumer) maintain(ctx context.Context) time.Time {
-	stopped, err := c.checkGroups(ctx)
-	err = errors.Join(err, c.publish(ctx))
-	if c.logStoreError(ctx, err); stopped || err != nil {
-		return c.clock.Now().Add(maintainInterval)
+	next, releaseErr := c.releaseDue(ctx, c.clock.Now())
+	stopped, groupsErr := c.checkGroups(ctx)
+	err := errors.Join(releaseErr, groupsErr, c.publish(ctx))
+	c.logStoreError(ctx, err)
+	if stopped || err != nil {
+		return earlier(next, c.clock.Now().Add(maintainInterval))
 	}
-	return time.Time{}
+	return next
 }
 
 func (c *consumer) logStoreError(ctx context.Context, err error) {

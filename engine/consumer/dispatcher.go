@@ -166,7 +166,7 @@ func (d *dispatcher) startAttempt(ctx context.Context) {
 	if err != nil {
 		if ctx.Err() == nil {
 			d.log.Debug("the target of a consumer takes no batch", slog.Any("error", err))
-			await(ctx, d.clock, d.clock.Now().Add(firstProbe), nil, nil)
+			await(ctx, d.clock, d.clock.Now().Add(maxProbeWait), nil, nil)
 		}
 		return
 	}
@@ -208,14 +208,15 @@ func (d *dispatcher) newAttempt() *attempt {
 	if next, _ := d.next(d.clock.Now()); next != stepClaim {
 		return nil
 	}
-	a := &attempt{dispatcher: d, size: d.sizeLimit, probe: d.limiter.State == Failing, reservation: reservation{share: &d.memory}}
-	switch {
-	case a.probe:
-		a.size = min(a.size, d.limiter.probeCandidates())
-	case d.singles > 0:
+	a := &attempt{
+		dispatcher:  d,
+		size:        min(d.sizeLimit, d.config.Settings.BatchSize),
+		round:       d.limiter.streak.length,
+		probe:       d.limiter.State == Failing,
+		reservation: reservation{share: &d.memory},
+	}
+	if a.probe || d.singles > 0 {
 		a.size = 1
-	default:
-		a.size = min(a.size, d.config.Settings.BatchSize)
 	}
 	if a.size > 1 {
 		a.reservation.maxBytes = max(2*int64(d.config.Settings.BatchBytes), 1<<20)

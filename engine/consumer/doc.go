@@ -12,22 +12,31 @@
 //     no visibility time, and pull receives can take the messages meanwhile.
 //   - A window is an upper bound. It relies on the queue's counts, so a batch may be sent
 //     early, for example while messages wait in a locked FIFO group.
-//   - A batch that never reached the target does not count as a receive, nor does a failed
-//     probe. Failures before the circuit breaker opens do count: at first a broken endpoint
-//     looks the same as bad messages.
-//   - Bad messages must not stop a healthy endpoint. Repeated failures of the same messages
-//     do not open the breaker, a message that failed twice is delivered alone, and probes
-//     try different messages. If all candidates for a probe are bad, the consumer stays
-//     failing until it is resumed.
 //   - A FIFO group is stopped by keeping its first message in flight. All nodes and pull
-//     receives respect that, and no redrive moves the message. Stopping needs a write after
-//     the last attempt, so it survives a kill only if the redrive allows one more receive.
+//     receives respect that, and no redrive moves the message. A consumer that stops groups
+//     claims without the redrive, so a kill before that write lets no message overtake.
 //   - All consumers that can run on any node share one lease, so renewals do not grow with
 //     their number. The lease only limits concurrency. The claim prevents two holders of
 //     one message.
 //   - Three events cause no notification and are polled: a send to a ready FIFO group, the
 //     removal of a stopped group's first message, and the expiry of a lease.
 //   - State changes are stored. The delivery history is not.
+//
+// # Failures
+//
+// A broken endpoint and a run of bad messages look the same, so the consumer does not try to
+// tell them apart. It follows three rules that are right for both:
+//
+//  1. A message that fails waits for its retry, longer each time. After two failed batches it
+//     goes alone. A batch that was throttled or never arrived costs no receive.
+//  2. While nothing succeeds, the consumer slows down, until it sends one message a second.
+//     Without a connection it tries once a minute.
+//  3. While nothing succeeds, only the messages that were in flight at first may run out of
+//     retries, and one more a minute. For the others the last receive does not count.
+//
+// The price: a long outage leaves many messages with one receive to go.
+//
+// # Locks
 //
 // The lock order is registry, consumer, then lease or budget. No lock is held during a call
 // to the store or a target.

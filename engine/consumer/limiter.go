@@ -2,74 +2,94 @@ package consumer
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"queues/engine"
 )
 
 const (
-	// breakerFailures is the number of consecutive failures that open the circuit breaker.
-	breakerFailures = 5
-	// firstWait is the backoff after the first failure. It then doubles. The waits before the
-	// breaker opens total less than failedDelay, so with a backlog it opens before any message
-	// fails twice.
-	firstWait   = 50 * time.Millisecond
-	failedDelay = time.Second
-	// The wait for a probe doubles from firstProbe to maxWait.
-	firstProbe, maxWait = time.Second, time.Minute
-	maxRetryAfter       = time.Hour
+	// From slowStreak on, a failure makes the whole consumer wait: firstWait, then twice as
+	// long each time. At failingStreak its state is Failing.
+	slowStreak    = 5
+	failingStreak = 9
+	firstWait     = 50 * time.Millisecond
+	// maxProbeWait limits that wait while the target answers. It is short, because the next
+	// message may be a good one.
+	maxProbeWait = time.Second
+	// maxWait limits that wait during an outage, and the default wait of a message.
+	maxWait = time.Minute
+	// outageMessages is how many different messages must fail to prove an outage.
+	outageMessages = 5
+	// exhaustInterval is the time between two dead letters while nothing succeeds.
+	exhaustInterval = time.Minute
+	maxRetryAfter   = time.Hour
 	// minFailingTime is how long a consumer must have been trying before it pauses itself.
 	minFailingTime = 5 * time.Minute
-	// isolateAfter is the number of failures after which a message is delivered alone.
+	// isolateAfter is the number of failed batches after which a message is delivered alone.
 	isolateAfter = 2
-	maxSuspects  = 2 * MaxBatchSize
+	maxTracked   = 2 * MaxBatchSize
 )
 
-// limiter decides how much a consumer may claim, and when. It combines an adaptive
-// concurrency limit, backoff and a circuit breaker.
+// limiter decides how much a consumer may claim, and when. It also limits the dead letters
+// while nothing succeeds. See "Failures" in the package comment.
 type limiter struct {
 	health
 	// extra is the concurrency limit minus one.
 	extra int
-	until time.Time
-	// refusals counts consecutive batches that were throttled or did not reach the target.
-	// faults counts failed batches that known bad messages do not explain.
-	refusals, faults int
-	probes           int
-	// unreached is true when the last failure cannot have been a message's fault.
-	unreached bool
-	// sameOutage is true from an outage until the next success, even across a resume.
-	sameOutage bool
+	// until is when the consumer may claim again.
+	until  time.Time
+	streak streak
+	// nextExhaust is when the next message may run out of retries while nothing succeeds.
+	nextExhaust time.Time
 	// failingSince is the start of this node's failures. A long gap restarts it.
 	failingSince time.Time
-	suspects     map[engine.MessageID]suspect
+	messages     map[engine.MessageID]messageFailures
 }
 
-// suspect is a message that was in a failed batch.
-type suspect struct {
-	failures, probes int32
-	// outages counts how often a 5xx rejection of this message opened the breaker.
-	outages int32
-	alone   bool
+// streak describes the failures since the last success.
+type streak struct {
+	// length counts rounds: batches that were in flight together count once.
+	length int
+	// inFlight has the messages of the first round.
+	inFlight map[engine.MessageID]bool
+	// heads has the first message of each failed batch, up to outageMessages different ones.
+	heads []engine.MessageID
+	// outage is true if a few bad messages cannot explain the last failure.
+	outage bool
 }
 
-// reset returns to the active state. It keeps the suspects.
+// messageFailures holds what the store does not know of a message.
+type messageFailures struct {
+	// batches counts the failed batches that it shared with others.
+	batches int32
+	// uncounted is the number of its failures that cost no receive.
+	uncounted int32
+}
+
+// reset returns to the active state.
 func (l *limiter) reset(since time.Time) {
 	h := health{State: Active, Since: since, LastError: l.LastError, LastErrorAt: l.LastErrorAt}
-	*l = limiter{health: h, suspects: l.suspects, sameOutage: l.sameOutage}
+	*l = limiter{health: h, messages: l.messages, nextExhaust: l.nextExhaust}
 }
 
 // inherit continues from the health that another node or an earlier process stored.
 func (l *limiter) inherit(h health) {
-	if l.reset(h.Since); h.State == Failing {
-		l.health, l.faults = h, breakerFailures
+	l.reset(h.Since)
+	if h.State == Failing {
+		l.health = h
+		l.streak.length = failingStreak
 	}
 }
 
 func (l *limiter) enter(state State, reason string, now time.Time) {
-	if l.State != state && l.State != Paused {
-		l.State, l.Reason, l.Since, l.probes, l.extra = state, reason, now, 0, 0
+	if l.State == state || l.State == Paused {
+		return
 	}
+	l.State = state
+	l.Reason = reason
+	l.Since = now
+	l.extra = 0
 }
 
 // allowed returns the current concurrency limit.
@@ -83,58 +103,96 @@ func (l *limiter) allowed(s *Settings) int {
 	return min(1+l.extra, s.MaxConcurrency)
 }
 
-// probeCandidates returns the number of messages that a probe chooses from.
-func (l *limiter) probeCandidates() int {
-	if l.unreached {
-		return 1
-	}
-	return 16 << min(l.probes, 4)
-}
-
-func (l *limiter) succeeded(s *Settings, batch []engine.Delivery, backlog bool, now time.Time) {
+// succeeded records a batch that shows a working target. backlog says whether more
+// messages wait.
+func (l *limiter) succeeded(s *Settings, acknowledged []engine.Delivery, backlog bool, now time.Time) {
 	if backlog {
 		l.extra = min(l.extra+1, s.MaxConcurrency-1)
 	}
-	l.Failures, l.refusals, l.faults, l.sameOutage = 0, 0, 0, false
-	l.enter(Active, "", now)
-	for i := range batch {
-		delete(l.suspects, batch[i].ID)
+	l.Failures = 0
+	l.endStreak(now)
+	for i := range acknowledged {
+		delete(l.messages, acknowledged[i].ID)
 	}
 }
 
-// failed records any result except Answered, and reports whether it counts as a receive.
-func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, probe bool, now time.Time) (counts bool) {
+func (l *limiter) endStreak(now time.Time) {
+	l.streak = streak{}
+	l.enter(Active, "", now)
+}
+
+// failed records a batch in which nothing succeeded. round is the length of the streak
+// when the batch was claimed.
+func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, round int, now time.Time) {
 	l.recordFailure(res, now)
-	// Behind a proxy, a message that kills its handler looks like an outage. Such a message is
-	// recognized by starting several outages.
-	outage := res.Kind == Throttled && res.Status >= 500 && res.RetryAfter == 0
-	switch {
-	case res.Kind == Gone:
+	if res.Kind == Gone {
 		l.enter(Paused, ReasonEndpointGone, now)
-		return false
-	case l.unreached, res.Kind == Throttled && (!outage || probe || l.suspects[batch[0].ID].outages < 2):
-		if l.refusals++; outage && l.refusals == breakerFailures && !l.sameOutage {
-			l.sameOutage = true
-			l.mark(batch, func(m *suspect) { m.outages++ })
+		return
+	}
+	reached := res.Kind != Unreached
+	if reached && res.Kind != Answered && len(batch) > 1 {
+		for i := range batch {
+			l.track(batch[i].ID, func(m *messageFailures) { m.batches++ })
 		}
-		l.halve(s)
-	case s.BlameMessages:
-		l.blame(batch)
-		l.refusals, l.faults = 0, 0
-		l.enter(Active, "", now)
+	}
+	if s.BlameMessages && reached && res.Kind != Throttled {
+		l.endStreak(now)
+		return
+	}
+	if round >= l.streak.length {
+		l.streak.length++
+		l.extra = max(l.allowed(s)/2-1, 0)
+	}
+	l.streak.add(batch, round, reached)
+	l.until = later(l.until, now.Add(l.streak.wait(res)))
+	if l.streak.length >= failingStreak {
+		l.enter(Failing, ReasonEndpointFailing, now)
+	}
+}
+
+func (s *streak) add(batch []engine.Delivery, round int, reached bool) {
+	if !reached {
+		s.length = max(s.length, slowStreak)
+		s.outage = true
+		return
+	}
+	if round == 0 {
+		if s.inFlight == nil {
+			s.inFlight = map[engine.MessageID]bool{}
+		}
+		for i := range batch {
+			s.inFlight[batch[i].ID] = true
+		}
+	}
+	if len(s.heads) < outageMessages && !slices.Contains(s.heads, batch[0].ID) {
+		s.heads = append(s.heads, batch[0].ID)
+	}
+	s.outage = len(s.heads) == outageMessages
+}
+
+// wait returns how long the whole consumer waits after a failure.
+func (s *streak) wait(res *Result) time.Duration {
+	switch {
+	case s.outage && res.RetryAfter > 0:
+		return min(res.RetryAfter, maxWait)
+	case s.length < slowStreak:
+		return 0
+	case res.Kind == Unreached:
+		return backoff(firstWait, s.length-slowStreak, maxWait, jitter())
+	}
+	return backoff(firstWait, s.length-slowStreak, maxProbeWait, jitter())
+}
+
+// mayExhaust reports whether a message of a failed batch may use up its last retry now.
+func (l *limiter) mayExhaust(id engine.MessageID, now time.Time) bool {
+	if l.streak.length == 0 || l.streak.inFlight[id] {
 		return true
-	case l.faults < breakerFailures:
-		if counts, l.refusals = !probe, 0; l.blame(batch) {
-			l.faults++
-			l.halve(s)
-		}
 	}
-	if probe {
-		l.probes++
-		l.mark(batch, func(m *suspect) { m.probes++ })
+	if now.Before(l.nextExhaust) {
+		return false
 	}
-	l.backOff(res.RetryAfter, now)
-	return counts
+	l.nextExhaust = now.Add(exhaustInterval)
+	return true
 }
 
 func (l *limiter) recordFailure(res *Result, now time.Time) {
@@ -142,55 +200,39 @@ func (l *limiter) recordFailure(res *Result, now time.Time) {
 		l.failingSince = now
 	}
 	l.Failures++
-	l.LastError, l.LastErrorAt, l.unreached = cmp.Or(res.Text, string(res.Kind)), now, res.Kind == Unreached
+	l.LastError = failureText(res)
+	l.LastErrorAt = now
 }
 
-// failingFor reports whether the target has been failing for at least d. One failure after
-// a day of downtime or idleness is not enough.
+// failureText describes a batch in which nothing succeeded.
+func failureText(res *Result) string {
+	if res.Kind == Answered {
+		return "the answer asked to retry every message"
+	}
+	return cmp.Or(res.Text, string(res.Kind))
+}
+
+// failingFor reports whether an outage has lasted for at least d. One failure after a day
+// of downtime or idleness is not enough.
 func (l *limiter) failingFor(d time.Duration) bool {
-	return l.State == Failing && !l.failingSince.IsZero() && l.LastErrorAt.Sub(l.Since) >= d && l.LastErrorAt.Sub(l.failingSince) >= min(d, minFailingTime)
+	if l.State != Failing || !l.streak.outage {
+		return false
+	}
+	triedFor := l.LastErrorAt.Sub(l.failingSince)
+	return l.LastErrorAt.Sub(l.Since) >= d && triedFor >= min(d, minFailingTime)
 }
 
-func (l *limiter) halve(s *Settings) { l.extra = max(l.allowed(s)/2-1, 0) }
-
-func (l *limiter) backOff(asked time.Duration, now time.Time) {
-	streak := max(l.refusals, l.faults)
-	wait := doubled(firstWait, streak-1, maxWait)
-	if streak >= breakerFailures {
-		l.enter(Failing, ReasonEndpointFailing, now)
-		wait = doubled(firstProbe, l.probes, maxWait)
-	} else {
-		l.enter(Active, "", now)
+// track changes what is remembered of a message. When there are too many, it forgets all.
+func (l *limiter) track(id engine.MessageID, change func(*messageFailures)) {
+	if l.messages == nil || len(l.messages) > maxTracked {
+		l.messages = map[engine.MessageID]messageFailures{}
 	}
-	if asked > 0 {
-		wait = min(asked, maxRetryAfter)
-	}
-	l.until = later(l.until, now.Add(wait))
+	m := l.messages[id]
+	change(&m)
+	l.messages[id] = m
 }
 
-// blame marks the messages of a failed batch as suspects. It reports whether the failure is
-// new evidence against the endpoint.
-func (l *limiter) blame(batch []engine.Delivery) (unexplained bool) {
-	l.mark(batch, func(m *suspect) {
-		unexplained = unexplained || m.failures == 0 || len(batch) == 1 && !m.alone
-		m.failures++
-		m.alone = m.alone || len(batch) == 1
-	})
-	return unexplained
-}
-
-func (l *limiter) mark(batch []engine.Delivery, change func(*suspect)) {
-	if l.suspects == nil || len(l.suspects) > maxSuspects {
-		l.suspects = map[engine.MessageID]suspect{}
-	}
-	for i := range batch {
-		m := l.suspects[batch[i].ID]
-		change(&m)
-		l.suspects[batch[i].ID] = m
-	}
-}
-
-func (l *limiter) isolated(d *engine.Delivery) bool { return l.suspects[d.ID].failures >= isolateAfter }
+func (l *limiter) isolated(d *engine.Delivery) bool { return l.messages[d.ID].batches >= isolateAfter }
 
 // batchable returns how many leading messages may share a batch, and how many directly
 // after them must be delivered alone.
@@ -203,21 +245,4 @@ func (l *limiter) batchable(claimed []engine.Delivery) (n, singles int) {
 		singles++
 	}
 	return n, singles
-}
-
-// chooseProbe chooses the message that has failed least. Among equals it takes the last,
-// since bad messages tend to come in runs.
-func (l *limiter) chooseProbe(claimed []engine.Delivery, fifo bool) (best int) {
-	score := func(i int) int32 {
-		m := l.suspects[claimed[i].ID]
-		return m.failures + m.probes + m.outages
-	}
-	groups := map[string]bool{}
-	for i := range claimed {
-		if !groups[claimed[i].Group] && score(i) <= score(best) {
-			best = i
-		}
-		groups[claimed[i].Group] = fifo
-	}
-	return best
 }

@@ -2,6 +2,8 @@ package consumer_test
 
 import (
 	"context"
+	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,7 +13,7 @@ import (
 
 func TestConcurrencyGrowsAndShrinks(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: 1, MaxConcurrency: 6, RetryDelay: time.Hour}, after(time.Second, accept))
+		e := r.consume(consumer.Settings{BatchSize: 1, MaxConcurrency: 6, RetryDelay: new(time.Hour)}, after(time.Second, accept))
 		r.send(numbered(25, "")...)
 		for _, want := range []int{1, 2, 4, 6, 6, 6, 0} {
 			r.equal("batches out", r.status().Busy, want)
@@ -19,9 +21,6 @@ func TestConcurrencyGrowsAndShrinks(t *testing.T) {
 		}
 		e.answer(byBody{"a": retry}.answer)
 		r.send("a")
-		r.equal("the window after a retry", r.status().Window, 6)
-		e.answer(fail)
-		r.send("b")
 		r.equal("the window after a failure", r.status().Window, 3)
 	})
 }
@@ -30,19 +29,24 @@ func TestUnreachedCostsNoReceive(t *testing.T) {
 	run(t, setup{maxReceives: 1}, func(r *rig) {
 		e := r.consume(consumer.Settings{}, refuse)
 		r.send("a", "b")
-		pass(3 * time.Minute)
-		e.got("0s a b", "50ms a b", "150ms a b", "350ms a b", "750ms a b",
-			"1.75s a", "3.75s a", "7.75s a", "15.75s a", "31.75s a", "1m3.75s a", "2m3.75s a")
+		for want := 50 * time.Millisecond; want < 5*time.Minute; want *= 2 {
+			wait := time.Until(r.status().NextAttempt)
+			if wait < min(want, time.Minute)*79/100 || wait > min(want*121/100, time.Minute) {
+				t.Fatalf("the next try comes after %v, want about %v and at most a minute", wait, want)
+			}
+			pass(wait + time.Millisecond)
+		}
 		r.is(consumer.Failing, consumer.ReasonEndpointFailing)
+		r.holds("q", "a#0", "b#0")
 		e.answer(accept)
 		pass(time.Minute)
-		e.got("3m3.75s a", "3m3.75s b")
+		r.holds("q")
 		r.is(consumer.Active, "")
 		r.equal("writes", r.store.writes.Load(), int64(2))
 	})
 }
 
-func TestBrokenEndpointDrainsNoBacklog(t *testing.T) {
+func TestBrokenEndpointCostsOneMessageAMinuteUntilItPauses(t *testing.T) {
 	run(t, setup{maxReceives: 2, options: consumer.Options{AutoPause: 20 * time.Minute}}, func(r *rig) {
 		r.consume(consumer.Settings{}, fail)
 		r.send(numbered(100, "")...)
@@ -52,25 +56,60 @@ func TestBrokenEndpointDrainsNoBacklog(t *testing.T) {
 		r.is(consumer.Failing, consumer.ReasonEndpointFailing)
 		pass(7 * time.Minute)
 		r.is(consumer.Paused, consumer.ReasonEndpointFailing)
-		receives := map[int]int{}
-		for _, m := range r.peek("q") {
-			receives[m.Receives]++
+		// The first batch, then one a minute from each start.
+		dead := len(r.peek("dead"))
+		if dead > 10+16+6 {
+			t.Errorf("%d messages are dead letters", dead)
 		}
-		r.equal("messages by receives", receives, map[int]int{0: 50, 1: 50})
 		e.answer(accept)
 		r.ok(r.Resume(r.t.Context(), "q"))
-		r.equal("acknowledged", r.status().Totals.Acked, int64(100))
+		r.equal("acknowledged", r.status().Totals.Acked, int64(100-dead))
 	})
 }
 
-func TestBadMessageGoesAloneAndOpensNoBreaker(t *testing.T) {
+func TestShortOutageReportedAsRetriesCostsNoMessage(t *testing.T) {
+	run(t, setup{maxReceives: 5}, func(r *rig) {
+		all := byBody{}
+		for _, body := range numbered(500, "") {
+			all[body] = retry
+		}
+		e := r.consume(consumer.Settings{}, all.answer)
+		r.send(numbered(500, "")...)
+		pass(10 * time.Second)
+		r.is(consumer.Failing, consumer.ReasonEndpointFailing)
+		r.equal("the error", r.status().LastError, "the answer asked to retry every message")
+		e.answer(accept)
+		pass(time.Minute)
+		r.equal("acknowledged", r.status().Totals.Acked, int64(500))
+	})
+}
+
+func TestRandomFailuresDoNotSlowTheOthers(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.consume(consumer.Settings{}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+			if rand.IntN(2) == 0 {
+				return fail(ctx, b)
+			}
+			return accept(ctx, b)
+		})
+		r.send(numbered(1000, "")...)
+		pass(80 * time.Second)
+		// Each message has had six tries, so about 16 are left.
+		acked := r.status().Totals.Acked
+		if acked < 900 {
+			t.Errorf("%d of 1000 messages were delivered", acked)
+		}
+	})
+}
+
+func TestBadMessageGoesAlone(t *testing.T) {
 	run(t, setup{maxReceives: 10}, func(r *rig) {
 		r.consume(consumer.Settings{}, poisoned(fail))
 		r.send("a", "!", "b")
 		pass(time.Hour)
 		r.holds("q")
 		r.holds("dead", "!#10")
-		r.equal("changes of state", r.store.writes.Load(), int64(0))
+		r.is(consumer.Active, "")
 	})
 }
 
@@ -100,32 +139,45 @@ func TestBadHeadAfterAnOutage(t *testing.T) {
 	})
 }
 
-func TestBadMessageBehindAProxy(t *testing.T) {
-	run(t, setup{maxReceives: 4}, func(r *rig) {
-		r.consume(consumer.Settings{MaxConcurrency: 1}, poisoned(always(consumer.Result{Kind: consumer.Throttled, Status: 502})))
-		r.send(append([]string{"!"}, numbered(100, "")...)...)
-		pass(time.Minute)
-		r.holds("q")
-		r.holds("dead", "!#4")
-	})
+func TestThrottledMessageHoldsUpNoOtherAndCostsNoReceive(t *testing.T) {
+	for _, throttle := range []consumer.Result{
+		{Kind: consumer.Throttled, Status: 502},
+		{Kind: consumer.Throttled, Status: 429, RetryAfter: 2 * time.Second},
+	} {
+		run(t, setup{maxReceives: 2, options: consumer.Options{AutoPause: 10 * time.Minute}}, func(r *rig) {
+			r.consume(consumer.Settings{Window: 5 * time.Second}, poisoned(always(throttle)))
+			r.send(append([]string{"!"}, numbered(300, "")...)...)
+			pass(20 * time.Second)
+			r.equal("acknowledged", r.status().Totals.Acked, int64(300))
+			pass(20 * time.Minute)
+			r.send("late")
+			pass(7 * time.Second)
+			r.equal("acknowledged after a quiet time", r.status().Totals.Acked, int64(301))
+			r.Stop(r.t.Context())
+			r.holds("q", "!#0")
+		})
+	}
 }
 
-func TestRetryAfterAndGone(t *testing.T) {
+func TestRetryAfterHoldsBackAllOnceFiveMessagesGotIt(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		e := r.consume(consumer.Settings{}, always(consumer.Result{Kind: consumer.Throttled, RetryAfter: 9 * time.Second}))
-		r.send("a")
-		r.send("b")
+		e := r.consume(consumer.Settings{BatchSize: 1}, always(consumer.Result{Kind: consumer.Throttled, RetryAfter: 9 * time.Second}))
+		r.send("a", "b", "c", "d", "e", "f")
 		e.answer(always(consumer.Result{Kind: consumer.Gone}))
 		pass(time.Hour)
-		e.got("0s a", "9s a b")
+		batches, _ := e.take()
+		r.equal("the first batches", batches[:5], []string{"0s a", "0s b", "0s c", "0s d", "0s e"})
+		if len(batches) != 6 || !strings.HasPrefix(batches[5], "9s ") {
+			t.Errorf("the batches are %q, want one more after 9s", batches)
+		}
 		r.restart()
 		r.consume(consumer.Settings{}, accept)
 		r.is(consumer.Paused, consumer.ReasonEndpointGone)
-		r.holds("q", "a#0", "b#0")
+		r.holds("q", "a#0", "b#0", "c#0", "d#0", "e#0", "f#0")
 	})
 }
 
-func TestBlamedMessagesOpenNoBreaker(t *testing.T) {
+func TestBlamedMessagesDoNotSlowTheConsumer(t *testing.T) {
 	run(t, setup{maxReceives: 2}, func(r *rig) {
 		r.consume(consumer.Settings{BatchSize: 1, BlameMessages: true, RetryAfterVisibility: true}, fail)
 		r.send(numbered(20, "")...)
@@ -137,14 +189,15 @@ func TestBlamedMessagesOpenNoBreaker(t *testing.T) {
 
 func TestMessagesThatGoAloneWaitForNoWindow(t *testing.T) {
 	run(t, setup{kind: engine.FIFO}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: 3, Window: time.Minute, FixedConcurrency: true}, fail)
+		e := r.consume(consumer.Settings{BatchSize: 3, Window: time.Minute, FixedConcurrency: true, RetryDelay: new(time.Second)}, fail)
 		r.send("a1", "a2", "a3")
-		pass(time.Second)
+		pass(1900 * time.Millisecond)
+		e.take()
 		e.answer(after(time.Second, accept))
-		pass(9 * time.Second)
+		pass(8100 * time.Millisecond)
 		r.send("a4")
 		pass(time.Hour)
-		e.got("0s a1 a2 a3", "1s a1#2 a2#2 a3#2", "3s a1#3", "4s a2#3", "5s a3#3", "1m10s a4")
+		e.got("2.638s a1#3", "3.638s a2", "4.638s a3", "1m10s a4")
 	})
 }
 
@@ -156,6 +209,7 @@ func TestResumesDuringAnOutageBlameNoMessage(t *testing.T) {
 			pass(time.Minute)
 			r.ok(r.Resume(r.t.Context(), "q"))
 		}
+		r.Stop(r.t.Context())
 		r.holds("q", "a#0", "b#0")
 	})
 }
@@ -187,19 +241,17 @@ func TestOneFailureAfterADayWithoutProbesDoesNotPause(t *testing.T) {
 	}
 }
 
-func TestResumeGetsPastBadMessagesThatLookLikeAnOutage(t *testing.T) {
-	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
-		r.consume(consumer.Settings{BatchSize: 1}, func(ctx context.Context, b consumer.Batch) consumer.Result {
-			if b.Messages[0].Body == "a7" {
+func TestRunOfBadMessagesDoesNotStopItsGroupForGood(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 100}, func(r *rig) {
+		r.consume(consumer.Settings{BatchSize: 1, MaxRetries: new(2)}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+			if b.Messages[0].Body == "a6" {
 				return accept(ctx, b)
 			}
 			return fail(ctx, b)
 		})
-		r.send("a1", "a2", "a3", "a4", "a5", "a6", "a7")
-		pass(time.Hour)
-		r.holds("q", "a5#1", "a6#0", "a7#0")
-		r.ok(r.Resume(r.t.Context(), "q"))
-		pass(time.Minute)
-		r.equal("acknowledged", r.status().Totals.Acked, int64(1))
+		r.send("a1", "a2", "a3", "a4", "a5", "a6")
+		pass(10 * time.Minute)
+		r.holds("q")
+		r.holds("dead", "a1#3", "a2#3", "a3#3", "a4#3", "a5#3")
 	})
 }

@@ -194,7 +194,7 @@ func (r *Registry) Pause(ctx context.Context, id string) error {
 	})
 }
 
-// Resume ends a pause, closes the breaker, and gives stopped groups another try.
+// Resume ends a pause or the state Failing, and gives stopped groups another try.
 func (r *Registry) Resume(ctx context.Context, id string) error {
 	c := r.find(id)
 	if c == nil {

@@ -15,6 +15,8 @@ const (
 	MaxDelay = 12 * time.Hour
 	// ClaimMargin is how much longer than [Settings].Timeout a batch is hidden.
 	ClaimMargin = 15 * time.Second
+	// firstRetryDelay is the default wait after a message's first failure.
+	firstRetryDelay = time.Second
 )
 
 // Kind labels a consumer for display. Nothing in this package depends on it.
@@ -72,16 +74,17 @@ type Settings struct {
 	// that to the queue's redrive. Exhausted says what happens then.
 	MaxRetries *int
 	Exhausted  Exhausted
-	// RetryDelay is the delay before a retry. RetryAfterVisibility uses the queue's visibility
-	// timeout instead, counted from the receive as on AWS.
-	RetryDelay           time.Duration
+	// RetryDelay is the delay before a retry. Nil means one second, which doubles with each
+	// failure: up to a minute, or with Backoff up to MaxRetryDelay. RetryAfterVisibility uses
+	// the queue's visibility timeout instead, counted from the receive as on AWS.
+	RetryDelay           *time.Duration
 	RetryAfterVisibility bool
-	// Backoff doubles the delay with each receive, up to MaxRetryDelay; zero means
+	// Backoff doubles the delay with each failure, up to MaxRetryDelay; zero means
 	// [MaxDelay].
 	Backoff       bool
 	MaxRetryDelay time.Duration
 	// BlameMessages attributes Failed, TimedOut and Crashed to the messages, as AWS does for
-	// functions. These results then neither slow the consumer nor open its breaker.
+	// functions. Each of them then counts a receive, and none slows the consumer.
 	BlameMessages bool
 
 	// Filter, if not nil, reports whether to deliver a message. Filtered applies to the
@@ -124,27 +127,40 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// retryDelay returns the delay after a message's nth receive. ago is the time since then.
-func (s *Settings) retryDelay(q *engine.Queue, n int, ago time.Duration) time.Duration {
-	delay := s.RetryDelay
-	if s.RetryAfterVisibility {
-		delay = q.VisibilityTimeout
+// retryDelay returns the delay after a message's nth failure. ago is the time since its
+// receive.
+func (s *Settings) retryDelay(q *engine.Queue, n int, ago time.Duration, jitter float64) time.Duration {
+	delay := firstRetryDelay
+	switch {
+	case s.RetryAfterVisibility:
+		delay = max(q.VisibilityTimeout, firstRetryDelay)
+	case s.RetryDelay != nil:
+		delay = *s.RetryDelay
+	case !s.Backoff:
+		return backoff(delay, n-1, min(maxWait, s.MaxRetryDelay), jitter)
 	}
 	if s.Backoff {
-		delay = doubled(cmp.Or(delay, time.Second), n-1, s.MaxRetryDelay)
-		// Jitter keeps messages that failed together from coming back together.
-		delay = min(time.Duration(float64(delay)*(0.8+0.4*rand.Float64())), s.MaxRetryDelay)
+		delay = backoff(delay, n-1, s.MaxRetryDelay, jitter)
 	}
 	if s.RetryAfterVisibility {
 		// Never at once: a bad message would use up its receives in milliseconds.
-		return max(delay-ago, time.Second)
+		return max(delay-ago, firstRetryDelay)
 	}
 	return delay
 }
 
+// jitter returns a factor from 0.8 to 1.2. It keeps batches that failed together from
+// coming back together.
+func jitter() float64 { return 0.8 + 0.4*rand.Float64() }
+
+// backoff returns d doubled n times and multiplied by jitter, at most limit.
+func backoff(d time.Duration, n int, limit time.Duration, jitter float64) time.Duration {
+	return min(time.Duration(float64(doubled(d, n, limit))*jitter), limit)
+}
+
 // doubled returns d doubled n times, at most limit.
 func doubled(d time.Duration, n int, limit time.Duration) time.Duration {
-	for ; n > 0 && d < limit; n-- {
+	for ; n > 0 && 0 < d && d < limit; n-- {
 		d *= 2
 	}
 	return min(d, limit)

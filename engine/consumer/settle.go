@@ -17,27 +17,46 @@ const maxImmediateRetries = 100
 type settlement struct {
 	*attempt
 	// result is nil for messages that were not delivered.
-	result                              *Result
+	result *Result
+	// succeeded is true if the result shows that the target works.
+	succeeded                           bool
 	ack, retry, undo, deadLetters, stop []engine.Delivery
 	hide                                []engine.HandleChange
+	// uncounted are the retries whose receive is undone when they are due.
+	uncounted []uncountedRetry
 	// heldGroups are the FIFO groups with a message that will be redelivered.
 	heldGroups map[string]bool
 
-	tally   Tally
-	retryIn time.Duration
+	tally Tally
+	// retryIn is nil if no retry is scheduled.
+	retryIn *time.Duration
 	lag     float64
 }
 
-// settlement classifies the messages of a batch. Those without an outcome get fallback.
-func (a *attempt) settlement(batch []engine.Delivery, res *Result, fallback Action) *settlement {
+// settlement classifies the messages of a delivered batch.
+func (a *attempt) settlement(batch []engine.Delivery, res *Result) *settlement {
 	s := &settlement{attempt: a, result: res}
-	if fallback == Ack && len(res.Outcomes) == 0 {
+	switch {
+	case res.Kind == Answered && len(res.Outcomes) == 0:
 		s.ack = batch
-		return s
+	case res.Kind == Answered:
+		s.classify(batch, Ack)
+	case res.Kind == Unreached || res.Kind == Gone || a.addressChanged():
+		s.classify(batch, Undo)
+	default:
+		s.classify(batch, Retry)
 	}
+	// A receiver that catches its errors reports an outage by retrying every message.
+	retriesAll := len(s.retry) > 0 && len(s.retry)+len(s.undo) == len(batch)
+	s.succeeded = res.Kind == Answered && (!retriesAll || a.config.Settings.BlameMessages)
+	return s
+}
+
+// classify groups the messages by their outcomes. Those without one get fallback.
+func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
 	for i := range batch {
 		d := &batch[i]
-		o, listed := res.Outcomes[d.ID]
+		o, listed := s.result.Outcomes[d.ID]
 		if !listed {
 			o.Action = fallback
 		}
@@ -49,7 +68,7 @@ func (a *attempt) settlement(batch []engine.Delivery, res *Result, fallback Acti
 		case o.Action == Ack:
 			s.ack = append(s.ack, *d)
 		case o.Action == Defer:
-			s.deferFor(d, *cmp.Or(o.Delay, &a.snapshot.VisibilityTimeout))
+			s.deferFor(d, *cmp.Or(o.Delay, &s.snapshot.VisibilityTimeout))
 		case o.Action == DeadLetter && s.canDeadLetter():
 			s.deadLetters = append(s.deadLetters, *d)
 		case o.Action == Undo:
@@ -58,13 +77,12 @@ func (a *attempt) settlement(batch []engine.Delivery, res *Result, fallback Acti
 			s.holdGroup(d)
 		default:
 			if o.Action == DeadLetter && d.Receives == 1 {
-				a.log.Warn("a message is retried, since its queue has no dead-letter queue", slog.String("message_id", d.ID.String()))
+				s.log.Warn("a message is retried, since its queue has no dead-letter queue", slog.String("message_id", d.ID.String()))
 			}
 			s.retry = append(s.retry, *d)
 			s.holdGroup(d)
 		}
 	}
-	return s
 }
 
 func (s *settlement) holdGroup(d *engine.Delivery) {
@@ -79,13 +97,13 @@ func (s *settlement) hideFor(d *engine.Delivery, delay time.Duration) {
 }
 
 func (s *settlement) deferFor(d *engine.Delivery, delay time.Duration) {
-	if redrive := s.snapshot.Redrive; s.stopsGroups() && redrive != nil && d.Receives >= redrive.MaxReceives {
-		// If it became visible, the redrive would unblock its group. Its handle stays valid.
+	if s.stopsGroups() && s.atRedriveLimit(d.Receives) {
+		// It has no retries left. Its handle stays valid.
 		s.stop = append(s.stop, *d)
 		return
 	}
 	if d.Receives > maxImmediateRetries {
-		delay = max(delay, failedDelay)
+		delay = max(delay, firstRetryDelay)
 	}
 	s.hideFor(d, delay)
 	s.tally.Deferred++
@@ -102,6 +120,9 @@ func (s *settlement) settle() {
 		_, err := s.changeVisibility(ctx, s.hide)
 		return err
 	})
+	for _, r := range s.uncounted {
+		s.releaseAt(s.source, r.ref, r.due)
+	}
 }
 
 // withRetry repeats step until it succeeds or the claim expires. It does nothing if
@@ -139,76 +160,6 @@ func (s *settlement) acknowledge(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// classifyRetries decides each retry from the stored state of its message.
-func (s *settlement) classifyRetries(ctx context.Context) error {
-	sequences := make([]uint64, len(s.retry))
-	for i := range s.retry {
-		sequences[i] = s.retry[i].Sequence
-	}
-	found, err := s.peek(ctx, sequences)
-	if err != nil {
-		return err
-	}
-	behind, soonest := map[string]bool{}, time.Duration(-1)
-	for i := range s.retry {
-		d := &s.retry[i]
-		m, there := found[d.Sequence]
-		last := s.exhausted(m.ReceivesHere)
-		switch {
-		case !there || m.Receives != d.Receives: // settled by its handle
-			continue
-		case behind[d.Group]:
-			// Only a group's first message can stop it, so this receive must not count.
-			s.undo = append(s.undo, *d)
-			s.tally.Retried++
-		case last && s.stopsGroups():
-			s.stop = append(s.stop, *d)
-		case last && s.canDeadLetter():
-			s.deadLetters = append(s.deadLetters, *d)
-		default:
-			if delay := s.schedule(d, &m); soonest < 0 || delay < soonest {
-				soonest = delay
-			}
-			s.tally.Retried++
-		}
-		behind[d.Group] = s.stopsGroups()
-	}
-	s.retryIn = max(soonest, 0)
-	return nil
-}
-
-// schedule hides a message until its retry, and returns the delay.
-func (s *settlement) schedule(d *engine.Delivery, m *engine.Peeked) time.Duration {
-	now, settings := s.clock.Now(), &s.config.Settings
-	delay := settings.retryDelay(s.snapshot, m.ReceivesHere, now.Sub(s.claimed))
-	switch asked := s.result.Outcomes[d.ID].Delay; {
-	case asked != nil:
-		delay = *asked
-	case !m.Until.Equal(d.Deadline): // keep a visibility timeout that the handler set
-		return max(m.Until.Sub(now), 0)
-	case s.result.RetryAfter > 0:
-		delay = min(s.result.RetryAfter, maxRetryAfter)
-	case s.result.Kind != Answered && delay == 0:
-		delay = doubled(failedDelay, m.ReceivesHere-1, maxWait)
-	}
-	if m.ReceivesHere > maxImmediateRetries {
-		delay = max(delay, failedDelay)
-	}
-	s.hideFor(d, delay)
-	return min(max(delay, 0), MaxDelay)
-}
-
-func (a *attempt) stopsGroups() bool {
-	return a.config.Settings.Exhausted == ExhaustedStopGroup && a.snapshot.Kind == engine.FIFO
-}
-
-// exhausted reports whether a message with this receive count has no retries left. The
-// store applies the redrive limit, unless the consumer must stop the group first.
-func (a *attempt) exhausted(receives int) bool {
-	retries, redrive := a.config.Settings.MaxRetries, a.snapshot.Redrive
-	return retries != nil && receives > *retries || a.stopsGroups() && redrive != nil && receives >= redrive.MaxReceives
 }
 
 // canDeadLetter reports whether the queue has a dead-letter queue that takes its messages.

@@ -11,7 +11,7 @@ import (
 
 func TestOutcomes(t *testing.T) {
 	run(t, setup{maxReceives: 5}, func(r *rig) {
-		e := r.consume(consumer.Settings{RetryDelay: 7 * time.Second}, byBody{
+		e := r.consume(consumer.Settings{RetryDelay: new(7 * time.Second)}, byBody{
 			"retry": retry, "soon": {Action: consumer.Retry, Delay: new(time.Second)}, "late": {Action: consumer.Retry, Delay: new(24 * time.Hour)},
 			"dead": {Action: consumer.DeadLetter}, "defer": {Action: consumer.Defer},
 		}.answer)
@@ -32,17 +32,17 @@ func TestEndOfRetries(t *testing.T) {
 		handler     handler
 		want        []string
 	}{
-		"MaxRetries": {9, consumer.Settings{MaxRetries: new(2)}, fail, []string{"0s a", "1s a#2", "3s a#3"}},
-		"Redrive":    {3, consumer.Settings{RetryDelay: time.Second}, fail, []string{"0s a", "1s a#2", "2s a#3"}},
+		"MaxRetries": {9, consumer.Settings{MaxRetries: new(2), RetryDelay: new(time.Duration(0))}, fail, []string{"0s a", "0s a#2", "0s a#3"}},
+		"Redrive":    {3, consumer.Settings{RetryDelay: new(time.Second)}, fail, []string{"0s a", "1s a#2", "2s a#3"}},
 		"ZeroOverrides": {
 			3,
-			consumer.Settings{RetryDelay: time.Minute},
+			consumer.Settings{RetryDelay: new(time.Minute)},
 			byBody{"a": {Action: consumer.Retry, Delay: new(time.Duration(0))}}.answer,
 			[]string{"0s a", "0s a#2", "0s a#3"},
 		},
 		"NeverSettled": {9, consumer.Settings{MaxRetries: new(2)}, byBody{"a": {Action: consumer.Defer}}.answer, []string{"0s a", "20s a#2", "40s a#3"}},
 		"Visibility":   {3, consumer.Settings{RetryAfterVisibility: true}, after(5*time.Second, fail), []string{"0s a", "20s a#2", "40s a#3"}},
-		"NoAnswer":     {2, consumer.Settings{Timeout: time.Second}, after(time.Hour, accept), []string{"0s a", "14s a#2"}},
+		"NoAnswer":     {2, consumer.Settings{Timeout: time.Second, RetryDelay: new(time.Second)}, after(time.Hour, accept), []string{"0s a", "14s a#2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, setup{maxReceives: c.maxReceives}, func(r *rig) {
@@ -59,16 +59,16 @@ func TestEndOfRetries(t *testing.T) {
 func TestNothingIsDeletedWithoutADeadLetterQueue(t *testing.T) {
 	run(t, setup{maxReceives: 2}, func(r *rig) {
 		r.ok(r.open("dead", engine.ActionDelete).Delete(r.t.Context()))
-		r.consume(consumer.Settings{MaxRetries: new(0)}, byBody{"a": {Action: consumer.DeadLetter}}.answer)
+		r.consume(consumer.Settings{MaxRetries: new(0), RetryDelay: new(time.Second)}, byBody{"a": {Action: consumer.DeadLetter}}.answer)
 		r.send("a")
 		pass(3 * time.Second)
-		r.holds("q", "a#104") // at once a hundred times, then once a second
+		r.holds("q", "a#4")
 	})
 }
 
 func TestBackoff(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		r.consume(consumer.Settings{RetryDelay: 10 * time.Second, Backoff: true, MaxRetryDelay: time.Minute}, byBody{"a": retry}.answer)
+		r.consume(consumer.Settings{RetryDelay: new(10 * time.Second), Backoff: true, MaxRetryDelay: time.Minute}, byBody{"a": retry}.answer)
 		r.send("a")
 		for _, want := range []float64{10, 20, 40, 60, 60} {
 			wait := time.Until(r.peek("q")[0].Until)
@@ -104,11 +104,11 @@ func TestWhatTheHandlerDidByTheHandleStands(t *testing.T) {
 
 func TestOnlyTheFailingGroupWaits(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
-		e := r.consume(consumer.Settings{RetryDelay: time.Second}, byBody{"a2": retry, "a4": {Action: consumer.Ack}}.answer)
+		e := r.consume(consumer.Settings{RetryDelay: new(time.Second)}, byBody{"a2": retry, "a4": {Action: consumer.Ack}}.answer)
 		r.send("a1", "a2", "a3", "a4", "b1")
 		r.send("a5", "b2")
 		pass(time.Minute)
-		e.got("0s a1 a2 a3 a4 b1", "0s b2", "1s a2#2 a3 a5", "2s a3 a5")
+		e.got("0s a1 a2 a3 a4 b1", "0s b2", "1s a2#2 a3 a5", "1s a3 a5")
 		r.holds("dead", "a2#2")
 	})
 }
@@ -132,7 +132,7 @@ func TestStoppedGroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, setup{kind: engine.FIFO, maxReceives: 2, sqlite: name == "Resume"}, func(r *rig) {
-				settings := consumer.Settings{Exhausted: consumer.ExhaustedStopGroup}
+				settings := consumer.Settings{Exhausted: consumer.ExhaustedStopGroup, RetryDelay: new(time.Second)}
 				e := r.consume(settings, fail)
 				r.send("a1", "a2")
 				pass(time.Minute)
@@ -191,13 +191,14 @@ func TestDeferringTheLastReceiveStopsTheGroup(t *testing.T) {
 	})
 }
 
-func TestASpareReceiveStopsTheGroupAfterAKill(t *testing.T) {
-	run(t, setup{kind: engine.FIFO, maxReceives: 2}, func(r *rig) {
+func TestAKillDuringTheLastReceiveLetsNoMessageOvertake(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 1, sqlite: true}, func(r *rig) {
 		r.send("a1", "a2")
-		must(r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 2})) // never settled
-		r.consume(consumer.Settings{MaxRetries: new(0), Exhausted: consumer.ExhaustedStopGroup}, fail)
+		must(r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 1})) // never settled
+		r.consume(consumer.Settings{Exhausted: consumer.ExhaustedStopGroup}, fail)
 		pass(time.Minute)
-		r.holds("q", "a1#2", "a2#1")
+		r.holds("q", "a1#2", "a2#0")
+		r.equal("stopped groups", len(r.status().StoppedGroups), 1)
 	})
 }
 

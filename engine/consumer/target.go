@@ -49,8 +49,8 @@ type Batch struct {
 // ResultKind says how a delivery ended.
 type ResultKind string
 
-// The kinds of result. Failed, TimedOut and Crashed count a receive. Unreached,
-// Throttled and Gone undo the claim.
+// The kinds of result. Failed, TimedOut and Crashed count a receive. Unreached and Gone
+// undo the claim at once, and Throttled when the retry is due.
 const (
 	// Answered: the target processed the batch; see [Result].Outcomes.
 	Answered ResultKind = "answered"

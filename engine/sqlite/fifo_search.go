@@ -88,7 +88,7 @@ func (s *search) read(turn int64) (line []place, last bool, err error) {
 // more. Any other that has nothing to receive should not be in line, and is
 // corrected.
 func (s *search) visit(g place) error {
-	if g.overLimit || g.empty {
+	if g.overLimit && !s.c.noRedrive || g.empty {
 		s.skip(g.turn)
 		return nil
 	}
@@ -178,6 +178,9 @@ func (s *search) take(g group) (blocked bool, err error) {
 
 // overLimit reports whether a message is a dead letter.
 func (s *search) overLimit(m candidate) bool {
+	if s.c.noRedrive {
+		return false
+	}
 	return s.q.target(s.t) != nil && m.class == again && m.receives >= int64(max(1, s.q.snapshot.Redrive.MaxReceives))
 }
 

@@ -53,7 +53,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		err := s.do(ctx, &request{
 			name: "a receive",
 			run: func(t *tx) error {
-				c = claim{selfFrom: selfFrom, movesNone: turn > 1, newcomers: turn == 2, unreadable: p.Unreadable}
+				c = claim{selfFrom: selfFrom, movesNone: turn > 1, noRedrive: p.NoRedrive, newcomers: turn == 2, unreadable: p.Unreadable}
 				return c.take(t, p, turn == maxTurns)
 			},
 			vanished: func(t *tx) error { return c.undo(t, p.Queue) },
@@ -87,6 +87,8 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 type claim struct {
 	// movesNone forbids moving dead letters: only the first turn moves them.
 	movesNone bool
+	// noRedrive is [engine.ReceiveParams].NoRedrive.
+	noRedrive bool
 	// newcomers is true when the turn looks only at groups that came into the line
 	// of a FIFO queue lately.
 	newcomers bool

@@ -74,9 +74,10 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	} else {
 		var dead []*modelMessage
 		taken = nil
+		redrives := !p.NoRedrive || q.Kind != engine.FIFO
 		for len(rest) > 0 && len(taken) < room {
 			msg := rest[0]
-			if m.deadLetters(q, msg) != nil {
+			if redrives && m.deadLetters(q, msg) != nil {
 				if len(dead) == maxDeadLetters {
 					q.spent, rest = true, m.passBy(q, rest)
 					continue

@@ -22,7 +22,7 @@ type Change struct {
 	BatchTimeoutSeconds   *int        `json:"batchTimeoutSeconds,omitzero"`
 	MaxConcurrency        *int        `json:"maxConcurrency,omitzero"`
 	MaxRetries            NullableInt `json:"maxRetries,omitzero"`
-	RetryDelaySeconds     *int        `json:"retryDelaySeconds,omitzero"`
+	RetryDelaySeconds     NullableInt `json:"retryDelaySeconds,omitzero"`
 	RetryBackoff          *Backoff    `json:"retryBackoff,omitzero"`
 	MaxRetryDelaySeconds  *int        `json:"maxRetryDelaySeconds,omitzero"`
 	RequestTimeoutSeconds *int        `json:"requestTimeoutSeconds,omitzero"`
@@ -54,13 +54,15 @@ func (c Change) appliedTo(old Subscription) Subscription {
 	set(&s.BatchSize, c.BatchSize)
 	set(&s.BatchTimeoutSeconds, c.BatchTimeoutSeconds)
 	set(&s.MaxConcurrency, c.MaxConcurrency)
-	set(&s.RetryDelaySeconds, c.RetryDelaySeconds)
 	set(&s.RetryBackoff, c.RetryBackoff)
 	set(&s.MaxRetryDelaySeconds, c.MaxRetryDelaySeconds)
 	set(&s.RequestTimeoutSeconds, c.RequestTimeoutSeconds)
 	set(&s.OnExhausted, c.OnExhausted)
 	if c.MaxRetries.Given {
 		s.MaxRetries = c.MaxRetries.Value
+	}
+	if c.RetryDelaySeconds.Given {
+		s.RetryDelaySeconds = c.RetryDelaySeconds.Value
 	}
 	if c.SigningSecret != nil {
 		s.Secrets = []Secret{{Value: *c.SigningSecret}}

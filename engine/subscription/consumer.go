@@ -23,8 +23,11 @@ func (s Subscription) ConsumerSettings() consumer.Settings {
 	c := consumer.Settings{
 		BatchSize: s.BatchSize, Window: seconds(s.BatchTimeoutSeconds), MaxConcurrency: s.MaxConcurrency,
 		Timeout: seconds(s.RequestTimeoutSeconds), Backlog: s.Format == FormatQueues,
-		MaxRetries: s.MaxRetries, RetryDelay: seconds(s.RetryDelaySeconds),
-		Backoff: s.RetryBackoff == BackoffExponential, MaxRetryDelay: seconds(s.MaxRetryDelaySeconds),
+		MaxRetries: s.MaxRetries,
+		Backoff:    s.RetryBackoff == BackoffExponential, MaxRetryDelay: seconds(s.MaxRetryDelaySeconds),
+	}
+	if s.RetryDelaySeconds != nil {
+		c.RetryDelay = new(seconds(*s.RetryDelaySeconds))
 	}
 	if s.Format == FormatSQSD {
 		c.BatchSize, c.Window = 1, 0

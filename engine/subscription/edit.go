@@ -152,6 +152,7 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 }
 
 func (s Subscription) encode() []byte {
+	s.NoRetryDelay = s.hasZeroRetryDelay()
 	value, _ := json.Marshal(s) // texts, numbers and the clock's times always encode
 	return value
 }

@@ -37,6 +37,10 @@ func decode(r engine.Record, q *engine.Queue) entry {
 			e.Subscription, e.unreadable = Default(), true
 		}
 	}
+	if e.hasZeroRetryDelay() && !e.NoRetryDelay {
+		e.RetryDelaySeconds = nil
+	}
+	e.NoRetryDelay = false
 	e.Queue, e.QueueName = q.ID, q.Name
 	return e
 }

@@ -28,8 +28,11 @@ type Subscription struct {
 	// endpoint be any private address.
 	Trusted bool `json:"trusted,omitempty"`
 	Settings
-	Created  time.Time `json:"created"`
-	Modified time.Time `json:"modified"`
+	// NoRetryDelay is set only in a record, to mark a RetryDelaySeconds of 0 as the user's
+	// choice. Earlier versions stored 0 for the default.
+	NoRetryDelay bool      `json:"noRetryDelay,omitempty"`
+	Created      time.Time `json:"created"`
+	Modified     time.Time `json:"modified"`
 }
 
 // Settings say how messages are batched and retried. They hold no secret, and have the
@@ -39,12 +42,17 @@ type Settings struct {
 	BatchTimeoutSeconds int `json:"batchTimeoutSeconds"`
 	MaxConcurrency      int `json:"maxConcurrency"`
 	// MaxRetries is nil where the queue's redrive alone ends the retries.
-	MaxRetries            *int       `json:"maxRetries"`
-	RetryDelaySeconds     int        `json:"retryDelaySeconds"`
+	MaxRetries *int `json:"maxRetries"`
+	// RetryDelaySeconds is nil for the default: a second at first, and longer each time.
+	RetryDelaySeconds     *int       `json:"retryDelaySeconds"`
 	RetryBackoff          Backoff    `json:"retryBackoff"`
 	MaxRetryDelaySeconds  int        `json:"maxRetryDelaySeconds"`
 	RequestTimeoutSeconds int        `json:"requestTimeoutSeconds"`
 	OnExhausted           Exhaustion `json:"onExhausted"`
+}
+
+func (s Settings) hasZeroRetryDelay() bool {
+	return s.RetryDelaySeconds != nil && *s.RetryDelaySeconds == 0
 }
 
 // Format is what the requests look like.

@@ -32,9 +32,21 @@ func TestStoredForm(t *testing.T) {
 		s := n.push()
 		n.equal("record", storedForm, string(s.encode()))
 		n.equal("settings", consumer.Settings{
-			BatchSize: 2, Window: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: 6 * time.Second,
+			BatchSize: 2, Window: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: new(6 * time.Second),
 			Backoff: true, MaxRetryDelay: 7 * time.Second, Timeout: 8 * time.Second,
 		}, s.ConsumerSettings())
+	})
+}
+
+func TestStoredZeroIsTheDefaultRetryDelayUnlessTheUserChoseIt(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.overwrite(strings.Replace(storedForm, `"retryDelaySeconds":6`, `"retryDelaySeconds":0`, 1))
+		n.equal("delay of an earlier version", (*int)(nil), n.must(n.get()).RetryDelaySeconds)
+		n.must(n.service.Declare(n.ctx, n.open(engine.ActionFind, "jobs").Queue, Change{
+			Endpoint:          new("https://a.example"),
+			RetryDelaySeconds: NullableInt{Given: true, Value: new(0)},
+		}))
+		n.equal("delay that was chosen", new(0), n.must(n.get()).RetryDelaySeconds)
 	})
 }
 

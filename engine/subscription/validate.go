@@ -39,7 +39,7 @@ func (s Subscription) Validate() error {
 		within("batchTimeoutSeconds", s.BatchTimeoutSeconds, 0, 60),
 		within("maxConcurrency", s.MaxConcurrency, 1, 250),
 		within("maxRetries", *cmp.Or(s.MaxRetries, new(0)), 0, 100),
-		within("retryDelaySeconds", s.RetryDelaySeconds, 0, maxDelaySeconds),
+		within("retryDelaySeconds", *cmp.Or(s.RetryDelaySeconds, new(0)), 0, maxDelaySeconds),
 		oneOf("retryBackoff", s.RetryBackoff, BackoffNone, BackoffExponential),
 		within("maxRetryDelaySeconds", s.MaxRetryDelaySeconds, 1, maxDelaySeconds),
 		within("requestTimeoutSeconds", s.RequestTimeoutSeconds, 1, 900),

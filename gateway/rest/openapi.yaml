@@ -687,7 +687,7 @@ components:
         batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60, description: How long a message waits for its batch to fill. The default is 5.}
         maxConcurrency: {type: integer, minimum: 1, maximum: 250, description: The default is 10.}
         maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100, description: Needs a redrive or `stopGroup`. With null the redrive alone ends the retries.}
-        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200, description: The default is 0.}
+        retryDelaySeconds: {type: integer, nullable: true, minimum: 0, maximum: 43200, description: "The default is null: a second at first, doubling up to a minute."}
         retryBackoff: {type: string, enum: [none, exponential], description: The default is `none`.}
         maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200, description: Bounds the backoff. The default is 3600.}
         requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900, description: The default is 30.}
@@ -712,7 +712,7 @@ components:
         batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60}
         maxConcurrency: {type: integer, minimum: 1, maximum: 250}
         maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100}
-        retryDelaySeconds: {type: integer, minimum: 0, maximum: 43200}
+        retryDelaySeconds: {type: integer, nullable: true, minimum: 0, maximum: 43200}
         retryBackoff: {type: string, enum: [none, exponential]}
         maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200}
         requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900}

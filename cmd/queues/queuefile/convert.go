@@ -77,7 +77,7 @@ func FromSubscription(s *subscription.Subscription) *Subscription {
 		BatchTimeoutSeconds:   unless(d.BatchTimeoutSeconds, s.BatchTimeoutSeconds),
 		MaxConcurrency:        unless(d.MaxConcurrency, s.MaxConcurrency),
 		MaxRetries:            subscription.NullableInt{Given: s.MaxRetries != nil, Value: s.MaxRetries},
-		RetryDelaySeconds:     unless(d.RetryDelaySeconds, s.RetryDelaySeconds),
+		RetryDelaySeconds:     subscription.NullableInt{Given: s.RetryDelaySeconds != nil, Value: s.RetryDelaySeconds},
 		RetryBackoff:          unless(d.RetryBackoff, s.RetryBackoff),
 		MaxRetryDelaySeconds:  unless(d.MaxRetryDelaySeconds, s.MaxRetryDelaySeconds),
 		RequestTimeoutSeconds: unless(d.RequestTimeoutSeconds, s.RequestTimeoutSeconds),

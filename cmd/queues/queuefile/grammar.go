@@ -115,6 +115,8 @@ func secretShape(help string) *shape {
 func subscriptionShape() *shape {
 	retries := between(0, 100, "Retries of a message. Default: until the queue's redrive moves it.")
 	retries.nullable = true
+	retryDelay := ranged(compat.RangeVisibility, "The wait before a retry. Default: a second at first, doubling up to a minute.")
+	retryDelay.nullable = true
 	return &shape{kind: mapping, help: "Pushes the messages to a URL.", required: []string{"endpoint"}, fields: fields{
 		"endpoint":              secretShape("The URL that gets the messages."),
 		"headers":               {kind: mapping, help: "Headers of each request.", each: secretShape("")},
@@ -124,7 +126,7 @@ func subscriptionShape() *shape {
 		"batchTimeoutSeconds":   between(0, 60, "How long a batch waits to fill."),
 		"maxConcurrency":        between(1, 250, "The most requests at once."),
 		"maxRetries":            retries,
-		"retryDelaySeconds":     ranged(compat.RangeVisibility, "The wait before a retry."),
+		"retryDelaySeconds":     retryDelay,
 		"retryBackoff":          oneOf("Whether that wait grows.", "none", "exponential"),
 		"maxRetryDelaySeconds":  between(1, compat.RangeVisibility.Max, "The longest wait before a retry."),
 		"requestTimeoutSeconds": between(1, 900, "How long the endpoint has to answer."),

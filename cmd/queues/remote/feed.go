@@ -163,7 +163,7 @@ func (f *feed) state(j relay.Joined) {
 	case j.State == string(consumer.Paused):
 		idle = "Deliveries are " + stateWords(j.State, j.Reason) + ". " + resume + " resumes them."
 	case j.State == string(consumer.Failing):
-		idle = "Deliveries keep failing. Probing with single messages at growing intervals, without counting receives. " + resume + " tries at once."
+		idle = "Deliveries keep failing. Probing with single messages. " + resume + " tries at once."
 	case j.Reason == consumer.ReasonOtherNode:
 		idle = "Another node runs this function. This worker stands by."
 	}

@@ -101,7 +101,7 @@ func headersOf(flags []string) (headers map[string]string, err error) {
 }
 
 // endpoint asks for no batch while its port is closed. A developer's server restarts
-// all the time, and must not have to wait for the breaker's next probe.
+// all the time, and must not have to wait for the next probe.
 type endpoint struct {
 	target  consumer.Target
 	address string

@@ -19,7 +19,7 @@ type Subscribe struct {
 	Concurrency   *int     `json:"max_concurrency,omitempty" placeholder:"N" help:"Maximum requests at once (10)."`
 	Timeout       *Seconds `json:"timeout,omitempty" placeholder:"TIME" help:"How long a request may take (30s)."`
 	MaxRetries    *int     `json:"max_retries,omitempty" placeholder:"N" help:"Maximum retries of a message (-1: as the queue's redrive policy says)."`
-	RetryDelay    *Seconds `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits (0s)."`
+	RetryDelay    *Seconds `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits (1s, doubling up to 1m)."`
 	Backoff       *bool    `json:"backoff,omitempty" negatable:"" help:"Double that wait with each receive."`
 	MaxRetryDelay *Seconds `json:"max_retry_delay,omitempty" placeholder:"TIME" help:"Where the doubling ends (1h)."`
 	StopGroup     *bool    `json:"stop_group,omitempty" negatable:"" help:"FIFO: after its last retry a message stops its group instead of becoming a dead letter."`

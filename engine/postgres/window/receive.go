@@ -28,7 +28,7 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 	repeated, room, all := taken != nil, w.room(&p), false
 	var passedBy engine.KeyID
 	if !repeated && room > 0 {
-		taken, all, passedBy = w.choose(room, p.Unreadable)
+		taken, all, passedBy = w.choose(room, &p)
 	}
 	if !fits(p.Receiver, taken) {
 		return res, refuse(engine.Overloaded, "the receiver has no memory for the messages; nothing was received, try again")
@@ -89,13 +89,15 @@ func fits(r engine.Receiver, messages []*Message) bool {
 
 // choose returns up to n messages to deliver, and moves the dead letters that it meets. It
 // reports whether they are all that can be received, and an unreadable key that it has passed by.
-func (w *Window) choose(n int, unreadable keys) (taken []*Message, all bool, passedBy engine.KeyID) {
+func (w *Window) choose(n int, p *engine.ReceiveParams) (taken []*Message, all bool, passedBy engine.KeyID) {
+	unreadable := keys(p.Unreadable)
+	noRedrive := p.NoRedrive && w.fifo()
 	dead, pass, passed, most := deadLetters{from: w}, w.passing(), 0, w.work.skips()
 	all = w.offer(unreadable, func(m *Message) verdict {
 		if w.expired(m) { // a dead letter that has arrived in this transaction
 			return goOn
 		}
-		if !dead.is(m) {
+		if noRedrive || !dead.is(m) {
 			if unreadable.has(m.Key) {
 				return pass.by(m)
 			}

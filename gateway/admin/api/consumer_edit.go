@@ -157,16 +157,21 @@ func (r *request) changedSubscription(v subscription.View, err error) (any, erro
 }
 
 func (s ConsumerSettings) change() subscription.Change {
-	c := subscription.Change{
+	return subscription.Change{
 		Endpoint: s.Endpoint, Format: (*subscription.Format)(s.Format), Headers: s.Headers, BatchSize: s.BatchSize, BatchTimeoutSeconds: s.BatchWindow,
-		MaxConcurrency: s.MaxConcurrency, RequestTimeoutSeconds: s.Timeout, RetryDelaySeconds: s.RetryDelay, MaxRetryDelaySeconds: s.MaxRetryDelay,
+		MaxConcurrency: s.MaxConcurrency, RequestTimeoutSeconds: s.Timeout, MaxRetryDelaySeconds: s.MaxRetryDelay,
+		MaxRetries: nullable(s.MaxRetries), RetryDelaySeconds: nullable(s.RetryDelay),
 		RetryBackoff: either(s.Backoff, subscription.BackoffExponential, subscription.BackoffNone),
 		OnExhausted:  either(s.StopGroup, subscription.StopGroup, subscription.DeadLetter),
 	}
-	if c.MaxRetries.Given = s.MaxRetries != nil; c.MaxRetries.Given && *s.MaxRetries != -1 {
-		c.MaxRetries.Value = s.MaxRetries
+}
+
+// nullable maps an optional number to a setting, where -1 stands for null.
+func nullable(n *int) subscription.NullableInt {
+	if n != nil && *n == -1 {
+		return subscription.NullableInt{Given: true}
 	}
-	return c
+	return subscription.NullableInt{Given: n != nil, Value: n}
 }
 
 // either maps an optional bool to yes, no or nil.

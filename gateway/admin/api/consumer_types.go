@@ -69,7 +69,8 @@ type ConsumerSettings struct {
 	MaxConcurrency *int    `json:"max_concurrency,omitempty"`
 	Timeout        *int    `json:"timeout,omitempty"`
 	// MaxRetries is -1 to leave it to the queue's redrive policy.
-	MaxRetries    *int  `json:"max_retries,omitempty"`
+	MaxRetries *int `json:"max_retries,omitempty"`
+	// RetryDelay is -1 for the default: a second at first, and longer each time.
 	RetryDelay    *int  `json:"retry_delay,omitempty"`
 	Backoff       *bool `json:"backoff,omitempty"`
 	MaxRetryDelay *int  `json:"max_retry_delay,omitempty"`

@@ -145,12 +145,16 @@ func runLine(name, address, knownAs string) string {
 }
 
 func consumerSettingsOf(s consumer.Settings, q *engine.Queue) ConsumerSettings {
-	if s.RetryAfterVisibility {
-		s.RetryDelay = q.VisibilityTimeout
+	retryDelay := -1
+	switch {
+	case s.RetryAfterVisibility:
+		retryDelay = int(q.VisibilityTimeout.Seconds())
+	case s.RetryDelay != nil:
+		retryDelay = int(s.RetryDelay.Seconds())
 	}
 	return ConsumerSettings{
 		BatchSize: &s.BatchSize, BatchWindow: new(int(s.Window.Seconds())), MaxConcurrency: &s.MaxConcurrency, Timeout: new(int(s.Timeout.Seconds())),
-		MaxRetries: cmp.Or(s.MaxRetries, new(-1)), RetryDelay: new(int(s.RetryDelay.Seconds())), Backoff: &s.Backoff,
+		MaxRetries: cmp.Or(s.MaxRetries, new(-1)), RetryDelay: &retryDelay, Backoff: &s.Backoff,
 		MaxRetryDelay: new(int(s.MaxRetryDelay.Seconds())), StopGroup: new(s.Exhausted == consumer.ExhaustedStopGroup),
 	}
 }

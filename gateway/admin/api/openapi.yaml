@@ -1483,7 +1483,7 @@ components:
         max_concurrency: {type: integer}
         timeout: {type: integer}
         max_retries: {type: integer, description: "-1 leaves it to the queue's redrive policy."}
-        retry_delay: {type: integer}
+        retry_delay: {type: integer, description: "-1 is the default: a second at first, doubling up to a minute."}
         backoff: {type: boolean, description: The delay doubles with each receive.}
         max_retry_delay: {type: integer}
         stop_group: {type: boolean, description: "FIFO: when its retries end, a message stops its group and does not become a dead letter."}

@@ -180,13 +180,16 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 		s = sub.ConsumerSettings()
 		s.MaxBytes = relay.MaxMessageBytes
 	}
-	s.RetryAfterVisibility = s.RetryAfterVisibility && in.RetryDelay == nil
+	if in.RetryDelay != nil {
+		s.RetryAfterVisibility = false
+		s.RetryDelay = new(time.Duration)
+	}
 	err := cmp.Or(
 		setWithin(&s.BatchSize, 1, "batch size", in.BatchSize, 1, largest),
 		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.Concurrency, 1)), 1, relay.MaxConcurrency),
 		setWithin(&s.Window, time.Second, "batch window in seconds", in.BatchWindow, 0, 300),
 		setWithin(&s.Timeout, time.Second, "timeout in seconds", in.Timeout, 1, 900),
-		setWithin(&s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelay, 1, int(consumer.MaxDelay.Seconds())),
+		setWithin(s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelay, 1, int(consumer.MaxDelay.Seconds())),
 	)
 	return s, err
 }

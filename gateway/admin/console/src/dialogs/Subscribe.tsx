@@ -24,8 +24,11 @@ const NUMBERS = [
   ['max_concurrency', 'Batches at once', '10'],
   ['timeout', 'Seconds to answer', '30'],
   ['max_retries', 'Retries', 'as the queue allows'],
-  ['retry_delay', 'Seconds before a retry', '0'],
+  ['retry_delay', 'Seconds before a retry', '1, doubling'],
 ] as const
+
+/** For these, an empty field means the default, which is sent as -1. */
+const OPTIONAL: readonly string[] = ['max_retries', 'retry_delay']
 
 /** Makes a subscription, or changes the one that `was`. It sends only what the reader has touched. */
 export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
@@ -79,10 +82,10 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
             <Input
               type="number"
               min={0}
-              required={!!was && key !== 'max_retries'}
+              required={!!was && !OPTIONAL.includes(key)}
               placeholder={usual}
               value={(shown[key] ?? -1) < 0 ? '' : shown[key]}
-              set={text => set({ [key]: text ? Number(text) : key === 'max_retries' ? -1 : undefined })}
+              set={text => set({ [key]: text ? Number(text) : OPTIONAL.includes(key) ? -1 : undefined })}
             />
           </Field>
         ))}

@@ -91,8 +91,10 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
             'Time to answer': period(settings.timeout ?? 0),
             Retries: max_retries < 0 ? 'as the queue allows' : exact(max_retries),
             'Wait before a retry':
-              retry_delay &&
-              period(retry_delay) + (settings.backoff ? `, doubling to ${period(max_retry_delay)}` : ''),
+              retry_delay < 0
+                ? `${period(1)}, doubling to ${period(settings.backoff ? max_retry_delay : Math.min(60, max_retry_delay))}`
+                : retry_delay &&
+                  period(retry_delay) + (settings.backoff ? `, doubling to ${period(max_retry_delay)}` : ''),
             'When retries end': settings.stop_group && 'the group stops',
             Headers: consumer.header_names?.join(', '),
           }}

@@ -1,0 +1,141 @@
+package consumer
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+// uncountedRetry is a failure that costs no receive.
+type uncountedRetry struct {
+	ref engine.Ref
+	due time.Time
+}
+
+// classifyRetries decides each retry from the stored state of its message.
+func (s *settlement) classifyRetries(ctx context.Context) error {
+	sequences := make([]uint64, len(s.retry))
+	for i := range s.retry {
+		sequences[i] = s.retry[i].Sequence
+	}
+	found, err := s.peek(ctx, sequences)
+	if err != nil {
+		return err
+	}
+	now := s.clock.Now()
+	// The messages of a batch share their jitter, so they can come back as a batch.
+	factor := jitter()
+	// Only the first failed message of a FIFO group is to blame. AWS blames all for a function.
+	blamesFirst := s.stopsGroups() || s.snapshot.Kind == engine.FIFO && !s.config.Settings.BlameMessages
+	behind := map[string]bool{}
+	for i := range s.retry {
+		d := &s.retry[i]
+		m, there := found[d.Sequence]
+		if !there || m.Receives != d.Receives { // settled by its handle
+			continue
+		}
+		if behind[d.Group] {
+			s.undo = append(s.undo, *d)
+			s.tally.Retried++
+			continue
+		}
+		behind[d.Group] = blamesFirst
+		last := s.isLastTry(m.ReceivesHere)
+		switch {
+		case !s.countsReceive(d, last, now):
+			s.retryUncounted(d, s.retryDelay(d, &m, factor), now)
+		case last && s.stopsGroups():
+			s.stop = append(s.stop, *d)
+		case last && s.canDeadLetter():
+			s.deadLetters = append(s.deadLetters, *d)
+		default:
+			s.retryCounted(d, s.retryDelay(d, &m, factor))
+		}
+	}
+	return nil
+}
+
+// isLastTry reports whether a failure with this receive count ends the retries. A function's
+// message meets the redrive only at its next receive, as on AWS.
+func (s *settlement) isLastTry(receives int) bool {
+	return s.exhausted(receives) || s.atRedriveLimit(receives) && !s.config.Settings.BlameMessages
+}
+
+// countsReceive reports whether the failure of a message costs it a receive.
+func (s *settlement) countsReceive(d *engine.Delivery, last bool, now time.Time) bool {
+	if s.result.Kind == Throttled {
+		return false
+	}
+	if !last || s.succeeded {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.limiter.mayExhaust(d.ID, now)
+}
+
+// retryDelay returns how long a failed message waits, at most [MaxDelay].
+func (s *settlement) retryDelay(d *engine.Delivery, m *engine.Peeked, jitter float64) time.Duration {
+	s.mu.Lock()
+	failures := m.ReceivesHere + int(s.limiter.messages[d.ID].uncounted)
+	s.mu.Unlock()
+	now := s.clock.Now()
+	asked := s.result.Outcomes[d.ID].Delay
+	var delay time.Duration
+	switch {
+	case asked != nil:
+		delay = *asked
+	case !m.Until.Equal(d.Deadline): // the handler has set a visibility timeout
+		delay = m.Until.Sub(now)
+	case s.result.RetryAfter > 0:
+		delay = min(s.result.RetryAfter, maxRetryAfter)
+	default:
+		delay = s.config.Settings.retryDelay(s.snapshot, failures, now.Sub(s.claimed), jitter)
+	}
+	if failures > maxImmediateRetries {
+		delay = max(delay, firstRetryDelay)
+	}
+	return min(max(delay, 0), MaxDelay)
+}
+
+func (s *settlement) retryCounted(d *engine.Delivery, delay time.Duration) {
+	s.noteRetry(delay)
+	s.hideFor(d, delay)
+	s.tally.Retried++
+}
+
+// retryUncounted keeps the claim until the retry is due; see [delayedRelease].
+func (s *settlement) retryUncounted(d *engine.Delivery, delay time.Duration, now time.Time) {
+	delay = min(delay, MaxDelay-ClaimMargin)
+	s.noteRetry(delay)
+	s.hideFor(d, delay+ClaimMargin)
+	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay)})
+	s.tally.Undone++
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.limiter.track(d.ID, func(m *messageFailures) { m.uncounted++ })
+}
+
+// noteRetry keeps the shortest delay for the record of the delivery.
+func (s *settlement) noteRetry(delay time.Duration) {
+	if s.retryIn == nil || delay < *s.retryIn {
+		s.retryIn = &delay
+	}
+}
+
+func (a *attempt) stopsGroups() bool {
+	return a.config.Settings.Exhausted == ExhaustedStopGroup && a.snapshot.Kind == engine.FIFO
+}
+
+// exhausted reports whether a message with this receive count has no retries left. The
+// store applies the redrive limit, unless the consumer must stop the group instead.
+func (a *attempt) exhausted(receives int) bool {
+	retries := a.config.Settings.MaxRetries
+	overMaxRetries := retries != nil && receives > *retries
+	return overMaxRetries || a.stopsGroups() && a.atRedriveLimit(receives)
+}
+
+func (a *attempt) atRedriveLimit(receives int) bool {
+	return a.snapshot.Redrive != nil && receives >= a.snapshot.Redrive.MaxReceives
+}
