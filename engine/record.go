@@ -46,9 +46,20 @@ func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, er
 }
 
 // AllRecords returns all records of a kind, ordered by key.
-func (e *Engine) AllRecords(ctx context.Context, kind string) (all []Record, err error) {
+func (e *Engine) AllRecords(ctx context.Context, kind string) ([]Record, error) {
+	return AllRecords(ctx, e.store, kind)
+}
+
+// RecordStore is the part of a [Store] that keeps records.
+type RecordStore interface {
+	Records(ctx context.Context, p ListRecordsParams) ([]Record, error)
+	PutRecord(ctx context.Context, r Record) (Record, error)
+}
+
+// AllRecords is [Engine.AllRecords] for a store that no engine uses.
+func AllRecords(ctx context.Context, store RecordStore, kind string) (all []Record, err error) {
 	for p := (ListRecordsParams{Kind: kind, Limit: 500}); ; p.After = all[len(all)-1].Key {
-		page, err := e.Records(ctx, p)
+		page, err := store.Records(ctx, p)
 		if all = append(all, page...); err != nil || len(page) < p.Limit {
 			return all, err
 		}

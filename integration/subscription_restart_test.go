@@ -143,6 +143,36 @@ func TestBackupKeepsSubscriptions(t *testing.T) {
 	u.resume(startBinary(t, serveArgs(data)...).server())
 }
 
+func TestRestorePausesSubscriptions(t *testing.T) {
+	t.Parallel()
+	p := startBinary(t, serveArgs(t.TempDir())...)
+	u := newSubscriber(t, p.server())
+	file := filepath.Join(t.TempDir(), "copy.db")
+	queues(t, "backup", "--admin", p.admin, file)
+	restore := func(flags ...string) *process {
+		data := filepath.Join(t.TempDir(), "data")
+		queues(t, append([]string{"restore", file, "--data", data}, flags...)...)
+		return startBinary(t, serveArgs(data)...)
+	}
+	u.wantState(restore("--resume").server(), "active")
+
+	drill := restore()
+	u.send(drill.server(), "paid already")
+	u.wantState(drill.server(), "paused")
+	resp, err := http.Get("http://" + strings.TrimPrefix(drill.admin, "http://") + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	metrics, _ := io.ReadAll(resp.Body)
+	if !strings.Contains(string(metrics), `code="consumer_paused"`) {
+		t.Errorf("the metrics have no notice of the pause: %s", metrics)
+	}
+	queues(t, "resume", "--restored", "--admin", drill.admin)
+	close(u.hold("paid already"))
+	u.awaitCounts(drill.server(), 0)
+}
+
 // A server that is replaced serves on while it waits for the answer to a delivery, and settles it.
 func TestSubscriptionAcrossAHandover(t *testing.T) {
 	t.Parallel()

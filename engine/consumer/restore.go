@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"queues/engine"
 )
@@ -44,4 +45,59 @@ func PausedRecord(id string, earlier []byte) engine.Record {
 	s.health = health{State: Paused, Reason: ReasonManual, Since: s.Since}
 	value, _ := json.Marshal(s) // parse has tried it
 	return engine.Record{Kind: RecordKind, Key: id, Value: value}
+}
+
+// PauseRestored stores the state Paused with ReasonRestored for some consumers, and returns
+// for how many. One that is paused for another reason keeps that. Running nodes follow.
+func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, now time.Time) (paused int, err error) {
+	records, err := engine.AllRecords(ctx, store, RecordKind)
+	if err != nil {
+		return 0, err
+	}
+	byID := map[string]engine.Record{}
+	for _, rec := range records {
+		byID[rec.Key] = rec
+	}
+	for _, id := range ids {
+		old := byID[id]
+		var s stored
+		// A state that cannot be read counts as paused.
+		unreadable := old.Version != 0 && s.parse(old.Value) != nil
+		if unreadable || s.State == Paused && s.Reason != ReasonRestored {
+			continue
+		}
+		s.health = health{State: Paused, Reason: ReasonRestored, Since: now}
+		value, err := json.Marshal(s)
+		if err != nil {
+			return paused, err
+		}
+		_, err = store.PutRecord(ctx, engine.Record{Kind: RecordKind, Key: id, Version: old.Version, Value: value})
+		if err != nil {
+			return paused, err
+		}
+		paused++
+	}
+	return paused, nil
+}
+
+// ResumeRestored resumes the consumers that are paused with ReasonRestored, and returns how
+// many it resumed. After an error it can be called again.
+func (r *Registry) ResumeRestored(ctx context.Context) (resumed int, err error) {
+	if err := r.Refresh(ctx); err != nil {
+		return 0, err
+	}
+	for _, c := range r.List() {
+		if c.Reason != ReasonRestored {
+			continue
+		}
+		err := r.Resume(ctx, c.ID)
+		if errors.Is(err, ErrNotFound) {
+			continue // it was deleted meanwhile
+		}
+		if err != nil {
+			return resumed, err
+		}
+		resumed++
+	}
+	return resumed, nil
 }

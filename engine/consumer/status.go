@@ -27,6 +27,7 @@ const (
 // The reasons for a state.
 const (
 	ReasonManual          = "manual"
+	ReasonRestored        = "restored"
 	ReasonEndpointGone    = "endpoint_gone"
 	ReasonEndpointFailing = "endpoint_failing"
 	ReasonStoppedGroups   = "too_many_stopped_groups"

@@ -35,6 +35,7 @@ const (
 	PausedAsGone
 	PausedAsFailing
 	PausedAsStopped
+	PausedAsRestored
 )
 
 // workerGrace is how long a function's workers may take to come back, as after a deployment.
@@ -52,6 +53,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	switch {
 	case q.OnHold || c.Condition == PausedByHand:
 		return nil
+	case c.Condition == PausedAsRestored:
+		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Waiting))
 	case c.Condition == PausedAsGone:
 		return paused("its endpoint answered 410 Gone")
 	case c.Condition == PausedAsFailing:

@@ -2,6 +2,7 @@ package sqlite
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 	"time"
@@ -48,6 +49,9 @@ type Options struct {
 	Log *slog.Logger
 	// Sync is the durability of acknowledged writes.
 	Sync SyncMode
+	// OnRestore, unless nil, lets [Restore] change the records of a copy. The folder has no
+	// data until it has returned nil.
+	OnRestore func(context.Context, engine.RecordStore) error
 	// ExpiryGrace suspends expiry after Open if the last stored time is more than
 	// an hour ago: either the store was down, or the clock is wrong. Zero disables
 	// it.

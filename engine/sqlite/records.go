@@ -23,8 +23,7 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 	var page []engine.Record
 	err := s.readers.with(func(rd *reader) error {
 		return rd.records.Run(func(r sqlitedb.Row) error {
-			value := append([]byte{}, r.Blob(2)...)
-			page = append(page, engine.Record{Kind: p.Kind, Key: r.Text(0), Version: r.Int(1), Value: value})
+			page = append(page, scanRecord(p.Kind, r))
 			return nil
 		}, p.Kind, p.After, int64(max(1, p.Limit)))
 	})
@@ -32,6 +31,11 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 		return nil, unavailable(err)
 	}
 	return page, nil
+}
+
+// scanRecord reads a row of listRecordsSQL.
+func scanRecord(kind string, r sqlitedb.Row) engine.Record {
+	return engine.Record{Kind: kind, Key: r.Text(0), Version: r.Int(1), Value: append([]byte{}, r.Blob(2)...)}
 }
 
 // PutRecord stores or removes a record if its version still matches.

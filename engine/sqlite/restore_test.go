@@ -1,6 +1,8 @@
 package sqlite
 
 import (
+	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -275,4 +277,39 @@ func filesIn(t *testing.T, dir string) map[string]bool {
 		names[entry.Name()] = true
 	}
 	return names
+}
+
+func TestOnRestoreChangesRecordsAndKeepsTheExpiryGrace(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q", func(s *engine.Settings) { s.Retention = time.Hour })
+	f.send(q, 3)
+	path := f.backup()
+	f.clock.advance(2 * time.Hour)
+	o := Options{Dir: t.TempDir(), Clock: f.clock, ExpiryGrace: 10 * time.Minute}
+
+	o.OnRestore = func(context.Context, engine.RecordStore) error { return errors.New("it failed") }
+	wantCode(t, "Restore", Restore(t.Context(), path, o), engine.DataUnusable)
+
+	var put engine.Record
+	o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
+		put, err = records.PutRecord(ctx, engine.Record{Kind: "kind", Key: "key", Value: []byte("value")})
+		return err
+	}
+	if err := Restore(t.Context(), path, o); err != nil {
+		t.Fatal(err)
+	}
+	s, err := Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	counts, err := s.Counts(t.Context(), q.ID)
+	if err != nil || counts.Visible != 3 {
+		t.Errorf("within the grace there are %+v, %v; want 3 visible", counts, err)
+	}
+	next, err := s.PutRecord(t.Context(), put)
+	if err != nil || next.Version <= put.Version {
+		t.Errorf("the record of version %d got %d, %v; want a newer one", put.Version, next.Version, err)
+	}
 }

@@ -130,6 +130,8 @@ func (c Consumer) condition() notice.Condition {
 		return notice.Unstaffed
 	case c.State != consumer.Paused:
 		return notice.Delivers
+	case c.Reason == consumer.ReasonRestored:
+		return notice.PausedAsRestored
 	case c.Reason == consumer.ReasonEndpointGone:
 		return notice.PausedAsGone
 	case c.Reason == consumer.ReasonEndpointFailing:

@@ -704,7 +704,7 @@ components:
         slug: {type: string}
         queue: {type: string, description: The id of the queue.}
         state: {type: string, enum: [active, paused, failing]}
-        stateReason: {type: string, nullable: true, enum: [manual, endpoint_failing, endpoint_gone, too_many_stopped_groups, store_failing, unreadable, null]}
+        stateReason: {type: string, nullable: true, enum: [manual, restored, endpoint_failing, endpoint_gone, too_many_stopped_groups, store_failing, unreadable, null]}
         endpoint: {type: string, maxLength: 2048}
         format: {type: string, enum: [queues, lambda, sqsd]}
         headers: {type: object, maxProperties: 20, additionalProperties: {type: string}}

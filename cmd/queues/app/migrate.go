@@ -2,10 +2,12 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
 	"queues/engine/postgres"
+	"queues/engine/subscription"
 )
 
 // migrateCommand makes or upgrades the schema.
@@ -31,18 +33,38 @@ func (c migrateCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 // renewCommand marks a database as restored to an earlier state.
 type renewCommand struct {
 	Database Database `embed:""`
+	Resume   bool     `help:"Let the subscriptions push at once. Without it they start paused."`
 }
 
 // Help appears below the usage.
 func (renewCommand) Help() string {
 	return "Then no sequence number is given out twice, and receipt handles issued after the backup match no other message. Servers notice most " +
-		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It never does harm."
+		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It also pauses the subscriptions."
 }
 
 func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	if err := postgres.Renew(ctx, c.Database.options(commandLog(stderr))); err != nil {
+	o := c.Database.options(commandLog(stderr))
+	if err := postgres.Renew(ctx, o); err != nil {
 		return fmt.Errorf("%s: %w", c.Database, err)
 	}
-	_, err := fmt.Fprintf(stdout, "%s: marked as restored\n", c.Database)
+	paused, err := c.pause(ctx, o)
+	if err != nil {
+		return fmt.Errorf("%s: the subscriptions could not be paused: run the command again before you start a node: %w", c.Database, err)
+	}
+	_, err = fmt.Fprintf(stdout, "%s: marked as restored\n%s", c.Database, pausedLine(paused))
 	return err
+}
+
+// pause pauses the subscriptions, unless --resume is set, and returns how many.
+func (c renewCommand) pause(ctx context.Context, o postgres.Options) (int, error) {
+	if c.Resume {
+		return 0, nil
+	}
+	o.ExpiryGrace = expiryGrace // as at the start of a node
+	store, err := postgres.Open(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	paused, err := subscription.PauseRestored(ctx, store, store.Clock().Now())
+	return paused, errors.Join(err, store.Close())
 }

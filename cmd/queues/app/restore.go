@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/postgres"
 	"queues/engine/sqlite"
+	"queues/engine/subscription"
 )
 
 // checkCommand looks for damage.
@@ -99,8 +100,9 @@ func dataFolderOf(path string, info fs.FileInfo) (dir string, ok bool) {
 
 // restoreCommand makes a data folder of a copy.
 type restoreCommand struct {
-	File string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it, or - for standard input."`
-	Data string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
+	File   string `arg:"" name:"file" help:"The copy, as \"queues backup\" made it, or - for standard input."`
+	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data folder to make (./${default}). One that has data is refused."`
+	Resume bool   `help:"Let the subscriptions push at once. Without it they start paused."`
 	// Store exists only to be refused with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
@@ -116,12 +118,26 @@ func (c restoreCommand) validate() error {
 
 func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(stderr)}
+	var paused int
+	if !c.Resume {
+		o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
+			paused, err = subscription.PauseRestored(ctx, records, o.Clock.Now())
+			return err
+		}
+	}
 	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n"+
-		"if it has subscriptions, that server pushes to their endpoints at once\n", c.Data, c.Data)
+	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused))
 	return err
+}
+
+// pausedLine tells how many subscriptions restore or renew has paused. It is empty for none.
+func pausedLine(paused int) string {
+	if paused == 0 {
+		return ""
+	}
+	return fmt.Sprintf("subscriptions paused: %d. If this is not a drill, run \"queues resume --restored\" once the server is up\n", paused)
 }
 
 func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {

@@ -151,8 +151,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The consumer of {{ $labels.queue }} has paused itself."
-          description: "Its endpoint answered 410, or failed for too long. Mend it, send a test from the console, and resume."
+          summary: "The consumer of {{ $labels.queue }} is paused."
+          description: "Its endpoint answered 410 or failed for too long, or the data was restored. Send a test from the console, and resume."
 
       - alert: QueueConsumerFailing
         expr: queues_notice{code="consumer_failing"}

@@ -20,11 +20,17 @@ type Chosen struct {
 type (
 	// Pause is "queues pause".
 	Pause struct{ Chosen }
-	// Resume is "queues resume".
-	Resume struct{ Chosen }
 	// Test is "queues test".
 	Test struct{ Chosen }
 )
+
+// Resume is "queues resume".
+type Resume struct {
+	Flags
+	Name     string `arg:"" optional:"" help:"A queue or a function."`
+	Consumer string `arg:"" optional:"" help:"If the queue has several: \"subscription\", or a function."`
+	Restored bool   `help:"Resume all subscriptions that a restore has paused, in every account and region."`
+}
 
 // post makes a call on the consumer. It never guesses among several.
 func (c *Chosen) post(ctx context.Context, s *session, verb string, answer any) error {
@@ -61,11 +67,28 @@ func (c *Pause) run(ctx context.Context, s *session) error {
 }
 
 func (c *Resume) run(ctx context.Context, s *session) error {
+	named := c.Name != ""
+	if named == c.Restored {
+		return usage("name a queue or a function, or give --restored")
+	}
+	if c.Restored {
+		return resumeRestored(ctx, s)
+	}
 	var got kept[consumerView]
-	if err := c.post(ctx, s, "resume", &got); err != nil {
+	chosen := Chosen{Name: c.Name, Consumer: c.Consumer}
+	if err := chosen.post(ctx, s, "resume", &got); err != nil {
 		return err
 	}
 	s.done(got, "Resumed %s.", got.v.title())
+	return nil
+}
+
+func resumeRestored(ctx context.Context, s *session) error {
+	var got kept[struct{ Resumed int64 }]
+	if err := s.send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
+		return err
+	}
+	s.done(got, "Subscriptions resumed: %s.", number(got.v.Resumed))
 	return nil
 }
 

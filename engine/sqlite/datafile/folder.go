@@ -29,6 +29,8 @@ type Options struct {
 	Rules  Rules
 	// Configure applies the writer's per-connection settings.
 	Configure func(*sqlitedb.Conn) error
+	// OnRestore, unless nil, changes a restored copy before it is moved into place.
+	OnRestore func(context.Context, *sqlitedb.Conn) error
 	// Now is the store's clock.
 	Now func() time.Time
 	Log *slog.Logger

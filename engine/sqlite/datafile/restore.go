@@ -154,6 +154,11 @@ func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
 	if err := checkAll(ctx, c, f.o.Rules); err != nil {
 		return err
 	}
+	if f.o.OnRestore != nil {
+		if err := f.o.OnRestore(ctx, c); err != nil {
+			return err
+		}
+	}
 	return markCopy(c, f.o.Now())
 }
 

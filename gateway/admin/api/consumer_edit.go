@@ -101,6 +101,18 @@ func (a *API) resumeConsumer(r *request) (any, error) {
 	return r.changedConsumer()
 }
 
+func (a *API) resumeRestored(r *request) (any, error) {
+	if err := r.operate(); err != nil {
+		return nil, err
+	}
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
+	}
+	resumed, err := a.o.Consumers.ResumeRestored(r.ctx)
+	r.audit("%d subscriptions", resumed)
+	return map[string]int{"resumed": resumed}, err
+}
+
 func (a *API) testConsumer(r *request) (any, error) {
 	var record consumer.Record
 	err := r.withConsumer(func(_ context.Context, id string) (err error) {

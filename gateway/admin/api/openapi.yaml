@@ -488,6 +488,18 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerList'}}}}
         <<: *errors
+  /api/consumers/resume-restored:
+    post:
+      operationId: resumeRestored
+      summary: Resume the subscriptions that a restore has paused
+      description: >-
+        Covers all accounts and regions. Those paused for another reason stay paused. Needs queue:Operate.
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, required: [resumed], properties: {resumed: {type: integer}}}}}
+        <<: *errors
   /api/queues/{name}/consumers/{consumer}:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]
     get:
@@ -1432,7 +1444,7 @@ components:
         kind: {type: string, enum: [subscription, function, listener], description: A listener lasts while a command listens.}
         target: {type: string, description: "The endpoint without its query, or the address of a function's port."}
         state: {type: string, enum: [active, failing, paused, standby]}
-        reason: {type: string, description: "manual, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
+        reason: {type: string, description: "manual, restored, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
         since: {type: string, format: date-time}
         elsewhere: {type: boolean, description: "Another node runs it. Workers, totals and deliveries are only what this node saw."}
         workers: {type: integer}

@@ -45,6 +45,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"listConsumers":      {"GET /consumers", "sqs:ListQueues"},
 	"getConsumer":        {"GET /queues/pushed/consumers/subscription", "sqs:GetQueueAttributes@pushed"},
 	"pauseConsumer":      {"POST /queues/pushed/consumers/subscription/pause", "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed"},
+	"resumeRestored":     {"POST /consumers/resume-restored {}", "queue:Operate"},
 	"resumeConsumer":     {"POST /queues/pushed/consumers/subscription/resume", managing},
 	"testConsumer":       {"POST /queues/pushed/consumers/subscription/test", managing},
 	"createSubscription": {`POST /queues/pushed/subscription {"endpoint":"https://example.com/answered"}`, managing},

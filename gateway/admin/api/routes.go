@@ -48,6 +48,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"getConsumer":        (*API).getConsumer,
 	"pauseConsumer":      (*API).pauseConsumer,
 	"resumeConsumer":     (*API).resumeConsumer,
+	"resumeRestored":     (*API).resumeRestored,
 	"testConsumer":       (*API).testConsumer,
 	"createSubscription": (*API).createSubscription,
 	"updateSubscription": (*API).updateSubscription,
