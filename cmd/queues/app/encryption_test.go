@@ -119,6 +119,24 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
+func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
+	t.Parallel()
+	r := run(t, keyed(t))
+	file := filepath.Join(t.TempDir(), "saved.jsonl")
+	purge := []string{"purge", "q", "--confirm", "q", "--save", file, "--admin", r.AdminAddr()}
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
+	r.changeKeys(t, "disable", "own")
+	r.waitOutput(t, "messages under a data key cannot be read")
+	wantExit(t, exitFailed, `so they stay: Message 1 cannot be decrypted. The encryption key "own" is disabled.`, purge...)
+
+	r.changeKeys(t, "enable", "own")
+	wantExit(t, exitOK, `"purged":true`, purge...)
+	if saved, err := os.ReadFile(file); err != nil || !strings.Contains(string(saved), `"body":"precious"`) {
+		t.Errorf("saved %q, %v; want the message", saved, err)
+	}
+}
+
 // A busy queue has no empty receive, and a dead-letter queue no receive at all.
 func TestUnreadableMessagesAreNoticedWithoutAnEmptyReceive(t *testing.T) {
 	t.Parallel()

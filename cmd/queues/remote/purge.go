@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"time"
@@ -18,7 +19,7 @@ type Purge struct {
 	Flags
 	Name    string `arg:"" help:"The queue."`
 	Confirm string `placeholder:"NAME" help:"The queue's name once more, in place of typing it."`
-	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. Messages sent meanwhile are purged unsaved."`
+	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. If one cannot be saved, nothing is purged. Messages sent meanwhile are purged unsaved."`
 	DryRun  bool   `help:"Only say what would be deleted."`
 }
 
@@ -119,7 +120,7 @@ func (s *session) export(ctx context.Context, q *queue, to io.Writer) (lines int
 	defer cancel(nil)
 	stall := time.AfterFunc(callTimeout, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
-	body, err := s.open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", nil, nil)
+	body, err := s.open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", url.Values{"complete": {"true"}}, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -133,6 +134,9 @@ func (s *session) export(ctx context.Context, q *queue, to io.Writer) (lines int
 	}), body)
 	if err == nil && !whole { // a proxy can hide that the server cut the connection
 		err = io.ErrUnexpectedEOF
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the export was cut off, and the server's log says why")
 	}
 	return lines, err
 }

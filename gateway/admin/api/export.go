@@ -39,7 +39,8 @@ type exported struct {
 func (a *API) exportMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()
 	format, errFormat := r.choice("format", "jsonl", "csv")
-	if err := errors.Join(errFilter, errFormat); err != nil {
+	complete, errComplete := r.flag("complete")
+	if err := errors.Join(errFilter, errFormat, errComplete); err != nil {
 		return nil, err
 	}
 	g, err := r.open(engine.ActionPeek)
@@ -55,37 +56,47 @@ func (a *API) exportMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, contentType := export{exportFormat: jsonFormat}, "application/jsonl"
+	e := export{exportFormat: jsonFormat, complete: complete}
+	contentType := "application/jsonl"
 	if format == "csv" || !r.query.Has("format") && strings.HasPrefix(r.x.Request.Header.Get("Accept"), "text/csv") {
 		e.exportFormat, format, contentType = csvFormat, "csv", "text/csv; charset=utf-8"
 		e.part.WriteString(csvHead)
 	}
-	r.x.SetHeader("Queues-Until", formatSequence(until))
-	e.w = r.stream(contentType, g.Name.Name+"."+format)
+	e.begin = func() http.ResponseWriter {
+		r.x.SetHeader("Queues-Until", formatSequence(until))
+		return r.stream(contentType, g.Name.Name+"."+format)
+	}
+	r.endTurn()
 	err = e.run(r, g, search.Query{Filter: filter, Until: until, BodyBytes: engine.WholeBody})
 	r.audit("exported %d messages, whole: %t", e.count, err == nil)
-	if err != nil {
+	if err != nil && e.w != nil {
 		e.part = *bytes.NewBufferString(cutOff)
 		return nil, errors.Join(err, e.flush())
 	}
-	return nil, nil
+	return nil, err
 }
 
 // export writes the messages of a search to a client.
 type export struct {
 	exportFormat
-	w http.ResponseWriter
+	// complete makes a message that cannot be decrypted an error.
+	complete bool
+	// begin sends the headers. The first flush calls it, so that an earlier error gets a status and a text.
+	begin func() http.ResponseWriter
+	w     http.ResponseWriter
 	// large is the message that ended the last step. Other searches must not wait for its body.
 	large *engine.Peeked
-	part  bytes.Buffer
-	count int
+	// unreadable is the error of the message that ended a complete export.
+	unreadable error
+	part       bytes.Buffer
+	count      int
 }
 
 func (e *export) run(r *request, g engine.Grant, q search.Query) error {
-	for more := q.Until != 0; ; more = q.After != 0 {
-		if err := e.flush(); err != nil || !more {
-			return err
-		}
+	if q.Until == 0 {
+		return e.flush()
+	}
+	for {
 		if err := cmp.Or(r.api.serving.Err(), r.mayStillLook(g)); err != nil {
 			return err
 		}
@@ -93,7 +104,10 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 		if err == nil && e.large != nil {
 			err, e.large = e.addLarge(r, g, e.large), nil
 		}
-		if err != nil {
+		if err := cmp.Or(err, e.unreadable); err != nil {
+			return err
+		}
+		if err := e.flush(); err != nil || progress.Next == 0 {
 			return err
 		}
 		q.After = progress.Next
@@ -101,6 +115,10 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 }
 
 func (e *export) add(m *engine.Peeked) bool {
+	if m.KeyError != nil && e.complete {
+		e.unreadable = errorf(http.StatusConflict, "key_unavailable", "Message %d cannot be decrypted. %s", m.Sequence, Translate(m.KeyError).Text)
+		return false
+	}
 	if m.Large != nil && m.KeyError == nil {
 		e.large = m
 		return false
@@ -117,6 +135,9 @@ func (e *export) addLine(m *engine.Peeked) {
 }
 
 func (e *export) flush() error {
+	if e.w == nil {
+		e.w = e.begin()
+	}
 	for e.part.Len() > 0 {
 		if _, err := e.w.Write(e.part.Next(exportWrite)); err != nil {
 			return err

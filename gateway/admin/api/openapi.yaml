@@ -333,6 +333,7 @@ paths:
         - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: except, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
+        - {name: complete, in: query, schema: {type: boolean}, description: "Fail at a message that cannot be decrypted. Set it if you delete the messages afterward."}
       responses:
         '200':
           description: The file.
@@ -340,6 +341,7 @@ paths:
           headers:
             Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "Pass this as `until` to a delete, to keep messages that arrived later."}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
   /api/queues/{name}/tail:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]

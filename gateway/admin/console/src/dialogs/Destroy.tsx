@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { api, fetchAll } from '../api/client'
+import { api, ApiError, fetchAll, urlOf } from '../api/client'
 import { useAction } from '../api/useAction'
 import { nounOf, sizeOf, type Queue } from '../pages/queue/queue'
 import { forgetSends } from '../pages/queue/useTail'
@@ -14,7 +14,6 @@ import { Failure, Loading, Searching } from '../parts/states'
 import { go, href } from '../state/route'
 import { count, exact, some } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
-import { exportURL } from './Export'
 
 interface Props {
   queue: Queue
@@ -25,6 +24,13 @@ interface Props {
   /** Absent while there is nothing to destroy. */
   destroy?(confirm: string): Promise<string>
   children: ComponentChildren
+}
+
+/** Reads an export. A proxy can hide that the server cut it off, but then it lacks its last line break. */
+async function wholeFile(response: Response) {
+  const file = await response.blob().catch(() => undefined)
+  if (file && (!file.size || (await file.slice(-1).text()) === '\n')) return file
+  throw new ApiError('cut_off', "The file was cut off, so nothing was deleted. The server's log says why.")
 }
 
 function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, children }: Props) {
@@ -40,9 +46,9 @@ function Destroy({ queue, title, button, keep = 'Keep them', chosen, destroy, ch
     run(async () => {
       if (save) {
         // Nothing is deleted until the whole file is here. Closing the dialog stops both.
-        const file = await fetchAll(exportURL(queue.name, chosen), { signal: closing.signal }, response =>
-          response.blob(),
-        )
+        const query = { ...chosen, complete: true }
+        const url = urlOf('/api/queues/{name}/messages.jsonl', { name: queue.name, query })
+        const file = await fetchAll(url, { signal: closing.signal }, wholeFile)
         if (file.size) saveFile(`${queue.name}.jsonl`, file)
       }
       const done = await confirmed(typed)

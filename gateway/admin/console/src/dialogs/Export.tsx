@@ -4,7 +4,7 @@ import type { Chosen } from '../pages/triage/usePlan'
 import { count } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
-export const exportURL = (name: string, chosen?: Chosen, format?: 'csv') =>
+const exportURL = (name: string, chosen?: Chosen, format?: 'csv') =>
   urlOf('/api/queues/{name}/messages.jsonl', { name, query: { ...chosen, format } })
 
 export function Export({ queue, chosen }: { queue: Queue; chosen?: Chosen }) {
