@@ -182,7 +182,7 @@ func (d *door) Serve(x *gateway.Exchange) {
 		refused.ServeHTTP(x.Stream(), r)
 		return
 	}
-	d.handler.ServeHTTP(x.Stream(), r)
+	d.handler.ServeHTTP(d.writerFor(x), r)
 }
 
 // Refuse reports the front's refusal, with two exceptions. Health checks are served

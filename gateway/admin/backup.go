@@ -40,6 +40,32 @@ func isBackup(x *gateway.Exchange) bool {
 	return x.Request.URL.Path == BackupPath && x.Request.ContentLength == 0 && (x.Caller.Identity() != nil || isLocal(x.Request))
 }
 
+// writerFor returns the writer of a response. A backup takes long, so it ends when its
+// token may no longer operate the server.
+func (d *door) writerFor(x *gateway.Exchange) http.ResponseWriter {
+	if !isBackup(x) || x.Caller.Identity() == nil {
+		return x.Stream()
+	}
+	return operatorWriter{ResponseWriter: x.Stream(), x: x, door: d}
+}
+
+// operatorWriter checks the caller's token before each write.
+type operatorWriter struct {
+	http.ResponseWriter
+	x    *gateway.Exchange
+	door *door
+}
+
+func (w operatorWriter) Write(p []byte) (int, error) {
+	if !w.x.Reidentify() {
+		return 0, errors.New("the token is no longer accepted")
+	}
+	if err := w.door.o.MayOperate(w.x.Request.Context(), w.x.Caller.Identity(), w.x.Info()); err != nil {
+		return 0, err
+	}
+	return w.ResponseWriter.Write(p)
+}
+
 // backup makes a copy and sends it. The client stores it, because it may run as another
 // user or on another machine.
 func (d *door) backup(w http.ResponseWriter, r *http.Request) {

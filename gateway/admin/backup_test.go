@@ -10,7 +10,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"queues/engine"
+	"queues/gateway"
 )
 
 // madeCopy is a copy in memory that notices its end.
@@ -141,5 +145,37 @@ func TestBackupForeignPage(t *testing.T) {
 	o.Backup = func(context.Context) (Copy, error) { t.Error("a GET made a copy"); return Copy{}, nil }
 	if code, _ := get(t, o, "GET", BackupPath, "localhost"); code != 405 {
 		t.Errorf("GET: status %d, want 405", code)
+	}
+}
+
+// readHook is an empty reader that calls a function.
+type readHook func()
+
+func (h readHook) Read([]byte) (int, error) {
+	h()
+	return 0, io.EOF
+}
+
+func TestBackupEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	var revoked atomic.Bool
+	o := options()
+	o.Tokens = func(string) (*gateway.Identity, error) {
+		if revoked.Load() {
+			return nil, errors.New("the token is unknown")
+		}
+		return &gateway.Identity{ARN: "operator"}, nil
+	}
+	o.MayOperate = func(context.Context, *gateway.Identity, engine.RequestInfo) error { return nil }
+	o.Backup = func(context.Context) (Copy, error) {
+		revoke := readHook(func() { revoked.Store(true) })
+		data := io.MultiReader(bytes.NewReader(make([]byte, backupPart)), revoke, strings.NewReader("secret"))
+		return Copy{ReadCloser: io.NopCloser(data), Size: backupPart + int64(len("secret"))}, nil
+	}
+	server := httptest.NewServer(New(o))
+	defer server.Close()
+	_, body, err := post(t, server.URL, "Authorization", "Bearer t")
+	if err == nil || bytes.Contains(body, []byte("secret")) {
+		t.Errorf("got %d bytes and %v, want a copy that is cut off", len(body), err)
 	}
 }

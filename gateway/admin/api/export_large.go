@@ -39,7 +39,7 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 		return err
 	}
 	begun, encoder := false, base64.NewEncoder(base64.StdEncoding, &e.part)
-	err = body.Copy(r.ctx, writerFunc(func(piece []byte) (int, error) {
+	err = r.copyBody(g, body, writerFunc(func(piece []byte) (int, error) {
 		if !begun {
 			begun = true
 			e.beginLarge(m)
@@ -51,7 +51,7 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 			_, _ = encoder.Write(piece)
 		}
 		return len(piece), cmp.Or(e.flush(), r.api.serving.Err())
-	}), 0, body.Bytes)
+	}))
 	switch {
 	case !begun && engine.HasCode(err, engine.BodyGone):
 		return nil

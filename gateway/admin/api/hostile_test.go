@@ -78,6 +78,25 @@ func TestExportEndsWithItsToken(t *testing.T) {
 	e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/q/messages.jsonl", nil))
 }
 
+func TestLargeBodyEndsWithItsToken(t *testing.T) {
+	t.Parallel()
+	for name, path := range map[string]string{"Export": "messages.jsonl", "Download": "messages/1/body"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e, token := changingToken(t)
+			e.create("large", roomy)
+			e.send("large", strings.Repeat("x", engine.PieceBytes)+"secret")
+			client := watchedClient{ResponseRecorder: httptest.NewRecorder(), read: func() { token.Store("removed") }}
+			defer func() {
+				if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {
+					t.Errorf("the body went on; it ended with %v", cut)
+				}
+			}()
+			e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/large/"+path, nil))
+		})
+	}
+}
+
 // heldReads counts the reads of messages and records, and keeps them waiting.
 type heldReads struct {
 	engine.Store

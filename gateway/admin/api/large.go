@@ -63,7 +63,18 @@ func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
 		r.x.SetHeader("Content-Length", strconv.FormatInt(body.Bytes, 10))
 		r.beginFile("application/octet-stream", name)
 		return r.status
-	}, func(w io.Writer) error { return body.Copy(r.ctx, w, 0, body.Bytes) })
+	}, func(w io.Writer) error { return r.copyBody(g, body, w) })
+}
+
+// copyBody writes a whole body. That may take long, so it checks the caller before each piece.
+func (r *request) copyBody(g engine.Grant, body *engine.Body, w io.Writer) error {
+	checked := writerFunc(func(piece []byte) (int, error) {
+		if err := r.mayStillLook(g); err != nil {
+			return 0, err
+		}
+		return w.Write(piece)
+	})
+	return body.Copy(r.ctx, checked, 0, body.Bytes)
 }
 
 // sendBytes stores the request's body, whatever it is, as one message.
