@@ -184,7 +184,7 @@ linters:
         remote:
           files: ["${base-path}/cmd/queues/remote/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/cmd/queues/child$, queues/cmd/queues/importer$, queues/cmd/queues/queuefile$, queues/engine$, queues/engine/consumer$, queues/engine/notice$, queues/engine/subscription$, queues/gateway/admin/relay$, queues/gateway/lambda$, queues/gateway/push$, github.com/alecthomas/kong, golang.org/x/sys/unix, golang.org/x/text/width]
+          allow: [$gostd, queues/cmd/queues/child$, queues/cmd/queues/importer$, queues/cmd/queues/importer/aws$, queues/cmd/queues/queuefile$, queues/engine$, queues/engine/consumer$, queues/engine/notice$, queues/engine/subscription$, queues/gateway/admin/relay$, queues/gateway/lambda$, queues/gateway/push$, github.com/alecthomas/kong, golang.org/x/sys/unix, golang.org/x/text/width]
         load:
           files: ["${base-path}/cmd/queues/load/*.go", "${base-path}/cmd/queues/bench/*.go", "!$test"]
           list-mode: strict

@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/gateway/admin/api"
+	"queues/gateway/sqs"
 )
 
 // adminAPI builds the admin API.
@@ -15,6 +16,7 @@ func (a *App) adminAPI() *api.API {
 		Survey:        a.survey,
 		Store:         a.store.Status,
 		Home:          engine.Namespace{Account: a.config.Account, Region: a.config.Region},
+		OneRegion:     a.config.Like == sqs.ElasticMQ,
 		Triage:        a.triage,
 		Functions:     a.functions.Ports,
 		Consumers:     a.consumers,

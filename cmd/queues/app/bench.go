@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/bench"
+	"queues/cmd/queues/importer/aws"
 	"queues/cmd/queues/load"
 )
 
@@ -25,7 +26,7 @@ type benchCommand struct {
 	Connections int           `default:"64" placeholder:"N" help:"Connections, each with one request at a time (${default})."`
 	Duration    time.Duration `default:"10s" placeholder:"TIME" help:"How long to measure (${default})."`
 	Sign        bool          `help:"Sign the requests, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and an optional AWS_SESSION_TOKEN from the environment."`
-	Region      string        `placeholder:"NAME" help:"Region of the signature (AWS_REGION, AWS_DEFAULT_REGION or us-east-1)."`
+	Region      string        `placeholder:"NAME" help:"Region of the signature (AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's, or us-east-1)."`
 	PID         int           `name:"pid" placeholder:"PID" help:"Process of a server on this machine, for its CPU time and memory (detected automatically)."`
 	JSON        bool          `name:"json" help:"Print the result as JSON."`
 }
@@ -35,7 +36,7 @@ func (c benchCommand) options() bench.Options {
 	o := bench.Options{
 		Endpoint: c.Endpoint, FIFO: c.FIFO, Groups: c.Groups, Action: c.Action, Batch: c.Batch, Body: int(c.Body),
 		Connections: c.Connections, Duration: c.Duration, PID: c.PID,
-		Region: cmp.Or(c.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), "us-east-1"),
+		Region: cmp.Or(c.Region, "us-east-1"),
 	}
 	if c.Protocol == "query" {
 		o.Protocol = load.Query
@@ -54,13 +55,17 @@ func (c benchCommand) validate() error {
 }
 
 func (c benchCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	region, err := aws.Region(ctx, c.Region)
+	if err != nil {
+		return err
+	}
+	c.Region = region
 	o := c.options()
 	o.Progress = stderr
 	result, failed := bench.Run(ctx, o)
 	if !result.Measured() {
 		return failed
 	}
-	var err error
 	if c.JSON {
 		e := json.NewEncoder(stdout)
 		e.SetIndent("", "  ")

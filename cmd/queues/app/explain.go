@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"queues/cmd/queues/importer/aws"
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/access"
@@ -35,7 +37,7 @@ type explainCommand struct {
 	Keys   string            `env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys, with the policies of principals (./${default})."`
 	Policy string            `placeholder:"FILE" help:"Policy of the queue. By default it is fetched from the server."`
 	Admin  string            `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
-	Region string            `env:"QUEUES_REGION" default:"us-east-1" placeholder:"NAME" help:"Region of the queue (${default})."`
+	Region string            `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queue (AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's, or us-east-1)."`
 	With   map[string]string `placeholder:"KEY=VALUE" help:"Condition keys of the request, such as aws:SourceIp=10.0.0.1."`
 }
 
@@ -45,6 +47,11 @@ func (explainCommand) Help() string {
 }
 
 func (c explainCommand) run(ctx context.Context, stdout, _ io.Writer) error {
+	region, err := aws.Region(ctx, c.Region)
+	if err != nil {
+		return err
+	}
+	c.Region = cmp.Or(region, "us-east-1")
 	r, err := c.request(ctx)
 	if err != nil {
 		return err

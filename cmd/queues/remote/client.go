@@ -193,11 +193,18 @@ func (c *client) advice(ctx context.Context, err error) string {
 	case e.Code == "subscription_exists":
 		return "--update changes it."
 	case e.Code == "queue_not_found":
-		var s server
-		_ = c.get(ctx, "/server", nil, &s) // without it the advice is only shorter
+		s := c.describe(ctx)
 		return `"queues ls" lists the queues. ` + s.elsewhere()
 	}
 	return ""
+}
+
+// describe returns what the server says of itself, or the zero value. It serves texts
+// that are only shorter without it.
+func (c *client) describe(ctx context.Context) server {
+	var s server
+	_ = c.get(ctx, "/server", nil, &s)
+	return s
 }
 
 // elsewhere names a few other regions and accounts that have queues, or empty if there

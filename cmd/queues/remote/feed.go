@@ -23,6 +23,8 @@ type feed struct {
 	// delivering.
 	away bool
 	idle string
+	// queueMissing is true while the command waits for its queue.
+	queueMissing bool
 }
 
 // delivery is one batch and its result.
@@ -154,6 +156,23 @@ func (f *feed) reached(err error) {
 		f.s.talk.say(warn, "%v Trying again.", err)
 	}
 	f.away = err != nil
+	if err == nil && f.queueMissing {
+		f.queueMissing = false
+		f.s.talk.say(plain, "The queue exists now.")
+	}
+}
+
+// missesQueue prints a text when the command begins to wait for its queue. Making the
+// text may call the server.
+func (f *feed) missesQueue(text func() string) {
+	f.mu.Lock()
+	said := f.queueMissing && !f.away
+	f.queueMissing = true
+	f.away = false
+	f.mu.Unlock()
+	if !said {
+		f.say(warn, "%s", text())
+	}
 }
 
 // state prints a line when the consumer stops or resumes delivering.

@@ -48,6 +48,16 @@ type (
 	}
 )
 
+// creates reports whether the plan has a new queue.
+func (p *filePlan) creates() bool {
+	for _, c := range p.Changes {
+		if c.Action == "create" {
+			return true
+		}
+	}
+	return false
+}
+
 func (c *Plan) run(ctx context.Context, s *session) error {
 	changes, err := c.submit(ctx, s, true)
 	if c.Check && changes > 0 {
@@ -85,6 +95,9 @@ func (c *FileFlags) submit(ctx context.Context, s *session, dryRun bool) (change
 		s.out.object(plan)
 	default:
 		s.printFilePlan(plan.v, dryRun)
+	}
+	if plan.v.creates() { // they may be twins of queues that the user has in mind
+		s.talk.say(warn, "%s", at.elsewhere())
 	}
 	return len(plan.v.Changes), nil
 }

@@ -18,7 +18,7 @@ import (
 // Function is "queues function".
 type Function struct {
 	Flags
-	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue, which is created if it is missing."`
+	Name       string   `arg:"" help:"A function of the server (--lambda), or else a queue. The command waits until it exists."`
 	Command    []string `arg:"" sep:"none" help:"After --, what starts the function, such as ./bootstrap or npx aws-lambda-ric@3 index.handler."`
 	Copies     int      `default:"1" placeholder:"N" help:"How many processes to run, each with one batch at a time (${default})."`
 	RetryDelay *Seconds `placeholder:"TIME" help:"How long a failed message waits (the queue's visibility timeout)."`

@@ -5,11 +5,13 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"queues/cmd/queues/app"
+	"queues/gateway/gatewaytest"
 )
 
 func (w *world) function(h *handler, line string) *process {
@@ -139,4 +141,28 @@ func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 	w.start()
 	p.ends(1, "no longer has the function billing")
 	w.wantLeft("billing", "a:0")
+}
+
+func TestFunctionWaitsForItsQueueAlsoAfterAReset(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, app.Config{TestBench: true})
+	h := newHandler(t)
+	p := w.function(h, "jobs").says("There is no queue jobs in us-east-1. Waiting")
+	// An init script's CreateQueue fails if the queue exists with other attributes.
+	const script = `{"QueueName":"jobs","Attributes":{"VisibilityTimeout":"45"}}`
+	w.sqs("CreateQueue", script)
+	w.sendAll("jobs", "before")
+	h.next("before").answer(200, "null")
+	p.says("#1")
+
+	reset, err := w.proxy.Client().Post(w.proxy.URL+"/test/reset", "application/json", nil)
+	w.must(err)
+	if answer := gatewaytest.ReadAnswer(t, reset); answer.StatusCode != http.StatusNoContent {
+		t.Fatalf("the reset failed: %s", answer.Text)
+	}
+	gatewaytest.WaitFor(t, "the command to miss its queue", func() bool { return strings.Count(p.err.String(), "Waiting for it") > 1 })
+	w.sqs("CreateQueue", script)
+	w.sendAll("jobs", "after")
+	h.next("after").answer(200, "null")
+	p.says("#2").stop("The queue exists now.")
 }

@@ -45,7 +45,7 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 	const key = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
 	for format, want := range map[string]string{"queues": `"groupId":"g"`, "lambda": `"stringValue":"shop"`, "sqsd": "<héllo>"} {
 		name := format + ".fifo"
-		p := w.run(piped(""), "listen -v "+name+" --format "+format+" --secret "+key+" --to "+h.URL).says("Created the queue " + name)
+		p := w.run(piped(""), "listen --create -v "+name+" --format "+format+" --secret "+key+" --to "+h.URL).says("Created the queue " + name)
 		w.run(piped("<héllo>"), "send -a app=shop --group g --dedup d "+name).ends(0)
 		c := h.next(want)
 		if _, err := verify.Push(c.Request, key); err != nil || secret.MatchString(p.err.String()) {

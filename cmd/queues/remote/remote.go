@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"queues/cmd/queues/importer/aws"
 )
 
 // Commands are the commands, with their command lines in the tags.
@@ -54,7 +56,7 @@ type Command interface {
 // Flags are those that all commands have.
 type Flags struct {
 	Admin   string `group:"Server and output" env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it for TLS (${default}). A token is taken from the variable QUEUES_TOKEN."`
-	Region  string `group:"Server and output" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queues (the server's)."`
+	Region  string `group:"Server and output" env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queues (AWS_REGION, AWS_DEFAULT_REGION, the AWS profile's, or the server's)."`
 	Account string `group:"Server and output" env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of the queues (the token's, or the server's)."`
 	JSON    bool   `group:"Server and output" xor:"form" help:"Print JSON, one object a line (the default in a pipe or file)."`
 	Table   bool   `group:"Server and output" xor:"form" help:"Print tables and sentences (the default on a terminal)."`
@@ -116,13 +118,17 @@ type session struct {
 // Run runs a command. The text of its error is safe to print.
 func Run(ctx context.Context, c Command, env Env) error {
 	f := c.flags()
+	region, err := aws.Region(ctx, f.Region)
+	if err != nil {
+		return usage("%s; or give --region", escape(err.Error()))
+	}
 	port, err := Dial(f.Admin, env.Token)
 	if err != nil {
 		return UsageError{err}
 	}
 	defer port.Close()
 	s := &session{
-		client: &client{Port: port, space: f.Region}, words: words{env.Zone, time.Now}, in: bufio.NewReaderSize(interruptible{ctx, env.In}, 64<<10),
+		client: &client{Port: port, space: region}, words: words{env.Zone, time.Now}, in: bufio.NewReaderSize(interruptible{ctx, env.In}, 64<<10),
 		out:  &screen{w: env.Out, width: env.OutWidth, color: env.Color && env.OutWidth > 0},
 		talk: &screen{w: env.Err, width: env.ErrWidth, color: env.Color && env.ErrWidth > 0},
 		json: f.JSON || !f.Table && env.OutWidth == 0, interactive: env.Interactive, inBytes: sizeOf(env.In),

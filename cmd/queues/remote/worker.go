@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -35,6 +36,7 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 
 // Work are the flags that listen and function share.
 type Work struct {
+	Create      bool          `help:"Create the queue with default settings if it is missing, instead of waiting for it."`
 	BatchSize   *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
 	BatchWindow *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
 	Timeout     *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
@@ -48,18 +50,19 @@ func (f *Work) options(retryDelay *Seconds) relay.Options {
 
 // worker takes batches from the server, hands them to targets here, and reports back.
 type worker struct {
-	api   *client
-	feed  *feed
-	path  string
-	wish  relay.Join
-	grace time.Duration
+	api    *client
+	feed   *feed
+	path   string
+	wish   relay.Join
+	grace  time.Duration
+	create bool
 	// joined is the server's first answer.
 	joined relay.Joined
 }
 
 // startWorker joins the server, waiting until it is reachable.
 func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish relay.Join) (*worker, error) {
-	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace}
+	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace, create: flags.Create}
 	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
 	if codeOf(err) == "invalid" {
 		err = usage("%s", escape(err.Error()))
@@ -67,34 +70,58 @@ func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish rel
 	return w, err
 }
 
-// join registers the worker or sends its heartbeat. It creates a missing queue on every
-// call, because "queues dev" loses its queues when it restarts.
+// join registers the worker or sends its heartbeat. With --create it creates a missing queue
+// on every call, because "queues dev" loses its queues when it restarts.
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
+	missing := codeOf(err) == "queue_not_found"
 	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
-	if wasFunction && j.Temporary { // do not fall back to an unrelated queue of the same name
+	if wasFunction && (j.Temporary || missing) { // do not fall back to an unrelated queue of the same name
 		return j, fmt.Errorf("the server no longer has the function %s", w.wish.Name)
 	}
-	if codeOf(err) != "queue_not_found" || wasFunction {
+	if !w.create || !lacksOwnQueue(err) {
 		return j, err
 	}
-	if err = w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{}); err == nil {
-		w.feed.say(plain, "Created the queue %s.", w.wish.Name)
-	} else if codeOf(err) != "queue_exists" {
+	if err := w.createQueue(ctx); err != nil {
 		return j, err
 	}
 	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
 	return j, err
 }
 
-// withRetry repeats a call through restarts of the server.
+// createQueue creates the queue with default settings, unless somebody else just did.
+func (w *worker) createQueue(ctx context.Context) error {
+	err := w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{})
+	if codeOf(err) == "queue_exists" {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	at := w.api.describe(ctx)
+	w.feed.say(plain, "Created the queue %s in %s.", w.wish.Name, at.Region)
+	w.feed.say(warn, "%s", at.elsewhere())
+	return nil
+}
+
+// lacksOwnQueue reports whether the queue that the command names is missing.
+func lacksOwnQueue(err error) bool {
+	return codeOf(err) == "queue_not_found" || codeOf(err) == relay.CodeQueueDeleted
+}
+
+// withRetry repeats a call through restarts of the server, and until the queue exists.
 func (w *worker) withRetry(ctx context.Context, call func() error) error {
 	err := call()
 	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
-		if isTemporary(err) || statusOf(err) == http.StatusInternalServerError || codeOf(err) == relay.CodeNoQueueYet {
+		switch code := codeOf(err); {
+		case lacksOwnQueue(err):
+			w.feed.missesQueue(func() string { return w.waitingText(ctx) })
+		case code == relay.CodeNoQueueYet, code == "queue_deleted_recently":
+			w.feed.missesQueue(func() string { return err.Error() + " Waiting." })
+		case isTemporary(err), statusOf(err) == http.StatusInternalServerError:
 			w.feed.reached(err)
-		} else if codeOf(err) != relay.CodeNoWorker {
-			break
+		case code != relay.CodeNoWorker:
+			return err
 		}
 		pause(ctx, wait)
 		if _, err = w.join(ctx); err == nil {
@@ -103,6 +130,13 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 		}
 	}
 	return err
+}
+
+// waitingText says where the queue is missing, and where else it may be.
+func (w *worker) waitingText(ctx context.Context) string {
+	at := w.api.describe(ctx)
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.wish.Name, at.Region, at.elsewhere())
+	return strings.TrimSpace(text)
 }
 
 // run gives each target one batch at a time, until ctx ends or the server refuses.
@@ -219,7 +253,7 @@ func (w *worker) greet(ctx context.Context, doing string) {
 		waiting = number(q.Waiting) + " waiting, "
 	}
 	w.feed.say(strong, "%s: %s%s", w.joined.Queue, waiting, doing)
-	w.feed.say(soft, "Up to %s and %s for each batch. Ctrl-C stops.", messages(int64(w.joined.BatchSize)), period(int64(w.joined.Timeout)))
+	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(int64(w.joined.Timeout)))
 	if q.OnHold {
 		w.feed.say(warn, "The queue is on hold: nothing is delivered.")
 	}

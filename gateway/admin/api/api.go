@@ -37,6 +37,8 @@ type Options struct {
 	Functions func() []lambda.Port
 	// Home is the namespace of requests that name none.
 	Home engine.Namespace
+	// OneRegion makes every region stand for that of Home, as ElasticMQ does.
+	OneRegion bool
 	// Triage searches, resends and deletes messages.
 	Triage *triage.Service
 	// Consumers runs subscriptions and functions.

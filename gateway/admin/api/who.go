@@ -27,7 +27,10 @@ func (r *request) identify() error {
 		if !gateway.IsRegion(region) || both && !engine.IsAccount(account) {
 			return invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
 		}
-		if r.space.Region = region; both {
+		if !r.api.o.OneRegion {
+			r.space.Region = region
+		}
+		if both {
 			r.space.Account = account
 		}
 	}

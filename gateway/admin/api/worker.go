@@ -40,7 +40,7 @@ func (r *request) worker() (*worker, engine.Grant, error) {
 	}
 	g, err := r.openToWork(w.queue, !w.temporary)
 	if engine.ErrorCode(err) == engine.QueueNotFound {
-		err = errorf(http.StatusNotFound, "queue_deleted", "The queue %s was deleted.", w.queue.Name)
+		err = errorf(http.StatusNotFound, relay.CodeQueueDeleted, "The queue %s was deleted.", w.queue.Name)
 	}
 	return w, g, err
 }

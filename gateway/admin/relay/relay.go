@@ -30,9 +30,10 @@ const (
 
 // The codes of errors that a worker acts on.
 const (
-	CodeNoWorker   = "worker_not_found"
-	CodeNoQueueYet = "no_queue_yet"
-	CodeNoBatch    = "batch_not_found"
+	CodeNoWorker     = "worker_not_found"
+	CodeNoQueueYet   = "no_queue_yet"
+	CodeNoBatch      = "batch_not_found"
+	CodeQueueDeleted = "queue_deleted"
 )
 
 // Join asks for work.

@@ -1,0 +1,36 @@
+package aws
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/aws/aws-sdk-go-v2/config"
+)
+
+// Region returns the region that the AWS CLI would use: the flag's value, AWS_REGION,
+// AWS_DEFAULT_REGION, or that of the profile. It is empty if none is set. The error is for a
+// profile that cannot be read.
+func Region(ctx context.Context, flag string) (string, error) {
+	if region := cmp.Or(flag, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")); region != "" {
+		return region, nil
+	}
+	profile, err := loadProfile(ctx)
+	return profile.Region, err
+}
+
+// loadProfile reads the current profile. As for the AWS CLI, only the default one may be missing.
+func loadProfile(ctx context.Context) (config.SharedConfig, error) {
+	name := cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"), config.DefaultSharedConfigProfile)
+	profile, err := config.LoadSharedConfigProfile(ctx, name, func(o *config.LoadSharedConfigOptions) {
+		o.ConfigFiles = []string{cmp.Or(os.Getenv("AWS_CONFIG_FILE"), config.DefaultSharedConfigFilename())}
+		o.CredentialsFiles = []string{cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), config.DefaultSharedCredentialsFilename())}
+	})
+	_, missing := errors.AsType[config.SharedConfigProfileNotExistError](err)
+	if err == nil || missing && name == config.DefaultSharedConfigProfile {
+		return profile, nil
+	}
+	return profile, fmt.Errorf("read the AWS profile %q: %w", name, err)
+}
