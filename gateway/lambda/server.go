@@ -1,7 +1,6 @@
 package lambda
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -99,16 +98,4 @@ func unlessClosed(err error) error {
 		return nil
 	}
 	return err
-}
-
-// Environment returns the variables that a function expects, as NAME=VALUE. Only the
-// first is needed by all clients.
-func Environment(name, address, region string) []string {
-	return []string{
-		"AWS_LAMBDA_RUNTIME_API=" + address,
-		"AWS_LAMBDA_FUNCTION_NAME=" + name,
-		"AWS_LAMBDA_FUNCTION_VERSION=$LATEST",
-		"AWS_LAMBDA_FUNCTION_MEMORY_SIZE=512",
-		"AWS_REGION=" + cmp.Or(region, "us-east-1"),
-	}
 }

@@ -26,6 +26,7 @@ type server struct {
 	Endpoint, Region, Account string
 	Now                       time.Time
 	Trouble                   sentence
+	Keys                      bool
 	Namespaces                []struct {
 		Region, Account string
 		Queues          int64

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"queues/cmd/queues/importer/aws"
 	"queues/engine/consumer"
 	"queues/gateway/admin/relay"
 	"queues/gateway/lambda"
@@ -44,6 +45,7 @@ func (c *Function) run(ctx context.Context, s *session) error {
 		return unlessStopped(ctx, err)
 	}
 	w.greet(ctx, "running "+count(int64(c.Copies), "copy", "copies")+" of "+program)
+	credentials := missingCredentials(ctx, s, f)
 
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -51,7 +53,7 @@ func (c *Function) run(ctx context.Context, s *session) error {
 	defer stop()
 	var targets []consumer.Target
 	for range c.Copies {
-		i, err := c.newInstance(alive, w.joined, f)
+		i, err := c.newInstance(alive, w.joined, credentials, f)
 		if err != nil {
 			w.leave(ctx)
 			return err
@@ -63,9 +65,9 @@ func (c *Function) run(ctx context.Context, s *session) error {
 }
 
 // environment returns a function's environment. The user's variables override Lambda's,
-// except the address. The token is withheld: it may allow more than the function needs.
-func (c *Function) environment(j relay.Joined, address string) []string {
-	env := lambda.Environment(c.Name, address, j.Region)
+// except the address and the region. The token is withheld: it may allow more than the function needs.
+func (c *Function) environment(j relay.Joined, address string, credentials []string) []string {
+	env := lambda.DefaultEnvironment(c.Name)
 	if dir, err := os.Getwd(); err == nil {
 		env = append(env, "LAMBDA_TASK_ROOT="+dir)
 	}
@@ -78,5 +80,22 @@ func (c *Function) environment(j relay.Joined, address string) []string {
 	if direct != "*" {
 		direct = strings.TrimPrefix(direct+",127.0.0.1", ",")
 	}
-	return append(env, "AWS_LAMBDA_RUNTIME_API="+address, "NO_PROXY="+direct, "no_proxy="+direct)
+	env = append(env, "NO_PROXY="+direct, "no_proxy="+direct)
+	return slices.Concat(env, credentials, lambda.FixedEnvironment(address, j.Region))
+}
+
+// missingCredentials returns the variables for a function whose user has no AWS credentials,
+// because on Lambda it always has some. Only a server without keys accepts made-up ones.
+func missingCredentials(ctx context.Context, s *session, f *feed) []string {
+	if aws.HasCredentials(ctx) {
+		return nil
+	}
+	at := s.describe(ctx)
+	if at.Keys || at.Account == "" {
+		f.say(soft, "The function has no AWS credentials. To let it call SQS, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+		return nil
+	}
+	f.say(soft, "The function gets made-up AWS credentials, which only this server accepts.")
+	// A key of 12 digits selects that account.
+	return []string{"AWS_ACCESS_KEY_ID=" + at.Account, "AWS_SECRET_ACCESS_KEY=test", "AWS_SESSION_TOKEN=test"}
 }

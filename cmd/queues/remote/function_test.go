@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -165,4 +166,29 @@ func TestFunctionWaitsForItsQueueAlsoAfterAReset(t *testing.T) {
 	w.sendAll("jobs", "after")
 	h.next("after").answer(200, "null")
 	p.says("#2").stop("The queue exists now.")
+}
+
+func TestFunctionGetsTheRegionOfItsQueueAndCredentials(t *testing.T) {
+	profile := filepath.Join(t.TempDir(), "config")
+	if err := os.WriteFile(profile, []byte("[default]\ncredential_process = vault\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ variable, value, wantKey string }{
+		"OtherRegion": {variable: "AWS_DEFAULT_REGION", value: "eu-west-1", wantKey: "111122223333"},
+		"OwnKey":      {variable: "AWS_ACCESS_KEY_ID", value: "mine", wantKey: "mine"},
+		"OwnProfile":  {variable: "AWS_CONFIG_FILE", value: profile, wantKey: ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(c.variable, c.value)
+			w := newWorld(t, app.Config{Account: "111122223333"}, "jobs")
+			h := newHandler(t)
+			w.sqs("SendMessage", `{"QueueUrl":"jobs","MessageBody":"a"}`)
+			p := w.function(h, "jobs --region us-east-1 --grace 0s")
+			env := h.next().URL.Query()
+			if env.Get("AWS_REGION") != "us-east-1" || env.Get("AWS_DEFAULT_REGION") != "us-east-1" || env.Get("AWS_ACCESS_KEY_ID") != c.wantKey {
+				t.Errorf("got %v, want us-east-1 and the key %q", env, c.wantKey)
+			}
+			p.stop()
+		})
+	}
 }

@@ -44,7 +44,7 @@ func beAFunction(handler string) {
 		return r, bytes.NewReader(body)
 	}
 	about := url.Values{"pid": {strconv.Itoa(os.Getpid())}}
-	for _, name := range []string{"AWS_LAMBDA_FUNCTION_NAME", "QUEUES_TOKEN", "MINE"} {
+	for name := range strings.FieldsSeq("AWS_LAMBDA_FUNCTION_NAME AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID QUEUES_TOKEN MINE") {
 		about.Set(name, os.Getenv(name))
 	}
 	fmt.Println("a line of the function's log")

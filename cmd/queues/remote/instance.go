@@ -38,12 +38,12 @@ type instance struct {
 	worked atomic.Bool
 }
 
-func (c *Function) newInstance(ctx context.Context, j relay.Joined, f *feed) (*instance, error) {
+func (c *Function) newInstance(ctx context.Context, j relay.Joined, credentials []string, f *feed) (*instance, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	i := &instance{args: c.Command, env: c.environment(j, l.Addr().String()), feed: f, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
+	i := &instance{args: c.Command, env: c.environment(j, l.Addr().String(), credentials), feed: f, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
 	i.server = lambda.New(lambda.Options{
 		Name: c.Name, Workers: i.pool, Answers: j.Answers(), Log: slog.New(slog.NewTextHandler(f, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/config"
 )
@@ -19,6 +20,29 @@ func Region(ctx context.Context, flag string) (string, error) {
 	}
 	profile, err := loadProfile(ctx)
 	return profile.Region, err
+}
+
+// HasCredentials reports whether the environment or the profile tells an SDK where to get
+// credentials. It calls nobody, so the role of an EC2 instance counts only if
+// AWS_EC2_METADATA_DISABLED is false.
+func HasCredentials(ctx context.Context) bool {
+	for _, name := range []string{
+		"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_WEB_IDENTITY_TOKEN_FILE",
+		"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+	} {
+		if os.Getenv(name) != "" {
+			return true
+		}
+	}
+	if strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "false") {
+		return true
+	}
+	p, err := loadProfile(ctx)
+	if err != nil {
+		return true // the function's own SDK may understand the profile, or says what is wrong
+	}
+	source := cmp.Or(p.Credentials.AccessKeyID, p.RoleARN, p.CredentialProcess, p.SSOSessionName, p.SSOStartURL, p.LoginSession)
+	return source != ""
 }
 
 // loadProfile reads the current profile. As for the AWS CLI, only the default one may be missing.
