@@ -8,14 +8,15 @@ import (
 // Each case has a pattern for the field "v", and values for it, separated by spaces. A
 // dash is no value.
 var cases = []struct{ pattern, match, others string }{
-	{`["a",5,null,"",true]`, `"a" 5 null "" true [0,[5]]`, `"A" "5" 5.0 false - [] {"a":5}`},
+	{`["a",5,null,"",true]`, `"a" 5 5.0 5e0 null "" true [0,[5]]`, `"A" "5" 5.1 false - [] {"a":5}`},
+	{`[9007199254740993]`, `9007199254740993`, `9007199254740992`},
 	{`[{"prefix":"us-"}]`, `"us-" "us-east"`, `"US-east" "xus-" 1 -`},
 	{`[{"suffix":".png"}]`, `"a.png"`, `"a.PNG" "a.pngx"`},
 	{`[{"prefix":{"equals-ignore-case":"Us"}}]`, `"uSa"`, `"aus"`},
 	{`[{"suffix":{"equals-ignore-case":"Us"}}]`, `"auS"`, `"usa"`},
 	{`[{"equals-ignore-case":"älice"}]`, `"ÄLICE"`, `"älices"`},
 	{`[{"anything-but":"a"}]`, `"b" 1 null ["a","b"]`, `"a" ["a"] -`},
-	{`[{"anything-but":[1,2]}]`, `3 "1"`, `1 2`},
+	{`[{"anything-but":[1,2]}]`, `3 "1"`, `1 2 2.0`},
 	{`[{"anything-but":{"prefix":"x"}}]`, `"ax"`, `"xa" -`},
 	{`[{"anything-but":{"suffix":["x","y"]}}]`, `"xa"`, `"ax" "ay"`},
 	{`[{"anything-but":{"equals-ignore-case":["x"]}}]`, `"y"`, `"X"`},

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -31,8 +32,7 @@ func operator(entry any) (name string, operand any) {
 // newTest reads one entry of a field's list.
 func newTest(entry any) (test, error) {
 	if isLeaf(entry) {
-		// Numbers are equal by their text, as AWS documents: 300 is not 300.0.
-		return func(leaf any) bool { return leaf == entry }, nil
+		return equalTo(entry), nil
 	}
 	switch name, operand := operator(entry); name {
 	case "":
@@ -50,6 +50,22 @@ func newTest(entry any) (test, error) {
 		return network(operand)
 	default:
 		return textTest(name, operand)
+	}
+}
+
+// maxExact is where a float64 stops telling whole numbers apart.
+const maxExact = 1 << 53
+
+// equalTo compares numbers by value, as EventBridge does: 300 is 300.0. Longer ones, such
+// as 64-bit ids, are compared by their text.
+func equalTo(entry any) test {
+	want, isNumber := number(entry)
+	if !isNumber || math.Abs(want) >= maxExact {
+		return func(leaf any) bool { return leaf == entry }
+	}
+	return func(leaf any) bool {
+		n, ok := number(leaf)
+		return ok && n == want
 	}
 }
 
@@ -101,11 +117,12 @@ func anythingBut(operand any) (test, error) {
 	if len(list) == 0 || slices.ContainsFunc(list, func(entry any) bool { return !isLeaf(entry) }) {
 		return nil, errors.New("anything-but takes a value, a list of values, or one operator for strings")
 	}
-	if name == "" {
-		return func(leaf any) bool { return !slices.Contains(list, leaf) }, nil
-	}
 	tests := make([]test, len(list))
 	for i, entry := range list {
+		if name == "" {
+			tests[i] = equalTo(entry)
+			continue
+		}
 		var err error
 		if tests[i], err = textTest(name, entry); err != nil {
 			return nil, err
