@@ -41,18 +41,24 @@ func list(n int, form string) string {
 func TestPolicyAttribute(t *testing.T) {
 	t.Parallel()
 	accepted := map[string]string{
-		"Plain":        goodPolicy,
-		"OneStatement": `{"Statement":{"Effect":"Deny","NotPrincipal":{"AWS":["111111111111","arn:aws:iam::222222222222:root"]},"NotAction":["SQS:DeleteQueue","sQs:*"],"NotResource":"x"}}`,
-		"ByService":    `{"Statement":[{"Action":["sqs:SendMessage"],"Condition":{"ArnEquals":{"aws:SourceArn":"arn:aws:sns:us-east-1:000000000000:t"}},"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Resource":"*"}]}`,
-		"NoARNs":       `{"Version":"2008-10-17","Statement":[{"Sid":"","Effect":"Allow","Principal":{"AWS":"*"},"Action":"sqs:SendMessage","Resource":"$sqs_queue_arn","Condition":{"ArnEquals":{"aws:SourceArn":"$sns_topic_arn"}}}]}`,
-		"ID":           `{"Id":"x/SQSDefaultPolicy","Statement":[{"Effect":"Allow","Principal":"*","Action":"*"}]}`,
-		"AllLimits":    statements(20),
-		"SevenActions": `{"Statement":{"Effect":"Allow","Principal":"*","Action":` + list(7, "sqs:A%d") + `}}`,
-		"EscapesKept":  `{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Resource":"\u003c&>é"}}`,
+		"Plain":         goodPolicy,
+		"OneStatement":  `{"Statement":{"Effect":"Deny","NotPrincipal":{"AWS":["111111111111","arn:aws:iam::222222222222:root"]},"NotAction":["SQS:DeleteQueue","sQs:*"],"NotResource":"x"}}`,
+		"ByService":     `{"Statement":[{"Action":["sqs:SendMessage"],"Condition":{"ArnEquals":{"aws:SourceArn":"arn:aws:sns:us-east-1:000000000000:t"}},"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Resource":"*"}]}`,
+		"NoARNs":        `{"Version":"2008-10-17","Statement":[{"Sid":"","Effect":"Allow","Principal":{"AWS":"*"},"Action":"sqs:SendMessage","Resource":"$sqs_queue_arn","Condition":{"ArnEquals":{"aws:SourceArn":"$sns_topic_arn"}}}]}`,
+		"ID":            `{"Id":"x/SQSDefaultPolicy","Statement":[{"Effect":"Allow","Principal":"*","Action":"*"}]}`,
+		"AllLimits":     statements(20),
+		"SevenActions":  `{"Statement":{"Effect":"Allow","Principal":"*","Action":` + list(7, "sqs:A%d") + `}}`,
+		"NoPrincipal":   `{"Statement":{"Effect":"Allow","Action":"sqs:SendMessage","Resource":"*"}}`,
+		"SamePrincipal": `{"Statement":{"Effect":"Allow","Principal":{"AWS":[` + strings.Repeat(`"111111111111",`, 50) + `"222222222222"]},"Action":"*"}}`,
+		"EscapesKept":   `{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Resource":"\u003c&>é"}}`,
 	}
 	cases := map[string]attributeCase{
 		"WhiteSpace": {name: "Policy", value: "\n\t " + `{ "Statement" : [ { "Effect":"Allow", "Principal":"*","Action":"sqs:*" } ] }`, want: statements(1)},
 		"Empty":      {name: "Policy", value: "", want: ""},
+		"ManyPrincipals": {
+			name: "Policy", value: `{"Statement":{"Effect":"Allow","Principal":{"AWS":` + list(51, "%012d") + `},"Action":"*"}}`, code: badAttrValue,
+			text: "Invalid value for the parameter 51 principals were found in a statement from the submitted policy, max allowed is 50.",
+		},
 	}
 	for name, value := range accepted {
 		cases["Take"+name] = attributeCase{name: "Policy", value: value, want: value}
@@ -65,7 +71,6 @@ func TestPolicyAttribute(t *testing.T) {
 		"OtherVersion":  `{"Version":"2020-01-01",` + statements(1)[1:],
 		"NumberID":      `{"Id":1,` + statements(1)[1:],
 		"BadEffect":     statement(`{"Effect":"allow","Principal":"*","Action":"sqs:*"}`),
-		"NoPrincipal":   statement(`{"Effect":"Allow","Action":"sqs:*"}`),
 		"BothPrincipal": statement(`{"Effect":"Allow","Principal":"*","NotPrincipal":"*","Action":"sqs:*"}`),
 		"BadPrincipal":  statement(`{"Effect":"Allow","Principal":{"Everyone":"*"},"Action":"sqs:*"}`),
 		"TextPrincipal": statement(`{"Effect":"Allow","Principal":"root","Action":"sqs:*"}`),
@@ -77,7 +82,6 @@ func TestPolicyAttribute(t *testing.T) {
 		"NumberSid":     statement(`{"Sid":1,"Effect":"Allow","Principal":"*","Action":"*"}`),
 		"TextCondition": statement(`{"Effect":"Allow","Principal":"*","Action":"*","Condition":"x"}`),
 		"OtherInside":   statement(`{"Effect":"Allow","Principal":"*","Action":"*","Foo":1}`),
-		"TooLong":       strings.Repeat(" ", 8192) + goodPolicy,
 		"Noncharacter":  statement("{\"Sid\":\"\uffff\",\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"*\"}"),
 		"Nested":        statement(strings.Repeat("[", 4000)),
 	} {
@@ -90,9 +94,9 @@ func TestPolicyLimits(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ value, text string }{
 		"Statements": {statements(22), "22 statements were found in the submitted policy, max allowed is 20"},
-		"Actions":    {`{"Statement":{"Effect":"Allow","Principal":"*","Action":` + list(8, "sqs:A%d") + `}}`, "8 Actions were found, maximum allowed is 7."},
-		"Principals": {`{"Statement":{"Effect":"Allow","Principal":{"AWS":` + list(51, "%012d") + `},"Action":"*"}}`, "51 Principals were found, maximum allowed is 50."},
-		"Conditions": {`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Condition":{"StringEquals":{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1,"j":1},"Bool":{"k":1}}}}`, "11 Conditions were found, maximum allowed is 10."},
+		"Actions":    {`{"Statement":{"Effect":"Allow","Principal":"*","Action":` + list(8, "sqs:A%d") + `}}`, "8 actions were found in a statement from the submitted policy, max allowed is 7"},
+		"Size":       {`{"Id":"` + strings.Repeat("x", 8192) + `",` + statements(1)[1:], "Submitted policy is over max allowed size."},
+		"Conditions": {`{"Statement":{"Effect":"Allow","Principal":"*","Action":"*","Condition":{"StringEquals":{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1,"i":1,"j":1},"Bool":{"k":1}}}}`, "11 conditions were found in a statement from the submitted policy, max allowed is 10"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

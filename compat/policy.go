@@ -2,6 +2,7 @@ package compat
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"queues/protocol"
 )
 
+const textPolicyTooLarge = "Submitted policy is over max allowed size."
+
 // parsePolicy checks that a value is an access policy and keeps it as it is,
 // without the white space between its tokens. The empty value removes the
 // policy.
@@ -18,15 +21,19 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 	if value == "" {
 		return setExtra(attrPolicy, ""), nil
 	}
+	overLimit := protocol.OverLimit
+	if r.creating { // CreateQueue has no such error
+		overLimit = protocol.InvalidParameterValue
+	}
+	if len(value) > maxPolicy {
+		return nil, overLimit.New(textPolicyTooLarge)
+	}
 	p, ok := readPolicy(value)
 	if !ok {
 		return nil, badAttribute(attrPolicy)
 	}
-	if excess := p.excess(); excess != "" {
-		if r.creating {
-			return nil, protocol.InvalidParameterValue.New(excess)
-		}
-		return nil, protocol.OverLimit.New(excess)
+	if err := p.checkLimits(overLimit); err != nil {
+		return nil, err
 	}
 	// A policy must compile to be enforced.
 	if r.guarded {
@@ -39,6 +46,14 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 		r.warning = strings.Join(compiled.Warnings(), "; ")
 	}
 	return setExtra(attrPolicy, p.document), nil
+}
+
+// whyMalformed explains why readPolicy refuses a document.
+func whyMalformed(document string) error {
+	if _, err := policy.CompileQueue(document); err != nil {
+		return err
+	}
+	return errors.New(`each statement needs an Effect and an Action, and each action is "*" or begins with "sqs:"`)
 }
 
 // PolicyOf returns the document of a queue's policy, or empty if there is none.
@@ -58,22 +73,25 @@ type statement struct {
 	wildcard bool
 }
 
-// excess returns the error text for the first limit that the policy exceeds, or "".
-func (p policyForm) excess() string {
+// checkLimits returns AWS's error for the first limit that the policy exceeds, or nil. All
+// but that for principals are of the given kind.
+func (p policyForm) checkLimits(overLimit *protocol.Kind) *protocol.Error {
 	if n := len(p.statements); n > maxPolicyStatements {
-		return fmt.Sprintf("%d statements were found in the submitted policy, max allowed is %d", n, maxPolicyStatements)
+		return overLimit.New(fmt.Sprintf("%d statements were found in the submitted policy, max allowed is %d", n, maxPolicyStatements))
 	}
+	const inStatement = "%d %s were found in a statement from the submitted policy, max allowed is %d"
 	for _, s := range p.statements {
 		switch {
 		case s.actions > maxPolicyActions:
-			return fmt.Sprintf("%d Actions were found, maximum allowed is %d.", s.actions, maxPolicyActions)
+			return overLimit.New(fmt.Sprintf(inStatement, s.actions, "actions", maxPolicyActions))
 		case s.principals > maxPolicyPrincipals:
-			return fmt.Sprintf("%d Principals were found, maximum allowed is %d.", s.principals, maxPolicyPrincipals)
+			// AWS puts the sentence where the attribute's name belongs.
+			return badAttribute(fmt.Sprintf(inStatement, s.principals, "principals", maxPolicyPrincipals))
 		case s.conditions > maxPolicyConditions:
-			return fmt.Sprintf("%d Conditions were found, maximum allowed is %d.", s.conditions, maxPolicyConditions)
+			return overLimit.New(fmt.Sprintf(inStatement, s.conditions, "conditions", maxPolicyConditions))
 		}
 	}
-	return ""
+	return nil
 }
 
 // readPolicy parses a policy. It returns false if text is malformed or too long.
@@ -121,14 +139,17 @@ func readStatement(raw json.RawMessage) (statement, bool) {
 		return statement{}, false
 	}
 	var s statement
-	who, ok := either(m, "Principal", "NotPrincipal")
-	if !ok {
-		return statement{}, false
+	// AWS stores a statement without principals. It applies to nobody.
+	if m["Principal"] != nil || m["NotPrincipal"] != nil {
+		who, ok := either(m, "Principal", "NotPrincipal")
+		if !ok {
+			return statement{}, false
+		}
+		if s.principals, ok = countPrincipals(who); !ok {
+			return statement{}, false
+		}
+		s.wildcard = string(m["Effect"]) == `"Allow"` && (m["NotPrincipal"] != nil || hasWildcard(who))
 	}
-	if s.principals, ok = countPrincipals(who); !ok {
-		return statement{}, false
-	}
-	s.wildcard = string(m["Effect"]) == `"Allow"` && (m["NotPrincipal"] != nil || hasWildcard(who))
 	what, ok := either(m, "Action", "NotAction")
 	if !ok {
 		return statement{}, false
@@ -157,7 +178,7 @@ func isAction(a string) bool {
 	return a == "*" || name != "" && (strings.EqualFold(service, "sqs") || strings.EqualFold(service, "queue"))
 }
 
-// countPrincipals counts a statement's principals: "*", or names grouped by kind.
+// countPrincipals counts a statement's distinct principals: "*", or names grouped by kind.
 func countPrincipals(raw json.RawMessage) (int, bool) {
 	if string(raw) == `"*"` {
 		return 1, true
@@ -172,7 +193,8 @@ func countPrincipals(raw json.RawMessage) (int, bool) {
 		if !ok {
 			return 0, false
 		}
-		n += len(list)
+		slices.Sort(list)
+		n += len(slices.Compact(list))
 	}
 	return n, true
 }

@@ -31,7 +31,7 @@ func changePolicy(ctx context.Context, q engine.Grant, change func(*policyDocume
 		}
 		text := p.render()
 		if len(text) > maxPolicy {
-			return protocol.OverLimit.New(fmt.Sprintf("The policy would be %d bytes long, maximum allowed is %d.", len(text), maxPolicy))
+			return protocol.OverLimit.New(textPolicyTooLarge)
 		}
 		setExtra(attrPolicy, text)(&q.Settings)
 		return nil

@@ -70,10 +70,14 @@ type CheckedPolicy struct {
 }
 
 // CheckPolicy checks a policy document; the empty one stands for no policy. A guarded
-// server must also understand all of it.
+// server must also understand all of it. AWS's text for a malformed policy names no
+// cause, so the error's Cause does.
 func CheckPolicy(document string, guarded bool) (CheckedPolicy, *protocol.Error) {
 	r := attributeReader{guarded: guarded}
 	set, err := parsePolicy(&r, document)
-	form, _ := readPolicy(document)
+	form, wellFormed := readPolicy(document)
+	if err != nil && !wellFormed && len(document) <= maxPolicy {
+		err.Cause = whyMalformed(document)
+	}
 	return CheckedPolicy{set, r.warning, slices.ContainsFunc(form.statements, func(s statement) bool { return s.wildcard })}, err
 }

@@ -32,11 +32,14 @@ func TestFactsOfPolicies(t *testing.T) {
 		denied("NoJSON", "not json"), denied("AnArray", "[]"), denied("NoStatement", "{}"), denied("OfAnUnknownVersion", `{"Version":"2020-01-01","Statement":[{"Effect":"Allow",`+rest+`}]}`),
 		denied("OfAnUnknownKey", `{"Bogus":1,"Statement":[{"Effect":"Allow",`+rest+`}]}`), denied("OfAnUnknownEffect", one(`{"Effect":"Maybe",`+rest+`}`)),
 		denied("OfAnUnknownStatementKey", one(`{"Effect":"Allow","Bogus":1,`+rest+`}`)), denied("OfAnotherService", one(`{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"}`)),
-		denied("AboveItsSize", `{"Id":"`+strings.Repeat("x", 8192)+`","Statement":[{"Effect":"Allow",`+rest+`}]}`),
 	)
 	const tooMany = "22 statements were found in the submitted policy, max allowed is 20"
+	const tooLarge = "Submitted policy is over max allowed size."
+	large := attrs{"Policy": `{"Id":"` + strings.Repeat("x", 8192) + `","Statement":[{"Effect":"Allow",` + rest + `}]}`}
 	runFacts(t, append(
 		facts,
+		refused("SetQueueAttributes", "PolicyAboveItsSize", args{"Attributes": large}, "OverLimit", tooLarge),
+		refused("CreateQueue", "PolicyAboveItsSize", args{"QueueName": "new", "Attributes": large}, badParam, tooLarge),
 		refused("SetQueueAttributes", "PolicyOf22Statements", args{"Attributes": attrs{"Policy": statements(22)}}, "OverLimit", tooMany),
 		refused("CreateQueue", "PolicyOf22Statements", args{"QueueName": "new", "Attributes": attrs{"Policy": statements(22)}}, badParam, tooMany),
 		fact{"GetQueueAttributes", "PolicyByItsName", "", func(t *testing.T, e *env) {

@@ -41,7 +41,6 @@ func TestRefused(t *testing.T) {
 		"ElementTwice":            {statement(`"Effect":EFFECT`, who, what, what, where), "twice", false},
 		"ElementTwiceByCase":      {statement(`"Effect":EFFECT`, who, what, where, `"resource":"*"`), `"resource" is not an element`, false},
 		"NullElement":             {statement(`"Effect":EFFECT`, who, what, where, `"Condition":null`), "no value", false},
-		"NoPrincipal":             {statement(`"Effect":EFFECT`, what, where), "no Principal", false},
 		"PrincipalAndNot":         {statement(`"Effect":EFFECT`, who, `"NotPrincipal":"*"`, what, where), "both Principal and NotPrincipal", false},
 		"PrincipalIsAnyText":      {statement(`"Effect":EFFECT`, `"Principal":"arn:aws:iam::111122223333:user/bob"`, what, where), "no object", false},
 		"PrincipalOfUnknownKind":  {statement(`"Effect":EFFECT`, `"Principal":{"aws":"*"}`, what, where), `"aws" is not an element`, false},
@@ -96,6 +95,22 @@ func TestRefused(t *testing.T) {
 	}
 }
 
+func TestStatementWithoutPrincipalAppliesToNobody(t *testing.T) {
+	t.Parallel()
+	for _, effect := range []string{"Allow", "Deny"} {
+		p, err := policy.CompileQueue(`{"Statement":{"Effect":"` + effect + `","Action":"sqs:*","Resource":"*"}}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := sending(t)
+		r.Identity = nil
+		r.Queue = p
+		if d := policy.Decide(r); d.Reason != policy.NoIdentityAllows {
+			t.Errorf("%s: got %v, want %v", effect, d.Reason, policy.NoIdentityAllows)
+		}
+	}
+}
+
 func TestIdentityPolicyNamesNobody(t *testing.T) {
 	t.Parallel()
 	for _, document := range []string{
@@ -133,6 +148,7 @@ func TestWarnings(t *testing.T) {
 		want      []string // in this order
 	}{
 		"Quiet":             {`"Effect":"Allow","Principal":{"AWS":"444455556666"},"Action":"sqs:*"`, nil},
+		"NoPrincipal":       {`"Effect":"Allow","Action":"sqs:*"`, []string{"applies to nobody"}},
 		"Everybody":         {`"Effect":"Allow","Principal":"*","Action":"sqs:*"`, []string{"lets everybody in"}},
 		"EverybodyButOne":   {`"Effect":"Allow","NotPrincipal":{"AWS":"444455556666"},"Action":"sqs:*"`, []string{"lets everybody in"}},
 		"EverybodyOverTLS":  {`"Effect":"Allow","Principal":"*","Action":"sqs:*","Condition":{"Bool":{"aws:SecureTransport":"true"}}`, []string{"lets everybody in"}},
@@ -149,6 +165,7 @@ func TestWarnings(t *testing.T) {
 		"PathOfUser":       {`"Effect":"Deny","Principal":{"AWS":"arn:aws:iam::444455556666:user/team/eve"},"Action":"sqs:*"`, []string{"by a path"}},
 		"OneTopic":         {`"Effect":"Allow","Principal":"*","Action":"sqs:*","Condition":{"ArnEquals":{"aws:SourceArn":"arn:aws:sns:us-east-1:111122223333:news"}}`, nil},
 		"OtherVPC":         {`"Sid":"vpc","Effect":"Deny","Principal":"*","Action":"sqs:*","Condition":{"StringNotEquals":{"aws:SourceVpc":"vpc-1"}}`, []string{`statement 1 "vpc": no request here has aws:SourceVpc, so it denies even the callers`}},
+		"SourceOwner":      {`"Effect":"Allow","Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:SourceOwner":"111122223333"}}`, []string{"never applies"}},
 		"OneVPC":           {`"Effect":"Allow","Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:sourcevpc":"vpc-1"}}`, []string{"never applies"}},
 		"OtherOrg":         {`"Effect":"Deny","Principal":"*","Action":"sqs:*","Condition":{"StringNotEqualsIfExists":{"aws:PrincipalOrgID":"o-1"}}`, []string{"denies even the callers"}},
 		"AllowOutsideVPC":  {`"Effect":"Allow","Principal":{"AWS":"444455556666"},"Action":"sqs:*","Condition":{"StringNotEquals":{"aws:SourceVpc":"vpc-1"}}`, []string{"keeps nobody out"}},

@@ -163,7 +163,7 @@ func (c *compiler) compileWho(in *iam.Statement) {
 	case given && c.syntax&ofQueue == 0:
 		c.ok(errors.New("only a queue's policy says for whom it is"))
 	case !given && c.syntax&ofQueue != 0:
-		c.ok(errors.New("there is no Principal"))
+		c.who = []whom{} // as on AWS, it applies to nobody
 	case given && len(of.Kinds()) == 1 && of.Kinds()[0] == iam.PrincipalKindAll:
 		c.who = []whom{{kind: anybody}}
 	case given:

@@ -33,6 +33,9 @@ func (s *Statement) warnings() []string {
 	if s.actions == 0 {
 		warn("none of its actions applies to queues")
 	}
+	if s.who != nil && len(s.who) == 0 {
+		warn("it has no Principal, so it applies to nobody")
+	}
 	if s.resources != nil && len(s.resources) == 0 {
 		warn("none of its resources can be a queue")
 	}

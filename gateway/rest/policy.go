@@ -7,10 +7,9 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/protocol"
 )
 
-const textNoPolicy = "The body must be an SQS policy of at most 8,192 bytes. Each Statement needs Effect, Principal and Action."
+const textNoPolicy = "The body must be an SQS policy of at most 8,192 bytes."
 
 func invalidPolicy(text string) error {
 	return errorf(http.StatusBadRequest, "invalid_policy", "%.400s", text)
@@ -47,10 +46,8 @@ func (r *request) setPolicy(document string) error {
 	case wrong == nil:
 	case wrong.Cause != nil:
 		return invalidPolicy("The policy is not understood: " + wrong.Cause.Error() + ".")
-	case wrong.Kind == protocol.OverLimit:
-		return invalidPolicy(wrong.Message)
 	default:
-		return invalidPolicy(textNoPolicy)
+		return invalidPolicy(wrong.Message)
 	}
 	if policy.Warning != "" {
 		r.x.Entry.Cause = errors.New(policy.Warning)

@@ -90,7 +90,11 @@ func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 		}
 	}
 	if _, err := compat.CheckPolicy(string(e.Policy), false); err != nil {
-		r.wrongAt(e.at.to("policy"), "%s Each Statement needs an Effect, a Principal and an Action.", err.Message)
+		text := err.Message
+		if err.Cause != nil {
+			text += " Cause: " + strings.ReplaceAll(err.Cause.Error(), "\n", "; ")
+		}
+		r.wrongAt(e.at.to("policy"), "%s", text)
 	}
 	if len(e.Tags) > compat.MaxTags {
 		r.wrongAt(e.at.to("tags"), "a queue has at most %d tags", compat.MaxTags)
