@@ -56,10 +56,28 @@ func (f Filter) compile() matcher {
 }
 
 func (f *matcher) matches(m *engine.Peeked) bool {
-	return !slices.Contains(f.Except, m.Sequence) &&
-		(len(f.From) == 0 || slices.Contains(f.From, m.Source.Name)) &&
+	return f.admits(m) &&
 		(f.Text == "" || f.hasText(m)) &&
 		(len(f.Where) == 0 || f.hasFields(m))
+}
+
+// admits applies the parts that need nothing of a message's content.
+func (f *matcher) admits(m *engine.Peeked) bool {
+	return !slices.Contains(f.Except, m.Sequence) && (len(f.From) == 0 || slices.Contains(f.From, m.Source.Name))
+}
+
+// lacksBody reports whether the filter asks about a body that the peek did not return.
+func (f *matcher) lacksBody(m *engine.Peeked) bool {
+	if m.Large == nil && m.KeyError == nil || m.Redacted || !f.admits(m) {
+		return false
+	}
+	for path := range f.Where {
+		// The attributes of a large message are there, but those of an encrypted one are not.
+		if m.KeyError != nil || !strings.HasPrefix(path, AttributePrefix) {
+			return true
+		}
+	}
+	return f.Text != ""
 }
 
 func (f *matcher) hasText(m *engine.Peeked) bool {

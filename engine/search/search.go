@@ -60,6 +60,9 @@ type Progress struct {
 	Next uint64
 	// Scanned is how many messages this step looked at.
 	Scanned int
+	// Skipped is how many of those did not match, but have a body that the search needed
+	// and could not read: it is large, binary or cannot be decrypted.
+	Skipped int
 }
 
 // Step calls visit for the messages that match, until it returns false or the step is
@@ -86,6 +89,7 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 		return Progress{}, ctx.Err()
 	}
 	matcher, end := q.compile(), s.clock.Now().Add(StepTime)
+	skipped := 0
 	for scanned := 0; ; {
 		res, err := g.Peek(ctx, p)
 		if err != nil {
@@ -95,13 +99,17 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 		for i := range res.Messages {
 			m, unread := &res.Messages[i], len(res.Messages)-i-1
 			if q.Until != 0 && m.Sequence > q.Until {
-				return Progress{Scanned: scanned - unread - 1}, nil
+				return Progress{Scanned: scanned - unread - 1, Skipped: skipped}, nil
 			}
-			if matcher.matches(m) && !visit(m) && (unread > 0 || res.Next != 0) {
-				return q.progress(m.Sequence, scanned-unread), nil
+			matches := matcher.matches(m)
+			if !matches && matcher.lacksBody(m) {
+				skipped++
+			}
+			if matches && !visit(m) && (unread > 0 || res.Next != 0) {
+				return q.progress(m.Sequence, scanned-unread, skipped), nil
 			}
 		}
-		progress := q.progress(res.Next, scanned)
+		progress := q.progress(res.Next, scanned, skipped)
 		if progress.Next == 0 || scanned >= StepMessages || !s.clock.Now().Before(end) {
 			return progress, nil
 		}
@@ -109,11 +117,11 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 	}
 }
 
-func (q *Query) progress(next uint64, scanned int) Progress {
+func (q *Query) progress(next uint64, scanned, skipped int) Progress {
 	if q.Until != 0 && next >= q.Until {
 		next = 0
 	}
-	return Progress{Next: next, Scanned: scanned}
+	return Progress{Next: next, Scanned: scanned, Skipped: skipped}
 }
 
 // Last returns an Until that covers the messages which the queue has now and no

@@ -29,6 +29,8 @@ type Plan struct {
 	Scanned, Count, Changed int64
 	Targets                 []Target
 	Example                 *Example
+	// Skipped counts the bodies that the filter could not read; see [search.Progress].
+	Skipped int64 `json:",omitempty"`
 }
 
 // Target counts the messages that go to one queue.
@@ -135,7 +137,7 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, unt
 func (s *Service) count(ctx context.Context, sorter *sorter, plan *Plan, visit func(item)) error {
 	end := s.clock.Now().Add(countTime)
 	for i := 0; i < countSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
-		scanned, err := sorter.step(ctx, &plan.Progress, 0, func(it item) bool {
+		done, err := sorter.step(ctx, &plan.Progress, 0, func(it item) bool {
 			plan.add(it, 1)
 			visit(it)
 			return !sorter.First
@@ -143,7 +145,8 @@ func (s *Service) count(ctx context.Context, sorter *sorter, plan *Plan, visit f
 		if err != nil {
 			return err
 		}
-		plan.Scanned += int64(scanned)
+		plan.Scanned += int64(done.Scanned)
+		plan.Skipped += int64(done.Skipped)
 		if sorter.First && plan.Count > 0 {
 			plan.After = plan.Until
 		}

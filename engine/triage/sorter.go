@@ -76,8 +76,8 @@ type sorter struct {
 }
 
 // step sorts the next messages and passes those that go to take, until it returns
-// false. It returns how many it looked at.
-func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item) bool) (int, error) {
+// false. It returns how far the search came.
+func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item) bool) (search.Progress, error) {
 	q := search.Query{Filter: s.Filter, After: p.After, Until: p.Until, Want: want}
 	if s.Set != nil {
 		q.BodyBytes = engine.WholeBody
@@ -95,12 +95,12 @@ func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item
 		return take(it)
 	})
 	if err := errors.Join(err, failed); err != nil {
-		return 0, err
+		return search.Progress{}, err
 	}
 	if p.After = done.Next; p.After == 0 {
 		p.After = p.Until
 	}
-	return done.Scanned, nil
+	return done, nil
 }
 
 // sort returns what is to happen to a message, or why it stays.

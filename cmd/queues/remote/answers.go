@@ -123,6 +123,7 @@ type leftOut struct {
 
 type plan struct {
 	Matched, Count, Changed, Scanned, Of int64
+	Skipped                              int64
 	Until, Next                          string
 	Targets                              []struct {
 		Queue  string

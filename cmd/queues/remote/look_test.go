@@ -180,3 +180,12 @@ func TestTokens(t *testing.T) {
 	w.bend.Store(new(func(r *http.Response) { r.StatusCode, r.Header["Location"] = 307, []string{"http://queues.invalid"} }))
 	w.run(env, "show jobs").ends(1, "307")
 }
+
+func TestSearchSaysWhatItSkipped(t *testing.T) {
+	t.Parallel()
+	const warning = "1 body was not searched"
+	w := newWorld(t, app.Config{}, "jobs", "other")
+	w.run(piped("\xff needle"), "send jobs --binary").ends(0)
+	w.run(typed(""), "show jobs --find needle").ends(0, "No message matches.", warning)
+	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").ends(0, warning)
+}

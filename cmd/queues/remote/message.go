@@ -19,7 +19,7 @@ func (c *Show) showMessage(ctx context.Context, s *session) error {
 	id := c.ID
 	if _, err := strconv.ParseUint(id, 10, 64); err != nil {
 		// The search also finds messages that only quote the id.
-		found, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *message) bool { return strings.EqualFold(m.MessageID, id) })
+		found, _, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *message) bool { return strings.EqualFold(m.MessageID, id) })
 		if err != nil {
 			return err
 		}

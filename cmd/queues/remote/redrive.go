@@ -156,6 +156,7 @@ func (r *resend) printPlan(name string) {
 		out.say(plain, "  + %s", p.Example.After)
 	}
 	r.printLeftOut(p.LeftOut)
+	r.warnOfSkipped(p.Skipped)
 }
 
 func (r *resend) printLeftOut(all []leftOut) {

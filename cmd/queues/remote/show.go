@@ -46,6 +46,7 @@ func (c *Show) run(ctx context.Context, s *session) error {
 		Queue    kept[queue]     `json:"queue"`
 		Shared   *kept[shared]   `json:"shared,omitempty"`
 		Messages []kept[message] `json:"messages"`
+		Skipped  int64           `json:"skipped,omitempty"`
 	}
 	if err := s.get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
 		return err
@@ -61,9 +62,10 @@ func (c *Show) run(ctx context.Context, s *session) error {
 		query.Set("order", "newest")
 	}
 	var err error
-	if view.Messages, err = s.search(ctx, c.Name, query, int(c.Limit), func(*message) bool { return true }); err != nil {
+	if view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*message) bool { return true }); err != nil {
 		return err
 	}
+	defer s.warnOfSkipped(view.Skipped)
 	if s.json {
 		s.out.object(view)
 		return nil
@@ -79,20 +81,22 @@ func (c *Show) run(ctx context.Context, s *session) error {
 	return nil
 }
 
-// search pages through the server's results until it has limit messages.
-func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*message) bool) ([]kept[message], error) {
+// search pages through the server's results until it has limit messages. It also returns
+// how many bodies the server could not search.
+func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*message) bool) (found []kept[message], skipped int64, err error) {
 	defer s.talk.endProgress()
-	found := []kept[message]{}
+	found = []kept[message]{}
 	for scanned := int64(0); len(found) < limit; {
 		var step struct {
-			Messages    []kept[message]
-			Scanned, Of int64
-			Next        string
+			Messages             []kept[message]
+			Scanned, Skipped, Of int64
+			Next                 string
 		}
 		query.Set("limit", strconv.Itoa(min(limit-len(found), maxPage)))
 		if err := s.get(ctx, queuePath(name)+"/messages", query, &step); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
+		skipped += step.Skipped
 		for _, m := range step.Messages {
 			if wanted(&m.v) {
 				found = append(found, m)
@@ -105,7 +109,14 @@ func (s *session) search(ctx context.Context, name string, query url.Values, lim
 		scanned += step.Scanned
 		s.looking(scanned, step.Of, int64(len(found)))
 	}
-	return found, nil
+	return found, skipped, nil
+}
+
+// warnOfSkipped says that a search may have missed messages, if it has skipped any.
+func (s *session) warnOfSkipped(n int64) {
+	if n > 0 {
+		s.story().say(warn, "%s not searched: over 1 MiB, binary, or not decrypted.", count(n, "body was", "bodies were"))
+	}
 }
 
 func (s *session) looking(done, of, found int64) {

@@ -45,6 +45,14 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 	e.do("POST", "/api/queues/q/messages.bytes", binary, "Queues-Attributes", "[]").fails(400, "invalid")
 }
 
+func TestSearchCountsTheBodiesThatItSkips(t *testing.T) {
+	t.Parallel()
+	e, _ := withLarge(t)
+	for query, want := range map[string]any{"find=xxx": 2, "where=a%3Db": 2, "where=attribute:k%3Dother": nil, "find=g": nil, "state=waiting": nil} {
+		e.get("/api/queues/q/messages?"+query).has("skipped", want)
+	}
+}
+
 // The console's "Save them to a file first" relies on this.
 func TestExportHasLargeBodies(t *testing.T) {
 	t.Parallel()

@@ -1200,6 +1200,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         scanned: {type: integer, description: The number of messages that this call scanned.}
+        skipped: {type: integer, description: "How many of them might match, but their bodies are large, binary or cannot be decrypted. Absent for none."}
         of: {type: integer}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
@@ -1393,6 +1394,7 @@ components:
         count: {type: integer}
         changed: {type: integer}
         scanned: {type: integer}
+        skipped: {type: integer, description: As in MessageList.}
         of: {type: integer}
         targets: {type: array, items: {$ref: '#/components/schemas/PlanTarget'}}
         example: {$ref: '#/components/schemas/Example'}

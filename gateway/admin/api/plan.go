@@ -14,6 +14,7 @@ type (
 		Count   int64        `json:"count"`
 		Changed int64        `json:"changed"`
 		Scanned int64        `json:"scanned"`
+		Skipped int64        `json:"skipped,omitempty"`
 		Of      int64        `json:"of"`
 		Targets []planTarget `json:"targets"`
 		Example *example     `json:"example,omitempty"`
@@ -42,7 +43,7 @@ type (
 
 func planOf(p *triage.Plan, of int64, can Can) *planAnswer {
 	answer := &planAnswer{
-		Matched: p.Matched(), Count: p.Count, Changed: p.Changed, Scanned: p.Scanned, Of: of, Targets: []planTarget{},
+		Matched: p.Matched(), Count: p.Count, Changed: p.Changed, Scanned: p.Scanned, Skipped: p.Skipped, Of: of, Targets: []planTarget{},
 		Example: (*example)(p.Example), LeftOut: leftOutOf(p.LeftOut), Until: formatSequence(p.Until), Can: can,
 	}
 	for _, t := range p.Targets {

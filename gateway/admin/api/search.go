@@ -12,6 +12,7 @@ import (
 type messageList struct {
 	Messages []messageRow `json:"messages"`
 	Scanned  int          `json:"scanned"`
+	Skipped  int          `json:"skipped,omitempty"`
 	Of       int64        `json:"of"`
 	Next     string       `json:"next,omitempty"`
 	Can      Can          `json:"can"`
@@ -49,7 +50,9 @@ func (a *API) listMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if list.Scanned = progress.Scanned; progress.Next != 0 {
+	list.Scanned = progress.Scanned
+	list.Skipped = progress.Skipped
+	if progress.Next != 0 {
 		list.Next = formatSequence(progress.Next)
 	}
 	list.Of, err = r.messagesIn(g)

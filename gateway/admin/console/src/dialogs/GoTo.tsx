@@ -14,6 +14,7 @@ const MESSAGE_ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 interface Found {
   hits: (Schema['MessageRow'] & { queue: string })[]
   scanned: number
+  skipped: number
   of: number
   /** Queues that the reader may not search. */
   closed: number
@@ -37,6 +38,7 @@ async function findEverywhere(find: string, signal: AbortSignal, { report }: Loa
   const found: Found = {
     hits: [],
     scanned: 0,
+    skipped: 0,
     closed: 0,
     of: queues.reduce((sum, queue) => sum + sizeOf(queue), 0),
   }
@@ -48,6 +50,7 @@ async function findEverywhere(find: string, signal: AbortSignal, { report }: Loa
         const step = await api('get', '/api/queues/{name}/messages', { name, query, signal })
         found.hits.push(...step.messages.map(row => ({ ...row, queue: name })))
         found.scanned += step.scanned
+        found.skipped += step.skipped ?? 0
         if (found.hits.length >= wanted) return found
         await report(found)
         after = step.next

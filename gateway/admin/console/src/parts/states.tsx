@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiError } from '../api/client'
 import type { Loaded } from '../api/useLoad'
-import { exact, figure } from '../text/format'
+import { count, exact, figure } from '../text/format'
 import { Sentence } from './figures'
 import { Head } from './Head'
 import { Icon } from './Icon'
@@ -71,10 +71,17 @@ export function Searching({
   search,
   found = 0,
 }: {
-  search: Loaded<{ scanned: number; of: number }>
+  search: Loaded<{ scanned: number; skipped?: number; of: number }>
   found?: number
 }) {
-  const { scanned = 0, of = 0 } = search.data ?? {}
+  const { scanned = 0, skipped = 0, of = 0 } = search.data ?? {}
+  if (search.phase === 'done' && skipped && !search.error) {
+    return (
+      <p class="note above-2">
+        {count(skipped, 'body was', 'bodies were')} not searched: over 1 MiB, binary, or not decrypted.
+      </p>
+    )
+  }
   if (search.phase === 'done' || search.phase === 'failed') return <Failure error={search.error} />
   if (search.phase === 'stopped') {
     return (

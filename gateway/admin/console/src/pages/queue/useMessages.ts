@@ -12,6 +12,7 @@ export type Row = Schema['MessageRow'] & { gone?: 'from the queue' | 'from this 
 export interface Page {
   rows: Row[]
   scanned: number
+  skipped?: number
   of: number
   next?: string
   /** The page's own time when this load began. */
@@ -44,6 +45,7 @@ async function fill(
       ...page,
       rows: [...page.rows, ...step.messages],
       scanned: page.scanned + step.scanned,
+      skipped: (page.skipped ?? 0) + (step.skipped ?? 0),
       of: step.of,
       next: step.next,
     }
