@@ -26,6 +26,7 @@ type server struct {
 	Endpoint, Region, Account string
 	Now                       time.Time
 	Trouble                   sentence
+	Keys                      bool
 	Namespaces                []struct {
 		Region, Account string
 		Queues          int64
@@ -122,6 +123,7 @@ type leftOut struct {
 
 type plan struct {
 	Matched, Count, Changed, Scanned, Of int64
+	Skipped                              int64
 	Until, Next                          string
 	Targets                              []struct {
 		Queue  string

@@ -4,12 +4,15 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"queues/cmd/queues/app"
+	"queues/gateway/gatewaytest"
 )
 
 func (w *world) function(h *handler, line string) *process {
@@ -139,4 +142,53 @@ func TestFunctionThatTheServerLosesTakesNoQueueOfItsName(t *testing.T) {
 	w.start()
 	p.ends(1, "no longer has the function billing")
 	w.wantLeft("billing", "a:0")
+}
+
+func TestFunctionWaitsForItsQueueAlsoAfterAReset(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, app.Config{TestBench: true})
+	h := newHandler(t)
+	p := w.function(h, "jobs").says("There is no queue jobs in us-east-1. Waiting")
+	// An init script's CreateQueue fails if the queue exists with other attributes.
+	const script = `{"QueueName":"jobs","Attributes":{"VisibilityTimeout":"45"}}`
+	w.sqs("CreateQueue", script)
+	w.sendAll("jobs", "before")
+	h.next("before").answer(200, "null")
+	p.says("#1")
+
+	reset, err := w.proxy.Client().Post(w.proxy.URL+"/test/reset", "application/json", nil)
+	w.must(err)
+	if answer := gatewaytest.ReadAnswer(t, reset); answer.StatusCode != http.StatusNoContent {
+		t.Fatalf("the reset failed: %s", answer.Text)
+	}
+	gatewaytest.WaitFor(t, "the command to miss its queue", func() bool { return strings.Count(p.err.String(), "Waiting for it") > 1 })
+	w.sqs("CreateQueue", script)
+	w.sendAll("jobs", "after")
+	h.next("after").answer(200, "null")
+	p.says("#2").stop("The queue exists now.")
+}
+
+func TestFunctionGetsTheRegionOfItsQueueAndCredentials(t *testing.T) {
+	profile := filepath.Join(t.TempDir(), "config")
+	if err := os.WriteFile(profile, []byte("[default]\ncredential_process = vault\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ variable, value, wantKey string }{
+		"OtherRegion": {variable: "AWS_DEFAULT_REGION", value: "eu-west-1", wantKey: "111122223333"},
+		"OwnKey":      {variable: "AWS_ACCESS_KEY_ID", value: "mine", wantKey: "mine"},
+		"OwnProfile":  {variable: "AWS_CONFIG_FILE", value: profile, wantKey: ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(c.variable, c.value)
+			w := newWorld(t, app.Config{Account: "111122223333"}, "jobs")
+			h := newHandler(t)
+			w.sqs("SendMessage", `{"QueueUrl":"jobs","MessageBody":"a"}`)
+			p := w.function(h, "jobs --region us-east-1 --grace 0s")
+			env := h.next().URL.Query()
+			if env.Get("AWS_REGION") != "us-east-1" || env.Get("AWS_DEFAULT_REGION") != "us-east-1" || env.Get("AWS_ACCESS_KEY_ID") != c.wantKey {
+				t.Errorf("got %v, want us-east-1 and the key %q", env, c.wantKey)
+			}
+			p.stop()
+		})
+	}
 }

@@ -22,6 +22,14 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "be-a-function" {
 		beAFunction(os.Args[2])
 	}
+	// The developer's own region and credentials must not reach the commands.
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			os.Unsetenv(name)
+		}
+	}
+	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	os.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
 	os.Exit(m.Run())
 }
 
@@ -36,7 +44,7 @@ func beAFunction(handler string) {
 		return r, bytes.NewReader(body)
 	}
 	about := url.Values{"pid": {strconv.Itoa(os.Getpid())}}
-	for _, name := range []string{"AWS_LAMBDA_FUNCTION_NAME", "QUEUES_TOKEN", "MINE"} {
+	for name := range strings.FieldsSeq("AWS_LAMBDA_FUNCTION_NAME AWS_REGION AWS_DEFAULT_REGION AWS_ACCESS_KEY_ID QUEUES_TOKEN MINE") {
 		about.Set(name, os.Getenv(name))
 	}
 	fmt.Println("a line of the function's log")

@@ -333,6 +333,7 @@ paths:
         - {name: ids, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: except, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
+        - {name: complete, in: query, schema: {type: boolean}, description: "Fail at a message that cannot be decrypted. Set it if you delete the messages afterward."}
       responses:
         '200':
           description: The file.
@@ -340,6 +341,7 @@ paths:
           headers:
             Queues-Until: {schema: {$ref: '#/components/schemas/Sequence'}, description: "Pass this as `until` to a delete, to keep messages that arrived later."}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
   /api/queues/{name}/tail:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
@@ -1210,6 +1212,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         scanned: {type: integer, description: The number of messages that this call scanned.}
+        skipped: {type: integer, description: "How many of them might match, but their bodies are large, binary or cannot be decrypted. Absent for none."}
         of: {type: integer}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
@@ -1403,6 +1406,7 @@ components:
         count: {type: integer}
         changed: {type: integer}
         scanned: {type: integer}
+        skipped: {type: integer, description: As in MessageList.}
         of: {type: integer}
         targets: {type: array, items: {$ref: '#/components/schemas/PlanTarget'}}
         example: {$ref: '#/components/schemas/Example'}
