@@ -137,7 +137,10 @@ func (x *Exchange) admit() *Refusal {
 	if x.isExposed() {
 		return exposed
 	}
-	return nil
+	if s.o.DoorChecksPages {
+		return nil
+	}
+	return x.checkUnlabeled() // last, because a door may overrule it
 }
 
 // refuse has the door write the refusal.

@@ -1,9 +1,14 @@
 package gateway
 
 import (
+	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
+	"slices"
 	"strings"
+
+	"queues/engine"
 )
 
 // maxCORSHeaders bounds what a preflight may ask for, in bytes.
@@ -38,11 +43,102 @@ func (x *Exchange) admitOrigin() bool {
 	return sites[0] != "same-origin" || x.s.isOwnOrigin("http://"+x.peer.host, x.peer)
 }
 
+// checkUnlabeled refuses a GET or HEAD that a web page may have sent without saying so.
+// Browsers send Origin with every other method, but Sec-Fetch-Site only over TLS and to
+// localhost.
+func (x *Exchange) checkUnlabeled() *Refusal {
+	r := x.Request
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		return nil
+	}
+	labeled := r.Header["Origin"] != nil || r.Header["Sec-Fetch-Site"] != nil
+	if labeled || isHarmless(r) {
+		return nil
+	}
+	hasKeys := x.s.o.Signatures != nil
+	signed := credentialOf(r).signed
+	switch {
+	case hasKeys && signed:
+		return nil // the signature or token decides
+	case isFromBrowser(r):
+		return unlabeledPage
+	case hasKeys, !x.mayBeRebound():
+		return nil
+	case signed && !hasBrowserEncoding(r):
+		return nil // an old SDK that calls by GET
+	}
+	// After DNS rebinding a script can choose its User-Agent, so only the Host betrays it.
+	return publicHost
+}
+
+// isHarmless reports whether a GET can only get the welcome page, its icon, or a body
+// whose receipt handle the caller has.
+func isHarmless(r *http.Request) bool {
+	path := r.URL.Path
+	return namesNoAction(r) && (path == "/" || path == "/favicon.ico" || path == engine.BodyPath)
+}
+
+// namesNoAction reports whether a request lacks every part that could name an SQS action.
+func namesNoAction(r *http.Request) bool {
+	return r.URL.RawQuery == "" && r.ContentLength == 0 && r.Header.Get("X-Amz-Target") == ""
+}
+
+// isFromBrowser reports whether a request has a browser's headers. A page of another
+// origin cannot change its User-Agent. Celery and PowerShell borrow the browsers' prefix.
+func isFromBrowser(r *http.Request) bool {
+	agent := r.UserAgent()
+	borrowed := strings.Contains(agent, "pycurl") || strings.Contains(agent, "PowerShell")
+	return r.Header["Referer"] != nil || strings.HasPrefix(agent, "Mozilla/") && !borrowed
+}
+
+// hasBrowserEncoding reports whether Accept-Encoding may be a browser's. Scripts cannot
+// set that header, and every browser offers deflate in it, unless the request has a Range
+// (Fetch Standard, "HTTP-network-or-cache fetch").
+func hasBrowserEncoding(r *http.Request) bool {
+	return strings.Contains(r.Header.Get("Accept-Encoding"), "deflate") || r.Header["Range"] != nil
+}
+
+// localStackDomain and the names below it belong to LocalStack, and point at 127.0.0.1.
+const localStackDomain = "localhost.localstack.cloud"
+
+// mayBeRebound reports whether a stranger could have pointed the request's Host at this
+// server. Over TLS the certificate would not match.
+func (x *Exchange) mayBeRebound() bool {
+	name := HostName(x.Request.Host)
+	if x.peer.scheme == "https" || !IsPublicName(name) || strings.HasSuffix("."+name, "."+localStackDomain) {
+		return false
+	}
+	own, err := url.Parse(x.s.o.PublicURL)
+	return err != nil || name != HostName(own.Host)
+}
+
+// HostName returns the host of host[:port] in lower case, without a final dot.
+func HostName(host string) string {
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	return strings.TrimSuffix(strings.ToLower(host), ".")
+}
+
+// privateDomains are the top-level domains in which nobody can register a name.
+var privateDomains = []string{".localhost", ".internal", ".local", ".svc"}
+
+// IsPublicName reports whether a stranger could register a result of [HostName]. That is
+// false for addresses, names without a dot, and names in .localhost, .internal, .local
+// and .svc.
+func IsPublicName(name string) bool {
+	if _, err := netip.ParseAddr(name); err == nil {
+		return false
+	}
+	dot := strings.LastIndexByte(name, '.')
+	return dot >= 0 && !slices.Contains(privateDomains, name[dot:])
+}
+
 // followsLink reports whether a person has followed a link on another site to "/". Such
 // a request names no action, so at most it gets the welcome page.
 func followsLink(r *http.Request) bool {
 	h := r.Header
-	return r.Method == http.MethodGet && r.URL.Path == "/" && r.URL.RawQuery == "" && r.ContentLength == 0 && h.Get("X-Amz-Target") == "" &&
+	return r.Method == http.MethodGet && r.URL.Path == "/" && namesNoAction(r) &&
 		h.Get("Origin") == "" && h.Get("Sec-Fetch-Site") != "same-origin" && h.Get("Sec-Fetch-Mode") == "navigate" && h.Get("Sec-Fetch-Dest") == "document"
 }
 
@@ -79,8 +175,8 @@ func cannotBeRebound(host string) bool {
 }
 
 // originOf cuts a URL after its host.
-func originOf(url string) string {
-	scheme, rest, _ := strings.Cut(url, "://")
+func originOf(address string) string {
+	scheme, rest, _ := strings.Cut(address, "://")
 	host, _, _ := strings.Cut(rest, "/")
 	return scheme + "://" + host
 }

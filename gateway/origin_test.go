@@ -168,3 +168,48 @@ func TestReboundName(t *testing.T) {
 		})
 	}
 }
+
+// Over plain HTTP, a browser's GET has neither Origin nor Sec-Fetch-Site unless it goes to
+// localhost. It is refused all the same, and programs are served.
+func TestUnlabeledPages(t *testing.T) {
+	t.Parallel()
+	const (
+		list    = "GET /?Action=ListQueues HTTP/1.1\nHost: "
+		browser = "\nUser-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko)\nAccept: text/html"
+		signed  = "\nAuthorization: AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sqs/aws4_request,SignedHeaders=host,Signature=0"
+	)
+	open := gatewaytest.Start(t, gatewaytest.Options{PublicURL: "http://sqs.example.com:9324", AllowOrigins: []string{"http://app.example.com"}})
+	keyed := gatewaytest.Start(t, gatewaytest.Options{Signatures: oneKey})
+	for name, test := range map[string]struct {
+		server *gatewaytest.Server
+		head   string
+		want   int
+	}{
+		"Navigation":          {server: open, head: list + "evil.example:9324" + browser, want: 403},
+		"NavigationToAddress": {server: open, head: list + "0.0.0.0:9324" + browser, want: 403},
+		"NavigationToService": {server: open, head: list + "queues:9324" + browser, want: 403},
+		"NavigationToOwnName": {server: open, head: list + "localhost.localstack.cloud:4566" + browser, want: 403},
+		"NavigationSigned":    {server: open, head: "GET /?Action=ListQueues&AWSAccessKeyId=k HTTP/1.1\nHost: queues" + browser, want: 403},
+		"NavigationWithKeys":  {server: keyed, head: list + "queues" + browser, want: 403},
+		"Referred":            {server: open, head: list + "queues\nReferer: http://evil.example/", want: 403},
+		"Rebound":             {server: open, head: list + "evil.example:9324", want: 403},
+		"ReboundLookalike":    {server: open, head: list + "evillocalhost.localstack.cloud", want: 403},
+		"ReboundTarget":       {server: open, head: "GET / HTTP/1.1\nHost: evil.example\nX-Amz-Target: AmazonSQS.ListQueues", want: 403},
+		"ReboundAsSDK":        {server: open, head: list + "evil.example\nAccept-Encoding: gzip, deflate" + signed, want: 403},
+		"ReboundWithRange":    {server: open, head: list + "evil.example\nAccept-Encoding: identity\nRange: bytes=0-" + signed, want: 403},
+		"WelcomePage":         {server: open, head: "GET / HTTP/1.1\nHost: queues.shop" + browser, want: 200},
+		"ListedPage":          {server: open, head: list + "queues.shop\nOrigin: http://app.example.com" + browser, want: 200},
+		"CurlToService":       {server: open, head: list + "queues:9324", want: 200},
+		"CurlToDockerHost":    {server: open, head: list + "host.docker.internal:9324", want: 200},
+		"CurlToLocalStack":    {server: open, head: list + "sqs.eu-west-1.localhost.localstack.cloud:4566", want: 200},
+		"CurlToPublicURL":     {server: open, head: list + "SQS.example.com", want: 200},
+		"CurlWithKeys":        {server: keyed, head: list + "queues.shop", want: 200},
+		"PowerShell":          {server: open, head: list + "queues\nUser-Agent: Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4", want: 200},
+		"SDKByGET":            {server: open, head: list + "queues.shop\nAccept-Encoding: identity" + signed, want: 200},
+		"SDKByPOST":           {server: open, head: "POST /?Action=ListQueues HTTP/1.1\nHost: queues.shop\nAccept-Encoding: gzip", want: 200},
+	} {
+		if a := test.server.Raw(t, "GET", test.head, ""); a.StatusCode != test.want {
+			t.Errorf("%s: got %d %.200s, want %d", name, a.StatusCode, a.Text, test.want)
+		}
+	}
+}

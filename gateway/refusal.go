@@ -58,6 +58,9 @@ type Refusal struct {
 	Detail string
 	// RetryAfter is how long the client should wait; zero if unknown.
 	RetryAfter time.Duration
+	// Precaution is true if the front only cannot rule the reason out. A door may then
+	// still answer a health check.
+	Precaution bool
 }
 
 // Refusals without a limit in their text.
@@ -76,6 +79,20 @@ var (
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}
 	noToken = &Refusal{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
 	exposed = &Refusal{Reason: Exposed, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
+)
+
+// Refusals of a GET that does not say which page, if any, has sent it.
+var (
+	unlabeledPage = &Refusal{
+		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+		Text: "The request comes from a browser that does not say which web page sent it. " +
+			"Use localhost in the address, or call from a page that the server's --allow-origin option lists.",
+	}
+	publicHost = &Refusal{
+		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+		Text: "The Host is a public name, which a web page could point at this server. " +
+			"Use POST or the server's address, or give the server that name with --public-url.",
+	}
 )
 
 // tooLarge refuses a body over the limit.

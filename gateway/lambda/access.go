@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"queues/gateway"
 )
 
 // guardedListener closes connections from unlisted networks immediately, so that they
@@ -60,14 +62,7 @@ func (a Access) checkBrowser(r *http.Request) string {
 
 // allowsHost reports whether host is listed, or is a name that an attacker cannot register.
 func (a Access) allowsHost(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	if _, err := netip.ParseAddr(host); err == nil {
-		return true
-	}
-	host = strings.TrimSuffix(strings.ToLower(host), ".")
-	dot := strings.LastIndexByte(host, '.')
-	return dot < 0 || slices.Contains([]string{".localhost", ".internal", ".local", ".svc"}, host[dot:]) ||
-		slices.ContainsFunc(a.Hosts, func(name string) bool { return strings.EqualFold(name, host) })
+	name := gateway.HostName(host)
+	listed := slices.ContainsFunc(a.Hosts, func(own string) bool { return strings.EqualFold(own, name) })
+	return listed || !gateway.IsPublicName(name)
 }

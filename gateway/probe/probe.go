@@ -58,8 +58,15 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Refuse answers a probe that the gateway refuses.
-func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) { fail(x, r.Status, r.Text) }
+// Refuse answers a probe that the gateway refuses. Probes work under any host name,
+// because they change nothing and reveal no queue.
+func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+	if r.Precaution {
+		d.Serve(x)
+		return
+	}
+	fail(x, r.Status, r.Text)
+}
 
 // answer returns what a healthy server says at a path, or "" for an unknown path. Every
 // stage of the start is complete, because the port serves only once the queues exist.

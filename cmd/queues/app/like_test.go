@@ -126,6 +126,11 @@ func TestLikeProbes(t *testing.T) {
 	s.record("HEAD /_localstack/health")
 	s.record(`POST /_localstack/health {"action":"restart"}`)
 	s.record("GET /_localstack/health", "Origin: https://example.com")
+	s.expect("200 ", "GET /_localstack/health", "Host: queues.shop:4566")
+	s.expect("public name", "GET /_localstack/health?Action=ListQueues", "Host: queues.shop:4566")
+	s.expect("public name", "GET /_aws/sqs/messages/us-east-1/000000000000/jobs", "Host: queues.shop:4566")
+	s.expect("public name", "GET /v1/projects/default/queues", "Host: queues.shop:4566")
+	s.expect("Send the receipt handle", "GET /live/v1/body", "Host: queues.shop:4566")
 	if err := s.store.Close(); err != nil {
 		t.Fatal(err)
 	}
