@@ -64,7 +64,7 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	if isBusy := x.s.o.Busy; length > largeBody && isBusy != nil && isBusy(min(length, mostPayload)) {
 		return nil, busy
 	}
-	if x.s.o.Signatures != nil {
+	if x.s.o.Signatures != nil && x.isUnverified() {
 		// The signature cannot be verified without the body, and key ids are not secret.
 		// Stalled bodies must not use up all connections.
 		x.GiveWay()
@@ -96,20 +96,37 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
 	if length < 0 {
 		most = limit + 1 // the extra byte detects an oversized body
 	}
-	reserve := x.s.memory.reserveBody
-	if x.isStranger() {
-		reserve = x.s.memory.reserveUnsigned
-	}
+	unverified := x.isUnverified()
 	var body []byte
+	var counted int64 // how much of the budget the buffer holds
+	count := func(size int64) bool {
+		if !x.s.memory.reserveBody(size) {
+			return false
+		}
+		x.s.memory.release(counted)
+		x.held += size - counted
+		counted = size
+		return true
+	}
 	for n := int64(0); ; {
 		if n == int64(len(body)) {
 			room := min(most, max(firstRoom, 4*n))
-			if !reserve(room) {
+			var fits bool
+			switch {
+			case !unverified, length > 0 && x.reservation != nil:
+				fits = count(room)
+			case n == 0:
+				// Like the headers, the first buffer is bounded by the connections. It counts
+				// only once it is complete, so small calls never compete with stalled ones.
+				fits = true
+			default:
+				// Take the whole length at once, or half-read bodies would wait for each other.
+				fits = x.reserveUnverified(max(room, length)) && count(room)
+			}
+			if !fits {
 				return nil, noMemory
 			}
-			x.held += room - n
 			body = append(make([]byte, 0, room), body...)[:room]
-			x.s.memory.release(n)
 		}
 		m, err := x.Request.Body.Read(body[n:])
 		n += int64(m)
@@ -117,6 +134,9 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
 		case n > limit:
 			return nil, tooLarge(limit)
 		case n == length, err == io.EOF && length < 0:
+			if counted == 0 && !count(int64(len(body))) {
+				return nil, noMemory
+			}
 			return body[:n], nil
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			return nil, slowBody

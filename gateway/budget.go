@@ -20,10 +20,6 @@ func (b *budget) reserveBody(n int64) bool {
 	return b.reserve(n)
 }
 
-// reserveUnsigned is reserveBody for unauthenticated callers. They get an eighth of the
-// limit, so they cannot starve callers with keys.
-func (b *budget) reserveUnsigned(n int64) bool { return b.reserveWithin(b.limit/8, n) }
-
 func (b *budget) reserveWithin(limit, n int64) bool {
 	if b.used.Add(n) > limit {
 		b.used.Add(-n)

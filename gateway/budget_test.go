@@ -15,12 +15,3 @@ func TestLargeBodiesLeaveRoom(t *testing.T) {
 		t.Error("a small body or an answer does not get what is left")
 	}
 }
-
-// Unsigned requests leave seven eighths of the budget to signed ones.
-func TestBudgetOfTheUnsigned(t *testing.T) {
-	t.Parallel()
-	b := budget{limit: 800}
-	if !b.reserveUnsigned(100) || b.reserveUnsigned(1) || !b.reserveBody(700) {
-		t.Errorf("%d bytes are in use", b.used.Load())
-	}
-}

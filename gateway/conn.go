@@ -173,6 +173,13 @@ func (c *countedConn) Close() error {
 	return c.Conn.Close()
 }
 
+// evict closes the connection to make room for another caller. c may be nil.
+func (c *countedConn) evict() {
+	if c != nil {
+		_ = c.Close() // its reader closes it too
+	}
+}
+
 // CloseWrite lets net/http end a connection without cutting off an answer that
 // is still on its way.
 func (c *countedConn) CloseWrite() error {

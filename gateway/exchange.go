@@ -54,6 +54,8 @@ type Exchange struct {
 	// held is how many bytes of the memory budget the request holds, and prepaid how
 	// many of them are for the encoded answer.
 	held, prepaid int64
+	// reservation is nil unless the body has counted against Server.unverified.
+	reservation *reservation
 	// headers backs the response's header values, and set counts them; see SetHeader.
 	headers [5]string
 	set     int
@@ -233,6 +235,7 @@ func (x *Exchange) finish() {
 	x.ended = true
 	x.s.memory.release(x.held)
 	x.room.Unlock()
+	x.s.unverified.release(x.reservation)
 	x.record()
 	x.log()
 	if x.gone {

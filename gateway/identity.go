@@ -116,6 +116,7 @@ func (x *Exchange) verify(body []byte) *Refusal {
 	}
 	id := claim.Key.Holder.(*Identity)
 	p.identity = id
+	x.s.unverified.release(x.reservation)
 	x.Caller = Caller{Account: id.Account, Region: claim.Region, Principal: id.ID, Signed: true, proof: p}
 	return x.s.throttle(claim.KeyID, id.Rate)
 }

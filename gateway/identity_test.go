@@ -13,12 +13,14 @@ import (
 	"queues/gateway/sigv4"
 )
 
+const knownSecret = "a secret that nobody finds by chance"
+
 // oneKey is for a server that knows one access key.
 var oneKey = &sigv4.Verifier{Services: []string{"sqs"}, IsRegion: gateway.IsRegion, Key: func(id string) *sigv4.Key {
 	if id != "AKIAKNOWN" {
 		return nil
 	}
-	return sigv4.NewKey("a secret that nobody finds by chance", &gateway.Identity{})
+	return sigv4.NewKey(knownSecret, &gateway.Identity{})
 }}
 
 // Stalled unauthenticated requests do not use up the connections.

@@ -14,7 +14,8 @@ type Limits struct {
 	MaxBody int64
 	// MaxMemory limits the total bytes of request bodies and responses in memory. A
 	// response's messages are counted before they are read, at three times their size to
-	// allow for encoding. Decoded requests and garbage awaiting GC are not counted.
+	// allow for encoding. Decoded requests and garbage awaiting GC are not counted. The
+	// bodies of unverified callers share an eighth of it.
 	MaxMemory int64
 	// MaxConnections limits the open connections. At the limit, a new connection evicts a
 	// long-idle one. If none is idle, up to [SpareConnections] more are accepted only to

@@ -79,6 +79,8 @@ type Server struct {
 	memory  budget
 	conns   *connections
 	http    *http.Server
+	// unverified is the part of memory that unverified callers may hold.
+	unverified *unverifiedBudget
 	// port is the listener's ":port" for URLs.
 	port string
 
@@ -115,6 +117,7 @@ func New(o Options) *Server {
 	s.transfers, s.cutTransfers = context.WithCancel(context.Background())
 	s.keyRates.Nodes = o.Nodes
 	s.memory.limit = s.limits.MaxMemory
+	s.unverified = newUnverifiedBudget(s.limits.MaxMemory / 8)
 	s.conns = newConnections(s.limits)
 	s.http = &http.Server{
 		Handler: s,
