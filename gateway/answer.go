@@ -38,8 +38,9 @@ func (x *Exchange) Write(a Answer) {
 		}
 	}
 	x.Waiting(true) // now waiting for the client
-	if x.isStranger() {
+	if x.isUnverified() && x.conn != nil {
 		x.GiveWay() // a client that never reads or keeps sending holds a connection too
+		x.conn.servedStranger.Store(true)
 	}
 	x.status = a.Status
 	if x.losesAnswer {

@@ -21,7 +21,8 @@ import (
 // responses.
 type countedConn struct {
 	net.Conn
-	conns  *connections
+	conns *connections
+	// over is true for a spare connection. Only its own requests change it, under conns.mu.
 	over   bool
 	closed sync.Once
 	// remote is the peer's address without its port.
@@ -49,6 +50,9 @@ type countedConn struct {
 	// during a request, negated after giveWay, and the constant unused before the first
 	// request.
 	idle atomic.Int64
+	// servedStranger is true if the last request came without valid credentials to a port
+	// that checks them.
+	servedStranger atomic.Bool
 	// cancel cancels the contexts of the connection's requests. Close calls it, because
 	// there may be no reader to notice the close.
 	cancel context.CancelFunc
@@ -166,8 +170,11 @@ func (c *countedConn) Write(p []byte) (int, error) {
 func (c *countedConn) Close() error {
 	c.closed.Do(func() {
 		c.conns.remove(c)
-		if c.cancel != nil {
-			c.cancel()
+		c.mu.Lock() // a request may evict a connection that net/http is still setting up
+		cancel := c.cancel
+		c.mu.Unlock()
+		if cancel != nil {
+			cancel()
 		}
 	})
 	return c.Conn.Close()
@@ -195,6 +202,8 @@ type connKey struct{}
 // connContext stores a connection in the context of its requests.
 func connContext(ctx context.Context, c net.Conn) context.Context {
 	if counted, ok := c.(*countedConn); ok {
+		counted.mu.Lock()
+		defer counted.mu.Unlock()
 		counted.life, counted.cancel = context.WithCancel(ctx)
 		return context.WithValue(counted.life, connKey{}, counted)
 	}

@@ -129,7 +129,7 @@ func (x *Exchange) admit() *Refusal {
 	if s.draining.Load() && !s.portStays.Load() {
 		return stopping
 	}
-	if c := x.conn; c != nil && c.over && s.conns.full() {
+	if c := x.conn; c != nil && c.over && !s.conns.admit(c) {
 		x.w.Header().Set("Connection", "close")
 		return full
 	}

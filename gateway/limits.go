@@ -18,8 +18,9 @@ type Limits struct {
 	// bodies of unverified callers share an eighth of it.
 	MaxMemory int64
 	// MaxConnections limits the open connections. At the limit, a new connection evicts a
-	// long-idle one. If none is idle, up to [SpareConnections] more are accepted only to
-	// be refused. Any beyond those are closed immediately.
+	// long-idle one. If none is idle, up to [SpareConnections] more are accepted. Their
+	// requests evict a connection without a verified caller, or else are refused. Any
+	// beyond those are closed immediately.
 	MaxConnections int
 	// HearNewcomers lets a new connection over MaxConnections evict any idle one, however
 	// briefly idle, starting with those already served. No spare connections are

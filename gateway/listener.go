@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// SpareConnections is the number of connections accepted over the limit, only to be
-// refused. A refused client backs off and retries instead of hanging.
+// SpareConnections is the number of connections accepted over the limit. Their requests
+// are refused unless another connection gives way. A refused client backs off and retries
+// instead of hanging.
 const SpareConnections = 64
 
 // minIdle is how long a connection must be idle before a new one may evict it. Active
@@ -37,7 +38,7 @@ type limitedListener struct {
 
 // connections are the open connections of a server.
 type connections struct {
-	// max is the limit. Up to spare more connections are accepted only to be refused.
+	// max is the limit. Up to spare more connections are accepted; see admit.
 	max, spare int64
 	// minIdle is the minimum idle time for eviction while spare connections remain.
 	minIdle time.Duration
@@ -48,6 +49,8 @@ type connections struct {
 
 	mu  sync.Mutex
 	all map[*countedConn]struct{}
+	// admitted counts the connections in all that are not spare.
+	admitted int64
 }
 
 func newConnections(l Limits) *connections {
@@ -58,13 +61,13 @@ func newConnections(l Limits) *connections {
 	return c
 }
 
-// full reports whether there are more connections than allowed.
-func (c *connections) full() bool { return c.open.Load() > c.max }
-
 func (c *connections) add(conn *countedConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all[conn] = struct{}{}
+	if !conn.over {
+		c.admitted++
+	}
 }
 
 func (c *connections) remove(conn *countedConn) {
@@ -72,16 +75,62 @@ func (c *connections) remove(conn *countedConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.all, conn)
+	if !conn.over {
+		c.admitted--
+	}
+}
+
+// admit finds a place within the limit for a spare connection that has brought a request,
+// and reports whether it did. It takes the place of a connection that has rested, or that
+// has no verified caller however new it is.
+func (c *connections) admit(conn *countedConn) bool {
+	for !c.takeFreePlace(conn) {
+		evicted := c.closeLongestIdle(func(other *countedConn, idle time.Duration) bool {
+			return !other.over && (idle >= c.minIdle || other.isUnverified())
+		})
+		if !evicted {
+			return false
+		}
+	}
+	return true
+}
+
+// takeFreePlace admits conn if there is room. One that is already closed needs none.
+func (c *connections) takeFreePlace(conn *countedConn) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, open := c.all[conn]; !open {
+		return true
+	}
+	if c.admitted >= c.max {
+		return false
+	}
+	c.admitted++
+	conn.over = false
+	return true
 }
 
 // evictionSample is the number of arbitrary connections compared to find a long-idle
-// one. Scanning them all would make a flood quadratic.
-const evictionSample = 64
+// one. Scanning them all would make a flood quadratic. It exceeds SpareConnections, so
+// that a sample never has only those.
+const evictionSample = 2 * SpareConnections
 
 // closeIdle closes a connection that has been idle for atLeast, and reports whether it
-// found one. The client reconnects, as after an idle timeout. A request that races with
-// the close has a canceled context and is not executed.
+// found one.
 func (c *connections) closeIdle(atLeast time.Duration) bool {
+	return c.closeLongestIdle(func(_ *countedConn, idle time.Duration) bool { return idle >= atLeast })
+}
+
+// closeUnverified closes the slowest connection that has no verified caller, and reports
+// whether it found one.
+func (c *connections) closeUnverified() bool {
+	return c.closeLongestIdle(func(conn *countedConn, _ time.Duration) bool { return conn.isUnverified() })
+}
+
+// closeLongestIdle closes the eligible connection that has been idle longest, and reports
+// whether it found one. eligible runs under c.mu. The client reconnects, as after an idle
+// timeout. A request that races with the close has a canceled context and is not executed.
+func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle time.Duration) bool) bool {
 	var found *countedConn
 	var longest time.Duration
 	var foundAnswered bool
@@ -90,7 +139,8 @@ func (c *connections) closeIdle(atLeast time.Duration) bool {
 	for conn := range c.all {
 		idle, answered := conn.idleFor()
 		answered = answered && c.answeredFirst
-		if idle > 0 && idle >= atLeast && (answered && !foundAnswered || answered == foundAnswered && idle >= longest) {
+		better := answered && !foundAnswered || answered == foundAnswered && idle >= longest
+		if idle > 0 && better && eligible(conn, idle) {
 			found, longest, foundAnswered = conn, idle, answered
 		}
 		if looked++; looked == evictionSample {
@@ -101,7 +151,7 @@ func (c *connections) closeIdle(atLeast time.Duration) bool {
 	if found == nil {
 		return false
 	}
-	_ = found.Close() // its reader closes it too
+	found.evict()
 	return true
 }
 
@@ -131,6 +181,10 @@ func (c *countedConn) idleFor() (waited time.Duration, answered bool) {
 	return time.Since(c.opened) - since.Abs(), since > 0
 }
 
+// isUnverified reports whether the connection has brought no request yet, gives way during
+// one, or last served a stranger.
+func (c *countedConn) isUnverified() bool { return c.idle.Load() < 0 || c.servedStranger.Load() }
+
 // noteState is the ConnState hook. It tracks the start and end of requests.
 func noteState(c net.Conn, state http.ConnState) {
 	if conn, ok := c.(*countedConn); ok {
@@ -138,6 +192,7 @@ func noteState(c net.Conn, state http.ConnState) {
 		case http.StateActive:
 			conn.inHead = false
 			conn.idle.Store(0)
+			conn.servedStranger.Store(false)
 		case http.StateIdle:
 			conn.inHead, conn.lines = true, 0
 			conn.idle.Store(max(1, int64(time.Since(conn.opened))))
@@ -170,8 +225,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if n > l.conns.max && l.conns.closeIdle(l.conns.minIdle) {
 			n--
 		}
-		// Prefer the new connection to an idle one: it probably has a request.
-		if n > l.conns.max+l.conns.spare && !l.conns.closeIdle(0) {
+		// Prefer the new connection to an unverified or idle one: it probably has a request.
+		if n > l.conns.max+l.conns.spare && !l.conns.closeUnverified() && !l.conns.closeIdle(0) {
 			l.conns.open.Add(-1)
 			_ = c.Close()
 			continue

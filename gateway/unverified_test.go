@@ -143,3 +143,40 @@ func TestVerifiedBodiesLeaveTheShare(t *testing.T) {
 		all.Wait()
 	})
 }
+
+// However many connections have no verified caller, and however new they are, valid calls
+// get every place. Only those make the server full.
+func TestUnverifiedConnectionsGiveWay(t *testing.T) {
+	t.Parallel()
+	const places = 8
+	for name, misbehave := range map[string]func(c net.Conn){
+		"Silent":   func(net.Conn) {},
+		"SlowHead": func(c net.Conn) { io.WriteString(c, "POST / HTTP/1.1\r\n") },
+		"SlowBody": func(c net.Conn) { io.WriteString(c, strings.TrimSuffix(receiveOfSize(100, "a wrong secret"), "}")) },
+		"Refused":  func(c net.Conn) { statusOf(c, receiveOfSize(100, "a wrong secret")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withKeyedServer(t, gateway.Limits{MaxConnections: places}, func(t *testing.T, s keyedServer) {
+				request := receiveOfSize(100, knownSecret)
+				var all sync.WaitGroup
+				for range places {
+					for range places + gateway.SpareConnections + 2 {
+						misbehave(s.dial())
+						time.Sleep(time.Microsecond)
+					}
+					c := s.dial()
+					all.Go(func() {
+						if got := statusOf(c, request); got != http.StatusOK {
+							t.Errorf("a valid call: got %d, want 200", got)
+						}
+					})
+					synctest.Wait()
+				}
+				if got := statusOf(s.dial(), request); got != http.StatusServiceUnavailable {
+					t.Errorf("a call beside %d valid ones: got %d, want 503", places, got)
+				}
+				all.Wait()
+			})
+		})
+	}
+}
