@@ -28,6 +28,8 @@ type Options struct {
 	// Clock is the same clock that the store was given.
 	Clock Clock
 	Log   *slog.Logger
+	// Audit logs each changed setting with its old and new value. Nil for no such lines.
+	Audit *slog.Logger
 	// Wakeups must be the one that receives the store's reports.
 	Wakeups *Wakeups
 	// Nodes counts the nodes that serve the store; nil for an embedded store.

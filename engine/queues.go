@@ -82,12 +82,14 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	}
 	// The store cannot look up the target while it changes the queue.
 	var checked, target QueueName
+	var oldTexts map[string]string
 	for {
-		_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Change: func(q *Queue) error {
+		updated, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Change: func(q *Queue) error {
 			var before QueueName
 			if q.Redrive != nil {
 				before = q.Redrive.Target
 			}
+			oldTexts = settingTexts(q)
 			tags := maps.Clone(q.Tags)
 			if err := change(q); err != nil {
 				return err
@@ -104,6 +106,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		g.engine.wakeups.tellAfter(err, QueueChanges)
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages
+			g.engine.LogChanges(ctx, g.Name, oldTexts, settingTexts(updated))
 		}
 		if !errors.Is(err, errUnchecked) {
 			return err

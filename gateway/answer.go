@@ -127,3 +127,12 @@ func (s *stream) Write(p []byte) (int, error) {
 
 // Unwrap is for [http.ResponseController].
 func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+
+// EntryOf returns the log entry of the request that w answers, or nil if w does not come
+// from [Exchange.Stream].
+func EntryOf(w http.ResponseWriter) *Entry {
+	if s, ok := w.(*stream); ok {
+		return &s.x.Entry
+	}
+	return nil
+}

@@ -45,7 +45,11 @@ type Entry struct {
 	Hint func() string
 	// Changes marks a request that changes a queue. Unless refused, it is always logged.
 	Changes bool
-	// Unlogged marks requests that are neither logged nor counted, such as probes.
+	// ReadsBodies marks a request that may show messages without receiving them. Unless
+	// refused, it is logged at every level. Repeats are counted, and logged once a minute.
+	ReadsBodies bool
+	// Unlogged marks requests that are neither logged nor counted, such as probes. It does
+	// not affect ReadsBodies.
 	Unlogged bool
 }
 
@@ -53,6 +57,10 @@ type Entry struct {
 // every request. Otherwise successes are summarized, and each distinct error or slow
 // call is logged once a minute.
 func (x *Exchange) log() {
+	if x.Entry.ReadsBodies && !x.Entry.Changes && x.status < http.StatusBadRequest {
+		x.logOnce(x.s.reads, slog.LevelInfo)
+		return
+	}
 	if x.Entry.Unlogged {
 		return
 	}
@@ -74,13 +82,20 @@ func (x *Exchange) log() {
 	case log.Enabled(ctx, slog.LevelDebug):
 		writeLine(log, level, "request", append(x.attrs(x.event()), x.details()...))
 	case (failed || slow) && log.Enabled(ctx, level):
-		e := x.event()
-		if r := sum.first(e, x.ID); r != nil {
-			attrs := x.attrs(e.clone()) // they outlive the request
-			sum.keep(r, level, attrs)
-			writeLine(log, level, "request", append(attrs, x.details()...))
-		}
+		x.logOnce(sum, level)
 	}
+}
+
+// logOnce logs the request, unless it repeats a recent one. Then sum only counts it.
+func (x *Exchange) logOnce(sum *summary, level slog.Level) {
+	e := x.event()
+	r := sum.first(e, x.ID)
+	if r == nil {
+		return
+	}
+	attrs := x.attrs(e.clone()) // they outlive the request
+	sum.keep(r, level, attrs)
+	writeLine(sum.log, level, "request", append(attrs, x.details()...))
 }
 
 // level returns the request's log level.
@@ -164,6 +179,9 @@ func (x *Exchange) attrs(e event) []slog.Attr {
 	}
 	if e.injected != "" {
 		attrs = append(attrs, slog.String("injected", e.injected))
+	}
+	if x.Entry.ReadsBodies {
+		attrs = append(attrs, slog.Bool("reads_bodies", true))
 	}
 	if e.slow {
 		attrs = append(attrs, slog.Bool("slow", true))

@@ -26,7 +26,8 @@ type Options struct {
 	// front refuses cross-site requests and malformed hosts.
 	DoorChecksPages bool
 	Log             *slog.Logger
-	// Audit logs changes to queues, which Log's level must not hide. It defaults to Log.
+	// Audit logs changes to queues and reads of bodies, which Log's level must not hide. It
+	// defaults to Log.
 	Audit *slog.Logger
 	// Calls, if set, records recent requests.
 	Calls *calls.Log
@@ -73,6 +74,9 @@ type Server struct {
 	log     *slog.Logger
 	audit   *slog.Logger
 	summary *summary
+	// reads has its own summary, so that the errors of strangers cannot crowd out who read
+	// message bodies.
+	reads   *summary
 	work    work
 	limits  Limits
 	origins map[string]bool
@@ -110,6 +114,7 @@ func New(o Options) *Server {
 		origins: make(map[string]bool, len(o.AllowOrigins)),
 		ended:   make(chan struct{}, 1),
 	}
+	s.reads = newSummary(s.audit)
 	s.o.PublicURL = strings.TrimRight(o.PublicURL, "/")
 	for _, origin := range o.AllowOrigins {
 		s.origins[strings.ToLower(strings.TrimRight(origin, "/"))] = true
@@ -185,6 +190,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	s.await(time.Second)
 	s.summary.end()
+	s.reads.end()
 	return err
 }
 
@@ -194,6 +200,7 @@ func (s *Server) Close() error {
 	err := s.http.Close()
 	s.await(time.Second)
 	s.summary.end()
+	s.reads.end()
 	return err
 }
 

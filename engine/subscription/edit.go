@@ -142,6 +142,9 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 			} else if err != nil {
 				return View{}, err
 			}
+			if old.version != 0 {
+				s.engine.LogChanges(ctx, q.Name, old.settingTexts(), sub.settingTexts())
+			}
 		}
 		v := s.view(s.withQueue(ctx, decode(r, q), q))
 		if !slices.Contains(old.Secrets, sub.Secrets[0]) {

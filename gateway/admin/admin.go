@@ -66,7 +66,7 @@ type Options struct {
 	IsConsole func(path string) bool
 	// Connections bounds the open connections. Zero means [MaxConnections].
 	Connections int
-	// Audit logs each change made through the API. It defaults to Log.
+	// Audit logs changes made through the API, reads of bodies and backups. It defaults to Log.
 	Audit *slog.Logger
 	// Certificate, RequireTLS and TrustedProxies are those of the gateway.
 	Certificate    gateway.Certificate
@@ -101,7 +101,9 @@ func New(o Options) *gateway.Server {
 		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
 		Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
-			x.Entry.Unlogged = true // probes come all the time
+			// Probes and the console ask all the time. Denials, failures, changes and reads of
+			// bodies put themselves into the log.
+			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Unlogged: true}
 			if !isBackup(x) {
 				x.GiveWay() // a body may take long to arrive, and an answer to be read
 			}
@@ -112,6 +114,22 @@ func New(o Options) *gateway.Server {
 			return admin
 		}),
 	})
+}
+
+// actionOf names a request in the log until the admin API knows its operation. The names
+// are few, so that a stranger cannot make every request a new line.
+func actionOf(path string) string {
+	switch {
+	case path == sessionPath:
+		return "signIn"
+	case path == BackupPath, path == "/metrics", path == "/counts":
+		return path[1:]
+	case api.Owns(path):
+		return "api"
+	case testbench.Owns(path):
+		return "test"
+	}
+	return "other"
 }
 
 func (o Options) drain() {
@@ -246,6 +264,9 @@ func (d *door) knows(hostport string) bool {
 // reply answers with one status or, under /api/, with the API's form of an error.
 func reply(code int, s status) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if entry := gateway.EntryOf(w); entry != nil && code != http.StatusOK {
+			api.NewError(code, s.Reason).Record(entry)
+		}
 		var body any = s
 		if api.Owns(r.URL.Path) {
 			body = api.NewError(code, s.Reason)

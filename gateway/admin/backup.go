@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -60,7 +61,7 @@ func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 		d.o.Log.Warn("a backup was cut off", slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
-	d.o.Log.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
+	cmp.Or(d.o.Audit, d.o.Log).Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
 }
 
 // sendCopy sends a copy in parts.

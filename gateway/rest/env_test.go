@@ -71,6 +71,7 @@ func (s setup) start(t testing.TB) *env {
 		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
 	}
 	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
+	s.engine.Audit = log
 	e.engine = engine.New(store, s.engine)
 	e.door = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
 	front.Door = e.door

@@ -87,6 +87,16 @@ func TestSubscription(t *testing.T) {
 		if !strings.HasPrefix(secret, "whsec_") || secret == made.get("signingSecret") {
 			t.Errorf("the new secret is %s", secret)
 		}
+		e.call("PATCH", s, `{"endpoint":"https://example.com/other?key=hunter2"}`).want(200)
+		for _, want := range []string{
+			"setting=subscription:maxRetries old=null new=2",
+			`setting=subscription:headers old="" new=Authorization`,
+			"setting=subscription:endpoint old=https://example.com/jobs new=https://example.com/other\n",
+		} {
+			if log := e.log.String(); !strings.Contains(log, want) {
+				t.Errorf("the log lacks %q:\n%s", want, log)
+			}
+		}
 		e.call("DELETE", s, "").want(204)
 		e.call("GET", q, "").want(200, "subscription", nil)
 		if log := e.log.String(); strings.Contains(log, "hunter2") || strings.Contains(log, "whsec_") {

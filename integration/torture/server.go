@@ -102,7 +102,7 @@ func (s *server) follow(output io.Reader) {
 			s.scan(lines.Bytes())
 		}
 		s.mu.Lock()
-		if s.log.Len() < most && !strings.Contains(lines.Text(), " msg=request ") {
+		if s.log.Len() < most && !isOfRequest(lines.Text()) {
 			fmt.Fprintln(&s.log, lines.Text())
 		}
 		s.mu.Unlock()
@@ -117,6 +117,12 @@ func (s *server) follow(output io.Reader) {
 		}
 	}
 	s.err = s.cmd.Wait()
+}
+
+// isOfRequest reports whether a request caused a line of the log. The load makes so many
+// that they would hide the server's last words.
+func isOfRequest(line string) bool {
+	return strings.Contains(line, " msg=request ") || strings.Contains(line, ` msg="a setting was changed" `)
 }
 
 // text is the beginning of the log, without the lines of requests.

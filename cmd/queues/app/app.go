@@ -140,6 +140,7 @@ func (a *App) open(ctx context.Context) error {
 		return err
 	}
 	rules := engine.Options{Clock: c.Clock, Log: a.log, Wakeups: wakeups, MaxParked: c.MaxWaiting, MaxQueues: c.MaxQueues}
+	rules.Audit = newAudit(*c, auditWriter{a.output})
 	if err := a.openEncryption(ctx, &rules); err != nil {
 		return err
 	}

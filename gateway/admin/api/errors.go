@@ -30,9 +30,22 @@ func (e *Error) Write(x *gateway.Exchange) {
 	if e.Status == http.StatusUnauthorized {
 		x.SetHeader("Www-Authenticate", "Bearer")
 	}
-	x.Entry.Code = e.Code
+	e.Record(&x.Entry)
 	body, _ := json.Marshal(e) // two strings always encode
 	WriteJSON(x, e.Status, body)
+}
+
+// Record puts the error into a request's log entry. It makes sure that a denial (401 or
+// 403) is logged, with its text unless the entry has a cause.
+func (e *Error) Record(entry *gateway.Entry) {
+	entry.Code = e.Code
+	if e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
+		return
+	}
+	entry.Unlogged = false
+	if entry.Cause == nil {
+		entry.Cause = e
+	}
 }
 
 func errorf(status int, code, format string, args ...any) *Error {

@@ -34,7 +34,7 @@ type whyNot struct {
 }
 
 func (a *API) getMessage(r *request) (any, error) {
-	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}

@@ -105,7 +105,7 @@ func (r *request) messageTrace(edit engine.Grant) (string, error) {
 
 // messageHead returns the message in the path without its body.
 func (r *request) messageHead() (*engine.Peeked, error) {
-	g, err := r.api.engine.OpenToLook(r.ctx, r.who, r.queue())
+	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}

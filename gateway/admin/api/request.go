@@ -80,7 +80,20 @@ func (r *request) queue() engine.QueueName { return r.named(r.vars["name"]) }
 
 // open opens the queue in the path for an action.
 func (r *request) open(action engine.Action) (engine.Grant, error) {
-	return r.api.engine.Open(r.ctx, r.who, action, r.queue())
+	return r.noteRead(r.api.engine.Open(r.ctx, r.who, action, r.queue()))
+}
+
+// openToLook is [engine.Engine.OpenToLook] for the caller.
+func (r *request) openToLook(name engine.QueueName) (engine.Grant, error) {
+	return r.noteRead(r.api.engine.OpenToLook(r.ctx, r.who, name))
+}
+
+// noteRead has the request logged if it was granted to read bodies. It returns its arguments.
+func (r *request) noteRead(g engine.Grant, err error) (engine.Grant, error) {
+	if err == nil && g.SeesValues() {
+		r.x.Entry.ReadsBodies = true
+	}
+	return g, err
 }
 
 // confirm refuses a destructive call unless the caller typed the queue's name.

@@ -25,7 +25,7 @@ func (a *API) listMessages(r *request) (any, error) {
 	if err := errors.Join(errFilter, errLimit, errOrder, errAfter); err != nil {
 		return nil, err
 	}
-	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (a *API) getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func (a *API) tailMessages(r *request) (any, error) {
 	if err := cmp.Or(waitErr, fullErr); err != nil {
 		return nil, err
 	}
-	g, err := a.engine.OpenToLook(r.ctx, r.who, r.queue())
+	g, err := r.openToLook(r.queue())
 	if err != nil {
 		return nil, err
 	}

@@ -94,7 +94,7 @@ func (a *API) carryOut(r *request, in *deleteRequest, o triage.Order) (any, erro
 	}
 	o.Queue, o.Filter, o.InFlight = r.queue(), filter, in.InFlight
 	// Do this first: an error after the change would suggest that nothing happened.
-	g, err := a.engine.OpenToLook(r.ctx, r.who, o.Queue)
+	g, err := r.openToLook(o.Queue)
 	if err != nil {
 		return nil, err
 	}

@@ -33,8 +33,9 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 		dry := resend(`"dry_run":true`).status(200).has("matched", 120, "count", 119, "changed", 119, "of", 122, "next", nil, "task", nil,
 			"targets.*.queue", "[payments]", "targets.0.notice.code", "failing", "left_out.*.reason", "[in_flight]",
 			"example.before", `"provider": "stripe"`, "example.after", `"provider": "stripe-2"`)
-		if strings.Contains(e.log.String(), "resendMessages") {
-			t.Errorf("want no dry run in the log, got %s", e.log)
+		_, logged, _ := strings.Cut(e.log.String(), "action=resendMessages")
+		if !strings.Contains(logged, "reads_bodies=true") || strings.Contains(logged, "detail=") {
+			t.Errorf("want the dry run in the log as a read and not as a change, got %s", e.log)
 		}
 
 		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "waiting").at("task.id")
