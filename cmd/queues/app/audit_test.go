@@ -52,9 +52,9 @@ func TestReadsAndChangesAreLogged(t *testing.T) {
 	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"a private text"}`, 200, "MessageId")
 	for path, action := range map[string]string{
 		"/messages?find=private": "listMessages",
-		"/messages/1":         "getMessage",
-		"/messages/1/body":    "getMessageBody",
-		"/tail":               "tailMessages",
+		"/messages/1":            "getMessage",
+		"/messages/1/body":       "getMessageBody",
+		"/tail":                  "tailMessages",
 	} {
 		if resp := r.browse(t, "GET", "/api/queues/jobs"+path, "Host", "localhost"); resp.StatusCode != 200 {
 			t.Fatalf("%s: got %s, want 200", path, resp.Status)

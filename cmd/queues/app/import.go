@@ -17,10 +17,11 @@ type importCommand struct {
 	Account   string            `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Account of the queues, unless the source names one."`
 	Region    string            `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of the queues, unless the source names one."`
 	Strict    bool              `help:"Fail if there is any note on something skipped or changed."`
+	Trust     bool              `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
 }
 
 func (c importCommand) run(_ context.Context, stdout, stderr io.Writer) error {
-	r, err := importer.Read(c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter})
+	r, err := importer.Read(c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Confined: !c.Trust})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}

@@ -103,3 +103,65 @@ func TestExportAWSWritesNothingWhenAQueueIsDenied(t *testing.T) {
 		t.Errorf("exit %d, output %q, errors %q", code, stdout, stderr)
 	}
 }
+
+// A stranger's file cannot make import or plan print the environment or other files.
+func TestStrangersFilesShowNoSecrets(t *testing.T) {
+	const secret = "hunter2"
+	t.Setenv("SHOP_PASSWORD", secret)
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	const create = "awslocal sqs create-queue --queue-name "
+	for name, test := range map[string]struct{ file, text string }{
+		"Variable": {file: "init.sh", text: create + "q$SHOP_PASSWORD"},
+		"Parent":   {file: "init.sh", text: create + "q$(cat ../password)"},
+		"Absolute": {file: "init.sh", text: create + "q$(cat HOME/password)"},
+		"Hidden":   {file: "init.sh", text: create + "q$(cat .password)"},
+		"Link":     {file: "init.sh", text: create + "q$(cat link)"},
+		"Mount":    {file: "compose.yaml", text: "services:\n  a:\n    volumes: ['../private:/etc/localstack/init/ready.d']"},
+		"Include":  {file: "a.conf", text: `include "../private.conf"`},
+		"HOCON":    {file: "a.conf", text: "queues { q { tags { a = ${SHOP_PASSWORD} } } }"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			home := t.TempDir()
+			path := filepath.Join(home, "download", test.file)
+			for file, text := range map[string]string{
+				"password":              secret,
+				"private/a.sh":          create + secret,
+				"private.conf":          "queues { " + secret + " {} }",
+				"download/.password":    secret,
+				"download/" + test.file: strings.ReplaceAll(test.text, "HOME", home) + "\n",
+			} {
+				file = filepath.Join(home, file)
+				allDone(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
+			}
+			allDone(t, os.Symlink("../password", filepath.Join(home, "download", "link")))
+			for _, args := range [][]string{{"import", path}, {"plan", path, admin}} {
+				_, stdout, stderr := execute(t, args...)
+				if strings.Contains(stdout+stderr, secret) || strings.Count(stderr, "pass --trust") != 1 {
+					t.Errorf("%s: got %s%s, want one note and no secret", args[0], stdout, stderr)
+				}
+				_, stdout, stderr = execute(t, append(args, "--trust")...)
+				if !strings.Contains(stdout, secret) {
+					t.Errorf("%s --trust: got %s%s, want the value", args[0], stdout, stderr)
+				}
+			}
+		})
+	}
+}
+
+func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
+	t.Setenv("SHOP_HOOK", "https://hooks.example/hunter2")
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	file := withQueuesFile(t, "queues: {q: {subscription: {endpoint: {env: SHOP_HOOK}}}}\n").Queues
+	wantExit(t, 1, "pass --trust", "plan", file, admin)
+	wantExit(t, 0, "hunter2", "plan", file, admin, "--trust")
+}
+
+func TestImportReadsFilesBesideTheScript(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	allDone(t,
+		saveText(filepath.Join(dir, "init.sh"), "awslocal sqs create-queue --queue-name $(cat name)\n"),
+		saveText(filepath.Join(dir, "name"), "orders\n"))
+	wantExit(t, 0, "orders", "import", filepath.Join(dir, "init.sh"), "--strict")
+	wantExit(t, 0, "orders", "import", dir)
+}

@@ -37,6 +37,10 @@ type Options struct {
 	Parameters map[string]string
 	// LookupEnv defaults to os.LookupEnv.
 	LookupEnv func(string) (string, bool)
+	// Confined is for a source that may be a stranger's, when the result is printed. The
+	// source then reads no environment variable but the region and PWD, no hidden file, and no
+	// file outside its folder. A note names each.
+	Confined bool
 }
 
 // Result is the content of a file.
@@ -61,6 +65,9 @@ func Load(path string, o Options) (*queuefile.File, []queuefile.Problem, error) 
 // are returned as queuefile.Problems.
 func Read(path string, o Options) (r Result, err error) {
 	d := o.draft()
+	if o.Confined {
+		confine(d, path)
+	}
 	if isFolder(path) {
 		readScripts(d, path)
 		r.Kind = LocalStack
@@ -81,7 +88,7 @@ func (o Options) draft() *draft.Draft {
 	}
 	return &draft.Draft{
 		Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1"),
-		LookupEnv: o.LookupEnv, ReadFile: readFile,
+		LookupEnv: o.LookupEnv, ReadFile: readFile, CheckPath: func(string) error { return nil },
 	}
 }
 
@@ -135,6 +142,10 @@ func kindOf(path string, data []byte) string {
 func readScripts(d *draft.Draft, path string) {
 	at := draft.Place{File: path}
 	if !d.Spend(at, 1024) {
+		return
+	}
+	if err := d.CheckPath(path); err != nil {
+		d.Fail(at, "%v", err)
 		return
 	}
 	info, err := os.Stat(path)

@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"queues/cmd/queues/importer"
 	"queues/cmd/queues/queuefile"
+	"queues/engine"
 )
 
 // FileFlags are those of plan and apply.
@@ -26,6 +27,7 @@ type FileFlags struct {
 type Plan struct {
 	FileFlags
 	Check bool `help:"Exit with 1 if the server differs from the file."`
+	Trust bool `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
 }
 
 // Apply is "queues apply".
@@ -49,7 +51,7 @@ type (
 )
 
 func (c *Plan) run(ctx context.Context, s *session) error {
-	changes, err := c.submit(ctx, s, true)
+	changes, err := c.submit(ctx, s, submission{dryRun: true, confined: !c.Trust})
 	if c.Check && changes > 0 {
 		return errors.New("the server differs from the file")
 	}
@@ -57,15 +59,22 @@ func (c *Plan) run(ctx context.Context, s *session) error {
 }
 
 func (c *Apply) run(ctx context.Context, s *session) error {
-	_, err := c.submit(ctx, s, false)
+	_, err := c.submit(ctx, s, submission{})
 	return err
 }
 
-func (c *FileFlags) submit(ctx context.Context, s *session, dryRun bool) (changes int, err error) {
+// submission is how plan differs from apply.
+type submission struct {
+	dryRun bool
+	// confined is [importer.Options].Confined.
+	confined bool
+}
+
+func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server answers.
 	var at server
 	unreached := s.get(ctx, "/server", nil, &at)
-	text, err := c.read(s, at)
+	text, err := c.read(s, at, how.confined)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
@@ -74,7 +83,7 @@ func (c *FileFlags) submit(ctx context.Context, s *session, dryRun bool) (change
 	}
 	var plan kept[filePlan]
 	err = s.post(ctx, "/file", map[string]any{
-		"name": filepath.Base(c.File), "text": string(text), "dry_run": dryRun, "prune": c.Prune, "delete_messages": c.DeleteMessages,
+		"name": filepath.Base(c.File), "text": string(text), "dry_run": how.dryRun, "prune": c.Prune, "delete_messages": c.DeleteMessages,
 	}, &plan)
 	switch refused, ok := errors.AsType[*refusedError](err); {
 	case ok && strings.Contains(refused.Text, "\n"):
@@ -84,24 +93,43 @@ func (c *FileFlags) submit(ctx context.Context, s *session, dryRun bool) (change
 	case s.json:
 		s.out.object(plan)
 	default:
-		s.printFilePlan(plan.v, dryRun)
+		s.printFilePlan(plan.v, how.dryRun)
 	}
 	return len(plan.v.Changes), nil
 }
 
 // read returns the file with the values of its secrets.
-func (c *FileFlags) read(s *session, at server) ([]byte, error) {
-	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, LookupEnv: os.LookupEnv})
+func (c *FileFlags) read(s *session, at server, confined bool) ([]byte, error) {
+	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
+	for _, note := range notes { // they may explain the error
+		s.talk.say(warn, "%s", note.String())
+	}
 	if err != nil {
 		return nil, err
 	}
-	for _, note := range notes {
-		s.talk.say(warn, "%s", note.String())
+	if confined {
+		if err := checkEndpointsAreWritten(f); err != nil {
+			return nil, err
+		}
 	}
 	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(c.File)) }); err != nil {
 		return nil, err
 	}
 	return queuefile.Marshal(f)
+}
+
+// checkEndpointsAreWritten refuses an endpoint that comes from a variable or a file. A plan
+// hides the other secrets, but it shows endpoints.
+func checkEndpointsAreWritten(f *queuefile.File) error {
+	for _, e := range f.Entries(engine.Namespace{}) {
+		if e.Subscription == nil {
+			continue
+		}
+		if source := cmp.Or(e.Subscription.Endpoint.Env, e.Subscription.Endpoint.File); source != "" {
+			return fmt.Errorf("the endpoint of %s comes from %q, and the plan would show it: pass --trust to allow that", e.Name.Name, source)
+		}
+	}
+	return nil
 }
 
 func (s *session) listProblems(lines string) error {

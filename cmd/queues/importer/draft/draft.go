@@ -48,6 +48,8 @@ type Draft struct {
 	Home      queuefile.Namespace
 	LookupEnv func(string) (string, bool)
 	ReadFile  func(string) ([]byte, error)
+	// CheckPath returns why the source may not read a file or list a folder, or nil.
+	CheckPath func(string) error
 
 	queues        map[string]*Queue // by ARN
 	notes, errors queuefile.Problems
