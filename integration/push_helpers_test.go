@@ -210,6 +210,6 @@ func (p *pushRequest) retry(body string) {
 }
 
 func (p *pushRequest) signedWith(secret string) bool {
-	_, err := verify.Push(&http.Request{Header: p.header, Body: io.NopCloser(bytes.NewReader(p.body))}, secret)
+	_, err := verify.Push(&http.Request{Header: p.header, Body: io.NopCloser(bytes.NewReader(p.body))}, secret, verify.DefaultMaxBytes)
 	return err == nil
 }

@@ -106,7 +106,7 @@ func TestGoldenRequests(t *testing.T) {
 func receiver(t testing.TB) (*httptest.Server, *atomic.Int32) {
 	var connections atomic.Int32
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if _, err := verify.Push(r, secretA); err != nil {
+		if _, err := verify.Push(r, secretA, verify.DefaultMaxBytes); err != nil {
 			t.Error(err)
 		}
 		io.WriteString(w, "OK")
@@ -185,4 +185,29 @@ func TestBrokenEndpoints(t *testing.T) {
 	}
 	wantResult(t, New(Options{}), subscribed("http://127.0.0.1:1/hush", true), consumer.Unreached, "refused")
 	wantResult(t, New(Options{}), subscribed("hush", true), consumer.Unreached, "write a URL")
+}
+
+// The largest text that goes whole, with every byte escaped and a MiB of attributes, is
+// within the receivers' default limit.
+func TestLargestPushIsVerified(t *testing.T) {
+	t.Parallel()
+	s, _ := receiver(t)
+	s.Start()
+	defer s.Close()
+	p := New(Options{})
+	defer p.Close()
+	b := sample()
+	b.Messages[0].Body = strings.Repeat(`"`, engine.DefaultMaxWhole)
+	b.Messages[0].Attributes = []engine.Attribute{{Name: "a", Type: "String", Value: []byte(strings.Repeat(`"`, 1<<20))}}
+	for _, format := range []subscription.Format{subscription.FormatQueues, subscription.FormatLambda} {
+		sub := subscribed(s.URL, true)
+		sub.Format = format
+		slot, err := p.Target(sub).Reserve(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := slot.Deliver(t.Context(), b); r.Status != http.StatusOK {
+			t.Errorf("%s: got %d %q, want 200", format, r.Status, r.Text)
+		}
+	}
 }

@@ -14,6 +14,7 @@ import (
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"queues/engine/subscription"
+	"queues/gateway/push/verify"
 )
 
 // The receivers are taken from the guide, so what people copy is what is tested.
@@ -42,15 +43,19 @@ func TestPushRecipes(t *testing.T) {
 			if got := m.native("POST", path+"/test", `{}`).Status; got != http.StatusUnauthorized {
 				t.Errorf("a push with another secret got %d", got)
 			}
-			if fresh, old := postSigned(t, endpoint, secret, 0), postSigned(t, endpoint, secret, 6*time.Minute); fresh != 200 || old != 401 {
+			const empty = `{"messages":[]}`
+			if fresh, old := postSigned(t, endpoint, secret, empty, 0), postSigned(t, endpoint, secret, empty, 6*time.Minute); fresh != 200 || old != 401 {
 				t.Errorf("a fresh push got %d and an old one %d", fresh, old)
+			}
+			largest := empty + strings.Repeat(" ", verify.DefaultMaxBytes-len(empty))
+			if got := postSigned(t, endpoint, secret, largest, 0); got != http.StatusOK {
+				t.Errorf("the largest push got %d, want 200", got)
 			}
 		})
 	}
 }
 
-func postSigned(t *testing.T, endpoint, secret string, age time.Duration) (status int) {
-	const body = `{"messages":[]}`
+func postSigned(t *testing.T, endpoint, secret, body string, age time.Duration) (status int) {
 	at := time.Now().Add(-age)
 	hook, _ := webhooks.NewWebhook(secret)
 	signature, _ := hook.Sign("id", at, []byte(body))

@@ -22,7 +22,7 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 	w.sendAll("jobs", "a", "b", "c")
 	p := w.run(piped(""), "listen --table jobs -H X-Key:1 --to "+h.URL).says("jobs: 3 waiting, posting to " + h.URL)
 	c := h.next(`"body":"c"`)
-	if _, err := verify.Push(c.Request, secret.FindString(p.err.String())); err != nil || c.Header.Get("X-Key") != "1" {
+	if _, err := verify.Push(c.Request, secret.FindString(p.err.String()), verify.DefaultMaxBytes); err != nil || c.Header.Get("X-Key") != "1" {
 		t.Errorf("got %v with %v", err, c.Header)
 	}
 	c.answer(200, `{"results":[{"messageId":FIRST,"outcome":"retry","delaySeconds":30}]}`)
@@ -48,7 +48,7 @@ func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
 		p := w.run(piped(""), "listen -v "+name+" --format "+format+" --secret "+key+" --to "+h.URL).says("Created the queue " + name)
 		w.run(piped("<héllo>"), "send -a app=shop --group g --dedup d "+name).ends(0)
 		c := h.next(want)
-		if _, err := verify.Push(c.Request, key); err != nil || secret.MatchString(p.err.String()) {
+		if _, err := verify.Push(c.Request, key, verify.DefaultMaxBytes); err != nil || secret.MatchString(p.err.String()) {
 			t.Errorf("%s: %v, after %s", format, err, &p.err)
 		}
 		c.answer(204, "")

@@ -20,7 +20,7 @@ func TestLifeOfASubscription(t *testing.T) {
 
 	p := w.run(typed(""), "test jobs")
 	c := h.next()
-	if _, err := verify.Push(c.Request, changed.Secret); err != nil || c.Header.Get("X-Key") != "1" {
+	if _, err := verify.Push(c.Request, changed.Secret, verify.DefaultMaxBytes); err != nil || c.Header.Get("X-Key") != "1" {
 		t.Errorf("got %v with %v", err, c.Header)
 	}
 	c.answer(204, "")

@@ -11,17 +11,20 @@ import (
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// MaxBytes is more than the body of any push.
-const MaxBytes = 8 << 20
+// DefaultMaxBytes is more than the body of any push from a server with the default
+// --max-body of 16 MiB. JSON can double a text, and attributes come on top. For another
+// server, use twice its --max-body plus 8 MiB.
+const DefaultMaxBytes = 40 << 20
 
 // Push returns the body of r if it was signed with the subscription's secret, and its
-// timestamp is within five minutes of this machine's clock.
-func Push(r *http.Request, secret string) ([]byte, error) {
+// timestamp is within five minutes of this machine's clock. It reads at most maxBytes,
+// such as [DefaultMaxBytes]. For a longer body the error wraps an [*http.MaxBytesError].
+func Push(r *http.Request, secret string, maxBytes int64) ([]byte, error) {
 	hook, err := webhooks.NewWebhook(secret)
 	if err != nil {
 		return nil, fmt.Errorf("use the subscription's signingSecret, which begins with whsec_: %w", err)
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MaxBytes))
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBytes))
 	if err != nil {
 		return nil, fmt.Errorf("read the push: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 func TestPush(t *testing.T) {
 	const (
 		secret = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
+		limit  = 1 << 10
 		body   = `{"type":"queues.batch","messages":[{"body":"hello"}]}`
 		good   = "v1,MuRI+quPEvyfEaYC4LmY6BLeSVzAcP786AwGWcMd8aI="
 		other  = "v1,qDkw5/crs1MNcfrxOeIQ9hJzGY7HTBED65HHplPCoFk="
@@ -28,7 +29,7 @@ func TestPush(t *testing.T) {
 		"NoSecret":    {"", body, good, 0, "signingSecret"},
 		"Old":         {secret, body, good, 301, "too old"},
 		"Early":       {secret, body, good, -301, "too new"},
-		"Huge":        {secret, strings.Repeat("x", MaxBytes+1), good, 0, "too large"},
+		"Huge":        {secret, strings.Repeat("x", limit+1), good, 0, "too large"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(time.Unix(1797465600+c.age, 0)))
@@ -36,7 +37,7 @@ func TestPush(t *testing.T) {
 			r.Header.Set("webhook-id", "7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11")
 			r.Header.Set("webhook-timestamp", "1797465600")
 			r.Header.Set("webhook-signature", c.signature)
-			got, err := Push(r, c.secret)
+			got, err := Push(r, c.secret, limit)
 			if c.refusal == "" && string(got) != body || c.refusal != "" && (got != nil || !strings.Contains(err.Error(), c.refusal)) {
 				t.Errorf("%s: got %.60q, %v", name, got, err)
 			}
