@@ -38,8 +38,9 @@ func (x *Exchange) Write(a Answer) {
 		}
 	}
 	x.Waiting(true) // now waiting for the client
-	if x.isStranger() {
+	if x.isUnverified() && x.conn != nil {
 		x.GiveWay() // a client that never reads or keeps sending holds a connection too
+		x.conn.servedStranger.Store(true)
 	}
 	x.status = a.Status
 	if x.losesAnswer {
@@ -126,3 +127,12 @@ func (s *stream) Write(p []byte) (int, error) {
 
 // Unwrap is for [http.ResponseController].
 func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+
+// EntryOf returns the log entry of the request that w answers, or nil if w does not come
+// from [Exchange.Stream].
+func EntryOf(w http.ResponseWriter) *Entry {
+	if s, ok := w.(*stream); ok {
+		return &s.x.Entry
+	}
+	return nil
+}

@@ -54,6 +54,8 @@ type Exchange struct {
 	// held is how many bytes of the memory budget the request holds, and prepaid how
 	// many of them are for the encoded answer.
 	held, prepaid int64
+	// reservation is nil unless the body has counted against Server.unverified.
+	reservation *reservation
 	// headers backs the response's header values, and set counts them; see SetHeader.
 	headers [5]string
 	set     int
@@ -127,7 +129,7 @@ func (x *Exchange) admit() *Refusal {
 	if s.draining.Load() && !s.portStays.Load() {
 		return stopping
 	}
-	if c := x.conn; c != nil && c.over && s.conns.full() {
+	if c := x.conn; c != nil && c.over && !s.conns.admit(c) {
 		x.w.Header().Set("Connection", "close")
 		return full
 	}
@@ -137,7 +139,10 @@ func (x *Exchange) admit() *Refusal {
 	if x.isExposed() {
 		return exposed
 	}
-	return nil
+	if s.o.DoorChecksPages {
+		return nil
+	}
+	return x.checkUnlabeled() // last, because a door may overrule it
 }
 
 // refuse has the door write the refusal.
@@ -230,6 +235,7 @@ func (x *Exchange) finish() {
 	x.ended = true
 	x.s.memory.release(x.held)
 	x.room.Unlock()
+	x.s.unverified.release(x.reservation)
 	x.record()
 	x.log()
 	if x.gone {
