@@ -96,6 +96,9 @@ type EditResult struct {
 	Edits []Edited
 	// Record is the stored record with its new version, if there was one.
 	Record Record
+	// Released are the messages that [Grant.EditAndUnblock] released besides the edits,
+	// as they were before and without their content. A store leaves it empty.
+	Released []Peeked
 }
 
 // Edit removes, releases and moves messages in one commit; see [Store]. Every queue

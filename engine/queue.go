@@ -85,6 +85,8 @@ type Settings struct {
 	// RedriveAllow says which queues may name this one as the target of their
 	// redrive; nil for all.
 	RedriveAllow *RedriveAllow
+	// Removals are the latest that [Grant.EditAndUnblock] recorded, oldest first.
+	Removals []Removal
 	// Extra holds protocol-specific settings. The engine only stores them.
 	Extra map[string]string
 }
@@ -150,6 +152,7 @@ func (r *RedriveAllow) Allows(source QueueName) bool {
 // Clone returns settings that share nothing with s.
 func (s Settings) Clone() Settings {
 	s.Extra = maps.Clone(s.Extra)
+	s.Removals = slices.Clone(s.Removals)
 	if s.Redrive != nil {
 		redrive := *s.Redrive
 		s.Redrive = &redrive

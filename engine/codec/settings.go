@@ -19,6 +19,7 @@ type storedSettings struct {
 	OnHold            bool              `json:"on_hold,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
+	Removals          []storedRemoval   `json:"removals,omitempty"`
 	Extra             map[string]string `json:"extra"`
 }
 
@@ -36,6 +37,13 @@ type storedRedrive struct {
 type storedAllow struct {
 	Who     engine.AllowedSources `json:"who"`
 	Sources []storedName          `json:"sources,omitempty"`
+}
+
+type storedRemoval struct {
+	Group        string    `json:"group"`
+	Sequence     uint64    `json:"sequence"`
+	Receives     int       `json:"receives"`
+	LastReceived time.Time `json:"last_received"`
 }
 
 func storeName(n engine.QueueName) storedName { return storedName{n.Account, n.Region, n.Name} }
@@ -58,6 +66,9 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		for _, source := range r.Sources {
 			stored.RedriveAllow.Sources = append(stored.RedriveAllow.Sources, storeName(source))
 		}
+	}
+	for _, r := range q.Removals {
+		stored.Removals = append(stored.Removals, storedRemoval(r))
 	}
 	s, err := json.Marshal(stored)
 	if err != nil {
@@ -88,6 +99,9 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 		for _, source := range r.Sources {
 			q.RedriveAllow.Sources = append(q.RedriveAllow.Sources, source.name())
 		}
+	}
+	for _, r := range stored.Removals {
+		q.Removals = append(q.Removals, engine.Removal(r))
 	}
 	return nil
 }

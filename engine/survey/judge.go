@@ -166,7 +166,11 @@ func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*notice.Gro
 	if err != nil {
 		return nil, err
 	}
-	groups, err := grant.BlockedGroups(ctx, 3)
+	groups, err := grant.BlockedGroups(ctx, 3+len(q.Removals))
+	if err != nil {
+		return nil, err
+	}
+	groups, err = withoutExcused(ctx, grant, q.Removals, groups)
 	if len(groups) == 0 {
 		return nil, err
 	}
@@ -176,6 +180,28 @@ func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*notice.Gro
 		g.MaxReceives = q.Redrive.MaxReceives
 	}
 	return g, nil
+}
+
+// withoutExcused drops the groups whose first message has not failed since it became the first.
+func withoutExcused(ctx context.Context, grant engine.Grant, removals []engine.Removal, groups []engine.BlockedGroup) ([]engine.BlockedGroup, error) {
+	if len(removals) == 0 {
+		return groups, nil
+	}
+	var blocked []engine.BlockedGroup
+	for _, g := range groups {
+		res, err := grant.Peek(ctx, engine.PeekParams{Sequences: []uint64{g.Head}})
+		if err != nil {
+			return nil, err
+		}
+		if len(res.Messages) == 0 {
+			continue
+		}
+		excused := slices.ContainsFunc(removals, func(r engine.Removal) bool { return r.Excuses(&res.Messages[0]) })
+		if !excused {
+			blocked = append(blocked, g)
+		}
+	}
+	return blocked, nil
 }
 
 // longestDelay returns how long the oldest message may have been delayed. One that is

@@ -213,7 +213,7 @@ func (s *sorter) commit(ctx context.Context, b batch, p engine.EditParams) (engi
 	for _, it := range b.items {
 		p.Edits, targets = append(p.Edits, it.Edit), append(targets, it.target)
 	}
-	return s.edit.Edit(ctx, p, targets...)
+	return s.edit.EditAndUnblock(ctx, p, targets...)
 }
 
 // refusal says why the store left a message out: it has changed since it was sorted.

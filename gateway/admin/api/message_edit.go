@@ -143,9 +143,12 @@ func (r *request) editOne(g engine.Grant, e engine.Edit, to ...engine.Grant) (no
 		e.Target = to[0].ID
 		r.audit("message %d to %s", e.Sequence, to[0].Name.Name)
 	}
-	res, err := g.Edit(r.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
+	res, err := g.EditAndUnblock(r.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
 	if err != nil {
 		return none, err
+	}
+	for _, m := range res.Released {
+		r.api.o.Calls.Release(m.ID, m.Receives)
 	}
 	return res.Edits[0].Sent, res.Edits[0].Err
 }

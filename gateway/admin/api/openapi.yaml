@@ -373,7 +373,7 @@ paths:
       operationId: deleteMessage
       summary: Delete one message
       description: >-
-        The message may be in flight. Needs queue:Edit.
+        The message may be in flight. If it is the first of a FIFO group, the rest of the group is released. Needs queue:Edit.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -408,7 +408,8 @@ paths:
       operationId: deadLetterMessage
       summary: Move a message to the dead-letter queue now
       description: >-
-        The message may be in flight. Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
+        The message may be in flight. If it is the first of a FIFO group, the rest of the group is released.
+        Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -1,0 +1,175 @@
+package engine
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+)
+
+// Removal records that an operator took a failing message out of a FIFO group. The
+// messages that were received in its batches have as many receives, through no fault of
+// their own.
+type Removal struct {
+	Group string
+	// Sequence, Receives and LastReceived are those of the removed message.
+	Sequence     uint64
+	Receives     int
+	LastReceived time.Time
+}
+
+// Excuses reports whether the removed message explains every failed receive of m.
+func (r Removal) Excuses(m *Peeked) bool {
+	failed := m.ReceivesHere
+	if m.State == StateInFlight {
+		failed--
+	}
+	wasBehind := m.Group == r.Group && m.Sequence > r.Sequence && !m.FirstReceived.After(r.LastReceived)
+	return wasBehind && failed <= r.Receives
+}
+
+const (
+	// keptRemovals bounds [Settings].Removals.
+	keptRemovals = 20
+	// unblockPages bounds the peeks of one search. Messages beyond them wait for their timeout.
+	unblockPages = 20
+)
+
+// EditAndUnblock is [Grant.Edit] for an operator. When a message leaves a FIFO group, it
+// records a [Removal]. When the first message of a group leaves and p.InFlight is set, it
+// also releases the rest of the group, so that the group goes on at once.
+//
+// The record and the release are commits of their own. If one fails, that is logged and
+// the edit stands: a message can be removed even when the disk is full.
+func (g Grant) EditAndUnblock(ctx context.Context, p EditParams, targets ...Grant) (EditResult, error) {
+	if err := g.permits(ActionEdit); err != nil {
+		return EditResult{}, err
+	}
+	leaving, err := g.leavingGroups(ctx, p.Edits)
+	if err != nil {
+		return EditResult{}, err
+	}
+	// Look before the edit: after it, a new receive may hold the group.
+	var held []Peeked
+	if p.InFlight && len(leaving) > 0 {
+		held, err = g.peekPages(ctx, PeekParams{State: StateInFlight, After: leaving[0].Sequence})
+		if err != nil {
+			return EditResult{}, err
+		}
+	}
+	heads, err := g.headsAmong(ctx, leaving, held)
+	if err != nil {
+		return EditResult{}, err
+	}
+	g.recordRemovals(ctx, leaving)
+	res, err := g.Edit(ctx, p, targets...)
+	if err != nil {
+		return res, err
+	}
+	unblocked := map[string]bool{}
+	for i, done := range res.Edits {
+		if group, isHead := heads[p.Edits[i].Sequence]; isHead && done.Err == nil {
+			unblocked[group] = true
+		}
+	}
+	res.Released = g.releaseHeld(ctx, slices.DeleteFunc(held, func(m Peeked) bool { return !unblocked[m.Group] }))
+	return res, nil
+}
+
+// leavingGroups returns the received messages that the edits take out of FIFO groups, oldest first.
+func (g Grant) leavingGroups(ctx context.Context, edits []Edit) ([]Peeked, error) {
+	var sequences []uint64
+	for _, e := range edits {
+		if e.Op != EditRelease {
+			sequences = append(sequences, e.Sequence)
+		}
+	}
+	if g.Kind != FIFO || len(sequences) == 0 {
+		return nil, nil
+	}
+	found, err := g.peekPages(ctx, PeekParams{Sequences: sequences})
+	return slices.DeleteFunc(found, func(m Peeked) bool { return m.ReceivesHere == 0 }), err
+}
+
+// peekPages returns messages without their bodies, oldest first.
+func (g Grant) peekPages(ctx context.Context, p PeekParams) ([]Peeked, error) {
+	p.Queue = g.ID
+	p.Limit = MaxPeek
+	var found []Peeked
+	for range unblockPages {
+		page, err := g.engine.store.Peek(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range page.Messages {
+			m.Message = Message{ID: m.ID, Group: m.Group} // attributes can be large
+			found = append(found, m)
+		}
+		if page.Next == 0 {
+			break
+		}
+		p.After = page.Next
+	}
+	return found, nil
+}
+
+// headsAmong returns, by sequence number, the groups of the leaving messages that wait
+// for no other and have held messages in their group.
+func (g Grant) headsAmong(ctx context.Context, leaving, held []Peeked) (map[uint64]string, error) {
+	heads := map[uint64]string{}
+	for _, m := range leaving {
+		if !slices.ContainsFunc(held, func(h Peeked) bool { return h.Group == m.Group }) {
+			continue
+		}
+		standing, err := g.engine.store.Standing(ctx, g.ID, m.Sequence)
+		switch {
+		case err != nil && ErrorCode(err) != MessageGone:
+			return nil, err
+		case err == nil && standing.WaitsFor == 0:
+			heads[m.Sequence] = m.Group
+		}
+	}
+	return heads, nil
+}
+
+// recordRemovals runs before the edit, so that nobody sees the new head without its excuse.
+func (g Grant) recordRemovals(ctx context.Context, leaving []Peeked) {
+	var removals []Removal
+	for _, m := range leaving {
+		if m.ReceivesHere > 1 {
+			removals = append(removals, Removal{Group: m.Group, Sequence: m.Sequence, Receives: m.ReceivesHere, LastReceived: m.LastReceived})
+		}
+	}
+	if len(removals) == 0 {
+		return
+	}
+	_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Change: func(q *Queue) error {
+		all := slices.Concat(q.Removals, removals)
+		q.Removals = all[max(0, len(all)-keptRemovals):]
+		return nil
+	}})
+	if err != nil {
+		g.engine.options.Log.Warn("cannot record that a failing message left its group", slog.String("queue", g.Name.Name), slog.Any("error", err))
+	}
+}
+
+// releaseHeld returns the messages that it has released.
+func (g Grant) releaseHeld(ctx context.Context, held []Peeked) (released []Peeked) {
+	for chunk := range slices.Chunk(held, MaxEdits) {
+		var p EditParams
+		for _, m := range chunk {
+			p.Edits = append(p.Edits, Edit{Sequence: m.Sequence, Op: EditRelease})
+		}
+		res, err := g.Edit(ctx, p)
+		if err != nil {
+			g.engine.options.Log.Warn("cannot release the rest of a group", slog.String("queue", g.Name.Name), slog.Any("error", err))
+			break
+		}
+		for i, done := range res.Edits {
+			if done.Err == nil {
+				released = append(released, chunk[i])
+			}
+		}
+	}
+	return released
+}
