@@ -87,8 +87,21 @@ type Settings struct {
 	RedriveAllow *RedriveAllow
 	// Removals are the latest that [Grant.EditAndUnblock] recorded, oldest first.
 	Removals []Removal
+	// Dismissed says which notices somebody has dismissed. The engine only stores it.
+	Dismissed Dismissed
 	// Extra holds protocol-specific settings. The engine only stores them.
 	Extra map[string]string
+}
+
+// Dismissed says how much of a queue's trouble an operator has accepted. The zero value
+// accepts none.
+type Dismissed struct {
+	// DeadLetters covers the dead letters that arrived until then.
+	DeadLetters time.Time
+	// NobodyReceives covers the absence of receivers, until one comes after that time.
+	NobodyReceives time.Time
+	// Expired covers that many of [Totals].Expired.
+	Expired int64
 }
 
 // The keys of [Settings].Extra that choose a queue's encryption key, and the alias of the

@@ -20,6 +20,7 @@ type storedSettings struct {
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
 	Removals          []storedRemoval   `json:"removals,omitempty"`
+	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
 }
 
@@ -46,6 +47,12 @@ type storedRemoval struct {
 	LastReceived time.Time `json:"last_received"`
 }
 
+type storedDismissed struct {
+	DeadLetters    time.Time `json:"dead_letters,omitzero"`
+	NobodyReceives time.Time `json:"nobody_receives,omitzero"`
+	Expired        int64     `json:"expired,omitzero"`
+}
+
 func storeName(n engine.QueueName) storedName { return storedName{n.Account, n.Region, n.Name} }
 
 func (n storedName) name() engine.QueueName {
@@ -57,6 +64,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
+		Dismissed: storedDismissed(q.Dismissed),
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -90,6 +98,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,
+		Dismissed: engine.Dismissed(stored.Dismissed),
 	}
 	if r := stored.Redrive; r != nil {
 		q.Redrive = &engine.Redrive{Target: r.name(), MaxReceives: r.MaxReceives}

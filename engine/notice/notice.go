@@ -23,13 +23,18 @@ const (
 	NoWorkers       Code = "no_workers"
 	NoQueue         Code = "no_queue"
 	Failing         Code = "failing"
-	DeadLetters     Code = "dead_letters"
 	NobodyReceives  Code = "nobody_receives"
 	GroupBlocked    Code = "group_blocked"
 	InFlightLimit   Code = "in_flight_limit"
 	TooSlow         Code = "too_slow"
 	FilterDeletes   Code = "filter_deletes"
+	// These two last until somebody acts, so they must not hide what goes wrong now.
+	DeadLetters Code = "dead_letters"
+	Expired     Code = "expired"
 )
+
+// Dismissible reports whether an operator can end such a notice while its cause remains.
+func (c Code) Dismissible() bool { return c == NobodyReceives || c == DeadLetters || c == Expired }
 
 // Notice is what is wrong with a queue.
 type Notice struct {
@@ -47,7 +52,7 @@ type Notice struct {
 func (n *Notice) Rank() int {
 	order := []Code{
 		Store, Holdup, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
-		Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes,
+		Failing, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, DeadLetters, Expired,
 	}
 	if n == nil {
 		return len(order)
@@ -81,8 +86,12 @@ type Queue struct {
 	// if they all failed with the same receiver.
 	DeadSince   time.Time
 	OneReceiver bool
-	// DeadHandled is how many of them an operator has resent or removed since.
-	DeadHandled int64
+	// Letters are its dead letters that nobody has resent, removed or dismissed.
+	Letters Letters
+	// Expired counts the messages that expired since that notice was last dismissed.
+	Expired int64
+	// AbsenceDismissed is when [NobodyReceives] was last dismissed, zero for never.
+	AbsenceDismissed time.Time
 	// ReturnedBeforeResend is the number of messages returned in the queue's last
 	// failing minute. It is zero unless resent dead letters can explain the
 	// improvement since.
@@ -95,6 +104,15 @@ type Queue struct {
 	// Consumers are its subscription and functions.
 	Consumers []Consumer
 	Keys      Keys
+}
+
+// Letters counts dead letters that wait in a dead-letter queue.
+type Letters struct {
+	Count int64
+	// OrMore is true if not all of that queue was read.
+	OrMore bool
+	// Since is when the first arrived there.
+	Since time.Time
 }
 
 // Activity counts what happened to messages.
@@ -129,10 +147,11 @@ type Group struct {
 
 // Thresholds for notices.
 const (
-	soon     = time.Hour
-	recent   = 24 * time.Hour
-	growing  = 10 // minutes
-	fewTries = 2
+	soon = time.Hour
+	// firstReceive is how long messages may wait for a queue's first receiver to be deployed.
+	firstReceive = time.Hour
+	growing      = 10 // minutes
+	fewTries     = 2
 )
 
 // Few is the least number of receives or dead letters that is worth a notice.
@@ -144,7 +163,7 @@ const Long = 5 * time.Minute
 // NextChange returns when time alone may next change the kind of a queue's notice,
 // while its figures stay as they are.
 func NextChange(q Queue, now time.Time) time.Time {
-	next := now.Add(recent)
+	next := now.Add(24 * time.Hour)
 	var blocked, unstaffed time.Time
 	if len(q.Consumers) > 0 {
 		unstaffed = unservedSince(q).Add(workerGrace)
@@ -152,7 +171,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 	if q.Blocked != nil {
 		blocked = q.Blocked.Since.Add(Long)
 	}
-	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.LastReceive.Add(recent), blocked, unstaffed} {
+	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.Oldest.Add(q.Delay + firstReceive), blocked, unstaffed} {
 		if t.After(now) && t.Before(next) {
 			next = t
 		}
@@ -165,15 +184,16 @@ func NextChange(q Queue, now time.Time) time.Time {
 // end.
 func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
 
-// Judge returns a queue's most severe notice, or nil. A queue that is on hold,
-// idle or has never been received from gets none unless it is full or lacks a key.
+// Judge returns a queue's most severe notice, or nil. A queue that is on hold gets none
+// unless it is full or lacks a key. A notice ends with its cause or by a dismissal, never
+// because it is old.
 func Judge(q Queue, now time.Time) *Notice {
 	if n := cmp.Or(full(q), keyUnavailable(q)); n != nil || q.OnHold {
 		return n
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
-		expiring, failing, deadLetters, nobodyReceives, groupBlocked, inFlightLimit, tooSlow,
+		expiring, failing, nobodyReceives, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
 	} {
 		if worst = rule(q, now); worst != nil {
 			break
@@ -227,7 +247,7 @@ func full(q Queue) *Notice {
 }
 
 func expiring(q Queue, now time.Time) *Notice {
-	if q.Oldest.IsZero() || q.LastReceive.IsZero() && !q.HasDeadLetters && len(q.Consumers) == 0 {
+	if q.Oldest.IsZero() {
 		return nil
 	}
 	ends := q.Oldest.Add(q.Retention)
@@ -259,25 +279,56 @@ func failing(q Queue, _ time.Time) *Notice {
 	return &Notice{Code: Failing, Text: text}
 }
 
-func deadLetters(q Queue, _ time.Time) *Notice {
-	if q.DeadHour-q.DeadHandled < Few {
+func deadLetters(q Queue, now time.Time) *Notice {
+	letters := q.Letters
+	if letters.Count < Few {
 		return nil
 	}
-	text := Number(q.DeadHour) + " messages became dead letters in the last hour"
-	if q.OneReceiver {
-		text += ", all by the same receiver"
+	text := Number(letters.Count) + " messages became dead letters"
+	if letters.OrMore {
+		text = "At least " + text
 	}
-	return &Notice{Code: DeadLetters, Since: q.DeadSince, Text: text + "."}
+	switch {
+	case now.Sub(letters.Since) >= time.Hour:
+		text += " since " + clock(letters.Since)
+	case q.OneReceiver:
+		text += " in the last hour, all by the same receiver"
+	default:
+		text += " in the last hour"
+	}
+	return &Notice{Code: DeadLetters, Since: letters.Since, Text: text + "."}
 }
 
-// nobodyReceives leaves a queue with consumers to their notices, which know the cause.
-func nobodyReceives(q Queue, now time.Time) *Notice {
-	idle := now.Sub(q.LastReceive)
-	if q.Waiting == 0 || len(q.Consumers) > 0 || q.LastReceive.IsZero() || idle < Long || idle > recent || now.Sub(q.Oldest) < q.Delay+Long {
+func expired(q Queue, _ time.Time) *Notice {
+	if q.Expired <= 0 {
 		return nil
 	}
+	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a receiver was done with them.", Number(q.Expired))}
+}
+
+// lacksReceivers leaves a queue with consumers to their notices, which know the cause.
+func lacksReceivers(q Queue, now time.Time) bool {
+	if q.Waiting == 0 || len(q.Consumers) > 0 {
+		return false
+	}
+	waited := now.Sub(q.Oldest) - q.Delay
+	if q.LastReceive.IsZero() {
+		return waited >= firstReceive && !q.HasDeadLetters // dead letters wait for an operator
+	}
+	return waited >= Long && now.Sub(q.LastReceive) >= Long
+}
+
+func nobodyReceives(q Queue, now time.Time) *Notice {
+	dismissed := q.AbsenceDismissed.After(q.LastReceive)
+	switch {
+	case dismissed || !lacksReceivers(q, now):
+		return nil
+	case q.LastReceive.IsZero():
+		return &Notice{Code: NobodyReceives, Since: q.Oldest, Text: fmt.Sprintf(
+			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Waiting))}
+	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
-		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(idle), wait(q.Waiting))}
+		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Waiting))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {
@@ -311,7 +362,7 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 
 func tooSlow(q Queue, now time.Time) *Notice {
 	n := len(q.WaitingBefore)
-	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) {
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) || lacksReceivers(q, now) {
 		return nil
 	}
 	before := q.WaitingBefore[n-growing-1:]

@@ -44,7 +44,8 @@ func TestJudge(t *testing.T) {
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
 		"messages that nobody has ever received": {
-			func(q *Queue) { q.Oldest, q.LastReceive = ago(95*time.Hour+2*time.Minute), time.Time{} }, "", "",
+			func(q *Queue) { q.Oldest, q.LastReceive = ago(95*time.Hour+2*time.Minute), time.Time{} }, Expiring,
+			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
 		"dead letters are lost soon": {
 			func(q *Queue) {
@@ -62,9 +63,9 @@ func TestJudge(t *testing.T) {
 		},
 		"as many deletes as timeouts":  {func(q *Queue) { q.Minute = Activity{Received: 20, Returned: 10, Deleted: 10} }, "", ""},
 		"nine receives say little":     {func(q *Queue) { q.Minute = Activity{Received: 9, Returned: 9} }, "", ""},
-		"nine dead letters say little": {func(q *Queue) { q.DeadHour = 9 }, "", ""},
+		"nine dead letters say little": {func(q *Queue) { q.Letters = Letters{Count: 9, Since: now} }, "", ""},
 		"dead letters": {
-			func(q *Queue) { q.DeadHour = 19 }, DeadLetters, "19 messages became dead letters in the last hour.",
+			func(q *Queue) { q.Letters = Letters{Count: 19, Since: now} }, DeadLetters, "19 messages became dead letters in the last hour.",
 		},
 		"nobody receives": {
 			func(q *Queue) {
@@ -76,10 +77,20 @@ func TestJudge(t *testing.T) {
 			func(q *Queue) { q.Waiting, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
 			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
 		},
-		"a message that has just come":   {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
-		"a delay that has just ended":    {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = Long, ago(Long), ago(time.Hour) }, "", ""},
-		"nobody has ever received":       {func(q *Queue) { q.Oldest, q.LastReceive = ago(time.Hour), time.Time{} }, "", ""},
-		"nobody received since two days": {func(q *Queue) { q.Oldest, q.LastReceive = ago(time.Hour), ago(48*time.Hour) }, "", ""},
+		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
+		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = Long, ago(Long), ago(time.Hour) }, "", ""},
+		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.HasDeadLetters = ago(time.Hour), time.Time{}, true }, "", ""},
+		"old trouble hides no new": {
+			func(q *Queue) { q.Letters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
+			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
+		},
+		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a receiver was done with them."},
+		"absent receivers are not slow": {
+			func(q *Queue) {
+				q.Oldest, q.LastReceive, q.AbsenceDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
+				q.WaitingBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
+			}, "", "",
+		},
 		"nobody receives on hold": {
 			func(q *Queue) { q.OnHold, q.Oldest, q.LastReceive = true, ago(time.Hour), ago(time.Hour) }, "", "",
 		},
@@ -119,7 +130,7 @@ func TestJudge(t *testing.T) {
 		},
 		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.WaitingBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
 		"the worst comes first": {
-			func(q *Queue) { q.DeadHour, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
+			func(q *Queue) { q.Letters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
 			"Messages fail: 12 of the last 12 receives ended by timeout, not by a delete.",
 		},
 	} {

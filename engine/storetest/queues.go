@@ -57,8 +57,9 @@ func fullSettings() engine.Settings {
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
 			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},
 		}},
-		Removals: []engine.Removal{{Group: "g", Sequence: 1 << 62, Receives: 4, LastReceived: time.UnixMilli(1_700_000_000_123).UTC()}},
-		Extra:    map[string]string{"Policy": `{"a": "ü\u0000"}`, "": "no name", "empty": ""},
+		Dismissed: engine.Dismissed{DeadLetters: time.UnixMilli(1_700_000_000_001).UTC(), NobodyReceives: time.UnixMilli(1_700_000_000_002).UTC(), Expired: 3},
+		Removals:  []engine.Removal{{Group: "g", Sequence: 1 << 62, Receives: 4, LastReceived: time.UnixMilli(1_700_000_000_123).UTC()}},
+		Extra:     map[string]string{"Policy": `{"a": "ü\u0000"}`, "": "no name", "empty": ""},
 	}
 }
 

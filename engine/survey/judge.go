@@ -26,6 +26,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
+		Letters: q.knownLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired, AbsenceDismissed: q.Queue.Dismissed.NobodyReceives,
 	}
 	q.keys = s.keysOf(q.Queue)
 	if lacking := s.lacking(); lacking != q.lacking {
@@ -46,13 +47,13 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		q.ArrivedHour += int64(m.of[Arrived])
 	}
 	q.DeadHour = f.DeadHour
-	f.DeadHandled, f.ReturnedBeforeResend = q.deadHandled(now), q.returnedBeforeResend(now)
+	f.ReturnedBeforeResend = q.returnedBeforeResend(now)
 	if !q.mayBeBlocked(now) {
 		q.probed.blocked = nil
 	}
 	f.Blocked = q.probed.blocked
 	// Receivers who get nothing, as behind a blocked group, are still there.
-	if f.Waiting > 0 && !f.LastReceive.IsZero() && now.Sub(f.LastReceive) >= notice.Long {
+	if f.Waiting > 0 && now.Sub(f.LastReceive) >= notice.Long {
 		if asked := s.witness.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
 			f.LastReceive = asked
 		}
@@ -91,11 +92,10 @@ func (q *Queue) dateNotice(inFlightLimit int64) {
 // probed holds a probe's findings, which a queue's figures do not show.
 type probed struct {
 	at time.Time
-	// version is [Queue.probeVersion] at that time.
+	// version is the queue's at that time.
 	version     uint64
 	blocked     *notice.Group
 	oneReceiver bool
-	stillThere  time.Time
 	unreadable  string
 }
 
@@ -110,20 +110,12 @@ func (q *Queue) mayBeBlocked(now time.Time) bool {
 	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= notice.Long
 }
 
-func (q *Queue) hasDeadLetterNotice() bool {
-	return q.Notice != nil && q.Notice.Code == notice.DeadLetters
-}
-
-// probeVersion changes when a probe may find something else.
-func (q *Queue) probeVersion() uint64 {
-	if q.mayBeHandled() {
-		return max(q.Version, q.triage.version)
-	}
-	return q.Version
+func (q *Queue) hasRecentDeadLetters() bool {
+	return q.Notice != nil && q.Notice.Code == notice.DeadLetters && q.DeadHour >= notice.Few
 }
 
 func (q *Queue) needsProbe(now time.Time) bool {
-	return q.probed.version != q.probeVersion() && (q.mayBeBlocked(now) || q.mayBeHandled() || q.hasDeadLetterNotice() || q.mayBeUnreadable())
+	return q.needsLetterCount() || q.probed.version != q.Version && (q.mayBeBlocked(now) || q.hasRecentDeadLetters() || q.mayBeUnreadable())
 }
 
 // probe looks closer at the queues that have waited longest for it.
@@ -137,15 +129,15 @@ func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, re
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
 		}
-		if err == nil && q.mayBeHandled() {
-			q.probed.stillThere, err = s.stillThere(ctx, q)
+		if err == nil && q.needsLetterCount() {
+			err = s.countLetters(ctx, q)
 		}
 		if err == nil && q.mayBeUnreadable() {
 			q.probed.unreadable, err = s.unreadable(ctx, q.Queue)
 		}
 		switch {
 		case err == nil:
-			q.probed.version = q.probeVersion()
+			q.probed.version = q.Version
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others

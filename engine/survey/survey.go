@@ -100,7 +100,7 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 	var suspects []*Queue
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
-		if !q.due.After(v.Now) || q.DeadHour+q.Minute.Returned > 0 && v.targetChanged(q) {
+		if !q.due.After(v.Now) || v.targetChanged(q) {
 			q = v.own(i)
 			q.triage = v.triageOf(q)
 			if s.judge(q, v.Now); q.needsProbe(v.Now) {
@@ -134,6 +134,7 @@ func (v *View) merge(res engine.StatsResult) (rewired bool) {
 			old := v.Queues[i]
 			if v.Queues[i], q.Sources = q, old.Sources; old.Queue.ID == stats.Queue.ID {
 				q.hour, q.probed, q.lacking = old.hour, old.probed, old.lacking
+				q.letters = old.letters
 			}
 			rewired = rewired || old.target() != q.target()
 		}

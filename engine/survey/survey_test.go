@@ -75,6 +75,17 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		if random.IntN(4) > 0 {
 			continue
 		}
+		// Leave time for every probe, and let no probe find messages that fell due unnoticed.
+		clock.Advance(survey.Step)
+		all, err := store.Stats(ctx, engine.StatsParams{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, q := range all.Queues {
+			if _, err := store.Counts(ctx, q.Queue.ID); err != nil {
+				t.Fatal(err)
+			}
+		}
 		v := look(followed)
 		if describe(last) != said {
 			t.Fatalf("step %d changed an earlier view", step)

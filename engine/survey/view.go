@@ -49,6 +49,7 @@ type Queue struct {
 
 	hour    hour
 	probed  probed
+	letters letters
 	account notice.Usage
 	keys    notice.Keys
 	// lacking is [Keys.Lacking] when it was last judged.
@@ -79,6 +80,20 @@ func (q *Queue) FirstExpires() time.Time {
 		return time.Time{}
 	}
 	return q.Counts.Oldest.Add(q.Queue.Retention)
+}
+
+// Dismiss returns d with the queue's notice dismissed at the view's time. The queue must
+// have a notice. One that is not [notice.Code.Dismissible] changes nothing.
+func (q *Queue) Dismiss(d engine.Dismissed, now time.Time) engine.Dismissed {
+	switch q.Notice.Code {
+	case notice.DeadLetters:
+		d.DeadLetters = now
+	case notice.NobodyReceives:
+		d.NobodyReceives = now
+	case notice.Expired:
+		d.Expired = q.Totals.Expired
+	}
+	return d
 }
 
 func (q *Queue) target() engine.QueueName {

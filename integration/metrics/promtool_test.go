@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -92,7 +93,8 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 			replay(t, before, after, expect("0m", firing), expect("20m", firing, want...))
 		})
 	}
-	sameSet(t, "alerts with a trouble", all(`alert: (\w+)`, shipped("package/alerts.yml")), tested)
+	slices.Sort(tested)
+	sameSet(t, "alerts with a trouble", all(`alert: (\w+)`, shipped("package/alerts.yml")), slices.Compact(tested))
 }
 
 func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {

@@ -101,10 +101,21 @@ var troubles = map[string]trouble{
 		s.send("orders", 10)
 		for range 2 {
 			s.receive("orders", 10)
-			s.pass(3*time.Minute, "orders")
+			s.pass(25*time.Hour, "orders")
 		}
 	}},
-	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) { s.abandon("orders") }},
+	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) {
+		s.abandon("orders")
+		s.pass(25*time.Hour, "orders")
+	}},
+	"NeverRead": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) {
+		s.send("orders", 1)
+		s.pass(time.Hour, "orders")
+	}},
+	"Expired": {alerts: []string{"QueueMessagesExpired"}, cause: func(s *server) {
+		s.send("orders", 1)
+		s.pass(97*time.Hour, "orders")
+	}},
 	"GroupBlocked": {alerts: []string{"QueueGroupBlocked"}, cause: func(s *server) {
 		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
 		s.send("q.fifo", 5, `"MessageGroupId":"g"`)

@@ -119,7 +119,7 @@ groups:
           description: "Read the log of queues backup, and check its clock."
 
   # The server judges each queue, so these say what the console says. A queue has one
-  # notice at a time: the worst.
+  # notice at a time: the worst. None ends because it is old.
   - name: queues-notices
     rules:
       - alert: QueueFull
@@ -186,21 +186,13 @@ groups:
           summary: "Most receives from {{ $labels.queue }} end by timeout, not by a delete."
           description: "Read the receivers' logs. If they are only slow, raise the visibility timeout."
 
-      - alert: QueueDeadLetters
-        expr: queues_notice{code="dead_letters"}
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "Ten or more messages of {{ $labels.queue }} became dead letters in the last hour."
-          description: "The console shows what they share, and resends them."
-
       - alert: QueueNobodyReceives
         expr: queues_notice{code="nobody_receives"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Messages wait in {{ $labels.queue }}, and its receivers are gone."
-          description: "Start the receivers. If they are meant to rest, put the queue on hold."
+          summary: "Messages wait in {{ $labels.queue }}, and nobody receives them."
+          description: "Start the receivers. If they are meant to rest, put the queue on hold or dismiss the notice."
 
       - alert: QueueGroupBlocked
         expr: queues_notice{code="group_blocked"}
@@ -233,3 +225,19 @@ groups:
         annotations:
           summary: "A function's filter deletes every message of {{ $labels.queue }}."
           description: "None has matched since the server started. Pause the function, and check the pattern."
+
+      - alert: QueueDeadLetters
+        expr: queues_notice{code="dead_letters"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Ten or more dead letters of {{ $labels.queue }} wait for an operator."
+          description: "The console shows what they share. Resend or delete them, or dismiss the notice."
+
+      - alert: QueueMessagesExpired
+        expr: queues_notice{code="expired"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages of {{ $labels.queue }} have expired, and are lost."
+          description: "Find out why no receiver was done with them in time. Then dismiss the notice in the console."

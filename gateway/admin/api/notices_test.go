@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/notice"
 	"queues/engine/sqlite"
+	"queues/engine/survey"
 	"queues/gateway/admin/api"
+	"queues/gateway/calls"
 )
 
 // elapse moves the clock and does what the sweeper would.
@@ -82,7 +85,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.letDie("q", 1)
 			e.send("q", "m")
 			e.elapse(95*time.Hour - 31*time.Second)
-			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "summary.need_you", 0)
+			e.get("/api/queues?show=main").has("queues.*.name", "[q]", "queues.0.notice.code", "nobody_receives")
 			e.clock.Advance(time.Second)
 			e.get("/api/queues?show=main").has("queues.0.name", "dlq", "queues.0.notice.code", "expiring",
 				"queues.0.notice.text", "Messages are lost from 2026-03-08T03:00:00Z on: the oldest has been here for 3 d 23 h.")
@@ -96,7 +99,7 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.clock.Advance(2 * time.Minute)
 			e.get(q).has("notice.code", "dead_letters", "notice.text", "19 messages became dead letters in the last hour.", "died", 0, "died_hour", 19)
 			e.clock.Advance(59 * time.Minute)
-			e.get(q).has("notice", nil, "died_hour", 0, "dead_letters.count", 19)
+			e.get(q).has("notice.text", "19 messages became dead letters since 2026-03-04T03:00:30Z.", "died_hour", 0, "dead_letters.count", 19)
 		},
 		"DeadLettersUntilHandled": func(e *env) {
 			e.letDie("q", 12)
@@ -106,13 +109,16 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 			e.get(q).has("notice", nil, "died_hour", 12)
 			e.letDie("q", 10)
 			e.elapse(2 * time.Minute)
-			e.consume("dlq", 10) // a receiver of dead letters must not hide them
 			e.get(q).has("notice.code", "dead_letters")
+			e.consume("dlq", 10)
+			e.get(q).has("notice", nil)
 		},
 		"NobodyReceives": func(e *env) {
 			e.sendMany("q", 4)
-			e.clock.Advance(time.Hour + 12*time.Second)
-			e.get(q).has("notice", nil, "pace.text", "idle") // nobody ever has
+			e.clock.Advance(time.Hour - time.Second)
+			e.get(q).has("notice", nil, "pace.text", "idle")
+			e.clock.Advance(13 * time.Second)
+			e.get(q).has("notice.text", "Nobody receives: no message was ever received from this queue. 4 messages wait.")
 			e.consume("q", 1)
 			e.clock.Advance(5*time.Minute - time.Second)
 			e.get(q).has("notice", nil)
@@ -166,23 +172,72 @@ func TestEachNoticeIsBroughtAbout(t *testing.T) {
 	}
 }
 
-func TestOnlyNewDeadLettersCountAsHandled(t *testing.T) {
+func TestOnlyADismissalEndsANoticeWhoseCauseRemains(t *testing.T) {
 	t.Parallel()
-	for order, want := range map[string]any{"oldest": "dead_letters", "newest": nil} {
-		e := newEnv(t)
-		e.create("dlq")
-		e.create("q", redrive("dlq", 1))
-		for _, rest := range []time.Duration{2 * time.Hour, 2 * time.Minute} {
-			e.letDie("q", 12)
-			e.elapse(rest)
-		}
-		e.get("/api/queues/q").has("notice.code", "dead_letters")
-		for range 12 {
-			id := e.get("/api/queues/dlq/messages?order=" + order).at("messages.0.id")
-			e.do("POST", "/api/queues/dlq/delete", `{"ids":["`+id+`"]}`).status(200)
-		}
-		e.get("/api/queues/q").has("notice.code", want)
+	const q = "/api/queues/q"
+	for code, cause := range map[string]func(*env){
+		"dead_letters": func(e *env) { e.letDie("q", 12) },
+		"nobody_receives": func(e *env) {
+			e.sendMany("q", 2)
+			e.consume("q", 1)
+		},
+		"expired": func(e *env) {
+			e.sendMany("q", 2)
+			e.elapse(96 * time.Hour)
+		},
+	} {
+		t.Run(code, func(t *testing.T) {
+			t.Parallel()
+			e := setup{}.stored(t).start(t)
+			e.create("dlq")
+			e.create("q", redrive("dlq", 1))
+			dismissal := `{"code":"` + code + `"}`
+			e.do("POST", q+"/dismiss", dismissal).fails(409, "no_notice")
+			for range 2 { // a new cause brings it back
+				cause(e)
+				e.elapse(25 * time.Hour)
+				e.get(q).has("notice.code", code, "notice.dismissible", true)
+				if got := e.noticeOnNewNode("q"); got == nil || string(got.Code) != code {
+					t.Errorf("a new node has the notice %v, want %s", got, code)
+				}
+				e.do("POST", q+"/dismiss", dismissal).status(200).has("notice", nil)
+				e.elapse(time.Hour)
+				e.get(q).has("notice", nil)
+				if got := e.noticeOnNewNode("q"); got != nil {
+					t.Errorf("a new node has the notice %v, want none", got)
+				}
+			}
+		})
 	}
+}
+
+// noticeOnNewNode judges a queue with nothing but the store, as after a restart.
+func (e *env) noticeOnNewNode(name string) *notice.Notice {
+	e.t.Helper()
+	view, err := survey.New(e.engine, calls.New(e.clock), e.consumers.List, slog.New(slog.DiscardHandler)).Look(e.t.Context())
+	e.must(err)
+	return view.Find(named(name)).Notice
+}
+
+func TestDeadLettersCountForTheirOwnSource(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	for _, name := range []string{"early", "flood", "mended"} {
+		e.create(name, redrive("dlq", 1))
+	}
+	e.letDie("early", 12)
+	for range 110 {
+		e.letDie("flood", 10)
+	}
+	e.letDie("mended", 12)
+	e.elapse(2 * time.Hour)
+	e.get("/api/queues/mended").has("notice.code", "dead_letters")
+	e.do("POST", "/api/queues/dlq/delete", `{"from":["mended"],"confirm":"dlq"}`).status(200)
+	e.elapse(time.Minute)
+	e.get("/api/queues/mended").has("notice", nil)
+	e.get("/api/queues/flood").has("notice.code", "dead_letters")
+	e.get("/api/queues/early").has("notice.text", "At least 12 messages became dead letters since 2026-03-04T03:00:30Z.")
 }
 
 func TestAResendDoesNotHideThatMessagesFail(t *testing.T) {

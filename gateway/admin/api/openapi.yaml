@@ -145,6 +145,21 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/queues/{name}/dismiss:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: dismissNotice
+      summary: Dismiss a queue's notice
+      description: >-
+        Ends the notice and its alert on all nodes, until there is a new cause. The code must be that of the queue's current notice.
+        Needs sqs:SetQueueAttributes and sqs:GetQueueAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Dismissal'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/workers/{worker}:
     parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
     put:
@@ -825,10 +840,17 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
+        dismissible: {type: boolean, description: True if dismissNotice can end it.}
+    Dismissal:
+      type: object
+      additionalProperties: false
+      required: [code]
+      properties:
+        code: {type: string, enum: [nobody_receives, dead_letters, expired]}
     Rewrapped:
       type: object
       additionalProperties: false

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -28,6 +29,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"updateQueue":        {`PATCH /queues/q {"on_hold":true,"tags":{"a":"b","c":null}}`, "sqs:GetQueueAttributes@q sqs:SetQueueAttributes@q sqs:TagQueue@q sqs:UntagQueue@q"},
 	"deleteQueue":        {"DELETE /queues/q?confirm=q", "sqs:DeleteQueue@q"},
 	"purgeQueue":         {`POST /queues/q/purge {"confirm":"q"}`, "sqs:PurgeQueue@q sqs:GetQueueAttributes@q"},
+	"dismissNotice":      {`POST /queues/unread/dismiss {"code":"nobody_receives"}`, "sqs:SetQueueAttributes@unread sqs:GetQueueAttributes@unread"},
 	"sendMessages":       {`POST /queues/q/messages {"messages":[{"body":"m"}]}`, "sqs:SendMessage@q"},
 	"listMessages":       {"GET /queues/q/messages", "sqs:GetQueueAttributes@q"},
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
@@ -73,6 +75,11 @@ func TestPermissionMatrix(t *testing.T) {
 		t.Run(id, func(t *testing.T) {
 			t.Parallel()
 			e := setup{keys: true, api: withFiles}.start(t)
+			if id == "dismissNotice" {
+				e.create("unread")
+				e.send("unread", "m")
+				e.clock.Advance(time.Hour)
+			}
 			e.create("dlq")
 			e.create("q", redrive("dlq", 5))
 			sent, task := e.send("q", `{"a":"private"}`, `{"a":"private"}`), ""

@@ -26,6 +26,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"updateQueue":     (*API).updateQueue,
 	"deleteQueue":     (*API).deleteQueue,
 	"purgeQueue":      (*API).purgeQueue,
+	"dismissNotice":   (*API).dismissNotice,
 	"listDeadLetters": (*API).listDeadLetters,
 	"getWiring":       (*API).getWiring,
 	"applyFile":       (*API).applyFile,

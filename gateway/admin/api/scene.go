@@ -78,6 +78,8 @@ type Notice struct {
 	Text  string      `json:"text"`
 	Since string      `json:"since,omitempty"`
 	Link  string      `json:"link,omitempty"`
+	// Dismissible is true if dismissNotice takes its code.
+	Dismissible bool `json:"dismissible,omitempty"`
 }
 
 // noticeOf returns a queue's notice with a link to the cause, or nil.
@@ -99,7 +101,7 @@ func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
 			link = "/q/" + target.Queue.Name.Name
 		}
 	}
-	return &Notice{n.Code, n.Text, stamp(n.Since), link}
+	return &Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Dismissible: n.Code.Dismissible()}
 }
 
 // trouble returns the notice shown on every page, or nil.

@@ -40,7 +40,7 @@ func New(ctx context.Context, c app.Config) (*World, error) {
 		return nil, err
 	}
 	w := &World{Server: s, flows: shop(), present: now}
-	for _, part := range []func(context.Context) error{w.create, w.yesterday, w.lastHour, w.consume} {
+	for _, part := range []func(context.Context) error{w.create, w.yesterday, w.lastHour, w.consume, w.dismiss} {
 		if err := part(ctx); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
@@ -130,6 +130,14 @@ func (w *World) lastHour(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// dismiss accepts what yesterday left behind, as the shop's operator would have.
+func (w *World) dismiss(ctx context.Context) error {
+	return errors.Join(
+		Admin(ctx, http.MethodPost, w.Console+"/api/queues/webhooks-out/dismiss", `{"code":"dead_letters"}`, nil),
+		Admin(ctx, http.MethodPost, w.Console+"/api/queues/jordan-test/dismiss", `{"code":"nobody_receives"}`, nil),
+	)
 }
 
 func (w *World) minute() float64 { return w.Clock.Now().Sub(w.present).Minutes() }

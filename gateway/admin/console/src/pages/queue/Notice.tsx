@@ -1,11 +1,14 @@
+import { api, type Schema } from '../../api/client'
+import { useAction } from '../../api/useAction'
 import { openSettings } from '../../dialogs/Dialog'
 import { Settings } from '../../dialogs/Settings'
 import { Age, Sentence } from '../../parts/figures'
+import { Failure } from '../../parts/states'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { exact, period, some } from '../../text/format'
 import { commonest, useShared } from '../triage/Shared'
-import { causeOf, MAX_RETENTION, type Queue } from './queue'
+import { causeOf, MAX_RETENTION, sizeOf, type Queue } from './queue'
 
 /** What is wrong with a queue, and what can be done about it from here. */
 export function Notice({ queue }: { queue: Queue }) {
@@ -13,7 +16,7 @@ export function Notice({ queue }: { queue: Queue }) {
   if (!notice) return null
   const cause = causeOf(queue)
   const fails = notice.code === 'failing' || notice.code === 'dead_letters'
-  const pilesUp = ['nobody_receives', 'expiring', 'too_slow'].includes(notice.code)
+  const pilesUp = ['nobody_receives', 'expiring', 'too_slow', 'expired'].includes(notice.code)
   const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retention: MAX_RETENTION }} />)
 
   return (
@@ -40,7 +43,7 @@ export function Notice({ queue }: { queue: Queue }) {
       {pilesUp && can.configure && settings.retention !== MAX_RETENTION && (
         <button onClick={keepLonger}>Keep for 14 days</button>
       )}
-      {pilesUp && can.edit && can.bodies && !queue.is_dead_letter_queue && (
+      {pilesUp && sizeOf(queue) > 0 && can.edit && can.bodies && !queue.is_dead_letter_queue && (
         <a class="button" href={href(queuePath(name), { as: 'triage', all: true })}>
           Move to another queue
         </a>
@@ -50,7 +53,25 @@ export function Notice({ queue }: { queue: Queue }) {
           See its calls
         </a>
       )}
+      {notice.dismissible && can.configure && <Dismiss name={name} code={notice.code as Dismissible} />}
     </div>
+  )
+}
+
+type Dismissible = Schema['Dismissal']['code']
+
+function Dismiss({ name, code }: { name: string; code: Dismissible }) {
+  const { run, error } = useAction()
+  const dismiss = () =>
+    run(async () => {
+      await api('post', '/api/queues/{name}/dismiss', { name, body: { code } })
+      return 'Dismissed. It comes back if there is a new cause.'
+    })
+  return (
+    <>
+      <button onClick={dismiss}>Dismiss</button>
+      <Failure error={error} />
+    </>
   )
 }
 
@@ -60,7 +81,8 @@ function Absent({ queue }: { queue: Queue }) {
     .map(({ name, address }) => (name ? `${name} at ${address}` : address))
   return (
     <>
-      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its receiver'} again.{' '}
+      Start {receivers.length ? <b>{some(receivers, 2)}</b> : 'its receiver'}
+      {queue.last_receive && ' again'}.{' '}
       {queue.first_expires && (
         <>
           The first message expires in <Age ahead at={queue.first_expires} />.

@@ -1,0 +1,45 @@
+package api
+
+import (
+	"net/http"
+
+	"queues/engine"
+	"queues/engine/notice"
+)
+
+func (a *API) dismissNotice(r *request) (any, error) {
+	g, err := r.open(engine.ActionConfigure)
+	if err == nil {
+		_, err = r.open(engine.ActionInspect) // for the answer
+	}
+	if err != nil {
+		return nil, err
+	}
+	var in struct {
+		Code notice.Code `json:"code"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	if !in.Code.Dismissible() {
+		return nil, invalid("Only the notices nobody_receives, dead_letters and expired can be dismissed. The others end with their cause.")
+	}
+	r.audit("notice %s", in.Code)
+	s, err := r.scene(0)
+	if err != nil {
+		return nil, err
+	}
+	seen := s.view.Find(g.Name)
+	// Nobody may dismiss what they cannot have seen.
+	if seen == nil || seen.Queue.ID != g.ID || seen.Notice == nil || seen.Notice.Code != in.Code {
+		return nil, errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
+	}
+	err = g.Update(r.ctx, false, func(q *engine.Queue) error {
+		q.Dismissed = seen.Dismiss(q.Dismissed, s.view.Now)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r.changedQueue()
+}
