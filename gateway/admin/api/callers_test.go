@@ -61,3 +61,18 @@ func TestReleaseByAnOperatorNeverBecomesATimeout(t *testing.T) {
 	e.get("/api/queues/q/messages/1").has("events.1.ended", "released", "events.1.held", 5)
 	e.get("/api/queues/q/messages/2").has("events.1.ended", "timed_out", "events.1.held", 30)
 }
+
+func TestATimeoutIsShownInFull(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q", func(s *engine.Settings) { s.VisibilityTimeout = 2 * time.Minute })
+	e.send("q", "m")
+	trace := e.calls.Begin(calls.Who{Name: "worker", Namespace: home})
+	trace.Opened(engine.ActionReceive, named("q"), e.open("q", engine.ActionReceive).Queue)
+	received := e.receive("q", 1)
+	e.clock.Advance(3 * time.Millisecond) // the commit takes its time
+	trace.Received(received)
+	trace.End(string(engine.ActionReceive), 200, 0, nil)
+	e.elapse(3 * time.Minute)
+	e.get("/api/queues/q/messages/1").has("events.1.ended", "timed_out", "events.1.held", 120)
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -56,7 +57,9 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 		case c.End == calls.Released:
 			e.Ended, e.Held = "released", held
 		default:
-			e.Ended, e.Held = "timed_out", held
+			// A timeout is whole seconds, but the receive was noted a moment after it began.
+			e.Ended = "timed_out"
+			e.Held = math.Round(held)
 		}
 		known[c.Number] = e
 	}

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict'
 import { test } from 'node:test'
-import { age, clock, count, figure, keepUnits, period, size, some, splitTimes, utc } from './format'
+import { age, clock, count, duration, figure, keepUnits, period, size, some, splitTimes, utc } from './format'
 import { TIME_UNITS, unitOf } from './units'
 
 process.env.TZ = 'Asia/Kolkata'
@@ -22,6 +22,10 @@ test('ages have two units at most', () => {
     '5 h 7 min',
     '1 d 2 h',
   ])
+})
+
+test('a duration keeps its seconds', () => {
+  deepEqual(each(duration, 29.99, 90, 119.99, 3600), ['30 s', '1 min 30 s', '2 min', '1 h'])
 })
 
 test('a line never breaks between a number and its unit', () => {

@@ -27,6 +27,13 @@ export function age(seconds: number): string {
   return unbroken(parts.filter(Boolean).join(' '))
 }
 
+/** How long something took, to the nearest second below ten minutes: 1 min 30 s. */
+export function duration(seconds: number): string {
+  const s = Math.round(seconds)
+  const showsSeconds = s > MINUTE && s < 10 * MINUTE && s % MINUTE > 0
+  return showsSeconds ? unbroken(`${age(s)} ${s % MINUTE} s`) : age(s)
+}
+
 /** A setting in the largest unit that expresses it exactly: 4 days, 90 s. */
 export function period(seconds: number): string {
   if (seconds === 0 || seconds % MINUTE) return unbroken(`${exact(seconds)} s`)

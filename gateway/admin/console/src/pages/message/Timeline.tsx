@@ -3,7 +3,7 @@ import { Time } from '../../parts/figures'
 import { Icon, type IconName } from '../../parts/Icon'
 import { now } from '../../state/live'
 import { useStore } from '../../state/store'
-import { age, count, DAY, period } from '../../text/format'
+import { age, count, DAY, duration, period } from '../../text/format'
 
 type Message = Schema['Message']
 type Event = Schema['Event']
@@ -25,7 +25,7 @@ function entryOf(event: Event, message: Message): Entry {
     case 'received': {
       const holds =
         message.state === 'in_flight' && event === message.events.findLast(e => e.what === 'received')
-      const end = event.ended?.replace('_', ' ').concat(event.held ? ` after ${age(event.held)}` : '')
+      const end = event.ended?.replace('_', ' ').concat(event.held ? ` after ${duration(event.held)}` : '')
       return {
         icon: 'in_flight',
         tone: 'flight',
