@@ -20,6 +20,8 @@ type Consumer struct {
 	// once it has let one through.
 	FilterDeleted int64
 	Delivered     bool
+	// Succeeds is true if this node saw its latest deliveries, and none of them failed.
+	Succeeds bool
 }
 
 // Condition says whether a consumer delivers, or why not.
@@ -69,6 +71,9 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
 	case c.Condition == Unstaffed && q.Waiting > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
 		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Waiting))
+	case c.Condition == Delivers && !c.Succeeds && fails(q):
+		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",
+			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))
 	case c.FilterDeleted > 0 && !c.Delivered:
 		return say(FilterDeletes, time.Time{}, "has got nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
 	}

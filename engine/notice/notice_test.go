@@ -203,3 +203,18 @@ func TestWords(t *testing.T) {
 		}
 	}
 }
+
+func TestAConsumerOfAFailingQueueHasANotice(t *testing.T) {
+	t.Parallel()
+	q := busy()
+	q.Minute = Activity{Received: 142, Returned: 75, Deleted: 67}
+	c := Consumer{Name: "subscription", Title: "The subscription"}
+	const want = "The subscription fails: 75 of the last 142 messages that were delivered came back."
+	if got := OfConsumer(q, c, now); got == nil || got.Text != want {
+		t.Errorf("got %v, want %q", got, want)
+	}
+	c.Succeeds = true
+	if got := OfConsumer(q, c, now); got != nil {
+		t.Errorf("got %v for a consumer whose deliveries succeed, want none", got)
+	}
+}

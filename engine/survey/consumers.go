@@ -103,7 +103,7 @@ func (s *Survey) ConsumerFacts(q *Queue) (facts []notice.Consumer) {
 	for _, c := range q.Consumers {
 		f := notice.Consumer{
 			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, Window: c.Settings.Window,
-			Delivered: c.Batches() > 0 || c.Busy > 0,
+			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(),
 		}
 		if c.Kind != consumer.KindSubscription {
 			f.Title += " " + c.Name
@@ -120,6 +120,12 @@ func (s *Survey) ConsumerFacts(q *Queue) (facts []notice.Consumer) {
 		facts = append(facts, f)
 	}
 	return facts
+}
+
+// succeeds is false on a node that has not seen it deliver.
+func (c Consumer) succeeds() bool {
+	failed := func(r consumer.Record) bool { return !r.Test && r.Acked < int64(r.Messages) }
+	return c.Here && len(c.Recent) > 0 && !slices.ContainsFunc(c.Recent, failed)
 }
 
 func (c Consumer) condition() notice.Condition {
