@@ -69,7 +69,7 @@ func TestBodyThatIsAScript(t *testing.T) {
 	}
 	s.bury("jobs", field(1), field(2), field(3))
 	s.Name = "<script>hit=1"
-	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls", "/q/jobs?send=jobs"}
+	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls"}
 	for _, body := range []string{field(0), base64.StdEncoding.EncodeToString([]byte(attack)), `<svg xmlns="http://www.w3.org/2000/svg" onload="hit=1"><script>hit=1</script></svg>`, attack} {
 		s.call("SendMessage", "jobs", request.Args{
 			"MessageBody": body, "MessageGroupId": "<script>hit=1</script>",
@@ -85,6 +85,8 @@ func TestBodyThatIsAScript(t *testing.T) {
 			p.see(s.Name)
 		case strings.Contains(path, "/m/"):
 			p.see("Attributes.*" + shown)
+			p.click("button", "Duplicate")
+			p.see("Copy as AWS CLI")
 		default:
 			p.see(shown)
 		}

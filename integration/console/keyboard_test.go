@@ -68,6 +68,13 @@ func TestKeysAlone(t *testing.T) {
 			t.Errorf("got %v from a queue on hold", got)
 		}
 	})
+	p.run("SendStartsEmpty", func(t *testing.T, p *page) {
+		p.visit("/q/emails?send=emails")
+		p.see("Copy as AWS CLI") // the queue has been loaded
+		if got := eval[string](p, `() => document.querySelector('textarea').value`); got != "" {
+			t.Errorf("the dialog starts with %q, want nothing", got)
+		}
+	})
 	p.run("Resend", func(t *testing.T, p *page) {
 		p.visit("/q/payments-dlq")
 		p.see("A-58220")

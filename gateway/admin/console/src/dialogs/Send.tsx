@@ -13,14 +13,14 @@ import { Failure, Loading } from '../parts/states'
 import { sendCommand } from '../text/command'
 import { exact } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
-import { lastMessage, randomID, sendCopies, type Draft } from './sending'
+import { randomID, sendCopies, type Draft } from './sending'
 
 const MAX_ATTRIBUTES = 10
 const EMPTY: Draft = { body: '' }
 
 interface Props {
   to: string
-  /** Without one the dialog starts with the last message sent to the queue. */
+  /** Without one the dialog starts empty: a real message must not be repeated by accident. */
   draft?: Draft
   /** The dead letter that goes when the new message is stored. */
   replaces?: { name: string; id: string }
@@ -31,20 +31,17 @@ interface Props {
 
 export function Send({ replaces, makesQueue, ...props }: Props) {
   const [to, setTo] = useState(props.to)
-  const [edited, setEdited] = useState(props.draft)
+  const [draft, setDraft] = useState(props.draft ?? EMPTY)
   const [delay, setDelay] = useState('')
   const [copies, setCopies] = useState('1')
   const { run, busy, error } = useAction()
-  const { data: target } = useLoad(!makesQueue && to, async signal => {
-    const queue = await api('get', '/api/queues/{name}', { name: to, signal })
-    const last = edited ? undefined : await lastMessage(queue, signal)
-    return { queue, last: last && { ...last, body: indented(last.body) } }
-  })
+  const { data: target } = useLoad(!makesQueue && to, signal =>
+    api('get', '/api/queues/{name}', { name: to, signal }),
+  )
 
-  const queue = target?.queue.name === to ? target.queue : undefined
-  const draft = edited ?? target?.last ?? EMPTY
+  const queue = target?.name === to ? target : undefined
   const { attributes = [] } = draft
-  const edit = (change: Partial<Draft>) => setEdited({ ...draft, ...change })
+  const edit = (change: Partial<Draft>) => setDraft({ ...draft, ...change })
   const verdict = useMemo(() => check(draft, queue?.settings.max_message_bytes), [draft, queue])
   // The id lasts as long as the draft, so that a second try after a lost answer sends nothing twice.
   const dedup = useMemo(randomID, [draft])
@@ -69,7 +66,6 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   }
   const submit = () =>
     run(async () => {
-      setEdited(draft)
       const done = await deliver()
       closeDialog()
       props.onSent?.()

@@ -1,13 +1,9 @@
-import { api, ApiError, isNotFound, type Schema } from '../api/client'
-import { newestSend } from '../pages/queue/useTail'
-import type { Queue } from '../pages/queue/queue'
+import { api, ApiError, type Schema } from '../api/client'
 import { count, exact } from '../text/format'
 import { encode } from '../body/binary'
 
 export type Draft = Schema['NewMessage']
 
-/** A list cuts a body at 1 KB, or a character before. */
-const START_BYTES = 1000
 const BATCH_MESSAGES = 10
 const BATCH_BYTES = 256 * 1024
 
@@ -17,30 +13,6 @@ export const draftOf = ({ body = '', attributes, group }: Partial<Draft>): Draft
   attributes,
   group,
 })
-
-/** Returns the last message sent to a queue, if it is still there or the page saw it pass. */
-export async function lastMessage(
-  { name, arn, can }: Queue,
-  signal: AbortSignal,
-): Promise<Draft | undefined> {
-  if (!can.bodies) return
-  const seen = newestSend(arn)
-  if (seen) return draftOf(seen)
-  const { messages } = await api('get', '/api/queues/{name}/messages', {
-    name,
-    query: { order: 'newest', limit: 1 },
-    signal,
-  })
-  const [last] = messages
-  if (!last) return
-  try {
-    return draftOf(await api('get', '/api/queues/{name}/messages/{id}', { name, id: last.id, signal }))
-  } catch (error) {
-    if (!isNotFound(error as Error)) throw error
-    // A receiver was faster. The list had the body, if it is short.
-    if (last.start && encode(last.start).length < START_BYTES) return { body: last.start, group: last.group }
-  }
-}
 
 export const randomID = () => crypto.getRandomValues(new BigUint64Array(1))[0]!.toString(36)
 

@@ -57,8 +57,3 @@ export function forgetSends(ids?: string[]) {
   const seen = sends.get()
   sends.set({ ...seen, rows: seen.rows.filter(row => ids && !ids.includes(row.id)) })
 }
-
-export function newestSend(arn: string) {
-  const row = sends.get().rows.at(-1)
-  return sends.get().arn === arn && row?.body !== undefined ? row : undefined
-}
