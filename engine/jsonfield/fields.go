@@ -6,6 +6,8 @@
 //     every other byte stays where its sender put it.
 //   - A field is a member of the first two levels whose value is no object or array.
 //     Its path is its keys joined by a dot: "provider", "card.country".
+//   - A string that holds a JSON object, such as the Message of an SNS notification, has
+//     embedded fields: "Message.locale". Their own strings are not looked into.
 //   - Bodies are hostile: the work is linear in their length.
 package jsonfield
 

@@ -21,16 +21,26 @@ type Change struct {
 	Before, After string
 }
 
-// Set replaces a field's value and leaves every other byte alone. A string
+// Set replaces the value of a field, embedded or not, and leaves every other byte alone. A string
 // stays a string. Any other field takes a number, true, false or null as it is
 // written, and becomes a string otherwise.
 func Set(body, path, value string) (Change, error) {
 	var field Field
+	var outer *Field // the string that embeds it
 	found := 0
 	isObject := Walk(body, func(f Field) {
 		if f.Path == path {
 			field = f
 			found++
+		}
+		if strings.HasPrefix(path, f.Path+".") {
+			f.WalkEmbedded(func(inner Field) {
+				if inner.Path == path {
+					field = inner
+					outer = &f
+					found++
+				}
+			})
 		}
 	})
 	switch {
@@ -44,11 +54,23 @@ func Set(body, path, value string) (Change, error) {
 	if field.Raw[0] == '"' || strings.ContainsAny(value, "\"{[ \t\r\n") || !json.Valid([]byte(value)) {
 		value = quote(value)
 	}
+	if outer != nil {
+		return setEmbedded(body, *outer, field, value), nil
+	}
 	key := body[field.key:field.value]
 	return Change{
 		Body:   body[:field.value] + value + body[field.value+len(field.Raw):],
 		Before: key + field.Raw, After: key + value,
 	}, nil
+}
+
+// setEmbedded replaces the value of a field within the string outer by a JSON value.
+func setEmbedded(body string, outer, field Field, value string) Change {
+	start := outer.value + escapedOffset(outer.Raw, field.value)
+	end := outer.value + escapedOffset(outer.Raw, field.value+len(field.Raw))
+	escaped := quote(value)
+	key := outer.Text()[field.key:field.value]
+	return Change{Body: body[:start] + escaped[1:len(escaped)-1] + body[end:], Before: key + field.Raw, After: key + value}
 }
 
 // quote writes a JSON string. Unlike encoding/json it escapes U+FFFE and U+FFFF,

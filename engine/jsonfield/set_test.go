@@ -37,6 +37,8 @@ var setCases = map[string]struct {
 	"NothingInjected":  {`{"n":1}`, "n", `1,"a":2`, `{"n":"1,\"a\":2"}`, nil},
 	"UnsendableRunes":  {`{"n":""}`, "n", "\x00\uffff", `{"n":"\u0000\uffff"}`, nil},
 	"SecondLevel":      {`{"b":1,"a":{"b":2}}`, "a.b", "3", `{"b":1,"a":{"b":3}}`, nil},
+	"Embedded":         {`{"m":"{\"u\":\"\u00e4\ud83d\ude00\ud83d\u0041\/\",\"l\":\"xx\",\"n\":1.0}"}`, "m.l", `e"n`, `{"m":"{\"u\":\"\u00e4\ud83d\ude00\ud83d\u0041\/\",\"l\":\"e\\\"n\",\"n\":1.0}"}`, nil},
+	"EmbeddedAndNot":   {`{"m":"{\"l\":1}","m.l":2}`, "m.l", "3", "", ErrAmbiguous},
 	"Missing":          {`{"a":{"b":2}}`, "b", "3", "", ErrNoField},
 	"Twice":            {`{"a":1,"a":2}`, "a", "3", "", ErrAmbiguous},
 	"CutOff":           {`{"a":1`, "a", "3", "", ErrNotJSON},
@@ -66,6 +68,10 @@ func FuzzSet(f *testing.F) {
 			t.Fatalf("want valid JSON with %d fields, got %q", len(before), change.Body)
 		}
 		i := slices.IndexFunc(after, func(f Field) bool { return f.Path == path })
+		if i < 0 {
+			checkEmbedded(t, after, path, value)
+			return
+		}
 		field := after[i]
 		if utf8.ValidString(value) && field.Text() != value {
 			t.Errorf("want %q, got %q", value, field.Text())
@@ -74,4 +80,20 @@ func FuzzSet(f *testing.F) {
 			t.Errorf("want the other bytes of %q, got %q", body, change.Body)
 		}
 	})
+}
+
+// checkEmbedded wants exactly one embedded field with the path, and that it has the value.
+func checkEmbedded(t *testing.T, outer []Field, path, value string) {
+	t.Helper()
+	var got []string
+	for _, f := range outer {
+		f.WalkEmbedded(func(inner Field) {
+			if inner.Path == path {
+				got = append(got, inner.Text())
+			}
+		})
+	}
+	if len(got) != 1 || utf8.ValidString(value) && got[0] != value {
+		t.Errorf("want %q, got %q", value, got)
+	}
 }

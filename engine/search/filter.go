@@ -95,6 +95,7 @@ func fields(m *engine.Peeked, visit func(kind Kind, path, value string)) {
 	jsonfield.Walk(m.Body, func(f jsonfield.Field) {
 		if !strings.HasPrefix(f.Path, AttributePrefix) {
 			visit(KindBody, f.Path, f.Text())
+			f.WalkEmbedded(func(inner jsonfield.Field) { visit(KindBody, inner.Path, inner.Text()) })
 		}
 	})
 }

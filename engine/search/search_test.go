@@ -164,11 +164,11 @@ func TestSearchIsNoOracle(t *testing.T) {
 		}
 	}
 	for _, f := range []Filter{{Text: "same"}, {Where: map[string][]string{"p": {"same"}}}} {
-		if _, err := w.Shared(t.Context(), g, f); err == nil || engine.ErrorCode(err) != engine.AccessDenied {
+		if _, err := w.Shared(t.Context(), g, f, w.look); err == nil || engine.ErrorCode(err) != engine.AccessDenied {
 			t.Errorf("%+v: want AccessDenied, got %v", f, err)
 		}
 	}
-	if want, got := "[ source:2/2]", describe(must(w.Shared(t.Context(), g, Filter{}))); got != want {
+	if want, got := "[ source:2/2]", describe(must(w.Shared(t.Context(), g, Filter{}, w.look))); got != want {
 		t.Errorf("want %s, got %s", want, got)
 	}
 }

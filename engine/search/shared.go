@@ -63,7 +63,11 @@ type SharedValue struct {
 
 // Shared compares the newest messages that match. With a grant that hides values it
 // compares only where they came from: even a count would say that values are equal.
-func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter) (Shared, error) {
+//
+// It leaves out what cannot explain a failure: the envelope of an SNS notification, and
+// a field whose commonest value is ordinary in the queue that the newest dead letter came
+// from. It calls open for that queue.
+func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Opener) (Shared, error) {
 	c := census{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
 	q := Query{Filter: f, Newest: true}
 	if g.SeesValues() {
@@ -78,7 +82,15 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter) (Shared
 			break
 		}
 	}
-	c.Fields = c.commonest()
+	healthy := &census{}
+	if c.source.Name != "" && g.SeesValues() {
+		var err error
+		healthy, err = s.untried(ctx, open, c.source)
+		if err != nil {
+			return Shared{}, err
+		}
+	}
+	c.Fields = c.commonest(healthy)
 	return c.Shared, nil
 }
 
@@ -88,6 +100,8 @@ type census struct {
 	hourAgo time.Time
 	bytes   int
 	values  map[fieldValue]*SharedValue
+	// source is where the first dead letter of the sample came from.
+	source engine.QueueName
 }
 
 type fieldValue struct {
@@ -108,9 +122,14 @@ func (c *census) add(m *engine.Peeked) bool {
 		recent, c.Since = 1, m.Arrived
 		c.Recent++
 	}
+	c.source = cmp.Or(c.source, m.Source)
+	isSNS := strings.Contains(m.Body, `"TopicArn"`)
 	count := func(kind Kind, path, value string) {
 		// Filters are written path=value, so such a path could not be chosen.
 		if seen++; seen > fieldsOfMessage || len(value) > valueBytes || strings.Contains(path, "=") {
+			return
+		}
+		if kind == KindBody && isWrapping(isSNS, path, value) {
 			return
 		}
 		v := c.values[fieldValue{kind, path, value}]
@@ -131,7 +150,7 @@ func (c *census) add(m *engine.Peeked) bool {
 	return !c.full()
 }
 
-func (c *census) commonest() []SharedField {
+func (c *census) commonest(healthy *census) []SharedField {
 	byField := map[fieldValue][]SharedValue{}
 	for key, v := range c.values {
 		key.value = ""
@@ -140,8 +159,9 @@ func (c *census) commonest() []SharedField {
 	var all []SharedField
 	for key, values := range byField {
 		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
-		// Ignore values that only a few messages share by chance.
-		if values[0].Count >= max(2, c.Sampled/10) {
+		byChance := values[0].Count < max(2, c.Sampled/10)
+		ordinary := healthy.isOrdinary(fieldValue{kind: key.kind, path: key.path, value: values[0].Value})
+		if !byChance && !ordinary {
 			all = append(all, SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), sharedValues)]})
 		}
 	}

@@ -27,7 +27,7 @@ func TestWhatDeadLettersShare(t *testing.T) {
 	w.kill(30, `{"order":"b#","provider":"stripe","provider":"stripe","card":{"type":"visa","deep":{"x":1}}}`)
 	w.clock.Advance(time.Minute)
 	w.kill(5, `{"order":"c#","fifth":true}`)
-	s := must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), Filter{}))
+	s := must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), Filter{}, w.look))
 	want := "[card.type visa:37/30][ source:35/35][provider stripe:30/30 adyen:7/0][attribute:tenant Acme:7/0]"
 	if got := describe(s); got != want || s.Sampled != 42 || s.Recent != 35 || !s.Since.Equal(since) {
 		t.Errorf("want %s of 42, 35 since %v, got %s of %d, %d since %v", want, since, got, s.Sampled, s.Recent, s.Since)
@@ -38,7 +38,27 @@ func TestSharedSamplesTheNewest(t *testing.T) {
 	w := newWorld(t)
 	w.send("q", 10, engine.Message{Body: `{"age":"old"}`})
 	w.send("q", sampleMessages, engine.Message{Body: `{"age":"new","n":#}`})
-	if want, got := "[age new:2000/2000]", describe(must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), Filter{}))); got != want {
+	if want, got := "[age new:2000/2000]", describe(must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), Filter{}, w.look))); got != want {
 		t.Errorf("want %s, got %s", want, got)
 	}
+}
+
+func (w *world) look(name engine.QueueName) (engine.Grant, error) {
+	return w.engine.OpenToLook(w.t.Context(), engine.Principal{}, name)
+}
+
+func TestSharedLooksIntoAnEnvelope(t *testing.T) {
+	w := newWorld(t)
+	const envelope = `{"Type":"Notification","TopicArn":"mails","Message":"{\"kind\":\"receipt\",\"locale\":\"%s\"}","SignatureVersion":"1"}`
+	w.kill(47, fmt.Sprintf(envelope, "xx"))
+	check := func(want string, f Filter) {
+		t.Helper()
+		if got := describe(must(w.Shared(t.Context(), w.open(engine.ActionPeek, "q"), f, w.look))); got != want {
+			t.Errorf("want %s, got %s", want, got)
+		}
+	}
+	check("[Message.kind receipt:47/47][Message.locale xx:47/47][TopicArn mails:47/47][ source:47/47]", Filter{})
+	w.send("source", leastOrdinary, engine.Message{Body: fmt.Sprintf(envelope, "en")})
+	check("[Message.locale xx:47/47][ source:47/47]", Filter{Where: map[string][]string{"Message.locale": {"xx"}}})
+	check("", Filter{Where: map[string][]string{"Message.locale": {"en"}}})
 }

@@ -452,6 +452,7 @@ paths:
       summary: What messages have in common
       description: >-
         Compares up to 2,000 of the newest messages. Without queue:Peek it reports only where they came from.
+        It leaves out the envelope of an SNS notification and, if you may read the source queue, values that its waiting messages share too.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -1397,7 +1398,7 @@ components:
         rate: {type: integer, description: Messages per second.}
         first: {type: boolean, description: Resends one message first and tracks its outcome.}
     FieldChange:
-      description: "Changes a field of the first two levels, such as card.country. A string stays a string; other fields take numbers, true, false and null as written."
+      description: "Changes a field of the first two levels, such as card.country, or one of a JSON object in a string, such as Message.locale. A string stays a string; other fields take numbers, true, false and null as written."
       type: object
       additionalProperties: false
       required: [path, value]
