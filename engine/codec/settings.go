@@ -19,6 +19,8 @@ type storedSettings struct {
 	OnHold            bool              `json:"on_hold,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
+	Removals          []storedRemoval   `json:"removals,omitempty"`
+	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
 }
 
@@ -38,6 +40,19 @@ type storedAllow struct {
 	Sources []storedName          `json:"sources,omitempty"`
 }
 
+type storedRemoval struct {
+	Group        string    `json:"group"`
+	Sequence     uint64    `json:"sequence"`
+	Receives     int       `json:"receives"`
+	LastReceived time.Time `json:"last_received"`
+}
+
+type storedDismissed struct {
+	DeadLetters    time.Time `json:"dead_letters,omitzero"`
+	NobodyReceives time.Time `json:"nobody_receives,omitzero"`
+	Expired        int64     `json:"expired,omitzero"`
+}
+
 func storeName(n engine.QueueName) storedName { return storedName{n.Account, n.Region, n.Name} }
 
 func (n storedName) name() engine.QueueName {
@@ -49,6 +64,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
 		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, OnHold: q.OnHold,
 		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
+		Dismissed: storedDismissed(q.Dismissed),
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -58,6 +74,9 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		for _, source := range r.Sources {
 			stored.RedriveAllow.Sources = append(stored.RedriveAllow.Sources, storeName(source))
 		}
+	}
+	for _, r := range q.Removals {
+		stored.Removals = append(stored.Removals, storedRemoval(r))
 	}
 	s, err := json.Marshal(stored)
 	if err != nil {
@@ -79,6 +98,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	q.Settings = engine.Settings{
 		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, OnHold: stored.OnHold,
 		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,
+		Dismissed: engine.Dismissed(stored.Dismissed),
 	}
 	if r := stored.Redrive; r != nil {
 		q.Redrive = &engine.Redrive{Target: r.name(), MaxReceives: r.MaxReceives}
@@ -88,6 +108,9 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 		for _, source := range r.Sources {
 			q.RedriveAllow.Sources = append(q.RedriveAllow.Sources, source.name())
 		}
+	}
+	for _, r := range stored.Removals {
+		q.Removals = append(q.Removals, engine.Removal(r))
 	}
 	return nil
 }

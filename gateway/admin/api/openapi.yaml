@@ -145,6 +145,21 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *errors
+  /api/queues/{name}/dismiss:
+    parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/in'}]
+    post:
+      operationId: dismissNotice
+      summary: Dismiss a queue's notice
+      description: >-
+        Ends the notice and its alert on all nodes, until there is a new cause. The code must be that of the queue's current notice.
+        Needs sqs:SetQueueAttributes and sqs:GetQueueAttributes.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Dismissal'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/QueueDetail'}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/workers/{worker}:
     parameters: [{$ref: '#/components/parameters/worker'}, {$ref: '#/components/parameters/in'}]
     put:
@@ -375,7 +390,7 @@ paths:
       operationId: deleteMessage
       summary: Delete one message
       description: >-
-        The message may be in flight. Needs queue:Edit.
+        The message may be in flight. If it is the first of a FIFO group, the rest of the group is released. Needs queue:Edit.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -410,7 +425,8 @@ paths:
       operationId: deadLetterMessage
       summary: Move a message to the dead-letter queue now
       description: >-
-        The message may be in flight. Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
+        The message may be in flight. If it is the first of a FIFO group, the rest of the group is released.
+        Needs queue:Edit, and sqs:SendMessage on the dead-letter queue.
       responses:
         '204': {description: Done.}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -438,6 +454,7 @@ paths:
       summary: What messages have in common
       description: >-
         Compares up to 2,000 of the newest messages. Without queue:Peek it reports only where they came from.
+        It leaves out the envelope of an SNS notification and, if you may read the source queue, values that its waiting messages share too.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -838,10 +855,17 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, dead_letters, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
+        dismissible: {type: boolean, description: True if dismissNotice can end it.}
+    Dismissal:
+      type: object
+      additionalProperties: false
+      required: [code]
+      properties:
+        code: {type: string, enum: [nobody_receives, dead_letters, expired]}
     Rewrapped:
       type: object
       additionalProperties: false
@@ -1389,7 +1413,7 @@ components:
         rate: {type: integer, description: Messages per second.}
         first: {type: boolean, description: Resends one message first and tracks its outcome.}
     FieldChange:
-      description: "Changes a field of the first two levels, such as card.country. A string stays a string; other fields take numbers, true, false and null as written."
+      description: "Changes a field of the first two levels, such as card.country, or one of a JSON object in a string, such as Message.locale. A string stays a string; other fields take numbers, true, false and null as written."
       type: object
       additionalProperties: false
       required: [path, value]
