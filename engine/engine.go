@@ -55,6 +55,8 @@ type Options struct {
 	// Encrypts reports whether new messages of the queue are encrypted, or why its key
 	// cannot be used. Nil for never.
 	Encrypts func(q *Queue) (bool, error)
+	// NoKeyFile promises that Encrypts never returns true. Large bodies then stay plain.
+	NoKeyFile bool
 	// MaxParked bounds the receives that wait at once; past it a receive looks
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int

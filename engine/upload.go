@@ -123,12 +123,14 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	if g.engine.options.Encrypts == nil {
 		return b, nil
 	}
+	if _, err := g.engine.options.Encrypts(g.Queue); err != nil || g.engine.options.NoKeyFile {
+		return b, err
+	}
 	// Also for a queue that does not encrypt: it may before the upload ends.
 	var secret [32]byte
 	_, _ = rand.Read(secret[:])
 	b.Secret = string(secret[:])
-	_, err := g.engine.options.Encrypts(g.Queue)
-	return b, err
+	return b, nil
 }
 
 func (g Grant) putPiece(ctx context.Context, p PutPieceParams) error {

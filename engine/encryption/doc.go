@@ -4,8 +4,9 @@
 // of material. A version wraps data keys, which the store keeps in records. Each message is
 // sealed under a key of its own, derived from a data key.
 //
-// The layer is there even without a key file. It then passes sends through, and treats
-// encrypted messages as unreadable, so that nobody ever receives ciphertext.
+// The layer is there even without a key file. It passes everything through while the store
+// has no data key. Once it has one, the layer refuses what it would have to encrypt, and
+// treats encrypted messages as unreadable, so that nobody ever receives ciphertext.
 //
 // DESIGN.md has the reasons.
 package encryption

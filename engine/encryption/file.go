@@ -68,9 +68,6 @@ func (f *File) server() *Key { return f.byID[engine.ServerKey] }
 
 // keyOf returns the key for new messages of the queue; nil if they stay plain.
 func (f *File) keyOf(q *engine.Queue) (*Key, error) {
-	if f == nil {
-		return nil, nil
-	}
 	id := q.EncryptionKey()
 	if id == "" {
 		return nil, nil

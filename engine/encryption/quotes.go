@@ -24,7 +24,7 @@ type object map[string]json.RawMessage
 // sealerOfQuotes returns a function that seals the values of a kind of records.
 func (s *Store) sealerOfQuotes(ctx context.Context, kind string) (func([]byte) []byte, error) {
 	names, quotes := quoting[kind]
-	if !quotes || s.o.Keys == nil {
+	if !quotes || s.ring.Load().off() {
 		return func(value []byte) []byte { return value }, nil
 	}
 	if s.ring.Load().keys[commonID] == nil {
@@ -33,6 +33,9 @@ func (s *Store) sealerOfQuotes(ctx context.Context, kind string) (func([]byte) [
 		}
 	}
 	common := s.ring.Load().keys[commonID]
+	if common == nil { // only a node with a key file makes one
+		common = &dataKey{err: errNoFile}
+	}
 	if common.err != nil && names == nil { // else the record is of use without its quotes
 		return nil, common.err
 	}

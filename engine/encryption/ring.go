@@ -67,6 +67,15 @@ func (r *ring) withStored(stored []wrapped) *ring {
 	return newRing(r.file, keys)
 }
 
+// replaced returns the ring for a store whose data was replaced. A node without a key file
+// has sealed nothing, so it forgets the data keys: the new data may be plain.
+func (r *ring) replaced() *ring {
+	if r.file == nil {
+		return newRing(nil, map[engine.KeyID]*dataKey{})
+	}
+	return r.withStored(nil)
+}
+
 // with returns the ring with one data key added or replaced.
 func (r *ring) with(w wrapped) *ring {
 	keys := maps.Clone(r.keys)
@@ -74,9 +83,36 @@ func (r *ring) with(w wrapped) *ring {
 	return newRing(r.file, keys)
 }
 
+// off reports whether there is no key file, and the store shows no sign that there ever was one.
+func (r *ring) off() bool { return r.file == nil && len(r.keys) == 0 }
+
+var errNoFile = keyError(engine.KeyNotFound, "The data is encrypted, but the server has no key file. Start it with --encryption-keys.")
+
+// missing returns why the file is not the one that the store was encrypted with, or nil. A
+// disabled key is not missing: somebody has chosen that.
+func (r *ring) missing() error {
+	if r.off() {
+		return nil
+	}
+	if r.file == nil {
+		return errNoFile
+	}
+	if _, err := r.common(); err != nil {
+		return err
+	}
+	server := r.file.server()
+	if sealer := r.sealing[server.Name]; sealer != nil && server.Enabled {
+		return sealer.err
+	}
+	return nil
+}
+
 // keysOf returns the queue's key, nil if its messages stay plain, and the data keys that
 // seal them and hash their deduplication ids. Each is nil if there is none yet.
 func (r *ring) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err error) {
+	if r.off() {
+		return nil, nil, nil, nil
+	}
 	var unusable error
 	if r.file != nil && q.Kind == engine.FIFO {
 		hasher, unusable = r.common()
@@ -119,6 +155,9 @@ func (r *ring) open(m *engine.Message) error {
 		return d.open(m)
 	}
 }
+
+// cannotRead reports whether the ring has a data key that it cannot use.
+func (r *ring) cannotRead(id engine.KeyID) bool { return r.keys[id] != nil && r.keys[id].err != nil }
 
 // knows reports whether the ring has the data key of a message.
 func (r *ring) knows(m *engine.Message) bool { return m.Key == 0 || r.keys[m.Key] != nil }

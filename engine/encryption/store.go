@@ -89,7 +89,10 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 			s.o.Log.Warn("messages under a data key cannot be read", slog.String("data_key", r.keys[id].record().Key), slog.Any("error", r.keys[id].err))
 		}
 	}
-	if slices.ContainsFunc(old.unreadable, func(id engine.KeyID) bool { return r.keys[id].err == nil }) {
+	if err := r.missing(); err != nil && old.missing() == nil {
+		s.o.Log.Error("the key of the encrypted data is missing, so nothing that needs it is stored", slog.Any("error", err))
+	}
+	if slices.ContainsFunc(old.unreadable, func(id engine.KeyID) bool { return !r.cannotRead(id) }) {
 		s.wake(s.o.Wakeups.Waiting()...)
 	}
 	return r
@@ -146,7 +149,7 @@ func (s *Store) Replace(ctx context.Context, replace func() error) error {
 		if err := replace(); err != nil {
 			return err
 		}
-		s.change(func(r *ring) *ring { return r.withStored(nil) })
+		s.change((*ring).replaced)
 		// The data is replaced whatever happens here. A send stores what it lacks.
 		if s.load(ctx) != nil || s.provide(ctx) != nil {
 			s.o.Wakeups.Tell(engine.RecordsOf(recordKind))

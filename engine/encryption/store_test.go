@@ -124,20 +124,55 @@ func TestWithoutTheRightFile(t *testing.T) {
 	bare := n.beside("")
 	wantCode(t, bare.want(q, "").KeyError, engine.KeyNotFound)
 	wantCode(t, must(bare.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 9})).Messages[0].KeyError, engine.KeyNotFound)
-	bare.send(q, "plain")
-	bare.want(q, "plain")
+	bare.refuses(q, engine.KeyNotFound)
 
 	wrong := n.beside(keyFile(t))
 	wantCode(t, wrong.want(q, "").KeyError, engine.KeyInvalid)
 	wrong.refuses(q, engine.KeyInvalid)
 	wrong.refuses(fifo, engine.KeyInvalid)
+	wantCode(t, wrong.Health(t.Context()), engine.KeyInvalid)
 	// A rotation and a rewrap are the way out if the right file is lost for good.
 	wrong.watch()
 	check(t, Rotate(wrong.path, ServerName))
 	must(wrong.Rewrap(t.Context()))
+	check(t, wrong.Health(t.Context()))
 	wrong.send(fifo, "new")
 	wrong.want(fifo, "new")
 	n.want(q, "sealed")
+}
+
+func TestNodeWithoutAFileStoresNoPlainTextOnceAnotherHasOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx := t.Context()
+		bare := blankNode(t).beside("")
+		own := bare.queue("own", "own")
+		open := bare.queue("open", "none")
+		bare.send(own, "before")
+		check(t, bare.Health(ctx))
+
+		bare.beside(keyFile(t))
+		bare.o.Wakeups.Tell(engine.RecordsOf(recordKind))
+		synctest.Wait()
+		wantCode(t, bare.Health(ctx), engine.KeyNotFound)
+		bare.refuses(own, engine.KeyNotFound)
+		bare.send(open, "plain")
+
+		g := must(bare.engine.Reopen(ctx, engine.ActionSend, own.Name, own.ID))
+		body := meanwhile(func() { t.Error("the upload has begun") })
+		_, err := g.SendStream(ctx, engine.NewMessage{}, engine.Stream{Reader: body, Length: -1})
+		wantCode(t, err, engine.KeyNotFound)
+
+		edit := engine.Edit{Sequence: bare.stored(own)[0].Sequence, Target: own.ID, Content: &engine.NewMessage{}}
+		_, err = bare.Edit(ctx, engine.EditParams{Queue: own.ID, Edits: []engine.Edit{edit}})
+		wantCode(t, err, engine.KeyNotFound)
+
+		must(bare.PutRecord(ctx, engine.Record{Kind: "consumer", Key: "k", Value: []byte(`{"last_error":"private"}`)}))
+		lacks(t, bare.records("consumer")[0].Value, "private")
+
+		check(t, bare.Replace(ctx, bare.loseDataKeys)) // as with a plain snapshot
+		bare.send(own, "after")
+	})
 }
 
 func TestWrongFileLeavesNoTrace(t *testing.T) {

@@ -1,6 +1,7 @@
 package encryption
 
 import (
+	"context"
 	"maps"
 	"sync"
 	"sync/atomic"
@@ -43,7 +44,7 @@ func (t *troubles) note(queue engine.QueueID, key engine.KeyID) {
 func (t *troubles) review(r *ring) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.passed, func(_ engine.QueueID, key engine.KeyID) bool { return r.keys[key].err == nil })
+	maps.DeleteFunc(t.passed, func(_ engine.QueueID, key engine.KeyID) bool { return !r.cannotRead(key) })
 	if len(r.unreadable) == 0 {
 		t.lacking.Store(0)
 	} else {
@@ -59,7 +60,7 @@ func (s *Store) Trouble(q *engine.Queue) (sends, receives error) {
 	key := s.troubles.passed[q.ID]
 	s.troubles.mu.Unlock()
 	r := s.ring.Load()
-	if key != 0 {
+	if r.cannotRead(key) {
 		receives = r.keys[key].err
 	}
 	_, _, _, sends = r.keysOf(q)
@@ -76,11 +77,26 @@ func (s *Store) TroubleVersion() uint64 { return s.troubles.version.Load() }
 type Status struct {
 	// Stale is true while the latest version of the key file is refused.
 	Stale bool
+	// Missing is not nil while the store has been encrypted and this node has no key file, or
+	// one without the material of the server's own key. It says which.
+	Missing error
 	// Damaged counts how often a receive has met a message that its key does not open.
 	Damaged uint64
 }
 
 // Status does not block.
 func (s *Store) Status() Status {
-	return Status{Stale: s.o.Keys != nil && s.o.Keys.stale.Load(), Damaged: s.troubles.damaged.Load()}
+	return Status{
+		Stale:   s.o.Keys != nil && s.o.Keys.stale.Load(),
+		Missing: s.ring.Load().missing(),
+		Damaged: s.troubles.damaged.Load(),
+	}
+}
+
+// Health returns the store's error, or else [Status].Missing.
+func (s *Store) Health(ctx context.Context) error {
+	if err := s.Store.Health(ctx); err != nil {
+		return err
+	}
+	return s.ring.Load().missing()
 }

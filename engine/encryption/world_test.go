@@ -102,7 +102,7 @@ func (n *node) beside(path string, prepare ...func(*flaky)) *node {
 	}
 	other.Store = must(Wrap(n.t.Context(), other.below, o))
 	n.t.Cleanup(other.Stop)
-	other.engine = engine.New(other.Store, engine.Options{Clock: n.clock, Log: log, Wakeups: wakeups, Encrypts: other.Encrypts})
+	other.engine = engine.New(other.Store, engine.Options{Clock: n.clock, Log: log, Wakeups: wakeups, Encrypts: other.Encrypts, NoKeyFile: path == ""})
 	return other
 }
 

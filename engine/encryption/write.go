@@ -34,7 +34,7 @@ func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hash
 
 // Send seals the messages under their queue's key. It stores nothing if that cannot be used.
 func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
-	if s.o.Keys == nil {
+	if s.ring.Load().off() {
 		return s.Store.Send(ctx, p)
 	}
 	sealer, hasher, err := s.keysFor(ctx, p.Queue)
@@ -62,7 +62,8 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 
 // Edit seals new content under its target's key. Other moves keep a message's key.
 func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResult, error) {
-	if p.Record != nil && s.o.Keys != nil {
+	off := s.ring.Load().off()
+	if p.Record != nil && !off {
 		if err := s.sealRecord(ctx, &p); err != nil {
 			return engine.EditResult{}, err
 		}
@@ -72,7 +73,7 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 		if e.Content != nil && e.Content.Key != 0 {
 			return engine.EditResult{}, keyError(engine.KeyInvalid, "A message that cannot be decrypted cannot be changed.")
 		}
-		if e.Content == nil || s.o.Keys == nil {
+		if e.Content == nil || off {
 			continue
 		}
 		sealer, _, err := s.keysFor(ctx, e.Target)

@@ -21,6 +21,7 @@ func (a *App) adminAPI() *api.API {
 		Subscriptions: a.subscriptions,
 		Files:         a.files(),
 		FileTrouble:   a.fileTrouble,
+		Encryption:    a.encrypted.Status,
 		Rewrap:        a.encrypted.Rewrap,
 		Bench:         a.benchBanner,
 		Version:       Version(),

@@ -31,8 +31,7 @@ func (a *App) openEncryption(ctx context.Context, o *engine.Options) (err error)
 	if err != nil {
 		return fmt.Errorf("the data keys in %s cannot be read: %w", a.place(), err)
 	}
-	if a.encryptionKeys != nil {
-		o.Encrypts = a.encrypted.Encrypts
-	}
+	o.Encrypts = a.encrypted.Encrypts
+	o.NoKeyFile = a.encryptionKeys == nil
 	return nil
 }

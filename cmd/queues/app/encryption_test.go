@@ -119,6 +119,26 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
+func TestRestartWithoutTheKeyFileRefusesSendsAndSaysSo(t *testing.T) {
+	t.Parallel()
+	const why = "the server has no key file"
+	c := keyed(t)
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.ask(t, "GET /metrics", "", 200, "queues_encryption_key_missing 0")
+	r.end(t)
+
+	c.EncryptionKeys = ""
+	r = run(t, c)
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"private"}`, 400, "KmsNotFound")
+	r.waitOutput(t, why)
+	r.ask(t, "GET /health/ready", "", 503, why)
+	r.ask(t, "GET /api/server", "", 200, why)
+	r.ask(t, "GET /api/queues/q", "", 200, "Sends fail.")
+	r.ask(t, "GET /metrics", "", 200, "queues_encryption_key_missing 1")
+	r.ask(t, "GET /metrics", "", 200, "queues_ready 0")
+}
+
 // A busy queue has no empty receive, and a dead-letter queue no receive at all.
 func TestUnreadableMessagesAreNoticedWithoutAnEmptyReceive(t *testing.T) {
 	t.Parallel()

@@ -45,6 +45,8 @@ type Options struct {
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
 	Files       Files
 	FileTrouble func() error
+	// Encryption returns the state of this node's encryption keys. It may be nil.
+	Encryption func() encryption.Status
 	// Rewrap wraps the data keys under the newest versions of their keys.
 	Rewrap func(context.Context) (encryption.Rewrapped, error)
 	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.

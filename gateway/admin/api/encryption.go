@@ -1,5 +1,19 @@
 package api
 
+import "queues/engine/notice"
+
+// keyNotice says that this node lacks the key of its encrypted store, or is nil.
+func (a *API) keyNotice() *Notice {
+	if a.o.Encryption == nil {
+		return nil
+	}
+	missing := a.o.Encryption().Missing
+	if missing == nil {
+		return nil
+	}
+	return &Notice{Code: notice.KeyUnavailable, Text: "Sends to queues that encrypt fail. " + missing.Error()}
+}
+
 func (a *API) rewrap(r *request) (any, error) {
 	if err := r.operate(); err != nil {
 		return nil, err

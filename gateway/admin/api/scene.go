@@ -114,7 +114,7 @@ func (r *request) trouble() *Notice {
 	case h != nil && r.operator:
 		n = notice.OfHoldup(h.Kind, h.Who, h.Remedy)
 	default:
-		return cmp.Or(r.fileNotice(), r.api.benchNotice())
+		return cmp.Or(r.api.keyNotice(), r.fileNotice(), r.api.benchNotice())
 	}
 	return &Notice{Code: n.Code, Text: n.Text}
 }

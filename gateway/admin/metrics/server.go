@@ -13,11 +13,12 @@ import (
 // server collects the state of this node and its store.
 func (o *Options) server(s sink) {
 	status := o.Store()
-	ready := status.Trouble == nil && !o.Front.Draining() && o.Front.Stuck() == nil
-	s.gauge("queues_ready", "0 while the store is full, damaged or away, requests are stuck, or the server stops.")(oneIf(ready))
-	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
 	keys := o.Encryption()
+	ready := status.Trouble == nil && keys.Missing == nil && !o.Front.Draining() && o.Front.Stuck() == nil
+	s.gauge("queues_ready", "0 while the store is full, damaged or away, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
+	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
 	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is refused.")(oneIf(keys.Stale))
+	s.gauge("queues_encryption_key_missing", "1 while the store has been encrypted and this node lacks its key.")(oneIf(keys.Missing != nil))
 	s.counter("queues_encryption_damaged_total", "Times that a receive met an encrypted message that is damaged.")(float64(keys.Damaged))
 	s.gauge("queues_build_info", "Always 1.", "version", "goversion")(1, o.Version, runtime.Version())
 	s.gauge("queues_connections", "Open connections on the API port.")(float64(o.Front.Connections()))
