@@ -108,7 +108,7 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/fsnotify/fsnotify]
         codec:
-          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/fault/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
+          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/fault/*.go", "${base-path}/engine/handlekey/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$]
           deny:

@@ -13,7 +13,7 @@ type Engine struct {
 	store   Store
 	clock   SteppedClock
 	wakeups *Wakeups
-	sealer  *sealer
+	sealer  *sealers
 	lanes   Limiter[lane]
 	senders senders
 	sweeper *sweeper
@@ -80,7 +80,7 @@ func New(store Store, o Options) *Engine {
 		store:   store,
 		clock:   stepped(o.Clock),
 		wakeups: o.Wakeups,
-		sealer:  newSealer(store.Secret()),
+		sealer:  newSealers(o.Clock, store.Secret()),
 		lanes:   Limiter[lane]{Nodes: o.Nodes},
 		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.prompts[Sweeping]),
 		mover:   newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.prompts[Moving]),

@@ -12,7 +12,7 @@ import (
 // A receipt handle is the store's reference, sealed so that nobody can make or
 // alter one: two version bytes, its rights, the reference, and the first 16 bytes of
 // an HMAC-SHA256 over these. It is the same for the same content, needs no
-// escaping in a URL, and holds for as long as the store's secret.
+// escaping in a URL, and holds for as long as its [HandleKey].
 const (
 	handleVersion  = "\x01\x01"
 	handleHead     = len(handleVersion) + 1
@@ -36,7 +36,7 @@ var rightTo = map[Action]handleRights{ActionAcknowledge: mayAcknowledge, ActionC
 
 var handleEncoding = base64.RawURLEncoding.Strict()
 
-// sealer makes and opens receipt handles.
+// sealer makes and opens the receipt handles of one key.
 type sealer struct {
 	macs sync.Pool
 }
@@ -56,13 +56,6 @@ func (s *sealer) seal(ref Ref, rights handleRights) string {
 	return handleEncoding.EncodeToString(b[:n+handleMACBytes])
 }
 
-// sealAll gives deliveries handles with these rights.
-func (s *sealer) sealAll(deliveries []Delivery, rights handleRights) {
-	for i := range deliveries {
-		deliveries[i].Handle = s.seal(deliveries[i].Ref, rights)
-	}
-}
-
 // open returns the reference and the rights in a handle, or an UnknownReceipt error for what
 // this system never issued.
 func (s *sealer) open(handle string) (Ref, handleRights, error) {
@@ -78,7 +71,11 @@ func (s *sealer) open(handle string) (Ref, handleRights, error) {
 			}
 		}
 	}
-	return "", 0, &Error{Code: UnknownReceipt, Text: "the receipt handle was not issued here"}
+	return "", 0, errNotIssued()
+}
+
+func errNotIssued() error {
+	return &Error{Code: UnknownReceipt, Text: "the receipt handle was not issued here"}
 }
 
 // mac appends the full HMAC of data to dst.

@@ -31,6 +31,8 @@ type Version struct {
 	// Created is a note for people.
 	Created string
 	box     *box
+	// handleSecret is derived from the material; see [Keys.HandleSecrets].
+	handleSecret []byte
 }
 
 // Newest returns the version that wraps new data keys.

@@ -2,6 +2,7 @@ package encryption
 
 import (
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -20,6 +21,8 @@ type Keys struct {
 	file *File
 	// changed gets every file that is loaded; nil before a [Store] uses the keys.
 	changed func(*File)
+	// reloaded is the function of [Keys.OnReload], or nil.
+	reloaded func()
 }
 
 // OpenKeys reads a key file and watches it until Close. Its errors say what to do.
@@ -63,6 +66,9 @@ func (k *Keys) load(files *secretfile.Watcher) error {
 	if k.file = f; k.changed != nil {
 		k.changed(f)
 	}
+	if k.reloaded != nil {
+		k.reloaded()
+	}
 	for _, warning := range warnings {
 		k.log.Warn("warning about encryption keys", slog.String("warning", warning))
 	}
@@ -82,6 +88,26 @@ func (k *Keys) follow(changed func(*File)) {
 	defer k.mu.Unlock()
 	k.changed = changed
 	changed(k.file)
+}
+
+// OnReload sets the function to call whenever a new file is in use. It must not block, or
+// call a method of k.
+func (k *Keys) OnReload(f func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.reloaded = f
+}
+
+// HandleSecrets returns a secret for each version of the server's own key, the newest first,
+// even while that key is disabled. They wrap the keys of receipt handles, and open no message.
+func (k *Keys) HandleSecrets() [][]byte {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var secrets [][]byte
+	for _, v := range slices.Backward(k.file.server().Versions) {
+		secrets = append(secrets, v.handleSecret)
+	}
+	return secrets
 }
 
 // ReadFile reads a key file once.

@@ -2,6 +2,8 @@ package encryption
 
 import (
 	"bytes"
+	"crypto/hkdf"
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -107,6 +109,7 @@ func (p *parser) version(n *yaml.Node) Version {
 	material, err := base64.StdEncoding.DecodeString(p.text(fields["material"]))
 	if p.require(err == nil && len(material) == keyBytes, n, "material is 32 random bytes in base64") {
 		v.box = newBox(material)
+		v.handleSecret = must(hkdf.Key(sha256.New, material, nil, "receipt handles", keyBytes))
 	}
 	return v
 }

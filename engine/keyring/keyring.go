@@ -31,6 +31,8 @@ type Keyring struct {
 	options Options
 	ring    atomic.Pointer[ring]
 	files   *secretfile.Watcher
+	// reloaded is the function of [Keyring.OnReload], or nil.
+	reloaded atomic.Pointer[func()]
 }
 
 // Open reads the keys and watches where they come from until Close. Its errors
@@ -86,6 +88,9 @@ func (k *Keyring) load(files *secretfile.Watcher) error {
 		}
 	}
 	k.ring.Store(next)
+	if reloaded := k.reloaded.Load(); reloaded != nil {
+		(*reloaded)()
+	}
 	for _, warning := range r.warnings {
 		k.options.Log.LogAttrs(context.Background(), slog.LevelWarn, "warning about keys", slog.String("warning", warning))
 	}

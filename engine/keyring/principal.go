@@ -84,12 +84,14 @@ const (
 
 // ring is an immutable snapshot of the principals.
 type ring struct {
+	principals []*Principal
+
 	keys   map[string]*Key
 	tokens map[string]*Token
 }
 
 func newRing(principals []*Principal) *ring {
-	r := &ring{make(map[string]*Key), make(map[string]*Token)}
+	r := &ring{principals: principals, keys: make(map[string]*Key), tokens: make(map[string]*Token)}
 	for _, p := range principals {
 		for _, k := range p.Keys {
 			r.keys[k.ID] = k

@@ -14,11 +14,13 @@ import (
 )
 
 const (
+	// The keys of receipt handles are no data: a node with access keys makes them as it starts.
 	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
-		exists (select from queue) or exists (select from record where kind > '\x00') or exists (select from arrival), nextval('number')`
+		exists (select from queue) or exists (select from record where kind > '\x00' and kind <> 'handle-keys') or exists (select from arrival), nextval('number')`
 	// Rows left by deleted queues may collide with the imported numbers.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
-		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece`
+		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece;
+		delete from record where kind = 'handle-keys'`
 	importSecretSQL = `update meta set secret = $1 where one`
 	importNumberSQL = `select setval('number', $1)`
 )

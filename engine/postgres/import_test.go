@@ -223,6 +223,8 @@ func TestImportRefusesASchemaInUse(t *testing.T) {
 	q := f.fill(s, engine.FIFO, 9, "tried")
 	refused("already has queues")
 	f.ok(s.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q}))
+	_, err := s.PutRecord(t.Context(), engine.Record{Kind: "handle-keys", Key: "all", Value: []byte("[]")}) // no data
+	f.ok(err)
 	refused("nodes are running")
 	f.ok(s.Close())
 	f.move() // the deleted queue's rows have the same epoch

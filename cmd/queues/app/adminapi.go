@@ -23,6 +23,7 @@ func (a *App) adminAPI() *api.API {
 		FileTrouble:   a.fileTrouble,
 		Encryption:    a.encrypted.Status,
 		Rewrap:        a.encrypted.Rewrap,
+		RotateHandles: a.rotateHandles,
 		Bench:         a.benchBanner,
 		Version:       Version(),
 		Endpoint:      a.endpoint,

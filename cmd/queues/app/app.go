@@ -19,6 +19,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/encryption"
 	"queues/engine/fault"
+	"queues/engine/handlekey"
 	"queues/engine/history"
 	"queues/engine/keyring"
 	"queues/engine/subscription"
@@ -61,6 +62,8 @@ type App struct {
 	functions     *lambda.Functions
 	// encryptionKeys is nil without --encryption-keys.
 	encryptionKeys *encryption.Keys
+	// handleKeys is nil without access keys and encryption keys.
+	handleKeys *handlekey.Service
 	// history and testState are nil without the test bench.
 	history   *history.Store
 	testState *teststate.State
@@ -159,6 +162,9 @@ func (a *App) open(ctx context.Context) error {
 	}
 	a.engine = engine.New(a.benchStore(), rules)
 	a.triage = triage.New(a.engine, a.log)
+	if err := a.openHandleKeys(ctx, wakeups); err != nil {
+		return err
+	}
 	if err := a.openConsumers(functions); err != nil {
 		return err
 	}
@@ -363,6 +369,9 @@ func (a *App) release() error {
 		if l != nil {
 			errs = append(errs, l.Close())
 		}
+	}
+	if a.handleKeys != nil {
+		a.handleKeys.Stop()
 	}
 	if a.engine != nil {
 		a.triage.Close()

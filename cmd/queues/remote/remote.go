@@ -43,6 +43,8 @@ type Commands struct {
 	Apply Apply `cmd:"" help:"Apply a queues file to a running server. It deletes nothing without --prune."`
 
 	Rewrap Rewrap `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
+
+	RotateHandles RotateHandles `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours."`
 }
 
 // Command is a pointer to one of the [Commands].

@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/encryption"
+	"queues/engine/handlekey"
 	"queues/engine/history"
 	"queues/engine/sqlite"
 	"queues/engine/subscription"
@@ -131,6 +132,7 @@ func (s *State) prompt() {
 	}
 	s.Wakeups.Tell(engine.QueueChanges)
 	s.Wakeups.Tell(subscription.News())
+	s.Wakeups.Tell(handlekey.News())
 }
 
 func (s *State) applyFile() error {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"queues/compat"
 	"queues/engine"
@@ -49,6 +50,8 @@ type Options struct {
 	Encryption func() encryption.Status
 	// Rewrap wraps the data keys under the newest versions of their keys.
 	Rewrap func(context.Context) (encryption.Rewrapped, error)
+	// RotateHandles replaces the secret of receipt handles, and returns when the old ones end.
+	RotateHandles func(context.Context) (time.Time, error)
 	// Bench describes how the test bench alters the server; empty if it does not. It may be nil.
 	Bench func() string
 	// Version is the server's version.

@@ -119,6 +119,7 @@ func (s setup) start(t testing.TB) *env {
 	o.Rewrap = func(context.Context) (encryption.Rewrapped, error) {
 		return encryption.Rewrapped{Keys: []encryption.RewrappedKey{{Name: "server", Newest: 2, Rewrapped: 1, Unneeded: []int{1}}}, Problems: []string{}}, nil
 	}
+	o.RotateHandles = func(context.Context) (time.Time, error) { return e.clock.Now().Add(12 * time.Hour), nil }
 	o.Store = func() engine.StoreStatus { return engine.StoreStatus{} }
 	o.Triage = triage.New(e.engine, log)
 	o.Triage.Start()

@@ -247,6 +247,17 @@ paths:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Rewrapped'}}}}
         '409': {$ref: '#/components/responses/Conflict'}
         <<: *errors
+  /api/rotate-handles:
+    post:
+      operationId: rotateHandles
+      summary: Replace the secret that signs receipt handles
+      description: >-
+        It applies to all nodes. Handles of the old secret work for 12 more hours. Needs queue:Operate, and a server with access keys or encryption keys.
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RotatedHandles'}}}}
+        '409': {$ref: '#/components/responses/Conflict'}
+        <<: *errors
   /api/wiring:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -828,6 +839,12 @@ components:
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
+    RotatedHandles:
+      type: object
+      additionalProperties: false
+      required: [old_handles_end]
+      properties:
+        old_handles_end: {type: string, format: date-time, description: When the last handle of an earlier secret stops working.}
     Rewrapped:
       type: object
       additionalProperties: false

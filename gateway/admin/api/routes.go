@@ -31,6 +31,7 @@ var handlers = map[string]func(*API, *request) (any, error){
 	"applyFile":       (*API).applyFile,
 	"exportFile":      (*API).exportFile,
 	"rewrap":          (*API).rewrap,
+	"rotateHandles":   (*API).rotateHandles,
 
 	// One message, and sends.
 	"getMessage":        (*API).getMessage,

@@ -1,0 +1,136 @@
+package handlekey
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	// recordKind is also known to PostgreSQL's import, for which this record is no data.
+	recordKind = "handle-keys"
+	recordKey  = "all"
+	// storeSecretID stands for the store's own secret, which signed before there was a record.
+	storeSecretID = "store"
+	// maxKeys bounds the record, and the work that a forged handle causes. The oldest give way.
+	maxKeys = 32
+
+	// overlap is how long a key's handles work after it has stopped signing. No message stays
+	// in flight for longer.
+	overlap = 12 * time.Hour
+	// lead is how long a new key waits before it signs, where there may be other nodes. They
+	// learn of it meanwhile, or are replaced if they are too old to know the record.
+	lead = 15 * time.Minute
+)
+
+// rotation decides, from the keys as they are, whether a new one replaces them.
+type rotation func([]key) bool
+
+func always([]key) bool { return true }
+func never([]key) bool  { return false }
+
+// reconcile brings the record up to date with this node's keys and material, and returns the
+// keys, the oldest first. It also returns them if only storing them fails. The caller holds mu.
+func (s *Service) reconcile(ctx context.Context, rotate rotation) ([]key, error) {
+	for {
+		r, err := s.engine.Record(ctx, recordKind, recordKey)
+		if err != nil {
+			return nil, err
+		}
+		m := s.o.Material()
+		keys := s.merge(r, m)
+		first := r.Version == 0 && len(keys) == 0
+		if first {
+			keys, err = s.inherited(ctx)
+			if err != nil {
+				return nil, err
+			}
+		}
+		if first || rotate(keys) {
+			keys = s.rotated(keys, m)
+		} else if !slices.ContainsFunc(keys, key.current) {
+			// The others stay: another node may sign with them, or the right file may come back.
+			s.o.Log.Warn("this node's keys unwrap no secret of the receipt handles, so it makes one; handles of the others do not work here")
+			keys = s.extended(keys, newKey(m))
+		}
+		for i := range keys {
+			if keys[i].secret != nil && keys[i].ID != storeSecretID {
+				keys[i].wrap(m)
+			}
+		}
+		value := must(json.Marshal(keys))
+		if bytes.Equal(value, r.Value) {
+			return keys, nil
+		}
+		r.Value = value
+		_, err = s.engine.PutRecord(ctx, r)
+		if !engine.HasCode(err, engine.RecordChanged) {
+			return keys, err
+		}
+	}
+}
+
+// merge returns the record's keys with the secrets that this node has or can unwrap. It
+// adds what a failover or a snapshot has taken from the record.
+func (s *Service) merge(r engine.Record, m Material) []key {
+	var keys []key
+	if json.Unmarshal(r.Value, &keys) != nil {
+		keys = nil // absent or damaged
+	}
+	now := s.engine.Clock().Now()
+	for _, known := range s.keys {
+		i := slices.IndexFunc(keys, func(k key) bool { return k.ID == known.ID })
+		if i >= 0 {
+			keys[i].secret = known.secret
+			if known.retired() {
+				keys[i].retire(known.Until)
+			}
+		} else if known.secret != nil && !known.expired(now) && len(keys) < maxKeys {
+			keys = append(keys, known)
+		}
+	}
+	for i, k := range keys {
+		if k.ID == storeSecretID {
+			keys[i].secret = s.o.StoreSecret[:]
+		} else if k.secret == nil {
+			keys[i].secret = k.unwrap(m)
+		}
+	}
+	return keys
+}
+
+// inherited returns the store's own secret as a key, if it may have signed a handle that
+// is still of use. A new store never accepts it.
+func (s *Service) inherited(ctx context.Context) ([]key, error) {
+	stats, err := s.engine.OperatorStats(ctx, engine.StatsParams{})
+	if err != nil || len(stats.Queues) == 0 {
+		return nil, err
+	}
+	return []key{{ID: storeSecretID, secret: s.o.StoreSecret[:]}}, nil
+}
+
+// rotated retires the keys, and adds their successor.
+func (s *Service) rotated(keys []key, m Material) []key {
+	next := newKey(m)
+	start := s.engine.Clock().Now().UTC()
+	if len(keys) > 0 && !s.engine.Embedded() {
+		start = start.Add(lead)
+		next.From = start
+	}
+	for i := range keys {
+		keys[i].retire(start.Add(overlap))
+	}
+	return s.extended(keys, next)
+}
+
+// extended adds a key, and drops those that have expired.
+func (s *Service) extended(keys []key, next key) []key {
+	now := s.engine.Clock().Now()
+	keys = slices.DeleteFunc(keys, func(k key) bool { return k.expired(now) })
+	keys = append(keys, next)
+	return keys[max(0, len(keys)-maxKeys):]
+}
