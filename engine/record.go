@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 )
 
@@ -19,6 +20,16 @@ type Record struct {
 
 // MaxRecordBytes bounds the value of a [Record].
 const MaxRecordBytes = 256 << 10
+
+// SealedField is the field of a record's JSON that takes the place of encrypted fields. A
+// feature sees it only on a node that lacks the key.
+const SealedField = "sealed"
+
+// Sealed reports whether the value has a [SealedField].
+func (r Record) Sealed() bool {
+	var fields map[string]json.RawMessage
+	return json.Unmarshal(r.Value, &fields) == nil && fields[SealedField] != nil
+}
 
 // ListRecordsParams choose a page of records.
 type ListRecordsParams struct {

@@ -131,3 +131,29 @@ func TestRewrap(t *testing.T) {
 	_, err = n.beside("").Rewrap(t.Context())
 	wantCode(t, err, engine.KeyNotFound)
 }
+
+func TestSubscriptionsNeedTheirKey(t *testing.T) {
+	t.Parallel()
+	const value = `{"endpoint":"https://h/?private","headers":{"Authorization":"private"},"secrets":[{"value":"private"}],"slug":"s"}`
+	ctx := t.Context()
+	first := blankNode(t).beside("")
+	must(first.PutRecord(ctx, engine.Record{Kind: subscriptionKind, Key: "k", Value: []byte(value)}))
+	n := first.beside(keyFile(t))
+	stored := n.records(subscriptionKind)[0]
+	lacks(t, stored.Value, "private")
+	equal(t, string(must(n.engine.Record(ctx, subscriptionKind, "k")).Value), value)
+
+	wrong := n.beside(keyFile(t))
+	_, err := wrong.PutRecord(ctx, engine.Record{Kind: subscriptionKind, Key: "new", Value: []byte(value)})
+	wantCode(t, err, engine.KeyInvalid)
+	_, err = wrong.OpenSubscriptions([]engine.Record{stored})
+	wantCode(t, err, engine.KeyInvalid)
+	wrong.watch()
+	check(t, Rotate(wrong.path, ServerName))
+	_, err = wrong.Rewrap(ctx)
+	wantCode(t, err, engine.KeyInvalid)
+
+	stored.Value = nil
+	must(wrong.PutRecord(ctx, stored))
+	must(wrong.Rewrap(ctx))
+}

@@ -23,20 +23,29 @@ func (s *Store) inTurn(ctx context.Context, steps ...func(context.Context) error
 	return nil
 }
 
-// read returns the store's data keys.
-func (s *Store) read(ctx context.Context) (all []wrapped, _ error) {
-	for p := (engine.ListRecordsParams{Kind: recordKind, Limit: 500}); ; {
+// stored returns all records of a kind as the store has them.
+func (s *Store) stored(ctx context.Context, kind string) ([]engine.Record, error) {
+	var all []engine.Record
+	p := engine.ListRecordsParams{Kind: kind, Limit: 500}
+	for {
 		page, err := s.Store.Records(ctx, p)
-		for _, r := range page {
-			if w, ok := readRecord(r); ok {
-				all = append(all, w)
-			}
-			p.After = r.Key
-		}
+		all = append(all, page...)
 		if err != nil || len(page) < p.Limit {
 			return all, err
 		}
+		p.After = page[len(page)-1].Key
 	}
+}
+
+// read returns the store's data keys.
+func (s *Store) read(ctx context.Context) (all []wrapped, _ error) {
+	records, err := s.stored(ctx, recordKind)
+	for _, r := range records {
+		if w, ok := readRecord(r); ok {
+			all = append(all, w)
+		}
+	}
+	return all, err
 }
 
 // load puts the store's data keys into the ring.

@@ -65,12 +65,23 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 }
 
 // giveUpCommon replaces the common data key if the server's key has left its material
-// behind. A file that is only out of date must not replace it.
+// behind. A file that is only out of date must not replace it. Nor does it while subscriptions
+// need it: they would be lost, even if the material turned up again.
 func (s *Store) giveUpCommon(ctx context.Context) error {
 	r := s.ring.Load()
 	d, server := r.keys[commonID], r.file.server()
 	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {
 		return nil
+	}
+	subscriptions, err := s.stored(ctx, subscriptionKind)
+	if err != nil {
+		return err
+	}
+	for _, sub := range subscriptions {
+		if sub.Sealed() {
+			const text = "%v Subscriptions need it, such as that of the queue with the ID %s. Put it back, or delete them and rewrap again."
+			return keyError(engine.KeyInvalid, text, d.err, sub.Key)
+		}
 	}
 	return s.makeCommon(ctx, r)
 }

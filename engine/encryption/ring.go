@@ -142,6 +142,14 @@ func (r *ring) common() (*dataKey, error) {
 	}
 }
 
+// commonSecret returns the secret that opens records, or nil.
+func (r *ring) commonSecret() []byte {
+	if d := r.keys[commonID]; d != nil {
+		return d.secret
+	}
+	return nil
+}
+
 // open decrypts a stored message in place. The ring must have its key.
 func (r *ring) open(m *engine.Message) error {
 	switch d := r.keys[m.Key]; {

@@ -1,6 +1,7 @@
 package encryption
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
 	"slices"
@@ -50,7 +51,7 @@ func Wrap(ctx context.Context, store engine.Store, o Options) (*Store, error) {
 		return nil, err
 	}
 	// A full disk must not prevent a start: deleting messages is the way out.
-	err := s.inTurn(ctx, s.provide)
+	err := s.inTurn(ctx, s.provide, s.sealSubscriptions)
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go s.follow(ctx, news, err)
 	return s, nil
@@ -76,7 +77,8 @@ func (s *Store) reload(f *File) {
 	}
 }
 
-// change replaces the ring. It wakes all receivers if messages have become readable.
+// change replaces the ring. It wakes all receivers if messages have become readable, and
+// likewise those who read subscriptions.
 func (s *Store) change(next func(*ring) *ring) *ring {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -94,6 +96,9 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 	}
 	if slices.ContainsFunc(old.unreadable, func(id engine.KeyID) bool { return !r.cannotRead(id) }) {
 		s.wake(s.o.Wakeups.Waiting()...)
+	}
+	if secret := r.commonSecret(); secret != nil && !bytes.Equal(secret, old.commonSecret()) {
+		s.o.Wakeups.Tell(engine.RecordsOf(subscriptionKind))
 	}
 	return r
 }
@@ -138,7 +143,7 @@ func (s *Store) follow(ctx context.Context, news [2]<-chan struct{}, err error) 
 		}
 		cancel()
 		news = s.news()
-		err = s.inTurn(ctx, s.load, s.provide)
+		err = s.inTurn(ctx, s.load, s.provide, s.sealSubscriptions)
 	}
 }
 
@@ -151,7 +156,7 @@ func (s *Store) Replace(ctx context.Context, replace func() error) error {
 		}
 		s.change((*ring).replaced)
 		// The data is replaced whatever happens here. A send stores what it lacks.
-		if s.load(ctx) != nil || s.provide(ctx) != nil {
+		if s.load(ctx) != nil || s.provide(ctx) != nil || s.sealSubscriptions(ctx) != nil {
 			s.o.Wakeups.Tell(engine.RecordsOf(recordKind))
 		}
 		return nil

@@ -131,11 +131,12 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 			return View{}, err
 		}
 		old := decode(r, q)
+		before := old.encode() // not the record's value, whose fields encryption reorders
 		sub, err := change(old)
 		if err != nil {
 			return View{}, err
 		}
-		if !bytes.Equal(sub.encode(), r.Value) {
+		if !bytes.Equal(sub.encode(), before) {
 			sub.Modified = s.engine.Clock().Now()
 			if r, err = s.put(ctx, q.ID, r.Version, sub.encode()); engine.HasCode(err, engine.RecordChanged) {
 				continue

@@ -14,6 +14,8 @@ const (
 
 	unreadableText = "the stored subscription is damaged or from a newer version, so this node delivers nothing: " +
 		"upgrade the server, or delete the subscription and create it again"
+	sealedText = "the stored subscription is encrypted under a key that this node lacks, so it delivers nothing: " +
+		"give the server its file of --encryption-keys, or delete the subscription and create it again"
 )
 
 // entry is a decoded record.
@@ -22,7 +24,9 @@ type entry struct {
 	// version is zero where there is no record.
 	version    int64
 	unreadable bool
-	queue      *engine.Queue
+	// sealed is true if it is unreadable because this node cannot decrypt it.
+	sealed bool
+	queue  *engine.Queue
 	// noDeadLetters is true while the queue's redrive target cannot accept dead letters.
 	noDeadLetters bool
 }
@@ -35,6 +39,7 @@ func decode(r engine.Record, q *engine.Queue) entry {
 		d.DisallowUnknownFields()
 		if d.Decode(&e.Subscription) != nil || e.Validate() != nil || len(e.Secrets) == 0 || len(e.Slug) != slugLength {
 			e.Subscription, e.unreadable = Default(), true
+			e.sealed = r.Sealed()
 		}
 	}
 	e.Queue, e.QueueName = q.ID, q.Name
@@ -47,7 +52,7 @@ func (e entry) usable() error {
 	case e.version == 0:
 		return errNotFound()
 	case e.unreadable:
-		return invalid(unreadableText)
+		return invalid("%s", e.warning())
 	}
 	return nil
 }
@@ -56,6 +61,8 @@ func (e entry) warning() string {
 	switch {
 	case e.version == 0:
 		return ""
+	case e.sealed:
+		return sealedText
 	case e.unreadable:
 		return unreadableText
 	case e.fits(e.queue) != nil || e.noDeadLetters && e.OnExhausted == DeadLetter:

@@ -161,7 +161,7 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 		return err
 	}
 	e := s.known[queue]
-	if e.version != r.Version {
+	if e.version != r.Version || e.sealed { // its key may be back
 		e = decode(r, q)
 	}
 	return s.replace(ctx, queue, s.withQueue(ctx, e, q))
@@ -187,7 +187,8 @@ func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (e
 	default:
 		err = s.o.Consumers.Delete(ctx, old.consumerID())
 	}
-	if e.version != old.version && e.usable() == nil {
+	changed := e.version != old.version || old.sealed
+	if changed && e.usable() == nil {
 		s.o.Consumers.Put(e.spec(s.o.Pusher))
 	}
 	if w := e.warning(); w != "" && w != old.warning() {

@@ -6,11 +6,13 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +21,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"queues/engine"
+	"queues/engine/subscription"
 )
 
 // keyed returns the configuration of a server with the test bench and the keys "server" and "own".
@@ -190,6 +195,62 @@ func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
 	run(t, c).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
+const signingSecret = "whsec_c2VjcmV0LXNpZ25pbmctc2VjcmV0LXNpZ25pbmc="
+
+// subscribe gives a new queue "pushed" a subscription with secrets.
+func (r *running) subscribe(t *testing.T, endpoint string) {
+	t.Helper()
+	r.want(t, "CreateQueue", `{"QueueName":"pushed"}`, 200, "")
+	q, err := r.engine.LookupName(t.Context(), engine.QueueName{Namespace: r.Home(), Name: "pushed"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var change subscription.Change
+	const text = `{"endpoint":%q,"headers":{"Authorization":"secret-header"},"signingSecret":%q,"batchTimeoutSeconds":0}`
+	if err := json.Unmarshal(fmt.Appendf(nil, text, endpoint, signingSecret), &change); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.subscriptions.Declare(t.Context(), q, change); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
+	t.Parallel()
+	headers := make(chan string, 10)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { headers <- r.Header.Get("Authorization") }))
+	t.Cleanup(endpoint.Close)
+	c := keyed(t)
+	r := run(t, c)
+	r.subscribe(t, endpoint.URL)
+	stored := func() []engine.Record {
+		records, _ := r.engine.AllRecords(t.Context(), "subscription")
+		return records
+	}
+	version := stored()[0].Version
+	r.subscribe(t, endpoint.URL)
+	if got := stored()[0].Version; got != version {
+		t.Errorf("the same declaration was stored again: got version %d, want %d", got, version)
+	}
+	r.ask(t, "POST /test/snapshots/s", "", 200, "")
+	z, _ := gzip.NewReader(strings.NewReader(r.ask(t, "GET /test/snapshots/s", "", 200, "")))
+	if snapshot, _ := io.ReadAll(z); !bytes.Contains(snapshot, []byte(`"Kind":"subscription"`)) {
+		t.Error("the snapshot's file lacks the subscription")
+	}
+	r.end(t)
+
+	right, _ := os.ReadFile(c.EncryptionKeys)
+	c.EncryptionKeys = keyed(t).EncryptionKeys
+	r = run(t, c)
+	r.waitOutput(t, "encrypted under a key that this node lacks")
+	os.WriteFile(c.EncryptionKeys, right, 0o600)
+	r.hangUp()
+	r.want(t, "SendMessage", `{"QueueUrl":"pushed","MessageBody":"m"}`, 200, "")
+	if got := <-headers; got != "secret-header" {
+		t.Errorf("got the header %q, want secret-header", got)
+	}
+}
+
 // Each secret must be found without a key file, which shows that the search works.
 func TestNoPlainTextInAnyFile(t *testing.T) {
 	t.Parallel()
@@ -198,6 +259,7 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 	hash, digest := sha256.Sum256([]byte(body)), sha256.Sum256([]byte(large))
 	secrets := []string{
 		"secret-body", "secret-name", "secret-type", "secret-value", "secret-trace", "secret-dedup", "secret-edit", "secret-filter", "secret-large",
+		"secret-header", "secret-query", signingSecret,
 		hex.EncodeToString(hash[:]), string(digest[:]),
 	}
 	for _, encrypted := range []bool{true, false} {
@@ -224,6 +286,8 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 			r.ask(t, "POST /api/queues/q/resend", `{"where":["a=secret-body","a=secret-filter"],"to":"q","first":true,"set":{"path":"a","value":"secret-edit"}}`, 200, `"moved":1`)
 			r.want(t, "ReceiveMessage", `{"QueueUrl":"q.fifo","MessageAttributeNames":["All"]}`, 200, "secret-value")
 			r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, large)
+
+			r.subscribe(t, "http://127.0.0.1:1/?secret-query")
 
 			root := filepath.Dir(c.Data)
 			wantExit(t, exitOK, "", "backup", filepath.Join(root, "backup"), "--admin", r.AdminAddr())

@@ -65,8 +65,12 @@ func (s *State) Export(name string) (func(io.Writer) error, error) {
 	if err != nil {
 		return nil, err
 	}
+	records, err := s.Encrypted.OpenSubscriptions(snap.Records)
+	if err != nil {
+		return nil, err
+	}
 	safe := *snap
-	safe.Records = portable(snap.Records)
+	safe.Records = portable(records)
 	return func(w io.Writer) error {
 		z := gzip.NewWriter(w)
 		return errors.Join(safe.Encode(z), z.Close())

@@ -11,7 +11,7 @@ func (a *API) keyNotice() *Notice {
 	if missing == nil {
 		return nil
 	}
-	return &Notice{Code: notice.KeyUnavailable, Text: "Sends to queues that encrypt fail. " + missing.Error()}
+	return &Notice{Code: notice.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
 }
 
 func (a *API) rewrap(r *request) (any, error) {

@@ -1,0 +1,56 @@
+package encryption
+
+import (
+	"context"
+	"slices"
+
+	"queues/engine"
+)
+
+// subscriptionKind is the kind of the records of package subscription.
+const subscriptionKind = "subscription"
+
+// sealSubscriptions encrypts the subscriptions that were stored before there was a key
+// file, or by a version that left them plain.
+func (s *Store) sealSubscriptions(ctx context.Context) error {
+	common, _ := s.ring.Load().common()
+	if common == nil {
+		return nil
+	}
+	records, err := s.stored(ctx, subscriptionKind)
+	if err != nil {
+		return err
+	}
+	for _, r := range records {
+		if r.Sealed() {
+			continue
+		}
+		sealed, changed := common.sealFields(r.Kind, r.Value)
+		if !changed {
+			continue
+		}
+		r.Value = sealed
+		// A node that changed it meanwhile has sealed it, or brings news when it leaves.
+		if _, err := s.Store.PutRecord(ctx, r); err != nil && !engine.HasCode(err, engine.RecordChanged) {
+			return err
+		}
+	}
+	return nil
+}
+
+// OpenSubscriptions returns records that were read below this layer, with the subscriptions
+// among them decrypted. It returns a key error if it cannot decrypt one.
+func (s *Store) OpenSubscriptions(records []engine.Record) ([]engine.Record, error) {
+	records = slices.Clone(records)
+	for i := range records {
+		r := &records[i]
+		if r.Kind != subscriptionKind {
+			continue
+		}
+		s.ring.Load().openRecord(r)
+		if r.Sealed() {
+			return nil, keyError(engine.KeyInvalid, "The subscription of the queue %s is encrypted under a key that the server lacks.", r.Key)
+		}
+	}
+	return records, nil
+}
