@@ -13,7 +13,7 @@ type Engine struct {
 	store   Store
 	clock   SteppedClock
 	wakeups *Wakeups
-	sealer  *sealer
+	sealer  *sealers
 	lanes   Limiter[lane]
 	senders senders
 	sweeper *sweeper
@@ -57,6 +57,8 @@ type Options struct {
 	// Encrypts reports whether new messages of the queue are encrypted, or why its key
 	// cannot be used. Nil for never.
 	Encrypts func(q *Queue) (bool, error)
+	// NoKeyFile promises that Encrypts never returns true. Large bodies then stay plain.
+	NoKeyFile bool
 	// MaxParked bounds the receives that wait at once; past it a receive looks
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int
@@ -80,7 +82,7 @@ func New(store Store, o Options) *Engine {
 		store:   store,
 		clock:   stepped(o.Clock),
 		wakeups: o.Wakeups,
-		sealer:  newSealer(store.Secret()),
+		sealer:  newSealers(o.Clock, store.Secret()),
 		lanes:   Limiter[lane]{Nodes: o.Nodes},
 		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.prompts[Sweeping]),
 		mover:   newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.prompts[Moving]),

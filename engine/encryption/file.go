@@ -31,6 +31,8 @@ type Version struct {
 	// Created is a note for people.
 	Created string
 	box     *box
+	// handleSecret is derived from the material; see [Keys.HandleSecrets].
+	handleSecret []byte
 }
 
 // Newest returns the version that wraps new data keys.
@@ -68,9 +70,6 @@ func (f *File) server() *Key { return f.byID[engine.ServerKey] }
 
 // keyOf returns the key for new messages of the queue; nil if they stay plain.
 func (f *File) keyOf(q *engine.Queue) (*Key, error) {
-	if f == nil {
-		return nil, nil
-	}
 	id := q.EncryptionKey()
 	if id == "" {
 		return nil, nil
