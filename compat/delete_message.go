@@ -37,10 +37,11 @@ func checkHandle(handle *string) *protocol.Error {
 
 // acknowledge deletes messages by handle and returns one outcome for each, nil on
 // success. A message that is already gone counts as deleted. On a standard queue a
-// stale handle succeeds but deletes nothing. On a FIFO queue a handle is valid until
-// its timeout expires.
+// stale handle deletes a message that no receive holds, as recorded on AWS. If a newer
+// receive holds it, the delete succeeds and does nothing. On a FIFO queue a handle is
+// valid until its timeout expires.
 func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*protocol.Error, *protocol.Error) {
-	p := engine.SettleParams{Handles: handles, Stale: engine.StaleIgnored}
+	p := engine.SettleParams{Handles: handles, Stale: engine.StaleFailsInFlight}
 	if q.Kind == engine.FIFO {
 		p.Stale, p.RefuseExpired = engine.StaleFails, true
 	}
@@ -50,7 +51,12 @@ func acknowledge(ctx context.Context, q engine.Grant, handles []string) ([]*prot
 	}
 	outcomes := make([]*protocol.Error, len(results))
 	for i, err := range results {
-		if err != nil && engine.ErrorCode(err) != engine.MessageGone {
+		if err == nil {
+			continue
+		}
+		code := engine.ErrorCode(err)
+		leftToHolder := code == engine.StaleReceipt && q.Kind != engine.FIFO
+		if code != engine.MessageGone && !leftToHolder {
 			outcomes[i] = translate(err, about{Queue: q.Name.Name, Handle: handles[i]})
 		}
 	}

@@ -97,7 +97,7 @@ func TestDeleteMessage(t *testing.T) {
 		"AlreadyDeleted":   {func(e *env, url, h *string) { e.delete(url, h); e.delete(url, h) }, "0 0 0"},
 		"RetentionOver":    {func(e *env, _, _ *string) { e.clock.Advance(5 * 24 * time.Hour) }, "0 0 0"},
 		"ReceivedAgain":    {func(e *env, url, _ *string) { e.clock.Advance(time.Minute); e.one(url) }, "0 1 0"},
-		"ReceivedAndFreed": {func(e *env, url, h *string) { e.hide(url, h, 0); e.hide(url, e.one(url).ReceiptHandle, 0) }, "1 0 0"},
+		"ReceivedAndFreed": {func(e *env, url, h *string) { e.hide(url, h, 0); e.hide(url, e.one(url).ReceiptHandle, 0) }, "0 0 0"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -148,8 +148,7 @@ type Store interface {
 	// next receive, which makes them stale.
 	Release(ctx context.Context, queue QueueID, refs []Ref) error
 	// Acknowledge removes received messages. The result has one entry for each
-	// reference: nil when the message was removed by this call or, under
-	// StaleIgnored, left to its newer holder; else an *Error with
+	// reference: nil when the message was removed by this call; else an *Error with
 	// InvalidReceipt (another queue's or malformed), MessageGone, StaleReceipt,
 	// or ExpiredReceipt.
 	Acknowledge(ctx context.Context, p AcknowledgeParams) ([]error, error)
@@ -451,8 +450,9 @@ type StaleRule uint8
 const (
 	// StaleFails refuses with StaleReceipt.
 	StaleFails StaleRule = iota
-	// StaleIgnored does nothing and succeeds.
-	StaleIgnored
+	// StaleFailsInFlight is StaleFails while the message is in flight, and StaleActs
+	// while no receive holds it.
+	StaleFailsInFlight
 	// StaleActs treats the message as if the reference were the latest.
 	StaleActs
 )

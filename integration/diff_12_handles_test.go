@@ -3,8 +3,8 @@ package integration
 import "testing"
 
 // DIFFERENCES 12: on a standard queue a delete with the handle of an earlier
-// receive succeeds and leaves the message to its newer holder. AWS promises
-// neither.
+// receive succeeds and leaves the message to a newer receive that holds it. AWS
+// promises neither.
 func TestDiff12OldHandlesDeleteNothing(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, nil)

@@ -10,6 +10,14 @@ import (
 func TestFactsOfDeletes(t *testing.T) {
 	const del = "DeleteMessage"
 	runFacts(t, []fact{
+		{del, "OlderHandleDeletesAMessageThatNobodyHolds", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			first := e.hold(t, url, 0)
+			e.hold(t, url, 0)
+			e.remove(t, url, first).wantVoid(t, del)
+			e.wantCounts(t, url, counts{"0", "0", "0"})
+		}},
 		{del, "OlderHandleOnAFIFOQueue", "", func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")

@@ -133,7 +133,7 @@ func (s *store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	if !s.in.Armed() {
 		return s.Store.Acknowledge(ctx, p)
 	}
-	return s.settle(ctx, settlement{p.Queue, remove, p.Refs, p.Stale}, func(spared []int) ([]error, error) {
+	return s.settle(ctx, settlement{queue: p.Queue, action: remove, refs: p.Refs}, func(spared []int) ([]error, error) {
 		p.Refs = pick(p.Refs, spared)
 		return s.Store.Acknowledge(ctx, p)
 	})
@@ -147,7 +147,7 @@ func (s *store) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	for i, c := range p.Changes {
 		refs[i] = c.Ref
 	}
-	return s.settle(ctx, settlement{p.Queue, change, refs, p.Stale}, func(spared []int) ([]error, error) {
+	return s.settle(ctx, settlement{queue: p.Queue, action: change, refs: refs}, func(spared []int) ([]error, error) {
 		p.Changes = pick(p.Changes, spared)
 		return s.Store.ChangeVisibility(ctx, p)
 	})
@@ -158,7 +158,6 @@ type settlement struct {
 	queue  engine.QueueID
 	action string
 	refs   []engine.Ref
-	stale  engine.StaleRule
 }
 
 // settle answers the entries that a fault hits, and passes the indexes of the others to do.
@@ -176,9 +175,8 @@ func (s *store) settle(ctx context.Context, p settlement, do func(spared []int) 
 		case i >= n:
 			outcomes[i] = PartialBatch.err()
 		case stale && t.fifo || s.in.isStale(t, ref): // its successors must come back with it
-			if stale = true; p.stale != engine.StaleIgnored {
-				outcomes[i] = StaleHandle.err()
-			}
+			stale = true
+			outcomes[i] = StaleHandle.err()
 		case p.action != remove || s.in.strike(LostDelete, t) == nil:
 			spared = append(spared, i)
 		}

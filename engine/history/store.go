@@ -102,17 +102,12 @@ func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine
 func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]error, error) {
 	s.gate.RLock()
 	defer s.gate.RUnlock()
-	ignoreStale := p.Stale == engine.StaleIgnored
-	if ignoreStale {
-		p.Stale = engine.StaleFails // else a delete that did nothing looks like the others
-	}
 	e := s.event(Deleted)
 	outcomes, err := s.Store.Acknowledge(ctx, p)
 	for i, outcome := range outcomes {
-		if e.ref = p.Refs[i]; outcome == nil {
+		if outcome == nil {
+			e.ref = p.Refs[i]
 			s.ring.add(p.Queue, e)
-		} else if ignoreStale && engine.ErrorCode(outcome) == engine.StaleReceipt {
-			outcomes[i] = nil
 		}
 	}
 	return outcomes, err

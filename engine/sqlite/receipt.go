@@ -75,19 +75,21 @@ func (r receipt) delivery(t *tx) (deliveryRow, error) {
 // judge applies the rules for stale and expired receipts. If the receipt may
 // not act, outcome is the caller's result.
 func (r receipt) judge(t *tx, d deliveryRow, stale engine.StaleRule, refuseExpired bool) (mayAct bool, outcome error) {
-	if r.Message < t.w.renewed && stale == engine.StaleActs {
+	if r.Message < t.w.renewed {
 		// The message predates a restore. The original store may have issued the
 		// receipt after the backup, so it must not affect a receive made here.
 		stale = engine.StaleFails
 	}
+	held := d.state == inFlight && d.due > t.now
 	switch {
 	case !d.found:
 		return false, &engine.Error{Code: engine.MessageGone, Text: "the message is acknowledged or gone"}
 	case d.stamp != r.Stamp && stale == engine.StaleFails:
 		return false, errStale()
-	case d.stamp != r.Stamp && stale == engine.StaleIgnored:
-		return false, nil
-	case refuseExpired && (d.state != inFlight || d.due <= t.now):
+	case d.stamp != r.Stamp && stale == engine.StaleFailsInFlight && (held || d.receives == 0):
+		// With no receive left, the receipt's own was undone: nobody has seen the message.
+		return false, errStale()
+	case refuseExpired && !held:
 		return false, &engine.Error{Code: engine.ExpiredReceipt, Text: "the deadline has passed"}
 	}
 	return true, nil

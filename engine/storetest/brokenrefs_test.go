@@ -50,13 +50,13 @@ func refFaults() []brokenStore {
 	}
 	return []brokenStore{
 		{"StaleAckActsInsteadOfFailing", "Stale", true, ackRule(engine.StaleFails, engine.StaleActs)},
-		{"StaleAckActsInsteadOfIgnored", "Stale", true, ackRule(engine.StaleIgnored, engine.StaleActs)},
-		{"StaleAckFailsInsteadOfIgnored", "Stale", true, ackRule(engine.StaleIgnored, engine.StaleFails)},
+		{"StaleAckActsInFlight", "Stale", true, ackRule(engine.StaleFailsInFlight, engine.StaleActs)},
+		{"StaleAckFailsWhenNobodyHolds", "Stale", true, ackRule(engine.StaleFailsInFlight, engine.StaleFails)},
 		{"StaleAckFailsInsteadOfActing", "Stale", true, ackRule(engine.StaleActs, engine.StaleFails)},
-		{"StaleAckIgnoredInsteadOfActing", "Stale", true, ackRule(engine.StaleActs, engine.StaleIgnored)},
+		{"StaleAckFailsInFlightInsteadOfActing", "Stale", true, ackRule(engine.StaleActs, engine.StaleFailsInFlight)},
 		{"StaleChangeActsInsteadOfFailing", "Stale", true, changeRule(engine.StaleFails, engine.StaleActs)},
-		{"StaleChangeActsInsteadOfIgnored", "Stale", true, changeRule(engine.StaleIgnored, engine.StaleActs)},
-		{"StaleChangeIgnoredInsteadOfActing", "Stale", true, changeRule(engine.StaleActs, engine.StaleIgnored)},
+		{"StaleChangeActsInFlight", "Stale", true, changeRule(engine.StaleFailsInFlight, engine.StaleActs)},
+		{"StaleChangeFailsInFlightInsteadOfActing", "Stale", true, changeRule(engine.StaleActs, engine.StaleFailsInFlight)},
 		{"AckIgnoresRefuseExpired", "Acknowledge", true, func(b *bent) {
 			ack(b, func(p *engine.AcknowledgeParams) { p.RefuseExpired = false })
 		}},

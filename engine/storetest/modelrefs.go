@@ -21,21 +21,16 @@ func (m *Model) lookup(q *modelQueue, ref engine.Ref, now time.Time) (msg *model
 	return msg, msg.delivery == r.delivery, nil
 }
 
-// resolve returns the message that a reference may act on, nil without an error
-// when the rule says to do nothing.
+// resolve returns the message that a reference may act on.
 func (m *Model) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule, refuseExpired bool, now time.Time) (*modelMessage, error) {
 	msg, latest, err := m.lookup(q, ref, now)
 	if err != nil {
 		return nil, err
 	}
-	if !latest {
-		switch rule {
-		case engine.StaleFails:
-			return nil, fail(engine.StaleReceipt, "the message was received again")
-		case engine.StaleIgnored:
-			return nil, nil
-		case engine.StaleActs:
-		}
+	held := msg.place == inFlight && now.Before(msg.due)
+	needsLatest := rule == engine.StaleFails || rule == engine.StaleFailsInFlight && held
+	if needsLatest && !latest {
+		return nil, fail(engine.StaleReceipt, "the message was received again")
 	}
 	if refuseExpired && !now.Before(msg.due) {
 		return nil, fail(engine.ExpiredReceipt, "the deadline has passed")
@@ -86,7 +81,7 @@ func (m *Model) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 	results := make([]error, len(p.Refs))
 	for i, ref := range p.Refs {
 		msg, err := m.resolve(q, ref, p.Stale, p.RefuseExpired, now)
-		if err != nil || msg == nil {
+		if err != nil {
 			results[i] = err
 			continue
 		}
@@ -114,7 +109,7 @@ func (m *Model) ChangeVisibility(ctx context.Context, p engine.ChangeVisibilityP
 	results := make([]error, len(p.Changes))
 	for i, change := range p.Changes {
 		msg, err := m.resolve(q, change.Ref, p.Stale, p.RefuseExpired, now)
-		if err != nil || msg == nil {
+		if err != nil {
 			results[i] = err
 			continue
 		}

@@ -291,7 +291,7 @@ func testRedriveHandle(_ testing.TB, e *env) {
 	held := e.expectFor(q, 0, "a b")
 	e.expectLook(q, 10, 0, "")
 	gone, invalid := int(engine.MessageGone), int(engine.InvalidReceipt)
-	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleIgnored, engine.StaleActs} {
+	for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
 		e.ack(q, rule, refsOf(held), gone, gone)
 		e.change(q, rule, time.Hour, refsOf(held), gone, gone)
 		e.change(q, rule, 0, refsOf(held), gone, gone)

@@ -100,8 +100,8 @@ func testReportRoom(_ testing.TB, e *env) {
 	e.ack(q, engine.StaleFails, refs[:1], ok)
 	e.wantReport(q, 1, 0)
 
-	q, refs = full("AcknowledgeIgnoringStale")
-	e.ack(q, engine.StaleIgnored, refs, ok, ok)
+	q, refs = full("AcknowledgeUnderAnotherRule")
+	e.ack(q, engine.StaleFailsInFlight, refs, ok, ok)
 	e.wantReport(q, 1, 0)
 
 	q, _ = full("Purge")

@@ -10,7 +10,7 @@ import (
 func staleTests() []test {
 	return []test{
 		{"Fails", testStaleFails},
-		{"Ignored", testStaleIgnored},
+		{"FailsInFlight", testStaleFailsInFlight},
 		{"ActsOnAcknowledge", testStaleActsAck},
 		{"ActsOnChange", testStaleActsChange},
 		{"EveryOlderReceive", testStaleEvery},
@@ -46,20 +46,19 @@ func testStaleFails(_ testing.TB, e *env) {
 	e.ack(q, engine.StaleFails, []engine.Ref{old}, int(engine.MessageGone))
 }
 
-func testStaleIgnored(_ testing.TB, e *env) {
+func testStaleFailsInFlight(_ testing.TB, e *env) {
 	q, old, latest := e.heldTwice("q")
-	e.ack(q, engine.StaleIgnored, []engine.Ref{old, old}, ok, ok)
-	e.change(q, engine.StaleIgnored, 0, []engine.Ref{old}, ok)
-	e.change(q, engine.StaleIgnored, time.Hour, []engine.Ref{old}, ok)
+	stale := int(engine.StaleReceipt)
+	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old, old}, stale, stale)
+	e.change(q, engine.StaleFailsInFlight, 0, []engine.Ref{old}, stale)
+	e.change(q, engine.StaleFailsInFlight, time.Hour, []engine.Ref{old}, stale)
 	e.expect(q, "")
 	e.wantSizes(q, 0, 1, 0)
-	e.clock.Advance(30 * time.Second)
-	e.wantSizes(q, 1, 0, 0)
-	e.ack(q, engine.StaleIgnored, []engine.Ref{old}, ok)
-	e.wantSizes(q, 1, 0, 0)
-	e.ack(q, engine.StaleIgnored, []engine.Ref{latest}, ok)
+	e.clock.Advance(30*time.Second - time.Millisecond)
+	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old}, stale)
+	e.clock.Advance(time.Millisecond)
+	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old, latest}, ok, int(engine.MessageGone))
 	e.wantSizes(q, 0, 0, 0)
-	e.ack(q, engine.StaleIgnored, []engine.Ref{old}, int(engine.MessageGone))
 }
 
 func testStaleActsAck(_ testing.TB, e *env) {
@@ -93,8 +92,8 @@ func testStaleEvery(_ testing.TB, e *env) {
 	}
 	for _, ref := range refs[:5] {
 		e.ack(q, engine.StaleFails, []engine.Ref{ref}, int(engine.StaleReceipt))
-		e.ack(q, engine.StaleIgnored, []engine.Ref{ref}, ok)
 		e.change(q, engine.StaleActs, time.Minute, []engine.Ref{ref}, ok)
+		e.ack(q, engine.StaleFailsInFlight, []engine.Ref{ref}, int(engine.StaleReceipt))
 		e.wantSizes(q, 0, 1, 0)
 		e.change(q, engine.StaleActs, 0, []engine.Ref{ref}, ok)
 	}
@@ -106,12 +105,12 @@ func testStaleVisible(_ testing.TB, e *env) {
 	e.send(q, "a")
 	old, latest := e.one(q, "a").Ref, e.one(q, "a").Ref
 	e.ack(q, engine.StaleFails, []engine.Ref{old}, int(engine.StaleReceipt))
-	e.ack(q, engine.StaleIgnored, []engine.Ref{old}, ok)
 	e.wantSizes(q, 1, 0, 0)
 	e.change(q, engine.StaleActs, time.Minute, []engine.Ref{old}, ok)
 	e.expect(q, "")
-	e.clock.Advance(time.Minute)
-	e.ack(q, engine.StaleFails, []engine.Ref{latest}, ok)
+	e.change(q, engine.StaleFails, 0, []engine.Ref{latest}, ok)
+	e.ack(q, engine.StaleFailsInFlight, []engine.Ref{old}, ok)
+	e.wantSizes(q, 0, 0, 0)
 }
 
 func testStaleGone(_ testing.TB, e *env) {
@@ -126,7 +125,7 @@ func testStaleGone(_ testing.TB, e *env) {
 		q, old, latest := e.heldTwice(name)
 		remove(q, latest)
 		e.send(q, "b")
-		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleIgnored, engine.StaleActs} {
+		for _, rule := range []engine.StaleRule{engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs} {
 			e.ack(q, rule, []engine.Ref{old, latest}, gone, gone)
 			e.change(q, rule, time.Minute, []engine.Ref{old, latest}, gone, gone)
 			e.change(q, rule, 0, []engine.Ref{old, latest}, gone, gone)

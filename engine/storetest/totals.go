@@ -147,7 +147,7 @@ func testTotalsReturned(_ testing.TB, e kindEnv) {
 	e.wantTotals(q, want, 2*size)
 
 	e.expectFor(q, 0, "a b")
-	e.ack(q, engine.StaleIgnored, refs, ok, ok) // deletes nothing
+	e.ack(q, engine.StaleFails, refs, int(engine.StaleReceipt), int(engine.StaleReceipt))
 	want.Received, want.Returned = 4, 4
 	e.wantTotals(q, want, 2*size)
 }

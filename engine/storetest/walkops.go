@@ -256,8 +256,8 @@ func (w *walk) deliveries(q *walkQueue) []walkHandle {
 
 // rule chooses a stale rule and whether expired deliveries are refused.
 func (w *walk) rule() (engine.StaleRule, bool) {
-	rule := pick(w, engine.StaleFails, engine.StaleIgnored, engine.StaleActs)
-	return rule, rule != engine.StaleIgnored && w.chance(3)
+	rule := pick(w, engine.StaleFails, engine.StaleFailsInFlight, engine.StaleActs)
+	return rule, rule != engine.StaleFailsInFlight && w.chance(3)
 }
 
 func (w *walk) acknowledge() {

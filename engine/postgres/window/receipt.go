@@ -11,8 +11,7 @@ import (
 // held reports whether a message is in flight, also when promotion lags.
 func (w *Window) held(m *Message) bool { return m.Place == InFlight && m.Due > w.Now }
 
-// resolve returns the message that a reference may act on. It returns neither a message nor
-// an error for a stale reference that is to be ignored.
+// resolve returns the message that a reference may act on.
 func (w *Window) resolve(ref engine.Ref, stale engine.StaleRule, refuseExpired bool) (*Message, error) {
 	r, ok := codec.DecodeRef(ref)
 	switch {
@@ -23,17 +22,16 @@ func (w *Window) resolve(ref engine.Ref, stale engine.StaleRule, refuseExpired b
 	case r.Epoch != w.Epoch:
 		return nil, refuse(engine.MessageGone, "the message was purged")
 	}
-	if r.Message < w.Renewed && stale == engine.StaleActs {
+	if r.Message < w.Renewed {
 		// The reference may be from the history that the database has lost.
 		stale = engine.StaleFails
 	}
 	switch m := w.find(r.Message); {
 	case m == nil || m.Stamp == 0:
 		return nil, refuse(engine.MessageGone, "the message is acknowledged or gone")
-	case m.Stamp != r.Stamp && stale == engine.StaleFails:
+	case m.Stamp != r.Stamp && stale == engine.StaleFails,
+		m.Stamp != r.Stamp && stale == engine.StaleFailsInFlight && w.held(m):
 		return nil, refuse(engine.StaleReceipt, "the message was received again since")
-	case m.Stamp != r.Stamp && stale == engine.StaleIgnored:
-		return nil, nil
 	case refuseExpired && !w.held(m):
 		return nil, refuse(engine.ExpiredReceipt, "the deadline has passed")
 	default:
@@ -83,7 +81,7 @@ func (w *Window) ChangeVisibility(p engine.ChangeVisibilityParams) []error {
 // deadline has passed.
 func (w *Window) Release(refs []engine.Ref, always bool) {
 	for _, ref := range refs {
-		m, _ := w.resolve(ref, engine.StaleIgnored, !always) // all others are left alone
+		m, _ := w.resolve(ref, engine.StaleFails, !always) // all others are left alone
 		if m == nil {
 			continue
 		}
