@@ -9,7 +9,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"queues/engine"
 	"queues/engine/postgres/pgtest"
+	"queues/engine/sqlite"
 )
 
 // The folder of a killed server moves into PostgreSQL, and its clients go on with their handles.
@@ -39,6 +41,12 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	queues(t, move...)
 	refused("already has queues")
 	queues(t, "check", data)
+	if s, err := sqlite.Open(t.Context(), sqlite.Options{Dir: data, Clock: engine.NewSystemClock()}); err == nil {
+		_ = s.Close()
+		t.Error("the folder opens after the move")
+	} else if !strings.Contains(err.Error(), "was moved to") {
+		t.Errorf("opening the folder: %v, want it refused as moved", err)
+	}
 
 	node := startBinary(t, append(serve, "--store", store, schema)...)
 	e, url = newEnv(t, node.server(), wireJSON), strings.Replace(url, p.url, node.url, 1)

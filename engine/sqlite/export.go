@@ -71,6 +71,11 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 	})
 }
 
+// MarkMoved makes [Open] refuse a data folder with DataUnusable, because its messages are
+// going to the store that to describes. Call it during [Export]. If nothing went there,
+// undo takes the mark back, unless an earlier move made it.
+func MarkMoved(dir, to string) (undo func() error, err error) { return datafile.MarkMoved(dir, to) }
+
 // export is a data folder as a [transfer.Source].
 type export struct {
 	conn  *sqlitedb.Conn

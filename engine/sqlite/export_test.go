@@ -80,3 +80,29 @@ func TestExportPlans(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestMovedFolderIsRefused(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.finish()
+	undo, err := MarkMoved(f.o.Dir, "first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A repeated move fails, and must leave the first one's mark.
+	undoRepeat, err := MarkMoved(f.o.Dir, "second")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := undoRepeat(); err != nil {
+		t.Fatal(err)
+	}
+	_, err = Open(t.Context(), f.o)
+	if !engine.HasCode(err, engine.DataUnusable) || !strings.Contains(err.Error(), "was moved to first") {
+		t.Fatalf("got %v, want the folder refused as moved", err)
+	}
+	if err := undo(); err != nil {
+		t.Fatal(err)
+	}
+	f.open()
+}

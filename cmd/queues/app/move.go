@@ -36,6 +36,11 @@ func (c moveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 	_, _ = fmt.Fprintf(stderr, "checking %s\n", c.From) // nothing depends on it
 	return sqlite.Export(ctx, c.From, func(from transfer.Source) error {
+		// The mark comes first: this process may die just after the commit.
+		unmark, err := sqlite.MarkMoved(c.From, c.database().String())
+		if err != nil {
+			return fmt.Errorf("nothing was moved: %s cannot be marked as moved: %w", c.From, err)
+		}
 		p := newProgress(stderr, from.Store().Bytes)
 		moved, err := postgres.Import(ctx, c.database().options(nil), from, func(done postgres.Imported) { p.reach(done.Bytes) })
 		p.clear()
@@ -43,10 +48,10 @@ func (c moveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 		case err != nil && engine.ErrorCode(err) == engine.OutcomeUnknown:
 			return fmt.Errorf("%w\nrun the command again: if it finds queues in the schema, all was moved", err)
 		case err != nil:
-			return fmt.Errorf("nothing was moved to %s: %w", c.database(), err)
+			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmark()))
 		}
 		_, err = fmt.Fprintf(stdout, "moved to %s, and checked: queues %d, messages %d, %s\n"+
-			"Start the nodes with --store. Do not serve %s again: it still has the same messages.\n",
+			"Start the nodes with --store. A server now refuses %s: it still has the same messages.\n",
 			c.database(), moved.Queues, moved.Messages, megabytes(moved.Bytes), c.From)
 		return err
 	})

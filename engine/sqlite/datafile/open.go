@@ -53,6 +53,7 @@ func (f *Folder) Open() (*File, error) {
 	file := &File{folder: f, path: f.path(), synced: f.o.Synced}
 	for _, step := range []func() error{
 		file.refuseElsewhere, // no other process may have the data
+		f.refuseMoved,        // nor another store
 		f.removeLeftovers,    // their space may be needed
 		f.examine,            // the store is intact or empty
 
