@@ -50,8 +50,11 @@ func (t Totals) Delivered() int64 { return max(0, t.Received-t.Undone) }
 
 // QueueStats are the figures of one queue, all from the same commit.
 type QueueStats struct {
-	Queue  *Queue
-	Counts Counts
+	Queue *Queue
+	// Damaged is true if the store cannot read the queue's state. All figures are zero
+	// then. It is set only in a result for all queues: asking for this one alone fails.
+	Damaged bool
+	Counts  Counts
 	// Bytes is the size of the stored messages: their bodies and what is stored with
 	// them, such as attributes and ids, as engine/codec packs it.
 	Bytes  int64

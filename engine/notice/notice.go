@@ -14,6 +14,7 @@ type Code string
 const (
 	Store           Code = "store"
 	Holdup          Code = "holdup"
+	Damaged         Code = "damaged"
 	Full            Code = "full"
 	KeyUnavailable  Code = "key_unavailable"
 	Expiring        Code = "expiring"
@@ -46,7 +47,7 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, Holdup, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Store, Holdup, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Failing, DeadLetters, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes,
 	}
 	if n == nil {
@@ -58,6 +59,8 @@ func (n *Notice) Rank() int {
 // Queue holds the facts needed to judge a queue.
 type Queue struct {
 	FIFO, OnHold bool
+	// Damaged is true if the store cannot read the queue's figures.
+	Damaged bool
 	// HasDeadLetters is true when other queues send their dead letters here.
 	HasDeadLetters             bool
 	Waiting, InFlight, Delayed int64
@@ -166,9 +169,9 @@ func NextChange(q Queue, now time.Time) time.Time {
 func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
 
 // Judge returns a queue's most severe notice, or nil. A queue that is on hold,
-// idle or has never been received from gets none unless it is full or lacks a key.
+// idle or has never been received from gets none unless it is damaged or full, or lacks a key.
 func Judge(q Queue, now time.Time) *Notice {
-	if n := cmp.Or(full(q), keyUnavailable(q)); n != nil || q.OnHold {
+	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil || q.OnHold {
 		return n
 	}
 	var worst *Notice
@@ -208,6 +211,14 @@ func OfDatabase(diskFull bool) *Notice {
 func OfHoldup(kind, who, remedy string) *Notice {
 	return &Notice{Code: Holdup, Text: "The database cannot reuse the space of deleted messages. A " + kind +
 		" has held it for over a minute: " + who + ". " + remedy + "."}
+}
+
+func damaged(q Queue) *Notice {
+	if !q.Damaged {
+		return nil
+	}
+	return &Notice{Code: Damaged, Text: "The queue is damaged: its state cannot be read, so its figures are unknown and calls on it fail. " +
+		"Delete it, with its messages, and create it again. Only a backup has those messages."}
 }
 
 // full ignores a dead-letter queue's own limit: dead letters are never refused.

@@ -192,3 +192,11 @@ func TestWords(t *testing.T) {
 		}
 	}
 }
+
+func TestDamageComesFirstEvenOnHold(t *testing.T) {
+	t.Parallel()
+	n := Judge(Queue{Damaged: true, OnHold: true}, now)
+	if n == nil || n.Code != Damaged || n.Rank() >= (&Notice{Code: Full}).Rank() {
+		t.Errorf("got %+v, want the notice %s, ranked before %s", n, Damaged, Full)
+	}
+}

@@ -218,8 +218,10 @@ func (h *heart) wakeWaiting(ctx context.Context) error {
 	if len(wake) > 0 {
 		err := h.store.with(ctx, func(ctx context.Context, c *conn) error {
 			var b pgx.Batch
-			askStates(&b, slices.Sorted(maps.Keys(wake)), func(number int64, st window.State) {
-				if tokens[number] = st.Token; st.Token == h.tokens[number] || st.Counts() == (engine.Counts{}) {
+			askStates(&b, slices.Sorted(maps.Keys(wake)), func(number int64, st window.State, damaged bool) {
+				tokens[number] = st.Token
+				quiet := st.Token == h.tokens[number] || st.Counts() == (engine.Counts{})
+				if quiet && !damaged { // a receive on a damaged queue wakes to get its error
 					delete(wake, number)
 				}
 			})

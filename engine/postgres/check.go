@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"queues/engine/postgres/audit"
 	"queues/engine/postgres/schema"
@@ -42,4 +43,11 @@ func Check(ctx context.Context, o Options) error {
 		return err
 	})
 	return errors.Join(append(findings, err)...)
+}
+
+// CuredByDeleting reports whether deleting the queues that an error of [Check] names cures
+// all its findings.
+func CuredByDeleting(err error) bool {
+	findings, ok := err.(interface{ Unwrap() []error })
+	return ok && !slices.ContainsFunc(findings.Unwrap(), func(finding error) bool { return !errors.Is(finding, audit.ErrDamagedQueue) })
 }

@@ -153,3 +153,37 @@ func TestCheckAndPeekBesideTraffic(t *testing.T) {
 		b.consume(q)
 	}
 }
+
+func TestDamagedQueueHidesNoOther(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	bad, good := b.create("bad.fifo"), b.create("good")
+	b.fill(bad, 3, nil)
+	b.fill(good, 2, nil)
+	_, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: bad.ID, Max: 1})
+	b.ok(err)
+	before, err := b.Stats(t.Context(), engine.StatsParams{})
+	b.ok(err)
+	b.sql.do("update state set data = '' where queue = $1", bad.number)
+
+	changed, err := b.Stats(t.Context(), engine.StatsParams{Since: before.Revision})
+	b.ok(err)
+	if len(changed.Queues) != 1 || !changed.Queues[0].Damaged {
+		t.Errorf("the changes are %+v, want the damaged queue", changed.Queues)
+	}
+	all, err := b.Stats(t.Context(), engine.StatsParams{Minutes: true})
+	b.ok(err)
+	if q := all.Queues; len(q) != 2 || !q[0].Damaged || q[1].Damaged || q[1].Counts.Visible != 2 {
+		t.Errorf("got %+v, want the first damaged and the second with 2 messages", q)
+	}
+	if _, err := b.Stats(t.Context(), engine.StatsParams{Queue: bad.ID}); err == nil {
+		t.Error("the damaged queue has figures of its own")
+	}
+	if err := Check(t.Context(), b.o); !CuredByDeleting(err) {
+		t.Errorf("got %v, want only findings that deleting cures", err)
+	}
+	b.sql.do("update state set bytes = 0 where queue = $1", good.number)
+	if err := Check(t.Context(), b.o); err == nil || CuredByDeleting(err) {
+		t.Errorf("got %v, want a finding that deleting does not cure", err)
+	}
+}

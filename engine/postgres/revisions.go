@@ -10,9 +10,10 @@ import (
 )
 
 // tokensSQL reads nothing while no transaction has ended since the snapshot $1. No index
-// orders the queues by their last change: every commit would pay for it.
+// orders the queues by their last change: every commit would pay for it. The token is mixed
+// with the row's transaction, so that a row that was changed by hand counts as changed too.
 const tokensSQL = `select pg_current_snapshot()::text, array_agg(q.number), array_agg(s.token)
-	from queue q cross join lateral (select token from state where queue = q.number order by version desc limit 1) s
+	from queue q cross join lateral (select token # xmin::text::bigint as token from state where queue = q.number order by version desc limit 1) s
 	where q.number >= 0 and pg_current_snapshot()::text <> $1`
 
 // keptDeletions is how many deleted queues a partial result can name at least. A

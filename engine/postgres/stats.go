@@ -79,6 +79,9 @@ func (r *statsRead) one(ctx context.Context) (res engine.StatsResult, err error)
 	if len(page) == 0 || page[0].Queue.ID != r.Queue {
 		return res, errQueueNotFound()
 	}
+	if page[0].Damaged {
+		return res, classify(window.ErrState)
+	}
 	return engine.StatsResult{Queues: []engine.QueueStats{page[0].QueueStats}}, nil
 }
 
@@ -124,7 +127,9 @@ func (r *statsRead) page(ctx context.Context, numbers []int64) (page []*queueFig
 		page = nil
 		var b pgx.Batch
 		b.Queue("begin isolation level repeatable read read only")
-		askStates(&b, numbers, func(number int64, st window.State) { page = append(page, &queueFigures{number: number, state: st}) })
+		askStates(&b, numbers, func(number int64, st window.State, damaged bool) {
+			page = append(page, &queueFigures{QueueStats: engine.QueueStats{Damaged: damaged}, number: number, state: st})
+		})
 		if err := c.SendBatch(ctx, &b).Close(); err != nil {
 			return err
 		}
@@ -147,17 +152,19 @@ func (r *statsRead) page(ctx context.Context, numbers []int64) (page []*queueFig
 	return slices.DeleteFunc(page, func(q *queueFigures) bool { return q.Queue == nil }), err
 }
 
-// askStates adds a read of the newest state of queues to a batch.
-func askStates(b *pgx.Batch, numbers []int64, take func(int64, window.State)) {
+// askStates adds a read of the newest state of queues to a batch. A state that cannot be
+// decoded comes as a zero one that is damaged, so that it does not hide the others.
+func askStates(b *pgx.Batch, numbers []int64, take func(number int64, st window.State, damaged bool)) {
 	b.Queue(newestStatesSQL, numbers).Query(func(rows pgx.Rows) error {
 		var number int64
 		var data []byte
 		_, err := pgx.ForEachRow(rows, []any{&number, &data}, func() error {
 			st, err := window.DecodeState(data)
-			if err == nil {
-				take(number, st)
+			if err != nil {
+				st = window.State{}
 			}
-			return err
+			take(number, st, err != nil)
+			return nil
 		})
 		return err
 	})
@@ -186,7 +193,8 @@ func (r *statsRead) complete(ctx context.Context, c *conn, page []*queueFigures)
 		_, err := pgx.ForEachRow(rows, []any{&oldest, &closed}, func() error {
 			q := page[0]
 			page = page[1:]
-			return r.fill(q, oldest, closed)
+			r.fill(q, oldest, closed)
+			return nil
 		})
 		return err
 	})
@@ -194,7 +202,7 @@ func (r *statsRead) complete(ctx context.Context, c *conn, page []*queueFigures)
 	return c.SendBatch(ctx, &b).Close()
 }
 
-func (r *statsRead) fill(q *queueFigures, oldest int64, closed [][]byte) error {
+func (r *statsRead) fill(q *queueFigures, oldest int64, closed [][]byte) {
 	l := &q.state.Ledger
 	q.Counts, q.Bytes, q.Totals = q.state.Counts(), q.state.Bytes, l.Totals
 	q.Counts.Oldest, q.LastSend, q.LastReceive = timeOrZero(oldest), timeOrZero(l.LastSend), timeOrZero(l.LastReceive)
@@ -202,14 +210,13 @@ func (r *statsRead) fill(q *queueFigures, oldest int64, closed [][]byte) error {
 	for _, figures := range closed {
 		m, err := codec.DecodeMinute(figures)
 		if err != nil {
-			return err
+			continue // a hole in the history must not hide the figures; "queues check" reports it
 		}
 		q.Minutes = append(q.Minutes, m.Minute())
 	}
 	if r.Minutes && l.Open.Number >= r.firstMinute {
 		q.Minutes = append(q.Minutes, l.Open.Minute())
 	}
-	return nil
 }
 
 // timeOrZero returns the time of Unix milliseconds, where zero means never.

@@ -27,6 +27,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 	}
+	f.Damaged = q.Damaged
 	q.keys = s.keysOf(q.Queue)
 	if lacking := s.lacking(); lacking != q.lacking {
 		// The finding stays until the next probe. Otherwise each reload would hide the notice.

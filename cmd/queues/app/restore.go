@@ -70,6 +70,10 @@ func (c checkCommand) checkDatabase(ctx context.Context, stdout, stderr io.Write
 	if _, coded := errors.AsType[*engine.Error](err); coded || ctx.Err() != nil { // findings have no code
 		return notChecked(fmt.Errorf("%s could not be checked: %w", c.Database, err))
 	}
+	if postgres.CuredByDeleting(err) {
+		return withFindings(c.Database.String()+" has damaged queues, and the others are sound: delete the queues below, "+
+			"with their messages, and create them again. Only a backup of the database has those messages", err)
+	}
 	return withFindings(c.Database.String()+" is damaged: restore a backup of the database, and run \"queues renew\"", err)
 }
 

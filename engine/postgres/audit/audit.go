@@ -6,6 +6,7 @@ package audit
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,10 @@ import (
 	"queues/engine/codec"
 	"queues/engine/postgres/window"
 )
+
+// ErrDamagedQueue is the cause of a finding that concerns one queue alone, and that deleting
+// the queue cures.
+var ErrDamagedQueue = errors.New("a state that cannot be read")
 
 // maxFindings bounds how often one rule is reported.
 const maxFindings = 10
@@ -40,6 +45,8 @@ type queue struct {
 	engine.Queue
 	name     string
 	revision int64
+	// damaged is true if its state cannot be read.
+	damaged bool
 	// stored is nil unless a state was read, and counted is what the rows add up to.
 	stored  *window.State
 	counted window.State
@@ -121,7 +128,10 @@ func (a *audit) states() {
 			a.report("a state without a queue", "number %d", number)
 			return
 		case err != nil:
-			a.report("a state that cannot be read", "queue %s", q.name)
+			// Its rows have nothing to be compared with, and go when the queue is deleted.
+			q.damaged = true
+			a.garbage[epoch] = true
+			a.findings = append(a.findings, fmt.Errorf("%w: queue %s", ErrDamagedQueue, q.name))
 			return
 		case q.stored != nil:
 			a.report("a queue with several states", "queue %s", q.name)
@@ -194,6 +204,9 @@ func (a *audit) tasks() {
 
 // compare checks the state of a queue against the totals of its rows.
 func (a *audit) compare(q *queue) {
+	if q.damaged {
+		return
+	}
 	st, rows := q.stored, &q.counted
 	if st == nil {
 		a.report("a queue without a state", "queue %s", q.name)

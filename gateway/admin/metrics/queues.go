@@ -36,7 +36,9 @@ func (o *Options) queues(s sink) {
 	labels := []string{"account", "region", "queue"}
 	each := func(add series, value func(queue) float64) {
 		for _, q := range shown {
-			add(value(q), q.Queue.Name.Account, q.Queue.Name.Region, q.Queue.Name.Name)
+			if !q.Damaged { // zeros would look like an empty queue
+				add(value(q), q.Queue.Name.Account, q.Queue.Name.Region, q.Queue.Name.Name)
+			}
 		}
 	}
 	gauge := func(name, help string, value func(queue) float64) { each(s.gauge(name, help, labels...), value) }
