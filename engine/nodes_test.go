@@ -77,3 +77,19 @@ func TestTailWaitsAfterACursorOfAnotherNode(t *testing.T) {
 		}
 	})
 }
+
+func TestTailKeepsItsPlaceOnEachNode(t *testing.T) {
+	t.Parallel()
+	inBubble(t, engine.Options{Nodes: twoNodes}, func(t *testing.T, one *bubble) {
+		// Another queue's watch is as foreign to this one as another node's.
+		two := *one
+		two.queue = one.create("other")
+		res := two.tail(one.tail("", 0).Next, 0)
+		for _, node := range []*bubble{one, &two, &two, one} {
+			node.send(0, "m")
+			if res = node.tail(res.Next, 0); res.Gap || len(res.Messages) != 1 {
+				t.Fatalf("got %+v, want one message and no gap", res)
+			}
+		}
+	})
+}

@@ -22,6 +22,10 @@ const (
 	maxTails        = 32
 	maxTailMessages = 1000
 	maxTailBytes    = 2 << 20
+	// A cursor has a position in the watch of each node that it has visited, the latest
+	// first: at most maxPositions, of at most maxPositionBytes each.
+	maxPositions     = 32
+	maxPositionBytes = 32
 )
 
 // TailParams ask for the next sends to a queue.
@@ -42,8 +46,9 @@ type TailResult struct {
 	Next     string
 	// Missed counts the sends before Messages that were dropped because the caller was slow.
 	Missed uint64
-	// Gap is true when the watch that After belongs to has ended, for example with a
-	// restart. Nobody knows how many sends were missed then.
+	// Gap is true when After has no position in this node's watch: the watch has ended,
+	// for example with a restart, or the cursor comes to this node for the first time.
+	// Nobody knows how many sends were missed then.
 	Gap bool
 }
 
@@ -60,8 +65,10 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 		return TailResult{}, err
 	}
 	defer e.tails.leave(t)
-	res, sent := t.read(p.After, p.Limit)
-	// Behind a load balancer every cursor may be another node's. The caller must not spin.
+	own, others := t.split(p.After)
+	res, sent := t.read(own, p.Limit)
+	res.Gap = res.Gap || own == "" && p.After != ""
+	// Behind a load balancer every call may reach a new node. The caller must not spin.
 	if gap := res.Gap; len(res.Messages) == 0 && (!gap || e.Nodes() > 1) && p.Wait > 0 {
 		over := e.clock.NewTimeout(e.clock.Now().Add(p.Wait))
 		defer over.Stop()
@@ -74,6 +81,9 @@ func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
 		}
 		res, _ = t.read(res.Next, p.Limit)
 		res.Gap = gap
+	}
+	if e.Nodes() > 1 {
+		res.Next = strings.Join(slices.Insert(others, 0, res.Next), ".")
 	}
 	g.redact(res.Messages)
 	return res, nil
@@ -237,7 +247,20 @@ func (t *tail) add(m Peeked) {
 	}
 }
 
-// read returns the messages after a cursor, and a channel that the next send
+// split returns a cursor's position in this watch, empty for none, and those in others.
+func (t *tail) split(cursor string) (own string, others []string) {
+	for position := range strings.SplitSeq(cursor, ".") {
+		switch {
+		case strings.HasPrefix(position, t.name):
+			own = position
+		case position != "" && len(position) <= maxPositionBytes && len(others) < maxPositions-1:
+			others = append(others, position)
+		}
+	}
+	return own, others
+}
+
+// read returns the messages after a position, and a channel that the next send
 // closes.
 func (t *tail) read(after string, limit int) (res TailResult, sent <-chan struct{}) {
 	t.mu.Lock()

@@ -42,13 +42,20 @@ func (c *Tail) run(ctx context.Context, s *session) error {
 			s.talk.say(warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.Others+1)
 		}
 		query := url.Values{"after": {page.Next}, "wait": {"25"}, "full": {strconv.FormatBool(full)}}
+		if page.Others > 0 {
+			// A balancer may pass the calls round, and each node ends its watch after a minute without one.
+			query.Set("wait", "3")
+		}
 		page = tailPage{}
 		if err := s.getAgain(ctx, path, query, &page); ctx.Err() != nil && c.Count == 0 {
 			break // Ctrl-C is the usual end
 		} else if err != nil {
 			return err
 		}
-		if page.Gap {
+		switch {
+		case page.Gap && page.Others > 0:
+			s.talk.say(warn, "The watch has reached another node, or one that restarted. What was sent through it until now is not shown.")
+		case page.Gap:
 			s.talk.say(warn, "The watch was interrupted. What was sent meanwhile is not shown.")
 		}
 		if page.Missed > 0 {

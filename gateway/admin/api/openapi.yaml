@@ -1208,7 +1208,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         missed: {type: integer, description: Sends omitted because they arrived too fast.}
-        gap: {type: boolean, description: "The cursor was too old, another node's or from before a restart, so an unknown number was missed."}
+        gap: {type: boolean, description: "The cursor was too old, new to this node or from before a restart, so an unknown number was missed."}
         other_nodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
