@@ -14,8 +14,11 @@ const accountBytesSQL = `select q.number, s.bytes from queue q
 	where q.account = $1 and q.kind >= 0 and s.bytes > 0`
 
 const (
-	// ampleRoom is more than a node stores while it reuses the size of an account.
-	ampleRoom = 512 << 20
+	// ampleRoom is how far from its limit an account must be for a node to reuse its size.
+	ampleRoom = 16 << 20
+	// roomShares divides the room of an account. A node stores one share before it reads the
+	// size again, so that other nodes may do the same meanwhile.
+	roomShares = 8
 	// accountSizeMS is how long a node reuses the size of an account.
 	accountSizeMS = 1000
 )
@@ -33,23 +36,31 @@ type account struct {
 	// reads counts the reads that have begun.
 	reads atomic.Int64
 	size  atomic.Pointer[accountSize]
+	// admitted counts the bytes of this node's calls that have begun, and finished of
+	// those that have ended.
+	admitted, finished atomic.Int64
 }
 
 // accountSize is the result of one read.
 type accountSize struct {
 	read, at, total int64
-	byQueue         map[int64]int64
-	err             error
+	// finished is [account].finished before the read. It has seen those calls.
+	finished int64
+	byQueue  map[int64]int64
+	err      error
 }
 
 func (z *accountSize) recent(now int64) bool { return now >= z.at && now < z.at+accountSizeMS }
 
-func (all *accounts) get(name string, now int64) *account {
+// admit returns an account, and counts the bytes that a call may add to it.
+func (all *accounts) admit(name string, now, adds int64) *account {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if period := now / accountSizeMS; period != all.pruned {
 		all.pruned = period
-		maps.DeleteFunc(all.byName, func(_ string, a *account) bool { return len(a.reading) == 0 && !a.size.Load().recent(now) })
+		maps.DeleteFunc(all.byName, func(_ string, a *account) bool {
+			return len(a.reading) == 0 && a.admitted.Load() == a.finished.Load() && !a.size.Load().recent(now)
+		})
 	}
 	if all.byName == nil {
 		all.byName = make(map[string]*account)
@@ -60,44 +71,54 @@ func (all *accounts) get(name string, now int64) *account {
 		a.size.Store(&accountSize{at: now - accountSizeMS})
 		all.byName[name] = a
 	}
+	a.admitted.Add(adds)
 	return a
 }
 
-// forget makes the next call read the size of an account again.
-func (all *accounts) forget(name string) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	delete(all.byName, name)
+// withAccountBytes runs a call that adds up to so many bytes to a queue. It passes the size
+// of the other queues of the account, or zero if limit is zero. Near the limit the size
+// includes everything committed before the call. Far from it, it may be a second old.
+func (s *Store) withAccountBytes(ctx context.Context, e *entry, limit, adds int64, call func(others int64) error) error {
+	if limit == 0 {
+		return call(0)
+	}
+	a := s.accounts.admit(e.Name.Account, s.now(), adds)
+	defer a.finished.Add(adds)
+	z, err := s.accountSize(ctx, a, e.Name.Account, limit)
+	if err != nil {
+		return err
+	}
+	return call(z.total - z.byQueue[e.number])
 }
 
-// accountBytes returns the size of the other queues of a queue's account. Near
-// the limit it includes everything committed before the call. Far from it, it
-// may be a second old.
-func (s *Store) accountBytes(ctx context.Context, e *entry, limit int64) (others int64, err error) {
-	a := s.accounts.get(e.Name.Account, s.now())
+// accountSize returns the last size of an account if that will do, else a new one.
+func (s *Store) accountSize(ctx context.Context, a *account, name string, limit int64) (*accountSize, error) {
 	begun := a.reads.Load()
 	usable := func(z *accountSize) bool {
-		return z.read > begun || z.err == nil && z.recent(s.now()) && limit-z.total > ampleRoom
+		room := limit - z.total
+		unseen := a.admitted.Load() - z.finished
+		ample := room > ampleRoom && unseen <= room/roomShares
+		return z.read > begun || z.err == nil && z.recent(s.now()) && ample
 	}
 	if !usable(a.size.Load()) {
 		select {
 		case a.reading <- struct{}{}:
 			defer func() { <-a.reading }()
 		case <-ctx.Done():
-			return 0, ctx.Err()
+			return nil, ctx.Err()
 		}
 		if !usable(a.size.Load()) {
 			// Other callers share the result, so this caller must not cancel the
 			// read.
-			a.size.Store(s.readAccount(context.WithoutCancel(ctx), e.Name.Account, a.reads.Add(1)))
+			a.size.Store(s.readAccount(context.WithoutCancel(ctx), name, a))
 		}
 	}
 	z := a.size.Load()
-	return z.total - z.byQueue[e.number], z.err
+	return z, z.err
 }
 
-func (s *Store) readAccount(ctx context.Context, name string, read int64) *accountSize {
-	z := &accountSize{read: read, at: s.now()}
+func (s *Store) readAccount(ctx context.Context, name string, a *account) *accountSize {
+	z := &accountSize{read: a.reads.Add(1), at: s.now(), finished: a.finished.Load()}
 	z.err = s.with(ctx, func(ctx context.Context, c *conn) error {
 		z.total, z.byQueue = 0, make(map[int64]int64)
 		var number, bytes int64

@@ -27,35 +27,23 @@ func onQueue[T any](ctx context.Context, s *Store, id engine.QueueID, fn func(e 
 	return result, nil
 }
 
-// otherBytes returns what the other queues of an account hold, if it has a limit.
-func (s *Store) otherBytes(ctx context.Context, e *entry, limit int64) (int64, error) {
-	if limit == 0 {
-		return 0, nil
-	}
-	return s.accountBytes(ctx, e, limit)
-}
-
 // Send stores messages.
 func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
 	return onQueue(ctx, s, p.Queue, func(e *entry, sent *[]engine.Sent) error {
-		bytes, large := 0, false
+		bytes, adds := 0, int64(0)
 		for i := range p.Messages {
 			m := &p.Messages[i]
-			if bytes += m.Size(); m.Large != nil {
-				bytes, large = bytes-int(m.Large.Bytes), true // its pieces are stored already
+			bytes += m.Size()
+			adds += int64(m.Size())
+			if m.Large != nil {
+				bytes -= int(m.Large.Bytes) // its pieces are stored already
 			}
 		}
-		if large { // it may take more than ampleRoom
-			s.accounts.forget(e.Name.Account)
-			defer s.accounts.forget(e.Name.Account)
-		}
-		others, err := s.otherBytes(ctx, e, p.Limits.Account)
-		if err != nil {
-			return err
-		}
-		return s.submit(ctx, e, "a send", bytes, &call{
-			expect: func(w *window.Window) { w.ExpectSend(&p) },
-			run:    func(w *window.Window) (err error) { *sent, err = w.Send(p, others); return err },
+		return s.withAccountBytes(ctx, e, p.Limits.Account, adds, func(others int64) error {
+			return s.submit(ctx, e, "a send", bytes, &call{
+				expect: func(w *window.Window) { w.ExpectSend(&p) },
+				run:    func(w *window.Window) (err error) { *sent, err = w.Send(p, others); return err },
+			})
 		})
 	})
 }
@@ -173,19 +161,23 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 		if err != nil {
 			return err
 		}
-		others, err := s.otherBytes(ctx, e, p.AccountLimit)
-		if err != nil {
-			return err
+		var adds int64
+		for _, edit := range p.Edits {
+			if edit.Content != nil {
+				adds += int64(edit.Content.Size())
+			}
 		}
-		return s.transact(ctx, append(numbers, e.number), func(x *exchange) (err error) {
-			w := x.window(e.number)
-			if w == nil {
-				return errQueueNotFound()
-			}
-			if res.Edits, err = w.Edit(p, others, x.windows); err == nil && p.Record != nil {
-				res.Record, err = putRecord(x.ctx, x.conn, p.RecordAfter(res.Edits))
-			}
-			return err
+		return s.withAccountBytes(ctx, e, p.AccountLimit, adds, func(others int64) error {
+			return s.transact(ctx, append(numbers, e.number), func(x *exchange) (err error) {
+				w := x.window(e.number)
+				if w == nil {
+					return errQueueNotFound()
+				}
+				if res.Edits, err = w.Edit(p, others, x.windows); err == nil && p.Record != nil {
+					res.Record, err = putRecord(x.ctx, x.conn, p.RecordAfter(res.Edits))
+				}
+				return err
+			})
 		})
 	})
 }

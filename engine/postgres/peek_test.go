@@ -55,14 +55,17 @@ func TestPeekIsAheadOfTheRows(t *testing.T) {
 
 func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
 	t.Parallel()
-	const near, far = ampleRoom, 2 * ampleRoom
+	const near, far = ampleRoom, 400 << 20
 	b := newBackstage(t)
 	q, other := b.create("q"), b.create("other")
-	others := func(limit int64) int64 {
-		n, err := b.accountBytes(t.Context(), q, limit)
-		b.ok(err)
+	add := func(limit, bytes int64) (n int64) {
+		b.ok(b.withAccountBytes(t.Context(), q, limit, bytes, func(others int64) error {
+			n = others
+			return nil
+		}))
 		return n
 	}
+	others := func(limit int64) int64 { return add(limit, 1) }
 	b.fill(q, 5, nil)
 	b.fill(other, 1, nil)
 	one := others(far)
@@ -74,5 +77,10 @@ func TestAccountBytesAreExactNearTheLimit(t *testing.T) {
 	b.time.Advance(time.Second)
 	if got := others(far); got != 3*one {
 		t.Errorf("got %d a second later, want %d", got, 3*one)
+	}
+	b.fill(other, 1, nil)
+	const most = far / roomShares * 2 / 3
+	if first, second := add(far, most), add(far, most); first != 3*one || second != 4*one {
+		t.Errorf("got %d within this node's share of the room and %d beyond it, want %d and %d", first, second, 3*one, 4*one)
 	}
 }

@@ -112,14 +112,14 @@ func (s *Store) checkRoom(ctx context.Context, e *entry, p *engine.PutPieceParam
 	if u.Next != p.Index {
 		return errNotNext()
 	}
-	var others int64
+	var left int64 // of the account's limit beside its uploads; zero for no limit
 	if p.Limits.Account > 0 {
-		if others, err = s.accountBytes(ctx, e, p.Limits.Account-u.InAccount); err != nil {
-			return err
-		}
+		left = max(1, p.Limits.Account-u.InAccount)
 	}
 	size := *u.Messages + int64(len(p.Data))
-	return p.Limits.Check(size+u.Uploads, size+u.InAccount+others)
+	return s.withAccountBytes(ctx, e, left, int64(len(p.Data)), func(others int64) error {
+		return p.Limits.Check(size+u.Uploads, size+u.InAccount+others)
+	})
 }
 
 // DropUpload ends an upload.
