@@ -280,6 +280,23 @@ func TestZeroTimeoutUsesUpNoReceiveOfOtherMessages(t *testing.T) {
 	})
 }
 
+func TestZeroTimeoutCountsOnlyWhatGoesOut(t *testing.T) {
+	t.Parallel()
+	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
+		b.mustStream(strings.Repeat("a", piece+1))
+		b.mustStream(strings.Repeat("b", piece+1))
+		res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Visibility: new(time.Duration)})
+		if err != nil || len(res.Messages) != 1 {
+			t.Fatalf("got %d messages, %v; want 1", len(res.Messages), err)
+		}
+		for _, want := range []int{2, 1} {
+			if d := b.take(); d.Receives != want {
+				t.Errorf("%.1s was received %d times, want %d", d.Body, d.Receives, want)
+			}
+		}
+	})
+}
+
 func TestDamagedBodyIsAnError(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("x", piece+9)

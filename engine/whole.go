@@ -45,7 +45,8 @@ type Carrier struct {
 }
 
 // mostToClaim lowers a receive's Max if releasing part of it would do harm: an attempt could
-// not be repeated, and a timeout of zero would make dead letters of messages that nobody got.
+// not be repeated, and with a timeout of zero another receive could, until the release, make
+// dead letters of messages that nobody got.
 func (g Grant) mostToClaim(p *ReceiveParams) int {
 	hidden := g.VisibilityTimeout
 	if p.Visibility != nil {
@@ -84,14 +85,32 @@ func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResul
 		break
 	}
 	if len(rest) > 0 {
-		// If the release fails, the messages return when their timeout expires.
-		_ = e.release(context.WithoutCancel(ctx), p.Queue, rest)
+		e.releaseSurplus(context.WithoutCancel(ctx), p.Queue, rest)
 		clear(rest)
 	}
 	if res.Messages, res.More = all[:n], res.More || n < len(all); n > 0 || err == nil {
 		return res, nil
 	}
 	return ReceiveResult{}, err
+}
+
+// releaseSurplus undoes the receive of messages that do not go out. A store releases only
+// what is in flight, so those with a timeout of zero, or nearly over, are hidden first. If
+// either step fails, the messages return when their timeout expires.
+func (e *Engine) releaseSurplus(ctx context.Context, queue QueueID, surplus []Delivery) {
+	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
+	defer cancel()
+	hide := ChangeVisibilityParams{Queue: queue}
+	soon := e.clock.Now().Add(releaseTimeout)
+	for _, d := range surplus {
+		if d.Deadline.Before(soon) {
+			hide.Changes = append(hide.Changes, Change{Ref: d.Ref, Timeout: releaseTimeout})
+		}
+	}
+	if len(hide.Changes) > 0 {
+		_, _ = e.store.ChangeVisibility(ctx, hide)
+	}
+	_ = e.release(ctx, queue, surplus)
 }
 
 // wholeBytes returns how much of the delivery's body is read for a receiver.
