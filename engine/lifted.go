@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // The queue tags that lift AWS's limits. They are tags because every SDK and deployment
@@ -54,6 +55,21 @@ func (t *limitTag) of(tags map[string]string) int64 {
 	return 0
 }
 
+// misspelledAs reports whether a key differs from the tag's only in case and punctuation.
+func (t *limitTag) misspelledAs(key string) bool {
+	return key != t.key && letters(key) == letters(t.key)
+}
+
+// letters returns the letters and digits of a text, in lower case.
+func letters(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, text)
+}
+
 // MaxSize returns the largest [Message.Size] that the queue takes; zero for no limit.
 func (q *Queue) MaxSize() int64 { return cmp.Or(maxSizeTag.of(q.Tags), int64(q.MaxMessageBytes)) }
 
@@ -74,6 +90,11 @@ func (q *Queue) DedupWindow() time.Duration {
 // Tags that stay are not checked: they may be older than their meaning.
 func (q *Queue) CheckLimits(old map[string]string) error {
 	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag} {
+		for key := range q.Tags {
+			if _, had := old[key]; !had && t.misspelledAs(key) {
+				return invalidLimit("The tag %s would have no effect. Name it %s.", key, t.key)
+			}
+		}
 		if was, had := old[t.key]; had && was == q.Tags[t.key] {
 			continue
 		}

@@ -64,3 +64,16 @@ func FuzzLimitTags(f *testing.F) {
 		}
 	})
 }
+
+func TestMisspelledLimitTagIsRefused(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[string]bool{"queues:maxsize": true, "Queues:Max_Delay": true, "queues/dedupWindow": true, "queues:owner": false, "max-size": false} {
+		q := &engine.Queue{Tags: map[string]string{key: "3600"}}
+		if err := q.CheckLimits(nil); engine.HasCode(err, engine.InvalidLimit) != want {
+			t.Errorf("%s: got %v, want refused: %v", key, err, want)
+		}
+		if err := q.CheckLimits(q.Tags); err != nil {
+			t.Errorf("%s, which the queue had before: %v", key, err)
+		}
+	}
+}
