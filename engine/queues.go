@@ -25,6 +25,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 		if err := e.CheckRedrive(ctx, p.Name, p.Kind, r.Target); err != nil {
 			return CreateQueueResult{}, err
 		}
+		p.Requires = r.Target
 	}
 	// The name outlives the request, and must not keep its memory.
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
@@ -83,7 +84,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	// The store cannot look up the target while it changes the queue.
 	var checked, target QueueName
 	for {
-		_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Change: func(q *Queue) error {
+		_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: checked, Change: func(q *Queue) error {
 			var before QueueName
 			if q.Redrive != nil {
 				before = q.Redrive.Target
@@ -121,24 +122,32 @@ func (g Grant) Delete(ctx context.Context) error {
 	if err := g.permits(ActionDelete); err != nil {
 		return err
 	}
-	err := g.engine.store.DeleteQueue(ctx, DeleteQueueParams{Queue: g.ID})
+	return g.delete(ctx, DeleteQueueParams{Queue: g.ID})
+}
+
+func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
+	err := g.engine.store.DeleteQueue(ctx, p)
 	g.engine.sweeper.kick()
 	return err
 }
 
 // DeleteUnused is [Grant.Delete], unless the redrive of another queue names this one.
-// Then it deletes nothing and returns such queues, 100 at most. A redrive that is set at
-// the same moment may still lose its target; its messages then stay where they are.
+// Then it deletes nothing and returns such queues, 100 at most.
 func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
 	if err := g.permits(ActionDelete); err != nil {
 		return nil, err
 	}
-	page, err := g.engine.store.ListSources(ctx, ListSourcesParams{Target: g.Name, Limit: 100})
-	sources = slices.DeleteFunc(page.Queues, func(q *Queue) bool { return q.ID == g.ID })
-	if err != nil || len(sources) > 0 {
-		return sources, err
+	for {
+		page, err := g.engine.store.ListSources(ctx, ListSourcesParams{Target: g.Name, Limit: 100})
+		sources = slices.DeleteFunc(page.Queues, func(q *Queue) bool { return q.ID == g.ID })
+		if err != nil || len(sources) > 0 {
+			return sources, err
+		}
+		// The store refuses if a redrive was set since the list.
+		if err := g.delete(ctx, DeleteQueueParams{Queue: g.ID, IfUnused: true}); !errors.Is(err, ErrQueueInUse) {
+			return nil, err
+		}
 	}
-	return nil, g.Delete(ctx)
 }
 
 // Purge removes all messages of the queue; errors as for [Store].

@@ -287,6 +287,9 @@ type CreateQueueParams struct {
 	MaxQueues int
 	// MaxInNamespace is the same for the queue's namespace alone.
 	MaxInNamespace int
+	// Requires names a queue that must exist when the new one is made; else the call
+	// returns NoTarget. Zero for none.
+	Requires QueueName
 	// Rival is another name in the namespace, empty for none. A queue that has it is
 	// found as if it had Name.
 	Rival string
@@ -349,11 +352,31 @@ type UpdateQueueParams struct {
 	Change func(*Queue) error
 	// Touch sets Modified to the time of the commit.
 	Touch bool
+	// Requires names a queue that must exist at the commit; else the call returns
+	// NoTarget. Zero for none.
+	Requires QueueName
 }
 
 // DeleteQueueParams name the queue to delete.
 type DeleteQueueParams struct {
 	Queue QueueID
+	// IfUnused refuses with [ErrQueueInUse] while the redrive of another queue in its
+	// namespace names this one.
+	IfUnused bool
+}
+
+// A store's errors for changes that would leave a redrive without its target.
+var (
+	// ErrQueueInUse is for [DeleteQueueParams].IfUnused.
+	ErrQueueInUse error = &Error{Code: TargetRefuses, Text: "the queue is the target of another queue's redrive"}
+	// ErrNoTarget is for the queue that a creation or an update requires.
+	ErrNoTarget error = &Error{Code: NoTarget, Text: "the redrive's target does not exist"}
+)
+
+// IsSourceOf reports whether q sends its dead letters to target, another queue in its
+// namespace.
+func (q *Queue) IsSourceOf(target *Queue) bool {
+	return q.ID != target.ID && q.Name.Namespace == target.Name.Namespace && q.Redrive != nil && q.Redrive.Target == target.Name
 }
 
 // PurgeQueueParams name the queue to purge.

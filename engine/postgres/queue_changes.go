@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -35,6 +36,9 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	var updated *engine.Queue
 	var refusal error
 	err := s.changeQueue(ctx, p.Queue, s.transact, func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+		if s.lacks(p.Requires) {
+			return nil, engine.ErrNoTarget
+		}
 		edited := *w.Queue
 		edited.Settings, edited.Tags = edited.Settings.Clone(), maps.Clone(edited.Tags)
 		// This is the caller's error. It must not be classified as a database
@@ -64,6 +68,11 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 // DeleteQueue removes the queue and all its messages.
 func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
 	drop := func(x *exchange, w *window.Window, revision int64) (*entry, error) {
+		if p.IfUnused {
+			if err := x.checkUnused(w.Queue); err != nil {
+				return nil, err
+			}
+		}
 		x.drop(w.Number)
 		x.last.Queue(deleteQueueSQL, w.Number)
 		x.last.Queue(trimDroppedSQL, w.Now-droppedMemory.Milliseconds())
@@ -73,6 +82,17 @@ func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 	err := s.changeQueue(ctx, p.Queue, s.transact, drop)
 	if errors.Is(err, window.ErrState) {
 		return s.changeQueue(ctx, p.Queue, s.transactDamaged, drop)
+	}
+	return err
+}
+
+// checkUnused returns ErrQueueInUse if a queue has a source. The caller has locked the catalog.
+func (x *exchange) checkUnused(q *engine.Queue) error {
+	// One of two may be the queue itself.
+	rows, _ := x.conn.Query(x.ctx, listSourcesSQL, q.Name.Account, q.Name.Region, q.Name.Name, "", 2) // the rows have the error
+	sources, err := pgx.CollectRows(rows, x.s.registry.scan)
+	if slices.ContainsFunc(sources, func(e *entry) bool { return e.IsSourceOf(q) }) {
+		return engine.ErrQueueInUse
 	}
 	return err
 }

@@ -40,6 +40,11 @@ func (s *Store) lockCatalog(b *pgx.Batch, revision *int64) {
 	})
 }
 
+// lacks reports whether a required queue is missing. The caller has locked the catalog.
+func (s *Store) lacks(required engine.QueueName) bool {
+	return required != (engine.QueueName{}) && s.registry.knownName(required) == nil
+}
+
 // putQueue adds the statement that stores a new or changed queue.
 func putQueue(b *pgx.Batch, e *entry) error {
 	settings, tags, err := codec.EncodeSettings(e.Queue)
@@ -75,6 +80,9 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 			write.Queue("rollback")
 			confirm(&write)
 			return engine.CreateQueueResult{Queue: e.Queue}, c.commit(ctx, &write)
+		}
+		if s.lacks(p.Requires) {
+			return r, engine.ErrNoTarget
 		}
 		now := time.UnixMilli(max(s.now(), s.clock.opened)).UTC()
 		if dropped != nil && max(0, now.UnixMilli()-*dropped) < p.Cooldown.Milliseconds() {

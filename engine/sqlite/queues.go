@@ -45,6 +45,9 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 			r = engine.CreateQueueResult{Queue: q.snapshot}
 			return nil
 		}
+		if t.w.lacks(p.Requires) {
+			return engine.ErrNoTarget
+		}
 		// A copy for each run: a snapshot is never changed.
 		snapshot := *made
 		snapshot.Created, snapshot.Modified = fromMS(t.now), fromMS(t.now)
@@ -116,8 +119,25 @@ func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 		if err != nil {
 			return err
 		}
+		if p.IfUnused && t.w.hasSourceOf(q.snapshot) {
+			return engine.ErrQueueInUse
+		}
 		return q.delete(t)
 	}})
+}
+
+// lacks reports whether a required queue is missing.
+func (w *writer) lacks(required engine.QueueName) bool {
+	return required != (engine.QueueName{}) && w.byName[required] == nil
+}
+
+func (w *writer) hasSourceOf(target *engine.Queue) bool {
+	for _, q := range w.byID {
+		if q.snapshot.IsSourceOf(target) {
+			return true
+		}
+	}
+	return false
 }
 
 func (q *queue) delete(t *tx) error {

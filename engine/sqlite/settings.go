@@ -22,6 +22,9 @@ func (s *Store) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 		if err != nil {
 			return err
 		}
+		if t.w.lacks(p.Requires) {
+			return engine.ErrNoTarget
+		}
 		updated, err = q.update(t, p)
 		return err
 	}})

@@ -23,6 +23,9 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	if q := cmp.Or(m.named(p.Name), m.named(p.RivalName())); q != nil {
 		return engine.CreateQueueResult{Queue: copyQueue(q.Queue)}, nil
 	}
+	if m.lacks(p.Requires) {
+		return engine.CreateQueueResult{}, engine.ErrNoTarget
+	}
 	if at, ok := m.world.deleted[p.Name]; ok && now.Sub(at) < p.Cooldown {
 		return engine.CreateQueueResult{}, &engine.Error{Code: engine.QueueDeletedRecently, Text: "the name is blocked", RetryAfter: p.Cooldown - now.Sub(at)}
 	}
@@ -65,6 +68,11 @@ func (m *Model) named(name engine.QueueName) *modelQueue {
 		}
 	}
 	return nil
+}
+
+// lacks reports whether a required queue is missing.
+func (m *Model) lacks(required engine.QueueName) bool {
+	return required != (engine.QueueName{}) && m.named(required) == nil
 }
 
 // FindQueue returns the queue that has the name.
@@ -141,6 +149,9 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	if err != nil {
 		return nil, err
 	}
+	if m.lacks(p.Requires) {
+		return nil, engine.ErrNoTarget
+	}
 	changed := copyQueue(q.Queue)
 	if err := p.Change(changed); err != nil {
 		return nil, err
@@ -170,6 +181,11 @@ func (m *Model) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 	q, now, err := m.queue(ctx, p.Queue)
 	if err != nil {
 		return err
+	}
+	for _, other := range m.world.queues {
+		if p.IfUnused && other.IsSourceOf(q.Queue) {
+			return engine.ErrQueueInUse
+		}
 	}
 	delete(m.world.queues, q.ID)
 	m.world.moves = slices.DeleteFunc(m.world.moves, func(t *modelMove) bool { return t.queue == q.ID })

@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -22,6 +23,30 @@ func testDelete(t testing.TB, e *env) {
 	e.drain()
 	e.ack(other, engine.StaleFails, refsOf(held), int(engine.InvalidReceipt))
 	e.expect(other, "x")
+}
+
+// testDeleteUnused puts a redrive and the deletion of its target in both orders.
+func testDeleteUnused(t testing.TB, e *env) {
+	q, dead := e.deadly("q", "dead")
+	e.setRedrive(dead, "dead", 1)
+	unused := engine.DeleteQueueParams{Queue: dead.ID, IfUnused: true}
+	if err := e.store.DeleteQueue(t.Context(), unused); !errors.Is(err, engine.ErrQueueInUse) {
+		t.Fatalf("deleting a target gave %v, want %v", err, engine.ErrQueueInUse)
+	}
+	update := engine.UpdateQueueParams{Queue: q.ID, Requires: dead.Name, Change: func(q *engine.Queue) error {
+		q.Redrive = nil
+		return nil
+	}}
+	if _, err := e.store.UpdateQueue(t.Context(), update); err != nil {
+		t.Fatalf("an update that requires a queue that exists: %v", err)
+	}
+	if err := e.store.DeleteQueue(t.Context(), unused); err != nil {
+		t.Fatalf("deleting a queue that is only its own target: %v", err)
+	}
+	_, err := e.store.UpdateQueue(t.Context(), update)
+	e.wantCode("UpdateQueue", err, engine.NoTarget)
+	_, err = e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("new"), Settings: defaults(), Requires: dead.Name})
+	e.wantCode("CreateQueue", err, engine.NoTarget)
 }
 
 // queueCalls are all calls that take the id of a queue.

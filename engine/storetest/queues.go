@@ -23,6 +23,7 @@ func queueTests() []test {
 		{"UnknownName", testUnknownName},
 		{"Identity", testIdentity},
 		{"Delete", testDelete},
+		{"DeleteIfUnused", testDeleteUnused},
 		{"CallsOnADeletedQueue", testCallsOnDeleted},
 		{"DeleteCooldown", testDeleteCooldown},
 		{"CooldownDoesNotHideTheQueueOfToday", testCooldownExisting},
