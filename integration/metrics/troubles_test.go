@@ -136,6 +136,7 @@ var troubles = map[string]trouble{
 		s.await(`code="group_stopped"`, time.Second/4)
 	}},
 	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *server) { s.abandon("orders") }},
+	"QueueDamaged":   {alerts: []string{"QueueDamaged"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="damaged"}`: 1}},
 	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
 	"KeysRefused":    {alerts: []string{"QueuesEncryptionKeysRefused"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
 	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},

@@ -122,6 +122,14 @@ groups:
   # notice at a time: the worst.
   - name: queues-notices
     rules:
+      - alert: QueueDamaged
+        expr: queues_notice{code="damaged"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.queue }} is damaged, and calls on it fail."
+          description: "Run queues check. If it finds nothing else, delete the queue and create it again."
+
       - alert: QueueFull
         expr: queues_notice{code="full"}
         for: 1m
