@@ -32,6 +32,7 @@ var moveFailures = map[engine.MoveFailure]string{
 	engine.NoFailure:     "",
 	engine.TargetGone:    protocol.QueueDoesNotExist.QueryCode,
 	engine.SourceUnknown: "CouldNotDetermineMessageSource",
+	engine.TooLarge:      protocol.InvalidParameterValue.QueryCode, // as a send of that message gets
 }
 
 // openARN opens the queue that an ARN member names. A queue in another region, or in an

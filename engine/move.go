@@ -36,7 +36,16 @@ const (
 	TargetGone
 	// SourceUnknown: a message should return to its source queue but has none.
 	SourceUnknown
+	// TooLarge: a message's body does not fit its target; see [Queue.TakesMoved].
+	TooLarge
 )
+
+// TakesMoved reports whether a move task may bring the queue a message with that large
+// body, nil for none. Other messages move whatever their size: SQS could have sent them,
+// and a store cannot measure them once they are encrypted.
+func (q *Queue) TakesMoved(body *LargeBody) bool {
+	return body == nil || q.MaxSize() == 0 || body.Bytes <= q.MaxSize()
+}
 
 // MoveTask is a snapshot of a task that moves messages between queues.
 type MoveTask struct {

@@ -213,7 +213,7 @@ type Store interface {
 	// is a new one: new id, sequence and send time, no receives, no source, hidden
 	// for the delay of its new queue; on a FIFO queue it keeps its group and has
 	// its new id as deduplication id. A task ends when no message from before its
-	// start is left that may move.
+	// start is left that may move, or fails at the first that cannot; see [MoveFailure].
 	Move(ctx context.Context) (SweepResult, error)
 
 	// Sweep does one bounded step of background work: promotes due messages,

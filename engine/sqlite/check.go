@@ -103,7 +103,7 @@ var rules = []rule{
 	{"a move task without its source", `SELECT 'task ' || number FROM moves WHERE source NOT IN (SELECT number FROM queues)`},
 	{"too many move tasks", `SELECT 'queue ' || source FROM moves GROUP BY source HAVING sum(status < 2) > 1 OR count(*) > 10`},
 	{"a move task that cannot be", `SELECT 'task ' || m.number FROM moves AS m JOIN queue_state AS o ON o.number = 0
-		WHERE m.status NOT BETWEEN 0 AND 4 OR m.failure NOT BETWEEN 0 AND 2 OR (m.status = 3) <> (m.failure > 0)
+		WHERE m.status NOT BETWEEN 0 AND 4 OR m.failure NOT BETWEEN 0 AND 3 OR (m.status = 3) <> (m.failure > 0)
 		OR m.moved < 0 OR m.to_move < 0 OR m.boundary >= o.cursor OR m.started > o.cut
 		OR (m.target_name IS NULL AND coalesce(m.target_account, m.target_region) IS NOT NULL)`},
 	{"minutes without their queue", `SELECT DISTINCT 'queue ' || (slot / 64) FROM minutes WHERE slot / 64 NOT IN (SELECT number FROM queues)`},

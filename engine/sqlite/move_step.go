@@ -152,6 +152,9 @@ func (m *moveTask) copyMessage(t *tx, q *queue, c candidate) (engine.MoveFailure
 	if target == nil {
 		return engine.TargetGone, nil
 	}
+	if _, large := codec.DecodeHead(meta); !target.snapshot.TakesMoved(large) {
+		return engine.TooLarge, nil
+	}
 	if _, err := t.queue(target.snapshot.ID); err != nil {
 		return engine.NoFailure, err
 	}

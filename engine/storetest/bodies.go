@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -87,6 +88,16 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	e.delete(q)
 	e.release(dead, e.expectBody(dead, "a", n.Large).Ref)
 
+	refused := e.startMove(dead, last, 0)
+	e.moveAll()
+	e.wantTask(dead, refused, engine.MoveFailed, engine.TooLarge, 0)
+	lift := engine.UpdateQueueParams{Queue: last.ID, Change: func(q *engine.Queue) error {
+		q.Tags = map[string]string{engine.TagMaxSize: strconv.FormatInt(n.Large.Bytes, 10)}
+		return nil
+	}}
+	if _, err := e.store.UpdateQueue(t.Context(), lift); err != nil {
+		t.Fatal(err)
+	}
 	e.startMove(dead, last, 0)
 	e.moveAll()
 	if here, there := e.stats(dead).Bytes, e.stats(last).Bytes; here != 0 || there < n.Large.Bytes {

@@ -242,6 +242,11 @@ func (m *Model) destination(t *modelMove, q *modelQueue, msg *modelMessage) *mod
 		t.Status, t.Failure = engine.MoveFailed, engine.TargetGone
 		return nil
 	}
+	if !target.TakesMoved(msg.Large) {
+		t.Status = engine.MoveFailed
+		t.Failure = engine.TooLarge
+		return nil
+	}
 	return target
 }
 

@@ -27,11 +27,15 @@ func (w *walk) settings(kind engine.Kind) engine.Settings {
 	}
 }
 
-// tags makes the tags of a queue, now and then with a deduplication window.
+// tags makes the tags of a queue, now and then with a deduplication window. Most queues
+// take large bodies from move tasks.
 func (w *walk) tags(key string) map[string]string {
 	tags := map[string]string{key: fmt.Sprint(w.step)}
 	if w.chance(2) {
 		tags[engine.TagDedupWindow] = pick(w, "1s", "1m", "1h")
+	}
+	if w.step%4 != 3 {
+		tags[engine.TagMaxSize] = "2GiB"
 	}
 	return tags
 }

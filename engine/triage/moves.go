@@ -21,6 +21,7 @@ var (
 	moveFailures = map[engine.MoveFailure]string{
 		engine.TargetGone:    "A queue that messages were to go to is gone.",
 		engine.SourceUnknown: "A message was sent here directly, so there is no queue to go back to.",
+		engine.TooLarge:      "A message is larger than the queue that it was to go to allows. Raise that queue's tag " + engine.TagMaxSize + ".",
 	}
 )
 

@@ -534,7 +534,7 @@ components:
         maxMessagesPerSecond: {type: integer}
         moved: {type: integer}
         toMove: {type: integer}
-        failureReason: {type: string, enum: [destination_gone, source_unknown]}
+        failureReason: {type: string, enum: [destination_gone, source_unknown, message_too_large]}
         startedAt: {type: string, format: date-time}
     RedriveList:
       type: object

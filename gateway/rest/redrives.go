@@ -31,7 +31,9 @@ var (
 		engine.MoveRunning: "running", engine.MoveCancelling: "cancelling", engine.MoveCompleted: "completed",
 		engine.MoveFailed: "failed", engine.MoveCancelled: "cancelled",
 	}
-	redriveFailures = map[engine.MoveFailure]string{engine.TargetGone: "destination_gone", engine.SourceUnknown: "source_unknown"}
+	redriveFailures = map[engine.MoveFailure]string{
+		engine.TargetGone: "destination_gone", engine.SourceUnknown: "source_unknown", engine.TooLarge: "message_too_large",
+	}
 )
 
 func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {

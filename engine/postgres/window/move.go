@@ -144,6 +144,9 @@ func (w *Window) Move(lastID int64, target *engine.QueueName, most int) (moved i
 		if to == nil {
 			return i, true, engine.TargetGone
 		}
+		if !to.Queue.TakesMoved(m.Large) {
+			return i, true, engine.TooLarge
+		}
 		if to != last {
 			w.loadMoving(to, messages[i:])
 		}
