@@ -202,6 +202,7 @@ func (w *walk) id() (id engine.MessageID) {
 // finish makes everything visible and receives it.
 func (w *walk) finish() {
 	w.lost = nil
+	clear(w.parked) // as when keys come back during the walk
 	w.drainMoves()
 	w.e.clock.Advance(13 * time.Hour)
 	w.drainMoves()
