@@ -148,8 +148,7 @@ type Store interface {
 	// next receive, which makes them stale.
 	Release(ctx context.Context, queue QueueID, refs []Ref) error
 	// Acknowledge removes received messages. The result has one entry for each
-	// reference: nil when the message was removed by this call or, under
-	// StaleIgnored, left to its newer holder; else an *Error with
+	// reference: nil when the message was removed by this call; else an *Error with
 	// InvalidReceipt (another queue's or malformed), MessageGone, StaleReceipt,
 	// or ExpiredReceipt.
 	Acknowledge(ctx context.Context, p AcknowledgeParams) ([]error, error)
@@ -214,7 +213,7 @@ type Store interface {
 	// is a new one: new id, sequence and send time, no receives, no source, hidden
 	// for the delay of its new queue; on a FIFO queue it keeps its group and has
 	// its new id as deduplication id. A task ends when no message from before its
-	// start is left that may move.
+	// start is left that may move, or fails at the first that cannot; see [MoveFailure].
 	Move(ctx context.Context) (SweepResult, error)
 
 	// Sweep does one bounded step of background work: promotes due messages,
@@ -288,6 +287,9 @@ type CreateQueueParams struct {
 	MaxQueues int
 	// MaxInNamespace is the same for the queue's namespace alone.
 	MaxInNamespace int
+	// Requires names a queue that must exist when the new one is made; else the call
+	// returns NoTarget. Zero for none.
+	Requires QueueName
 	// Rival is another name in the namespace, empty for none. A queue that has it is
 	// found as if it had Name.
 	Rival string
@@ -350,11 +352,31 @@ type UpdateQueueParams struct {
 	Change func(*Queue) error
 	// Touch sets Modified to the time of the commit.
 	Touch bool
+	// Requires names a queue that must exist at the commit; else the call returns
+	// NoTarget. Zero for none.
+	Requires QueueName
 }
 
 // DeleteQueueParams name the queue to delete.
 type DeleteQueueParams struct {
 	Queue QueueID
+	// IfUnused refuses with [ErrQueueInUse] while the redrive of another queue in its
+	// namespace names this one.
+	IfUnused bool
+}
+
+// A store's errors for changes that would leave a redrive without its target.
+var (
+	// ErrQueueInUse is for [DeleteQueueParams].IfUnused.
+	ErrQueueInUse error = &Error{Code: TargetRefuses, Text: "the queue is the target of another queue's redrive"}
+	// ErrNoTarget is for the queue that a creation or an update requires.
+	ErrNoTarget error = &Error{Code: NoTarget, Text: "the redrive's target does not exist"}
+)
+
+// IsSourceOf reports whether q sends its dead letters to target, another queue in its
+// namespace.
+func (q *Queue) IsSourceOf(target *Queue) bool {
+	return q.ID != target.ID && q.Name.Namespace == target.Name.Namespace && q.Redrive != nil && q.Redrive.Target == target.Name
 }
 
 // PurgeQueueParams name the queue to purge.
@@ -454,8 +476,9 @@ type StaleRule uint8
 const (
 	// StaleFails refuses with StaleReceipt.
 	StaleFails StaleRule = iota
-	// StaleIgnored does nothing and succeeds.
-	StaleIgnored
+	// StaleFailsInFlight is StaleFails while the message is in flight, and StaleActs
+	// while no receive holds it.
+	StaleFailsInFlight
 	// StaleActs treats the message as if the reference were the latest.
 	StaleActs
 )

@@ -218,3 +218,11 @@ func TestAConsumerOfAFailingQueueHasANotice(t *testing.T) {
 		t.Errorf("got %v for a consumer whose deliveries succeed, want none", got)
 	}
 }
+
+func TestDamageComesFirstEvenOnHold(t *testing.T) {
+	t.Parallel()
+	n := Judge(Queue{Damaged: true, OnHold: true}, now)
+	if n == nil || n.Code != Damaged || n.Rank() >= (&Notice{Code: Full}).Rank() {
+		t.Errorf("got %+v, want the notice %s, ranked before %s", n, Damaged, Full)
+	}
+}

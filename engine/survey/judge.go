@@ -28,6 +28,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 		Letters: q.knownLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired, AbsenceDismissed: q.Queue.Dismissed.NobodyReceives,
 	}
+	f.Damaged = q.Damaged
 	q.keys = s.keysOf(q.Queue)
 	if lacking := s.lacking(); lacking != q.lacking {
 		// The finding stays until the next probe. Otherwise each reload would hide the notice.

@@ -866,7 +866,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties:
-        code: {type: string, enum: [store, holdup, queues_file, test_bench, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
+        code: {type: string, enum: [store, holdup, queues_file, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, failing, nobody_receives, group_blocked, in_flight_limit, too_slow, filter_deletes, dead_letters, expired]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID or /q/NAME/c/CONSUMER, without `in`."}
@@ -1264,7 +1264,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         missed: {type: integer, description: Sends omitted because they arrived too fast.}
-        gap: {type: boolean, description: "The cursor was too old, another node's or from before a restart, so an unknown number was missed."}
+        gap: {type: boolean, description: "The cursor was too old, new to this node or from before a restart, so an unknown number was missed."}
         other_nodes: {type: integer, description: How many other nodes serve. Sends through them are not reported.}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
