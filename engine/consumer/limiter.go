@@ -61,7 +61,8 @@ type streak struct {
 
 // messageFailures holds what the store does not know of a message.
 type messageFailures struct {
-	// batches counts the failed batches that it shared with others.
+	// batches counts its batches that failed as a whole. Those in which it was alone count too:
+	// its wait is long by then, and would be longer if it failed beside a bad message.
 	batches int32
 	// uncounted is the number of its failures that cost no receive.
 	uncounted int32
@@ -130,7 +131,7 @@ func (l *limiter) failed(s *Settings, batch []engine.Delivery, res *Result, roun
 		return
 	}
 	reached := res.Kind != Unreached
-	if reached && res.Kind != Answered && len(batch) > 1 {
+	if reached && res.Kind != Answered {
 		for i := range batch {
 			l.track(batch[i].ID, func(m *messageFailures) { m.batches++ })
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"time"
 
 	"queues/engine"
@@ -80,24 +81,28 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 	return paused, nil
 }
 
-// ResumeRestored resumes the consumers that are paused with ReasonRestored, and returns how
-// many it resumed. After an error it can be called again.
-func (r *Registry) ResumeRestored(ctx context.Context) (resumed int, err error) {
+// ResumeRestored resumes the consumers that are paused with ReasonRestored. It returns how
+// many it resumed, and how many stay paused because this node cannot run them. After an
+// error it can be called again.
+func (r *Registry) ResumeRestored(ctx context.Context) (resumed, left int, err error) {
 	if err := r.Refresh(ctx); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	for _, c := range r.List() {
-		if c.Reason != ReasonRestored {
+	r.mu.Lock()
+	states := maps.Clone(r.states)
+	r.mu.Unlock()
+	for id, s := range states {
+		if s.Reason != ReasonRestored {
 			continue
 		}
-		err := r.Resume(ctx, c.ID)
-		if errors.Is(err, ErrNotFound) {
-			continue // it was deleted meanwhile
+		switch err := r.Resume(ctx, id); {
+		case errors.Is(err, ErrNotFound):
+			left++
+		case err != nil:
+			return resumed, left, err
+		default:
+			resumed++
 		}
-		if err != nil {
-			return resumed, err
-		}
-		resumed++
 	}
-	return resumed, nil
+	return resumed, left, nil
 }

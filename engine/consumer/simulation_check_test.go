@@ -171,7 +171,7 @@ func (o outcome) backlogTime() time.Duration { return time.Duration(o.backlog) *
 // it, and the failing messages of its own group.
 func (o outcome) checkSpeed() {
 	// A message waits 5 s for its batch, and so do its two retries beside a failing one.
-	usual := 25*time.Second + o.backlogTime()
+	usual := 25 * time.Second
 	var recovered time.Duration
 	if o.outages > 0 || o.flaky {
 		recovered = o.troubleEnd() + recoveryTime
@@ -179,7 +179,7 @@ func (o outcome) checkSpeed() {
 	// A run of bad messages looks like an outage, and is passed at one a second.
 	usual += time.Duration(o.bad) * simulatedReceives * max(time.Second, o.latency)
 	groupFree := map[string]time.Duration{}
-	for _, m := range o.messages {
+	for i, m := range o.messages {
 		if len(m.tries) == 0 {
 			continue
 		}
@@ -187,9 +187,21 @@ func (o outcome) checkSpeed() {
 		if failing && o.kind == engine.FIFO {
 			groupFree[m.group] = m.end()
 		}
-		if !failing && m.done > max(m.sent, recovered, groupFree[m.group])+usual {
+		free := max(m.sent, recovered, groupFree[m.group])
+		if !failing && m.done > free+usual+o.timeForThoseAhead(i, free) {
 			o.fail(m, "was held up")
 			return
 		}
 	}
+}
+
+// timeForThoseAhead is how long the messages take that were sent before the ith, or with
+// it, and still wait at a given time.
+func (o outcome) timeForThoseAhead(i int, at time.Duration) (sum time.Duration) {
+	for _, m := range o.messages {
+		if m.sent <= o.messages[i].sent && m.done > at {
+			sum += o.latency
+		}
+	}
+	return sum
 }

@@ -39,6 +39,23 @@ func FuzzStoredState(f *testing.F) {
 	})
 }
 
+func TestResumeRestoredLeavesOtherPausesAndCountsWhatItCannotRun(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.put(consumer.Spec{ID: "by hand", Queue: named("dead")}, accept)
+		r.ok(r.Pause(r.t.Context(), "by hand"))
+		r.consume(consumer.Settings{}, accept)
+		r.equal("paused", must(consumer.PauseRestored(r.t.Context(), r.store, []string{"q", "by hand", "unreadable"}, time.Now())), 2)
+		r.ok(r.Refresh(r.t.Context()))
+		r.is(consumer.Paused, consumer.ReasonRestored)
+		resumed, left, err := r.ResumeRestored(r.t.Context())
+		r.ok(err)
+		r.equal("resumed and left", []int{resumed, left}, []int{1, 1})
+		r.is(consumer.Active, "")
+		other, _ := r.Status("by hand")
+		r.equal("the other state", other.State, consumer.Paused)
+	})
+}
+
 func TestUnreadableStatePauses(t *testing.T) {
 	for _, value := range []string{`{`, `{"state":"draining"}`} {
 		run(t, setup{}, func(r *rig) {

@@ -87,14 +87,15 @@ func (d *delivery) effect() string {
 
 func (d *delivery) retry() string {
 	text := "again"
-	if d.Retried == 1 && d.MaxReceives > 0 && d.Receives >= d.MaxReceives {
+	atLimit := d.MaxReceives > 0 && d.Receives >= d.MaxReceives
+	if atLimit && d.Retried == 1 && d.DeadLettered+d.Stopped == 0 {
 		text = "a dead letter"
 	}
 	if d.RetryIn > 0 {
 		text += " in " + seconds(d.RetryIn)
 	}
 	switch {
-	case d.Receives == 0:
+	case d.Receives == 0 || d.DeadLettered+d.Stopped > 0: // the count may be that of those
 		return text
 	case d.MaxReceives == 0:
 		return fmt.Sprintf("%s (receive %d)", text, d.Receives)

@@ -84,11 +84,14 @@ func (c *Resume) run(ctx context.Context, s *session) error {
 }
 
 func resumeRestored(ctx context.Context, s *session) error {
-	var got kept[struct{ Resumed int64 }]
+	var got kept[struct{ Resumed, Left int64 }]
 	if err := s.send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
 		return err
 	}
 	s.done(got, "Subscriptions resumed: %s.", number(got.v.Resumed))
+	if got.v.Left > 0 {
+		return errors.New("the server cannot read " + number(got.v.Left) + " more, which stay paused: give it its --encryption-keys, and run this again")
+	}
 	return nil
 }
 

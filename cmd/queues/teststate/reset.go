@@ -122,7 +122,27 @@ func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) 
 	if err != nil && engine.ErrorCode(err) != engine.MoveEnded {
 		return err
 	}
-	return store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID})
+	if err := store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		return err
+	}
+	return resetNotices(ctx, store, q)
+}
+
+// resetNotices ends the notice of expired messages, and forgets the other dismissals.
+func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) error {
+	stats, err := store.Stats(ctx, engine.StatsParams{Queue: q.ID})
+	if err != nil {
+		return err
+	}
+	clean := engine.Dismissed{Expired: stats.Queues[0].Totals.Expired}
+	if q.Dismissed == clean {
+		return nil
+	}
+	_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		q.Dismissed = clean
+		return nil
+	}})
+	return err
 }
 
 // prompt tells the background work of changes that did not pass through the engine.

@@ -108,9 +108,9 @@ func (a *API) resumeRestored(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	resumed, err := a.o.Consumers.ResumeRestored(r.ctx)
+	resumed, left, err := a.o.Consumers.ResumeRestored(r.ctx)
 	r.audit("%d subscriptions", resumed)
-	return map[string]int{"resumed": resumed}, err
+	return map[string]int{"resumed": resumed, "left": left}, err
 }
 
 func (a *API) testConsumer(r *request) (any, error) {

@@ -528,7 +528,14 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, required: [resumed], properties: {resumed: {type: integer}}}}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [resumed, left]
+                properties:
+                  resumed: {type: integer}
+                  left: {type: integer, description: "How many stay paused because this node cannot read them, as without its encryption key."}
         <<: *errors
   /api/queues/{name}/consumers/{consumer}:
     parameters: [{$ref: '#/components/parameters/name'}, {$ref: '#/components/parameters/consumer'}, {$ref: '#/components/parameters/in'}]

@@ -44,6 +44,16 @@ func TestResetAndNamespaces(t *testing.T) {
 	e.has("other", "visible=0")
 }
 
+func TestResetEndsTheNoticeOfExpiredMessages(t *testing.T) {
+	e := start(t, func(*app.Config) {})
+	e.fill("q", "lost")
+	e.call("POST /test/clock", `{"advance":"120h"}`).want(200)
+	e.has("q", "visible=0")
+	e.call("GET /api/queues/q", "").want(200, `"code":"expired"`)
+	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)
+	e.call("GET /api/queues?show=need_you", "").want(200, `"queues":[]`)
+}
+
 func tempFile(t *testing.T, name, content string) string {
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
