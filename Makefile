@@ -99,6 +99,10 @@ regression: ## compare the server's CPU, latency and memory with those of a revi
 torture: ## kill the server, cut its power, break its disk, overload it, and check its promises (ARGS="-short")
 	$(GO) run ./integration/torture $(ARGS)
 
+.PHONY: simulation
+simulation: ## check push's rules for failures against 2,000 random receivers; make test runs 50 (ARGS="-seeds 10000")
+	$(GO) test -count=1 ./engine/consumer -run '^TestSimulation$$' -seeds 2000 $(ARGS)
+
 .PHONY: litestream-test
 litestream-test: ## run Litestream beside a loaded server, with kills and restores; needs litestream on the PATH
 	$(GO) run ./integration/torture -part=litestream $(ARGS)

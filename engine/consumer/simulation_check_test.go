@@ -122,7 +122,8 @@ func (o outcome) checkOutages() {
 	for _, lost := range byOutage {
 		slices.SortFunc(lost, func(a, b *simulatedMessage) int { return int(a.end() - b.end()) })
 		for i := 1; i < len(lost); i++ {
-			if lost[i].end()-lost[i-1].end() < time.Minute {
+			// The engine's clock counts in milliseconds.
+			if lost[i].end()-lost[i-1].end() < time.Minute-time.Millisecond {
 				o.fail(lost[i], "ran out of retries within a minute of "+lost[i-1].body+", while nothing succeeded")
 			}
 		}

@@ -2,6 +2,7 @@ package consumer_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -14,15 +15,13 @@ import (
 	"queues/engine/subscription"
 )
 
+var simulationSeeds = flag.Int("seeds", 50, "how many receivers TestSimulation draws")
+
 // TestSimulation checks the promises of the push guide's "When it fails" against random
 // receivers. A seed fixes the receiver, but not the jitter or the order of goroutines.
 func TestSimulation(t *testing.T) {
 	t.Parallel()
-	seeds := 2000
-	if testing.Short() {
-		seeds = 50
-	}
-	for seed := range seeds {
+	for seed := range *simulationSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			s := drawScenario(uint64(seed))
