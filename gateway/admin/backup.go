@@ -83,11 +83,13 @@ func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set(BackupSize, strconv.FormatInt(made.Size, 10))
 	h.Set("Trailer", BackupSHA256)
+	// Even a part of the copy may hold messages.
+	audit := cmp.Or(d.o.Audit, d.o.Log)
 	if err := sendCopy(w, made); err != nil {
-		d.o.Log.Warn("a backup was cut off", slog.Any("error", err))
+		audit.Warn("a backup was cut off", slog.String("operator", operatorOf(r)), slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
-	cmp.Or(d.o.Audit, d.o.Log).Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
+	audit.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
 }
 
 // sendCopy sends a copy in parts.

@@ -158,15 +158,27 @@ func (h readHook) Read([]byte) (int, error) {
 
 func TestBackupEndsWithItsToken(t *testing.T) {
 	t.Parallel()
+	for name, keepsToken := range map[string]bool{"Removed": false, "NoLongerAnOperator": true} {
+		t.Run(name, func(t *testing.T) { testBackupEnds(t, keepsToken) })
+	}
+}
+
+func testBackupEnds(t *testing.T, keepsToken bool) {
+	t.Helper()
 	var revoked atomic.Bool
 	o := options()
 	o.Tokens = func(string) (*gateway.Identity, error) {
-		if revoked.Load() {
+		if revoked.Load() && !keepsToken {
 			return nil, errors.New("the token is unknown")
 		}
 		return &gateway.Identity{ARN: "operator"}, nil
 	}
-	o.MayOperate = func(context.Context, *gateway.Identity, engine.RequestInfo) error { return nil }
+	o.MayOperate = func(context.Context, *gateway.Identity, engine.RequestInfo) error {
+		if revoked.Load() && keepsToken {
+			return errors.New("it is denied")
+		}
+		return nil
+	}
 	o.Backup = func(context.Context) (Copy, error) {
 		revoke := readHook(func() { revoked.Store(true) })
 		data := io.MultiReader(bytes.NewReader(make([]byte, backupPart)), revoke, strings.NewReader("secret"))

@@ -143,11 +143,13 @@ func TestNameIsCheckedAgainWhenDialed(t *testing.T) {
 	wantResult(t, New(Options{Allowed: networksOf("127.0.0.0/8")}), subscribed(endpoint, false), consumer.Answered, "")
 }
 
+// Setting HTTP_PROXY would show nothing: Go reads it once, and earlier tests have dialed.
 func TestProxyOfTheEnvironmentIsIgnored(t *testing.T) {
-	proxy, _ := receiver(t)
-	proxy.Start()
-	t.Setenv("HTTP_PROXY", proxy.URL)
-	wantResult(t, New(Options{Allowed: networksOf("127.0.0.0/8")}), subscribed("http://192.0.2.1", false), consumer.Unreached, "not public")
+	for _, transport := range New(Options{}).transports {
+		if transport.Proxy != nil {
+			t.Error("a transport uses a proxy")
+		}
+	}
 }
 
 func TestPrivateAuthority(t *testing.T) {

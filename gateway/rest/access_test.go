@@ -4,6 +4,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"queues/engine"
 )
 
 func TestEveryRouteOfAProjectAsksWhoCalls(t *testing.T) {
@@ -64,6 +66,26 @@ func TestMisplacedTokenIsNotRepeated(t *testing.T) {
 	if a := e.raw(r).fails(401, "unauthenticated"); strings.Contains(a.Body.String()+e.log.String(), "hunter2") {
 		t.Errorf("%s\n%s", a.Body, e.log)
 	}
+}
+
+func TestHandleFromSQSChangesNothingWithoutACredential(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	q := e.create(`{"name":"q"}`)
+	e.call("POST", q+"/messages", `{"messages":[{"body":"a"}]}`).want(200)
+	// SQS receives by this call, which gives a handle no rights.
+	name := engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: "q"}
+	g, err := e.engine.Reopen(t.Context(), engine.ActionReceive, name, engine.QueueID{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	handle := `"` + res.Messages[0].Handle + `"`
+	e.as("").call("POST", liveVisibility, `{"receiptHandle":`+handle+`,"visibilityTimeoutSeconds":60}`).fails(403, "access_denied")
+	e.as("").call("POST", liveAcknowledge, `{"receiptHandle":`+handle+`}`).fails(403, "access_denied")
 }
 
 func TestHandleAllowsNoMoreThanItsReceiverMay(t *testing.T) {

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -61,6 +62,9 @@ func TestReadsAndChangesAreLogged(t *testing.T) {
 		}
 		r.wantLine(t, "action="+action+" ", "queue=jobs", "reads_bodies=true")
 	}
+
+	wantExit(t, exitOK, "", "backup", "--admin", r.AdminAddr(), filepath.Join(t.TempDir(), "copy.db"))
+	r.wantLine(t, "a backup was made")
 
 	r.want(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"SqsManagedSseEnabled":"false","VisibilityTimeout":"45","DelaySeconds":"0"}}`, 200, "")
 	r.wantLine(t, "setting=SqsManagedSseEnabled", "queue=jobs", "old=true new=false")

@@ -66,16 +66,21 @@ func (c watchedClient) Write(p []byte) (int, error) {
 
 func TestExportEndsWithItsToken(t *testing.T) {
 	t.Parallel()
-	e, token := changingToken(t)
-	large := strings.Repeat("x", 1<<20)
-	e.send("q", large, large, "secret")
-	client := watchedClient{httptest.NewRecorder(), func() { token.Store("removed") }}
-	defer func() {
-		if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {
-			t.Errorf("the export went on; it ended with %v", cut)
-		}
-	}()
-	e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/q/messages.jsonl", nil))
+	for _, then := range []string{"removed", "may+sqs:*"} {
+		t.Run(then, func(t *testing.T) {
+			t.Parallel()
+			e, token := changingToken(t)
+			large := strings.Repeat("x", 1<<20)
+			e.send("q", large, large, "secret")
+			client := watchedClient{httptest.NewRecorder(), func() { token.Store(then) }}
+			defer func() {
+				if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {
+					t.Errorf("the export went on; it ended with %v", cut)
+				}
+			}()
+			e.server.ServeHTTP(client, e.as().request("GET", "/api/queues/q/messages.jsonl", nil))
+		})
+	}
 }
 
 func TestLargeBodyEndsWithItsToken(t *testing.T) {
