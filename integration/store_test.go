@@ -27,7 +27,7 @@ var storeURL = flag.String("store", "", "run over the PostgreSQL database at thi
 var aboutFolders = []string{
 	"TestBackup", "TestHandlesFromBeforeARestore", "TestNeighbourFillsDisk", "TestUpgradeOnFullDisk", "TestReadinessOfAHungStore",
 	"TestSecondServerOnTheSameDataIsRefused", "TestTooMuchWaitsForTheDisk", "TestClockJumps", "TestWrongClockDeletesNothing",
-	"TestReports/Kind22/(B185|B187|B188|B191)", "TestCapability/^(47|56)_",
+	"TestRestorePausesSubscriptions", "TestReports/Kind22/(B185|B187|B188|B191)", "TestCapability/^(47|56)_",
 	// These would only run once more, and take long.
 	"TestFewDescriptors", "TestLogThatHangs", "TestStormChecker", "TestStormJudges", "Fuzz",
 }
