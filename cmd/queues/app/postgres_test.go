@@ -94,16 +94,16 @@ func TestPostgresRenewPausesSubscriptions(t *testing.T) {
 	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	r := run(t, nodeOf(d))
 	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
-	wantExit(t, exitOK, "Made", "subscribe", "jobs", "--to", "http://127.0.0.1:1/jobs", "--admin", r.AdminAddr())
+	wantExit(t, exitOK, `"state":"active"`, "subscribe", "jobs", "--to", "http://127.0.0.1:1/jobs", "--admin", r.AdminAddr())
 	if err := r.end(t); err != nil {
 		t.Fatal(err)
 	}
 	wantExit(t, exitOK, "subscriptions paused: 1", d.args("renew")...)
 	r = run(t, nodeOf(d))
 	r.wantPage(t, "/api/queues/jobs/consumers/subscription", http.StatusOK, `"restored"`)
-	wantExit(t, exitOK, "resumed: 1", "resume", "--restored", "--admin", r.AdminAddr())
+	wantExit(t, exitOK, `"resumed":1`, "resume", "--restored", "--admin", r.AdminAddr())
 	wantExit(t, exitOK, "marked as restored", d.args("renew", "--resume")...)
-	wantExit(t, exitOK, "resumed: 0", "resume", "--restored", "--admin", r.AdminAddr())
+	wantExit(t, exitOK, `"resumed":0`, "resume", "--restored", "--admin", r.AdminAddr())
 }
 
 func TestPostgresComesLateAndGoes(t *testing.T) {
