@@ -11,7 +11,8 @@ import (
 
 var makeEmptyData sync.Once
 
-// emptyData returns a data folder without queues. Call it at the start of a bubble.
+// emptyData returns a data folder without queues. Call it only at the start of a bubble: the
+// first caller's time is stored in the copy, and the clock of every later server goes on from it.
 // With -short the folder is a copy, since creating the schema is most of a server's start.
 func emptyData(t *testing.T) string {
 	t.Helper()

@@ -48,7 +48,7 @@ func withEncryption(t *testing.T, body func(t *testing.T, r *keyedRig)) {
 	for _, w := range wires {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
-			r := &keyedRig{env: &env{wire: w}, t: t, config: app.Config{Data: emptyData(t), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
+			r := &keyedRig{env: &env{wire: w}, t: t, config: app.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
 			r.restartAfter(nil)
 			body(t, r)
 		})
@@ -119,7 +119,7 @@ func TestKMSErrors(t *testing.T) {
 func TestPushWaitsForItsKey(t *testing.T) {
 	t.Parallel()
 	l := newPipeListener()
-	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: app.Config{Data: emptyData(t), PushDial: l.dial, EncryptionKeys: encryptionKeys(t)}}
+	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: app.Config{Data: t.TempDir(), PushDial: l.dial, EncryptionKeys: encryptionKeys(t)}}
 	endpoint := &http.Server{Handler: r}
 	go endpoint.Serve(l)
 	t.Cleanup(func() { endpoint.Close() })
