@@ -5,19 +5,21 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"queues/cmd/queues/app"
 )
 
 var makeEmptyData sync.Once
 
-// emptyData returns a data folder without queues. Call it only at the start of a bubble: the
-// first caller's time is stored in the copy, and the clock of every later server goes on from it.
+// emptyData returns a data folder without queues. Call it at the start of a bubble.
 // With -short the folder is a copy, since creating the schema is most of a server's start.
 func emptyData(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if !testing.Short() || *storeURL != "" {
+	// The copy stores the time of its first caller, and every later server would go on from it.
+	inBubble := time.Now().UTC().Year() == 2000
+	if !testing.Short() || *storeURL != "" || !inBubble {
 		return dir
 	}
 	original := filepath.Join(binaryDir, "empty")
