@@ -33,7 +33,7 @@ const homeAccount, awayAccount = "111122223333", "444455556666"
 
 // guarded is a server that knows its callers by their keys.
 type guarded struct {
-	*server
+	*testServer
 	keys string // the file
 	log  *gatewaytest.Log
 }
@@ -125,7 +125,7 @@ func startGuardedWith(t *testing.T, c app.Config) *guarded {
 	c.Data, c.Sync, c.Cooldowns, c.Admin = t.TempDir(), "normal", "off", "off"
 	c.Listener, c.Keys, c.LogLevel, c.Output = l, g.keys, "debug", g.log
 	runApp(t, c)
-	g.server = &server{url: "http://" + l.Addr().String(), host: l.Addr().String()}
+	g.testServer = &testServer{url: "http://" + l.Addr().String(), host: l.Addr().String()}
 	return g
 }
 

@@ -65,7 +65,7 @@ func TestBackupThroughAProxy(t *testing.T) {
 func TestSQSOnTheAdminPort(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")
-	wrong := &server{url: "http://" + p.admin, host: p.admin}
+	wrong := &testServer{url: "http://" + p.admin, host: p.admin}
 	for _, w := range wires {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()

@@ -10,7 +10,7 @@ import (
 // A connection serves one request after the other, also after an error and
 // after a long poll.
 func TestConnectionsAreKeptAlive(t *testing.T) {
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		e := newEnv(t, s, wireJSON)
 		name := freshName()
 		e.createNamed(t, name, nil)

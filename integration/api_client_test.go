@@ -38,7 +38,7 @@ func (c apiClient) try(ctx context.Context, method, path string, body any) (apiA
 		}
 		text = string(encoded)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.server.url+path, strings.NewReader(text))
+	req, err := http.NewRequestWithContext(ctx, method, c.testServer.url+path, strings.NewReader(text))
 	if err != nil {
 		return apiAnswer{}, err
 	}

@@ -14,7 +14,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	t.Parallel()
 	random := newSeed(t)
 	p := startBinary(t, serveArgs(t.TempDir())...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	e.createNamed(t, "load", attrs{"VisibilityTimeout": fmt.Sprint(loadTimeout)})
 	still := e.createNamed(t, "still", nil)
 	e.sendBatch(t, still, "0", "1", "2")
@@ -22,7 +22,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	e.put(t, fifo, "g-1", "g-2", "h-1", "g-3")
 
 	l := newLedger()
-	done := l.run(t, p.server(), e, "load", 2000, random)
+	done := l.run(t, p.testServer(), e, "load", 2000, random)
 	var copies []string
 	for i := range 3 {
 		copies = append(copies, filepath.Join(t.TempDir(), fmt.Sprint(i, ".db")))
@@ -37,7 +37,7 @@ func TestBackupUnderLoad(t *testing.T) {
 		data := filepath.Join(t.TempDir(), "data")
 		queues(t, "restore", file, "--data", data)
 		p := startBinary(t, serveArgs(data)...)
-		e := p.server().client(t, wireQuery, e.account, e.region)
+		e := p.testServer().client(t, wireQuery, e.account, e.region)
 		still := e.url + "/" + e.account + "/still"
 		wantBodies(t, e.receive(t, still), "0", "1", "2")
 		wantList(t, e.peek(t, still+".fifo", 10), "g-1 g-2 g-3 h-1")
@@ -62,7 +62,7 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			p := startBinary(t, serveArgs(t.TempDir())...)
-			e := newEnv(t, p.server(), w)
+			e := newEnv(t, p.testServer(), w)
 			url := e.createNamed(t, "jobs", nil)
 			fifo := e.createNamed(t, "jobs.fifo", attrs{"FifoQueue": "true"})
 			e.sendBatch(t, url, "held", "untouched")
@@ -84,7 +84,7 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 			data := filepath.Join(t.TempDir(), "data")
 			queues(t, "restore", file, "--data", data)
 			p = startBinary(t, serveArgs(data)...)
-			e = p.server().client(t, w, e.account, e.region)
+			e = p.testServer().client(t, w, e.account, e.region)
 			url = e.url + "/" + e.account + "/jobs"
 			e.wantCounts(t, url, counts{"1", "1", "0"})
 			e.sendBatch(t, url, "new-1", "new-2", "new-3")

@@ -14,7 +14,7 @@ func TestByteLimits(t *testing.T) {
 	body := strings.Repeat("x", 4000) // a queue holds two, the account three
 	p := startBinary(t, append(serveArgs(t.TempDir()), "--max-queue-bytes=10KiB", "--max-account-bytes=14KiB")...)
 	for _, w := range wires {
-		e, name := newEnv(t, p.server(), w), freshName()
+		e, name := newEnv(t, p.testServer(), w), freshName()
 		full, other := e.createNamed(t, name, nil), e.create(t, nil)
 		queueFull := "The queue " + name + " would hold more bytes than it may. " +
 			"Receive and delete its messages, purge it, or raise the server's --max-queue-bytes."

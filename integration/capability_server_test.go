@@ -46,7 +46,7 @@ func (q capQueue) rule(effect, principal, actions string) {
 // signed calls an action of SQS with somebody's key.
 func (c *capClient) signed(h holder, action string, in args) *reply {
 	c.t.Helper()
-	res, err := c.env().http.Do((&guarded{server: c.env().server}).sign(c.t, wireJSON, h, time.Now(), action, in))
+	res, err := c.env().http.Do((&guarded{testServer: c.env().testServer}).sign(c.t, wireJSON, h, time.Now(), action, in))
 	c.must(err)
 	defer res.Body.Close()
 	return readReply(c.t, res)
@@ -148,7 +148,7 @@ var capsOfOperation = []capability{
 		c.config.Listener, c.config.AdminListener = api, capLoopback{admin}
 		runApp(c.t, c.config)
 		clientOf := func(l *pipeListener) *env {
-			return (&server{url: "http://" + apiAddr.String(), dial: l.dial}).client(c.t, wireJSON, capAccount, "us-east-1")
+			return (&testServer{url: "http://" + apiAddr.String(), dial: l.dial}).client(c.t, wireJSON, capAccount, "us-east-1")
 		}
 		c.running = clientOf(api)
 		q, _ := c.withDead(1)

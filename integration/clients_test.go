@@ -39,7 +39,7 @@ func (w wire) other() wire {
 // env is what a test body works with: one client of one protocol, in an
 // account that no other test knows.
 type env struct {
-	*server
+	*testServer
 	wire
 	account string
 	region  string
@@ -49,7 +49,7 @@ type env struct {
 
 // newEnv returns an env with an account of its own, which an access key of 12
 // digits names.
-func newEnv(t *testing.T, s *server, w wire) *env {
+func newEnv(t *testing.T, s *testServer, w wire) *env {
 	t.Helper()
 	n, err := rand.Int(rand.Reader, big.NewInt(900_000_000_000))
 	if err != nil {
@@ -59,7 +59,7 @@ func newEnv(t *testing.T, s *server, w wire) *env {
 }
 
 // client returns a client of an account and a region.
-func (s *server) client(t *testing.T, w wire, account, region string) *env {
+func (s *testServer) client(t *testing.T, w wire, account, region string) *env {
 	t.Helper()
 	// The client drops an idle connection before the server does. In a bubble, a test may
 	// wake at the very instant of the server's timeout, and its request would get EOF.
@@ -69,7 +69,7 @@ func (s *server) client(t *testing.T, w wire, account, region string) *env {
 		Transport:     plainBodies{transport},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return &env{server: s, wire: w, account: account, region: region, http: client, sqs: sqs.New(sqs.Options{
+	return &env{testServer: s, wire: w, account: account, region: region, http: client, sqs: sqs.New(sqs.Options{
 		Region:       region,
 		BaseEndpoint: aws.String(s.url),
 		HTTPClient:   client,

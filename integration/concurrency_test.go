@@ -43,7 +43,7 @@ func (h *holders) give(id string, deleted bool) {
 // that was acknowledged is deleted once, and never has two holders.
 func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
 	const producers, consumers, perProducer = 4, 8, 60
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		base := newEnv(t, s, wireJSON)
 		url := base.create(t, attrs{"VisibilityTimeout": "600"})
 		h := &holders{held: map[string]bool{}, done: map[string]int{}}
@@ -143,7 +143,7 @@ func TestConcurrentCreationGivesOneQueue(t *testing.T) {
 
 // Sends, receives and deletes of many clients at once never fail.
 func TestMixedLoadNeverFails(t *testing.T) {
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		base := newEnv(t, s, wireJSON)
 		var urls []string
 		for range 4 {
@@ -192,7 +192,7 @@ func (e *env) empty(t *testing.T, url string) {
 // Hundreds of polls wait at once; as many messages serve them all.
 func TestManyPollsWaitAtOnce(t *testing.T) {
 	t.Parallel()
-	inBubble.run(t, func(t *testing.T, s *server) {
+	inBubble.run(t, func(t *testing.T, s *testServer) {
 		e := newEnv(t, s, wireJSON)
 		url := e.create(t, nil)
 		start := time.Now()

@@ -47,7 +47,7 @@ func TestSmallContainer(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			group := memoryGroup(t, test.memory)
 			p := startBinaryAfter(t, `echo $$ > "`+group+`/cgroup.procs"`, serveArgs(t.TempDir())...)
-			test.load.server = p.url
+			test.load.testServer = p.url
 			sent, received, wrong := test.load.run(t)
 			if text := readFile(t, filepath.Join(group, "memory.oom_control"), filepath.Join(group, "memory.events")); !strings.Contains(text, "oom_kill 0") {
 				t.Errorf("the server was killed for memory: %s", text)
@@ -110,7 +110,7 @@ func readFile(t *testing.T, names ...string) string {
 
 // largeLoad is clients that send and receive messages of 1 MiB.
 type largeLoad struct {
-	server string
+	testServer string
 	// text is what the messages consist of, escaped how it is written in JSON.
 	text, escaped string
 	query         bool
@@ -126,7 +126,7 @@ type largeLoad struct {
 
 // run returns how many messages were sent and received.
 func (l *largeLoad) run(t *testing.T) (sent, received int64, wrong string) {
-	queue := l.server + "/000000000000/large"
+	queue := l.testServer + "/000000000000/large"
 	text := strings.Repeat(l.text, 1<<20)
 	send := l.request("SendMessage", map[string]any{"QueueUrl": queue, "MessageBody": text})
 	if l.escaped != "" {
@@ -185,7 +185,7 @@ func (l *largeLoad) request(action string, args map[string]any) []byte {
 
 // call returns the answer, nil when the server refused it for now.
 func (l *largeLoad) call(client *http.Client, action string, body []byte) []byte {
-	r, _ := http.NewRequest(http.MethodPost, l.server, bytes.NewReader(body))
+	r, _ := http.NewRequest(http.MethodPost, l.testServer, bytes.NewReader(body))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	if !l.query {
 		r.Header.Set("Content-Type", "application/x-amz-json-1.0")

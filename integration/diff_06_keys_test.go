@@ -34,7 +34,7 @@ func TestDiff06SignaturesAreNotVerified(t *testing.T) {
 func TestDiff06PolicyIsNotEvaluated(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"Policy": `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"sqs:*","Resource":"*"}]}`})
-		stranger := newEnv(t, e.server, e.wire)
+		stranger := newEnv(t, e.testServer, e.wire)
 		stranger.send(t, url, "b")
 		stranger.delete(t, url, stranger.receiveOne(t, url))
 	})

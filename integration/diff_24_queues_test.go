@@ -8,7 +8,7 @@ func TestDiff24MostQueues(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, append(serveArgs(t.TempDir()), "--max-queues=2")...)
 	for _, w := range wires {
-		e := newEnv(t, p.server(), w)
+		e := newEnv(t, p.testServer(), w)
 		first, second := e.create(t, nil), e.create(t, nil)
 		r := e.call(t, "CreateQueue", args{"QueueName": "third"})
 		r.wantExactly(t, 403, "OverLimit", "The server has as many queues as it may have. Delete queues that are not used, or raise its limit.")

@@ -115,7 +115,7 @@ func separate(t *testing.T, e *env) {
 		t.Errorf("another region lists %q", got)
 	}
 	there := abroad.createNamed(t, "same", attrs{"DelaySeconds": "7"})
-	stranger := newEnv(t, e.server, e.wire)
+	stranger := newEnv(t, e.testServer, e.wire)
 	if got := stranger.listed(t, &sqs.ListQueuesInput{}); len(got) != 0 {
 		t.Errorf("another account lists %q", got)
 	}

@@ -81,7 +81,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	}
 	facts = append(facts, fact{anyAction, "ABareNameReachesNoOtherAccount", "", func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
-		newEnv(t, e.server, e.wire).call(t, "SendMessage", args{"QueueUrl": "q", "MessageBody": "b"}).wantRefusal(t, e, noQueue, "")
+		newEnv(t, e.testServer, e.wire).call(t, "SendMessage", args{"QueueUrl": "q", "MessageBody": "b"}).wantRefusal(t, e, noQueue, "")
 	}})
 	runFacts(t, facts)
 }

@@ -44,7 +44,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	t.Cleanup(func() { log.Close() })
 	api, admin := newPipeListener(), newPipeListener()
 	stop := runApp(t, app.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
-	e := newEnv(t, &server{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
+	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
 		e, admin, e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
 		func() string {
@@ -327,7 +327,7 @@ func TestFaultsReachPush(t *testing.T) {
 		api, admin := newPipeListener(), newPipeListener()
 		r.config.TestBench, r.config.Listener, r.config.AdminListener = true, api, admin
 		runApp(t, r.config)
-		r.client = (&server{url: "http://" + apiAddr.String(), dial: api.dial}).client(t, wireJSON, homeAccount, "us-east-1").api()
+		r.client = (&testServer{url: "http://" + apiAddr.String(), dial: api.dial}).client(t, wireJSON, homeAccount, "us-east-1").api()
 		for _, kind := range []string{"out_of_order", "lost_delete", "duplicate", "empty_poll", "partial_batch"} {
 			faulty{admin: admin}.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, kind))
 		}

@@ -32,11 +32,11 @@ func TestNeighbourFillsDisk(t *testing.T) {
 			t.Parallel()
 			disk := smallDisk(t, system)
 			p := startBinary(t, serveArgs(filepath.Join(disk, "data"))...)
-			e := newEnv(t, p.server(), wireJSON)
+			e := newEnv(t, p.testServer(), wireJSON)
 			restart := func() {
 				t.Helper()
 				p = startBinary(t, serveArgs(filepath.Join(disk, "data"))...)
-				e = p.server().client(t, wireJSON, e.account, e.region)
+				e = p.testServer().client(t, wireJSON, e.account, e.region)
 			}
 			url := func(name string) string { return e.url + "/" + e.account + "/" + name }
 			for _, name := range []string{"served", "killed", "stopped", "purged"} {
@@ -94,7 +94,7 @@ func TestUpgradeOnFullDisk(t *testing.T) {
 	disk := smallDisk(t, "tmpfs")
 	data := filepath.Join(disk, "data")
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.createNamed(t, "q", attrs{"VisibilityTimeout": "3600"})
 	e.fillWith(t, url, 1000)
 	if err := p.stop(); err != nil {
@@ -116,7 +116,7 @@ func TestUpgradeOnFullDisk(t *testing.T) {
 		t.Fatalf("the disk is not full: %v", err)
 	}
 	p = startBinary(t, serveArgs(data)...)
-	e = p.server().client(t, wireJSON, e.account, e.region)
+	e = p.testServer().client(t, wireJSON, e.account, e.region)
 	e.consume(t, url, 1000)
 }
 

@@ -11,7 +11,7 @@ func TestNoHandleInTheLog(t *testing.T) {
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0", "--admin=off", "--log-level=debug")
 	var handles []string
 	for _, w := range wires {
-		e := newEnv(t, p.server(), w)
+		e := newEnv(t, p.testServer(), w)
 		queue, other := e.create(t, nil), e.create(t, nil)
 		e.send(t, other, "b")
 		handle := *e.receiveOne(t, other).ReceiptHandle

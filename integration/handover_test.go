@@ -278,7 +278,7 @@ func TestBrokenUpgrade(t *testing.T) {
 	}
 	writeKeys(keysFile(everybody))
 	r := program.start(t, append(serveArgs(t.TempDir()), "--keys", keys))
-	g := &guarded{server: &server{url: r.await(t)}}
+	g := &guarded{testServer: &testServer{url: r.await(t)}}
 	restart := func() {
 		t.Helper()
 		if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {

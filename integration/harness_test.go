@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// server is a running server as its clients see it.
-type server struct {
+// testServer is a running server as its clients see it.
+type testServer struct {
 	// url is the base of all requests, without a slash at the end.
 	url string
 	// host is the authority in url.
@@ -27,22 +27,22 @@ type server struct {
 // place is one way of running the server.
 type place struct {
 	name string
-	run  func(t *testing.T, body func(t *testing.T, s *server))
+	run  func(t *testing.T, body func(t *testing.T, s *testServer))
 }
 
 // inBubble runs a server and its test in one time bubble, with the rules and
 // the promises of production.
-var inBubble = place{name: "Bubble", run: func(t *testing.T, body func(t *testing.T, s *server)) {
+var inBubble = place{name: "Bubble", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
 	synctest.Test(t, func(t *testing.T) { body(t, startInProcess(t)) })
 }}
 
 // asBinary runs the test against the real binary, which all tests share.
-var asBinary = place{name: "Binary", run: func(t *testing.T, body func(t *testing.T, s *server)) {
+var asBinary = place{name: "Binary", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
 	body(t, shared.get(t))
 }}
 
 // atTarget runs the test against a server that somebody else started.
-var atTarget = place{name: "Target", run: func(t *testing.T, body func(t *testing.T, s *server)) {
+var atTarget = place{name: "Target", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
 	body(t, serverAt(t, *targetURL))
 }}
 
@@ -69,7 +69,7 @@ func forEachInBubble(t *testing.T, body func(t *testing.T, e *env)) {
 
 // forServers runs a body once at every place: one that speaks plain HTTP, or
 // both protocols by itself.
-func forServers(t *testing.T, body func(t *testing.T, s *server)) {
+func forServers(t *testing.T, body func(t *testing.T, s *testServer)) {
 	t.Helper()
 	t.Parallel()
 	for _, p := range places() {
@@ -101,7 +101,7 @@ func eachWire(t *testing.T, at []place, in []wire, body func(t *testing.T, e *en
 		for _, w := range in {
 			t.Run(p.name+"/"+w.name, func(t *testing.T) {
 				t.Parallel()
-				p.run(t, func(t *testing.T, s *server) { body(t, newEnv(t, s, w)) })
+				p.run(t, func(t *testing.T, s *testServer) { body(t, newEnv(t, s, w)) })
 			})
 		}
 	}

@@ -54,7 +54,7 @@ func TestNoHeaderIsInjected(t *testing.T) {
 // A path names a queue by its last two parts or none, and nothing outside of
 // the queues, whatever is in it.
 func TestPathTricks(t *testing.T) {
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		e := newEnv(t, s, wire{query: true})
 		e.create(t, nil)
 		for _, target := range []string{
@@ -78,7 +78,7 @@ func TestPathTricks(t *testing.T) {
 // Texts that are hard to read are read or refused, and harm nobody.
 func TestHardTexts(t *testing.T) {
 	deep := strings.Repeat("[", 200_000)
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		e := newEnv(t, s, wire{})
 		queue := e.create(t, nil)
 		q := `"QueueUrl":"` + queue + `",`

@@ -38,7 +38,7 @@ func (c apiClient) createLarge(t *testing.T, kind string) apiQueue {
 // exchange makes a call with plain bytes. header has pairs of a name and a value.
 func (e *env) exchange(t *testing.T, method, path string, body io.Reader, header ...string) apiAnswer {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, e.server.url+path, body)
+	req, err := http.NewRequestWithContext(t.Context(), method, e.testServer.url+path, body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func (e *env) fetch(t *testing.T, handle string) apiAnswer {
 // wantPointer checks that a received body points to want, and that the handle fetches that.
 func (e *env) wantPointer(t *testing.T, body, handle, want string) {
 	t.Helper()
-	if pointer := fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"%s/live/v1/body"}}`, len(want), sha256.Sum256([]byte(want)), e.server.url); body != pointer {
+	if pointer := fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"%s/live/v1/body"}}`, len(want), sha256.Sum256([]byte(want)), e.testServer.url); body != pointer {
 		t.Errorf("got %.300s, want %s", body, pointer)
 	}
 	if got := e.fetch(t, handle); string(got.body) != want {
@@ -168,7 +168,7 @@ func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
 	for length, want := range map[int64]int{32*mebibyte + 1: 413, 3: 200} {
 		continued := false
 		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{Got100Continue: func() { continued = true }})
-		req, _ := http.NewRequestWithContext(ctx, "POST", e.server.url+q.path+"/messages/bytes", bytes.NewReader(make([]byte, length)))
+		req, _ := http.NewRequestWithContext(ctx, "POST", e.testServer.url+q.path+"/messages/bytes", bytes.NewReader(make([]byte, length)))
 		req.Header.Set("Expect", "100-continue")
 		req.Close = true
 		resp, err := (&http.Transport{ExpectContinueTimeout: startDeadline}).RoundTrip(req)
@@ -221,7 +221,7 @@ func TestLargeBodyFollowsItsKey(t *testing.T) {
 		if err := encryption.SetEnabled(keys, "own", enabled); err != nil {
 			t.Fatal(err)
 		}
-		var s *server
+		var s *testServer
 		s, stop = startInProcessWith(t, c)
 		return s.client(t, wireJSON, homeAccount, "us-east-1")
 	}

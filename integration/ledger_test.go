@@ -66,7 +66,7 @@ func (l *ledger) note(set map[string]bool, acknowledged bool, bodies ...string) 
 // run puts a queue under load from several producers and consumers until the
 // server is gone; the channel is closed when all have noticed. The first answer
 // that is no success ends a client.
-func (l *ledger) run(t *testing.T, s *server, e *env, queue string, until int64, random *rand.Rand) <-chan struct{} {
+func (l *ledger) run(t *testing.T, s *testServer, e *env, queue string, until int64, random *rand.Rand) <-chan struct{} {
 	t.Helper()
 	l.target, l.acknowledged, l.reached = until, 0, make(chan struct{})
 	var work sync.WaitGroup

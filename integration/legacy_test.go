@@ -125,7 +125,7 @@ func TestRequestsOfRealClients(t *testing.T) {
 	t.Parallel()
 	for name, tt := range legacy {
 		t.Run(name, func(t *testing.T) {
-			forServers(t, func(t *testing.T, s *server) {
+			forServers(t, func(t *testing.T, s *testServer) {
 				e := newEnv(t, s, wireJSON)
 				queue := freshName()
 				url := e.createNamed(t, queue, nil)

@@ -93,7 +93,7 @@ func sizeOf(t *testing.T, dir, name string) int64 {
 func idle(t *testing.T, w wire, queues, polls int) float64 {
 	t.Helper()
 	p := startBinary(t, serveArgs(t.TempDir())...)
-	e := newEnv(t, p.server(), w)
+	e := newEnv(t, p.testServer(), w)
 	for i := range queues {
 		e.createNamed(t, fmt.Sprint("q", i), nil)
 	}

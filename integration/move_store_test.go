@@ -30,7 +30,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	refused("there is no data")
 
 	p := startBinary(t, append(serve, "--data", data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.createNamed(t, "q", attrs{"VisibilityTimeout": "3600"})
 	e.send(t, url, "held")
 	held := e.receiveOne(t, url)
@@ -49,7 +49,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	}
 
 	node := startBinary(t, append(serve, "--store", store, schema)...)
-	e, url = newEnv(t, node.server(), wireJSON), strings.Replace(url, p.url, node.url, 1)
+	e, url = newEnv(t, node.testServer(), wireJSON), strings.Replace(url, p.url, node.url, 1)
 	if d := cmp.Diff(before, e.attributes(t, url, "All")); d != "" {
 		t.Errorf("attributes (-before +after):\n%s", d)
 	}

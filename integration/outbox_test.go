@@ -23,7 +23,7 @@ func TestOutboxGuide(t *testing.T) {
 	}
 	url, schema := pgtest.URL(t), pgtest.Schema(t)
 	e := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=off", "--store", url, "--store-schema", schema).
-		server().client(t, wires[0], "000000000000", "us-east-1")
+		testServer().client(t, wires[0], "000000000000", "us-east-1")
 	shipping, payments := e.createNamed(t, "shipping", nil), e.createNamed(t, "payments.fifo", attrs{"FifoQueue": "true"})
 	app, err := pgx.Connect(t.Context(), url)
 	if err != nil {

@@ -151,8 +151,8 @@ func queues(t *testing.T, args ...string) {
 }
 
 // server returns what clients need to know about a process.
-func (p *process) server() *server {
-	return &server{url: p.url, host: strings.TrimPrefix(p.url, "http://")}
+func (p *process) testServer() *testServer {
+	return &testServer{url: p.url, host: strings.TrimPrefix(p.url, "http://")}
 }
 
 // startBinary runs a server for one test.
@@ -183,7 +183,7 @@ type sharedProcess struct {
 var shared sharedProcess
 
 // get returns the shared server.
-func (s *sharedProcess) get(t *testing.T) *server {
+func (s *sharedProcess) get(t *testing.T) *testServer {
 	t.Helper()
 	if *storeURL != "" {
 		return serverAt(t, *targetURL)
@@ -192,7 +192,7 @@ func (s *sharedProcess) get(t *testing.T) *server {
 	if s.err != nil {
 		t.Fatal(s.err)
 	}
-	return s.process.server()
+	return s.process.testServer()
 }
 
 // stop stops the shared server, if there is one.
@@ -205,7 +205,7 @@ func (s *sharedProcess) stop() error {
 }
 
 // serverAt returns the server at a URL that somebody else started.
-func serverAt(t *testing.T, base string) *server {
+func serverAt(t *testing.T, base string) *testServer {
 	t.Helper()
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" || u.Host == "" {
@@ -216,5 +216,5 @@ func serverAt(t *testing.T, base string) *server {
 		t.Fatalf("nothing answers at -target-url: %v", err)
 	}
 	res.Body.Close()
-	return &server{url: "http://" + u.Host, host: u.Host}
+	return &testServer{url: "http://" + u.Host, host: u.Host}
 }

@@ -39,7 +39,7 @@ func TestPushPrivateAddressIsRefused(t *testing.T) {
 	for _, endpoint := range []string{"https://10.0.0.1", "https://localhost", "https://[::ffff:127.0.0.1]", "http://8.8.8.8"} {
 		user.call(t, "POST", path, args{"endpoint": endpoint}).fails(t, 400, "invalid_endpoint")
 	}
-	for _, endpoint := range []string{"http://169.254.169.254", "http://[fd00:ec2::254]", operator.server.url} {
+	for _, endpoint := range []string{"http://169.254.169.254", "http://[fd00:ec2::254]", operator.testServer.url} {
 		operator.call(t, "POST", path, args{"endpoint": endpoint}).fails(t, 400, "invalid_endpoint")
 	}
 	operator.call(t, "POST", path, args{"endpoint": "http://10.0.0.1/jobs"}).want(t, 201, nil)

@@ -15,7 +15,7 @@ import (
 )
 
 // connect opens a connection to the server that the test writes to by itself.
-func (s *server) connect(t *testing.T) net.Conn {
+func (s *testServer) connect(t *testing.T) net.Conn {
 	t.Helper()
 	dial := s.dial
 	if dial == nil {
@@ -33,7 +33,7 @@ func (s *server) connect(t *testing.T) net.Conn {
 }
 
 // raw sends a request byte by byte as it is given, and reads the answer whole.
-func (s *server) raw(t *testing.T, request string) *http.Response {
+func (s *testServer) raw(t *testing.T, request string) *http.Response {
 	t.Helper()
 	c := s.connect(t)
 	// The server may answer, and stop reading, before it has read everything.

@@ -67,7 +67,7 @@ func TestMalformedRequests(t *testing.T) {
 		"FormMillions":    {formType, "", "Action=GetQueueAttributes&QueueUrl=q" + strings.Repeat("&a", 200_000)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forServers(t, func(t *testing.T, s *server) {
+			forServers(t, func(t *testing.T, s *testServer) {
 				e := newEnv(t, s, wire{query: tt.contentType == formType})
 				e.createNamed(t, "q", nil)
 				h := http.Header{"Content-Type": {tt.contentType}}
@@ -113,7 +113,7 @@ func TestOversizedRequests(t *testing.T) {
 
 // Headers that no client sends harm nobody.
 func TestAbsurdHeaders(t *testing.T) {
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		good := "Host: " + s.host + "\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.ListQueues\r\n"
 		for name, tt := range map[string]struct {
 			request string

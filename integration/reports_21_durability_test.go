@@ -25,7 +25,7 @@ func startKept(t *testing.T, w wire) *kept {
 	t.Helper()
 	k := &kept{data: t.TempDir()}
 	k.p = startBinary(t, serveArgs(k.data)...)
-	k.env = newEnv(t, k.p.server(), w)
+	k.env = newEnv(t, k.p.testServer(), w)
 	return k
 }
 
@@ -38,7 +38,7 @@ func (k *kept) again(t *testing.T, kill bool) {
 		t.Error(err)
 	}
 	k.p = startBinary(t, serveArgs(k.data)...)
-	k.env = k.p.server().client(t, k.wire, k.account, k.region)
+	k.env = k.p.testServer().client(t, k.wire, k.account, k.region)
 }
 
 // total returns how many messages a queue holds.

@@ -51,7 +51,7 @@ var reportsOfLoad = []report{
 		}
 	}, func(t *testing.T, w wire) {
 		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
-		e := newEnv(t, p.server(), w)
+		e := newEnv(t, p.testServer(), w)
 		e.createNamed(t, "q", nil)
 		var held []int64
 		for range 6 {
@@ -70,7 +70,7 @@ var reportsOfLoad = []report{
 	// the queues.
 	{22, "B188", "DepthCostsNothing", nil, func(t *testing.T, w wire) {
 		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
-		e := newEnv(t, p.server(), w)
+		e := newEnv(t, p.testServer(), w)
 		const tens = 100
 		deep := scaled(30_000)
 		shapes := map[int]int{1: 0, 100: 20} // groups, and the receives that hold some of them

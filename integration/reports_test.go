@@ -47,7 +47,7 @@ func TestReports(t *testing.T) {
 				for _, w := range wires {
 					t.Run(inBubble.name+"/"+w.name, func(t *testing.T) {
 						t.Parallel()
-						inBubble.run(t, func(t *testing.T, s *server) { r.run(t, newEnv(t, s, w)) })
+						inBubble.run(t, func(t *testing.T, s *testServer) { r.run(t, newEnv(t, s, w)) })
 					})
 				}
 			}

@@ -75,7 +75,7 @@ func TestResendSurvivesKills(t *testing.T) {
 func resendWithKills(t *testing.T, rate int) (outlived int) {
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	in := "?in=" + e.region + "," + e.account
 	dlq := e.createNamed(t, "dlq", nil)
 	payments := e.createNamed(t, "payments", attrs{

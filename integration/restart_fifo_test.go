@@ -14,7 +14,7 @@ func TestKilledServerKeepsOrder(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.createNamed(t, "order.fifo", attrs{"FifoQueue": "true", "VisibilityTimeout": "3600", "DeduplicationScope": "messageGroup"})
 	e.put(t, url, "g-1", "g-2", "g-3", "g-4", "h-1", "h-2", "i-1")
 	first := e.send(t, url, "j-1", inGroup("j"), as("j-1"))
@@ -34,7 +34,7 @@ func TestKilledServerKeepsOrder(t *testing.T) {
 	for round := range restartRounds {
 		p.kill()
 		p = startBinary(t, serveArgs(data)...)
-		e = p.server().client(t, wires[round%2], e.account, e.region)
+		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		url = e.url + "/" + e.account + "/order.fifo"
 		again := e.receive(t, url, repeatable)
 		wantBodies(t, again, "h-1", "h-2")
@@ -63,7 +63,7 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	dlq, target := e.createNamed(t, "dlq", nil), e.createNamed(t, "target", nil)
 	origin := e.createNamed(t, "origin", attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 	const n = 300
@@ -88,7 +88,7 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 		}
 		p.kill()
 		p = startBinary(t, serveArgs(data)...)
-		e = p.server().client(t, wires[round%2], e.account, e.region)
+		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		dlq, target = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/target"
 		if task := e.moveTasks(t, source)[0]; task.StartedTimestamp != started || *task.Status == "RUNNING" && *task.TaskHandle != handle {
 			t.Errorf("after a kill the task is %+v", task)
@@ -117,7 +117,7 @@ func TestKilledServerKeepsDeadLetters(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	dlq := e.createNamed(t, "dlq", nil)
 	url := e.createNamed(t, "origin", attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 	e.send(t, url, "kept")
@@ -131,7 +131,7 @@ func TestKilledServerKeepsDeadLetters(t *testing.T) {
 	}
 	p.kill()
 	p = startBinary(t, serveArgs(data)...)
-	e = p.server().client(t, wireQuery, e.account, e.region)
+	e = p.testServer().client(t, wireQuery, e.account, e.region)
 	dlq, url = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/origin"
 	got := e.receiveOne(t, dlq, waitFor(20))
 	if *got.Body != "kept" || got.Attributes["DeadLetterQueueSourceArn"] != e.arn(t, url) || receiveCount(got) != "3" {

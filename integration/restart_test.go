@@ -51,7 +51,7 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 	random := newSeed(t)
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	e.createNamed(t, "load", nil)
 	held := e.createNamed(t, "held", attrs{"VisibilityTimeout": "3600"})
 	for range 2 {
@@ -64,13 +64,13 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 	for round := range restartRounds {
 		// The kill comes after a number of calls, not after a time.
 		killAt := int64(50 + random.IntN(400))
-		done := l.run(t, p.server(), e, "load", killAt, random)
+		done := l.run(t, p.testServer(), e, "load", killAt, random)
 		<-l.reached
 		p.kill()
 		<-done
 
 		p = startBinary(t, serveArgs(data)...)
-		e = p.server().client(t, wires[round%2], e.account, e.region)
+		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		held = e.url + "/" + e.account + "/held"
 		e.wantNothing(t, held)
 		e.wantCounts(t, held, counts{"0", fmt.Sprint(len(handles)), "1"})
@@ -90,7 +90,7 @@ func TestRestartChangesNothing(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	target := e.attributes(t, e.createNamed(t, "target", nil), "QueueArn")["QueueArn"]
 	given := attrs{
 		"VisibilityTimeout": "6969", "DelaySeconds": "1", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800",
@@ -120,7 +120,7 @@ func TestRestartChangesNothing(t *testing.T) {
 	}} {
 		end()
 		p = startBinary(t, serveArgs(data)...)
-		e = p.server().client(t, wireQuery, e.account, e.region)
+		e = p.testServer().client(t, wireQuery, e.account, e.region)
 		url = e.url + "/" + e.account + "/all"
 		if diff := cmp.Diff(before, e.attributes(t, url, "All")); diff != "" {
 			t.Errorf("attributes (-before +after):\n%s", diff)
@@ -152,7 +152,7 @@ func TestSecondServerOnTheSameDataIsRefused(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
-	e := newEnv(t, p.server(), wireJSON)
+	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.create(t, nil)
 	second, err := start(serveArgs(data)...)
 	if err == nil {

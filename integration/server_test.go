@@ -47,9 +47,9 @@ func (l *pipeListener) Addr() net.Addr { return apiAddr }
 
 // dial returns the client's end of a new connection.
 func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	client, server := net.Pipe()
+	client, testServer := net.Pipe()
 	select {
-	case l.conns <- server:
+	case l.conns <- testServer:
 		return client, nil
 	case <-l.done:
 		return nil, net.ErrClosed
@@ -62,8 +62,8 @@ func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) 
 // as by a power cut: it sends nothing more, not even a close, and only a write
 // reveals that it is gone.
 func (l *pipeListener) vanishing() (c net.Conn, vanish func()) {
-	client, server := net.Pipe()
-	s := &unreachable{Conn: server}
+	client, testServer := net.Pipe()
+	s := &unreachable{Conn: testServer}
 	l.conns <- s
 	return client, func() { s.gone.Store(true) }
 }
@@ -84,7 +84,7 @@ func (c *unreachable) Write(p []byte) (int, error) {
 
 // startInProcess runs a server inside the test's bubble until the test ends. It
 // keeps the promises of production, except that it does not wait for the disk.
-func startInProcess(t *testing.T) *server {
+func startInProcess(t *testing.T) *testServer {
 	t.Helper()
 	s, _ := startInProcessWith(t, app.Config{Data: emptyData(t)})
 	return s
@@ -112,12 +112,12 @@ func runApp(t *testing.T, c app.Config) (stop func()) {
 
 // startInProcessWith is startInProcess with settings of its own, for a server
 // that can be stopped before the test ends.
-func startInProcessWith(t *testing.T, c app.Config) (s *server, stop func()) {
+func startInProcessWith(t *testing.T, c app.Config) (s *testServer, stop func()) {
 	t.Helper()
 	l := newPipeListener()
 	c.Sync, c.Listener, c.Admin = "normal", l, "off"
 	stop = runApp(t, c)
-	return &server{
+	return &testServer{
 		url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial, vanishing: l.vanishing, data: c.Data, bubble: true,
 	}, stop
 }

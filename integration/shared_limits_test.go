@@ -42,7 +42,7 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 		c.Listener, c.AdminListener = listen(), listen()
 		runApp(t, c)
 	}
-	g.server = &server{url: "http://" + c.Listener.Addr().String(), host: c.Listener.Addr().String()}
+	g.testServer = &testServer{url: "http://" + c.Listener.Addr().String(), host: c.Listener.Addr().String()}
 	send := args{"QueueUrl": g.as(t, wireJSON, root).create(t, nil), "MessageBody": "b"}
 	var said strings.Builder
 	for i := range 20 {

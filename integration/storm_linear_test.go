@@ -84,7 +84,7 @@ func TestStormIsLinearizable(t *testing.T) {
 
 // play lets clients of some queues, in both protocols, make their steps, and
 // then looks at what is left.
-func (r *recorder) play(t *testing.T, s *server, random *rand.Rand, round int) {
+func (r *recorder) play(t *testing.T, s *testServer, random *rand.Rand, round int) {
 	base := newEnv(t, s, wireJSON)
 	queues := stormPairs(t, base, 1+round%3)
 	var work sync.WaitGroup

@@ -60,7 +60,7 @@ func TestStormOfAllActions(t *testing.T) { //nolint:paralleltest // it looks for
 	var log bytes.Buffer
 	data := t.TempDir()
 	url, stop := stormServer(t, data, &log)
-	s := &server{url: url, host: strings.TrimPrefix(url, "http://")}
+	s := &testServer{url: url, host: strings.TrimPrefix(url, "http://")}
 	w := &storm{
 		t: t, base: newEnv(t, s, wireJSON), sent: map[string]bool{}, removed: map[string]bool{},
 		handles: map[string][]message{}, tasks: map[string][]string{}, answers: map[string]int{},

@@ -31,12 +31,12 @@ func (u *subscriber) wantSilence() {
 func TestSubscriptionOnTwoNodes(t *testing.T) {
 	t.Parallel()
 	schema := pgtest.Schema(t)
-	a := subscriptionNode(t, schema).server()
+	a := subscriptionNode(t, schema).testServer()
 	u := newSubscriber(t, a)
 	u.send(a, "1")
 	first := u.hold("1")
 
-	b := subscriptionNode(t, schema).server()
+	b := subscriptionNode(t, schema).testServer()
 	u.wantState(b, "active")
 	u.send(b, "2")
 	u.wantSilence() // maxConcurrency is 1 for both together
@@ -68,10 +68,10 @@ func TestSubscriptionIsTakenOver(t *testing.T) {
 			t.Parallel()
 			schema := pgtest.Schema(t)
 			a := subscriptionNode(t, schema)
-			u := newSubscriber(t, a.server())
-			u.send(a.server(), "before")
+			u := newSubscriber(t, a.testServer())
+			u.send(a.testServer(), "before")
 			close(u.hold("before"))
-			b := subscriptionNode(t, schema).server()
+			b := subscriptionNode(t, schema).testServer()
 			u.awaitCounts(b, 0)
 			if err := end(a); err != nil {
 				t.Fatal(err)
@@ -88,9 +88,9 @@ func TestMoveKeepsSubscriptions(t *testing.T) {
 	t.Parallel()
 	data, schema := t.TempDir(), pgtest.Schema(t)
 	p := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data", data)
-	u := newSubscriber(t, p.server())
-	u.pause(p.server())
+	u := newSubscriber(t, p.testServer())
+	u.pause(p.testServer())
 	p.kill()
 	queues(t, "move", "--from", data, "--to", pgtest.URL(t), "--store-schema", schema)
-	u.resume(subscriptionNode(t, schema).server())
+	u.resume(subscriptionNode(t, schema).testServer())
 }

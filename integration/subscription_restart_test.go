@@ -31,7 +31,7 @@ type heldCall struct {
 	done   chan struct{}
 }
 
-func newSubscriber(t *testing.T, s *server) *subscriber {
+func newSubscriber(t *testing.T, s *testServer) *subscriber {
 	t.Helper()
 	u := &subscriber{t: t, env: newEnv(t, s, wireJSON), calls: make(chan heldCall, 100)}
 	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -51,19 +51,19 @@ func newSubscriber(t *testing.T, s *server) *subscriber {
 	return u
 }
 
-func (u *subscriber) at(s *server) apiClient {
+func (u *subscriber) at(s *testServer) apiClient {
 	return s.client(u.t, wireJSON, u.env.account, u.env.region).api()
 }
 
-func (u *subscriber) call(s *server, method, path string, body any) apiAnswer {
+func (u *subscriber) call(s *testServer, method, path string, body any) apiAnswer {
 	return u.at(s).call(u.t, method, u.queue.path+"/subscription"+path, body)
 }
 
-func (u *subscriber) send(s *server, body string) {
+func (u *subscriber) send(s *testServer, body string) {
 	u.at(s).send(u.t, u.queue, fmt.Sprintf(`{"body":%q}`, body))
 }
 
-func (u *subscriber) wantState(s *server, want string) {
+func (u *subscriber) wantState(s *testServer, want string) {
 	u.t.Helper()
 	var got struct{ State string }
 	if u.call(s, "GET", "", nil).want(u.t, 200, &got); got.State != want {
@@ -93,7 +93,7 @@ func (u *subscriber) hold(body string) chan<- struct{} {
 }
 
 // awaitCounts waits until the given number of messages is visible and none is in flight.
-func (u *subscriber) awaitCounts(s *server, visible int) {
+func (u *subscriber) awaitCounts(s *testServer, visible int) {
 	u.t.Helper()
 	c := u.at(s)
 	for begun := time.Now(); ; time.Sleep(5 * time.Millisecond) {
@@ -107,13 +107,13 @@ func (u *subscriber) awaitCounts(s *server, visible int) {
 }
 
 // pause leaves a paused subscription with a message, and resume finds them on another server.
-func (u *subscriber) pause(s *server) {
+func (u *subscriber) pause(s *testServer) {
 	u.t.Helper()
 	u.call(s, "POST", "/pause", nil).want(u.t, 200, nil)
 	u.send(s, "in the pause")
 }
 
-func (u *subscriber) resume(s *server) {
+func (u *subscriber) resume(s *testServer) {
 	u.t.Helper()
 	u.wantState(s, "paused")
 	u.awaitCounts(s, 1)
@@ -126,27 +126,27 @@ func TestSubscriptionSurvivesAKill(t *testing.T) {
 	t.Parallel()
 	args := serveArgs(t.TempDir())
 	p := startBinary(t, args...)
-	u := newSubscriber(t, p.server())
-	u.pause(p.server())
+	u := newSubscriber(t, p.testServer())
+	u.pause(p.testServer())
 	p.kill()
-	u.resume(startBinary(t, args...).server())
+	u.resume(startBinary(t, args...).testServer())
 }
 
 func TestBackupKeepsSubscriptions(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, serveArgs(t.TempDir())...)
-	u := newSubscriber(t, p.server())
-	u.pause(p.server())
+	u := newSubscriber(t, p.testServer())
+	u.pause(p.testServer())
 	file, data := filepath.Join(t.TempDir(), "copy.db"), filepath.Join(t.TempDir(), "data")
 	queues(t, "backup", "--admin", p.admin, file)
 	queues(t, "restore", file, "--data", data)
-	u.resume(startBinary(t, serveArgs(data)...).server())
+	u.resume(startBinary(t, serveArgs(data)...).testServer())
 }
 
 func TestRestorePausesSubscriptions(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, serveArgs(t.TempDir())...)
-	u := newSubscriber(t, p.server())
+	u := newSubscriber(t, p.testServer())
 	file := filepath.Join(t.TempDir(), "copy.db")
 	queues(t, "backup", "--admin", p.admin, file)
 	restore := func(flags ...string) *process {
@@ -154,11 +154,11 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 		queues(t, append([]string{"restore", file, "--data", data}, flags...)...)
 		return startBinary(t, serveArgs(data)...)
 	}
-	u.wantState(restore("--resume").server(), "active")
+	u.wantState(restore("--resume").testServer(), "active")
 
 	drill := restore()
-	u.send(drill.server(), "paid already")
-	u.wantState(drill.server(), "paused")
+	u.send(drill.testServer(), "paid already")
+	u.wantState(drill.testServer(), "paused")
 	resp, err := http.Get("http://" + strings.TrimPrefix(drill.admin, "http://") + "/metrics")
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +170,7 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 	}
 	queues(t, "resume", "--restored", "--admin", drill.admin)
 	close(u.hold("paid already"))
-	u.awaitCounts(drill.server(), 0)
+	u.awaitCounts(drill.testServer(), 0)
 }
 
 // A server that is replaced serves on while it waits for the answer to a delivery, and settles it.

@@ -65,7 +65,7 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 					t.Errorf("the server ended with: %v", err)
 				}
 			}()
-			e := newEnv(t, &server{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial}, w)
+			e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial}, w)
 			url := e.createNamed(t, "q", nil)
 
 			disk.armed.Store(true)

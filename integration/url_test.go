@@ -15,7 +15,7 @@ var formHeader = http.Header{"Content-Type": {"application/x-www-form-urlencoded
 
 // An invalid Host is not repeated in any URL.
 func TestOddHostsAreNotRepeated(t *testing.T) {
-	forServers(t, func(t *testing.T, s *server) {
+	forServers(t, func(t *testing.T, s *testServer) {
 		e := newEnv(t, s, wireJSON)
 		e.createNamed(t, "q", nil)
 		for _, host := range []string{"a<b>", "evil.com/x", "a b", `a"b`, "user@host", "h:1:2", "h:port"} {
@@ -35,7 +35,7 @@ func TestOddHostsAreNotRepeated(t *testing.T) {
 func TestQueueURLOfAnotherAccount(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		issued := e.create(t, nil)
-		stranger := newEnv(t, e.server, e.wire)
+		stranger := newEnv(t, e.testServer, e.wire)
 		stranger.send(t, issued, "b")
 		wantBodies(t, e.receive(t, issued), "b")
 		name := issued[strings.LastIndexByte(issued, '/')+1:]

@@ -41,7 +41,7 @@ func TestWireForms(t *testing.T) {
 			for _, p := range at {
 				t.Run(p.name, func(t *testing.T) {
 					t.Parallel()
-					p.run(t, func(t *testing.T, s *server) {
+					p.run(t, func(t *testing.T, s *testServer) {
 						e := newEnv(t, s, wireJSON)
 						queue := freshName()
 						f.run(t, &wireClient{e, f.head, queue, e.url + "/" + e.account + "/" + queue})

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/gateway/jsonbody"
 )
 
 func with(t *testing.T, rules ...Rule) *Injector {
@@ -98,7 +97,7 @@ func FuzzRule(f *testing.F) {
 	f.Add([]byte(`{"fault":"bad_day","queue":"a.fifo"}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var given Rule
-		if jsonbody.Decode(text, &given) != nil {
+		if json.Unmarshal(text, &given) != nil {
 			return
 		}
 		in := with(t)
@@ -108,7 +107,7 @@ func FuzzRule(f *testing.F) {
 		for _, r := range in.rules { // a listed rule can be set again
 			var again Rule
 			listed, err := json.Marshal(r.Rule)
-			if err != nil || jsonbody.Decode(listed, &again) != nil || with(t, again).rules[0].delay != r.delay || r.delay < 0 || r.delay > maxDelay {
+			if err != nil || json.Unmarshal(listed, &again) != nil || with(t, again).rules[0].delay != r.delay || r.delay < 0 || r.delay > maxDelay {
 				t.Fatalf("%s: %v", listed, err)
 			}
 			r.draw(target{})

@@ -17,7 +17,7 @@ func withFunction(queue string) func(*app.Config) {
 }
 
 // subscribe pushes a queue to an endpoint that answers with a status.
-func (s *server) subscribe(queue string, status int, members ...string) {
+func (s *testServer) subscribe(queue string, status int, members ...string) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	s.t.Cleanup(endpoint.Close)
 	members = append(members, fmt.Sprintf(`"endpoint":%q,"batch_window":0`, endpoint.URL))
@@ -27,7 +27,7 @@ func (s *server) subscribe(queue string, status int, members ...string) {
 }
 
 // await scrapes until a text is there, and moves the clock by a step each time.
-func (s *server) await(text string, step time.Duration) {
+func (s *testServer) await(text string, step time.Duration) {
 	s.t.Helper()
 	for end := time.Now().Add(patience); !strings.Contains(string(s.scrapeNow()), text); s.clock.Advance(step) {
 		if time.Now().After(end) {
@@ -37,7 +37,7 @@ func (s *server) await(text string, step time.Duration) {
 }
 
 // withConsumers makes every metric of consumers appear, on a server withFunction("idle").
-func (s *server) withConsumers() {
+func (s *testServer) withConsumers() {
 	s.create("idle")
 	s.create("pushed")
 	s.send("pushed", 3)

@@ -24,8 +24,8 @@ import (
 // patience is how long a test waits for what must happen, on a busy machine.
 const patience = 2 * time.Minute
 
-// server is a whole server whose clock and disk the test controls.
-type server struct {
+// testServer is a whole server whose clock and disk the test controls.
+type testServer struct {
 	*app.App
 	t      *testing.T
 	data   string
@@ -34,9 +34,9 @@ type server struct {
 	fault  atomic.Pointer[func(point string) error]
 }
 
-func start(t *testing.T, changes ...func(*app.Config)) *server {
+func start(t *testing.T, changes ...func(*app.Config)) *testServer {
 	t.Helper()
-	s := &server{
+	s := &testServer{
 		t: t, data: t.TempDir(), clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)),
 		client: &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: workers, DisableCompression: true}},
 	}
@@ -66,9 +66,9 @@ func must[T any](v T, err error) T {
 }
 
 // onDisk lets f see, delay or fail each step of the store's writer.
-func (s *server) onDisk(f func(point string) error) { s.fault.Store(&f) }
+func (s *testServer) onDisk(f func(point string) error) { s.fault.Store(&f) }
 
-func (s *server) request(method, url, body string, header http.Header) (int, string) {
+func (s *testServer) request(method, url, body string, header http.Header) (int, string) {
 	r := must(http.NewRequest(method, "http://"+url, strings.NewReader(body)))
 	r.Header = header
 	resp := must(s.client.Do(r))
@@ -77,13 +77,13 @@ func (s *server) request(method, url, body string, header http.Header) (int, str
 }
 
 // try calls the SQS API. members are JSON without braces.
-func (s *server) try(action, queue string, members ...string) (int, string) {
+func (s *testServer) try(action, queue string, members ...string) (int, string) {
 	members = append(members, fmt.Sprintf(`"QueueName":%q,"QueueUrl":"/000000000000/%[1]s"`, queue))
 	return s.request("POST", s.Addr(), "{"+strings.Join(members, ",")+"}",
 		http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}})
 }
 
-func (s *server) do(action, queue string, members ...string) string {
+func (s *testServer) do(action, queue string, members ...string) string {
 	s.t.Helper()
 	status, answer := s.try(action, queue, members...)
 	if status != http.StatusOK {
@@ -94,12 +94,12 @@ func (s *server) do(action, queue string, members ...string) string {
 
 const redrive = `"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":1}"`
 
-func (s *server) create(queue string, attributes ...string) {
+func (s *testServer) create(queue string, attributes ...string) {
 	s.do("CreateQueue", queue, `"Attributes":{`+strings.Join(attributes, ",")+"}")
 }
 
 // send sends up to ten messages.
-func (s *server) send(queue string, n int, members ...string) {
+func (s *testServer) send(queue string, n int, members ...string) {
 	var entries []string
 	for i := range n {
 		entries = append(entries, "{"+strings.Join(append(members, fmt.Sprintf(`"Id":"%d","MessageBody":"%[1]d"`, i)), ",")+"}")
@@ -107,12 +107,12 @@ func (s *server) send(queue string, n int, members ...string) {
 	s.do("SendMessageBatch", queue, `"Entries":[`+strings.Join(entries, ",")+"]")
 }
 
-func (s *server) receive(queue string, n int) string {
+func (s *testServer) receive(queue string, n int) string {
 	return s.do("ReceiveMessage", queue, `"MaxNumberOfMessages":`+strconv.Itoa(n))
 }
 
 // consume receives and deletes messages.
-func (s *server) consume(queue string, n int) {
+func (s *testServer) consume(queue string, n int) {
 	var out struct {
 		Messages []struct{ ReceiptHandle string }
 	}
@@ -123,13 +123,13 @@ func (s *server) consume(queue string, n int) {
 }
 
 // pass moves the clock, and lets a queue catch up without waiting for the sweeper.
-func (s *server) pass(d time.Duration, queue string) {
+func (s *testServer) pass(d time.Duration, queue string) {
 	s.clock.Advance(d)
 	s.do("GetQueueAttributes", queue, `"AttributeNames":["All"]`)
 }
 
 // abandon makes a queue with a message whose receiver is gone.
-func (s *server) abandon(queue string) {
+func (s *testServer) abandon(queue string) {
 	s.create(queue)
 	s.send(queue, 2)
 	s.consume(queue, 1)
@@ -153,7 +153,7 @@ func inParallel(n int, f func(i int)) {
 // scrape is the text of /metrics.
 type scrape string
 
-func (s *server) scrapeNow() scrape {
+func (s *testServer) scrapeNow() scrape {
 	s.t.Helper()
 	status, text := s.request("GET", s.AdminAddr()+"/metrics", "", http.Header{})
 	if status != http.StatusOK {
@@ -163,7 +163,7 @@ func (s *server) scrapeNow() scrape {
 }
 
 // scrape waits until all requests are counted, which happens after their answers.
-func (s *server) scrape() scrape {
+func (s *testServer) scrape() scrape {
 	s.t.Helper()
 	for deadline := time.Now().Add(patience); s.scrapeNow().values()["queues_requests_running"] > 0; {
 		if time.Now().After(deadline) {

@@ -20,7 +20,7 @@ const inFlightLimit = 50
 type trouble struct {
 	// alerts are all that must fire.
 	alerts []string
-	cause  func(*server)
+	cause  func(*testServer)
 	// series replace those that a test cannot bring about.
 	series    map[string]float64
 	maxBytes  app.Size
@@ -28,14 +28,14 @@ type trouble struct {
 }
 
 // intrude opens the data as another program would.
-func (s *server) intrude() *sql.DB {
+func (s *testServer) intrude() *sql.DB {
 	db := must(sql.Open("sqlite3", filepath.Join(s.data, sqlite.DataName)))
 	s.t.Cleanup(func() { db.Close() })
 	return db
 }
 
 var troubles = map[string]trouble{
-	"None": {cause: func(s *server) {
+	"None": {cause: func(s *testServer) {
 		s.send("orders", 10)
 		s.consume("orders", 10)
 		s.try("ReceiveMessage", "none") // the caller's fault
@@ -43,13 +43,13 @@ var troubles = map[string]trouble{
 		s.send("unread", 10)
 		s.pass(20*time.Minute, "unread")
 	}},
-	"Down":    {alerts: []string{"QueuesDown"}, cause: func(*server) {}, series: map[string]float64{"up": 0}},
-	"DiskLow": {alerts: []string{"QueuesDiskLow"}, cause: func(*server) {}, series: map[string]float64{freeDisk: 900 << 20}},
-	"DiskFull": {alerts: []string{"QueuesNotReady", "QueuesServerErrors"}, cause: func(s *server) {
+	"Down":    {alerts: []string{"QueuesDown"}, cause: func(*testServer) {}, series: map[string]float64{"up": 0}},
+	"DiskLow": {alerts: []string{"QueuesDiskLow"}, cause: func(*testServer) {}, series: map[string]float64{freeDisk: 900 << 20}},
+	"DiskFull": {alerts: []string{"QueuesNotReady", "QueuesServerErrors"}, cause: func(s *testServer) {
 		s.onDisk(failAt(syscall.ENOSPC, "commit", "reserve"))
 		s.try("SendMessage", "orders", `"MessageBody":"x"`)
 	}},
-	"DiskSlow": {alerts: []string{"QueuesDiskSlow"}, cause: func(s *server) {
+	"DiskSlow": {alerts: []string{"QueuesDiskSlow"}, cause: func(s *testServer) {
 		s.onDisk(func(point string) error {
 			if point == "commit" {
 				time.Sleep(600 * time.Millisecond)
@@ -58,44 +58,44 @@ var troubles = map[string]trouble{
 		})
 		s.send("orders", 1)
 	}},
-	"Unreadable": {alerts: []string{"QueuesStoreUnreadable"}, cause: func(s *server) {
+	"Unreadable": {alerts: []string{"QueuesStoreUnreadable"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.clock.Advance(time.Minute)
 		must(s.intrude().Exec("ALTER TABLE queues RENAME TO lost"))
 	}},
-	"LongReader": {alerts: []string{"QueuesWALLarge"}, cause: func(s *server) {
+	"LongReader": {alerts: []string{"QueuesWALLarge"}, cause: func(s *testServer) {
 		must(s.intrude().QueryContext(s.t.Context(), "SELECT * FROM queues")).Next() // and stays open
 		for range 140 {
 			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 		}
 	}},
-	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*server) {}, series: map[string]float64{"queues_file_failing": 1}},
-	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*server) {}, series: map[string]float64{
+	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{"queues_file_failing": 1}},
+	"HeldUp": {alerts: []string{"QueuesDatabaseHeldUp"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_store_holdup_seconds{kind="transaction",who="process 7"}`: 90,
 	}},
-	"BackupFails": {alerts: []string{"QueuesBackupFailing"}, cause: func(*server) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
+	"BackupFails": {alerts: []string{"QueuesBackupFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
 	// The time of a replay starts at 0, which is that of the last copy.
-	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*server) {}, series: backupScrape(time.Minute).values()},
-	"BackupFresh": {cause: func(*server) {}, series: backupScrape(time.Hour).values()},
-	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *server) {
+	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*testServer) {}, series: backupScrape(time.Minute).values()},
+	"BackupFresh": {cause: func(*testServer) {}, series: backupScrape(time.Hour).values()},
+	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *testServer) {
 		s.create("second")
 		s.create("third")
 	}},
-	"Full": {alerts: []string{"QueueFull"}, maxBytes: 1 << 20, cause: func(s *server) {
+	"Full": {alerts: []string{"QueueFull"}, maxBytes: 1 << 20, cause: func(s *testServer) {
 		s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
 	}},
-	"Expiring": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *server) {
+	"Expiring": {alerts: []string{"QueueMessagesExpiring"}, cause: func(s *testServer) {
 		s.abandon("orders")
 		s.pass(95*time.Hour, "orders")
 	}},
-	"Failing": {alerts: []string{"QueueMessagesFailing"}, cause: func(s *server) {
+	"Failing": {alerts: []string{"QueueMessagesFailing"}, cause: func(s *testServer) {
 		s.send("orders", 10)
 		for range 5 {
 			s.receive("orders", 10)
 			s.pass(30*time.Second, "orders")
 		}
 	}},
-	"DeadLetters": {alerts: []string{"QueueDeadLetters"}, cause: func(s *server) {
+	"DeadLetters": {alerts: []string{"QueueDeadLetters"}, cause: func(s *testServer) {
 		s.create("dead")
 		s.do("SetQueueAttributes", "orders", `"Attributes":{`+redrive+"}")
 		s.send("orders", 10)
@@ -104,19 +104,19 @@ var troubles = map[string]trouble{
 			s.pass(25*time.Hour, "orders")
 		}
 	}},
-	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) {
+	"NobodyReceives": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *testServer) {
 		s.abandon("orders")
 		s.pass(25*time.Hour, "orders")
 	}},
-	"NeverRead": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *server) {
+	"NeverRead": {alerts: []string{"QueueNobodyReceives"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.pass(time.Hour, "orders")
 	}},
-	"Expired": {alerts: []string{"QueueMessagesExpired"}, cause: func(s *server) {
+	"Expired": {alerts: []string{"QueueMessagesExpired"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.pass(97*time.Hour, "orders")
 	}},
-	"GroupBlocked": {alerts: []string{"QueueGroupBlocked"}, cause: func(s *server) {
+	"GroupBlocked": {alerts: []string{"QueueGroupBlocked"}, cause: func(s *testServer) {
 		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
 		s.send("q.fifo", 5, `"MessageGroupId":"g"`)
 		for range 4 {
@@ -124,35 +124,35 @@ var troubles = map[string]trouble{
 			s.receive("q.fifo", 1)
 		}
 	}},
-	"InFlightLimit": {alerts: []string{"QueueInFlightLimit"}, cause: func(s *server) {
+	"InFlightLimit": {alerts: []string{"QueueInFlightLimit"}, cause: func(s *testServer) {
 		for range inFlightLimit / 10 {
 			s.send("orders", 10)
 			s.receive("orders", 10)
 		}
 	}},
-	"EndpointGone": {alerts: []string{"QueueConsumerPaused"}, cause: func(s *server) {
+	"EndpointGone": {alerts: []string{"QueueConsumerPaused"}, cause: func(s *testServer) {
 		s.send("orders", 1)
 		s.subscribe("orders", 410)
 		s.await(`state="paused"`, 0)
 	}},
-	"EndpointFails": {alerts: []string{"QueueConsumerFailing"}, cause: func(s *server) {
+	"EndpointFails": {alerts: []string{"QueueConsumerFailing"}, cause: func(s *testServer) {
 		s.send("orders", 10)
 		s.subscribe("orders", 500, `"batch_size":1,"retry_delay":60`)
 		s.await(`state="failing"`, time.Second/4)
 	}},
-	"GroupStopped": {alerts: []string{"QueueGroupStopped"}, cause: func(s *server) {
+	"GroupStopped": {alerts: []string{"QueueGroupStopped"}, cause: func(s *testServer) {
 		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
 		s.send("q.fifo", 1, `"MessageGroupId":"g"`)
 		s.subscribe("q.fifo", 500, `"max_retries":0,"stop_group":true`)
 		s.await(`code="group_stopped"`, time.Second/4)
 	}},
-	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *server) { s.abandon("orders") }},
-	"QueueDamaged":   {alerts: []string{"QueueDamaged"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="damaged"}`: 1}},
-	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
-	"KeysRefused":    {alerts: []string{"QueuesEncryptionKeysRefused"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
-	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*server) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
-	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*server) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
-	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *server) {
+	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *testServer) { s.abandon("orders") }},
+	"QueueDamaged":   {alerts: []string{"QueueDamaged"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="damaged"}`: 1}},
+	"KeyUnavailable": {alerts: []string{"QueueKeyUnavailable"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="key_unavailable"}`: 1}},
+	"KeysRefused":    {alerts: []string{"QueuesEncryptionKeysRefused"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_keys_failing": 1}},
+	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
+	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
+	"TooSlow": {alerts: []string{"QueueReceiversTooSlow"}, cause: func(s *testServer) {
 		for range 13 {
 			s.send("orders", 10)
 			s.consume("orders", 1)
