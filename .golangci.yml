@@ -47,28 +47,28 @@ linters:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         policy:
-          files: ["${base-path}/engine/policy/*.go", "!$test"]
+          files: ["${base-path}/engine/auth/policy/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, github.com/micahhausler/aws-iam-policy/policy]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         access:
-          files: ["${base-path}/engine/access/*.go", "!$test"]
+          files: ["${base-path}/engine/auth/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/policy$]
+          allow: [$gostd, queues/engine$, queues/engine/auth/policy$]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         triage:
-          files: ["${base-path}/engine/filter/*.go", "${base-path}/engine/jsonfield/*.go", "${base-path}/engine/search/*.go", "${base-path}/engine/triage/*.go", "!$test"]
+          files: ["${base-path}/compat/filter/*.go", "${base-path}/engine/triage/internal/jsonfield/*.go", "${base-path}/engine/triage/search/*.go", "${base-path}/engine/triage/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/jsonfield$, queues/engine/search$, github.com/google/uuid]
+          allow: [$gostd, queues/engine$, queues/engine/triage/internal/jsonfield$, queues/engine/triage/search$, github.com/google/uuid]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         subscription:
-          files: ["${base-path}/engine/subscription/*.go", "!$test"]
+          files: ["${base-path}/engine/consumer/subscription/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$, queues/engine/consumer$, github.com/google/uuid]
           deny:
@@ -80,68 +80,68 @@ linters:
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         survey:
-          files: ["${base-path}/engine/survey/*.go", "!$test"]
+          files: ["${base-path}/engine/monitor/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/access$, queues/engine/consumer$, queues/engine/notice$]
+          allow: [$gostd, queues/engine$, queues/engine/auth$, queues/engine/consumer$, queues/engine/monitor/diagnose$]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         openapi:
-          files: ["!$test", "!${base-path}/gateway/openapitest/*.go"]
+          files: ["!$test", "!${base-path}/gateway/gatewaytest/openapitest/*.go"]
           deny:
             - { pkg: github.com/getkin, desc: the validator is for tests }
-            - { pkg: queues/gateway/openapitest, desc: the validator is for tests }
+            - { pkg: queues/gateway/gatewaytest/openapitest, desc: the validator is for tests }
         keyring:
-          files: ["${base-path}/engine/keyring/*.go", "!$test"]
+          files: ["${base-path}/engine/auth/keyring/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine/policy$, queues/engine/secretfile$, go.yaml.in/yaml/v4]
+          allow: [$gostd, queues/engine/auth/policy$, queues/engine/configfile$, go.yaml.in/yaml/v4]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         encryption:
-          files: ["${base-path}/engine/encryption/*.go", "!$test"]
+          files: ["${base-path}/engine/store/encryption/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/secretfile$, go.yaml.in/yaml/v4]
+          allow: [$gostd, queues/engine$, queues/engine/configfile$, go.yaml.in/yaml/v4]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         secretfile:
-          files: ["${base-path}/engine/secretfile/*.go", "!$test"]
+          files: ["${base-path}/engine/configfile/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, github.com/fsnotify/fsnotify]
         codec:
-          files: ["${base-path}/engine/codec/*.go", "${base-path}/engine/fault/*.go", "${base-path}/engine/handlekey/*.go", "${base-path}/engine/inbox/*.go", "${base-path}/engine/testclock/*.go", "!$test"]
+          files: ["${base-path}/engine/internal/codec/*.go", "${base-path}/engine/testbench/fault/*.go", "${base-path}/engine/auth/handlekey/*.go", "${base-path}/engine/store/internal/batch/*.go", "${base-path}/engine/testbench/clock/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, queues/engine$]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         history:
-          files: ["${base-path}/engine/history/*.go", "!$test"]
+          files: ["${base-path}/engine/testbench/history/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$]
+          allow: [$gostd, queues/engine$, queues/engine/internal/codec$]
         transfer:
-          files: ["${base-path}/engine/transfer/*.go", "!$test"]
+          files: ["${base-path}/engine/store/transfer/*.go", "!$test"]
           list-mode: strict
-          allow: [queues/engine$, queues/engine/codec$]
+          allow: [queues/engine$, queues/engine/internal/codec$]
         sqlite:
-          files: ["${base-path}/engine/sqlite/*.go", "!$test"]
+          files: ["${base-path}/engine/store/sqlite/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/sqlite/datafile$, queues/engine/sqlite/sqlitedb$, queues/engine/transfer$, github.com/google/uuid, github.com/mattn/go-sqlite3]
+          allow: [$gostd, queues/engine$, queues/engine/internal/codec$, queues/engine/store/internal/batch$, queues/engine/store/sqlite/internal/datafile$, queues/engine/store/sqlite/internal/sqlitedb$, queues/engine/store/transfer$, github.com/google/uuid, github.com/mattn/go-sqlite3]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         postgres:
-          files: ["${base-path}/engine/postgres/*.go", "${base-path}/engine/postgres/audit/*.go", "${base-path}/engine/postgres/schema/*.go", "${base-path}/engine/postgres/window/*.go", "!$test"]
+          files: ["${base-path}/engine/store/postgres/*.go", "${base-path}/engine/store/postgres/internal/audit/*.go", "${base-path}/engine/store/postgres/internal/schema/*.go", "${base-path}/engine/store/internal/rules/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/inbox$, queues/engine/postgres/, queues/engine/transfer$, github.com/google/uuid, github.com/jackc/pgx/v5]
+          allow: [$gostd, queues/engine$, queues/engine/internal/codec$, queues/engine/store/internal/batch$, queues/engine/store/postgres/, queues/engine/store/transfer$, github.com/google/uuid, github.com/jackc/pgx/v5]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         datafile:
-          files: ["${base-path}/engine/sqlite/datafile/*.go", "!$test"]
+          files: ["${base-path}/engine/store/sqlite/internal/datafile/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/codec$, queues/engine/sqlite/sqlitedb$, github.com/mattn/go-sqlite3, golang.org/x/sys/unix]
+          allow: [$gostd, queues/engine$, queues/engine/internal/codec$, queues/engine/store/sqlite/internal/sqlitedb$, github.com/mattn/go-sqlite3, golang.org/x/sys/unix]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
         sqlitedb:
-          files: ["${base-path}/engine/sqlite/sqlitedb/*.go", "!$test"]
+          files: ["${base-path}/engine/store/sqlite/internal/sqlitedb/*.go", "!$test"]
           list-mode: strict
           allow: [$gostd, github.com/mattn/go-sqlite3]
           deny:
@@ -149,26 +149,26 @@ linters:
         compat:
           files: ["${base-path}/compat/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/protocol$, queues/engine$, queues/engine/access$, queues/engine/policy$, github.com/google/uuid]
+          allow: [$gostd, queues/protocol$, queues/engine$, queues/engine/auth$, queues/engine/auth/policy$, github.com/google/uuid]
           deny:
             - { pkg: net/http, desc: only the gateway speaks HTTP }
             - { pkg: database/sql, desc: only a store speaks SQL }
         gateway:
           files: ["${base-path}/gateway/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/fault$, queues/gateway/calls$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
+          allow: [$gostd, queues/engine$, queues/engine/testbench/fault$, queues/gateway/requestlog$, queues/gateway/latency$, queues/gateway/sigv4$, github.com/google/uuid, golang.org/x/sys/unix]
           deny:
             - { pkg: database/sql, desc: only a store speaks SQL }
         doors:
           files: ["${base-path}/gateway/*/**", "!$test"]
           deny:
-            - { pkg: queues/engine/sqlite, desc: doors do not know the store }
+            - { pkg: queues/engine/store/sqlite, desc: doors do not know the store }
             - { pkg: database/sql, desc: only a store speaks SQL }
             - { pkg: queues/cmd, desc: cmd wires the doors and not the reverse }
         calls:
-          files: ["${base-path}/gateway/calls/*.go", "!$test"]
+          files: ["${base-path}/gateway/requestlog/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/engine$, queues/engine/notice$]
+          allow: [$gostd, queues/engine$, queues/engine/monitor/diagnose$]
         console:
           files: ["${base-path}/gateway/admin/console/*.go"]
           list-mode: strict
@@ -178,21 +178,21 @@ linters:
           list-mode: strict
           allow: [$gostd]
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/importer/aws/*.go", "!${base-path}/cmd/queues/queuestest/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/compat/queuefile/importer/aws/*.go", "!${base-path}/cmd/queues/queuestest/*.go"]
           deny:
             - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS and for tests of the whole server and of signatures }
         remote:
-          files: ["${base-path}/cmd/queues/remote/*.go", "!$test"]
+          files: ["${base-path}/cmd/queues/cli/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/cmd/queues/child$, queues/cmd/queues/importer$, queues/cmd/queues/importer/aws$, queues/cmd/queues/queuefile$, queues/engine$, queues/engine/consumer$, queues/engine/notice$, queues/engine/subscription$, queues/gateway/admin/relay$, queues/gateway/lambda$, queues/gateway/push$, github.com/alecthomas/kong, golang.org/x/sys/unix, golang.org/x/text/width]
+          allow: [$gostd, queues/cmd/queues/internal/procgroup$, queues/compat/queuefile/importer$, queues/compat/queuefile/importer/aws$, queues/compat/queuefile$, queues/engine$, queues/engine/consumer$, queues/engine/monitor/diagnose$, queues/engine/consumer/subscription$, queues/gateway/admin/relay$, queues/gateway/lambda$, queues/gateway/push$, github.com/alecthomas/kong, golang.org/x/sys/unix, golang.org/x/text/width]
         load:
-          files: ["${base-path}/cmd/queues/load/*.go", "${base-path}/cmd/queues/bench/*.go", "!$test"]
+          files: ["${base-path}/cmd/queues/loadgen/*.go", "${base-path}/cmd/queues/bench/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, queues/cmd/queues/load$, queues/gateway/latency$, golang.org/x/sys/unix]
+          allow: [$gostd, queues/cmd/queues/loadgen$, queues/gateway/latency$, golang.org/x/sys/unix]
           deny:
             - { pkg: net/http, desc: the generator makes its requests itself }
         importer:
-          files: ["${base-path}/cmd/queues/importer/**"]
+          files: ["${base-path}/compat/queuefile/importer/**"]
           deny:
             - { pkg: os/exec, desc: scripts are read and never run }
             - { pkg: mvdan.cc/sh/v3/interp, desc: scripts are read and never run }
@@ -239,10 +239,10 @@ linters:
   exclusions:
     rules:
       # Wall time is right where people, files and sockets wait rather than messages.
-      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/postgres/pgtest/|^engine/testclock/|engine/systemclock\.go|engine/secretfile/watcher\.go)
+      - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/store/postgres/pgtest/|^engine/testbench/clock/|engine/systemclock\.go|engine/configfile/watcher\.go)
         linters: [forbidigo]
         text: engine\.Clock
-      - path: ^engine/postgres/(clock|health|meta|pool)\.go
+      - path: ^engine/store/postgres/(clock|health|meta|pool)\.go
         linters: [forbidigo]
         text: engine\.Clock
       - path: (_test\.go|^integration/|^cmd/)

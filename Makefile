@@ -45,7 +45,7 @@ build: ## build ./bin/queues
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.
 .PHONY: release package-test
-VERSION = $(shell cat cmd/queues/app/VERSION)
+VERSION = $(shell cat cmd/queues/server/VERSION)
 ARCH    = $(shell $(GO) env GOARCH)
 dist: ## on Linux, build a static program, an archive, an image and checksums in ./dist; needs ca-certificates
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/package/Dockerfile"; exit 1; }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 	"queues/protocol"
 )
 

@@ -3,8 +3,8 @@ package compat
 import (
 	"strings"
 
-	"queues/engine/access"
-	"queues/engine/policy"
+	"queues/engine/auth"
+	"queues/engine/auth/policy"
 	"queues/protocol"
 )
 
@@ -21,7 +21,7 @@ var denialReasons = map[policy.Reason]string{
 }
 
 // denied translates a denial into AWS's wording.
-func denied(d *access.DeniedError, a about) *protocol.Error {
+func denied(d *auth.DeniedError, a about) *protocol.Error {
 	e := &protocol.Error{Kind: protocol.AccessDenied, Cause: d, Hint: func() string { return d.Hint }}
 	switch {
 	case d.Who.Kind == policy.Anonymous:

@@ -10,7 +10,7 @@ import (
 // A queue's messages are encrypted with a KMS key, with a key of the service,
 // or not at all. The three attributes are kept and shown as AWS shows them.
 // Choosing a KMS key turns the service's key off, and the reverse. With a key file,
-// engine/encryption acts on them; see [engine.Settings.EncryptionKey].
+// engine/store/encryption acts on them; see [engine.Settings.EncryptionKey].
 
 // parseKmsMasterKeyID accepts any key without checking that it exists.
 func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.Error) {

@@ -12,7 +12,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 	"queues/protocol"
 )
 

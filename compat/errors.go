@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"queues/engine"
-	"queues/engine/access"
+	"queues/engine/auth"
 	"queues/protocol"
 )
 
@@ -101,7 +101,7 @@ func translate(err error, a about) *protocol.Error {
 	if e, ok := errors.AsType[*protocol.Error](err); ok {
 		return e
 	}
-	if d, ok := errors.AsType[*access.DeniedError](err); ok {
+	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		return denied(d, a)
 	}
 	if e, ok := errors.AsType[*engine.Error](err); ok && e.Code == engine.InvalidLimit {

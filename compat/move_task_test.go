@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 	"queues/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/policy"
+	"queues/engine/auth/policy"
 	"queues/protocol"
 )
 

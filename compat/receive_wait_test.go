@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/sqlite"
-	"queues/engine/storetest"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/storetest"
 	"queues/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 	"queues/protocol"
 )
 

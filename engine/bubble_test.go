@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 )
 
 // bubble is an engine over the model, with one queue, inside a time bubble.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 )
 
 // blind is a store that cannot look queues up.

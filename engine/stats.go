@@ -56,7 +56,7 @@ type QueueStats struct {
 	Damaged bool
 	Counts  Counts
 	// Bytes is the size of the stored messages: their bodies and what is stored with
-	// them, such as attributes and ids, as engine/codec packs it.
+	// them, such as attributes and ids, as engine/internal/codec packs it.
 	Bytes  int64
 	Totals Totals
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.

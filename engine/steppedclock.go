@@ -6,7 +6,7 @@ import (
 )
 
 // SteppedClock is a [Clock] that knows who acts on its timers. A test clock needs that
-// to finish the work of one moment before it steps to the next; see engine/testclock.
+// to finish the work of one moment before it steps to the next; see engine/testbench/clock.
 type SteppedClock interface {
 	Clock
 	// Begin announces an actor: a goroutine that waits only in Select, in Outside or

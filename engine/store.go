@@ -8,7 +8,7 @@ import (
 
 // Store keeps queues and messages. Every call is one atomic operation: it
 // happens whole or not at all, and a nil error means that it is as durable as
-// the store promises. Implementations prove themselves with engine/storetest.
+// the store promises. Implementations prove themselves with engine/store/storetest.
 //
 // Calls are safe for concurrent use. Besides the codes documented with each
 // call, every call may return:

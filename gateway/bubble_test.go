@@ -15,8 +15,8 @@ import (
 
 	"queues/compat"
 	"queues/gateway"
+	"queues/gateway/awsapi"
 	"queues/gateway/gatewaytest"
-	"queues/gateway/sqs"
 	"queues/protocol"
 )
 
@@ -74,7 +74,7 @@ type suddenClient struct {
 func (c *suddenClient) Close() error { return c.below.Close() }
 
 // inBubble runs a server in a time bubble.
-func inBubble(t *testing.T, service sqs.Service, test func(t *testing.T, l *pipeListener)) {
+func inBubble(t *testing.T, service awsapi.Service, test func(t *testing.T, l *pipeListener)) {
 	inBubbleWith(t, gatewaytest.Options{Service: service}, test)
 }
 
@@ -90,7 +90,7 @@ func inBubbleWith(t *testing.T, o gatewaytest.Options, test func(t *testing.T, l
 	})
 }
 
-func sleeper(d time.Duration) sqs.Service {
+func sleeper(d time.Duration) awsapi.Service {
 	return gatewaytest.Service(func(ctx context.Context, _ compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
 		select {
 		case <-time.After(d):

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // undoTimeout limits the time to undo a claim. The request's context is of no use by
@@ -62,9 +62,9 @@ type Exchange struct {
 	// status is the response's HTTP status.
 	status int
 	// trace follows the request for Options.Calls; see traced.
-	trace calls.Trace
+	trace requestlog.Trace
 	// injected is nil unless the test bench has injected a fault.
-	injected *calls.Injected
+	injected *requestlog.Injected
 
 	// listed is true if the request's origin is in Options.AllowOrigins.
 	listed bool

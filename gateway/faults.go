@@ -3,8 +3,8 @@ package gateway
 import (
 	"slices"
 
-	"queues/engine/fault"
-	"queues/gateway/calls"
+	"queues/engine/testbench/fault"
+	"queues/gateway/requestlog"
 )
 
 // FaultyDoor exposes the calls of a door to injected faults.
@@ -26,7 +26,7 @@ func (d FaultyDoor) Serve(x *Exchange) {
 // Injected implements [fault.Client].
 func (x *Exchange) Injected(kind fault.Kind) {
 	if x.injected == nil {
-		x.injected = &calls.Injected{}
+		x.injected = &requestlog.Injected{}
 	}
 	if !slices.Contains(x.injected.Faults, string(kind)) {
 		x.injected.Faults = append(x.injected.Faults, string(kind))

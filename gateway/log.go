@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 const (
@@ -37,7 +37,7 @@ type Entry struct {
 	// Text is the error text sent to the caller, and Partial the first failed entry of a
 	// batch that succeeds. They are for [Options.Calls], not for the log.
 	Text    string
-	Partial *calls.Failure
+	Partial *requestlog.Failure
 	// Cause optionally explains an error, or holds a warning about a success.
 	Cause error
 	// Hint optionally returns details that are costly to compute. It is called only when

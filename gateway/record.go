@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // Observer lets the engine tell [Options.Calls] what the request does.
@@ -16,12 +16,12 @@ func (i *requestInfo) Observer() engine.Observer {
 }
 
 // traced returns the request's trace. It begins late, when the caller is known.
-func (x *Exchange) traced() *calls.Trace {
+func (x *Exchange) traced() *requestlog.Trace {
 	if x.trace.Begun() {
 		return &x.trace
 	}
 	c := &x.Caller
-	who := calls.Who{
+	who := requestlog.Who{
 		Name: c.key, ID: c.Principal, Address: x.s.remote(x.Request), Namespace: engine.Namespace{Account: c.Account, Region: c.Region},
 	}
 	if id := c.Identity(); id != nil {
@@ -30,7 +30,7 @@ func (x *Exchange) traced() *calls.Trace {
 		who.Name = c.Principal
 	}
 	if agent := x.Request.Header["User-Agent"]; len(agent) > 0 {
-		who.Client = calls.ClientOf(agent[0])
+		who.Client = requestlog.ClientOf(agent[0])
 	}
 	x.trace = x.s.o.Calls.Begin(who)
 	return &x.trace
@@ -47,7 +47,7 @@ func (x *Exchange) record() {
 	case x.gone: // a receiver that stops waiting is no error of the server
 		status = statusGone
 	case e.Code != "":
-		failure = &calls.Failure{Code: e.Code, Text: e.Text}
+		failure = &requestlog.Failure{Code: e.Code, Text: e.Text}
 		if e.Cause != nil {
 			failure.Cause = engine.ErrorCode(e.Cause)
 		}

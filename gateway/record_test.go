@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // The reasons are read from the source, so that a new one cannot be forgotten.
@@ -37,7 +37,7 @@ func TestEveryRefusalHasAdvice(t *testing.T) {
 // recordRound returns a function that does all that recording adds to a send, a receive
 // and a delete.
 func recordRound() func() {
-	s := New(Options{Log: slog.New(slog.DiscardHandler), Calls: calls.New(engine.NewSystemClock())})
+	s := New(Options{Log: slog.New(slog.DiscardHandler), Calls: requestlog.New(engine.NewSystemClock())})
 	r := httptest.NewRequest(http.MethodPost, "/", nil)
 	r = r.WithContext(connContext(r.Context(), &countedConn{remote: "10.0.0.1"}))
 	r.Header.Set("User-Agent", "aws-sdk-go-v2/1.48.0 ua/2.1 os/linux lang/go#1.26")
@@ -45,7 +45,7 @@ func recordRound() func() {
 	x.Caller = Caller{Account: "000000000000", Region: "us-east-1", Principal: "AIDAAAAAAAAAAAAAAAAAA", key: "worker"}
 	q := &engine.Queue{}
 	open := func(name string, action engine.Action) engine.Observer {
-		x.trace, x.Entry.Action = calls.Trace{}, name
+		x.trace, x.Entry.Action = requestlog.Trace{}, name
 		o := x.Info().(engine.Observed).Observer()
 		o.Opened(action, q.Name, q)
 		return o

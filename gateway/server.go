@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )
 
@@ -30,7 +30,7 @@ type Options struct {
 	// defaults to Log.
 	Audit *slog.Logger
 	// Calls, if set, records recent requests.
-	Calls *calls.Log
+	Calls *requestlog.Log
 	// Signatures authenticates callers. The Holder of each key must be an [*Identity]. If
 	// nil, credentials are not verified.
 	Signatures *sigv4.Verifier

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
-// decision is a case of the evaluator's tests; see engine/policy/decide_test.go.
+// decision is a case of the evaluator's tests; see engine/auth/policy/decide_test.go.
 type decision struct {
 	Name, Want, Who, Action, Queue string
 	Identity                       []json.RawMessage
@@ -131,7 +131,7 @@ func (d *decision) ask(t *testing.T, g *guarded, w wire) *reply {
 func loadDecisions(t *testing.T) (cases []*decision, holders []holder) {
 	t.Helper()
 	var all []json.RawMessage
-	data, err := os.ReadFile("../engine/policy/testdata/decisions.json")
+	data, err := os.ReadFile("../engine/auth/policy/testdata/decisions.json")
 	if err := cmp.Or(err, json.Unmarshal(data, &all)); err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func loadDecisions(t *testing.T) (cases []*decision, holders []holder) {
 func TestDecisionsOnTheWire(t *testing.T) {
 	t.Parallel()
 	cases, holders := loadDecisions(t)
-	g := startGuardedWith(t, app.Config{TrustedProxies: []string{"127.0.0.1"}})
+	g := startGuardedWith(t, server.Config{TrustedProxies: []string{"127.0.0.1"}})
 	g.write(t, holders)
 	for i, d := range cases {
 		for j, w := range wires {

@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/storetest"
+	"queues/cmd/queues/server"
+	"queues/engine/store/storetest"
 )
 
 // A queue over its rate answers as AWS does, and says when to come back.
 func TestQueueRatesOnTheWire(t *testing.T) {
 	t.Parallel()
 	clock := storetest.NewManualClock(time.Now())
-	g := startGuardedWith(t, app.Config{StandardRate: 2, FIFORate: 1, Clock: clock})
+	g := startGuardedWith(t, server.Config{StandardRate: 2, FIFORate: 1, Clock: clock})
 	home := g.as(t, wireJSON, root)
 	standard, fifo := home.create(t, nil), home.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
 	for _, w := range wires {

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // sha256OfNothing is the hash of an empty body.
@@ -109,12 +109,12 @@ func TestSignatureFaults(t *testing.T) {
 func TestSignedHosts(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		config app.Config
+		config server.Config
 		ok     bool
 	}{
-		"TrustedProxy": {app.Config{TrustedProxies: []string{"127.0.0.1"}}, true},
-		"OtherProxy":   {app.Config{TrustedProxies: []string{"10.0.0.0/8"}}, false},
-		"PublicURL":    {app.Config{PublicURL: "https://sqs.example.com"}, true},
+		"TrustedProxy": {server.Config{TrustedProxies: []string{"127.0.0.1"}}, true},
+		"OtherProxy":   {server.Config{TrustedProxies: []string{"10.0.0.0/8"}}, false},
+		"PublicURL":    {server.Config{PublicURL: "https://sqs.example.com"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,7 +23,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/transport/http/protocol/awsquery"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/gateway/gatewaytest"
 	"queues/integration/request"
 )
@@ -108,11 +108,11 @@ func (g *guarded) writeText(t *testing.T, text string, principals int) {
 // startGuarded runs a server with keys for the length of a test.
 func startGuarded(t *testing.T) *guarded {
 	t.Helper()
-	return startGuardedWith(t, app.Config{})
+	return startGuardedWith(t, server.Config{})
 }
 
 // startGuardedWith is startGuarded with settings of its own.
-func startGuardedWith(t *testing.T, c app.Config) *guarded {
+func startGuardedWith(t *testing.T, c server.Config) *guarded {
 	t.Helper()
 	g := &guarded{keys: filepath.Join(t.TempDir(), "keys.yaml"), log: &gatewaytest.Log{}}
 	if err := os.WriteFile(g.keys, []byte(keysFile(everybody)), 0o600); err != nil {

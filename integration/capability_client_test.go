@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 const (
@@ -31,7 +31,7 @@ const (
 // type with the server. Tests write JSON members in YAML's flow style, to save quotes.
 type capClient struct {
 	t      *testing.T
-	config app.Config
+	config server.Config
 	token  string
 	// overSQS chooses the API for the operations that both have.
 	overSQS bool

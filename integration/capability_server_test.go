@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/encryption"
+	"queues/cmd/queues/server"
+	"queues/engine/store/encryption"
 	"queues/gateway/gatewaytest"
 )
 
@@ -201,7 +201,7 @@ var capsOfOperation = []capability{
 			attributeDigest(map[string]messageAttribute{"a": text("String", "one"), "b": text("String", "two")}))
 	}},
 	{"133", "SettingsOfTheServer", func(c *capClient) {
-		c.config = app.Config{Data: c.config.Data, Region: "eu-west-1", Account: homeAccount, PublicURL: "https://queues.example"}
+		c.config = server.Config{Data: c.config.Data, Region: "eu-west-1", Account: homeAccount, PublicURL: "https://queues.example"}
 		c.create("name: a").has("sqs: {url: 'https://queues.example/%s/a', arn: 'arn:aws:sqs:eu-west-1:%[1]s:a'}", homeAccount)
 	}},
 }

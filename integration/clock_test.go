@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
 )
 
@@ -54,7 +54,7 @@ func TestClockJumps(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
 					wrong := newWrongClock()
-					s, _ := startInProcessWith(t, app.Config{Data: t.TempDir(), Clock: wrong.clock()})
+					s, _ := startInProcessWith(t, server.Config{Data: t.TempDir(), Clock: wrong.clock()})
 					jumped(t, newEnv(t, s, w), func() { wrong.set(jump) }, jump)
 				})
 			})
@@ -187,12 +187,12 @@ func TestWrongClockDeletesNothing(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			wrong, data := newWrongClock(), t.TempDir()
-			s, stop := startInProcessWith(t, app.Config{Data: data, Clock: wrong.clock()})
+			s, stop := startInProcessWith(t, server.Config{Data: data, Clock: wrong.clock()})
 			e := newEnv(t, s, wireJSON)
 			body(t, e, wrong, func() *env {
 				e.http.CloseIdleConnections()
 				stop()
-				s, stop = startInProcessWith(t, app.Config{Data: data, Clock: wrong.clock()})
+				s, stop = startInProcessWith(t, server.Config{Data: data, Clock: wrong.clock()})
 				e = s.client(t, wireQuery, e.account, e.region)
 				return e
 			})

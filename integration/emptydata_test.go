@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 var makeEmptyData sync.Once
@@ -24,7 +24,7 @@ func emptyData(t *testing.T) string {
 	}
 	original := filepath.Join(binaryDir, "empty")
 	makeEmptyData.Do(func() {
-		_, stop := startInProcessWith(t, app.Config{Data: original})
+		_, stop := startInProcessWith(t, server.Config{Data: original})
 		stop()
 	})
 	data, err := os.ReadFile(filepath.Join(original, "queues.db"))

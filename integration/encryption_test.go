@@ -11,15 +11,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/aws/smithy-go"
 
-	"queues/cmd/queues/app"
-	"queues/engine/encryption"
+	"queues/cmd/queues/server"
+	"queues/engine/store/encryption"
 )
 
 // keyedRig is a server with a key file. It runs in real time, since it watches that file.
 type keyedRig struct {
 	*env
 	t      *testing.T
-	config app.Config
+	config server.Config
 	stop   func()
 }
 
@@ -36,7 +36,7 @@ func encryptionKeys(t *testing.T) string {
 	return path
 }
 
-func enableOwn(t *testing.T, c app.Config, enabled bool) {
+func enableOwn(t *testing.T, c server.Config, enabled bool) {
 	t.Helper()
 	if err := encryption.SetEnabled(c.EncryptionKeys, "own", enabled); err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func withEncryption(t *testing.T, body func(t *testing.T, r *keyedRig)) {
 	for _, w := range wires {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
-			r := &keyedRig{env: &env{wire: w}, t: t, config: app.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
+			r := &keyedRig{env: &env{wire: w}, t: t, config: server.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
 			r.restartAfter(nil)
 			body(t, r)
 		})
@@ -119,7 +119,7 @@ func TestKMSErrors(t *testing.T) {
 func TestPushWaitsForItsKey(t *testing.T) {
 	t.Parallel()
 	l := newPipeListener()
-	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: app.Config{Data: t.TempDir(), PushDial: l.dial, EncryptionKeys: encryptionKeys(t)}}
+	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: server.Config{Data: t.TempDir(), PushDial: l.dial, EncryptionKeys: encryptionKeys(t)}}
 	endpoint := &http.Server{Handler: r}
 	go endpoint.Serve(l)
 	t.Cleanup(func() { endpoint.Close() })

@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // faulty is "queues dev" in a bubble, with two empty queues.
@@ -43,7 +43,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	}
 	t.Cleanup(func() { log.Close() })
 	api, admin := newPipeListener(), newPipeListener()
-	stop := runApp(t, app.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
 		e, admin, e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),

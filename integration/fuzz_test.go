@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // FuzzRequest sends arbitrary bytes to a whole server. Each response must be
@@ -27,7 +27,7 @@ func FuzzRequest(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	a, err := app.New(app.Config{Dev: true, Listener: l, Admin: "off", Data: f.TempDir()})
+	a, err := server.New(server.Config{Dev: true, Listener: l, Admin: "off", Data: f.TempDir()})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 const (
@@ -30,7 +30,7 @@ type lambdaRig struct {
 	data string
 }
 
-func startLambda(t *testing.T, queue, settings string, c app.Config) *lambdaRig {
+func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaRig {
 	t.Helper()
 	port := newPipeListener()
 	c.Data, c.Cooldowns = t.TempDir(), "off"
@@ -44,7 +44,7 @@ func withLambda(t *testing.T, queue, settings string, body func(t *testing.T, r 
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, a := startLambda(t, queue, settings, app.Config{}), attrs{"VisibilityTimeout": "60"}
+		r, a := startLambda(t, queue, settings, server.Config{}), attrs{"VisibilityTimeout": "60"}
 		if strings.HasSuffix(queue, ".fifo") {
 			a["FifoQueue"] = "true"
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // However a call fails, its batch comes again after the visibility timeout, and the
@@ -190,7 +190,7 @@ func TestLambdaWaitsForItsQueue(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		r := startLambda(t, "q", "", app.Config{Output: &log})
+		r := startLambda(t, "q", "", server.Config{Output: &log})
 		r.client(t, wireJSON, r.account, "eu-west-1").createNamed(t, "q", nil)
 		w := r.worker()
 		for range 2 {
@@ -215,7 +215,7 @@ func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		r := startLambda(t, "q", "", app.Config{Output: &log})
+		r := startLambda(t, "q", "", server.Config{Output: &log})
 		url := r.createNamed(t, "q", nil)
 		r.send(t, url, "hunter2")
 		w := r.worker()

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // runtimeGolden is what the port says, with a star for what is random.
@@ -54,7 +54,7 @@ func TestLambdaHearsOnlyListedNetworks(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ from, stranger, worker string }{{"", "10.1.0.1", "::1"}, {"10.1.0.0/16", "10.2.0.1", "10.1.0.1"}} {
 		synctest.Test(t, func(t *testing.T) {
-			r := startLambda(t, "q", "", app.Config{Insecure: true, TrustedProxies: []string{"0.0.0.0/0"}, LambdaFrom: strings.Fields(c.from)})
+			r := startLambda(t, "q", "", server.Config{Insecure: true, TrustedProxies: []string{"0.0.0.0/0"}, LambdaFrom: strings.Fields(c.from)})
 			r.send(t, r.createNamed(t, "q", nil), "a")
 			r.workerFrom(c.stranger, "").request("GET "+runtimeCalls+"next", "X-Forwarded-For: "+c.worker+"\r\n\r\n").wantDismissed()
 			r.workerFrom(c.worker, keepingClient).ask().take("a#1")
@@ -65,7 +65,7 @@ func TestLambdaHearsOnlyListedNetworks(t *testing.T) {
 func TestLambdaRefusesPages(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := startLambda(t, "q", "", app.Config{AllowOrigin: []string{"http://app.example.com"}, LambdaHost: []string{"ours.example.com"}})
+		r := startLambda(t, "q", "", server.Config{AllowOrigin: []string{"http://app.example.com"}, LambdaHost: []string{"ours.example.com"}})
 		url, w := r.createNamed(t, "q", nil), r.worker()
 		ask := func(head string) *rawWorker {
 			fmt.Fprintf(w, "GET %snext HTTP/1.1\r\nHost: %s\r\n\r\n", runtimeCalls, head)
@@ -98,7 +98,7 @@ func TestLambdaStops(t *testing.T) {
 		busy.ask().wantDismissed()
 		idle.wantDismissed()
 		time.Sleep(time.Minute)
-		s, _ := startInProcessWith(t, app.Config{Data: r.data})
+		s, _ := startInProcessWith(t, server.Config{Data: r.data})
 		s.client(t, wireJSON, "000000000000", "us-east-1").wantCounts(t, url, counts{"0", "0", "0"})
 	})
 }

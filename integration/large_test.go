@@ -18,9 +18,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
-	"queues/engine/encryption"
+	"queues/engine/store/encryption"
 )
 
 const mebibyte = 1 << 20
@@ -138,7 +138,7 @@ func TestPointersOfTheExtendedClientPassThrough(t *testing.T) {
 func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c, most := app.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}, 12*mebibyte
+		c, most := server.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}, 12*mebibyte
 		if testing.Short() {
 			c.MaxBody, most = mebibyte+1, mebibyte+1
 		}
@@ -184,7 +184,7 @@ func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
 func TestAHangUpFreesTheRoomOfItsUpload(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, _ := startInProcessWith(t, app.Config{Data: t.TempDir(), MaxQueueBytes: 3 * mebibyte})
+		s, _ := startInProcessWith(t, server.Config{Data: t.TempDir(), MaxQueueBytes: 3 * mebibyte})
 		e := newEnv(t, s, wireJSON)
 		q, body := e.api().createLarge(t, "standard"), strings.Repeat("\x00", 2*mebibyte+1)
 		c, _ := s.dial(t.Context(), "", "")
@@ -215,7 +215,7 @@ func TestLargeBodyFollowsItsKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Each start reads the key file. The data stays.
-	c, stop := app.Config{Data: t.TempDir(), EncryptionKeys: keys}, func() {}
+	c, stop := server.Config{Data: t.TempDir(), EncryptionKeys: keys}, func() {}
 	start := func(enabled bool) *env {
 		stop()
 		if err := encryption.SetEnabled(keys, "own", enabled); err != nil {

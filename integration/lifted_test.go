@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
 )
 
@@ -114,7 +114,7 @@ func TestLiftedTagsAreChecked(t *testing.T) {
 func TestLiftedLimitsInTheQueuesAPI(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := &capClient{t: t, token: "any", config: app.Config{Data: t.TempDir()}}
+		c := &capClient{t: t, token: "any", config: server.Config{Data: t.TempDir()}}
 		q := c.queue(`delaySeconds: 3600, tags: {"queues:max-delay": 2h}`)
 		q.api("PUT /tags", `tags: {"queues:dedup-window": 2h}`).is(capInvalid)
 		q.api("DELETE /tags?key=queues:max-delay", "").is(capInvalid)

@@ -10,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/engine/postgres/pgtest"
-	"queues/engine/sqlite"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/sqlite"
 )
 
 // The folder of a killed server moves into PostgreSQL, and its clients go on with their handles.

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/jackc/pgx/v5"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 )
 
 // TestOutboxGuide runs all SQL of the guide, and receives what it sends.

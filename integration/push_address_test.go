@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // pushCallers starts a server with keys. The first caller may use queues, and the
 // second may also operate the server.
-func pushCallers(t *testing.T, c app.Config) (user, operator apiClient) {
+func pushCallers(t *testing.T, c server.Config) (user, operator apiClient) {
 	t.Helper()
 	g := startGuardedWith(t, c)
 	keys := "principals:\n"
@@ -34,7 +34,7 @@ func pushCallers(t *testing.T, c app.Config) (user, operator apiClient) {
 
 func TestPushPrivateAddressIsRefused(t *testing.T) {
 	t.Parallel()
-	user, operator := pushCallers(t, app.Config{})
+	user, operator := pushCallers(t, server.Config{})
 	path := user.create(t, args{"name": "jobs"}).path + "/subscription"
 	for _, endpoint := range []string{"https://10.0.0.1", "https://localhost", "https://[::ffff:127.0.0.1]", "http://8.8.8.8"} {
 		user.call(t, "POST", path, args{"endpoint": endpoint}).fails(t, 400, "invalid_endpoint")
@@ -55,7 +55,7 @@ func TestPushToAListedNetworkWithAPrivateAuthority(t *testing.T) {
 	if err := os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	user, _ := pushCallers(t, app.Config{PushTo: []string{"127.0.0.0/8"}, PushCA: authority})
+	user, _ := pushCallers(t, server.Config{PushTo: []string{"127.0.0.0/8"}, PushCA: authority})
 	q := user.create(t, args{"name": "jobs"})
 	user.call(t, "POST", q.path+"/subscription", args{"endpoint": endpoint.URL, "batchSize": 1}).want(t, 201, nil)
 	user.send(t, q, `{"body":"a"}`)
@@ -68,7 +68,7 @@ func TestPushToAListedNetworkWithAPrivateAuthority(t *testing.T) {
 
 func TestPushFlagsAreChecked(t *testing.T) {
 	t.Parallel()
-	for _, c := range []app.Config{{PushTo: []string{"intranet"}}, {PushCA: "missing.pem"}, {PushCA: os.DevNull}} {
+	for _, c := range []server.Config{{PushTo: []string{"intranet"}}, {PushCA: "missing.pem"}, {PushCA: os.DevNull}} {
 		if err := c.Validate(); err == nil || !strings.HasPrefix(err.Error(), "--push-") {
 			t.Errorf("%v %s: %v", c.PushTo, c.PushCA, err)
 		}

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/gateway/push/verify"
 )
 
@@ -21,7 +21,7 @@ import (
 type pushRig struct {
 	t              *testing.T
 	client         apiClient
-	config         app.Config
+	config         server.Config
 	stop           func()
 	queue, letters apiQueue
 	fifo           bool
@@ -36,7 +36,7 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener()
-		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: app.Config{Data: t.TempDir(), PushDial: l.dial}}
+		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: server.Config{Data: t.TempDir(), PushDial: l.dial}}
 		r.config.Cooldowns = "off"
 		endpoint := &http.Server{Handler: r}
 		go endpoint.Serve(l)

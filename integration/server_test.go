@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // apiAddr is the address that a server in a bubble reports.
@@ -86,14 +86,14 @@ func (c *unreachable) Write(p []byte) (int, error) {
 // keeps the promises of production, except that it does not wait for the disk.
 func startInProcess(t *testing.T) *testServer {
 	t.Helper()
-	s, _ := startInProcessWith(t, app.Config{Data: emptyData(t)})
+	s, _ := startInProcessWith(t, server.Config{Data: emptyData(t)})
 	return s
 }
 
 // runApp runs a server in this process until stop, or until the test ends.
-func runApp(t *testing.T, c app.Config) (stop func()) {
+func runApp(t *testing.T, c server.Config) (stop func()) {
 	t.Helper()
-	a, err := app.New(overStore(t, c))
+	a, err := server.New(overStore(t, c))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func runApp(t *testing.T, c app.Config) (stop func()) {
 
 // startInProcessWith is startInProcess with settings of its own, for a server
 // that can be stopped before the test ends.
-func startInProcessWith(t *testing.T, c app.Config) (s *testServer, stop func()) {
+func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func()) {
 	t.Helper()
 	l := newPipeListener()
 	c.Sync, c.Listener, c.Admin = "normal", l, "off"

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/postgres/pgtest"
-	"queues/engine/storetest"
+	"queues/cmd/queues/server"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
 	"queues/gateway/gatewaytest"
 )
 
@@ -35,8 +35,8 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	}
 	g := &guarded{keys: filepath.Join(t.TempDir(), "keys.yaml"), log: &gatewaytest.Log{}}
 	check(os.WriteFile(g.keys, []byte(keysFile(everybody)), 0o600))
-	c := app.Config{Keys: g.keys, Output: g.log, KeyRate: 1, KeyBurst: 20, StandardRate: 1, Admin: "127.0.0.1:0"}
-	c.Database = app.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	c := server.Config{Keys: g.keys, Output: g.log, KeyRate: 1, KeyBurst: 20, StandardRate: 1, Admin: "127.0.0.1:0"}
+	c.Database = server.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	c.Clock = storetest.NewManualClock(time.Now())
 	for range 2 {
 		c.Listener, c.AdminListener = listen(), listen()
@@ -58,7 +58,7 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	io.Copy(&said, resp.Body)
 	for _, want := range []string{
 		"requests a second, which 2 nodes share",
-		`queues_nodes{version="` + app.Version() + `"} 2`, "\nqueues_queues 1", "\nqueues_ready 1", "\nqueues_store_data_bytes ",
+		`queues_nodes{version="` + server.Version() + `"} 2`, "\nqueues_queues 1", "\nqueues_ready 1", "\nqueues_store_data_bytes ",
 	} {
 		if !strings.Contains(said.String(), want) {
 			t.Fatalf("%q is missing in\n%s", want, &said)

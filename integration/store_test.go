@@ -12,9 +12,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 	"queues/integration/dealer"
 )
 
@@ -72,12 +72,12 @@ func databaseArgs(folder string) []string {
 
 // overStore moves the data of a server in this process to where -store says. It may
 // run in a bubble, where a connection that listens would stop time.
-func overStore(t *testing.T, c app.Config) app.Config {
+func overStore(t *testing.T, c server.Config) server.Config {
 	t.Helper()
 	if *storeURL == "" || c.Database.Store != "" {
 		return c
 	}
-	c.Database = app.Database{Store: *storeURL, StoreSchema: borrowSchema(t, c.Data)}
+	c.Database = server.Database{Store: *storeURL, StoreSchema: borrowSchema(t, c.Data)}
 	c.Data, c.Sync, c.NoListen = "", "", true
 	if c.Clock == nil {
 		c.Clock = engine.NewSystemClock()

@@ -13,7 +13,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // The histories of the test of linearizability are short and many: how long it
@@ -36,7 +36,7 @@ const (
 func TestStormIsLinearizable(t *testing.T) {
 	t.Parallel()
 	random := newSeed(t)
-	s, stop := startInProcessWith(t, app.Config{Data: t.TempDir(), Cooldowns: "off"})
+	s, stop := startInProcessWith(t, server.Config{Data: t.TempDir(), Cooldowns: "off"})
 	defer stop()
 	var steps, overlaps, histories, open int
 	did := map[string]int{}

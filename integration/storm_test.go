@@ -15,7 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // stormTime is how long the storm lasts.
@@ -82,7 +82,7 @@ func TestStormOfAllActions(t *testing.T) { //nolint:paralleltest // it looks for
 		t.Errorf("the server complains:\n%s", text)
 	}
 	var out bytes.Buffer
-	if code := app.Execute(t.Context(), checkArgs(data), &out, &out); code != 0 {
+	if code := server.Execute(t.Context(), checkArgs(data), &out, &out); code != 0 {
 		t.Errorf("the data is not whole: %s", out.String())
 	}
 }
@@ -95,7 +95,7 @@ func stormServer(t *testing.T, data string, log *bytes.Buffer) (url string, stop
 	if err != nil {
 		t.Fatal(err)
 	}
-	stop = runApp(t, app.Config{Data: data, Sync: "normal", Cooldowns: "off", Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
+	stop = runApp(t, server.Config{Data: data, Sync: "normal", Cooldowns: "off", Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
 	return "http://" + l.Addr().String(), stop
 }
 

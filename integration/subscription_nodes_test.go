@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 )
 
 func subscriptionNode(t *testing.T, schema string) *process {

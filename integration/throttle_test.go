@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // stalled is a disk that can be made to hang in the next commit of a send.
@@ -51,7 +51,7 @@ func TestTooMuchWaitsForTheDisk(t *testing.T) {
 			const room, more = 47, 12
 			disk := newStalled()
 			l := newPipeListener()
-			a, err := app.New(app.Config{Data: t.TempDir(), Sync: "off", Listener: l, Admin: "127.0.0.1:0", Fault: disk.fault})
+			a, err := server.New(server.Config{Data: t.TempDir(), Sync: "off", Listener: l, Admin: "127.0.0.1:0", Fault: disk.fault})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -19,8 +19,8 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/sqlite"
-	"queues/engine/storetest"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/storetest"
 )
 
 var overSQLite = flag.Bool("sqlite", false, "run the tests of one node over SQLite and not over the model")

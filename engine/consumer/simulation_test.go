@@ -12,7 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 )
 
 var simulationSeeds = flag.Int("seeds", 50, "how many receivers TestSimulation draws")

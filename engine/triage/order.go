@@ -2,7 +2,7 @@ package triage
 
 import (
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 // Kind is what happens to the chosen messages.

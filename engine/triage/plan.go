@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 // One call counts for this long or this many steps. A longer dry run takes more calls.

@@ -7,8 +7,8 @@ import (
 	"maps"
 
 	"queues/engine"
-	"queues/engine/jsonfield"
-	"queues/engine/search"
+	"queues/engine/triage/internal/jsonfield"
+	"queues/engine/triage/search"
 )
 
 // These bounds keep a task within [engine.MaxRecordBytes].

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 func TestTaskKeepsItsRateAndCanBeCancelled(t *testing.T) {

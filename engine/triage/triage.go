@@ -19,7 +19,7 @@ import (
 	"sync"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 // The caller's errors, beside those of the engine. Nothing has changed.

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 // Outcome is what has become of the message that was tried first. It is

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"queues/engine"
-	"queues/engine/storetest"
+	"queues/engine/store/storetest"
 )
 
 var (

@@ -24,7 +24,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/admin/api"
 	"queues/gateway/admin/testbench"
-	"queues/gateway/sqs"
+	"queues/gateway/awsapi"
 )
 
 // Options configure the port. Health and Log are required.
@@ -94,7 +94,7 @@ var limits = gateway.Limits{
 // New returns the admin port's server, not yet listening. It points misdirected SQS
 // clients to the right port.
 func New(o Options) *gateway.Server {
-	var admin, elsewhere gateway.Door = newDoor(o), sqs.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
+	var admin, elsewhere gateway.Door = newDoor(o), awsapi.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{
@@ -108,7 +108,7 @@ func New(o Options) *gateway.Server {
 				x.GiveWay() // a body may take long to arrive, and an answer to be read
 			}
 			// Do this before checking Host: an SQS client has the right name but the wrong port.
-			if !isAPI(x.Request.URL.Path) && sqs.Owns(x) {
+			if !isAPI(x.Request.URL.Path) && awsapi.Owns(x) {
 				return elsewhere
 			}
 			return admin

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/engine/secretfile"
+	"queues/engine/configfile"
 )
 
 // Options say where the certificate is. All are required.
@@ -27,7 +27,7 @@ type Options struct {
 type Pair struct {
 	options  Options
 	current  atomic.Pointer[tls.Certificate]
-	files    *secretfile.Watcher
+	files    *configfile.Watcher
 	reminder reminder
 }
 
@@ -35,7 +35,7 @@ type Pair struct {
 func Open(o Options) (*Pair, error) {
 	p := &Pair{options: o, reminder: reminder{log: o.Log}}
 	var err error
-	p.files, err = secretfile.Watch(secretfile.Options{
+	p.files, err = configfile.Watch(configfile.Options{
 		Load: p.load,
 		Failed: func(err error) {
 			o.Log.LogAttrs(context.Background(), slog.LevelError, "the new certificate cannot be used, so the old one stays in use", slog.Any("error", err))
@@ -83,7 +83,7 @@ func (p *Pair) use(pair *tls.Certificate) {
 }
 
 // load reads the files and uses them if the key matches the certificate.
-func (p *Pair) load(files *secretfile.Watcher) error {
+func (p *Pair) load(files *configfile.Watcher) error {
 	certificate, _, err := files.Read(p.options.CertFile) // which everybody may read
 	if err != nil {
 		return err

@@ -18,9 +18,9 @@ import (
 
 	"queues/compat"
 	"queues/gateway"
-	"queues/gateway/calls"
+	"queues/gateway/awsapi"
+	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
-	"queues/gateway/sqs"
 	"queues/protocol"
 )
 
@@ -48,14 +48,14 @@ func Echo(_ context.Context, c compat.Caller, call protocol.Call) (compat.Result
 // Options are those of the front and of the door that tests set.
 type Options struct {
 	// Service is [Echo] unless set.
-	Service        sqs.Service
+	Service        awsapi.Service
 	HealthURL      func(host string) string
 	PublicURL      string
 	TrustedProxies []netip.Prefix
 	AllowOrigins   []string
 	Limits         gateway.Limits
 	Signatures     *sigv4.Verifier
-	Calls          *calls.Log
+	Calls          *requestlog.Log
 	// Certificate lets the server speak TLS; see [ShownCertificate].
 	Certificate gateway.Certificate
 	RequireTLS  bool
@@ -72,7 +72,7 @@ func New(o Options) *gateway.Server {
 	}
 	const region = "us-east-1"
 	return gateway.New(gateway.Options{
-		Door: sqs.New(sqs.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
+		Door: awsapi.New(awsapi.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
 		Log:  cmp.Or(o.Log, slog.New(slog.DiscardHandler)), Audit: o.Audit, Account: "000000000000", Region: region,
 		PublicURL: o.PublicURL, TrustedProxies: o.TrustedProxies, AllowOrigins: o.AllowOrigins, Limits: o.Limits, Drain: o.Drain, Busy: o.Busy,
 		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, Calls: o.Calls,

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"unicode"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/gateway/event"
 )
 
 const errorTypeHeader = "Lambda-Runtime-Function-Error-Type"
@@ -42,7 +42,7 @@ type Answers struct {
 
 // resultOf converts a handler's response to a result.
 func (a Answers) resultOf(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
-	failed, err := event.Failures(body, b.Messages)
+	failed, err := eventsource.Failures(body, b.Messages)
 	switch {
 	case a.ItemFailures == ItemFailuresOff && (err != nil || len(failed) > 0):
 		log.Warn("a function listed batchItemFailures, and they are deleted because of item-failures=off")

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat/eventsource"
+	"queues/compat/filter"
 	"queues/engine"
-	"queues/engine/filter"
-	"queues/gateway/event"
 )
 
 // criteria are the filters of one function.
@@ -59,7 +59,7 @@ func (c *criteria) match(d *engine.Delivery) bool {
 	if c.wholeRecord {
 		rest := *d
 		rest.Body = ""
-		whole := filter.Decode(string(event.Append(nil, &c.queue, []engine.Delivery{rest})))
+		whole := filter.Decode(string(eventsource.Append(nil, &c.queue, []engine.Delivery{rest})))
 		record = whole.(map[string]any)["Records"].([]any)[0].(map[string]any)
 	}
 	record["body"] = filter.Decode(d.Body)

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"queues/compat"
+	"queues/compat/eventsource"
 	"queues/engine/consumer"
 	"queues/gateway"
-	"queues/gateway/event"
 	"queues/protocol"
 )
 
@@ -79,7 +79,7 @@ func (d *door) next(x *gateway.Exchange) {
 		panic(http.ErrAbortHandler)
 	}
 	x.Entry.Action = "NextInvocation"
-	body := event.Append(nil, call.Queue, call.Messages)
+	body := eventsource.Append(nil, call.Queue, call.Messages)
 	// HoldAnswer cannot fail before Undo is set. The consumer's budget already limits the
 	// batch, and an error would make the worker exit.
 	x.HoldAnswer(len(body))

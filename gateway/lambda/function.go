@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/gateway/event"
 )
 
 // The limits are those of AWS.
@@ -91,8 +91,8 @@ func DefaultSettings() consumer.Settings {
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	return consumer.Settings{
-		BatchSize: plainBatch, BatchBytes: event.MaxBytes, MaxBytes: event.MaxBytes,
-		Size:           func(d *engine.Delivery) int { return event.Size(largest, d) },
+		BatchSize: plainBatch, BatchBytes: eventsource.MaxBytes, MaxBytes: eventsource.MaxBytes,
+		Size:           func(d *engine.Delivery) int { return eventsource.Size(largest, d) },
 		MaxConcurrency: maxConcurrency, FixedConcurrency: true,
 		Timeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
 	}

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
-	"queues/gateway/event"
+	"queues/engine/consumer/subscription"
 )
 
 const (
@@ -119,7 +119,7 @@ func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []en
 	if is[*json.SyntaxError](json.Unmarshal(body, &top)) && (saysJSON || mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))) {
 		return nil, errors.New("the answer is not valid JSON")
 	}
-	failed, err := event.Failures(body, batch)
+	failed, err := eventsource.Failures(body, batch)
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +143,8 @@ func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []
 		MessageID, Outcome                     string
 		DelaySeconds, VisibilityTimeoutSeconds *float64
 	}
-	ids := event.IDs(batch)
-	for i, r := range event.Items[result](list) {
+	ids := eventsource.IDs(batch)
+	for i, r := range eventsource.Items[result](list) {
 		if r == nil {
 			return errors.New(`results must be a list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
 		}

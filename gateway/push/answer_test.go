@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 )
 
 // In these answers ID stands for the id of the batch's message.

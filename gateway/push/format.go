@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
-	"queues/gateway/event"
-	"queues/gateway/rest/wire"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/internal/wire"
 	"queues/protocol"
 )
 
@@ -19,7 +19,7 @@ import (
 func (t *target) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
 	switch {
 	case t.sub.Format == subscription.FormatLambda:
-		return event.Append(bufferFor(b), b.Queue, b.Messages), nil
+		return eventsource.Append(bufferFor(b), b.Queue, b.Messages), nil
 	case t.sub.Format == subscription.FormatSQSD:
 		if len(b.Messages) != 1 { // the answer would acknowledge messages that were not sent
 			return nil, errors.New("the format sqsd needs a batch size of 1")

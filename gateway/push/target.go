@@ -22,7 +22,7 @@ import (
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 )
 
 // target is the endpoint of one subscription.

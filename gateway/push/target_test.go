@@ -20,7 +20,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 	"queues/gateway/push/verify"
 )
 

@@ -15,13 +15,13 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/access"
-	"queues/engine/policy"
-	"queues/engine/storetest"
+	"queues/engine/auth"
+	"queues/engine/auth/policy"
+	"queues/engine/store/storetest"
 	"queues/gateway"
-	"queues/gateway/calls"
 	"queues/gateway/gatewaytest"
-	"queues/gateway/openapitest"
+	"queues/gateway/gatewaytest/openapitest"
+	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )
 
@@ -41,7 +41,7 @@ type env struct {
 	engine *engine.Engine
 	door   *Door
 	front  *gateway.Server
-	calls  *calls.Log
+	calls  *requestlog.Log
 	log    *gatewaytest.Log
 	token  string
 }
@@ -64,10 +64,10 @@ func (s setup) start(t testing.TB) *env {
 	if s.store != nil {
 		store = s.store(store)
 	}
-	e.calls = calls.New(e.clock)
+	e.calls = requestlog.New(e.clock)
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
-		s.engine.Authorizer = access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
 	}
 	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
@@ -90,7 +90,7 @@ func ownerOf(token string) (*gateway.Identity, error) {
 	actions, _ := json.Marshal(strings.Fields(token))
 	p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":{"Effect":"Allow","Resource":"*","Action":` + string(actions) + `}}`)
 	who := policy.Principal{Kind: policy.User, Account: account, ID: "AIDAUSER", ARN: "arn:aws:iam::" + account + ":user/ada"}
-	return &gateway.Identity{Account: account, ID: who.ID, ARN: who.ARN, Principal: &access.Identity{Who: who, Policies: []*policy.Policy{p}}}, err
+	return &gateway.Identity{Account: account, ID: who.ID, ARN: who.ARN, Principal: &auth.Identity{Who: who, Policies: []*policy.Policy{p}}}, err
 }
 
 // as returns the env with another token; empty for none.

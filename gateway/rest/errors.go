@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/access"
+	"queues/engine/auth"
 	"queues/gateway"
 )
 
@@ -118,7 +118,7 @@ func translate(err error) *apiError {
 	if text := domain.Text; t.text == "" && text != "" {
 		e.Message = strings.ToUpper(text[:1]) + strings.TrimSuffix(text[1:], ".") + "."
 	}
-	if d, ok := errors.AsType[*access.DeniedError](err); ok {
+	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		e.Message = fmt.Sprintf("%s lacks the permission %s: %s.", d.Who.ARN, d.Permission, d.Reason)
 	}
 	if domain.Code == engine.InvalidSubscription {

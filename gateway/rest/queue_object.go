@@ -6,7 +6,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
 )
 
 // maxCounted is the highest count that is shown.

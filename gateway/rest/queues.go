@@ -7,7 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
 )
 
 // checkType rejects unknown queue types. It accepts "".

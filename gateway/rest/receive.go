@@ -7,7 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
 )
 
 func (d *Door) receiveMessages(r *request) (any, error) {

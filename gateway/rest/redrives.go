@@ -7,7 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
 )
 
 // keptRedrives is the number of redrives that a store keeps per queue.

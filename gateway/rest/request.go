@@ -14,7 +14,7 @@ import (
 
 	"queues/engine"
 	"queues/gateway"
-	"queues/gateway/jsonbody"
+	"queues/gateway/internal/jsonapi"
 )
 
 // defaultProject stands for the caller's own account.
@@ -171,7 +171,7 @@ func (r *request) decode(into any) error {
 		return refused(refusal)
 	}
 	defer r.x.Return(room) // the body's reservation then covers the result
-	fault := jsonbody.Decode(r.body, into)
+	fault := jsonapi.Decode(r.body, into)
 	switch r.body = nil; {
 	case fault == nil:
 		return nil

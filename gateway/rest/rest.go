@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 	"queues/gateway"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 var update = flag.Bool("update", false, "write the golden file")
@@ -54,7 +54,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 	for _, line := range regexp.MustCompile(`(?m)^ +([a-z_, ]+)[,\]] # (\d{3})$`).FindAllStringSubmatch(OpenAPI, -1) {
 		for code := range strings.SplitSeq(line[1], ", ") {
 			statuses[code] = line[2]
-			call := calls.Call{Failure: &calls.Failure{Code: code}}
+			call := requestlog.Call{Failure: &requestlog.Failure{Code: code}}
 			if call.Advice(nil) == "" || !strings.Contains(string(guide), "`"+code+"`") {
 				t.Errorf("%s lacks advice or a place in the guide", code)
 			}

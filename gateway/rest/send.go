@@ -9,7 +9,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
 	"queues/protocol"
 )
 

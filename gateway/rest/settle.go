@@ -5,8 +5,8 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/calls"
-	"queues/gateway/rest/wire"
+	"queues/gateway/internal/wire"
+	"queues/gateway/requestlog"
 )
 
 // result is the outcome of one entry of a batch.
@@ -188,7 +188,7 @@ func (r *request) report(results []result) any {
 			continue
 		}
 		if entry.Partial == nil {
-			entry.Partial = &calls.Failure{Code: res.Error.Code, Text: res.Error.Message}
+			entry.Partial = &requestlog.Failure{Code: res.Error.Code, Text: res.Error.Message}
 		}
 		entry.Partial.Entries++
 	}

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"queues/engine/consumer"
-	"queues/engine/subscription"
-	"queues/gateway/rest/wire"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/internal/wire"
 )
 
 const subscriptionPath = queuePath + "/subscription"

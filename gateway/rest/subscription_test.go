@@ -15,7 +15,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 )
 
 // goneEndpoint answers 410 to everything.

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // bench is one run.
@@ -186,7 +186,7 @@ func (b *bench) launchAs(ctx context.Context, name, dir string, argv func(addr s
 	}
 	b.started++
 	log := filepath.Join(b.dir, fmt.Sprintf("log-%d", b.started))
-	p, err := startProcess(ctx, program{name: name, argv: argv(addr), wire: load.WireOptions{URL: "http://" + addr}, log: log, dir: dir})
+	p, err := startProcess(ctx, program{name: name, argv: argv(addr), wire: loadgen.WireOptions{URL: "http://" + addr}, log: log, dir: dir})
 	if err != nil {
 		return nil, err
 	}
@@ -198,17 +198,17 @@ func (b *bench) launchAs(ctx context.Context, name, dir string, argv func(addr s
 // phases.
 type side struct {
 	phases []string
-	run    func(ctx context.Context) ([]load.Measure, error)
+	run    func(ctx context.Context) ([]loadgen.Measure, error)
 	// bare marks a side that does so little that the generator may be the
 	// bottleneck.
 	bare bool
 }
 
 // under is a side with one phase: load on p.
-func (b *bench) under(phase string, p *process, o load.Options, newJob func(int) load.Job) side {
-	return side{phases: []string{phase}, bare: p.Name != serverName, run: func(ctx context.Context) ([]load.Measure, error) {
+func (b *bench) under(phase string, p *process, o loadgen.Options, newJob func(int) loadgen.Job) side {
+	return side{phases: []string{phase}, bare: p.Name != serverName, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 		m, err := p.under(ctx, o, newJob)
-		return []load.Measure{m}, err
+		return []loadgen.Measure{m}, err
 	}}
 }
 
@@ -257,7 +257,7 @@ func (b *bench) alternate(ctx context.Context, sides ...side) (map[string]series
 // checkGenerator fails a phase in which the generator may have been the
 // bottleneck.
 func (b *bench) checkGenerator(phase string, s series) {
-	if gen, cpu := s.over(load.Measure.GenCPU), s.over(load.Measure.CPU); gen > cpu {
+	if gen, cpu := s.over(loadgen.Measure.GenCPU), s.over(loadgen.Measure.CPU); gen > cpu {
 		b.fail("%s: the generator used more CPU per request (%.1f µs) than the server (%.1f µs)", phase, gen, cpu)
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // TestMain lets the test binary be the servers that a run starts, as the
@@ -99,8 +99,8 @@ func TestEveryRow(t *testing.T) {
 		}
 	}
 	for _, d := range b.details {
-		if len(d.series) != b.rounds || d.over(load.Measure.JobRate) <= 0 || d.over(load.Measure.P50) <= 0 {
-			t.Errorf("%s: %d rounds, %v/s, p50 %v µs", d.phase, len(d.series), d.over(load.Measure.JobRate), d.over(load.Measure.P50))
+		if len(d.series) != b.rounds || d.over(loadgen.Measure.JobRate) <= 0 || d.over(loadgen.Measure.P50) <= 0 {
+			t.Errorf("%s: %d rounds, %v/s, p50 %v µs", d.phase, len(d.series), d.over(loadgen.Measure.JobRate), d.over(loadgen.Measure.P50))
 		}
 	}
 	checkLatencies(t, b, report)
@@ -151,8 +151,8 @@ func TestEmptyAnswersFail(t *testing.T) {
 	}
 	// The null handler answers everything as if it were a send.
 	one, ten := null.on("q"), null.by(batchSize, "q")
-	held := &load.Handles{}
-	for name, newJob := range map[string]func(int) load.Job{
+	held := &loadgen.Handles{}
+	for name, newJob := range map[string]func(int) loadgen.Job{
 		"Receive":     one.Receive(held),
 		"Batch":       ten.Send(),
 		"Cycle":       one.Cycle(),
@@ -161,7 +161,7 @@ func TestEmptyAnswersFail(t *testing.T) {
 		"Visibility":  one.Visibility(held),
 		"Attributes":  one.Attributes(),
 	} {
-		for _, o := range []load.Options{{Conns: 2, Jobs: 10}, {Conns: 2, Duration: time.Minute}} {
+		for _, o := range []loadgen.Options{{Conns: 2, Jobs: 10}, {Conns: 2, Duration: time.Minute}} {
 			if m, err := null.under(t.Context(), o, newJob); err == nil {
 				t.Errorf("%s: counted %d jobs without effect", name, m.Jobs)
 			}
@@ -179,14 +179,14 @@ func TestLoadCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	byNumber, err := null.under(t.Context(), load.Options{Conns: 4, Jobs: 101}, null.on("q").Send())
+	byNumber, err := null.under(t.Context(), loadgen.Options{Conns: 4, Jobs: 101}, null.on("q").Send())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if byNumber.Jobs != 101 || byNumber.Messages != 101 || byNumber.Latency.N() != 101 {
 		t.Errorf("%d jobs, %d messages, %d latencies, want 101", byNumber.Jobs, byNumber.Messages, byNumber.Latency.N())
 	}
-	byTime, err := null.under(t.Context(), load.Options{Conns: 4, Duration: 50 * time.Millisecond}, null.on("q").Send())
+	byTime, err := null.under(t.Context(), loadgen.Options{Conns: 4, Duration: 50 * time.Millisecond}, null.on("q").Send())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"context"
 	"fmt"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // backlog compares receives at two depths, and memory with a backlog and
@@ -56,9 +56,9 @@ func (b *bench) depths(ctx context.Context, server *process, shallow, deep strin
 		return err
 	}
 	at := func(phase, queue string) side {
-		return side{phases: []string{phase}, run: func(ctx context.Context) ([]load.Measure, error) {
-			got := &load.Handles{}
-			o := load.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}
+		return side{phases: []string{phase}, run: func(ctx context.Context) ([]loadgen.Measure, error) {
+			got := &loadgen.Handles{}
+			o := loadgen.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}
 			received, err := server.under(ctx, o, server.on(queue).Receive(got))
 			if err != nil {
 				return nil, err
@@ -66,7 +66,7 @@ func (b *bench) depths(ctx context.Context, server *process, shallow, deep strin
 			if err := server.drop(ctx, queue, got); err != nil {
 				return nil, err
 			}
-			return []load.Measure{received}, server.fill(ctx, queue, got.Len())
+			return []loadgen.Measure{received}, server.fill(ctx, queue, got.Len())
 		}}
 	}
 	phaseShallow, phaseDeep := fmt.Sprintf("ReceiveMessage of 1 at %d", b.shallow), fmt.Sprintf("ReceiveMessage of 1 at %d", b.deep)
@@ -82,12 +82,12 @@ func (b *bench) depths(ctx context.Context, server *process, shallow, deep strin
 // costRow compares the cost of the same jobs under two conditions: server CPU
 // and, at the same connections, time. The worse of the two counts.
 func costRow(title string, t target, s, base series) row {
-	cpu := s.ratio(base, load.Measure.CPU)
-	time := s.ratio(base, func(m load.Measure) float64 { return 1 / m.JobRate() })
+	cpu := s.ratio(base, loadgen.Measure.CPU)
+	time := s.ratio(base, func(m loadgen.Measure) float64 { return 1 / m.JobRate() })
 	return row{
 		title, t, max(cpu, time),
 		fmt.Sprintf("CPU %s (%.1f µs, %.1f µs), time %s (%.0f/s, %.0f/s)",
-			times(cpu), s.over(load.Measure.CPU), base.over(load.Measure.CPU), times(time), s.over(load.Measure.JobRate), base.over(load.Measure.JobRate)),
+			times(cpu), s.over(loadgen.Measure.CPU), base.over(loadgen.Measure.CPU), times(time), s.over(loadgen.Measure.JobRate), base.over(loadgen.Measure.JobRate)),
 	}
 }
 
@@ -119,7 +119,7 @@ func (b *bench) busyQueues(ctx context.Context) error {
 			return err
 		}
 	}
-	o := load.Options{Conns: b.conns, Duration: b.duration}
+	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
 	phaseOne, phaseMany := "send, receive, delete on 1 queue", fmt.Sprintf("send, receive, delete over %d queues", b.busy)
 	got, err := b.turns(ctx,
 		b.under(phaseOne, server, o, server.on(one...).Cycle()),

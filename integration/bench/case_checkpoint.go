@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 const (
@@ -42,16 +42,16 @@ func (b *bench) checkpoints(ctx context.Context) error {
 	}
 	defer file.close()
 	seen := 0
-	o := load.Options{Conns: checkpointConns, Duration: b.duration, During: func(ctx context.Context) error {
+	o := loadgen.Options{Conns: checkpointConns, Duration: b.duration, During: func(ctx context.Context) error {
 		n, err := countCheckpoints(ctx, server.data, b.duration)
 		seen += n
 		return err
 	}}
 	const phaseDisk, phaseSends = "4 KB overwrite + fdatasync, beside checkpoints", "SendMessage across checkpoints, 8 connections"
 	got, err := b.turns(ctx,
-		side{phases: []string{phaseDisk}, bare: true, run: func(ctx context.Context) ([]load.Measure, error) {
+		side{phases: []string{phaseDisk}, bare: true, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			m, err := file.measure(ctx, b.duration)
-			return []load.Measure{m}, err
+			return []loadgen.Measure{m}, err
 		}},
 		b.under(phaseSends, server, o, server.on(queue).Send()),
 	)
@@ -67,12 +67,12 @@ func (b *bench) checkpoints(ctx context.Context) error {
 	b.add(rowCheckpoint, row{
 		"Longest send across checkpoints", atMost(20, 0, "≤ 20 ms more than the longest 4 KB overwrite + fdatasync"), longest,
 		fmt.Sprintf("%.1f ms more (%.1f ms, %.1f ms; p99.9 %.1f ms, %.1f ms; %d checkpoints)", longest, sends.over(maximum)/1e3, disk.over(maximum)/1e3,
-			sends.over(load.Measure.P999)/1e3, disk.over(load.Measure.P999)/1e3, seen),
+			sends.over(loadgen.Measure.P999)/1e3, disk.over(loadgen.Measure.P999)/1e3, seen),
 	})
 	return nil
 }
 
-func maximum(m load.Measure) float64 { return load.Micros(m.Latency.Max()) }
+func maximum(m loadgen.Measure) float64 { return loadgen.Micros(m.Latency.Max()) }
 
 // countCheckpoints watches the data file for some time, and until it has been
 // written often enough.
@@ -98,7 +98,7 @@ func countCheckpoints(ctx context.Context, dir string, d time.Duration) (n int, 
 		case waited > checkpointWait:
 			return n, errors.New("the log was not copied into the data file")
 		}
-		if err := load.Pause(ctx, checkpointLook); err != nil {
+		if err := loadgen.Pause(ctx, checkpointLook); err != nil {
 			return n, err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/engine"
 )
 
@@ -131,7 +131,7 @@ func (b *bench) consoleBusy(ctx context.Context, server *process, title string, 
 // cycleEverySecond returns work in which each queue has one send, receive and delete a
 // second. The page is answered once a second, so more would not cost it more.
 func (b *bench) cycleEverySecond(ctx context.Context, server *process, urls []string) func() error {
-	cycles := make([]load.Job, len(urls))
+	cycles := make([]loadgen.Job, len(urls))
 	for i, url := range urls {
 		cycles[i] = server.on(url).Cycle()(i)
 	}
@@ -139,10 +139,10 @@ func (b *bench) cycleEverySecond(ctx context.Context, server *process, urls []st
 		for range max(2, 2*b.duration/time.Second) {
 			var next atomic.Int64
 			begun := time.Now()
-			_, err := server.under(ctx, load.Options{Conns: b.conns, Jobs: int64(len(cycles))}, func(int) load.Job {
-				return func(c *load.Conn) (int, error) { return cycles[next.Add(1)-1](c) }
+			_, err := server.under(ctx, loadgen.Options{Conns: b.conns, Jobs: int64(len(cycles))}, func(int) loadgen.Job {
+				return func(c *loadgen.Conn) (int, error) { return cycles[next.Add(1)-1](c) }
 			})
-			if err := errors.Join(err, load.Pause(ctx, time.Second-time.Since(begun))); err != nil {
+			if err := errors.Join(err, loadgen.Pause(ctx, time.Second-time.Since(begun))); err != nil {
 				return err
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/engine"
 )
 
@@ -124,7 +124,7 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 		if err != nil {
 			return err
 		}
-		answers = append(answers, load.Micros(time.Since(server.begun)))
+		answers = append(answers, loadgen.Micros(time.Since(server.begun)))
 		urls, err := server.urls(ctx, deepQueue)
 		if err != nil {
 			return err
@@ -133,9 +133,9 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 		if err := server.ask(ctx, "ReceiveMessage", args{"QueueUrl": urls[0]}, &got); err != nil {
 			return err
 		}
-		messages = append(messages, load.Micros(time.Since(server.begun)))
+		messages = append(messages, loadgen.Micros(time.Since(server.begun)))
 		if len(got.Messages) != 1 {
-			return fmt.Errorf("%w at the deepest backlog", load.ErrEmpty)
+			return fmt.Errorf("%w at the deepest backlog", loadgen.ErrEmpty)
 		}
 		if err := b.stop(server); err != nil {
 			return err
@@ -156,7 +156,7 @@ func (b *bench) life(ctx context.Context, server *process, depth int) (side, err
 	if err != nil {
 		return side{}, err
 	}
-	wire, err := load.NewWire(load.WireOptions{URL: "http://" + server.Wire.Addr, Body: smallBody})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://" + server.Wire.Addr, Body: smallBody})
 	if err != nil {
 		return side{}, err
 	}
@@ -164,11 +164,11 @@ func (b *bench) life(ctx context.Context, server *process, depth int) (side, err
 	for _, action := range deepActions {
 		s.phases = append(s.phases, fmt.Sprintf("%s, small, at %d", action, depth))
 	}
-	o, work := load.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}, load.Work{Wire: wire, Queues: urls}
-	s.run = func(ctx context.Context) ([]load.Measure, error) {
-		held := &load.Handles{}
-		var all []load.Measure
-		for _, newJob := range []func(int) load.Job{work.Send(), work.Receive(held), work.Delete(held)} {
+	o, work := loadgen.Options{Conns: b.conns, Jobs: int64(b.shallow / 2)}, loadgen.Work{Wire: wire, Queues: urls}
+	s.run = func(ctx context.Context) ([]loadgen.Measure, error) {
+		held := &loadgen.Handles{}
+		var all []loadgen.Measure
+		for _, newJob := range []func(int) loadgen.Job{work.Send(), work.Receive(held), work.Delete(held)} {
 			m, err := server.under(ctx, o, newJob)
 			if err != nil {
 				return nil, err

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"queues/cmd/queues/load"
-	"queues/engine/encryption"
+	"queues/cmd/queues/loadgen"
+	"queues/engine/store/encryption"
 )
 
 // encryptedSends compares the sends of a server with a key file and of one without.
@@ -28,16 +28,16 @@ func (b *bench) encryptedSends(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		sides = append(sides, b.under(one[0], server, load.Options{Conns: b.conns, Duration: b.duration}, server.on(queue).Send()))
+		sides = append(sides, b.under(one[0], server, loadgen.Options{Conns: b.conns, Duration: b.duration}, server.on(queue).Send()))
 	}
 	got, err := b.turns(ctx, sides...)
 	if err != nil {
 		return err
 	}
-	cpu := got[encrypted].ratio(got[plain], load.Measure.CPU)
+	cpu := got[encrypted].ratio(got[plain], loadgen.Measure.CPU)
 	b.add(rowEncrypted, row{
 		"Durable SendMessage, 1 KB, encrypted: server CPU", atMost(1.1, 0, "≤ 1.1 × without encryption"), cpu,
-		fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), got[encrypted].over(load.Measure.CPU), got[plain].over(load.Measure.CPU)),
+		fmt.Sprintf("%s (%.1f µs, %.1f µs)", times(cpu), got[encrypted].over(loadgen.Measure.CPU), got[plain].over(loadgen.Measure.CPU)),
 	})
 	return nil
 }

@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // grouped returns work on one queue that rotates over n message groups. On a
 // FIFO queue each message has its own deduplication id.
-func (p *process) grouped(queue string, n int, fifo bool) load.Work {
+func (p *process) grouped(queue string, n int, fifo bool) loadgen.Work {
 	// All remaining messages may be in locked groups for a moment.
-	return load.Work{Wire: p.Wire, Queues: []string{queue}, Groups: n, FIFO: fifo, Wait: 5 * time.Second}
+	return loadgen.Work{Wire: p.Wire, Queues: []string{queue}, Groups: n, FIFO: fifo, Wait: 5 * time.Second}
 }
 
 // groupCount is how many groups take turns: far more than are locked at once.
@@ -23,8 +23,8 @@ func (b *bench) groupCount() int { return max(b.busy, 16*b.conns) }
 // standingGroups sends messages to a queue, each to a group of its own, so that
 // a cycle over it always finds one.
 func (b *bench) standingGroups(ctx context.Context, p *process, queue string, fifo bool) error {
-	o := load.Options{Conns: fillConns, Jobs: int64(standing*b.conns + b.busy)}
-	_, err := p.under(ctx, o, p.grouped(queue, load.EachItsOwn, fifo).Send())
+	o := loadgen.Options{Conns: fillConns, Jobs: int64(standing*b.conns + b.busy)}
+	_, err := p.under(ctx, o, p.grouped(queue, loadgen.EachItsOwn, fifo).Send())
 	return err
 }
 
@@ -53,7 +53,7 @@ func (b *bench) groups(ctx context.Context) error {
 	if err := b.standingGroups(ctx, server, fifo, true); err != nil {
 		return err
 	}
-	o := load.Options{Conns: b.conns, Duration: b.duration}
+	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
 	phasePlain, phaseGrouped := "cycle, standard queue", fmt.Sprintf("cycle, standard queue, %d groups", b.groupCount())
 	phaseFIFO := fmt.Sprintf("cycle, FIFO queue, %d groups", b.groupCount())
 	got, err := b.turns(ctx,
@@ -84,11 +84,11 @@ func (b *bench) lockedGroup(ctx context.Context) error {
 	many := max(b.deep/5, batchSize)
 	b.say("  locking a group of %d messages", many)
 	// One group.
-	_, err = server.under(ctx, load.Options{Conns: fillConns, Jobs: int64(many)}, server.grouped(locked, 1, true).Send())
+	_, err = server.under(ctx, loadgen.Options{Conns: fillConns, Jobs: int64(many)}, server.grouped(locked, 1, true).Send())
 	if err != nil {
 		return err
 	}
-	if _, err := server.under(ctx, load.Options{Conns: 1, Jobs: 1}, server.on(locked).Receive(&load.Handles{})); err != nil {
+	if _, err := server.under(ctx, loadgen.Options{Conns: 1, Jobs: 1}, server.on(locked).Receive(&loadgen.Handles{})); err != nil {
 		return err
 	}
 	for _, queue := range fifos {
@@ -96,7 +96,7 @@ func (b *bench) lockedGroup(ctx context.Context) error {
 			return err
 		}
 	}
-	o := load.Options{Conns: b.conns, Duration: b.duration}
+	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
 	phaseFree, phaseLocked := "cycle, FIFO queue", fmt.Sprintf("cycle, FIFO queue, %d messages behind a lock", many)
 	got, err := b.turns(ctx,
 		b.under(phaseFree, server, o, server.grouped(free, b.groupCount(), true).Cycle()),

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/engine/encryption"
+	"queues/engine/store/encryption"
 )
 
 // largeBodies measures what one very large body costs the server.

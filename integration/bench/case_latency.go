@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // latencyConns are the connections at which latencies are measured.
@@ -97,8 +97,8 @@ func (b *bench) lives(server *process, conns, n int, actions []string, sent, tak
 	d := b.duration / 2
 	messages := int(d.Seconds()*float64(perSecond)) * (conns + 16) / (64 + 16)
 	messages = min(max(messages, 10*n), maxInFlight) / n * n
-	timed := load.Options{Conns: conns, Duration: d}
-	return side{phases: phases, run: func(ctx context.Context) ([]load.Measure, error) {
+	timed := loadgen.Options{Conns: conns, Duration: d}
+	return side{phases: phases, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 		send, err := server.under(ctx, timed, server.by(n, sent).Send())
 		if err != nil {
 			return nil, err
@@ -106,9 +106,9 @@ func (b *bench) lives(server *process, conns, n int, actions []string, sent, tak
 		if err := server.fill(ctx, taken, messages+messages/10+batchSize); err != nil {
 			return nil, err
 		}
-		held := &load.Handles{}
+		held := &loadgen.Handles{}
 		work := server.by(n, taken)
-		receive, err := server.under(ctx, load.Options{Conns: conns, Jobs: int64(messages / n)}, work.Receive(held))
+		receive, err := server.under(ctx, loadgen.Options{Conns: conns, Jobs: int64(messages / n)}, work.Receive(held))
 		if err != nil {
 			return nil, err
 		}
@@ -117,8 +117,8 @@ func (b *bench) lives(server *process, conns, n int, actions []string, sent, tak
 			return nil, err
 		}
 		held.Rewind()
-		del, err := server.under(ctx, load.Options{Conns: conns, Jobs: int64((held.Len() + n - 1) / n)}, work.Delete(held))
-		return []load.Measure{send, receive, extend, del}, err
+		del, err := server.under(ctx, loadgen.Options{Conns: conns, Jobs: int64((held.Len() + n - 1) / n)}, work.Delete(held))
+		return []loadgen.Measure{send, receive, extend, del}, err
 	}}
 }
 
@@ -137,7 +137,7 @@ func (b *bench) reportLatencies(w func(format string, args ...any)) {
 	for _, r := range b.latencies {
 		line := "| " + r.action + " |"
 		for _, s := range r.at {
-			line += fmt.Sprintf(" %.0f / %.0f / %.0f |", s.over(load.Measure.P50), s.over(load.Measure.P99), s.over(load.Measure.P999))
+			line += fmt.Sprintf(" %.0f / %.0f / %.0f |", s.over(loadgen.Measure.P50), s.over(loadgen.Measure.P99), s.over(loadgen.Measure.P999))
 		}
 		w("%s", line)
 	}

@@ -6,31 +6,31 @@ import (
 	"context"
 	"fmt"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // queueActions are the actions that deal with queues, in the order in which a
 // queue meets them, and what the table calls them.
 var queueActions = []struct {
-	action load.Action
+	action loadgen.Action
 	title  string
 }{
-	{load.CreateQueue, "CreateQueue"},
-	{load.GetQueueURL, "GetQueueUrl"},
-	{load.ListQueues, fmt.Sprintf("ListQueues of %d", lookedAt)},
-	{load.GetQueueAttributes, "GetQueueAttributes"},
-	{load.SetQueueAttributes, "SetQueueAttributes"},
-	{load.TagQueue, "TagQueue"},
-	{load.UntagQueue, "UntagQueue"},
-	{load.ListQueueTags, "ListQueueTags"},
-	{load.AddPermission, "AddPermission"},
-	{load.RemovePermission, "RemovePermission"},
-	{load.ListDeadLetterSourceQueues, fmt.Sprintf("ListDeadLetterSourceQueues of %d", lookedAt)},
-	{load.StartMessageMoveTask, "StartMessageMoveTask"},
-	{load.ListMessageMoveTasks, "ListMessageMoveTasks"},
-	{load.CancelMessageMoveTask, "CancelMessageMoveTask"},
-	{load.PurgeQueue, fmt.Sprintf("PurgeQueue of %d messages", purged)},
-	{load.DeleteQueue, "DeleteQueue"},
+	{loadgen.CreateQueue, "CreateQueue"},
+	{loadgen.GetQueueURL, "GetQueueUrl"},
+	{loadgen.ListQueues, fmt.Sprintf("ListQueues of %d", lookedAt)},
+	{loadgen.GetQueueAttributes, "GetQueueAttributes"},
+	{loadgen.SetQueueAttributes, "SetQueueAttributes"},
+	{loadgen.TagQueue, "TagQueue"},
+	{loadgen.UntagQueue, "UntagQueue"},
+	{loadgen.ListQueueTags, "ListQueueTags"},
+	{loadgen.AddPermission, "AddPermission"},
+	{loadgen.RemovePermission, "RemovePermission"},
+	{loadgen.ListDeadLetterSourceQueues, fmt.Sprintf("ListDeadLetterSourceQueues of %d", lookedAt)},
+	{loadgen.StartMessageMoveTask, "StartMessageMoveTask"},
+	{loadgen.ListMessageMoveTasks, "ListMessageMoveTasks"},
+	{loadgen.CancelMessageMoveTask, "CancelMessageMoveTask"},
+	{loadgen.PurgeQueue, fmt.Sprintf("PurgeQueue of %d messages", purged)},
+	{loadgen.DeleteQueue, "DeleteQueue"},
 }
 
 const (
@@ -76,7 +76,7 @@ func (b *bench) queueLatency(ctx context.Context) error {
 	}
 	var sides []side
 	for _, conns := range latencyConns {
-		s := side{run: func(ctx context.Context) ([]load.Measure, error) { return q.turn(ctx, conns) }}
+		s := side{run: func(ctx context.Context) ([]loadgen.Measure, error) { return q.turn(ctx, conns) }}
 		for _, title := range titles {
 			s.phases = append(s.phases, latencyPhase(title, conns))
 		}
@@ -96,8 +96,8 @@ func (q *queueBench) prepare(ctx context.Context) error {
 	var err error
 	create := func(prefix string, n int, dead func(i int) string) (urls []string) {
 		if err == nil {
-			urls, err = q.server.Create(ctx, n, func(i int) *load.Request {
-				attributes := []string{"VisibilityTimeout", load.Hidden}
+			urls, err = q.server.Create(ctx, n, func(i int) *loadgen.Request {
+				attributes := []string{"VisibilityTimeout", loadgen.Hidden}
 				if dead != nil {
 					attributes = append(attributes, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":"%s","maxReceiveCount":5}`, arnOf(dead(i))))
 				}
@@ -119,8 +119,8 @@ func (q *queueBench) prepare(ctx context.Context) error {
 	}
 	for _, url := range q.looked {
 		w := q.server.Wire
-		if err := q.server.done(ctx, w.TagQueue(url, lookedTags...).Judged(load.Nothing),
-			w.AddPermission(url, "looked", otherAccount, "SendMessage").Judged(load.Nothing)); err != nil {
+		if err := q.server.done(ctx, w.TagQueue(url, lookedTags...).Judged(loadgen.Nothing),
+			w.AddPermission(url, "looked", otherAccount, "SendMessage").Judged(loadgen.Nothing)); err != nil {
 			return err
 		}
 	}
@@ -135,18 +135,18 @@ func (q *queueBench) number(conns int) int {
 }
 
 // turn makes all actions at a number of connections.
-func (q *queueBench) turn(ctx context.Context, conns int) ([]load.Measure, error) {
-	t := &queueTurn{queueBench: q, conns: conns, got: map[load.Action]load.Measure{}}
+func (q *queueBench) turn(ctx context.Context, conns int) ([]loadgen.Measure, error) {
+	t := &queueTurn{queueBench: q, conns: conns, got: map[loadgen.Action]loadgen.Measure{}}
 	for _, part := range []func(context.Context) error{t.lifetimes, t.looks, t.changes, t.tasks} {
 		if err := part(ctx); err != nil {
 			return nil, err
 		}
 	}
-	measures := make([]load.Measure, len(queueActions))
+	measures := make([]loadgen.Measure, len(queueActions))
 	for i, a := range queueActions {
 		m, ok := t.got[a.action]
 		if !ok {
-			return nil, fmt.Errorf("%w: no %s in a whole turn", load.ErrEmpty, a.action)
+			return nil, fmt.Errorf("%w: no %s in a whole turn", loadgen.ErrEmpty, a.action)
 		}
 		measures[i] = m
 	}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // letterRate is the lowest rate of a move task, in messages per second, so that
@@ -33,10 +33,10 @@ func (t *queueTurn) tasks(ctx context.Context) error {
 		return err
 	}
 	one, handle := []string{t.dead}, make([]string, 1)
-	if _, err := t.server.under(ctx, load.Options{Conns: 1, Jobs: 1}, load.InTurn(t.starts(one), t.keepHandles(handle))); err != nil {
+	if _, err := t.server.under(ctx, loadgen.Options{Conns: 1, Jobs: 1}, loadgen.InTurn(t.starts(one), t.keepHandles(handle))); err != nil {
 		return err
 	}
-	if err := t.timed(ctx, []load.Ask{t.task(t.dead, "RUNNING")}); err != nil {
+	if err := t.timed(ctx, []loadgen.Ask{t.task(t.dead, "RUNNING")}); err != nil {
 		return err
 	}
 	if err := t.server.done(ctx, t.cancels(handle)...); err != nil {
@@ -47,20 +47,20 @@ func (t *queueTurn) tasks(ctx context.Context) error {
 
 // addLetters adds small messages to queues, more than a task moves in a turn.
 func (t *queueTurn) addLetters(ctx context.Context, urls []string) error {
-	small, err := load.NewWire(load.WireOptions{URL: "http://" + t.server.Wire.Addr, Body: smallBody})
+	small, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://" + t.server.Wire.Addr, Body: smallBody})
 	if err != nil {
 		return err
 	}
-	var asks []load.Ask
+	var asks []loadgen.Ask
 	for _, url := range urls {
-		asks = append(asks, small.SendBatch(url, batchSize).Judged(load.Members("MessageId", batchSize)))
+		asks = append(asks, small.SendBatch(url, batchSize).Judged(loadgen.Members("MessageId", batchSize)))
 	}
 	return t.server.done(ctx, asks...)
 }
 
-func (t *queueTurn) starts(urls []string) (asks []load.Ask) {
+func (t *queueTurn) starts(urls []string) (asks []loadgen.Ask) {
 	for _, url := range urls {
-		asks = append(asks, t.server.Wire.StartMessageMoveTask(arnOf(url), arnOf(t.moved), letterRate).Judged(load.Members("TaskHandle", 1)))
+		asks = append(asks, t.server.Wire.StartMessageMoveTask(arnOf(url), arnOf(t.moved), letterRate).Judged(loadgen.Members("TaskHandle", 1)))
 	}
 	return asks
 }
@@ -69,28 +69,28 @@ func (t *queueTurn) keepHandles(handles []string) func(i int, body []byte) {
 	return func(i int, body []byte) { handles[i] = t.server.Wire.TaskHandleIn(body) }
 }
 
-func (t *queueTurn) cancels(handles []string) (asks []load.Ask) {
+func (t *queueTurn) cancels(handles []string) (asks []loadgen.Ask) {
 	for _, handle := range handles {
-		asks = append(asks, t.server.Wire.CancelMessageMoveTask(handle).Judged(load.Members("ApproximateNumberOfMessagesMoved", 1)))
+		asks = append(asks, t.server.Wire.CancelMessageMoveTask(handle).Judged(loadgen.Members("ApproximateNumberOfMessagesMoved", 1)))
 	}
 	return asks
 }
 
 // task is a look at a queue's newest task, which must be in a state.
-func (t *queueTurn) task(url, status string) load.Ask {
-	return t.server.Wire.ListMessageMoveTasks(arnOf(url)).Judged(load.Members("Status", 1), load.Texts("SourceArn", arnOf(url), "Status", status))
+func (t *queueTurn) task(url, status string) loadgen.Ask {
+	return t.server.Wire.ListMessageMoveTasks(arnOf(url)).Judged(loadgen.Members("Status", 1), loadgen.Texts("SourceArn", arnOf(url), "Status", status))
 }
 
 // cancelled waits until the newest tasks of queues have ended as they should:
 // they do so in the background.
 func (t *queueTurn) cancelled(ctx context.Context, urls []string) error {
 	return until(ctx, func() (bool, error) {
-		var asks []load.Ask
+		var asks []loadgen.Ask
 		for _, url := range urls {
 			asks = append(asks, t.task(url, "CANCELLED"))
 		}
 		err := t.server.done(ctx, asks...)
-		if errors.Is(err, load.ErrWrong) {
+		if errors.Is(err, loadgen.ErrWrong) {
 			return false, nil
 		}
 		if err != nil {

@@ -8,22 +8,22 @@ import (
 	"slices"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // queueTurn is one turn of the actions that deal with queues.
 type queueTurn struct {
 	*queueBench
 	conns int
-	got   map[load.Action]load.Measure
+	got   map[loadgen.Action]loadgen.Measure
 }
 
 // length is the duration of each timed action.
 func (q *queueBench) length() time.Duration { return q.duration / 8 }
 
 // once measures requests that are each made once.
-func (t *queueTurn) once(ctx context.Context, asks []load.Ask, took func(i int, body []byte)) error {
-	m, err := t.server.under(ctx, load.Options{Conns: t.conns, Jobs: int64(len(asks))}, load.InTurn(asks, took))
+func (t *queueTurn) once(ctx context.Context, asks []loadgen.Ask, took func(i int, body []byte)) error {
+	m, err := t.server.under(ctx, loadgen.Options{Conns: t.conns, Jobs: int64(len(asks))}, loadgen.InTurn(asks, took))
 	if err == nil {
 		t.keep(m, asks[0].Request.Action)
 	}
@@ -32,16 +32,16 @@ func (t *queueTurn) once(ctx context.Context, asks []load.Ask, took func(i int, 
 
 // timed measures requests that are made again and again, a cycle for each
 // connection, for as long as its actions need.
-func (t *queueTurn) timed(ctx context.Context, cycles ...[]load.Ask) error {
-	var actions []load.Action
+func (t *queueTurn) timed(ctx context.Context, cycles ...[]loadgen.Ask) error {
+	var actions []loadgen.Action
 	for _, a := range cycles[0] {
 		if !slices.Contains(actions, a.Request.Action) {
 			actions = append(actions, a.Request.Action)
 		}
 	}
 	d := t.length() * time.Duration(len(actions))
-	m, err := whole(actions, func() (load.Measure, error) {
-		return t.server.under(ctx, load.Options{Conns: t.conns, Duration: d}, load.Cycles(cycles...))
+	m, err := whole(actions, func() (loadgen.Measure, error) {
+		return t.server.under(ctx, loadgen.Options{Conns: t.conns, Duration: d}, loadgen.Cycles(cycles...))
 	})
 	if err != nil {
 		return err
@@ -57,24 +57,24 @@ const maxWindows = 100
 
 // whole measures until all actions were seen. On a busy machine a window may
 // cover only the end of a cycle; then another follows.
-func whole(actions []load.Action, window func() (load.Measure, error)) (load.Measure, error) {
-	var m load.Measure
+func whole(actions []loadgen.Action, window func() (loadgen.Measure, error)) (loadgen.Measure, error) {
+	var m loadgen.Measure
 	for range maxWindows {
 		more, err := window()
 		if err != nil {
 			return m, err
 		}
 		m.Add(more)
-		if !slices.ContainsFunc(actions, func(a load.Action) bool { return m.Actions[a] == nil }) {
+		if !slices.ContainsFunc(actions, func(a loadgen.Action) bool { return m.Actions[a] == nil }) {
 			return m, nil
 		}
 	}
-	return m, fmt.Errorf("%w: a cycle is never whole", load.ErrEmpty)
+	return m, fmt.Errorf("%w: a cycle is never whole", loadgen.ErrEmpty)
 }
 
 // keep keeps what a measure says of one action. Rates and CPU are those of all
 // requests beside it.
-func (t *queueTurn) keep(m load.Measure, a load.Action) {
+func (t *queueTurn) keep(m loadgen.Measure, a loadgen.Action) {
 	m.Latency, m.Jobs, m.Messages = m.Actions[a], m.Requests(), m.Requests()
 	t.got[a] = m
 }
@@ -84,15 +84,15 @@ func (t *queueTurn) keep(m load.Measure, a load.Action) {
 func (t *queueTurn) lifetimes(ctx context.Context) error {
 	t.lives++
 	prefix, w := fmt.Sprintf("latency-life-%d-", t.lives), t.server.Wire
-	var creates, fills, purges, checks, deletes []load.Ask
+	var creates, fills, purges, checks, deletes []loadgen.Ask
 	for i := range t.number(t.conns) {
 		name := fmt.Sprintf("%s%d", prefix, i)
 		url := named(t.dead, name)
-		creates = append(creates, w.CreateQueue(name, false).Judged(load.Queue(url)))
-		fills = append(fills, w.SendBatch(url, purged).Judged(load.Members("MessageId", purged)))
-		purges = append(purges, w.PurgeQueue(url).Judged(load.Nothing))
-		checks = append(checks, w.GetQueueAttributes(url).Judged(load.Attributes("ApproximateNumberOfMessages", "0")))
-		deletes = append(deletes, w.DeleteQueue(url).Judged(load.Nothing))
+		creates = append(creates, w.CreateQueue(name, false).Judged(loadgen.Queue(url)))
+		fills = append(fills, w.SendBatch(url, purged).Judged(loadgen.Members("MessageId", purged)))
+		purges = append(purges, w.PurgeQueue(url).Judged(loadgen.Nothing))
+		checks = append(checks, w.GetQueueAttributes(url).Judged(loadgen.Attributes("ApproximateNumberOfMessages", "0")))
+		deletes = append(deletes, w.DeleteQueue(url).Judged(loadgen.Nothing))
 	}
 	if err := t.once(ctx, creates, nil); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (t *queueTurn) lifetimes(ctx context.Context) error {
 	if err := t.once(ctx, deletes, nil); err != nil {
 		return err
 	}
-	return t.server.done(ctx, w.ListQueuesOf(prefix).Judged(load.Queues(prefix, 0)))
+	return t.server.done(ctx, w.ListQueuesOf(prefix).Judged(loadgen.Queues(prefix, 0)))
 }
 
 // lookedTags are the tags of the queues that are looked at.
@@ -118,16 +118,16 @@ var lookedTags = []string{"owner", "bench", "stage", "production", "cost-centre"
 // looks measures the read-only actions.
 func (t *queueTurn) looks(ctx context.Context) error {
 	w := t.server.Wire
-	lists := w.ListQueuesOf("latency-looked-").Judged(load.Queues("latency-looked-", lookedAt))
-	sources := w.ListDeadLetterSourceQueues(t.dead).Judged(load.Queues("latency-looked-", lookedAt))
-	var finds, attributes, tags [][]load.Ask
+	lists := w.ListQueuesOf("latency-looked-").Judged(loadgen.Queues("latency-looked-", lookedAt))
+	sources := w.ListDeadLetterSourceQueues(t.dead).Judged(loadgen.Queues("latency-looked-", lookedAt))
+	var finds, attributes, tags [][]loadgen.Ask
 	for i, url := range t.looked {
-		finds = append(finds, []load.Ask{w.GetQueueURL(fmt.Sprintf("latency-looked-%d", i)).Judged(load.Queue(url))})
-		attributes = append(attributes, []load.Ask{w.GetQueueAttributes(url).Judged(
-			load.Attributes("VisibilityTimeout", load.Hidden, "QueueArn", arnOf(url)), load.Times("Sid", 1))})
-		tags = append(tags, []load.Ask{w.ListQueueTags(url).Judged(load.Tags(lookedTags...))})
+		finds = append(finds, []loadgen.Ask{w.GetQueueURL(fmt.Sprintf("latency-looked-%d", i)).Judged(loadgen.Queue(url))})
+		attributes = append(attributes, []loadgen.Ask{w.GetQueueAttributes(url).Judged(
+			loadgen.Attributes("VisibilityTimeout", loadgen.Hidden, "QueueArn", arnOf(url)), loadgen.Times("Sid", 1))})
+		tags = append(tags, []loadgen.Ask{w.ListQueueTags(url).Judged(loadgen.Tags(lookedTags...))})
 	}
-	for _, cycles := range [][][]load.Ask{{{lists}}, {{sources}}, finds, attributes, tags} {
+	for _, cycles := range [][][]loadgen.Ask{{{lists}}, {{sources}}, finds, attributes, tags} {
 		if err := t.timed(ctx, cycles...); err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // listed is how many queues the lists that are compared have.
@@ -52,7 +52,7 @@ func (b *bench) veryManyQueues(ctx context.Context) (err error) {
 	if err := b.manyLooks(ctx, few, many, one, all); err != nil {
 		return err
 	}
-	var memory [2]load.Memory
+	var memory [2]loadgen.Memory
 	for i, server := range servers {
 		if memory[i], err = server.settled(ctx, b.settle); err != nil {
 			return err
@@ -79,7 +79,7 @@ func manyQueues(names []string, messages int) func(context.Context, *filler) err
 			if err != nil {
 				return err
 			}
-			if _, err := f.send(ctx, queue, messages, plain(load.DefaultBody)); err != nil {
+			if _, err := f.send(ctx, queue, messages, plain(loadgen.DefaultBody)); err != nil {
 				return err
 			}
 		}
@@ -91,7 +91,7 @@ func (b *bench) manyCycles(ctx context.Context, few, many *process, one, all []s
 	if !b.wants(rowManyQueues) && !b.wants(rowManyMemory) {
 		return nil
 	}
-	o := load.Options{Conns: b.conns, Duration: b.duration}
+	o := loadgen.Options{Conns: b.conns, Duration: b.duration}
 	phaseOne, phaseMany := "send, receive, delete on the only queue", fmt.Sprintf("send, receive, delete over %d queues", b.many)
 	got, err := b.turns(ctx,
 		b.under(phaseOne, few, o, few.on(one...).Cycle()),
@@ -111,7 +111,7 @@ func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []st
 	if !b.wants(rowManyCounts) && !b.wants(rowManyList) {
 		return nil
 	}
-	o := load.Options{Conns: b.conns, Duration: b.duration / 2}
+	o := loadgen.Options{Conns: b.conns, Duration: b.duration / 2}
 	countsOne, countsMany := "GetQueueAttributes of the only queue", fmt.Sprintf("GetQueueAttributes over %d queues", b.many)
 	listFew, listMany := fmt.Sprintf("ListQueues of %d among %d", listed, listed+1), fmt.Sprintf("ListQueues of %d among %d", listed, listed+b.many)
 	got, err := b.turns(ctx,
@@ -132,6 +132,6 @@ func (b *bench) manyLooks(ctx context.Context, few, many *process, one, all []st
 
 // lists is a list of the queues that begin with a prefix, which must be n. It
 // counts as one message.
-func (p *process) lists(prefix string, n int) func(int) load.Job {
-	return load.Cycles([]load.Ask{p.Wire.ListQueuesOf(prefix).Judged(load.Queues(prefix, n))})
+func (p *process) lists(prefix string, n int) func(int) loadgen.Job {
+	return loadgen.Cycles([]loadgen.Ask{p.Wire.ListQueuesOf(prefix).Judged(loadgen.Queues(prefix, n))})
 }

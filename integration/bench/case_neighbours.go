@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 )
 
 // neighbourActions are what a neighbour does.
-var neighbourActions = []load.Action{load.SendMessage, load.ReceiveMessage, load.DeleteMessage}
+var neighbourActions = []loadgen.Action{loadgen.SendMessage, loadgen.ReceiveMessage, loadgen.DeleteMessage}
 
 // neighbours measures one queue's latency with and without a big job on another
 // queue. Each job has a store of its own.
@@ -52,12 +52,12 @@ func (b *bench) beside(ctx context.Context, j job) (err error) {
 		if err != nil {
 			return err
 		}
-		if mass, err = f.send(ctx, queue, b.mass, plain(load.DefaultBody)); err != nil {
+		if mass, err = f.send(ctx, queue, b.mass, plain(loadgen.DefaultBody)); err != nil {
 			return err
 		}
 		neighbour, err := f.create(ctx, "neighbour")
 		if err == nil {
-			_, err = f.send(ctx, neighbour, standing*neighbourConns, plain(load.DefaultBody))
+			_, err = f.send(ctx, neighbour, standing*neighbourConns, plain(loadgen.DefaultBody))
 		}
 		return err
 	})
@@ -76,7 +76,7 @@ func (b *bench) beside(ctx context.Context, j job) (err error) {
 	if err != nil {
 		return err
 	}
-	o := load.Options{Conns: neighbourConns, Duration: b.duration}
+	o := loadgen.Options{Conns: neighbourConns, Duration: b.duration}
 	cycle := resting(server.on(urls[1]).Cycle())
 	quiet, err := server.under(ctx, o, cycle)
 	if err != nil {
@@ -97,7 +97,7 @@ func (b *bench) beside(ctx context.Context, j job) (err error) {
 	}
 	for _, a := range neighbourActions {
 		if quiet.Actions[a] == nil || busy.Actions[a] == nil {
-			return fmt.Errorf("%w: no %s in a whole turn", load.ErrEmpty, a)
+			return fmt.Errorf("%w: no %s in a whole turn", loadgen.ErrEmpty, a)
 		}
 	}
 	b.checkGenerator("a neighbour of "+j.title, series{quiet, busy})
@@ -108,8 +108,8 @@ func (b *bench) beside(ctx context.Context, j job) (err error) {
 }
 
 // besideRow compares the latencies of a neighbour with and without a job.
-func besideRow(title string, quiet, busy load.Measure, took time.Duration) row {
-	millis := func(d time.Duration) float64 { return load.Micros(d) / 1e3 }
+func besideRow(title string, quiet, busy loadgen.Measure, took time.Duration) row {
+	millis := func(d time.Duration) float64 { return loadgen.Micros(d) / 1e3 }
 	worst := 0.0
 	measured := ""
 	for i, a := range neighbourActions {
@@ -127,10 +127,10 @@ func besideRow(title string, quiet, busy load.Measure, took time.Duration) row {
 }
 
 // resting lets a connection rest before each job.
-func resting(newJob func(int) load.Job) func(int) load.Job {
-	return func(i int) load.Job {
+func resting(newJob func(int) loadgen.Job) func(int) loadgen.Job {
+	return func(i int) loadgen.Job {
 		do := newJob(i)
-		return func(c *load.Conn) (int, error) {
+		return func(c *loadgen.Conn) (int, error) {
 			time.Sleep(neighbourRest)
 			return do(c)
 		}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 const (
@@ -63,7 +63,7 @@ func (b *bench) idlePolls(ctx context.Context) error {
 	}
 	b.say("  waiting for %d answers", polls)
 	for _, c := range waiting {
-		body, err := c.Do(load.ReceiveMessage, nil)
+		body, err := c.Do(loadgen.ReceiveMessage, nil)
 		if err != nil {
 			return server.failed(fmt.Errorf("an idle poll: %w", err))
 		}
@@ -81,7 +81,7 @@ func (b *bench) idlePolls(ctx context.Context) error {
 }
 
 // park opens n connections and leaves a receive waiting on each.
-func (b *bench) park(ctx context.Context, server *process, queues []string, n int) ([]*load.Conn, error) {
+func (b *bench) park(ctx context.Context, server *process, queues []string, n int) ([]*loadgen.Conn, error) {
 	// All must still wait when the window ends.
 	wait := (b.window + b.window/4 + 3*time.Second + time.Duration(n)*300*time.Microsecond).Truncate(time.Second)
 	if wait > maxWait {
@@ -91,7 +91,7 @@ func (b *bench) park(ctx context.Context, server *process, queues []string, n in
 	for i, q := range queues {
 		requests[i] = server.Wire.Receive(q, 1, wait).Bytes()
 	}
-	var waiting []*load.Conn
+	var waiting []*loadgen.Conn
 	for range n {
 		c, err := server.Dial(ctx)
 		if err != nil {
@@ -113,10 +113,10 @@ func (b *bench) park(ctx context.Context, server *process, queues []string, n in
 // idleShare is the share of a core that a server uses over the window, after a
 // quarter of it to calm down.
 func (b *bench) idleShare(ctx context.Context, server *process, window time.Duration) (float64, error) {
-	if err := load.Pause(ctx, b.window/4); err != nil {
+	if err := loadgen.Pause(ctx, b.window/4); err != nil {
 		return 0, err
 	}
-	used, took, err := cpuDuring(server, func() error { return load.Pause(ctx, window) })
+	used, took, err := cpuDuring(server, func() error { return loadgen.Pause(ctx, window) })
 	return used / took, err
 }
 
@@ -146,7 +146,7 @@ func (b *bench) allowFiles(n int) int {
 
 // pending reports whether a server has sent something that was not read, or closed
 // the connection.
-func pending(c *load.Conn) (bool, error) {
+func pending(c *loadgen.Conn) (bool, error) {
 	if c.Buffered() {
 		return true, nil
 	}

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // pushConcurrency is how many batches are in flight at once, pushed or pulled. It is
@@ -47,7 +47,7 @@ func (p *process) emptied(ctx context.Context, queue string) error {
 		if err != nil || got.Attributes[names[0]] == "0" && got.Attributes[names[1]] == "0" {
 			return err
 		}
-		if err := load.Pause(ctx, 100*time.Millisecond); err != nil {
+		if err := loadgen.Pause(ctx, 100*time.Millisecond); err != nil {
 			return fmt.Errorf("%s is not emptied: %w", queue, err)
 		}
 	}
@@ -73,7 +73,7 @@ func (b *bench) pushCost(ctx context.Context) error {
 	}
 	batches := max(int(b.duration.Seconds()*batchedPerSecond)/batchSize, pushConcurrency)
 	ways := [2]func() error{func() error {
-		_, err := server.under(ctx, load.Options{Conns: pushConcurrency, Jobs: int64(batches)}, server.by(batchSize, queue).Drain())
+		_, err := server.under(ctx, loadgen.Options{Conns: pushConcurrency, Jobs: int64(batches)}, server.by(batchSize, queue).Drain())
 		return errors.Join(err, server.emptied(ctx, queue))
 	}, func() error {
 		subscription, err := server.subscribe(ctx, queue, args{"endpoint": endpoint.URL, "batchSize": batchSize, "maxConcurrency": pushConcurrency})

@@ -6,7 +6,7 @@ import (
 	"context"
 	"fmt"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // Messages for one turn, per second of its duration: about what a server does
@@ -32,21 +32,21 @@ func (b *bench) settleBatches(ctx context.Context) error {
 	const receiveOne, receiveTen = "ReceiveMessage of 1", "ReceiveMessage of 10"
 	const deleteOne, deleteTen = "DeleteMessage", "DeleteMessageBatch of 10"
 	form := func(phases []string, queue string, perSecond, n int) side {
-		return side{phases: phases, run: func(ctx context.Context) ([]load.Measure, error) {
+		return side{phases: phases, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			messages := min(max(int(b.duration.Seconds()*float64(perSecond)), 10*n), maxInFlight) / n * n
 			// Send a few extra: a receive may return fewer messages than it could.
 			if err := server.fill(ctx, queue, messages+messages/10+batchSize); err != nil {
 				return nil, err
 			}
-			got := &load.Handles{}
-			o := load.Options{Conns: b.conns, Jobs: int64(messages / n)}
+			got := &loadgen.Handles{}
+			o := loadgen.Options{Conns: b.conns, Jobs: int64(messages / n)}
 			received, err := server.under(ctx, o, server.by(n, queue).Receive(got))
 			if err != nil {
 				return nil, err
 			}
 			o.Jobs = int64((got.Len() + n - 1) / n)
 			deleted, err := server.under(ctx, o, server.by(n, queue).Delete(got))
-			return []load.Measure{received, deleted}, err
+			return []loadgen.Measure{received, deleted}, err
 		}}
 	}
 	got, err := b.turns(ctx,

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/engine"
 )
 
@@ -31,16 +31,16 @@ func (b *bench) states() (bases, states []state) {
 	some := standing*b.conns + b.busy
 	groups := func(n int) func(context.Context, *filler, engine.QueueID) error {
 		return func(ctx context.Context, f *filler, queue engine.QueueID) error {
-			_, err := f.send(ctx, queue, max(n, some), grouped(load.DefaultBody, n))
+			_, err := f.send(ctx, queue, max(n, some), grouped(loadgen.DefaultBody, n))
 			return err
 		}
 	}
 	visible := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		_, err := f.send(ctx, queue, some, plain(load.DefaultBody))
+		_, err := f.send(ctx, queue, some, plain(loadgen.DefaultBody))
 		return err
 	}
 	delayed := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		delay, shape := hold, plain(load.DefaultBody)
+		delay, shape := hold, plain(loadgen.DefaultBody)
 		_, err := f.send(ctx, queue, n, func(i int) engine.NewMessage {
 			m := shape(i)
 			m.Delay = &delay
@@ -49,7 +49,7 @@ func (b *bench) states() (bases, states []state) {
 		return errors.Join(err, visible(ctx, f, queue))
 	}
 	held := func(ctx context.Context, f *filler, queue engine.QueueID) error {
-		if _, err := f.send(ctx, queue, n, plain(load.DefaultBody)); err != nil {
+		if _, err := f.send(ctx, queue, n, plain(loadgen.DefaultBody)); err != nil {
 			return err
 		}
 		return errors.Join(f.receive(ctx, queue, n, hold), visible(ctx, f, queue))
@@ -150,7 +150,7 @@ func (b *bench) cyclesOf(ctx context.Context, server *process, states []state) (
 		if s.groups > 0 {
 			work = server.grouped(urls[0], s.groups, strings.HasSuffix(s.queue, ".fifo"))
 		}
-		sides = append(sides, b.under(s.phase(), server, load.Options{Conns: b.conns, Duration: max(b.duration/2, time.Millisecond)}, work.Cycle()))
+		sides = append(sides, b.under(s.phase(), server, loadgen.Options{Conns: b.conns, Duration: max(b.duration/2, time.Millisecond)}, work.Cycle()))
 	}
 	return sides, nil
 }
@@ -159,7 +159,7 @@ func (b *bench) cyclesOf(ctx context.Context, server *process, states []state) (
 // store without the state under test.
 func (b *bench) memoryWithout(ctx context.Context, name string, fill func(context.Context, *filler) error,
 	work func(context.Context, *process) error,
-) (m load.Memory, err error) {
+) (m loadgen.Memory, err error) {
 	dir := filepath.Join(b.dir, name+"-without")
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := prepare(ctx, dir, fill); err != nil {

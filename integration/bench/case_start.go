@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // start measures the time from the start of the process to its first answer.
@@ -18,7 +18,7 @@ func (b *bench) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		took = append(took, load.Micros(time.Since(server.begun)))
+		took = append(took, loadgen.Micros(time.Since(server.begun)))
 		if err := b.stop(server); err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // mostConcurrency is what each of the many subscriptions may use: the most there is.
@@ -39,7 +39,7 @@ func (s *subscribers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body) // only its arrival matters
 	if r.URL.Path == "/slow" {
 		s.slowPushes.Add(1)
-		_ = load.Pause(r.Context(), s.slowness) // or until the server hangs up
+		_ = loadgen.Pause(r.Context(), s.slowness) // or until the server hangs up
 	} else {
 		select {
 		case s.arrived <- time.Now():
@@ -132,9 +132,9 @@ func (s *subscribers) next(ctx context.Context) (at time.Time, err error) {
 // burst gives all healthy subscriptions a message at once.
 func (s *subscribers) burst(ctx context.Context) error {
 	var sent atomic.Int64
-	_, err := s.server.under(ctx, load.Options{Conns: fillConns, Jobs: int64(len(s.healthy))}, func(int) load.Job {
-		return func(c *load.Conn) (int, error) {
-			return load.SendOne(c, s.server.Wire, s.server.Wire.Send(s.healthy[sent.Add(1)-1]).Bytes())
+	_, err := s.server.under(ctx, loadgen.Options{Conns: fillConns, Jobs: int64(len(s.healthy))}, func(int) loadgen.Job {
+		return func(c *loadgen.Conn) (int, error) {
+			return loadgen.SendOne(c, s.server.Wire, s.server.Wire.Send(s.healthy[sent.Add(1)-1]).Bytes())
 		}
 	})
 	for i := 0; i < len(s.healthy) && err == nil; i++ {

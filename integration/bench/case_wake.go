@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // parkTime is how long a poll gets to start waiting.
@@ -43,7 +43,7 @@ func (b *bench) wakeUp(ctx context.Context) error {
 	}
 	defer sender.Quit()
 	poll, send := server.Wire.Receive(queue, 1, maxWait).Bytes(), server.Wire.Send(queue).Bytes()
-	latency := &load.Histogram{}
+	latency := &loadgen.Histogram{}
 	warmUp := b.wakes / 10
 	for i := range b.wakes + warmUp {
 		took, err := oneWake(ctx, server.Wire, queue, poller, sender, poll, send)
@@ -55,31 +55,31 @@ func (b *bench) wakeUp(ctx context.Context) error {
 		}
 	}
 	b.note("Beside the wake-ups: a plain exchange with the null handler, at the same pace, took p50 %.2f ms, p99 %.2f ms, max %.2f ms.",
-		load.Micros(exchanges.Quantile(0.5))/1e3, load.Micros(exchanges.Quantile(0.99))/1e3, load.Micros(exchanges.Max())/1e3)
+		loadgen.Micros(exchanges.Quantile(0.5))/1e3, loadgen.Micros(exchanges.Quantile(0.99))/1e3, loadgen.Micros(exchanges.Max())/1e3)
 	p50, p99 := latency.Quantile(0.5), latency.Quantile(0.99)
 	b.add(rowWakeUp, row{
-		"Long-poll wake-up after a send, without fsync: p99", atMost(5e3, 0, "≤ 5 ms"), load.Micros(p99),
-		fmt.Sprintf("%.2f ms (p50 %.2f ms, max %.2f ms, %d times)", load.Micros(p99)/1e3, load.Micros(p50)/1e3, load.Micros(latency.Max())/1e3, b.wakes),
+		"Long-poll wake-up after a send, without fsync: p99", atMost(5e3, 0, "≤ 5 ms"), loadgen.Micros(p99),
+		fmt.Sprintf("%.2f ms (p50 %.2f ms, max %.2f ms, %d times)", loadgen.Micros(p99)/1e3, loadgen.Micros(p50)/1e3, loadgen.Micros(latency.Max())/1e3, b.wakes),
 	})
 	return nil
 }
 
 // pacedExchanges measures the machine's baseline latency for infrequent
 // requests.
-func (b *bench) pacedExchanges(ctx context.Context, null *process) (*load.Histogram, error) {
+func (b *bench) pacedExchanges(ctx context.Context, null *process) (*loadgen.Histogram, error) {
 	c, err := null.Dial(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Quit()
-	request, latency := null.Wire.Send("queue").Bytes(), &load.Histogram{}
+	request, latency := null.Wire.Send("queue").Bytes(), &loadgen.Histogram{}
 	for range b.wakes {
-		if err := load.Pause(ctx, parkTime); err != nil {
+		if err := loadgen.Pause(ctx, parkTime); err != nil {
 			return nil, err
 		}
 		start := time.Now()
-		if n, err := load.SendOne(c, null.Wire, request); n != 1 || err != nil {
-			return nil, errors.Join(load.ErrEmpty, err)
+		if n, err := loadgen.SendOne(c, null.Wire, request); n != 1 || err != nil {
+			return nil, errors.Join(loadgen.ErrEmpty, err)
 		}
 		latency.Add(time.Since(start))
 	}
@@ -88,7 +88,7 @@ func (b *bench) pacedExchanges(ctx context.Context, null *process) (*load.Histog
 
 // oneWake leaves a receive waiting, sends, and returns the time from the send's
 // first byte to the last of the receive's answer. The message is deleted.
-func oneWake(ctx context.Context, w *load.Wire, queue string, poller, sender *load.Conn, poll, send []byte) (time.Duration, error) {
+func oneWake(ctx context.Context, w *loadgen.Wire, queue string, poller, sender *loadgen.Conn, poll, send []byte) (time.Duration, error) {
 	type arrival struct {
 		at   time.Time
 		body []byte
@@ -96,15 +96,15 @@ func oneWake(ctx context.Context, w *load.Wire, queue string, poller, sender *lo
 	}
 	arrived := make(chan arrival, 1)
 	go func() {
-		body, err := poller.Do(load.ReceiveMessage, poll)
+		body, err := poller.Do(loadgen.ReceiveMessage, poll)
 		arrived <- arrival{time.Now(), body, err}
 	}()
-	if err := load.Pause(ctx, parkTime); err != nil {
+	if err := loadgen.Pause(ctx, parkTime); err != nil {
 		return 0, err
 	}
 	sent := time.Now()
-	if n, err := load.SendOne(sender, w, send); n != 1 || err != nil {
-		return 0, errors.Join(load.ErrEmpty, err)
+	if n, err := loadgen.SendOne(sender, w, send); n != 1 || err != nil {
+		return 0, errors.Join(loadgen.ErrEmpty, err)
 	}
 	a := <-arrived
 	if a.err != nil {
@@ -112,9 +112,9 @@ func oneWake(ctx context.Context, w *load.Wire, queue string, poller, sender *lo
 	}
 	got := w.HandlesIn(a.body)
 	if len(got) != 1 {
-		return 0, fmt.Errorf("%w: a poll ended with %d", load.ErrEmpty, len(got))
+		return 0, fmt.Errorf("%w: a poll ended with %d", loadgen.ErrEmpty, len(got))
 	}
 	sender.Out = w.AppendDelete(sender.Out[:0], &sender.Scratch, queue, got[0])
-	_, err := sender.Do(load.DeleteMessage, sender.Out)
+	_, err := sender.Do(loadgen.DeleteMessage, sender.Out)
 	return a.at.Sub(sent), err
 }

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // syncFile measures the disk: one block written over an old one and synced,
@@ -47,9 +47,9 @@ func newSyncFile(dir string) (*syncFile, error) {
 func (s *syncFile) close() { _ = s.file.Close() }
 
 // measure overwrites and syncs one block after the other for the duration.
-func (s *syncFile) measure(ctx context.Context, d time.Duration) (load.Measure, error) {
+func (s *syncFile) measure(ctx context.Context, d time.Duration) (loadgen.Measure, error) {
 	block := bytes.Repeat([]byte{2}, blockBytes)
-	m := load.Measure{Latency: &load.Histogram{}}
+	m := loadgen.Measure{Latency: &loadgen.Histogram{}}
 	begun := time.Now()
 	for time.Since(begun) < d && ctx.Err() == nil {
 		start := time.Now()

@@ -10,7 +10,7 @@
 //     round, and the median of the rounds' ratios counts.
 //   - It measures the built binary as users start it, over TCP, with
 //     requests as SDKs send them.
-//   - The load generator, cmd/queues/load, must not be the bottleneck. Its own
+//   - The load generator, cmd/queues/loadgen, must not be the bottleneck. Its own
 //     CPU time stands beside the server's, and a phase in which it needs more
 //     than the server fails the run.
 //   - Only work that was done counts: an error status, an answer without its

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // The kinds of server that TestMain can be, under the name of a real one.
@@ -35,7 +35,7 @@ func serveFake(ctx context.Context, kind string, args []string) error {
 		return errors.New("no --listen")
 	}
 	if kind == fakeSlow {
-		if err := load.Pause(ctx, 200*time.Millisecond); err != nil {
+		if err := loadgen.Pause(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -105,11 +105,11 @@ func TestWorkThatWasNotDoneFailsTheRun(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct{ kind, rows, want string }{
 		"Errors":        {fakeBroken, "^send-batch$", "status 500"},
-		"EmptySends":    {fakeEmpty, "^send-batch$", load.ErrEmpty.Error()},
+		"EmptySends":    {fakeEmpty, "^send-batch$", loadgen.ErrEmpty.Error()},
 		"EmptyBatches":  {fakeEmpty, "^depth$", "0 of 10 entries succeeded"},
 		"NoList":        {fakeEmpty, "^many-list$", "names no queue"},
 		"NoAttributes":  {fakeEmpty, "^many-counts$", "names no queue"},
-		"NoCheckpoints": {fakeEmpty, "^checkpoint$", load.ErrEmpty.Error()},
+		"NoCheckpoints": {fakeEmpty, "^checkpoint$", loadgen.ErrEmpty.Error()},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -129,7 +129,7 @@ func TestListsAreCounted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m, err := null.under(t.Context(), load.Options{Conns: 2, Jobs: 10}, null.lists("listed-", 3)); err == nil {
+	if m, err := null.under(t.Context(), loadgen.Options{Conns: 2, Jobs: 10}, null.lists("listed-", 3)); err == nil {
 		t.Errorf("counted %d lists without queues", m.Jobs)
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // groupCPU is the CPU time that the living processes of a group have used.
 func groupCPU(group int) (time.Duration, error) {
 	var sum time.Duration
 	err := eachOf(group, func(pid int) error {
-		t, err := load.CPUTime(pid)
+		t, err := loadgen.CPUTime(pid)
 		sum += t
 		return err
 	})
@@ -27,10 +27,10 @@ func groupCPU(group int) (time.Duration, error) {
 
 // groupMemory returns the resident memory of a process group. Shared pages
 // count once per process.
-func groupMemory(group int) (load.Memory, error) {
-	var sum load.Memory
+func groupMemory(group int) (loadgen.Memory, error) {
+	var sum loadgen.Memory
 	err := eachOf(group, func(pid int) error {
-		m, err := load.MemoryOf(pid)
+		m, err := loadgen.MemoryOf(pid)
 		sum.Resident += m.Resident
 		sum.Anonymous += m.Anonymous
 		return err

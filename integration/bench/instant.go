@@ -6,11 +6,11 @@ import (
 	"context"
 	"os"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway"
-	"queues/gateway/sqs"
+	"queues/gateway/awsapi"
 )
 
 // serveInstant runs the real HTTP side, protocol and semantics on addr over a
@@ -20,8 +20,8 @@ import (
 func serveInstant(ctx context.Context, addr string) error {
 	clock := engine.NewSystemClock()
 	const budget = 512 << 20 // the server's default
-	app.Tune(budget)
-	log, end := app.NewLog(app.Config{Output: os.Stderr})
+	server.Tune(budget)
+	log, end := server.NewLog(server.Config{Output: os.Stderr})
 	defer end()
 	e := engine.New(newInstantStore(clock), engine.Options{Clock: clock, Log: log, Wakeups: engine.NewWakeups(clock)})
 	e.Start()
@@ -31,7 +31,7 @@ func serveInstant(ctx context.Context, addr string) error {
 		return err
 	}
 	s := gateway.New(gateway.Options{
-		Door: sqs.New(sqs.Options{Service: compat.New(e)}), Log: log, Account: "000000000000", Region: "us-east-1", Drain: e.Drain,
+		Door: awsapi.New(awsapi.Options{Service: compat.New(e)}), Log: log, Account: "000000000000", Region: "us-east-1", Drain: e.Drain,
 		Limits: gateway.Limits{MaxMemory: budget},
 	})
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/engine"
 )
 
@@ -71,7 +71,7 @@ func (s *instantStore) Send(_ context.Context, p engine.SendParams) ([]engine.Se
 	return sent, nil
 }
 
-var instantBody = strings.Repeat("x", load.DefaultBody)
+var instantBody = strings.Repeat("x", loadgen.DefaultBody)
 
 func (s *instantStore) Receive(_ context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
 	now := s.clock.Now()

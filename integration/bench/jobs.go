@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"queues/cmd/queues/load"
-	"queues/engine/sqlite"
+	"queues/cmd/queues/loadgen"
+	"queues/engine/store/sqlite"
 )
 
 // job is something big that a server does in one queue.
@@ -37,7 +37,7 @@ var jobs = []job{
 	{rowBesideBackup, "a backup", func(_ context.Context, v victim) (func(context.Context) error, error) {
 		return func(ctx context.Context) error {
 			size, err := v.server.backup(ctx)
-			if least := int64(v.n) * load.DefaultBody; err == nil && size < least {
+			if least := int64(v.n) * loadgen.DefaultBody; err == nil && size < least {
 				err = fmt.Errorf("a backup of %d bytes, want %d at least", size, least)
 			}
 			return err
@@ -105,7 +105,7 @@ func until(ctx context.Context, over func() (bool, error)) error {
 		if time.Since(begun) > jobLimit {
 			return errors.New("the job does not end")
 		}
-		if err := load.Pause(ctx, jobLook); err != nil {
+		if err := loadgen.Pause(ctx, jobLook); err != nil {
 			return err
 		}
 	}

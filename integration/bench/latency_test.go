@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/protocol"
 )
 
@@ -29,8 +29,8 @@ func checkLatencies(t *testing.T, b *bench, report []byte) {
 			t.Errorf("%s is measured at %d numbers of connections", r.action, len(r.at))
 		}
 		for _, s := range r.at {
-			if len(s) != b.rounds || s.over(load.Measure.P50) <= 0 || s.over(load.Measure.P999) < s.over(load.Measure.P99) {
-				t.Errorf("%s: %d rounds, p50 %v, p99 %v, p99.9 %v", r.action, len(s), s.over(load.Measure.P50), s.over(load.Measure.P99), s.over(load.Measure.P999))
+			if len(s) != b.rounds || s.over(loadgen.Measure.P50) <= 0 || s.over(loadgen.Measure.P999) < s.over(loadgen.Measure.P99) {
+				t.Errorf("%s: %d rounds, p50 %v, p99 %v, p99.9 %v", r.action, len(s), s.over(loadgen.Measure.P50), s.over(loadgen.Measure.P99), s.over(loadgen.Measure.P999))
 			}
 		}
 	}
@@ -52,8 +52,8 @@ func TestChangesWithoutEffectFail(t *testing.T) {
 	for name, tc := range map[string]struct{ kind, want string }{
 		"Errors": {fakeBroken, "status 500"},
 		// The queues that are looked at are made ready by two connections.
-		"Answers": {fakeEmpty, load.ErrWrong.Error() + `: (TagQueue|AddPermission): \{\}`},
-		"Effects": {fakeIdle, load.ErrWrong.Error() + ": GetQueueAttributes"},
+		"Answers": {fakeEmpty, loadgen.ErrWrong.Error() + `: (TagQueue|AddPermission): \{\}`},
+		"Effects": {fakeIdle, loadgen.ErrWrong.Error() + ": GetQueueAttributes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -70,31 +70,31 @@ func TestChangesWithoutEffectFail(t *testing.T) {
 // A window that sees the end of a cycle only is followed by another.
 func TestCyclesAreWhole(t *testing.T) {
 	t.Parallel()
-	windows := func(each ...[]load.Action) func() (load.Measure, error) {
+	windows := func(each ...[]loadgen.Action) func() (loadgen.Measure, error) {
 		n := 0
-		return func() (load.Measure, error) {
-			m := load.Measure{Jobs: 1}
+		return func() (loadgen.Measure, error) {
+			m := loadgen.Measure{Jobs: 1}
 			for _, a := range each[min(n, len(each)-1)] {
-				m.Actions[a] = &load.Histogram{}
+				m.Actions[a] = &loadgen.Histogram{}
 				m.Actions[a].Add(time.Millisecond)
 			}
 			n++
 			return m, nil
 		}
 	}
-	cycle := []load.Action{load.TagQueue, load.UntagQueue}
+	cycle := []loadgen.Action{loadgen.TagQueue, loadgen.UntagQueue}
 	m, err := whole(cycle, windows(cycle[1:], cycle))
-	if err != nil || m.Jobs != 2 || m.Actions[load.TagQueue].N() != 1 || m.Actions[load.UntagQueue].N() != 2 {
+	if err != nil || m.Jobs != 2 || m.Actions[loadgen.TagQueue].N() != 1 || m.Actions[loadgen.UntagQueue].N() != 2 {
 		t.Errorf("%d jobs, %d requests, %v", m.Jobs, m.Requests(), err)
 	}
 	if m, err := whole(cycle, windows(cycle)); err != nil || m.Jobs != 1 {
 		t.Errorf("%d jobs of one window, %v", m.Jobs, err)
 	}
-	if _, err := whole(cycle, windows(cycle[1:])); !errors.Is(err, load.ErrEmpty) {
+	if _, err := whole(cycle, windows(cycle[1:])); !errors.Is(err, loadgen.ErrEmpty) {
 		t.Errorf("a cycle that never begins: %v", err)
 	}
 	fault := errors.New("fault")
-	if _, err := whole(cycle, func() (load.Measure, error) { return load.Measure{}, fault }); !errors.Is(err, fault) {
+	if _, err := whole(cycle, func() (loadgen.Measure, error) { return loadgen.Measure{}, fault }); !errors.Is(err, fault) {
 		t.Errorf("got %v, want %v", err, fault)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // peerCase is one kind of load.
@@ -19,18 +19,18 @@ type peerCase struct {
 	// alone is true where one connection waits for each answer.
 	alone bool
 	// turn is one turn of a server.
-	turn func(r *peersRun, ctx context.Context, e *entry, round int) (load.Measure, error)
+	turn func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error)
 }
 
 // peerCases are in the order of the table.
 var peerCases = []peerCase{
-	{"send", "Send", false, func(r *peersRun, ctx context.Context, e *entry, round int) (load.Measure, error) {
+	{"send", "Send", false, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, r.conns, 1)
 	}},
-	{"send-one", "Send, 1 connection", true, func(r *peersRun, ctx context.Context, e *entry, round int) (load.Measure, error) {
+	{"send-one", "Send, 1 connection", true, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, 1, 1)
 	}},
-	{"send-batch", "Send by 10", false, func(r *peersRun, ctx context.Context, e *entry, round int) (load.Measure, error) {
+	{"send-batch", "Send by 10", false, func(r *peersRun, ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 		return r.send(ctx, e, round, r.conns, batchSize)
 	}},
 	{"settle", "Receive and delete by 10", false, (*peersRun).settle},
@@ -45,12 +45,12 @@ const (
 
 // send sends to a queue that is new in each turn, so that all servers start
 // from the same state.
-func (r *peersRun) send(ctx context.Context, e *entry, round, conns, batch int) (load.Measure, error) {
+func (r *peersRun) send(ctx context.Context, e *entry, round, conns, batch int) (loadgen.Measure, error) {
 	queue, err := e.process.createQueue(ctx, fmt.Sprintf("sends-%d", round))
 	if err != nil {
-		return load.Measure{}, err
+		return loadgen.Measure{}, err
 	}
-	return r.under(ctx, e, load.Options{Conns: conns, Duration: r.duration}, e.process.by(batch, queue).Send())
+	return r.under(ctx, e, loadgen.Options{Conns: conns, Duration: r.duration}, e.process.by(batch, queue).Send())
 }
 
 // kept is the share of a queue's messages that a turn of settling leaves:
@@ -59,23 +59,23 @@ const kept = 0.2
 
 // settle receives and deletes from a queue that holds the same number of
 // messages at the beginning of each turn.
-func (r *peersRun) settle(ctx context.Context, e *entry, round int) (load.Measure, error) {
+func (r *peersRun) settle(ctx context.Context, e *entry, round int) (loadgen.Measure, error) {
 	if e.queue == "" {
 		queue, err := e.process.createQueue(ctx, "settled")
 		if err != nil {
-			return load.Measure{}, err
+			return loadgen.Measure{}, err
 		}
 		e.queue = queue
 	}
 	if err := r.refill(ctx, e); err != nil {
-		return load.Measure{}, err
+		return loadgen.Measure{}, err
 	}
 	if round == 0 {
 		if m, err := e.process.memory(); err == nil {
 			e.full = m.Resident
 		}
 	}
-	o := load.Options{Conns: r.conns, Duration: r.duration, Jobs: int64(float64(e.stand) * (1 - kept) / batchSize)}
+	o := loadgen.Options{Conns: r.conns, Duration: r.duration, Jobs: int64(float64(e.stand) * (1 - kept) / batchSize)}
 	m, err := r.under(ctx, e, o, e.process.by(batchSize, e.queue).Drain())
 	e.stand -= int(m.Messages)
 	return m, err
@@ -98,7 +98,7 @@ func (r *peersRun) refill(ctx context.Context, e *entry) error {
 const maxFailing = 0.01
 
 // worthCounting returns an error if a turn's figures are invalid.
-func worthCounting(m load.Measure) error {
+func worthCounting(m loadgen.Measure) error {
 	tried := float64(m.Jobs + m.Failed() + m.Empty)
 	switch {
 	case float64(m.Failed()) > maxFailing*tried:
@@ -115,4 +115,4 @@ func worthCounting(m load.Measure) error {
 
 // requestCPU is the server's CPU time for each request of a turn, in
 // microseconds.
-func requestCPU(m load.Measure) float64 { return load.Micros(m.Server) / float64(m.Requests()) }
+func requestCPU(m loadgen.Measure) float64 { return loadgen.Micros(m.Server) / float64(m.Requests()) }

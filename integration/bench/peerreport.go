@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // report renders the comparison in Markdown.
@@ -37,8 +37,8 @@ func (r *peersRun) report(commandLine string) []byte {
 	return out.Bytes()
 }
 
-func protocolName(p load.Protocol) string {
-	if p == load.Query {
+func protocolName(p loadgen.Protocol) string {
+	if p == loadgen.Query {
 		return "Query"
 	}
 	return "JSON"
@@ -60,9 +60,9 @@ func (r *peersRun) reportRates(w func(string, ...any)) {
 	w("| --- |%s", strings.Repeat(" ---: |", len(peerCases)))
 	for _, e := range r.entries {
 		w("| %s | %s |", e.name, strings.Join(r.cells(e, func(o, base *outcome) string {
-			text := fmt.Sprintf("%.0f", o.over(load.Measure.Rate))
+			text := fmt.Sprintf("%.0f", o.over(loadgen.Measure.Rate))
 			if e.name != ownName && base != nil && len(base.series) > 0 {
-				text += fmt.Sprintf(" (%s)", times(base.ratio(o.series, load.Measure.Rate)))
+				text += fmt.Sprintf(" (%s)", times(base.ratio(o.series, loadgen.Measure.Rate)))
 			}
 			return text + failures(o.series)
 		}), " | "))
@@ -189,7 +189,7 @@ func (r *peersRun) fastest(name string, keeps storage) (best string, ratio float
 		if e.ours || e.keeps != keeps || o == nil || o.failed != "" || len(o.series) == 0 {
 			continue
 		}
-		if v := own.got[name].ratio(o.series, load.Measure.Rate); best == "" || v < ratio {
+		if v := own.got[name].ratio(o.series, loadgen.Measure.Rate); best == "" || v < ratio {
 			best, ratio = e.name, v
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // entry is a contender within a run.
@@ -118,7 +118,7 @@ func (r *peersRun) measure(ctx context.Context, c peerCase) error {
 		}
 	}
 	for _, e := range r.entries {
-		if out := e.got[c.name]; out != nil && out.over(load.Measure.GenCPU) > out.over(load.Measure.CPU) {
+		if out := e.got[c.name]; out != nil && out.over(loadgen.Measure.GenCPU) > out.over(loadgen.Measure.CPU) {
 			r.warn("%s, %s: the generator used more CPU than the server and may have been the bottleneck", e.name, c.title)
 		}
 	}
@@ -157,7 +157,7 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 	host := cmp.Or(e.host, "127.0.0.1")
 	p, err := startProcess(ctx, program{
 		name: e.name, argv: argv, env: []string{"NODE_ENV=production"}, dir: dir, foreign: !e.ours,
-		wire: load.WireOptions{URL: "http://" + net.JoinHostPort(host, port), Protocol: e.wire},
+		wire: loadgen.WireOptions{URL: "http://" + net.JoinHostPort(host, port), Protocol: e.wire},
 		log:  filepath.Join(r.dir, fmt.Sprintf("log-%d", r.started)),
 	})
 	if err != nil {
@@ -175,22 +175,22 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 }
 
 // patiently runs one turn of a running server.
-func (r *peersRun) patiently(ctx context.Context, e *entry, c peerCase, round int) (load.Measure, error) {
+func (r *peersRun) patiently(ctx context.Context, e *entry, c peerCase, round int) (loadgen.Measure, error) {
 	select {
 	case <-e.process.gone:
-		return load.Measure{}, fmt.Errorf("it ended by itself: %s", e.process.cmd.ProcessState)
+		return loadgen.Measure{}, fmt.Errorf("it ended by itself: %s", e.process.cmd.ProcessState)
 	default:
 		return c.turn(r, ctx, e, round)
 	}
 }
 
 // under loads a server, and gives up one that takes too long.
-func (r *peersRun) under(ctx context.Context, e *entry, o load.Options, newJob func(int) load.Job) (load.Measure, error) {
+func (r *peersRun) under(ctx context.Context, e *entry, o loadgen.Options, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
 	limit := 2*r.duration + turnPatience
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("a turn took more than %v", limit))
 	defer cancel()
 	o.Tolerant = true
-	return load.Run(ctx, &e.process.Server, o, newJob)
+	return loadgen.Run(ctx, &e.process.Server, o, newJob)
 }
 
 // whole measures our own server and others and returns the report. After a

@@ -5,7 +5,7 @@ package main
 import (
 	"context"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // storage is where a server keeps messages, ordered by risk.
@@ -27,7 +27,7 @@ type contender struct {
 	// documents or its source say.
 	promise string
 	// wire is the protocol that it is loaded in: JSON unless it has only Query.
-	wire load.Protocol
+	wire loadgen.Protocol
 	// host is the only one that it answers to; empty for any.
 	host string
 	// ours is true for the server of this tree.
@@ -56,7 +56,7 @@ const ownName = "queues serve"
 
 // own are the forms of the server of this tree.
 func own(binary string) []contender {
-	form := func(name string, wire load.Protocol, keeps storage, promise string, flags ...string) contender {
+	form := func(name string, wire loadgen.Protocol, keeps storage, promise string, flags ...string) contender {
 		return contender{
 			name: name, wire: wire, version: "this tree", language: "Go", keeps: keeps, promise: promise, ours: true,
 			prepare: func(context.Context, *installer) (recipe, error) {
@@ -69,10 +69,10 @@ func own(binary string) []contender {
 	}
 	const risky = "all is left after a crash of the process; one of the machine may ruin the data"
 	return []contender{
-		form(ownName, load.JSON, synced, durable, "serve", "--sync=full"),
-		form(ownName+", in Query", load.Query, synced, durable, "serve", "--sync=full"),
-		form("queues serve --sync=off", load.JSON, onDisk, risky, "serve", "--sync=off"),
-		form("queues dev", load.JSON, onDisk, "temporary data, which goes when it stops", "dev"),
+		form(ownName, loadgen.JSON, synced, durable, "serve", "--sync=full"),
+		form(ownName+", in Query", loadgen.Query, synced, durable, "serve", "--sync=full"),
+		form("queues serve --sync=off", loadgen.JSON, onDisk, risky, "serve", "--sync=off"),
+		form("queues dev", loadgen.JSON, onDisk, "temporary data, which goes when it stops", "dev"),
 	}
 }
 
@@ -96,11 +96,11 @@ func others() []contender {
 		{
 			name: "sqslite", version: "2.1.1", language: "JavaScript", keeps: inMemory,
 			// It knows its queues only by URLs with this host.
-			promise: losesAll, wire: load.Query, host: "localhost", prepare: npmServer("sqslite", "2.1.1", sqsliteScript, false),
+			promise: losesAll, wire: loadgen.Query, host: "localhost", prepare: npmServer("sqslite", "2.1.1", sqsliteScript, false),
 		},
 		{
 			name: "goaws", version: goawsVersion, language: "Go", keeps: inMemory,
-			promise: losesAll, wire: load.Query, prepare: goaws,
+			promise: losesAll, wire: loadgen.Query, prepare: goaws,
 		},
 		{
 			name: "moto", language: "Python", keeps: inMemory,

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 func TestContendersAreDefined(t *testing.T) {
@@ -104,7 +104,7 @@ func startForeign(t *testing.T, script string) *process {
 	t.Helper()
 	p, err := startProcess(t.Context(), program{
 		name: "foreign", argv: []string{"sh", "-c", script}, foreign: true,
-		wire: load.WireOptions{URL: "http://127.0.0.1:1"}, log: filepath.Join(t.TempDir(), "log"),
+		wire: loadgen.WireOptions{URL: "http://127.0.0.1:1"}, log: filepath.Join(t.TempDir(), "log"),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestForeignProcessesAreAGroup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if alone, err := load.MemoryOf(p.PID); err != nil || both.Resident <= alone.Resident {
+	if alone, err := loadgen.MemoryOf(p.PID); err != nil || both.Resident <= alone.Resident {
 		t.Errorf("both hold %d, the first alone %d, %v", both.Resident, alone.Resident, err)
 	}
 	if _, err := p.CPU(); err != nil {
@@ -215,7 +215,7 @@ func TestPeers(t *testing.T) {
 			o := e.got[c.name]
 			switch {
 			case e.ours:
-				if o == nil || o.failed != "" || len(o.series) != 2 || o.over(load.Measure.Rate) <= 0 || o.over(requestCPU) <= 0 {
+				if o == nil || o.failed != "" || len(o.series) != 2 || o.over(loadgen.Measure.Rate) <= 0 || o.over(requestCPU) <= 0 {
 					t.Errorf("%s, %s: %+v", e.name, c.name, o)
 				}
 			case e.name == "broken" && !strings.Contains(o.failed, "does not start: broken ended at its start: exit status 3"):
@@ -261,14 +261,14 @@ func TestPeersFailWithOurServer(t *testing.T) {
 func TestWorthCounting(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		measure load.Measure
+		measure loadgen.Measure
 		want    string
 	}{
-		"Well":    {load.Measure{Jobs: 1000, Messages: 1000}, ""},
-		"AFew":    {load.Measure{Jobs: 1000, Messages: 1000, Empty: 5, Failures: map[string]int64{"OverLimit": 5}}, ""},
-		"Failing": {load.Measure{Jobs: 100, Messages: 100, Failures: map[string]int64{"a": 1, "OverLimit": 9}}, "10 of 110 failed, most with: OverLimit"},
-		"Empty":   {load.Measure{Jobs: 10, Messages: 10, Empty: 10}, "10 of 20 answers lack what was asked for"},
-		"Nothing": {load.Measure{}, "nothing was done"},
+		"Well":    {loadgen.Measure{Jobs: 1000, Messages: 1000}, ""},
+		"AFew":    {loadgen.Measure{Jobs: 1000, Messages: 1000, Empty: 5, Failures: map[string]int64{"OverLimit": 5}}, ""},
+		"Failing": {loadgen.Measure{Jobs: 100, Messages: 100, Failures: map[string]int64{"a": 1, "OverLimit": 9}}, "10 of 110 failed, most with: OverLimit"},
+		"Empty":   {loadgen.Measure{Jobs: 10, Messages: 10, Empty: 10}, "10 of 20 answers lack what was asked for"},
+		"Nothing": {loadgen.Measure{}, "nothing was done"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -289,7 +289,7 @@ func TestFastest(t *testing.T) {
 	at := func(rates ...int64) *outcome {
 		o := &outcome{}
 		for _, n := range rates {
-			o.series = append(o.series, load.Measure{Messages: n, Elapsed: time.Second})
+			o.series = append(o.series, loadgen.Measure{Messages: n, Elapsed: time.Second})
 		}
 		return o
 	}
@@ -310,7 +310,7 @@ func TestFastest(t *testing.T) {
 	if best, _ := r.fastest("send", synced); best != "" {
 		t.Errorf("got %s", best)
 	}
-	if got := r.cells(r.entries[1], func(o, base *outcome) string { return times(base.ratio(o.series, load.Measure.Rate)) })[0]; got != "2.00 ×" {
+	if got := r.cells(r.entries[1], func(o, base *outcome) string { return times(base.ratio(o.series, loadgen.Measure.Rate)) })[0]; got != "2.00 ×" {
 		t.Errorf("got %q", got)
 	}
 }

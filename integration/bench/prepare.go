@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"queues/engine"
-	"queues/engine/sqlite"
+	"queues/engine/store/sqlite"
 )
 
 // Large states are written directly through the store, without a server or

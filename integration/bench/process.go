@@ -14,12 +14,12 @@ import (
 	"syscall"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // process is a server that this program started.
 type process struct {
-	load.Server
+	loadgen.Server
 	cmd *exec.Cmd
 	// log is the file with what the server wrote.
 	log string
@@ -52,7 +52,7 @@ type program struct {
 	// env are variables added to this program's own.
 	env []string
 	// wire says where it will answer and what it speaks.
-	wire load.WireOptions
+	wire loadgen.WireOptions
 	// log is the file for what it writes, dir its data, which is removed once
 	// it is gone; empty for none.
 	log, dir string
@@ -68,12 +68,12 @@ func startProcess(ctx context.Context, s program) (*process, error) {
 		return nil, err
 	}
 	defer func() { _ = out.Close() }() // the process has it open itself
-	wire, err := load.NewWire(s.wire)
+	wire, err := loadgen.NewWire(s.wire)
 	if err != nil {
 		return nil, err
 	}
 	p := &process{
-		Server: load.Server{Name: s.name, Wire: wire, Redials: s.foreign},
+		Server: loadgen.Server{Name: s.name, Wire: wire, Redials: s.foreign},
 		log:    s.log, dir: s.dir, foreign: s.foreign, gone: make(chan struct{}),
 	}
 	// The context must not kill it: stop shuts it down gracefully.
@@ -175,19 +175,19 @@ func (p *process) signal(s syscall.Signal) error {
 }
 
 // cpu is the CPU time that the process has used so far.
-func (p *process) cpu() (time.Duration, error) { return load.CPUTime(p.PID) }
+func (p *process) cpu() (time.Duration, error) { return loadgen.CPUTime(p.PID) }
 
 // memory is what the process holds in RAM.
-func (p *process) memory() (load.Memory, error) {
+func (p *process) memory() (loadgen.Memory, error) {
 	if p.foreign {
 		return groupMemory(p.PID)
 	}
-	return load.MemoryOf(p.PID)
+	return loadgen.MemoryOf(p.PID)
 }
 
 // under is one turn of load on the process.
-func (p *process) under(ctx context.Context, o load.Options, newJob func(int) load.Job) (load.Measure, error) {
-	m, err := load.Run(ctx, &p.Server, o, newJob)
+func (p *process) under(ctx context.Context, o loadgen.Options, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
+	m, err := loadgen.Run(ctx, &p.Server, o, newJob)
 	if err != nil {
 		err = p.failed(err)
 	}
@@ -196,15 +196,15 @@ func (p *process) under(ctx context.Context, o load.Options, newJob func(int) lo
 
 // settled waits until the resident memory has not shrunk by more than 1 % over
 // a second, at most for limit, and returns it.
-func (p *process) settled(ctx context.Context, limit time.Duration) (load.Memory, error) {
+func (p *process) settled(ctx context.Context, limit time.Duration) (loadgen.Memory, error) {
 	step := min(limit/4, time.Second)
 	end := time.Now().Add(limit)
 	last, err := p.memory()
 	for err == nil && time.Now().Before(end) {
-		if err = load.Pause(ctx, step); err != nil {
+		if err = loadgen.Pause(ctx, step); err != nil {
 			break
 		}
-		var now load.Memory
+		var now loadgen.Memory
 		now, err = p.memory()
 		if now.Resident > last.Resident*99/100 {
 			return now, err

@@ -7,19 +7,19 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // batchSize is the number of entries in every batch.
 const batchSize = 10
 
 // on is work on queues, one message at a time.
-func (p *process) on(queues ...string) load.Work {
-	return load.Work{Wire: p.Wire, Queues: queues}
+func (p *process) on(queues ...string) loadgen.Work {
+	return loadgen.Work{Wire: p.Wire, Queues: queues}
 }
 
 // by is work on one queue, n messages at a time; 1 is the single form.
-func (p *process) by(n int, queue string) load.Work {
+func (p *process) by(n int, queue string) loadgen.Work {
 	w := p.on(queue)
 	if n > 1 {
 		w.Batch = n
@@ -29,7 +29,7 @@ func (p *process) by(n int, queue string) load.Work {
 
 // createQueues makes n queues and returns their URLs.
 func (p *process) createQueues(ctx context.Context, prefix string, n int) ([]string, error) {
-	urls, err := p.Create(ctx, n, func(i int) *load.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d", prefix, i), false) })
+	urls, err := p.Create(ctx, n, func(i int) *loadgen.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d", prefix, i), false) })
 	if err != nil {
 		return nil, p.failed(err)
 	}
@@ -38,7 +38,7 @@ func (p *process) createQueues(ctx context.Context, prefix string, n int) ([]str
 
 // createFIFO makes n FIFO queues and returns their URLs.
 func (p *process) createFIFO(ctx context.Context, prefix string, n int) ([]string, error) {
-	urls, err := p.Create(ctx, n, func(i int) *load.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d.fifo", prefix, i), true) })
+	urls, err := p.Create(ctx, n, func(i int) *loadgen.Request { return p.Wire.CreateQueue(fmt.Sprintf("%s-%d.fifo", prefix, i), true) })
 	if err != nil {
 		return nil, p.failed(err)
 	}
@@ -63,8 +63,8 @@ func arnOf(queue string) string {
 func named(url, name string) string { return url[:strings.LastIndexByte(url, '/')+1] + name }
 
 // done makes each request once and checks its response.
-func (p *process) done(ctx context.Context, asks ...load.Ask) error {
-	_, err := p.under(ctx, load.Options{Conns: min(fillConns, len(asks)), Jobs: int64(len(asks))}, load.InTurn(asks, nil))
+func (p *process) done(ctx context.Context, asks ...loadgen.Ask) error {
+	_, err := p.under(ctx, loadgen.Options{Conns: min(fillConns, len(asks)), Jobs: int64(len(asks))}, loadgen.InTurn(asks, nil))
 	return err
 }
 
@@ -76,16 +76,16 @@ func (p *process) fill(ctx context.Context, queue string, n int) error {
 	if n < batchSize {
 		return nil
 	}
-	_, err := p.under(ctx, load.Options{Conns: fillConns, Jobs: int64(n / batchSize)}, p.by(batchSize, queue).Send())
+	_, err := p.under(ctx, loadgen.Options{Conns: fillConns, Jobs: int64(n / batchSize)}, p.by(batchSize, queue).Send())
 	return err
 }
 
 // drop deletes what was received.
-func (p *process) drop(ctx context.Context, queue string, h *load.Handles) error {
+func (p *process) drop(ctx context.Context, queue string, h *loadgen.Handles) error {
 	jobs := int64((h.Len() + batchSize - 1) / batchSize)
 	if jobs == 0 {
 		return nil
 	}
-	_, err := p.under(ctx, load.Options{Conns: fillConns, Jobs: jobs}, p.by(batchSize, queue).Delete(h))
+	_, err := p.under(ctx, loadgen.Options{Conns: fillConns, Jobs: jobs}, p.by(batchSize, queue).Delete(h))
 	return err
 }

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // A regression needs both a median ratio above allowed and a costlier new
@@ -164,9 +164,9 @@ func (c *comparison) compare(ctx context.Context) (map[string]series, error) {
 			many = append(many, request+", "+s.name)
 			one = append(one, request+lonely+", "+s.name)
 		}
-		sides = append(sides, side{phases: many, run: func(ctx context.Context) ([]load.Measure, error) {
+		sides = append(sides, side{phases: many, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			return c.turn(ctx, p, queue, c.conns, c.messages)
-		}}, side{phases: one, bare: true, run: func(ctx context.Context) ([]load.Measure, error) {
+		}}, side{phases: one, bare: true, run: func(ctx context.Context) ([]loadgen.Measure, error) {
 			return c.turn(ctx, p, queue, 1, c.lone)
 		}})
 	}
@@ -183,10 +183,10 @@ func (c *comparison) serveBinary(ctx context.Context, binary string) (*process, 
 }
 
 // turn sends, receives and deletes messages one by one.
-func (c *comparison) turn(ctx context.Context, p *process, queue string, conns, messages int) ([]load.Measure, error) {
-	o, work, held := load.Options{Conns: conns, Jobs: int64(messages)}, p.on(queue), &load.Handles{}
-	var all []load.Measure
-	for _, newJob := range []func(int) load.Job{work.Send(), work.Receive(held), work.Delete(held)} {
+func (c *comparison) turn(ctx context.Context, p *process, queue string, conns, messages int) ([]loadgen.Measure, error) {
+	o, work, held := loadgen.Options{Conns: conns, Jobs: int64(messages)}, p.on(queue), &loadgen.Handles{}
+	var all []loadgen.Measure
+	for _, newJob := range []func(int) loadgen.Job{work.Send(), work.Receive(held), work.Delete(held)} {
 		m, err := p.under(ctx, o, newJob)
 		if err != nil {
 			return nil, err

@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // comparedRequests are the requests to compare. lonely is the suffix of their
@@ -28,8 +28,8 @@ func figures(got map[string]series) []figure {
 	var all []figure
 	for _, kind := range []struct {
 		name, phase string
-		value       func(load.Measure) float64
-	}{{"CPU of ", "", load.Measure.CPU}, {"p50 over one connection of ", lonely, load.Measure.P50}} {
+		value       func(loadgen.Measure) float64
+	}{{"CPU of ", "", loadgen.Measure.CPU}, {"p50 over one connection of ", lonely, loadgen.Measure.P50}} {
 		for _, request := range comparedRequests {
 			phase := request + kind.phase + ", "
 			all = append(all, figure{

@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // report renders the whole run in Markdown.
@@ -34,9 +34,9 @@ func (b *bench) report(commandLine string) []byte {
 		w("| Phase | Requests/s | Messages/s | p50 µs | p99 µs | p99.9 µs | Server CPU µs | Generator CPU µs |")
 		w("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 		for _, d := range b.details {
-			low, high := d.rangeOf(load.Measure.JobRate)
-			w("| %s | %.0f (%.0f-%.0f) | %.0f | %.0f | %.0f | %.0f | %s | %s |", d.phase, d.over(load.Measure.JobRate), low, high, d.over(load.Measure.Rate),
-				d.over(load.Measure.P50), d.over(load.Measure.P99), d.over(load.Measure.P999), cpuText(d.over(load.Measure.CPU)), cpuText(d.over(load.Measure.GenCPU)))
+			low, high := d.rangeOf(loadgen.Measure.JobRate)
+			w("| %s | %.0f (%.0f-%.0f) | %.0f | %.0f | %.0f | %.0f | %s | %s |", d.phase, d.over(loadgen.Measure.JobRate), low, high, d.over(loadgen.Measure.Rate),
+				d.over(loadgen.Measure.P50), d.over(loadgen.Measure.P99), d.over(loadgen.Measure.P999), cpuText(d.over(loadgen.Measure.CPU)), cpuText(d.over(loadgen.Measure.GenCPU)))
 		}
 	}
 	for _, text := range b.notes {
@@ -55,7 +55,7 @@ func cpuText(v float64) string {
 }
 
 // rangeOf returns the lowest and the highest round.
-func (s series) rangeOf(figure func(load.Measure) float64) (low, high float64) {
+func (s series) rangeOf(figure func(loadgen.Measure) float64) (low, high float64) {
 	for i, m := range s {
 		v := figure(m)
 		if i == 0 {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // target is what a case must reach. The zero value is no target.
@@ -81,13 +81,13 @@ func missed(rows []row) error {
 }
 
 // series is one side of a comparison over all rounds.
-type series []load.Measure
+type series []loadgen.Measure
 
 // over is the median over the rounds of a figure.
-func (s series) over(figure func(load.Measure) float64) float64 { return median(s.values(figure)) }
+func (s series) over(figure func(loadgen.Measure) float64) float64 { return median(s.values(figure)) }
 
 // values are a figure in each round.
-func (s series) values(figure func(load.Measure) float64) []float64 {
+func (s series) values(figure func(loadgen.Measure) float64) []float64 {
 	values := make([]float64, len(s))
 	for i, m := range s {
 		values[i] = figure(m)
@@ -97,11 +97,11 @@ func (s series) values(figure func(load.Measure) float64) []float64 {
 
 // ratio returns the median of the per-round ratios of s to base. Noise that
 // hits a whole round cancels out.
-func (s series) ratio(base series, figure func(load.Measure) float64) float64 {
+func (s series) ratio(base series, figure func(loadgen.Measure) float64) float64 {
 	return s.ratioOf(base, figure, figure)
 }
 
-func (s series) ratioOf(base series, figure, baseFigure func(load.Measure) float64) float64 {
+func (s series) ratioOf(base series, figure, baseFigure func(loadgen.Measure) float64) float64 {
 	values := make([]float64, min(len(s), len(base)))
 	for i := range values {
 		values[i] = figure(s[i]) / baseFigure(base[i])

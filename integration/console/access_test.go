@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/keyring"
+	"queues/engine/auth/keyring"
 )
 
 // guarded starts a server with access keys and some messages. It returns a token for

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/console/world"
 )
 
@@ -21,7 +21,7 @@ func TestConsumersAreMadeAndMended(t *testing.T) {
 		}
 	}))
 	defer endpoint.Close()
-	s, err := world.Serve(app.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
+	s, err := world.Serve(server.Config{Listen: anyPort, Admin: anyPort, Lambda: []string{"resize=images@" + anyPort}}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	c := client{t, s.As("shop"), s.Console}

@@ -5,12 +5,12 @@ package console
 import (
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/console/world"
 )
 
 func TestInjectedFaultsAreMarked(t *testing.T) {
-	a, err := app.New(app.Config{Dev: true, TestBench: true, Listen: anyPort, Admin: anyPort})
+	a, err := server.New(server.Config{Dev: true, TestBench: true, Listen: anyPort, Admin: anyPort})
 	check(t, err)
 	ended := make(chan error)
 	go func() { ended <- a.Run(t.Context()) }()

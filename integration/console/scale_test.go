@@ -10,10 +10,10 @@ import (
 
 	"github.com/go-rod/rod/lib/proto"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 	"queues/engine"
-	"queues/engine/notice"
-	"queues/engine/sqlite"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/store/sqlite"
 )
 
 var (
@@ -73,7 +73,7 @@ func TestScale(t *testing.T) {
 			begun = time.Now()
 		}
 		p.visit("/")
-		shows("queues", "1 queue needs you", "All "+notice.Number(int64(*manyQueues)), "120,000 .*are in flight, the most there can be")
+		shows("queues", "1 queue needs you", "All "+diagnose.Number(int64(*manyQueues)), "120,000 .*are in flight, the most there can be")
 		p.click("link", "Next 100")
 		shows("next page", "tenant-000150")
 		last := fmt.Sprintf("tenant-%06d", *manyQueues-1)
@@ -121,7 +121,7 @@ const noCPU = 0.02
 func (s *process) wantCPU(t *testing.T, state string, limit float64) {
 	t.Helper()
 	used := func() time.Duration {
-		d, err := load.CPUTime(s.pid)
+		d, err := loadgen.CPUTime(s.pid)
 		check(t, err)
 		return d
 	}

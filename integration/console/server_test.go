@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/console/world"
 	"queues/integration/request"
 )
@@ -28,7 +28,7 @@ type client struct {
 // inProcess starts an empty server whose clock runs, and can be moved.
 func inProcess(t *testing.T) (client, *world.Server) {
 	t.Helper()
-	s, err := world.Serve(app.Config{Listen: anyPort, Admin: anyPort}, time.Now())
+	s, err := world.Serve(server.Config{Listen: anyPort, Admin: anyPort}, time.Now())
 	check(t, err)
 	t.Cleanup(func() { check(t, s.Close()) })
 	s.RunClock()

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/console/world"
 )
 
@@ -18,7 +18,7 @@ var screenshots = flag.Bool("screenshots", false, "write the README's screenshot
 // TestShop has all that needs the made-up shop, which takes long to set up. The repairs
 // come last, since they change it.
 func TestShop(t *testing.T) {
-	w, err := world.New(t.Context(), app.Config{Listen: anyPort, Admin: anyPort})
+	w, err := world.New(t.Context(), server.Config{Listen: anyPort, Admin: anyPort})
 	check(t, err)
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)

@@ -13,7 +13,7 @@ import (
 
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 	"queues/gateway/push/verify"
 )
 

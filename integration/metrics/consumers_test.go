@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // withFunction gives a queue a function without workers.
-func withFunction(queue string) func(*app.Config) {
-	return func(c *app.Config) { c.Lambda = []string{"f=" + queue + "@127.0.0.1:0"} }
+func withFunction(queue string) func(*server.Config) {
+	return func(c *server.Config) { c.Lambda = []string{"f=" + queue + "@127.0.0.1:0"} }
 }
 
 // subscribe pushes a queue to an endpoint that answers with a status.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
 )
 
@@ -58,7 +58,7 @@ func TestFiguresOfAQueueSurviveARestart(t *testing.T) {
 	}
 	got.has(t, want)
 	must(0, s.Close())
-	start(t, func(c *app.Config) { c.Data, c.Clock = s.data, s.clock }).scrape().has(t, want)
+	start(t, func(c *server.Config) { c.Data, c.Clock = s.data, s.clock }).scrape().has(t, want)
 }
 
 func TestRequestsAreCountedUnderTheServersOwnNames(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTheStoreIsMeasured(t *testing.T) {
 
 func TestQueuesAreLeftOutByTheRule(t *testing.T) {
 	t.Parallel()
-	s := start(t, func(c *app.Config) { c.MetricsQueues = 2 })
+	s := start(t, func(c *server.Config) { c.MetricsQueues = 2 })
 	shown := func(want ...string) {
 		t.Helper()
 		s.clock.Advance(time.Minute)
@@ -162,7 +162,7 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 		n = 300
 	}
 	clock := &tappedClock{}
-	s := start(t, func(c *app.Config) { c.MetricsQueues, clock.Clock, c.Clock = n, c.Clock, clock })
+	s := start(t, func(c *server.Config) { c.MetricsQueues, clock.Clock, c.Clock = n, c.Clock, clock })
 	inParallel(n, func(i int) { s.create(fmt.Sprint("q", i)) })
 
 	// The writer hangs in a commit for the whole of the first scrape, which reads all.

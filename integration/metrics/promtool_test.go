@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 const freeDisk = "queues_store_disk_free_bytes"
@@ -71,7 +71,7 @@ func TestPromtoolFiresEachAlertForItsTroubleOnly(t *testing.T) {
 		tested = append(tested, trouble.alerts...)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := start(t, func(c *app.Config) {
+			s := start(t, func(c *server.Config) {
 				c.MetricsQueues, c.InFlightLimit, c.MaxQueueBytes = 2, inFlightLimit, trouble.maxBytes
 				c.Lambda = trouble.functions
 			})

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/storetest"
+	"queues/cmd/queues/server"
+	"queues/engine/store/storetest"
 )
 
 // patience is how long a test waits for what must happen, on a busy machine.
@@ -26,7 +26,7 @@ const patience = 2 * time.Minute
 
 // testServer is a whole server whose clock and disk the test controls.
 type testServer struct {
-	*app.App
+	*server.App
 	t      *testing.T
 	data   string
 	clock  *storetest.ManualClock
@@ -34,21 +34,21 @@ type testServer struct {
 	fault  atomic.Pointer[func(point string) error]
 }
 
-func start(t *testing.T, changes ...func(*app.Config)) *testServer {
+func start(t *testing.T, changes ...func(*server.Config)) *testServer {
 	t.Helper()
 	s := &testServer{
 		t: t, data: t.TempDir(), clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)),
 		client: &http.Client{Timeout: patience, Transport: &http.Transport{MaxIdleConnsPerHost: workers, DisableCompression: true}},
 	}
 	s.onDisk(func(string) error { return nil })
-	c := app.Config{
+	c := server.Config{
 		Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: s.data, Sync: "off", Clock: s.clock,
 		Fault: func(point string) error { return (*s.fault.Load())(point) },
 	}
 	for _, change := range changes {
 		change(&c)
 	}
-	s.App = must(app.New(c))
+	s.App = must(server.New(c))
 	ended := make(chan error)
 	go func() { ended <- s.Run(t.Context()) }()
 	t.Cleanup(func() {

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/sqlite"
+	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite"
 )
 
 // inFlightLimit stands in for 120,000, which takes long to reach.
@@ -23,7 +23,7 @@ type trouble struct {
 	cause  func(*testServer)
 	// series replace those that a test cannot bring about.
 	series    map[string]float64
-	maxBytes  app.Size
+	maxBytes  server.Size
 	functions []string
 }
 

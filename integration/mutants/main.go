@@ -36,8 +36,8 @@ type scope struct {
 
 func queues() scope {
 	return scope{
-		changed: []string{"./engine", "./engine/sqlite", "./engine/sqlite/datafile", "./compat"},
-		near:    []*program{{path: "compat"}, {path: "engine"}, {path: "engine/sqlite", suites: []string{"TestStore"}}},
+		changed: []string{"./engine", "./engine/store/sqlite", "./engine/store/sqlite/internal/datafile", "./compat"},
+		near:    []*program{{path: "compat"}, {path: "engine"}, {path: "engine/store/sqlite", suites: []string{"TestStore"}}},
 		// Without the tests of the built binary, which has no changes in it.
 		far: []*program{{path: "integration", skip: "Killed|Restart|SecondServer|Backup|TooMuchWaits|/Binary|//Binary|///Binary|////Binary"}},
 		by:  &program{path: "engine"},

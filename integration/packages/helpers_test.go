@@ -136,7 +136,7 @@ func receive(t *testing.T, address string) string {
 func install(t *testing.T) string {
 	t.Helper()
 	prefix := t.TempDir()
-	version := strings.TrimSpace(read(t, "../../cmd/queues/app/VERSION"))
+	version := strings.TrimSpace(read(t, "../../cmd/queues/server/VERSION"))
 	run(t, "tar", "-xf", dist+"queues-"+version+"-linux-"+runtime.GOARCH+".tar.gz", "-C", prefix, "--strip-components=1")
 	return prefix
 }

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 	"queues/integration/results"
 )
 

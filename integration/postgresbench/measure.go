@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 )
 
 // bench is one trial in progress. The first error ends its context, and all

@@ -16,8 +16,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
-	"queues/engine/postgres"
-	"queues/engine/sqlite"
+	"queues/engine/store/postgres"
+	"queues/engine/store/sqlite"
 )
 
 const callers, groups = 64, 1000

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 )
 
 // trial measures some sides together.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 )
 
 // clusterSchema is where the nodes keep their tables.

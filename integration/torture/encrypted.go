@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"queues/engine/encryption"
+	"queues/engine/store/encryption"
 	"queues/integration/torture/contents"
 	"queues/integration/torture/load"
 	"queues/integration/torture/wire"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/encryption"
+	"queues/engine/store/encryption"
 	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/postgres/pgtest"
+	"queues/engine/store/postgres/pgtest"
 	"queues/integration/torture/wire"
 )
 

@@ -90,7 +90,7 @@ func (u *upgrader) upgradeOne(ctx context.Context, name string, data []byte, rou
 // schemas are the databases of all schema versions, which the store's own tests
 // keep.
 func schemas(ctx context.Context) ([]string, error) {
-	out, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "queues/engine/sqlite").Output()
+	out, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "queues/engine/store/sqlite").Output()
 	if err != nil {
 		return nil, fmt.Errorf("cannot find the sources: %w", err)
 	}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/sqlite"
+	"queues/engine/store/sqlite"
 )
 
 func must[T any](v T, err error) T {

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"queues/engine/sqlite"
+	"queues/engine/store/sqlite"
 )
 
 const (

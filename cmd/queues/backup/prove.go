@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"queues/engine"
-	"queues/engine/sqlite"
+	"queues/engine/store/sqlite"
 )
 
 // prove restores a copy into dir, which checks every page and rule, and opens it as a

@@ -6,21 +6,21 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // far returns a server that no test reaches.
-func far(t *testing.T) *load.Server {
+func far(t *testing.T) *loadgen.Server {
 	t.Helper()
-	w, err := load.NewWire(load.WireOptions{URL: "http://192.0.2.1"})
+	w, err := loadgen.NewWire(loadgen.WireOptions{URL: "http://192.0.2.1"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &load.Server{Name: "far", Wire: w}
+	return &loadgen.Server{Name: "far", Wire: w}
 }
 
-func measureOf(messages int64) load.Measure {
-	return load.Measure{Messages: messages, Jobs: messages, Elapsed: time.Second, Latency: &load.Histogram{}}
+func measureOf(messages int64) loadgen.Measure {
+	return loadgen.Measure{Messages: messages, Jobs: messages, Elapsed: time.Second, Latency: &loadgen.Histogram{}}
 }
 
 func TestProgressTellsLines(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // Actions lists the values of Options.Action.
@@ -18,7 +18,7 @@ var Actions = []string{"send", "receive", "delete", "cycle", "visibility", "attr
 type Options struct {
 	// Endpoint is a URL with scheme http or https.
 	Endpoint string
-	Protocol load.Protocol
+	Protocol loadgen.Protocol
 	FIFO     bool
 	// Groups is the number of message groups for sends and cycles. Zero means none, or 16
 	// per connection on a FIFO queue.
@@ -34,7 +34,7 @@ type Options struct {
 	Duration time.Duration
 	// Region is the signing region. A nil Signer sends a dummy signature.
 	Region string
-	Signer *load.Signer
+	Signer *loadgen.Signer
 	// PID is the server's process; 0 to look for it.
 	PID int
 	// Progress receives progress output. It may be a terminal.
@@ -52,7 +52,7 @@ func (o Options) Validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	_, err := load.NewWire(load.WireOptions{URL: o.Endpoint})
+	_, err := loadgen.NewWire(loadgen.WireOptions{URL: o.Endpoint})
 	need(err == nil, "--endpoint: %q is not an endpoint: write http:// or https://, a host and a port", o.Endpoint)
 	need(slices.Contains(Actions, o.Action), "--action: %q is not an action: use one of %s", o.Action, strings.Join(Actions, ", "))
 	need(o.Batch >= 1 && o.Batch <= 10, "--batch: %d: use 1 to 10", o.Batch)

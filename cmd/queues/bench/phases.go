@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // Limits for preparing the queue.
@@ -26,8 +26,8 @@ const (
 )
 
 // work returns the action's workload.
-func (r *run) work() load.Work {
-	w := load.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO, Wait: receiveWait}
+func (r *run) work() loadgen.Work {
+	w := loadgen.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO, Wait: receiveWait}
 	if r.Batch > 1 {
 		w.Batch = r.Batch
 	}
@@ -41,7 +41,7 @@ func (r *run) work() load.Work {
 }
 
 // measure runs the action.
-func (r *run) measure(ctx context.Context) (load.Measure, error) {
+func (r *run) measure(ctx context.Context) (loadgen.Measure, error) {
 	w := r.work()
 	if r.Action == "send" || r.Action == "cycle" {
 		r.result.Groups = w.Groups
@@ -53,13 +53,13 @@ func (r *run) measure(ctx context.Context) (load.Measure, error) {
 		return r.window(ctx, w.Attributes())
 	case "cycle":
 		if err := r.fill(ctx, r.bounded(4*r.Connections*r.Batch)); err != nil {
-			return load.Measure{}, err
+			return loadgen.Measure{}, err
 		}
 		return r.window(ctx, w.Cycle())
 	case "visibility":
 		held, err := r.hold(ctx, w, r.bounded(4*r.Connections*r.Batch))
 		if err != nil {
-			return load.Measure{}, err
+			return loadgen.Measure{}, err
 		}
 		return r.window(ctx, w.Visibility(held))
 	default: // receive or delete
@@ -68,17 +68,17 @@ func (r *run) measure(ctx context.Context) (load.Measure, error) {
 }
 
 // window loads for the duration.
-func (r *run) window(ctx context.Context, newJob func(int) load.Job) (load.Measure, error) {
+func (r *run) window(ctx context.Context, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
 	done := r.observe()
 	defer done()
 	before := r.memory()
-	m, err := load.Run(ctx, r.server, r.options(0), newJob)
+	m, err := loadgen.Run(ctx, r.server, r.options(0), newJob)
 	r.grown(before)
 	return m, err
 }
 
-func (r *run) options(jobs int64) load.Options {
-	o := load.Options{Conns: r.Connections, Jobs: jobs, Tolerant: true, Progress: r.progress.tell}
+func (r *run) options(jobs int64) loadgen.Options {
+	o := loadgen.Options{Conns: r.Connections, Jobs: jobs, Tolerant: true, Progress: r.progress.tell}
 	if jobs == 0 {
 		o.Duration = r.Duration
 	}
@@ -96,15 +96,15 @@ func (r *run) bounded(n int) int {
 
 // fill sends at least n messages.
 func (r *run) fill(ctx context.Context, n int) error {
-	w := load.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO}
+	w := loadgen.Work{Wire: r.server.Wire, Queues: []string{r.queue}, Groups: r.Groups, FIFO: r.FIFO}
 	if r.FIFO {
-		w.Groups = load.EachItsOwn // so that no message blocks another
+		w.Groups = loadgen.EachItsOwn // so that no message blocks another
 	}
 	size := max(min(10, fillBytes/r.Body), 1)
 	if size > 1 {
 		w.Batch = size
 	}
-	_, err := load.Run(ctx, r.server, load.Options{Conns: min(fillConns, r.Connections), Jobs: int64((n + size - 1) / size)}, w.Send())
+	_, err := loadgen.Run(ctx, r.server, loadgen.Options{Conns: min(fillConns, r.Connections), Jobs: int64((n + size - 1) / size)}, w.Send())
 	if err != nil {
 		return fmt.Errorf("cannot fill the queue: %w", err)
 	}
@@ -112,12 +112,12 @@ func (r *run) fill(ctx context.Context, n int) error {
 }
 
 // hold sends n messages and receives about as many.
-func (r *run) hold(ctx context.Context, w load.Work, n int) (*load.Handles, error) {
+func (r *run) hold(ctx context.Context, w loadgen.Work, n int) (*loadgen.Handles, error) {
 	if err := r.fill(ctx, n+n/10); err != nil {
 		return nil, err
 	}
-	held := &load.Handles{}
-	_, err := load.Run(ctx, r.server, r.quietly(n), w.Receive(held))
+	held := &loadgen.Handles{}
+	_, err := loadgen.Run(ctx, r.server, r.quietly(n), w.Receive(held))
 	if err == nil && held.Len() == 0 {
 		err = fmt.Errorf("%s: nothing can be received", r.Endpoint)
 	}
@@ -125,17 +125,17 @@ func (r *run) hold(ctx context.Context, w load.Work, n int) (*load.Handles, erro
 }
 
 // quietly returns the options for an unmeasured load.
-func (r *run) quietly(messages int) load.Options {
-	return load.Options{Conns: r.Connections, Jobs: int64((messages + r.Batch - 1) / r.Batch), Tolerant: true}
+func (r *run) quietly(messages int) loadgen.Options {
+	return loadgen.Options{Conns: r.Connections, Jobs: int64((messages + r.Batch - 1) / r.Batch), Tolerant: true}
 }
 
 // rounds measures receives or deletes, which consume messages. Each round fills the
 // queue, measures and cleans up. The first is a warm-up.
-func (r *run) rounds(ctx context.Context, w load.Work) (load.Measure, error) {
+func (r *run) rounds(ctx context.Context, w loadgen.Work) (loadgen.Measure, error) {
 	done := r.observe()
 	defer done()
 	n := r.bounded(20 * r.Connections * r.Batch)
-	var total load.Measure
+	var total loadgen.Measure
 	for round := 0; total.Elapsed < r.Duration; round++ {
 		m, err := r.round(ctx, w, n)
 		if err != nil {
@@ -154,14 +154,14 @@ func (r *run) rounds(ctx context.Context, w load.Work) (load.Measure, error) {
 }
 
 // round runs one round with n messages.
-func (r *run) round(ctx context.Context, w load.Work, n int) (m load.Measure, err error) {
-	held := &load.Handles{}
+func (r *run) round(ctx context.Context, w loadgen.Work, n int) (m loadgen.Measure, err error) {
+	held := &loadgen.Handles{}
 	if r.Action == "delete" {
 		if held, err = r.hold(ctx, w, n); err != nil {
 			return m, err
 		}
 		before := r.memory()
-		m, err = load.Run(ctx, r.server, r.options(int64((held.Len()+r.Batch-1)/r.Batch)), w.Delete(held))
+		m, err = loadgen.Run(ctx, r.server, r.options(int64((held.Len()+r.Batch-1)/r.Batch)), w.Delete(held))
 		r.grown(before)
 		return m, err
 	}
@@ -169,12 +169,12 @@ func (r *run) round(ctx context.Context, w load.Work, n int) (m load.Measure, er
 		return m, err
 	}
 	before := r.memory()
-	m, err = load.Run(ctx, r.server, r.options(int64((n+r.Batch-1)/r.Batch)), w.Receive(held))
+	m, err = loadgen.Run(ctx, r.server, r.options(int64((n+r.Batch-1)/r.Batch)), w.Receive(held))
 	r.grown(before)
 	if err != nil || held.Len() == 0 {
 		return m, err
 	}
-	_, err = load.Run(ctx, r.server, r.quietly(held.Len()), w.Delete(held))
+	_, err = loadgen.Run(ctx, r.server, r.quietly(held.Len()), w.Delete(held))
 	return m, err
 }
 
@@ -183,7 +183,7 @@ func (r *run) memory() int64 {
 	if r.server.PID == 0 {
 		return 0
 	}
-	m, err := load.MemoryOf(r.server.PID)
+	m, err := loadgen.MemoryOf(r.server.PID)
 	if err != nil {
 		return 0
 	}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"runtime"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
-var protocolNames = map[load.Protocol]string{load.JSON: "json", load.Query: "query"}
+var protocolNames = map[loadgen.Protocol]string{loadgen.JSON: "json", loadgen.Query: "query"}
 
 // Result is the outcome of a run. Its JSON is the output of --json.
 type Result struct {
@@ -74,7 +74,7 @@ type Generator struct {
 }
 
 // fill copies the measurements into r.
-func (r *Result) fill(m load.Measure) {
+func (r *Result) fill(m loadgen.Measure) {
 	r.FailureCounts, r.EmptyAnswers, r.Messages, r.Requests = Counts{}, m.Empty, m.Messages, m.Requests()
 	for kind, n := range m.Failures {
 		r.FailureCounts[kind] = n
@@ -88,17 +88,17 @@ func (r *Result) fill(m load.Measure) {
 	}
 	if r.Requests > 0 {
 		each := func(d float64) float64 { return d / float64(r.Requests) }
-		r.Generator.CPUMicros = each(load.Micros(m.Generator))
+		r.Generator.CPUMicros = each(loadgen.Micros(m.Generator))
 		if r.Server != nil {
-			r.Server.CPUMicros, r.Server.GrownBytes = each(load.Micros(m.Server)), each(float64(r.Server.grown))
+			r.Server.CPUMicros, r.Server.GrownBytes = each(loadgen.Micros(m.Server)), each(float64(r.Server.grown))
 		}
 	}
 	for a, h := range m.Actions {
 		if h == nil {
 			continue
 		}
-		at := func(q float64) float64 { return load.Micros(h.Quantile(q)) }
-		r.Latencies = append(r.Latencies, Latency{load.Action(a).String(), h.N(), at(0.5), at(0.99), at(0.999), load.Micros(h.Max())})
+		at := func(q float64) float64 { return loadgen.Micros(h.Quantile(q)) }
+		r.Latencies = append(r.Latencies, Latency{loadgen.Action(a).String(), h.N(), at(0.5), at(0.99), at(0.999), loadgen.Micros(h.Max())})
 	}
 	if r.Warnings == nil {
 		r.Warnings = []string{}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // prefix starts the name of every benchmark queue.
@@ -29,7 +29,7 @@ var errStopped = errors.New("stopped before its end")
 // run is one run.
 type run struct {
 	Options
-	server *load.Server
+	server *loadgen.Server
 	queue  string
 	result Result
 	progress
@@ -41,11 +41,11 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	if err := o.Validate(); err != nil {
 		return Result{}, err
 	}
-	wire, err := load.NewWire(load.WireOptions{URL: o.Endpoint, Protocol: o.Protocol, Body: o.Body, Region: o.Region, Signer: o.Signer})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: o.Endpoint, Protocol: o.Protocol, Body: o.Body, Region: o.Region, Signer: o.Signer})
 	if err != nil {
 		return Result{}, err
 	}
-	r := &run{Options: o, server: &load.Server{Name: o.Endpoint, Wire: wire, PID: o.PID, Redials: true}, progress: newProgress(o.Progress)}
+	r := &run{Options: o, server: &loadgen.Server{Name: o.Endpoint, Wire: wire, PID: o.PID, Redials: true}, progress: newProgress(o.Progress)}
 	r.result = Result{
 		Endpoint: o.Endpoint, Protocol: protocolNames[o.Protocol], FIFO: o.FIFO, Groups: o.Groups, Action: o.Action, Batch: o.Batch,
 		BodyBytes: o.Body, Connections: o.Connections, Signed: o.Signer != nil,
@@ -91,7 +91,7 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 		late := time.AfterFunc(grace, func() { cancel(fmt.Errorf("no answer in %v", grace)) })
 		context.AfterFunc(call, func() { late.Stop() })
 	})()
-	queues, err := r.server.Create(call, 1, func(int) *load.Request { return r.server.Wire.CreateQueue(name, r.FIFO) })
+	queues, err := r.server.Create(call, 1, func(int) *loadgen.Request { return r.server.Wire.CreateQueue(name, r.FIFO) })
 	switch {
 	case err == nil:
 		return queues[0], nil
@@ -105,20 +105,20 @@ func (r *run) create(ctx context.Context, name string, grace time.Duration) (str
 // hint suggests the other protocol if the server refused this one but accepts that.
 // Otherwise it returns "".
 func (r *run) hint(ctx context.Context, err error) string {
-	if refused := (*load.StatusError)(nil); !errors.As(err, &refused) {
+	if refused := (*loadgen.StatusError)(nil); !errors.As(err, &refused) {
 		return ""
 	}
-	other := load.JSON
-	if r.Protocol == load.JSON {
-		other = load.Query
+	other := loadgen.JSON
+	if r.Protocol == loadgen.JSON {
+		other = loadgen.Query
 	}
-	wire, err := load.NewWire(load.WireOptions{URL: r.Endpoint, Protocol: other, Region: r.Region, Signer: r.Signer})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: r.Endpoint, Protocol: other, Region: r.Region, Signer: r.Signer})
 	if err != nil {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, hintTime)
 	defer cancel()
-	if (&load.Server{Name: r.Endpoint, Wire: wire}).Once(ctx, wire.ListQueues()) != nil {
+	if (&loadgen.Server{Name: r.Endpoint, Wire: wire}).Once(ctx, wire.ListQueues()) != nil {
 		return ""
 	}
 	return fmt.Sprintf("\nit answers to --protocol=%s", protocolNames[other])
@@ -139,7 +139,7 @@ func (r *run) lookAround(ctx context.Context) {
 		}
 		return
 	}
-	if _, err := load.CPUTime(r.server.PID); err != nil {
+	if _, err := loadgen.CPUTime(r.server.PID); err != nil {
 		r.warn("the CPU time of process %d cannot be read", r.server.PID)
 		r.server.PID = 0
 		return
@@ -174,7 +174,7 @@ func (r *run) warn(format string, args ...any) {
 }
 
 // judge warns if the figures may not reflect the server.
-func (r *run) judge(m load.Measure) {
+func (r *run) judge(m loadgen.Measure) {
 	g := r.result.Generator
 	if s := r.result.Server; s != nil && s.CPUMicros > 0 && s.PID != os.Getpid() && g.CPUMicros > s.CPUMicros {
 		r.warn("the generator used more CPU for a request (%.1f µs) than the server (%.1f µs): it may be the bottleneck", g.CPUMicros, s.CPUMicros)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/load"
+	"queues/cmd/queues/loadgen"
 )
 
 // fake starts a server that responds with the given functions, or else with success.
@@ -143,11 +143,11 @@ func TestStopWhileNoQueueIsMade(t *testing.T) {
 	release := make(chan struct{})
 	endpoint, _ := fake(t, map[string]func(http.ResponseWriter){"CreateQueue": func(http.ResponseWriter) { stop(); <-release }})
 	defer close(release)
-	wire, err := load.NewWire(load.WireOptions{URL: endpoint})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: endpoint})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &run{Options: optionsFor(endpoint, "send"), server: &load.Server{Name: endpoint, Wire: wire}}
+	r := &run{Options: optionsFor(endpoint, "send"), server: &loadgen.Server{Name: endpoint, Wire: wire}}
 	_, err = r.create(ctx, "queues-bench-x", time.Millisecond)
 	if !errors.Is(err, errStopped) || !strings.Contains(err.Error(), "queues-bench-x may be left") || !strings.Contains(err.Error(), "no answer in 1ms") {
 		t.Errorf("got %v", err)
@@ -247,11 +247,11 @@ func TestSlowDeletionIsToldAsSuch(t *testing.T) {
 		<-release
 	}})
 	defer close(release)
-	wire, err := load.NewWire(load.WireOptions{URL: endpoint})
+	wire, err := loadgen.NewWire(loadgen.WireOptions{URL: endpoint})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := (&load.Server{Name: endpoint, Wire: wire}).Once(ctx, wire.DeleteQueue("q")); err == nil || err.Error() != "no answer in time" {
+	if err := (&loadgen.Server{Name: endpoint, Wire: wire}).Once(ctx, wire.DeleteQueue("q")); err == nil || err.Error() != "no answer in time" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/engine/fault"
+	"queues/engine/testbench/fault"
 )
 
 // Fault says what goes wrong, and how often. With only a Kind, it hits every time.

@@ -11,13 +11,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/app"
 	"queues/cmd/queues/queuestest"
+	"queues/cmd/queues/server"
 )
 
 func TestClockAndFaults(t *testing.T) {
 	t.Parallel()
-	s := queuestest.Start(t, func(c *app.Config) { c.Account, c.Region = "111122223333", "eu-west-1" })
+	s := queuestest.Start(t, func(c *server.Config) { c.Account, c.Region = "111122223333", "eu-west-1" })
 	q, other := s.CreateQueue(t, "orders", nil), s.CreateQueue(t, "other", nil)
 	s.Freeze(t)
 	begun := s.Now(t)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 // Server is a running server. Its embedded Namespace is the default account.
@@ -26,11 +26,11 @@ func Start(t testing.TB, options ...Option) *Server {
 	t.Helper()
 	log := &testLog{to: t.Output()}
 	t.Cleanup(log.close)
-	c := app.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}
+	c := server.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}
 	for _, option := range options {
 		option(&c)
 	}
-	a, err := app.New(c)
+	a, err := server.New(c)
 	check(t, err)
 
 	s := &Server{AdminURL: "http://" + a.AdminAddr(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}

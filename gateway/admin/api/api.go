@@ -17,23 +17,23 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/encryption"
-	"queues/engine/subscription"
-	"queues/engine/survey"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor"
+	"queues/engine/store/encryption"
 	"queues/engine/triage"
 	"queues/gateway"
-	"queues/gateway/calls"
 	"queues/gateway/lambda"
+	"queues/gateway/requestlog"
 )
 
 // Options configure an [API].
 type Options struct {
 	Engine *engine.Engine
-	Survey *survey.Survey
+	Survey *monitor.Survey
 	// Store returns the store's status. It must not block.
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.
-	Calls *calls.Log
+	Calls *requestlog.Log
 	// Functions, if set, lists this node's functions.
 	Functions func() []lambda.Port
 	// Home is the namespace of requests that name none.

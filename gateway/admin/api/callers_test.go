@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // witnessed sends or receives n messages as somebody on the API port does.
 func (e *env) witnessed(by string, action engine.Action, queue string, n int) {
-	trace := e.calls.Begin(calls.Who{Name: by, Address: "10.0.3.17", Namespace: home})
+	trace := e.calls.Begin(requestlog.Who{Name: by, Address: "10.0.3.17", Namespace: home})
 	if trace.Opened(action, named(queue), e.open(queue, action).Queue); action == engine.ActionSend {
 		trace.Sent(make([]engine.NewMessage, len(e.sendMany(queue, n))))
 	} else {
@@ -67,7 +67,7 @@ func TestATimeoutIsShownInFull(t *testing.T) {
 	e := newEnv(t)
 	e.create("q", func(s *engine.Settings) { s.VisibilityTimeout = 2 * time.Minute })
 	e.send("q", "m")
-	trace := e.calls.Begin(calls.Who{Name: "worker", Namespace: home})
+	trace := e.calls.Begin(requestlog.Who{Name: "worker", Namespace: home})
 	trace.Opened(engine.ActionReceive, named("q"), e.open("q", engine.ActionReceive).Queue)
 	received := e.receive("q", 1)
 	e.clock.Advance(3 * time.Millisecond) // the commit takes its time

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 const (
@@ -50,8 +50,8 @@ type callList struct {
 	P50     float64   `json:"p50"`
 	P99     float64   `json:"p99"`
 	History struct {
-		Calls  [calls.Seconds]int64 `json:"calls"`
-		Errors [calls.Seconds]int64 `json:"errors"`
+		Calls  [requestlog.Seconds]int64 `json:"calls"`
+		Errors [requestlog.Seconds]int64 `json:"errors"`
 	} `json:"history"`
 	Next string `json:"next"`
 	Can  Can    `json:"can"`
@@ -128,10 +128,10 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 
 // sum computes the last minute's figures. Counts cover all calls, and durations only
 // the retained ones.
-func (l *callList) sum(recent []calls.Call, history [calls.Seconds]calls.Second, now time.Time) {
+func (l *callList) sum(recent []requestlog.Call, history [requestlog.Seconds]requestlog.Second, now time.Time) {
 	for i, s := range history {
 		l.History.Calls[i], l.History.Errors[i] = s.Calls, s.Errors
-		if i >= calls.Seconds-60 {
+		if i >= requestlog.Seconds-60 {
 			l.Rate, l.Errors = l.Rate+s.Calls, l.Errors+s.Errors
 		}
 	}
@@ -152,13 +152,13 @@ func (l *callList) sum(recent []calls.Call, history [calls.Seconds]calls.Second,
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // callMentions reports whether a call contains text, which must be lower case.
-func callMentions(c *calls.Call, text string) bool {
+func callMentions(c *requestlog.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
 	return has(c.Queue.Name) || has(c.Action) || has(c.Who.Name) || has(c.Who.Address) || has(c.Who.Client) || c.Failure != nil && has(c.Failure.Code) ||
 		c.Injected != nil && has("injected "+c.Injected.String())
 }
 
-func callRowOf(c *calls.Call, places func(string) []engine.Namespace) callRow {
+func callRowOf(c *requestlog.Call, places func(string) []engine.Namespace) callRow {
 	space := cmp.Or(c.Queue.Namespace, c.Who.Namespace)
 	row := callRow{
 		ID: strconv.FormatUint(c.ID, 10), At: stamp(c.At), Action: c.Action, Queue: c.Queue.Name, Region: space.Region, Account: space.Account,

@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // called records a send.
 func (e *env) called(by string, name engine.QueueName, took time.Duration) {
-	trace := e.calls.Begin(calls.Who{Name: by, Address: "10.0.9.2", Client: "aws-cli/2", Namespace: name.Namespace})
+	trace := e.calls.Begin(requestlog.Who{Name: by, Address: "10.0.9.2", Client: "aws-cli/2", Namespace: name.Namespace})
 	q, err := e.store.FindQueue(e.t.Context(), name)
 	if trace.Opened(engine.ActionSend, name, q); err != nil {
-		trace.End("SendMessage", 400, took, &calls.Failure{Code: "QueueDoesNotExist", Text: "No such queue."})
+		trace.End("SendMessage", 400, took, &requestlog.Failure{Code: "QueueDoesNotExist", Text: "No such queue."})
 		return
 	}
 	trace.End("SendMessage", 200, took, nil)
@@ -50,7 +50,7 @@ func TestAFoldedCallComesAgainUnderItsID(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	poll := func() {
-		trace := e.calls.Begin(calls.Who{})
+		trace := e.calls.Begin(requestlog.Who{})
 		trace.Opened(engine.ActionReceive, named("sms"), &engine.Queue{})
 		e.clock.Advance(20 * time.Second)
 		trace.End("ReceiveMessage", 200, 0, nil)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 // Changes holds the data common to all pages, and the changed part of one page.
@@ -163,7 +163,7 @@ func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, 
 			next = now.Add(changeInterval)
 		}
 		// Wake periodically: elapsed time, a full disk and new workers cause no commit.
-		ctx, cancel := r.park(earliest(s.view.Now.Truncate(survey.Step).Add(survey.Step), end))
+		ctx, cancel := r.park(earliest(s.view.Now.Truncate(monitor.Step).Add(monitor.Step), end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()
 		if woken = err == nil; !woken && engine.ErrorCode(err) == engine.Closed {

@@ -8,8 +8,8 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
-	"queues/engine/survey"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor"
 )
 
 // managing lists the permissions needed to control and view a consumer. They cover reading
@@ -36,7 +36,7 @@ func (r *request) needs(actions ...engine.Action) error {
 }
 
 // findConsumer returns the consumer in the path, in its survey form and its API form.
-func (r *request) findConsumer(actions ...engine.Action) (c survey.Consumer, d ConsumerDetail, err error) {
+func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d ConsumerDetail, err error) {
 	if err := r.needs(actions...); err != nil {
 		return c, d, err
 	}

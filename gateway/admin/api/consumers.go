@@ -11,7 +11,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 func (a *API) listConsumers(r *request) (any, error) {
@@ -25,13 +25,13 @@ func (a *API) listConsumers(r *request) (any, error) {
 // placedConsumer is a consumer in the list.
 type placedConsumer struct {
 	place
-	queue    *survey.Queue
-	consumer survey.Consumer
+	queue    *monitor.Queue
+	consumer monitor.Consumer
 }
 
 // consumers returns the consumers that the caller may see, worst first.
 func (s *scene) consumers() (all []placedConsumer) {
-	add := func(q *survey.Queue, c survey.Consumer) {
+	add := func(q *monitor.Queue, c monitor.Consumer) {
 		all = append(all, placedConsumer{place{first: int64(c.Notice.Rank()), name: c.Queue.Name + "," + c.Label()}, q, c})
 	}
 	for _, q := range s.queues() {
@@ -41,7 +41,7 @@ func (s *scene) consumers() (all []placedConsumer) {
 	}
 	for _, c := range s.view.Stranded() {
 		if s.operator && c.Queue.Namespace == s.space {
-			add(&survey.Queue{QueueStats: engine.QueueStats{Queue: &engine.Queue{Name: c.Queue}}}, c)
+			add(&monitor.Queue{QueueStats: engine.QueueStats{Queue: &engine.Queue{Name: c.Queue}}}, c)
 		}
 	}
 	slices.SortFunc(all, func(a, b placedConsumer) int { return a.compare(b.place) })
@@ -52,7 +52,7 @@ func (r *request) consumersPage() (page, error) {
 	p, err := r.pager()
 	return func(s *scene, changes *Changes) {
 		list := &ConsumerList{Consumers: []Consumer{}}
-		var queues []*survey.Queue
+		var queues []*monitor.Queue
 		var last place
 		for _, at := range s.consumers() {
 			c := at.consumer
@@ -78,7 +78,7 @@ func (r *request) consumersPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) consumerRow(q *survey.Queue, c survey.Consumer) Consumer {
+func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) Consumer {
 	row := Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
 		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
@@ -94,11 +94,11 @@ func (s *scene) consumerRow(q *survey.Queue, c survey.Consumer) Consumer {
 
 // seesErrors reports whether the caller may read the queue's messages. A handler's error
 // may quote one.
-func (s *scene) seesErrors(q *survey.Queue) bool {
+func (s *scene) seesErrors(q *monitor.Queue) bool {
 	return s.api.engine.May(s.ctx, s.who, engine.ActionPeek, q.Queue) || s.api.engine.May(s.ctx, s.who, engine.ActionReceive, q.Queue)
 }
 
-func (s *scene) consumerDetail(q *survey.Queue, c survey.Consumer) ConsumerDetail {
+func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) ConsumerDetail {
 	d := ConsumerDetail{
 		Consumer: s.consumerRow(q, c), Settings: consumerSettingsOf(c.Settings, q.Queue),
 		Connected: []ConsumerWorker{}, Deliveries: []Delivery{}, StoppedGroups: []StoppedGroup{},

@@ -12,7 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 )
 
 // endpoints stand in for HTTP. Each answers with the kind of result that ends its URL.

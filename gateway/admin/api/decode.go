@@ -1,6 +1,6 @@
 package api
 
-import "queues/gateway/jsonbody"
+import "queues/gateway/internal/jsonapi"
 
 // decode reads the body into a struct. It ignores Content-Type, so that "curl -d" works.
 func (r *request) decode(into any) error {
@@ -16,7 +16,7 @@ func (r *request) decode(into any) error {
 
 // decodeJSON decodes one object. It refuses unknown and repeated fields.
 func decodeJSON(text []byte, into any) error {
-	if fault := jsonbody.Decode(text, into); fault != nil {
+	if fault := jsonapi.Decode(text, into); fault != nil {
 		return invalid("%s", fault.Text)
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/gateway/jsonbody"
+	"queues/gateway/internal/jsonapi"
 )
 
 var wrongBodies = []string{
@@ -16,7 +16,7 @@ var wrongBodies = []string{
 
 func TestDecodingIsStrictAndBounded(t *testing.T) {
 	t.Parallel()
-	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", jsonbody.MaxValues) + `0]}`}, wrongBodies...) {
+	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", jsonapi.MaxValues) + `0]}`}, wrongBodies...) {
 		var into struct {
 			NewQueue
 			Any any

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"queues/engine"
-	"queues/engine/notice"
+	"queues/engine/monitor/diagnose"
 )
 
 func (a *API) dismissNotice(r *request) (any, error) {
@@ -16,7 +16,7 @@ func (a *API) dismissNotice(r *request) (any, error) {
 		return nil, err
 	}
 	var in struct {
-		Code notice.Code `json:"code"`
+		Code diagnose.Code `json:"code"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/notice"
+	"queues/engine/monitor/diagnose"
 )
 
 // Effect is one thing that an update changes. Warning means that messages can be lost.
@@ -26,12 +26,12 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {
-		add(from != to, field, "%s %s instead of %s.", text, notice.Period(to), notice.Period(from))
+		add(from != to, field, "%s %s instead of %s.", text, diagnose.Period(to), diagnose.Period(from))
 	}
 	span("retention", "Messages are kept for", was.Retention, is.Retention)
 	if age := now.Sub(holds.Oldest); is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
-		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + notice.Age(age) + "."
+		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
 	if is.Retention < was.Retention && holds.Delayed > 0 && is.Retention <= was.MaxDelay() && was.MaxDelay() > engine.DefaultMaxDelay {
 		effects[0].Warning = true
@@ -41,9 +41,9 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	span("delay", "Messages are delayed for", was.Delay, is.Delay)
 	span("receive_wait", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
 	add(was.MaxSize() != is.MaxSize(), "max_message_bytes", "A new message may have %s bytes instead of %s.",
-		notice.Number(is.MaxSize()), notice.Number(was.MaxSize()))
+		diagnose.Number(is.MaxSize()), diagnose.Number(was.MaxSize()))
 	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "max_message_bytes",
-		"The largest message stays at %s bytes, because the tag %s overrides this setting.", notice.Number(is.MaxSize()), engine.TagMaxSize)
+		"The largest message stays at %s bytes, because the tag %s overrides this setting.", diagnose.Number(is.MaxSize()), engine.TagMaxSize)
 	add(!was.ContentDedup && is.ContentDedup, "content_dedup", "A send without a deduplication id is deduplicated by its body.")
 	add(was.ContentDedup && !is.ContentDedup, "content_dedup", "A send without a deduplication id is refused.")
 	if r := is.Redrive; r != nil {

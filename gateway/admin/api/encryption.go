@@ -1,6 +1,6 @@
 package api
 
-import "queues/engine/notice"
+import "queues/engine/monitor/diagnose"
 
 // keyNotice says that this node lacks the key of its encrypted store, or is nil.
 func (a *API) keyNotice() *Notice {
@@ -11,7 +11,7 @@ func (a *API) keyNotice() *Notice {
 	if missing == nil {
 		return nil
 	}
-	return &Notice{Code: notice.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
+	return &Notice{Code: diagnose.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
 }
 
 func (a *API) rewrap(r *request) (any, error) {

@@ -18,22 +18,22 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/access"
+	"queues/engine/auth"
+	"queues/engine/auth/policy"
 	"queues/engine/consumer"
-	"queues/engine/encryption"
-	"queues/engine/policy"
-	"queues/engine/postgres"
-	"queues/engine/postgres/pgtest"
-	"queues/engine/storetest"
-	"queues/engine/subscription"
-	"queues/engine/survey"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor"
+	"queues/engine/store/encryption"
+	"queues/engine/store/postgres"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
 	"queues/engine/triage"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
-	"queues/gateway/calls"
 	"queues/gateway/gatewaytest"
-	"queues/gateway/openapitest"
+	"queues/gateway/gatewaytest/openapitest"
+	"queues/gateway/requestlog"
 )
 
 // contract checks every request and answer of these tests.
@@ -43,7 +43,7 @@ func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
 
 var (
 	home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
-	root = engine.Principal{Account: home.Account, ID: "root", Identity: &access.Identity{Who: policy.Principal{Kind: policy.Root, Account: home.Account}}}
+	root = engine.Principal{Account: home.Account, ID: "root", Identity: &auth.Identity{Who: policy.Principal{Kind: policy.Root, Account: home.Account}}}
 )
 
 // env is an admin port over an engine, with a clock that the test moves. It has no
@@ -53,7 +53,7 @@ type env struct {
 	clock  *storetest.ManualClock
 	store  engine.Store
 	engine *engine.Engine
-	calls  *calls.Log
+	calls  *requestlog.Log
 	server *gateway.Server
 	log    *gatewaytest.Log
 	// token is sent with each request; see as.
@@ -101,20 +101,20 @@ func (s setup) start(t testing.TB) *env {
 	}
 	port := admin.Options{Log: log, Health: e.store.Health, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
-		authorizer := access.New(access.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
 		if s.tokens != nil {
 			port.Tokens = s.tokens
 		}
 		port.Sessions = admin.Sessions{Find: port.Tokens, Begin: func(token string, _ time.Duration) (string, error) { return token, nil }}
 		port.MayOperate = func(ctx context.Context, id *gateway.Identity, r engine.RequestInfo) error {
-			return authorizer.MayOperate(ctx, id.Principal.(*access.Identity), r)
+			return authorizer.MayOperate(ctx, id.Principal.(*auth.Identity), r)
 		}
 	}
 	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
 	e.engine = engine.New(e.store, s.engine)
 	t.Cleanup(e.engine.Drain)
-	e.calls = calls.New(e.clock)
+	e.calls = requestlog.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
 	o.Rewrap = func(context.Context) (encryption.Rewrapped, error) {
 		return encryption.Rewrapped{Keys: []encryption.RewrappedKey{{Name: "server", Newest: 2, Rewrapped: 1, Unneeded: []int{1}}}, Problems: []string{}}, nil
@@ -131,7 +131,7 @@ func (s setup) start(t testing.TB) *env {
 	if s.api != nil {
 		s.api(&o)
 	}
-	o.Survey = survey.New(e.engine, o.Calls, o.Consumers.List, log)
+	o.Survey = monitor.New(e.engine, o.Calls, o.Consumers.List, log)
 	port.API = api.New(o)
 	e.server = admin.New(port)
 	t.Cleanup(func() { e.server.Close() })
@@ -163,7 +163,7 @@ func ownerOf(token string) (*gateway.Identity, error) {
 		return nil, errors.New("it is unknown")
 	}
 	who, _ := policy.ParsePrincipal("arn:aws:iam::" + home.Account + ":user/jordan")
-	id := &access.Identity{Who: who}
+	id := &auth.Identity{Who: who}
 	for permission := range strings.FieldsFuncSeq(permissions, func(r rune) bool { return r == '+' }) {
 		action, queue, one := strings.Cut(permission, "@")
 		resource := "*"

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/access"
+	"queues/engine/auth"
 	"queues/gateway"
 	"queues/protocol"
 )
@@ -124,7 +124,7 @@ func Translate(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
-	if d, ok := errors.AsType[*access.DeniedError](err); ok {
+	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		return errorf(http.StatusForbidden, "forbidden", "This needs %s on %.200s: %s.", d.Permission, d.Resource, d.Reason)
 	}
 	if e, ok := errors.AsType[*engine.Error](err); ok {

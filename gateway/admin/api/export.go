@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 const (

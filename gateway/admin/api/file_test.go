@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/declare"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/gateway/admin/api"
 	"queues/gateway/lambda"
 )
 
 func withFiles(o *api.Options) {
-	o.Files = &declare.Service{Engine: o.Engine, Subscriptions: o.Subscriptions, Functions: func() []lambda.Port { return nil }}
+	o.Files = &reconcile.Service{Engine: o.Engine, Subscriptions: o.Subscriptions, Functions: func() []lambda.Port { return nil }}
 }
 
 // apply posts a file, with the flags set to true.
@@ -40,7 +40,7 @@ func (a answer) mentions(texts ...string) answer {
 
 func TestFileRoundTrip(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
-	data, err := os.ReadFile("../../../cmd/queues/queuefile/testdata/full.yaml")
+	data, err := os.ReadFile("../../../compat/queuefile/testdata/full.yaml")
 	e.must(err)
 	file := string(data)
 	e.apply(file, "dry_run").status(200).has("changes.*.action", "[create create create create]").mentions("function charge is not applied")

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 // The bounds of a filter, which is applied to every message of a queue.

@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"queues/engine"
-	"queues/engine/notice"
+	"queues/engine/monitor/diagnose"
 	"queues/protocol"
 )
 
@@ -27,10 +27,10 @@ type messageDetail struct {
 }
 
 type whyNot struct {
-	Code    notice.Reason `json:"code"`
-	Text    string        `json:"text"`
-	Until   string        `json:"until,omitempty"`
-	Message string        `json:"message,omitempty"`
+	Code    diagnose.Reason `json:"code"`
+	Text    string          `json:"text"`
+	Until   string          `json:"until,omitempty"`
+	Message string          `json:"message,omitempty"`
 }
 
 func (a *API) getMessage(r *request) (any, error) {
@@ -126,14 +126,14 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 	if err != nil {
 		return whyNot{}, err
 	}
-	q := notice.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
+	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
 	if s := view.Find(g.Name); s != nil {
 		q.Consumers, q.Minute = r.api.o.Survey.ConsumerFacts(s), s.Minute
 		if q.InFlight = s.Counts.InFlight; s.LastReceive.After(q.LastReceive) {
 			q.LastReceive = s.LastReceive
 		}
 	}
-	facts := notice.Message{
+	facts := diagnose.Message{
 		Sequence: m.Sequence, InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
 		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
 		Blocked: standing.WaitsFor != 0, Noisy: standing.Noisy, Late: standing.Late, Ahead: int64(standing.Ahead), AndMore: standing.More,
@@ -144,9 +144,9 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 	if maxReceives > 0 {
 		facts.Target = g.Redrive.Target.Name
 	}
-	found := notice.WhyNot(q, facts, e.Clock().Now())
+	found := diagnose.WhyNot(q, facts, e.Clock().Now())
 	why := whyNot{Code: found.Reason, Text: found.Text, Until: stamp(found.Until)}
-	if found.Reason == notice.BehindGroup {
+	if found.Reason == diagnose.BehindGroup {
 		why.Message = formatSequence(standing.WaitsFor)
 	}
 	return why, nil

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // maxShownReceives limits a message's timeline to its latest receives.
@@ -52,9 +52,9 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 		}
 		switch held := c.Until.Sub(c.At).Seconds(); {
 		case c.Number == m.Receives && m.State == engine.StateInFlight:
-		case c.End == calls.Held, c.Queue != g.ID && c.Until.After(m.Arrived):
+		case c.End == requestlog.Held, c.Queue != g.ID && c.Until.After(m.Arrived):
 			e.Ended = "released" // through another node, or made a dead letter by an operator
-		case c.End == calls.Released:
+		case c.End == requestlog.Released:
 			e.Ended, e.Held = "released", held
 		default:
 			// A timeout is whole seconds, but the receive was noted a moment after it began.
@@ -76,7 +76,7 @@ func (r *request) senderName(g engine.Grant, id string) string {
 	return id
 }
 
-func receiverName(who calls.Who) string {
+func receiverName(who requestlog.Who) string {
 	if who.Name != "" && who.Address != "" {
 		return who.Name + " (" + who.Address + ")"
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // pathOf returns the path of a message.
@@ -26,7 +26,7 @@ func (e *env) timeOut(queue string, n int) {
 
 // workerReceives makes a receive that the log of calls sees.
 func (e *env) workerReceives(queue string) {
-	trace := e.calls.Begin(calls.Who{Name: "worker", ID: "AIDAJORDAN", Address: "10.0.3.17"})
+	trace := e.calls.Begin(requestlog.Who{Name: "worker", ID: "AIDAJORDAN", Address: "10.0.3.17"})
 	trace.Opened(engine.ActionReceive, named(queue), e.open(queue, engine.ActionReceive).Queue)
 	trace.Received(e.receive(queue, 1))
 }

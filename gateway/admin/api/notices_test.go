@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/notice"
-	"queues/engine/sqlite"
-	"queues/engine/survey"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/store/sqlite"
 	"queues/gateway/admin/api"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // elapse moves the clock and does what the sweeper would.
@@ -212,9 +212,9 @@ func TestOnlyADismissalEndsANoticeWhoseCauseRemains(t *testing.T) {
 }
 
 // noticeOnNewNode judges a queue with nothing but the store, as after a restart.
-func (e *env) noticeOnNewNode(name string) *notice.Notice {
+func (e *env) noticeOnNewNode(name string) *diagnose.Notice {
 	e.t.Helper()
-	view, err := survey.New(e.engine, calls.New(e.clock), e.consumers.List, slog.New(slog.DiscardHandler)).Look(e.t.Context())
+	view, err := monitor.New(e.engine, requestlog.New(e.clock), e.consumers.List, slog.New(slog.DiscardHandler)).Look(e.t.Context())
 	e.must(err)
 	return view.Find(named(name)).Notice
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 // place is a queue's position in a list. A cursor is the place of a page's last row, so
@@ -49,7 +49,7 @@ type pager struct {
 
 type placed struct {
 	place
-	queue *survey.Queue
+	queue *monitor.Queue
 }
 
 // pager reads find, after and limit.
@@ -63,7 +63,7 @@ func (r *request) pager() (p pager, err error) {
 
 // offer adds a queue with the keys of its order, smallest first. It reports whether the
 // queue matches.
-func (p *pager) offer(q *survey.Queue, first, second int64) bool {
+func (p *pager) offer(q *monitor.Queue, first, second int64) bool {
 	at := place{first, second, q.Queue.Name.Name}
 	if p.find != "" && !strings.Contains(strings.ToLower(at.name), p.find) {
 		return false
@@ -86,7 +86,7 @@ func (p *pager) trim() {
 }
 
 // page returns the page, and the cursor of the next one if there is one.
-func (p *pager) page() (queues []*survey.Queue, next string) {
+func (p *pager) page() (queues []*monitor.Queue, next string) {
 	p.trim()
 	for _, b := range p.best {
 		queues = append(queues, b.queue)

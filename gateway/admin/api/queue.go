@@ -8,7 +8,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/survey"
+	"queues/engine/monitor"
 	"queues/protocol"
 )
 
@@ -49,7 +49,7 @@ type Caller struct {
 	LastReceive string `json:"last_receive,omitempty"`
 }
 
-func (s *scene) detail(q *survey.Queue) *QueueDetail {
+func (s *scene) detail(q *monitor.Queue) *QueueDetail {
 	d := &QueueDetail{
 		Queue: s.row(q), Settings: settingsOf(q.Queue), Lifted: liftedOf(q.Queue), Tags: map[string]string{},
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
@@ -67,10 +67,10 @@ func (s *scene) detail(q *survey.Queue) *QueueDetail {
 		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)
 	}
 	h := &d.History
-	h.Sent, h.InFlight, h.Deleted = s.series(q, survey.Sent), s.series(q, survey.InFlight), s.series(q, survey.Deleted)
-	h.Arrived, h.Dead = s.series(q, survey.Arrived), []int64{}
+	h.Sent, h.InFlight, h.Deleted = s.series(q, monitor.Sent), s.series(q, monitor.InFlight), s.series(q, monitor.Deleted)
+	h.Arrived, h.Dead = s.series(q, monitor.Arrived), []int64{}
 	if target := s.view.Target(q); s.sees(target) {
-		h.Dead = s.series(target, survey.Waiting)
+		h.Dead = s.series(target, monitor.Waiting)
 	}
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		d.Callers = append(d.Callers, Caller{

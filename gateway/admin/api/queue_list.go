@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/notice"
-	"queues/engine/survey"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
 )
 
 // QueueList is a page of queues.
@@ -38,9 +38,9 @@ type Summary struct {
 // select a queue.
 var showNames = [...]string{"all", "main", "need_you", "fifo", "on_hold", "idle"}
 
-func shownBy(q *survey.Queue) [len(showNames)]bool {
+func shownBy(q *monitor.Queue) [len(showNames)]bool {
 	main := len(q.Sources) == 0 || q.Notice != nil
-	return [...]bool{true, main, q.Notice != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.OnHold, main && q.Pace.State == notice.Idle}
+	return [...]bool{true, main, q.Notice != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.OnHold, main && q.Pace.State == diagnose.Idle}
 }
 
 func (s *scene) summary() Summary {
@@ -60,7 +60,7 @@ func (s *scene) summary() Summary {
 }
 
 // orderKeys returns a queue's sort keys. Its name breaks ties.
-func orderKeys(q *survey.Queue, order string, now time.Time) (first, second int64) {
+func orderKeys(q *monitor.Queue, order string, now time.Time) (first, second int64) {
 	oldest := int64(math.MaxInt64)
 	if since := q.WaitsSince(now); !since.IsZero() {
 		oldest = since.UnixMilli()

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/notice"
-	"queues/engine/survey"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
 )
 
 // Queue is a row of the list of queues. Sent to Died count the last minute.
@@ -43,10 +43,10 @@ type History struct {
 
 // Pace reports whether receivers keep up.
 type Pace struct {
-	State   notice.State `json:"state"`
-	Text    string       `json:"text"`
-	Growth  int64        `json:"growth,omitempty"`
-	EmptyIn int64        `json:"empty_in,omitempty"`
+	State   diagnose.State `json:"state"`
+	Text    string         `json:"text"`
+	Growth  int64          `json:"growth,omitempty"`
+	EmptyIn int64          `json:"empty_in,omitempty"`
 }
 
 // Target is where the dead letters of a queue go.
@@ -59,17 +59,17 @@ type Target struct {
 
 var kindNames = [...]string{engine.Standard: "standard", engine.FIFO: "fifo"}
 
-func (s *scene) row(q *survey.Queue) Queue {
+func (s *scene) row(q *monitor.Queue) Queue {
 	return Queue{
 		Name: q.Queue.Name.Name, Kind: kindNames[q.Queue.Kind], OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
 		Waiting: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Deleted: q.Minute.Deleted, Returned: q.Minute.Returned, Died: q.Minute.Dead,
-		DiedHour: q.DeadHour, History: History{Waiting: s.series(q, survey.Waiting)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),
+		DiedHour: q.DeadHour, History: History{Waiting: s.series(q, monitor.Waiting)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),
 		Pace: Pace{q.Pace.State, q.Pace.String(), q.Pace.Growth, int64(q.Pace.EmptyIn / time.Second)},
 	}
 }
 
-func (s *scene) series(q *survey.Queue, f survey.Figure) []int64 {
+func (s *scene) series(q *monitor.Queue, f monitor.Figure) []int64 {
 	values := make([]int64, engine.KeptMinutes)
 	if q.Series(f, s.view.Now, values); slices.Max(values) == 0 {
 		return []int64{}
@@ -77,7 +77,7 @@ func (s *scene) series(q *survey.Queue, f survey.Figure) []int64 {
 	return values
 }
 
-func (s *scene) target(q *survey.Queue) *Target {
+func (s *scene) target(q *monitor.Queue) *Target {
 	r := q.Queue.Redrive
 	if r == nil {
 		return nil

@@ -7,19 +7,19 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/notice"
-	"queues/engine/survey"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
 )
 
 // scene is the survey's view as one caller may see it.
 type scene struct {
 	*request
-	view *survey.View
+	view *monitor.View
 	// listed caches what queues returns.
-	listed []*survey.Queue
+	listed []*monitor.Queue
 }
 
-// scene looks at all queues; see [survey.Survey.Recent].
+// scene looks at all queues; see [monitor.Survey.Recent].
 func (r *request) scene(maxAge time.Duration) (*scene, error) {
 	view, err := r.api.o.Survey.Recent(r.ctx, maxAge)
 	return &scene{request: r, view: view}, err
@@ -28,18 +28,18 @@ func (r *request) scene(maxAge time.Duration) (*scene, error) {
 func (r *request) mayList() error { return r.api.engine.MayList(r.ctx, r.who, r.space) }
 
 // sees reports whether the queue exists and the caller may see its figures.
-func (s *scene) sees(q *survey.Queue) bool {
+func (s *scene) sees(q *monitor.Queue) bool {
 	return q != nil && (s.readOnly || s.api.engine.MayInspect(s.ctx, s.who, q.Queue))
 }
 
 // queues returns the queues of the namespace that the caller may list and see.
-func (s *scene) queues() []*survey.Queue {
+func (s *scene) queues() []*monitor.Queue {
 	all := s.view.In(s.space)
 	if s.x.Caller.Identity() == nil {
 		return all
 	}
 	if s.listed == nil && s.mayList() == nil {
-		s.listed = make([]*survey.Queue, 0, len(all))
+		s.listed = make([]*monitor.Queue, 0, len(all))
 		for _, q := range all {
 			if s.sees(q) {
 				s.listed = append(s.listed, q)
@@ -53,7 +53,7 @@ func (s *scene) queues() []*survey.Queue {
 const maxNamed = 100
 
 // sources returns the queues whose dead letters come to q.
-func (s *scene) sources(q *survey.Queue) []string {
+func (s *scene) sources(q *monitor.Queue) []string {
 	names := []string{}
 	for _, name := range q.Sources {
 		if len(names) < maxNamed && s.sees(s.view.Find(s.named(name))) {
@@ -64,7 +64,7 @@ func (s *scene) sources(q *survey.Queue) []string {
 }
 
 // canAny returns what the caller may do with any queue, or with one of a page.
-func (s *scene) canAny(page []*survey.Queue) Can {
+func (s *scene) canAny(page []*monitor.Queue) Can {
 	queues := []*engine.Queue{{Name: s.named("*")}}
 	for _, q := range page {
 		queues = append(queues, q.Queue)
@@ -74,18 +74,18 @@ func (s *scene) canAny(page []*survey.Queue) Can {
 
 // Notice describes a problem that needs attention.
 type Notice struct {
-	Code  notice.Code `json:"code"`
-	Text  string      `json:"text"`
-	Since string      `json:"since,omitempty"`
-	Link  string      `json:"link,omitempty"`
+	Code  diagnose.Code `json:"code"`
+	Text  string        `json:"text"`
+	Since string        `json:"since,omitempty"`
+	Link  string        `json:"link,omitempty"`
 	// Dismissible is true if dismissNotice takes its code.
 	Dismissible bool `json:"dismissible,omitempty"`
 }
 
 // noticeOf returns a queue's notice with a link to the cause, or nil.
-func (s *scene) noticeOf(q *survey.Queue) *Notice { return s.linked(q, q.Notice) }
+func (s *scene) noticeOf(q *monitor.Queue) *Notice { return s.linked(q, q.Notice) }
 
-func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
+func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *Notice {
 	if n == nil {
 		return nil
 	}
@@ -94,9 +94,9 @@ func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
 		link += "/c/" + n.Consumer
 	}
 	switch n.Code {
-	case notice.GroupBlocked:
+	case diagnose.GroupBlocked:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)
-	case notice.Failing, notice.DeadLetters:
+	case diagnose.Failing, diagnose.DeadLetters:
 		if target := s.view.Target(q); s.sees(target) && target.Messages() > 0 {
 			link = "/q/" + target.Queue.Name.Name
 		}
@@ -106,15 +106,15 @@ func (s *scene) linked(q *survey.Queue, n *notice.Notice) *Notice {
 
 // trouble returns the notice shown on every page, or nil.
 func (r *request) trouble() *Notice {
-	var n *notice.Notice
+	var n *diagnose.Notice
 	status := r.api.o.Store()
 	switch full, h := errors.Is(status.Trouble, engine.ErrDiskFull), status.Holdup; {
 	case status.Trouble != nil && status.Nodes != nil:
-		n = notice.OfDatabase(full)
+		n = diagnose.OfDatabase(full)
 	case status.Trouble != nil:
-		n = notice.OfStore(full)
+		n = diagnose.OfStore(full)
 	case h != nil && r.operator:
-		n = notice.OfHoldup(h.Kind, h.Who, h.Remedy)
+		n = diagnose.OfHoldup(h.Kind, h.Who, h.Remedy)
 	default:
 		return cmp.Or(r.api.keyNotice(), r.fileNotice(), r.api.benchNotice())
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/search"
+	"queues/engine/triage/search"
 )
 
 type messageList struct {

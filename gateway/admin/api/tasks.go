@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/survey"
+	"queues/engine/monitor"
 	"queues/engine/triage"
 )
 
@@ -108,13 +108,13 @@ func (r *request) moveSources(queue string) (names []string, own string, err err
 			names = append(names, own)
 		}
 	}
-	var dead []*survey.Queue
+	var dead []*monitor.Queue
 	for _, q := range s.view.In(r.space) {
 		if len(q.Sources) > 0 && q.Totals.Sent+q.Totals.DeadArrived+q.Messages() > 0 {
 			dead = append(dead, q)
 		}
 	}
-	slices.SortStableFunc(dead, func(a, b *survey.Queue) int { return cmp.Compare(b.Messages(), a.Messages()) })
+	slices.SortStableFunc(dead, func(a, b *monitor.Queue) int { return cmp.Compare(b.Messages(), a.Messages()) })
 	for _, q := range dead[:min(len(dead), maxMoveSources)] {
 		names = append(names, q.Queue.Name.Name)
 	}

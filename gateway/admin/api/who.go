@@ -7,7 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/access"
+	"queues/engine/auth"
 	"queues/gateway"
 )
 
@@ -36,10 +36,10 @@ func (r *request) identify() error {
 	}
 	r.who = engine.Principal{Account: r.space.Account, ID: nameless, Request: r.x.Info()}
 	if id == nil {
-		r.who.Identity, r.operator, r.readOnly = access.Reader{}, true, r.api.engine.Guarded()
+		r.who.Identity, r.operator, r.readOnly = auth.Reader{}, true, r.api.engine.Guarded()
 	} else {
 		r.operator = r.api.o.MayOperate(r.ctx, id, r.x.Info()) == nil
-		own := *id.Principal.(*access.Identity)
+		own := *id.Principal.(*auth.Identity)
 		own.EveryAccount = r.operator
 		r.who.ID, r.who.Identity = id.ID, &own
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 // Wiring is a page of queues with their senders, receivers and dead-letter queues.
@@ -37,10 +37,10 @@ type Wire struct {
 
 // Fault is a mistake in the wiring.
 type Fault struct {
-	Code  survey.FaultCode `json:"code"`
-	Queue string           `json:"queue"`
-	Text  string           `json:"text"`
-	Fix   Fix              `json:"fix"`
+	Code  monitor.FaultCode `json:"code"`
+	Queue string            `json:"queue"`
+	Text  string            `json:"text"`
+	Fix   Fix               `json:"fix"`
 }
 
 // Fix is the request that fixes a fault.
@@ -69,7 +69,7 @@ func (r *request) wiringPage() (page, error) {
 				continue
 			}
 			rank, fault := 2*int64(q.Notice.Rank()), s.view.Fault(q)
-			faulty := fault == survey.TargetMissing || fault != "" && s.sees(s.view.Target(q))
+			faulty := fault == monitor.TargetMissing || fault != "" && s.sees(s.view.Target(q))
 			if faulty {
 				rank--
 			}
@@ -89,20 +89,20 @@ func (r *request) wiringPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) fault(q *survey.Queue, code survey.FaultCode) Fault {
-	f, target, longest := Fault{Code: code}, q.Queue.Redrive.Target.Name, Settings{Retention: inSeconds(survey.LongestRetention)}
+func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) Fault {
+	f, target, longest := Fault{Code: code}, q.Queue.Redrive.Target.Name, Settings{Retention: inSeconds(monitor.LongestRetention)}
 	switch f.Queue, f.Text = s.view.Explain(q, code); code {
-	case survey.TargetMissing:
+	case monitor.TargetMissing:
 		f.Fix = Fix{Label: "Make " + target, Queue: target, Create: &NewQueue{Name: target, Settings: longest}}
-	case survey.RedriveLoop:
+	case monitor.RedriveLoop:
 		f.Fix = Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &QueueUpdate{Settings: Settings{DeadLetterQueue: new("")}}}
-	case survey.ShortRetention:
+	case monitor.ShortRetention:
 		f.Fix = Fix{Label: "Keep for 14 days", Queue: target, Update: &QueueUpdate{Settings: longest}}
 	}
 	return f
 }
 
-func (s *scene) wire(q *survey.Queue) Wire {
+func (s *scene) wire(q *monitor.Queue) Wire {
 	sends, receives, from := map[string]int64{}, map[string]int64{}, s.view.Now.Add(-time.Hour)
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		name := cmp.Or(c.Name, c.Address)

@@ -13,7 +13,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/subscription"
+	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/relay"
 	"queues/gateway/lambda"
 )

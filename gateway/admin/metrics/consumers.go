@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"queues/engine/consumer"
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 // consumers collects the consumer metrics of the queues. Cardinality is bounded: a queue
@@ -53,7 +53,7 @@ func consumers(s sink, queues []queue) {
 
 // batchOutcomes includes zero counts, because rate() misses the first increase of a new
 // series.
-func batchOutcomes(c survey.Consumer) map[string]int64 {
+func batchOutcomes(c monitor.Consumer) map[string]int64 {
 	n := c.Totals.Batches
 	return map[string]int64{
 		"ok": n[consumer.Answered] - c.Totals.Partial, "partial": c.Totals.Partial, "throttled": n[consumer.Throttled], "timeout": n[consumer.TimedOut],

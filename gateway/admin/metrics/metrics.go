@@ -15,10 +15,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"queues/engine"
-	"queues/engine/encryption"
-	"queues/engine/survey"
+	"queues/engine/monitor"
+	"queues/engine/store/encryption"
 	"queues/gateway"
-	"queues/gateway/calls"
+	"queues/gateway/requestlog"
 )
 
 // maxScrapes limits concurrent scrapes, and thus their memory. Others get 503.
@@ -27,12 +27,12 @@ const maxScrapes = 4
 // Options say where the figures come from. All are required.
 type Options struct {
 	// Survey is shared with the admin API, so that both agree.
-	Survey *survey.Survey
+	Survey *monitor.Survey
 	// MaxQueues is how many queues have series of their own.
 	MaxQueues int
 	// Front is the API port, and Calls its log.
 	Front *gateway.Server
-	Calls *calls.Log
+	Calls *requestlog.Log
 	// Store must not wait for the store's writer.
 	Store      func() engine.StoreStatus
 	Commits    *Commits

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/survey"
+	"queues/engine/monitor"
 )
 
 // readTimeout limits the time to read the queues. It exceeds Prometheus' timeout on
 // purpose: once a slow first read completes, later scrapes read only the changes.
 const readTimeout = time.Minute
 
-type queue = *survey.Queue
+type queue = *monitor.Queue
 
 // queues collects per-queue metrics. On a read error it emits none, because zeros would
 // look like empty queues.

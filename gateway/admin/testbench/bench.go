@@ -11,9 +11,9 @@ import (
 	"github.com/gorilla/mux"
 
 	"queues/engine"
-	"queues/engine/fault"
-	"queues/engine/history"
-	"queues/engine/testclock"
+	"queues/engine/testbench/clock"
+	"queues/engine/testbench/fault"
+	"queues/engine/testbench/history"
 	"queues/gateway"
 	"queues/gateway/admin/api"
 )
@@ -27,7 +27,7 @@ var OpenAPI string
 type Options struct {
 	Engine *engine.Engine
 	// Clock is nil without the embedded store. KeepTime stores its time for a restart.
-	Clock    *testclock.Clock
+	Clock    *clock.Clock
 	KeepTime func(context.Context) error
 	Faults   *fault.Injector
 	History  *history.Store

@@ -3,7 +3,7 @@ package testbench_test
 import (
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 func TestGuards(t *testing.T) {
@@ -15,6 +15,6 @@ func TestGuards(t *testing.T) {
 }
 
 func TestServeHasNoBench(t *testing.T) {
-	e := start(t, func(c *app.Config) { c.TestBench = false })
+	e := start(t, func(c *server.Config) { c.TestBench = false })
 	e.call("GET /test/openapi.yaml", "").want(404, "queues dev")
 }

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/storetest"
+	"queues/cmd/queues/server"
+	"queues/engine/store/storetest"
 )
 
 // byHand gives the server a clock that only the test moves.
-func byHand(day int) (*storetest.ManualClock, func(*app.Config)) {
+func byHand(day int) (*storetest.ManualClock, func(*server.Config)) {
 	clock := storetest.NewManualClock(time.Date(2030, 1, day, 0, day, 0, 0, time.UTC))
-	return clock, func(c *app.Config) { c.Clock = clock }
+	return clock, func(c *server.Config) { c.Clock = clock }
 }
 
 // fill creates a queue and sends it messages.
@@ -54,7 +54,7 @@ func blocked(function string, call func() answer) <-chan answer {
 	stacks := make([]byte, 1<<20)
 	count := func() (n int) {
 		for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-			if strings.Contains(stack, "[select") && strings.Contains(stack, function+"(") && !strings.Contains(stack, "engine/sqlite") {
+			if strings.Contains(stack, "[select") && strings.Contains(stack, function+"(") && !strings.Contains(stack, "engine/store/sqlite") {
 				n++
 			}
 		}

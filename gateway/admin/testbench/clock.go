@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"queues/engine/testclock"
+	"queues/engine/testbench/clock"
 )
 
 const maxAdvance = 365 * 24 * time.Hour
@@ -56,7 +56,7 @@ func (b *Bench) moveClock(r *request) (any, error) {
 		return b.clockState(nil), nil
 	}
 	settled, err := b.o.Clock.Advance(r.ctx, d)
-	if errors.Is(err, testclock.ErrRange) {
+	if errors.Is(err, clock.ErrRange) {
 		return nil, invalid("The advance is refused: %v.", err)
 	}
 	if err == nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
 )
 
@@ -32,10 +32,10 @@ func TestClock(t *testing.T) {
 }
 
 func TestClockOfAnotherOwner(t *testing.T) {
-	e := start(t, func(c *app.Config) { c.Clock = engine.NewSystemClock() })
+	e := start(t, func(c *server.Config) { c.Clock = engine.NewSystemClock() })
 	e.call("GET /test/clock", "").want(409, "not_embedded")
 	e.call("POST /test/clock", `{"advance":"1s"}`).want(409, "not_embedded")
-	if err := (app.Config{SkipTime: true}).Validate(); err == nil {
+	if err := (server.Config{SkipTime: true}).Validate(); err == nil {
 		t.Error("serve can skip time")
 	}
 }
@@ -44,9 +44,9 @@ func TestClockSurvivesRestart(t *testing.T) {
 	dir := t.TempDir()
 	var before, after struct{ Now time.Time }
 	t.Run("advance", func(t *testing.T) {
-		start(t, func(c *app.Config) { c.Data = dir }).call("POST /test/clock", `{"advance":"48h"}`).into(&before)
+		start(t, func(c *server.Config) { c.Data = dir }).call("POST /test/clock", `{"advance":"48h"}`).into(&before)
 	})
-	start(t, func(c *app.Config) { c.Data = dir }).call("GET /test/clock", "").into(&after)
+	start(t, func(c *server.Config) { c.Data = dir }).call("GET /test/clock", "").into(&after)
 	if after.Now.Before(before.Now.Add(-time.Minute)) {
 		t.Errorf("the clock went back from %v to %v", before.Now, after.Now)
 	}
@@ -100,7 +100,7 @@ func TestClockLeavesLambdaDeadlines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := start(t, func(c *app.Config) {
+	e := start(t, func(c *server.Config) {
 		c.Lambda, c.LambdaListeners = []string{"f=q@" + l.Addr().String()}, []net.Listener{l}
 	})
 	e.call("POST /test/clock", `{"advance":"336h"}`).want(200, `"settled":true`)
@@ -123,7 +123,7 @@ func TestClockLeavesLambdaDeadlines(t *testing.T) {
 
 func TestClockSkipsOnlyWithoutOtherCalls(t *testing.T) {
 	t.Parallel()
-	e := start(t, func(c *app.Config) { c.SkipTime = true })
+	e := start(t, func(c *server.Config) { c.SkipTime = true })
 	e.sqs("CreateQueue", `{"QueueName":"q"}`).want(200)
 	e.sqs("SendMessage", `{"QueueUrl":"q","MessageBody":"late","DelaySeconds":20}`).want(200)
 	other, err := net.Dial("tcp", e.app.Addr())

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/gateway/admin/testbench"
-	"queues/gateway/openapitest"
+	"queues/gateway/gatewaytest/openapitest"
 )
 
 var contract = openapitest.MustLoad(testbench.OpenAPI)
@@ -24,18 +24,18 @@ func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
 // env is a whole "queues dev" on loopback.
 type env struct {
 	t   testing.TB
-	app *app.App
+	app *server.App
 	// header goes with every request.
 	header http.Header
 }
 
-func start(t testing.TB, changes ...func(*app.Config)) *env {
+func start(t testing.TB, changes ...func(*server.Config)) *env {
 	t.Helper()
-	c := app.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"}
+	c := server.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"}
 	for _, change := range changes {
 		change(&c)
 	}
-	a, err := app.New(c)
+	a, err := server.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"queues/engine"
-	"queues/engine/fault"
+	"queues/engine/testbench/fault"
 )
 
 type faultList struct {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/history"
+	"queues/engine/testbench/history"
 )
 
 // maxAnswer bounds the bytes of the messages in one answer.

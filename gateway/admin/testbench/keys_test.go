@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 func TestWithKeysOnlyOperatorsGetIn(t *testing.T) {
@@ -13,13 +13,13 @@ func TestWithKeysOnlyOperatorsGetIn(t *testing.T) {
 	token := func(name, action string) string {
 		policy := tempFile(t, "policy.json", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"`+action+`","Resource":"*"}}`)
 		var out, complaint strings.Builder
-		if app.Execute(t.Context(), []string{"keys", "new", name, "--keys", keys, "--token", "--policy", policy}, &out, &complaint) != 0 {
+		if server.Execute(t.Context(), []string{"keys", "new", name, "--keys", keys, "--token", "--policy", policy}, &out, &complaint) != 0 {
 			t.Fatal(complaint.String())
 		}
 		return "Bearer " + strings.TrimSpace(out.String())
 	}
 	user, operator := token("user", "sqs:*"), token("operator", "queue:Operate")
-	e := start(t, func(c *app.Config) { c.Keys = keys })
+	e := start(t, func(c *server.Config) { c.Keys = keys })
 	e.call("POST /test/reset", "").want(401)
 	e.header.Set("Authorization", user)
 	e.call("POST /test/reset", "").want(403)

@@ -18,7 +18,7 @@ import (
 	"queues/engine"
 	"queues/gateway"
 	"queues/gateway/admin/api"
-	"queues/gateway/jsonbody"
+	"queues/gateway/internal/jsonapi"
 )
 
 // request is one call of the bench.
@@ -88,7 +88,7 @@ func (r *request) decode(into any) error {
 	if len(body) == 0 {
 		return nil
 	}
-	if fault := jsonbody.Decode(body, into); fault != nil {
+	if fault := jsonapi.Decode(body, into); fault != nil {
 		return invalid("%s", fault.Text)
 	}
 	return nil

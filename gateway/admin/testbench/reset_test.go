@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 )
 
 func TestResetAndNamespaces(t *testing.T) {
-	e := start(t, func(c *app.Config) { c.Cooldowns = "on" })
+	e := start(t, func(c *server.Config) { c.Cooldowns = "on" })
 	var space struct{ Account string }
 	e.call("POST /test/namespaces", "").into(&space)
 	e.header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+space.Account+"/20300101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0")
@@ -45,7 +45,7 @@ func TestResetAndNamespaces(t *testing.T) {
 }
 
 func TestResetEndsTheNoticeOfExpiredMessages(t *testing.T) {
-	e := start(t, func(*app.Config) {})
+	e := start(t, func(*server.Config) {})
 	e.fill("q", "lost")
 	e.call("POST /test/clock", `{"advance":"120h"}`).want(200)
 	e.has("q", "visible=0")
@@ -64,7 +64,7 @@ func tempFile(t *testing.T, name, content string) string {
 
 func TestResetKeepsTheQueuesFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "owner: shop\nqueues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  f.fifo: {}\n  changed: {}\n")
-	e := start(t, func(c *app.Config) { c.Queues, c.Cooldowns = file, "on" })
+	e := start(t, func(c *server.Config) { c.Queues, c.Cooldowns = file, "on" })
 	e.fill("extra")
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"changed","Attributes":{"DelaySeconds":"9"}}`).want(200)
@@ -82,7 +82,7 @@ func TestResetKeepsTheQueuesFile(t *testing.T) {
 func TestResetEndsAPause(t *testing.T) {
 	secret := tempFile(t, "secret", "whsec_"+strings.Repeat("A", 44))
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {subscription: {endpoint: 'http://127.0.0.1:1/', signingSecret: {file: "+secret+"}}}\n")
-	e := start(t, func(c *app.Config) { c.Queues = file })
+	e := start(t, func(c *server.Config) { c.Queues = file })
 	const consumer = " /api/queues/q/consumers/subscription"
 	e.call("POST"+consumer+"/pause", "").want(200)
 	e.call("POST /test/reset", `{"keep_queues":true}`).want(204)

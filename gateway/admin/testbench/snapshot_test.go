@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/engine"
 )
 
@@ -91,7 +91,7 @@ func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
 
 	for _, day := range []int{3, 17} {
 		clock, option := byHand(day)
-		e := start(t, option, func(c *app.Config) { c.Snapshot = file })
+		e := start(t, option, func(c *server.Config) { c.Snapshot = file })
 		clock.Advance(30*time.Second - time.Millisecond)
 		e.has("q", "visible=1&in_flight=1&delayed=1")
 		e.sqs("ReceiveMessage", attempt).want(200, "once")
@@ -104,7 +104,7 @@ func TestSnapshotKeepsTheTimeLeft(t *testing.T) {
 		e.sqs("SendMessage", sendFIFO).want(200)
 		e.has("f.fifo", "visible=2")
 	}
-	_, err := app.New(app.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "off", Snapshot: file, Data: t.TempDir()})
+	_, err := server.New(server.Config{Dev: true, TestBench: true, Listen: "127.0.0.1:0", Admin: "off", Snapshot: file, Data: t.TempDir()})
 	if err == nil || !strings.Contains(err.Error(), "leave out --data") {
 		t.Errorf("--snapshot with --data: got %v", err)
 	}
@@ -175,7 +175,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { tokens <- r.Header.Get("X-Token") }))
 	defer hook.Close()
 	const consumer = " /api/queues/q/consumers/subscription"
-	e := start(t, func(c *app.Config) { c.PushTo = []string{"127.0.0.0/8"} })
+	e := start(t, func(c *server.Config) { c.PushTo = []string{"127.0.0.0/8"} })
 	e.fill("q", "a")
 	e.call("POST /test/snapshots/before", "").want(200)
 	created := e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batch_size":1}`).want(201, "whsec_")
@@ -212,7 +212,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 }
 
 func TestRestoreAndAFunction(t *testing.T) {
-	e := start(t, func(c *app.Config) { c.Lambda = []string{"f=q@127.0.0.1:0"} })
+	e := start(t, func(c *server.Config) { c.Lambda = []string{"f=q@127.0.0.1:0"} })
 	e.fill("q", "a")
 	const consumer = " /api/queues/q/consumers/f"
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(e.call("GET"+consumer, "").want(200).body)
@@ -238,7 +238,7 @@ func TestRestoreAppliesTheQueuesFile(t *testing.T) {
 	other.call(save, "").want(200)
 	snapshot := tempFile(t, "bug.snapshot", other.call(download, "").want(200).body)
 	file := tempFile(t, "queues.yaml", "queues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  declared: {}\n")
-	e := start(t, func(c *app.Config) { c.Queues, c.Snapshot, c.Cooldowns = file, snapshot, "on" })
+	e := start(t, func(c *server.Config) { c.Queues, c.Snapshot, c.Cooldowns = file, snapshot, "on" })
 	wantBoth := func() {
 		t.Helper()
 		e.sqs("GetQueueAttributes", `{"QueueUrl":"q","AttributeNames":["All"]}`).want(200, `"VisibilityTimeout":"7"`)

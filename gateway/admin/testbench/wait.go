@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/history"
+	"queues/engine/testbench/history"
 	"queues/gateway/admin/api"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/engine/history"
+	"queues/engine/testbench/history"
 )
 
 // shownMisses is how many other messages a timeout shows.

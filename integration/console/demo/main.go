@@ -11,12 +11,12 @@ import (
 	"os/signal"
 	"syscall"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/console/world"
 )
 
 func main() {
-	var c app.Config
+	var c server.Config
 	flag.StringVar(&c.Listen, "listen", "127.0.0.1:0", "address of the SQS API")
 	flag.StringVar(&c.Admin, "admin", "127.0.0.1:0", "address of the console")
 	flag.Parse()
@@ -26,7 +26,7 @@ func main() {
 	}
 }
 
-func run(c app.Config) error {
+func run(c server.Config) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fmt.Println("Playing the last hour.")

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"queues/cmd/queues/app"
-	"queues/engine/storetest"
+	"queues/cmd/queues/server"
+	"queues/engine/store/storetest"
 )
 
 // Server is a server in this process whose clock can be moved.
@@ -22,11 +22,11 @@ type Server struct {
 }
 
 // Serve starts a server with temporary data. Its clock stands at a time.
-func Serve(c app.Config, at time.Time) (*Server, error) {
+func Serve(c server.Config, at time.Time) (*Server, error) {
 	s := &Server{Clock: storetest.NewManualClock(at)}
 	// Callers claim their addresses as if they came through a proxy.
 	c.Dev, c.Clock, c.TrustedProxies = true, s.Clock, []string{"127.0.0.1"}
-	a, err := app.New(c)
+	a, err := server.New(c)
 	if err != nil {
 		return nil, err
 	}

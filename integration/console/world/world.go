@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/cmd/queues/app"
+	"queues/cmd/queues/server"
 	"queues/integration/request"
 )
 
@@ -32,7 +32,7 @@ type World struct {
 }
 
 // New starts a server and plays the history. From then on its clock is the machine's.
-func New(ctx context.Context, c app.Config) (*World, error) {
+func New(ctx context.Context, c server.Config) (*World, error) {
 	now := time.Now()
 	c.Lambda = []string{function + "=invoices@127.0.0.1:0"}
 	s, err := Serve(c, now.Add(-26*time.Hour))

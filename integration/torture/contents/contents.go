@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/postgres"
-	"queues/engine/sqlite"
+	"queues/engine/store/postgres"
+	"queues/engine/store/sqlite"
 	"queues/integration/torture/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/sqlite"
+	"queues/engine/store/sqlite"
 	"queues/integration/torture/load"
 )
 

@@ -12,7 +12,7 @@ import (
 	_ "github.com/mattn/go-sqlite3" // to count pieces
 
 	"queues/engine"
-	"queues/engine/encryption"
+	"queues/engine/store/encryption"
 	"queues/integration/torture/load"
 )
 

@@ -1,0 +1,231 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/engine/consumer"
+)
+
+// consumerView is a consumer as the API shows it.
+type consumerView struct {
+	Queue, Name, Kind, Target, State, Reason string
+	Since                                    time.Time
+	Elsewhere                                bool
+	Workers, Busy, Waiting                   int64
+	Totals                                   struct {
+		Batches, Acked, Retried, Filtered int64
+		Failed                            int64 `json:"failed_batches"`
+		Dead                              int64 `json:"dead_lettered"`
+	}
+	LastError   string    `json:"last_error"`
+	LastErrorAt time.Time `json:"last_error_at"`
+	Notice      sentence
+
+	// Lists omit the following fields.
+	Settings struct {
+		Format      string
+		Timeout     int64
+		Size        int64 `json:"batch_size"`
+		Window      int64 `json:"batch_window"`
+		Concurrency int64 `json:"max_concurrency"`
+	}
+	Connected            []struct{ Client, Address string }
+	Deliveries           []delivery
+	Stopped              []struct{ Group, Head string } `json:"stopped_groups"`
+	Warning, Run, Secret string
+}
+
+func (c *consumerView) path() string {
+	return queuePath(c.Queue) + "/consumers/" + url.PathEscape(c.Name)
+}
+
+// title names a consumer in a sentence.
+func (c *consumerView) title() string {
+	switch consumer.Kind(c.Kind) {
+	case consumer.KindSubscription:
+		return "the subscription to " + c.Target
+	case consumer.KindFunction:
+		return "the function " + c.Name
+	}
+	return "the command " + c.Name + " (" + c.Target + ")"
+}
+
+func stateWords(state, reason string) string {
+	if reason == "" || reason == consumer.ReasonManual || state == string(consumer.Failing) {
+		return state
+	}
+	return state + " (" + strings.ReplaceAll(reason, "_", " ") + ")"
+}
+
+// listConsumers returns the consumers whose row contains find.
+func (s *session) listConsumers(ctx context.Context, find string) (all []kept[consumerView], err error) {
+	for after := ""; ; {
+		var page struct {
+			Consumers []kept[consumerView]
+			Next      string
+		}
+		err := s.get(ctx, "/consumers", url.Values{"find": {find}, "after": {after}, "limit": {strconv.Itoa(maxPage)}}, &page)
+		if all, after = append(all, page.Consumers...), page.Next; err != nil || after == "" {
+			return all, err
+		}
+	}
+}
+
+// findConsumers returns the consumers of a queue, or else the function with that name.
+func (s *session) findConsumers(ctx context.Context, name, which string) ([]consumerView, error) {
+	if which != "" {
+		return []consumerView{{Queue: name, Name: which}}, nil
+	}
+	var q queue
+	err := s.get(ctx, queuePath(name), nil, &q)
+	if len(q.Consumers) > 0 || isTemporary(err) {
+		return q.Consumers, err
+	}
+	all, _ := s.listConsumers(ctx, name) // the queue's error says more
+	if i := slices.IndexFunc(all, func(c kept[consumerView]) bool {
+		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription)
+	}); i >= 0 {
+		return []consumerView{all[i].v}, nil
+	}
+	return nil, cmp.Or(err, errors.New(name+" has no subscription or function"))
+}
+
+// Consumers is "queues consumers".
+type Consumers struct {
+	Flags
+	Name     string `arg:"" optional:"" help:"A queue or a function, to show it with its last deliveries."`
+	Consumer string `arg:"" optional:"" help:"One consumer of the queue: \"subscription\", or a function."`
+}
+
+func (c *Consumers) run(ctx context.Context, s *session) error {
+	var at server
+	if err := s.get(ctx, "/server", nil, &at); err != nil {
+		return err
+	}
+	if s.now = func() time.Time { return at.Now }; c.Name == "" {
+		return s.printConsumers(ctx)
+	}
+	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
+	for i := range found {
+		var detail kept[consumerView]
+		if err := s.get(ctx, found[i].path(), nil, &detail); err != nil {
+			return err
+		}
+		if s.json {
+			s.out.object(detail)
+			continue
+		}
+		if i > 0 {
+			s.out.gap()
+		}
+		s.printConsumer(&detail.v)
+		s.printDeliveries(&detail.v)
+	}
+	return err
+}
+
+func (s *session) printConsumers(ctx context.Context) error {
+	all, err := s.listConsumers(ctx, "")
+	if err != nil {
+		return err
+	}
+	var rows []row
+	for _, k := range all {
+		if c := &k.v; s.json {
+			s.out.object(k)
+		} else {
+			rows = append(rows, row{note: s.local(c.Notice), cells: []string{
+				c.Queue, c.Name, stateWords(c.State, c.Reason), number(c.Waiting), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
+			}})
+		}
+	}
+	if rows != nil {
+		s.out.table([]column{
+			{head: "Queue"},
+			{head: "Consumer"},
+			{head: "State"},
+			{head: "Waiting", right: true},
+			{head: "Busy", right: true, spare: 3},
+			{head: "Done", right: true, spare: 1},
+			{head: "Retried", right: true, spare: 2},
+			{head: "Target", text: true},
+		}, rows)
+		s.out.say(soft, `"queues consumers QUEUE" shows the last deliveries.`)
+	} else if !s.json {
+		s.out.say(plain, `No subscriptions or functions. "queues subscribe QUEUE --to URL" makes one.`)
+	}
+	return nil
+}
+
+func (s *session) printConsumer(c *consumerView) {
+	s.out.say(strong, "%s: %s", c.Queue, c.title())
+	for _, warning := range []string{s.local(c.Notice), c.Warning} {
+		if warning != "" {
+			s.out.say(warn, "! %s", warning)
+		}
+	}
+	state, set, sum := stateWords(c.State, c.Reason), &c.Settings, &c.Totals
+	if !c.Since.IsZero() && c.State != string(consumer.Standby) {
+		state += " since " + s.clock(c.Since)
+	}
+	rows := []row{
+		cells("State", state),
+		cells("Format", set.Format),
+		cells("Settings", fmt.Sprintf("up to %s, window %s, timeout %s, %s at once", messages(set.Size), period(set.Window), period(set.Timeout), number(set.Concurrency))),
+		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.Failed))),
+		cells("Messages", fmt.Sprintf("%s waiting, %s done, %s retried, %s dead-lettered, %s filtered",
+			number(c.Waiting), number(sum.Acked), number(sum.Retried), number(sum.Dead), number(sum.Filtered))),
+		cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt)+" "+c.LastError)),
+		cells("Run with", c.Run),
+	}
+	for _, w := range c.Connected {
+		rows = append(rows, cells("Worker", w.Client+" at "+w.Address))
+	}
+	for _, g := range c.Stopped {
+		rows = append(rows, cells("Stopped group", fmt.Sprintf(`%s, behind "queues show %s %s"`, g.Group, c.Queue, g.Head)))
+	}
+	s.out.gap()
+	s.out.facts(rows...)
+	if advice := c.advice(); advice != "" {
+		s.out.gap()
+		s.out.say(plain, "%s", advice)
+	}
+}
+
+// advice names the command that helps a consumer in trouble.
+func (c *consumerView) advice() string {
+	resume := fmt.Sprintf(`"queues resume %s %s"`, c.Queue, c.Name)
+	switch {
+	case len(c.Stopped) > 0:
+		return resume + " retries the stopped groups. Or delete their first messages in the console."
+	case c.State == string(consumer.Paused):
+		return resume + " starts the deliveries again."
+	case c.State == string(consumer.Failing):
+		return fmt.Sprintf(`Fix the endpoint, and deliveries resume automatically. "queues test %s %s" checks it.`, c.Queue, c.Name)
+	}
+	return ""
+}
+
+func (s *session) printDeliveries(c *consumerView) {
+	var rows []row
+	for _, d := range c.Deliveries {
+		rows = append(rows, cells(s.clock(d.At), number(d.Messages), d.answer(), number(d.TookMS)+" ms", d.effect()))
+	}
+	s.out.gap()
+	switch {
+	case c.Elsewhere:
+		s.out.say(plain, "Another node runs it, and has its counts and deliveries. Give that node's --admin.")
+	case rows == nil:
+		s.out.say(plain, `No deliveries since the server started. "queues test %s %s" makes one.`, c.Queue, c.Name)
+	default:
+		s.out.table([]column{{head: "At"}, {head: "Messages", right: true}, {head: "Answer"}, {head: "Took", right: true, spare: 1}, {head: "Effect", text: true}}, rows)
+	}
+}

@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/gateway/admin/relay"
+)
+
+// feed is the output of listen and function, which many goroutines write.
+type feed struct {
+	bodies bool
+
+	mu      sync.Mutex
+	s       *session
+	batches int
+	// away is true while the server is unreachable. idle is why the consumer is not
+	// delivering.
+	away bool
+	idle string
+	// queueMissing is true while the command waits for its queue.
+	queueMissing bool
+}
+
+// delivery is one batch and its result.
+type delivery struct {
+	ID       string    `json:"id"`
+	At       time.Time `json:"at"`
+	Messages int64     `json:"messages"`
+	Result   string    `json:"result"`
+	Status   int       `json:"status,omitempty"`
+	TookMS   int64     `json:"took_ms"`
+	Text     string    `json:"text,omitempty"`
+	Test     bool      `json:"test,omitempty"`
+	relay.Settled
+	// Receives is the highest receive count of the messages that failed.
+	Receives    int      `json:"receives,omitempty"`
+	MaxReceives int      `json:"max_receives,omitempty"`
+	Bodies      []string `json:"bodies,omitempty"`
+}
+
+func lineOf(b consumer.Batch, r consumer.Result, maxReceives int) delivery {
+	d := delivery{
+		ID: b.ID, At: b.Sent.UTC().Truncate(time.Millisecond), Messages: int64(len(b.Messages)), Result: string(r.Kind), Status: r.Status,
+		TookMS: time.Since(b.Sent).Milliseconds(), Text: r.Text, Test: b.Test, MaxReceives: maxReceives,
+	}
+	for _, m := range b.Messages {
+		if r.Kind != consumer.Answered || r.Outcomes[m.ID].Action != consumer.Ack {
+			d.Receives = max(d.Receives, m.Receives)
+		}
+	}
+	return d
+}
+
+// answer is the HTTP status, or else the result in words.
+func (d *delivery) answer() string {
+	if d.Status != 0 {
+		return strconv.Itoa(d.Status)
+	}
+	return strings.NewReplacer("_", " ", "unreached", "not reached").Replace(d.Result)
+}
+
+// effect says what the answer did to the messages, and why.
+func (d *delivery) effect() string {
+	var parts []string
+	add := func(n int64, what string) {
+		if n > 0 && !d.Test {
+			parts = append(parts, number(n)+" "+what)
+		}
+	}
+	add(d.Acked, "done")
+	add(d.Retried, d.retry())
+	add(d.DeadLettered, "dead-lettered")
+	add(d.Deferred, "deferred")
+	add(d.GivenBack, "given back")
+	add(d.Stopped, "stopped their group")
+	if d.Test {
+		parts = append(parts, "a test")
+	}
+	return strings.Trim(strings.Join(parts, ", ")+": "+d.Text, ": ")
+}
+
+func (d *delivery) retry() string {
+	text := "again"
+	atLimit := d.MaxReceives > 0 && d.Receives >= d.MaxReceives
+	if atLimit && d.Retried == 1 && d.DeadLettered+d.Stopped == 0 {
+		text = "a dead letter"
+	}
+	if d.RetryIn > 0 {
+		text += " in " + seconds(d.RetryIn)
+	}
+	switch {
+	case d.Receives == 0 || d.DeadLettered+d.Stopped > 0: // the count may be that of those
+		return text
+	case d.MaxReceives == 0:
+		return fmt.Sprintf("%s (receive %d)", text, d.Receives)
+	}
+	return fmt.Sprintf("%s (receive %d of %d)", text, d.Receives, d.MaxReceives)
+}
+
+func (f *feed) say(st style, format string, args ...any) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.s.talk.say(st, format, args...)
+}
+
+// Write passes on the output of the user's own program as it is.
+func (f *feed) Write(p []byte) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.s.talk.write(string(p))
+	return len(p), nil
+}
+
+// delivered prints a delivery. It fails if the output is closed.
+func (f *feed) delivered(d delivery, b consumer.Batch) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	out, st := f.s.out, plain
+	for i := 0; f.bodies && i < len(b.Messages); i++ {
+		d.Bodies = append(d.Bodies, b.Messages[i].Body)
+	}
+	if f.batches++; f.s.json {
+		out.object(d)
+		return out.err
+	}
+	if d.Result != string(consumer.Answered) || d.Retried+d.DeadLettered+d.Stopped > 0 {
+		st = warn
+	}
+	out.say(st, "%s  #%d  %-11s → %s in %s ms  %s", f.s.clock(d.At), f.batches, messages(d.Messages), d.answer(), number(d.TookMS), d.effect())
+	if open := d.Messages - d.Acked - d.Retried - d.DeadLettered - d.Deferred - d.GivenBack - d.Stopped; open > 0 && !d.Test {
+		out.say(warn, "  ! The answer did not settle %s, which may come again.", messages(open))
+	}
+	for i, body := range d.Bodies {
+		line := escape("          " + b.Messages[i].ID.String()[:8] + "  " + body)
+		out.write(out.paint(soft, clip(line, cmp.Or(out.width, len(line)))) + "\n")
+	}
+	return out.err
+}
+
+// reached prints one line when the server becomes unreachable, and one when it is back.
+func (f *feed) reached(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch away := err != nil; {
+	case away == f.away:
+	case !away:
+		f.s.talk.say(plain, "The server answers again.")
+	case statusOf(err) == 0:
+		f.s.talk.say(warn, "No server answers at %s (--admin) since %s. Trying again.", f.s.address, f.s.clock(f.s.now()))
+	default:
+		f.s.talk.say(warn, "%v Trying again.", err)
+	}
+	f.away = err != nil
+	if err == nil && f.queueMissing {
+		f.queueMissing = false
+		f.s.talk.say(plain, "The queue exists now.")
+	}
+}
+
+// missesQueue prints a text when the command begins to wait for its queue. Making the
+// text may call the server.
+func (f *feed) missesQueue(text func() string) {
+	f.mu.Lock()
+	said := f.queueMissing && !f.away
+	f.queueMissing = true
+	f.away = false
+	f.mu.Unlock()
+	if !said {
+		f.say(warn, "%s", text())
+	}
+}
+
+// state prints a line when the consumer stops or resumes delivering.
+func (f *feed) state(j relay.Joined) {
+	idle := ""
+	switch resume := fmt.Sprintf(`"queues resume %s %s"`, j.Queue, j.Consumer); {
+	case j.State == string(consumer.Paused):
+		idle = "Deliveries are " + stateWords(j.State, j.Reason) + ". " + resume + " resumes them."
+	case j.State == string(consumer.Failing):
+		idle = "Deliveries keep failing. Probing with single messages. " + resume + " tries at once."
+	case j.Reason == consumer.ReasonOtherNode:
+		idle = "Another node runs this function. This worker stands by."
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if idle != f.idle {
+		f.idle = idle
+		f.s.talk.say(warn, "%s", cmp.Or(idle, "Deliveries have resumed."))
+	}
+}

@@ -1,0 +1,200 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer"
+	"queues/engine"
+)
+
+// FileFlags are those of plan and apply.
+type FileFlags struct {
+	Flags
+	File           string `arg:"" default:"queues.yaml" help:"The queues file, or anything that \"queues import\" reads (${default})."`
+	Prune          bool   `help:"Delete the queues and settings that this file declared earlier and no longer names. The file must name its owner."`
+	DeleteMessages bool   `help:"Let --prune delete queues that still have messages, and a shorter retention delete old messages."`
+}
+
+// Plan is "queues plan".
+type Plan struct {
+	FileFlags
+	Check bool `help:"Exit with 1 if the server differs from the file."`
+	Trust bool `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
+}
+
+// Apply is "queues apply".
+type Apply struct{ FileFlags }
+
+type (
+	filePlan struct {
+		Changes []struct {
+			Action, Queue string
+			Differences   []difference
+			Messages      int64
+		}
+		Notes []string
+	}
+	difference struct{ Setting, Server, File string }
+	declared   struct {
+		Owner       string
+		Settings    []string
+		Differences []difference
+	}
+)
+
+// creates reports whether the plan has a new queue.
+func (p *filePlan) creates() bool {
+	for _, c := range p.Changes {
+		if c.Action == "create" {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Plan) run(ctx context.Context, s *session) error {
+	changes, err := c.submit(ctx, s, submission{dryRun: true, confined: !c.Trust})
+	if c.Check && changes > 0 {
+		return errors.New("the server differs from the file")
+	}
+	return err
+}
+
+func (c *Apply) run(ctx context.Context, s *session) error {
+	_, err := c.submit(ctx, s, submission{})
+	return err
+}
+
+// submission is how plan differs from apply.
+type submission struct {
+	dryRun bool
+	// confined is [importer.Options].Confined.
+	confined bool
+}
+
+func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
+	// Report errors in the file even if no server answers.
+	var at server
+	unreached := s.get(ctx, "/server", nil, &at)
+	text, err := c.read(s, at, how.confined)
+	if err != nil {
+		return 0, s.listProblems(err.Error())
+	}
+	if unreached != nil {
+		return 0, unreached
+	}
+	var plan kept[filePlan]
+	err = s.post(ctx, "/file", map[string]any{
+		"name": filepath.Base(c.File), "text": string(text), "dry_run": how.dryRun, "prune": c.Prune, "delete_messages": c.DeleteMessages,
+	}, &plan)
+	switch refused, ok := errors.AsType[*refusedError](err); {
+	case ok && strings.Contains(refused.Text, "\n"):
+		return 0, s.listProblems(refused.Text)
+	case err != nil:
+		return 0, err
+	case s.json:
+		s.out.object(plan)
+	default:
+		s.printFilePlan(plan.v, how.dryRun)
+	}
+	if plan.v.creates() { // they may be twins of queues that the user has in mind
+		s.talk.say(warn, "%s", at.elsewhere())
+	}
+	return len(plan.v.Changes), nil
+}
+
+// read returns the file with the values of its secrets.
+func (c *FileFlags) read(s *session, at server, confined bool) ([]byte, error) {
+	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
+	for _, note := range notes { // they may explain the error
+		s.talk.say(warn, "%s", note.String())
+	}
+	if err != nil {
+		return nil, err
+	}
+	if confined {
+		if err := checkEndpointsAreWritten(f); err != nil {
+			return nil, err
+		}
+	}
+	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(c.File)) }); err != nil {
+		return nil, err
+	}
+	return queuefile.Marshal(f)
+}
+
+// checkEndpointsAreWritten refuses an endpoint that comes from a variable or a file. A plan
+// hides the other secrets, but it shows endpoints.
+func checkEndpointsAreWritten(f *queuefile.File) error {
+	for _, e := range f.Entries(engine.Namespace{}) {
+		if e.Subscription == nil {
+			continue
+		}
+		if source := cmp.Or(e.Subscription.Endpoint.Env, e.Subscription.Endpoint.File); source != "" {
+			return fmt.Errorf("the endpoint of %s comes from %q, and the plan would show it: pass --trust to allow that", e.Name.Name, source)
+		}
+	}
+	return nil
+}
+
+func (s *session) listProblems(lines string) error {
+	for line := range strings.SplitSeq(lines, "\n") {
+		s.talk.write(escape(line) + "\n")
+	}
+	return errors.New("nothing was changed")
+}
+
+func (s *session) printFilePlan(p filePlan, dryRun bool) {
+	for _, c := range p.Changes {
+		if c.Action == "delete" {
+			s.out.say(dead, "delete %s, with %s", c.Queue, messages(c.Messages))
+		} else {
+			s.out.say(strong, "%s %s", c.Action, c.Queue)
+		}
+		for _, d := range c.Differences {
+			if c.Action != "create" {
+				d.File = cmp.Or(d.Server, "none") + " -> " + cmp.Or(d.File, "none")
+			}
+			s.out.write(escape("  "+d.Setting+": "+d.File) + "\n")
+		}
+	}
+	for _, note := range p.Notes {
+		s.out.say(warn, "! %s", note)
+	}
+	switch queues := count(int64(len(p.Changes)), "queue", "queues"); {
+	case len(p.Changes) == 0:
+		s.out.say(plain, "Nothing to change.")
+	case dryRun:
+		s.out.say(plain, `"queues apply" would change %s.`, queues)
+	default:
+		s.out.say(plain, "Changed %s.", queues)
+	}
+}
+
+// Export is "queues export".
+type Export struct {
+	Flags
+	All bool `help:"Export every region and account of the server that you may list."`
+}
+
+func (c *Export) run(ctx context.Context, s *session) error {
+	var file struct{ Text string }
+	if err := s.get(ctx, "/file", url.Values{"all": {strconv.FormatBool(c.All)}}, &file); err != nil {
+		return err
+	}
+	for line := range strings.Lines(file.Text) {
+		if s.out.width > 0 {
+			line = escape(strings.TrimSuffix(line, "\n")) + "\n"
+		}
+		s.out.write(line)
+	}
+	return nil
+}

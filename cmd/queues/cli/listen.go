@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/admin/relay"
+	"queues/gateway/push"
+)
+
+// dialInterval is how often listen tries the port of an endpoint that is down.
+const dialInterval = 200 * time.Millisecond
+
+// Listen is "queues listen".
+type Listen struct {
+	Flags
+	Name        string   `arg:"" help:"The queue. The command waits until it exists."`
+	To          string   `required:"" placeholder:"URL" help:"Where to post, such as http://localhost:3000/jobs."`
+	Format      string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
+	Secret      string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
+	Header      []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
+	Concurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
+	RetryDelay  Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
+	Work
+}
+
+// Help returns the text printed below the usage.
+func (*Listen) Help() string {
+	return "It makes the requests of a push subscription from this machine, and obeys the answers: messages that succeed are deleted. " +
+		"While the endpoint is down, nothing is received. Ctrl-C releases the batches in flight."
+}
+
+func (c *Listen) run(ctx context.Context, s *session) error {
+	pusher := push.New(push.Options{})
+	defer pusher.Close()
+	sub, err := c.subscription(pusher)
+	if err != nil {
+		return err
+	}
+	u, err := url.Parse(sub.Endpoint)
+	if err != nil {
+		return err
+	}
+	u.RawQuery = "" // it may hold a secret
+	f := &feed{s: s, bodies: c.Bodies}
+	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), Concurrency: c.Concurrency, Options: c.options(&c.RetryDelay)})
+	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	if w.greet(ctx, "posting to "+u.String()); c.Secret == "" {
+		f.say(soft, "Signing with %s (--secret keeps one).", sub.Secrets[0].Value)
+	}
+	e := &endpoint{target: pusher.Target(sub), address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), feed: f}
+	return w.run(ctx, slices.Repeat([]consumer.Target{e}, max(c.Concurrency, 1)))
+}
+
+// subscription builds a subscription from the flags.
+func (c *Listen) subscription(p *push.Pusher) (sub subscription.Subscription, err error) {
+	sub = subscription.Default()
+	sub.BatchSize = 1 // valid in every format; the server makes the batches
+	sub.Slug, sub.Endpoint, sub.Format, sub.Trusted = "qsb_listen000000", c.To, subscription.Format(c.Format), true
+	if !strings.Contains(c.To, "://") {
+		sub.Endpoint = "http://" + c.To
+	}
+	if err := p.CheckEndpoint(sub.Endpoint, true); err != nil {
+		return sub, usage("--to: %w", err)
+	}
+	sub.Secrets = []subscription.Secret{{Value: cmp.Or(c.Secret, subscription.NewSecret().Value)}}
+	if sub.Headers, err = headersOf(c.Header); err != nil {
+		return sub, err
+	}
+	if e, wrong := errors.AsType[*engine.Error](sub.Validate()); wrong {
+		return sub, usage("%s", e.Text)
+	}
+	return sub, nil
+}
+
+// headersOf reads --header; nil for none.
+func headersOf(flags []string) (headers map[string]string, err error) {
+	for _, flag := range flags {
+		name, value, ok := strings.Cut(flag, ":")
+		if !ok || name == "" || strings.Contains(name, " ") {
+			return nil, usage("--header: write NAME:VALUE")
+		}
+		if headers == nil {
+			headers = map[string]string{}
+		}
+		headers[name] = strings.TrimSpace(value)
+	}
+	return headers, nil
+}
+
+// endpoint asks for no batch while its port is closed. A developer's server restarts
+// all the time, and must not have to wait for the next probe.
+type endpoint struct {
+	target  consumer.Target
+	address string
+	feed    *feed
+	// up is false before the first batch, and after one that did not arrive.
+	up, complained atomic.Bool
+}
+
+func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
+	for !e.up.Load() {
+		conn, err := (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", e.address)
+		switch {
+		case err == nil:
+			_ = conn.Close() // nothing was written
+			if e.up.Store(true); e.complained.Swap(false) {
+				e.feed.say(plain, "%s answers.", e.address)
+			}
+			continue
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case !e.complained.Swap(true):
+			e.feed.say(warn, "Nothing is received until %s answers: %v.", e.address, cmp.Or(errors.Unwrap(err), err))
+		}
+		pause(ctx, dialInterval)
+	}
+	slot, err := e.target.Reserve(ctx)
+	return endpointSlot{slot, e}, err
+}
+
+type endpointSlot struct {
+	consumer.Slot
+	endpoint *endpoint
+}
+
+func (s endpointSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	r := s.Slot.Deliver(ctx, b)
+	s.endpoint.up.Store(r.Kind != consumer.Unreached)
+	return r
+}

@@ -1,0 +1,99 @@
+package cli_test
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"syscall"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+	"queues/gateway/push/verify"
+)
+
+var secret = regexp.MustCompile(`whsec_[\w+/=]+`)
+
+func TestListenShowsWhatAnswersDid(t *testing.T) {
+	t.Parallel()
+	w, h := withDeadLetters(t, 0), newHandler(t)
+	w.sqs("SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"RedrivePolicy":%q}}`, `{"maxReceiveCount":5,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead"}`)
+	w.sendAll("jobs", "a", "b", "c")
+	p := w.run(piped(""), "listen --table jobs -H X-Key:1 --to "+h.URL).says("jobs: 3 waiting, posting to " + h.URL)
+	c := h.next(`"body":"c"`)
+	if _, err := verify.Push(c.Request, secret.FindString(p.err.String()), verify.DefaultMaxBytes); err != nil || c.Header.Get("X-Key") != "1" {
+		t.Errorf("got %v with %v", err, c.Header)
+	}
+	c.answer(200, `{"results":[{"messageId":FIRST,"outcome":"retry","delaySeconds":30}]}`)
+	p.says("#1")
+	w.run(typed(""), "show jobs").ends(0, "Consumed by", "the command listen-")
+	w.clock.Advance(30 * time.Second)
+	h.next(`"body":"a"`).answer(200, `{"batchItemFailures":[{"itemIdentifer":FIRST}]}`)
+	p.says("#2")
+	w.clock.Advance(5 * time.Second)
+	h.next(`"receiveCount":3`).answer(200, `{"results":[{"messageId":FIRST,"outcome":"deadLetter"}]}`)
+	p.says("#3").stop().goldenWithout("listen", `\d\d:\d\d:\d\d|[\d,]+ ms`)
+	w.wantWaiting("dead", 2)
+	w.wantLeft("jobs", "")
+	w.run(typed(""), "consumers").ends(0, "No subscriptions")
+}
+
+func TestListenCreatesTheQueueAndSpeaksEachFormat(t *testing.T) {
+	t.Parallel()
+	w, h := newWorld(t, server.Config{}), newHandler(t)
+	const key = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
+	for format, want := range map[string]string{"queues": `"groupId":"g"`, "lambda": `"stringValue":"shop"`, "sqsd": "<héllo>"} {
+		name := format + ".fifo"
+		p := w.run(piped(""), "listen --create -v "+name+" --format "+format+" --secret "+key+" --to "+h.URL).says("Created the queue " + name)
+		w.run(piped("<héllo>"), "send -a app=shop --group g --dedup d "+name).ends(0)
+		c := h.next(want)
+		if _, err := verify.Push(c.Request, key, verify.DefaultMaxBytes); err != nil || secret.MatchString(p.err.String()) {
+			t.Errorf("%s: %v, after %s", format, err, &p.err)
+		}
+		c.answer(204, "")
+		p.says(`"acked":1`).stop(`"bodies":["<héllo>"]`)
+	}
+}
+
+func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
+	t.Parallel()
+	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	// The port is bound, so that no other test gets it, and refuses until it listens.
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	w.must(err)
+	socket := os.NewFile(uintptr(fd), "endpoint")
+	defer socket.Close()
+	w.must(syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	l, err := net.FileListener(socket)
+	w.must(err)
+	defer l.Close()
+
+	w.sendAll("jobs", "a", "b")
+	p := w.run(typed(""), "listen jobs --grace 0s --to "+l.Addr().String()).says("Nothing is received until")
+	w.wantWaiting("jobs", 2)
+	w.must(syscall.Listen(fd, 8))
+	go http.Serve(l, h.Config.Handler)
+	h.next(`"receiveCount":1`)
+	p.stop("Gave back 2 messages.")
+	w.wantWaiting("jobs", 2)
+	w.wantLeft("jobs", "a:0 b:0")
+}
+
+func TestWrongCommandLinesOfConsumers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{})
+	for line, want := range map[string]string{
+		"listen q --to ftp://x":                          "--to",
+		"listen q --to x:1 --secret short":               "whsec_",
+		"listen q --to x:1 -H nothing":                   "NAME:VALUE",
+		"listen q --to x:1 --format sqsd --batch-size 2": "batch size",
+		"function q --timeout 16m true":                  "1 to 900",
+		"function q --copies 0 true":                     "--copies",
+		"function q ./nothing":                           "cannot be started",
+		"subscribe q":                                    "--to",
+	} {
+		w.run(typed(""), line).ends(2, want)
+	}
+	w.run(typed(""), "show q").ends(1, "queue_not_found")
+}

@@ -1,0 +1,191 @@
+package cli_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+	"queues/engine/auth/keyring"
+)
+
+type sent struct {
+	ID        string
+	MessageID string `json:"message_id"`
+	Body      string
+}
+
+func (w *world) send(queue string, args ...string) (m sent) {
+	w.t.Helper()
+	w.run(piped(""), "send "+queue, args...).ends(0).decode(&m)
+	return m
+}
+
+func TestTables(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 11)
+	w.sqs("CreateQueue", `{"QueueName":"mails"}`)
+	m := w.send("mails", `{"to": "ann", "total": 1.10, "text": "`+strings.Repeat("日本", 30)+`"}`, "-a", "kind=a=b;c")
+	w.receive("mails")
+	w.clock.Advance(time.Minute)
+	w.sqs("GetQueueAttributes", `{"QueueUrl":"mails","AttributeNames":["All"]}`) // applies the timeout
+	w.clock.Advance(11 * time.Minute)
+	w.receive("jobs")
+	narrow := typed("")
+	narrow.OutWidth = 50
+	w.run(typed(""), "ls").ends(0).golden("ls")
+	w.run(narrow, "ls -n2").ends(0).golden("ls-narrow")
+	w.run(typed(""), "show mails").ends(0).golden("show")
+	w.run(typed(""), "show dead -n3").ends(0).golden("show-dead")
+	w.run(typed(""), "show mails", m.ID).ends(0).golden("message")
+	w.run(typed(""), "redrive dead --dry-run --where provider=acme --set provider=next").ends(0).golden("dry-run")
+}
+
+// Programs get every queue, one a line, over more than one page of the API.
+func TestListForPrograms(t *testing.T) {
+	t.Parallel()
+	var names []string
+	n := 1001
+	if testing.Short() {
+		n = 41
+	}
+	for i := range n {
+		names = append(names, fmt.Sprintf("q%04d", i))
+	}
+	w := newWorld(t, server.Config{}, names...)
+	if got := strings.Count(w.run(piped(""), "ls").ends(0).out.String(), "}\n"); got != len(names) {
+		t.Errorf("%d lines, want %d", got, len(names))
+	}
+	var q struct{ Name, Kind string }
+	if w.run(typed(""), "ls q0007 --json").ends(0).decode(&q); q.Name != "q0007" || q.Kind != "standard" {
+		t.Errorf("got %+v, want q0007 with all fields of the API", q)
+	}
+	w.run(typed(""), "ls").ends(0, "No queue needs you", fmt.Sprint(n-40, " more"))
+	w.run(piped(""), "ls --table --only need-you").ends(0, "No queue matches.")
+}
+
+func TestShowFindsAndReceivesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{}, "jobs")
+	w.run(typed(""), "show jobs").ends(0, "No messages.")
+	const quoted = "00000000-0000-4000-8000-000000000000"
+	w.send("jobs", "about "+quoted, "--delay=60")
+	m := w.send("jobs", "needle")
+	for _, flags := range []string{"--find needle", "--state waiting", "--newest -n1"} {
+		var view struct{ Messages []sent }
+		if w.run(piped(""), "show jobs "+flags).ends(0).decode(&view); len(view.Messages) != 1 || view.Messages[0] != m {
+			t.Errorf("%s: got %v, want %v", flags, view.Messages, m)
+		}
+	}
+	w.run(piped(""), "show jobs", m.MessageID).ends(0, `"body":"needle"`)
+	w.run(piped(""), "show jobs", quoted).ends(1, "no message in jobs has the MessageId")
+	if got := w.receive("jobs"); len(got) != 1 || got[0].Attributes["ApproximateReceiveCount"] != "1" {
+		t.Errorf("got %v, want a first receive", got)
+	}
+}
+
+// SQS refuses ESC in a body, but takes other characters that command a terminal, and
+// JSON can spell ESC.
+func TestHostileBodies(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 0)
+	const body = "{\"a\":\r\"\\u001b[2J \u009b31m \u202e \x7f\"}"
+	tails := []*process{w.run(typed(""), "tail dead -c1"), w.run(piped(""), "tail dead -c1")}
+	for _, p := range tails {
+		p.err.Wait(t, "Watching")
+	}
+	m := w.send("dead", body, "-a", "x=\u009d0;title\u009c")
+	w.send("dead", body)
+	for _, p := range append(tails, w.run(typed(""), "show dead"), w.run(typed(""), "show dead", m.ID), w.run(typed(""), "redrive dead --to jobs --set a=b --dry-run")) {
+		if got := p.ends(0, `\u009b31m`).out.String(); strings.ContainsAny(got, "\x1b\r\u009b\u009d\u202e\x7f") {
+			t.Errorf("not escaped: %q", got)
+		}
+	}
+	if tails[1].decode(&m); m.Body != body {
+		t.Errorf("a program got %q, want %q", m.Body, body)
+	}
+}
+
+func TestTailSurvivesARestart(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{}, "jobs")
+	p := w.run(typed(""), "tail jobs")
+	p.err.Wait(t, "Watching")
+	w.send("jobs", "before")
+	p.out.Wait(t, "before")
+	w.stop()
+	p.err.Wait(t, "No answer since")
+	w.start()
+	p.err.Wait(t, "What was sent meanwhile is not shown.")
+	w.send("jobs", "after")
+	p.out.Wait(t, "after")
+	p.interrupt()
+	if got := p.ends(0).out.String(); strings.Count(got, "\n") != 2 {
+		t.Errorf("want each message once, got\n%s", got)
+	}
+	w.wantWaiting("jobs", 2)
+}
+
+func TestTailTellsOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{}, "jobs")
+	w.bend.Store(new(func(r *http.Response) {
+		if strings.HasSuffix(r.Request.URL.Path, "/tail") && !r.Request.URL.Query().Has("after") {
+			r.Body.Close()
+			r.Header.Del("Content-Length")
+			r.Header.Del("Content-Encoding")
+			r.Body = io.NopCloser(strings.NewReader(`{"other_nodes":2}`))
+		}
+	}))
+	p := w.run(typed(""), "tail jobs")
+	p.err.Wait(t, "This is one of 3 nodes.")
+	p.interrupt()
+	p.ends(0)
+}
+
+func TestErrorsSayWhatToDo(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{}, "jobs")
+	w.run(piped(""), "tail job").ends(1, "queue_not_found", `"queues ls" lists`)
+	w.run(piped(""), "show jobs --region eu-west-1").ends(1, "There are queues with --region us-east-1.")
+	w.run(piped(""), "ls --table --account 111122223333").ends(0, "No queues yet", "--account 000000000000", "create-queue")
+	w.run(piped(""), "ls", "--admin", w.app.Load().Addr()).ends(1, "is not an admin port")
+	w.run(piped(""), "ls", "--admin", "off").ends(2, "write HOST:PORT")
+	w.stop()
+	w.run(piped(""), "tail jobs").ends(1, "no server answers at")
+}
+
+func TestTokens(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{}, "jobs")
+	w.stop()
+	w.config.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	policy := filepath.Join(t.TempDir(), "policy.json")
+	w.must(os.WriteFile(policy, []byte(`{"Statement":{"Effect":"Allow","Action":["sqs:SendMessage","sqs:GetQueueAttributes"],"Resource":"*"}}`), 0o600))
+	issued, err := keyring.Issue(w.config.Keys, keyring.Order{Account: "000000000000", Name: "shop", Token: true, PolicyFile: policy, Now: time.Now()})
+	w.must(err)
+	w.start()
+	env := typed("")
+	w.run(env, "send jobs x").ends(1, "Set QUEUES_TOKEN")
+	env.Token = issued.Secret.Reveal()
+	w.run(env, `send jobs {"card":"secret"}`).ends(0, "Sent to jobs")
+	w.run(env, "show jobs").ends(0, "(17 bytes, card)", "Bodies need queue:Peek.")
+	w.run(env, "purge jobs").ends(1, "sqs:PurgeQueue")
+	w.run(env, "ls", "--admin", "queues.invalid:9325").ends(2, "could read the token")
+	w.bend.Store(new(func(r *http.Response) { r.StatusCode, r.Header["Location"] = 307, []string{"http://queues.invalid"} }))
+	w.run(env, "show jobs").ends(1, "307")
+}
+
+func TestSearchSaysWhatItSkipped(t *testing.T) {
+	t.Parallel()
+	const warning = "1 body was not searched"
+	w := newWorld(t, server.Config{}, "jobs", "other")
+	w.run(piped("\xff needle"), "send jobs --binary").ends(0)
+	w.run(typed(""), "show jobs --find needle").ends(0, "No message matches.", warning)
+	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").ends(0, warning)
+}

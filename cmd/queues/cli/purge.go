@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Purge is "queues purge".
+type Purge struct {
+	Flags
+	Name    string `arg:"" help:"The queue."`
+	Confirm string `placeholder:"NAME" help:"The queue's name once more, in place of typing it."`
+	Save    string `placeholder:"FILE" help:"Save the messages to this new file first, one a line. If one cannot be saved, nothing is purged. Messages sent meanwhile are purged unsaved."`
+	DryRun  bool   `help:"Only say what would be deleted."`
+}
+
+// purged is the JSON output. Messages is counted before the purge.
+type purged struct {
+	Queue    string `json:"queue"`
+	Messages int64  `json:"messages"`
+	Purged   bool   `json:"purged"`
+	Saved    int64  `json:"saved"`
+	File     string `json:"file,omitempty"`
+}
+
+func (c *Purge) run(ctx context.Context, s *session) error {
+	var q queue
+	if err := s.get(ctx, queuePath(c.Name), nil, &q); err != nil {
+		return err
+	}
+	s.story().say(plain, "A purge of %s deletes %s for good: %s delayed, %s waiting, %s in flight.",
+		q.Name, messages(q.messages()), number(q.Delayed), number(q.Waiting), number(q.InFlight))
+	result := &purged{Queue: q.Name, Messages: q.messages()}
+	if s.json {
+		defer s.out.object(result)
+	}
+	if c.DryRun {
+		return nil
+	}
+	if err := c.confirm(s, &q); err != nil {
+		return err
+	}
+	if c.Save != "" {
+		saved, err := s.save(ctx, &q, c.Save)
+		if err != nil {
+			return fmt.Errorf("the messages were not saved, so they stay: %w", err)
+		}
+		result.Saved, result.File = saved, c.Save
+		s.story().say(plain, "Saved %s to %s.", messages(saved), c.Save)
+	}
+	if err := s.post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Confirm}, &q); err != nil {
+		return err
+	}
+	result.Purged = true
+	s.story().say(plain, "Purged %s.", q.Name)
+	return nil
+}
+
+// confirm asks for what the flags leave open, and returns nil if the purge is wanted.
+func (c *Purge) confirm(s *session, q *queue) (err error) {
+	switch {
+	case !q.Can.Purge: // before anybody types a name or waits for a file
+		return &refusedError{"forbidden", "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", http.StatusForbidden}
+	case c.Confirm == c.Name:
+		return nil
+	case c.Confirm != "" || !s.interactive:
+		return usage("nothing was purged: to do it, give --confirm %s", quote(c.Name))
+	}
+	if c.Save == "" && q.Can.Bodies && q.messages() > 0 {
+		answer, err := s.choose("Save them to a file first (Y/n)?")
+		if err != nil {
+			return err
+		}
+		if answer != 'n' {
+			c.Save = c.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
+		}
+	}
+	if c.Save != "" {
+		s.story().say(warn, "Messages that arrive while the file is written are purged unsaved.")
+	}
+	if c.Confirm, err = s.ask("Type the queue's name to purge it, or Enter to keep them:"); c.Confirm != c.Name {
+		return cmp.Or(err, errors.New("nothing was purged"))
+	}
+	return nil
+}
+
+// save exports a queue into a new file and syncs it. It leaves no part of a file behind.
+func (s *session) save(ctx context.Context, q *queue, path string) (saved int64, err error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer func() {
+		if err = cmp.Or(err, file.Close()); err != nil {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}()
+	if saved, err = s.export(ctx, q, file); err != nil {
+		return 0, err
+	}
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return 0, err
+	}
+	return saved, errors.Join(file.Sync(), folder.Sync(), folder.Close())
+}
+
+func (s *session) export(ctx context.Context, q *queue, to io.Writer) (lines int64, err error) {
+	defer s.talk.endProgress()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stall := time.AfterFunc(callTimeout, func() { cancel(errors.New("the server has stopped sending")) })
+	defer stall.Stop()
+	body, err := s.open(ctx, http.MethodGet, queuePath(q.Name)+"/messages.jsonl", url.Values{"complete": {"true"}}, nil)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = body.Close() }()
+	whole := true
+	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
+		stall.Reset(callTimeout)
+		lines, whole = lines+int64(bytes.Count(part, []byte("\n"))), bytes.HasSuffix(part, []byte("\n"))
+		s.talk.progress(lines, q.messages(), "%s of %s saved.", number(lines), number(q.messages()))
+		return to.Write(part)
+	}), body)
+	if err == nil && !whole { // a proxy can hide that the server cut the connection
+		err = io.ErrUnexpectedEOF
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the export was cut off, and the server's log says why")
+	}
+	return lines, err
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+)
+
+// Redrive is "queues redrive".
+type Redrive struct {
+	Flags
+	Name string   `arg:"" help:"The dead-letter queue."`
+	IDs  []string `arg:"" optional:"" name:"id" help:"Only these messages, by their IDs in \"queues show\"."`
+	Filter
+	To     string        `placeholder:"QUEUE" help:"Target queue (each message's source queue)."`
+	Set    string        `placeholder:"PATH=VALUE" help:"Change one field of the JSON in all of them."`
+	Rate   uint          `placeholder:"N" help:"Maximum messages a second (no limit)."`
+	DryRun bool          `help:"Only say what would happen."`
+	First  bool          `help:"Try one, and follow it. With --yes the rest go if a receiver deletes it."`
+	Wait   time.Duration `default:"5m" placeholder:"TIME" help:"How long to follow the one that is tried (${default})."`
+	Yes    bool          `short:"y" help:"Do not ask."`
+}
+
+// Help appears below the usage.
+func (*Redrive) Help() string {
+	return "It says what would happen, and asks. Messages that arrive after that stay. The server does the work and goes on after a restart; Ctrl-C stops it.\n\n" +
+		"Example: queues redrive payments-dead --where provider=acme --first --yes"
+}
+
+// Validate refuses an empty filter. A script with an unset variable would resend every
+// message.
+func (c *Redrive) Validate(line *kong.Context) error {
+	empty := map[string]bool{"find": c.Find == "", "from": len(c.From) == 0}
+	for _, given := range line.Path {
+		if given.Flag != nil && empty[given.Flag.Name] {
+			return fmt.Errorf("--%s is empty: leave it out to resend all messages", given.Flag.Name)
+		}
+	}
+	return nil
+}
+
+// order is the request of a resend.
+type order struct {
+	Filter
+	IDs    []string          `json:"ids,omitempty"`
+	All    bool              `json:"all,omitempty"`
+	To     string            `json:"to,omitempty"`
+	Set    map[string]string `json:"set,omitempty"`
+	Rate   uint              `json:"rate,omitempty"`
+	DryRun bool              `json:"dry_run,omitempty"`
+	First  bool              `json:"first,omitempty"`
+	After  string            `json:"after,omitempty"`
+	Until  string            `json:"until,omitempty"`
+	Expect int64             `json:"expect,omitempty"`
+}
+
+// resend is a redrive in progress. Its exported fields are the JSON output.
+type resend struct {
+	*session
+	path  string
+	order order
+
+	Plan  kept[plan]  `json:"plan"`
+	Tried *kept[task] `json:"tried,omitempty"`
+	Task  *kept[task] `json:"task,omitempty"`
+	Moved int64       `json:"moved"`
+}
+
+func (c *Redrive) run(ctx context.Context, s *session) error {
+	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: order{Filter: c.Filter, IDs: c.IDs, To: c.To, Rate: c.Rate}}
+	r.order.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0
+	if path, value, ok := strings.Cut(c.Set, "="); ok {
+		r.order.Set = map[string]string{"path": path, "value": value}
+	} else if c.Set != "" {
+		return usage("--set: %q: write PATH=VALUE, such as provider=acme", c.Set)
+	}
+	if err := r.dryRun(ctx); err != nil {
+		return err
+	}
+	if s.json {
+		defer s.out.object(r)
+	}
+	r.printPlan(c.Name)
+	switch p := &r.Plan.v; {
+	case c.DryRun || p.Matched == 0:
+		return nil
+	case p.Count == 0:
+		return errors.New("none of them can be resent: name a dead-letter queue, or another target with --to")
+	}
+	return c.carryOut(ctx, r)
+}
+
+// carryOut tries one message and resends the rest, as flags and answers say.
+func (c *Redrive) carryOut(ctx context.Context, r *resend) error {
+	first, rest := c.First, c.Yes
+	if !first && !rest {
+		if !r.interactive {
+			return usage("nothing was resent: add --yes to do it, --first to try one, or --dry-run to look only")
+		}
+		answer, err := r.choose("Try one first (t), resend %s (r), or keep them (K)?", number(r.order.Expect))
+		if first, rest = answer == 't', answer == 'r'; !first && !rest {
+			return cmp.Or(err, errors.New("nothing was resent"))
+		}
+	}
+	if first {
+		if err := r.tryOne(ctx, c.Wait); err != nil || r.order.Expect == 0 {
+			return err
+		}
+	}
+	if !rest && r.interactive {
+		answer, err := r.choose("Resend the other %s (r), or keep them (K)?", number(r.order.Expect))
+		if rest = answer == 'r'; err != nil {
+			return err
+		}
+	}
+	if !rest {
+		r.story().say(plain, "%s.", count(r.order.Expect, "other stays", "others stay"))
+		return nil
+	}
+	return r.resendAll(ctx)
+}
+
+// dryRun makes the plan, and binds the order to the messages that it has seen.
+func (r *resend) dryRun(ctx context.Context) error {
+	defer r.talk.endProgress()
+	o, p := r.order, &r.Plan.v
+	for o.DryRun = true; ; o.After = p.Next {
+		if err := r.post(ctx, r.path, o, &r.Plan); err != nil {
+			return err
+		}
+		if p.Next == "" {
+			r.order.Until, r.order.Expect = p.Until, p.Count
+			return nil
+		}
+		r.looking(p.Scanned, p.Of, p.Matched)
+	}
+}
+
+func (r *resend) printPlan(name string) {
+	p, out := &r.Plan.v, r.story()
+	out.say(strong, "%s of %s in %s would be resent", number(p.Count), messages(p.Of), name)
+	for _, t := range p.Targets {
+		out.say(plain, "%s to %s.", count(t.Count, "goes", "go"), t.Queue)
+		if t.Notice.Text != "" {
+			out.say(warn, "  ! %s", r.local(t.Notice))
+		}
+	}
+	if p.Example != nil {
+		out.say(plain, "%s, the first like this:", count(p.Changed, "changes", "change"))
+		out.say(plain, "  - %s", p.Example.Before)
+		out.say(plain, "  + %s", p.Example.After)
+	}
+	r.printLeftOut(p.LeftOut)
+	r.warnOfSkipped(p.Skipped)
+}
+
+func (r *resend) printLeftOut(all []leftOut) {
+	for _, l := range all {
+		r.story().say(warn, "%s left out: %s.", count(l.Count, "is", "are"), l.Text)
+	}
+}

@@ -1,0 +1,53 @@
+package cli_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"queues/cmd/queues/server"
+	"queues/gateway/awsapi"
+)
+
+func TestCommandsChooseTheRegionAsTheAWSCLIDoes(t *testing.T) {
+	w := newWorld(t, server.Config{})
+	config := filepath.Join(t.TempDir(), "config")
+	w.must(os.WriteFile(config, []byte("[default]\nregion = eu-west-1\n[profile shop]\nregion = eu-west-2\n"), 0o600))
+	w.run(typed(""), "ls").ends(0, "--region us-east-1 ")
+	// Each setting overrides those before it.
+	for _, step := range []struct{ variable, value, want string }{
+		{variable: "AWS_CONFIG_FILE", value: config, want: "eu-west-1"},
+		{variable: "AWS_PROFILE", value: "shop", want: "eu-west-2"},
+		{variable: "AWS_DEFAULT_REGION", value: "eu-west-3", want: "eu-west-3"},
+		{variable: "AWS_REGION", value: "eu-north-1", want: "eu-north-1"},
+		{variable: "QUEUES_REGION", value: "eu-south-1", want: "eu-south-1"},
+	} {
+		t.Setenv(step.variable, step.value)
+		w.run(typed(""), "ls").ends(0, "--region "+step.want)
+	}
+}
+
+func TestMissingProfileIsNamed(t *testing.T) {
+	t.Setenv("AWS_PROFILE", "gone")
+	w := newWorld(t, server.Config{})
+	w.run(typed(""), "ls").ends(2, `AWS profile "gone"`)
+	w.run(typed(""), "ls --region us-east-1").ends(0)
+}
+
+func TestNoTwinIsCreatedInSilence(t *testing.T) {
+	t.Parallel()
+	const hint = "There are queues with --region us-east-1"
+	w := newWorld(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	file := filepath.Join(t.TempDir(), "queues.yaml")
+	w.must(os.WriteFile(file, []byte("queues: {jobs: {}}"), 0o600))
+	w.run(piped(""), "plan --region eu-west-1", file).ends(0, hint)
+	w.function(h, "jobs --region eu-west-1").says("There is no queue jobs in eu-west-1").stop(hint)
+	w.function(h, "jobs --region eu-west-1 --create").says("Region eu-west-1.").stop("Created the queue jobs in eu-west-1.", hint)
+}
+
+func TestElasticMQHasOneRegionForCommandsToo(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, server.Config{Like: awsapi.ElasticMQ}, "jobs")
+	w.run(piped(""), "show jobs --region eu-west-1").ends(0, "arn:aws:sqs:elasticmq:")
+}

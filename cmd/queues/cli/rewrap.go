@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// Rewrap is "queues rewrap".
+type Rewrap struct{ Flags }
+
+// Help appears below the usage.
+func (*Rewrap) Help() string {
+	return "Run it after \"queues encryption rotate\", once every node has the new key file. It changes no message, and is safe to interrupt and to repeat."
+}
+
+type rewrapped struct {
+	Keys []struct {
+		Name              string
+		Newest, Rewrapped int64
+		Unneeded          []int
+	}
+	Problems []string
+}
+
+func (*Rewrap) run(ctx context.Context, s *session) error {
+	var got kept[rewrapped]
+	if err := s.send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
+		return err
+	}
+	if s.json {
+		s.out.object(got)
+	} else {
+		got.v.print(s)
+	}
+	if len(got.v.Problems) > 0 {
+		return errors.New("some data keys were not rewrapped: " + escape(strings.Join(got.v.Problems, " ")))
+	}
+	return nil
+}
+
+func (r *rewrapped) print(s *session) {
+	removable := false
+	for _, k := range r.Keys {
+		s.out.say(plain, "%s: the newest version is %s. Data keys rewrapped: %s.", k.Name, number(k.Newest), number(k.Rewrapped))
+		var versions []string
+		for _, v := range k.Unneeded {
+			versions = append(versions, strconv.Itoa(v))
+		}
+		if versions != nil {
+			s.out.say(plain, "  Versions that the store no longer needs: %s", strings.Join(versions, ", "))
+			removable = true
+		}
+	}
+	if removable {
+		s.out.say(plain, "You can remove those versions from the key file. Earlier backups still need them: keep a copy of the file as long as you keep those.")
+	}
+}

@@ -1,0 +1,189 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// The limits of SendMessageBatch.
+const (
+	maxBatch = 10
+	maxBytes = 1 << 20
+)
+
+// Send is "queues send".
+type Send struct {
+	Flags
+	Name      string            `arg:"" help:"The queue."`
+	Body      *string           `arg:"" optional:"" help:"The message. Without it, standard input is sent as it is."`
+	Lines     bool              `xor:"dedup,binary" help:"Send each line of standard input as a message, and skip empty ones."`
+	Binary    bool              `xor:"binary" help:"Allow a body that is not text. One over 1 MiB may always be."`
+	Attribute map[string]string `short:"a" mapsep:"none" placeholder:"NAME=VALUE" help:"A message attribute of type String. Can be repeated."`
+	Delay     *int              `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
+	Group     string            `placeholder:"ID" help:"Message group. FIFO queues need one."`
+	Dedup     string            `xor:"dedup" placeholder:"ID" help:"Deduplication id. FIFO queues need one, unless they deduplicate by content."`
+}
+
+type newMessage struct {
+	Body       string      `json:"body"`
+	Attributes []attribute `json:"attributes,omitempty"`
+	Delay      *int        `json:"delay,omitempty"`
+	Group      string      `json:"group,omitempty"`
+	Dedup      string      `json:"dedup,omitempty"`
+	// line is its place in the input.
+	line int
+}
+
+type sendResult struct {
+	ID        string
+	MessageID string `json:"message_id"`
+	Duplicate bool
+	Error     *refusedError
+}
+
+// sender gathers messages into batches.
+type sender struct {
+	*session
+	*Send
+	batch []newMessage
+	bytes int
+	sent  int64
+	// done is the last line that the server has answered for.
+	done int
+}
+
+func (c *Send) run(ctx context.Context, s *session) error {
+	out := &sender{session: s, Send: c}
+	var in io.Reader = s.in
+	switch {
+	case c.Body != nil && c.Lines:
+		return usage("--lines reads standard input: leave out the body")
+	case c.Body != nil:
+		in = strings.NewReader(*c.Body)
+	case s.interactive:
+		s.talk.say(soft, "Type what to send. Ctrl-D ends it.")
+	}
+	if c.Lines {
+		if err := out.sendLines(ctx); err != nil {
+			return fmt.Errorf("stopped after line %d, with %s sent: %w", out.done, messages(out.sent), err)
+		}
+		if s.talk.endProgress(); !s.json {
+			s.out.say(plain, "Sent %s to %s.", messages(out.sent), c.Name)
+		}
+		return nil
+	}
+	body, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
+	switch {
+	case err != nil:
+		return err
+	case len(body) <= maxBytes && c.Binary:
+		return out.stream(ctx, bytes.NewReader(body), int64(len(body)))
+	case len(body) > maxBytes && c.Body != nil:
+		return out.stream(ctx, strings.NewReader(*c.Body), int64(len(*c.Body)))
+	case len(body) > maxBytes:
+		return out.stream(ctx, io.MultiReader(bytes.NewReader(body), in), s.inBytes)
+	}
+	return cmp.Or(out.add(ctx, body, 1), out.flush(ctx))
+}
+
+func (s *sender) sendLines(ctx context.Context) error {
+	in := bufio.NewReaderSize(s.in, maxBytes+len("\r\n"))
+	var read int64
+	for n := 1; s.out.err == nil; n++ {
+		// Lines of a slow writer do not wait for a batch to fill.
+		if ahead, _ := in.Peek(in.Buffered()); bytes.IndexByte(ahead, '\n') < 0 {
+			if err := s.flush(ctx); err != nil {
+				return err
+			}
+		}
+		line, end := in.ReadSlice('\n')
+		if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, bufio.ErrBufferFull) { // add refuses a line that long
+			return end
+		}
+		if body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); len(body) > 0 {
+			if err := s.add(ctx, body, n); err != nil {
+				return err
+			}
+		}
+		if end != nil {
+			return s.flush(ctx)
+		}
+		if read += int64(len(line)); !s.interactive && (!s.json || s.out.width == 0) {
+			s.talk.progress(read, s.inBytes, "%s sent", number(s.sent))
+		}
+	}
+	return s.out.err
+}
+
+// add appends a message to the batch, flushing first if it does not fit.
+func (s *sender) add(ctx context.Context, body []byte, line int) error {
+	m, size := newMessage{Body: string(body), Delay: s.Delay, Group: s.Group, Dedup: s.Dedup, line: line}, len(body)
+	for _, name := range slices.Sorted(maps.Keys(s.Attribute)) {
+		a := attribute{name, "String", s.Attribute[name]}
+		m.Attributes, size = append(m.Attributes, a), size+len(a.Name+a.Type+a.Value)
+	}
+	switch {
+	case size > maxBytes:
+		return cmp.Or(s.flush(ctx), errors.New("a message can have 1 MiB at most"))
+	case !utf8.Valid(body): // JSON would replace such bytes silently
+		return cmp.Or(s.flush(ctx), errors.New("a message must be text in UTF-8: send other data as base64, or with --binary"))
+	case len(s.batch) == maxBatch || s.bytes+size > maxBytes:
+		if err := s.flush(ctx); err != nil {
+			return err
+		}
+	}
+	s.batch, s.bytes = append(s.batch, m), s.bytes+size
+	return nil
+}
+
+// flush sends the batch, and returns the first error of its messages.
+func (s *sender) flush(ctx context.Context) (refused error) {
+	if len(s.batch) == 0 {
+		return nil
+	}
+	var answer struct{ Results []kept[sendResult] }
+	if err := s.post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &answer); err != nil {
+		return err
+	}
+	if len(answer.Results) != len(s.batch) {
+		return fmt.Errorf("the server answered for %d of %d messages", len(answer.Results), len(s.batch))
+	}
+	for i, r := range answer.Results {
+		s.done = s.batch[i].line
+		s.report(r)
+		if r.v.Error != nil && refused == nil {
+			refused = r.v.Error
+		}
+	}
+	s.batch, s.bytes = s.batch[:0], 0
+	return refused
+}
+
+func (s *sender) report(r kept[sendResult]) {
+	if s.json {
+		s.out.object(r)
+	}
+	what := "The message"
+	if s.Lines {
+		what = fmt.Sprint("Line ", s.done)
+	}
+	switch {
+	case r.v.Error != nil:
+		s.talk.say(dead, "%s was refused.", what)
+	case r.v.Duplicate:
+		s.talk.say(warn, "%s is a duplicate, and was not stored again.", what)
+	default:
+		if s.sent++; !s.json && !s.Lines {
+			s.out.say(plain, "Sent to %s: ID %s, MessageId %s.", s.Name, r.v.ID, r.v.MessageID)
+		}
+	}
+}

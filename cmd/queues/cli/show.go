@@ -1,0 +1,227 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Filter chooses messages.
+type Filter struct {
+	Find  string   `json:"find,omitempty" placeholder:"TEXT" help:"Only messages with this in their body, attributes or ids."`
+	Where []string `json:"where,omitempty" sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, or attribute:NAME=VALUE. Can be repeated."`
+	From  []string `json:"from,omitempty" placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
+}
+
+func (f *Filter) query() url.Values {
+	return url.Values{"find": {f.Find}, "where": f.Where, "from": f.From}
+}
+
+// Show is "queues show".
+type Show struct {
+	Flags
+	Name string `arg:"" help:"The queue."`
+	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
+	Filter
+	State  string `enum:",waiting,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are waiting, in-flight or delayed."`
+	Newest bool   `help:"List the newest messages, not the oldest."`
+	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
+}
+
+func (c *Show) run(ctx context.Context, s *session) error {
+	var at server
+	if err := s.get(ctx, "/server", nil, &at); err != nil {
+		return err
+	}
+	s.now = func() time.Time { return at.Now }
+	s.talk.say(dead, "%s", s.local(at.Trouble))
+	if c.ID != "" {
+		return c.showMessage(ctx, s)
+	}
+	var view struct {
+		Queue    kept[queue]     `json:"queue"`
+		Shared   *kept[shared]   `json:"shared,omitempty"`
+		Messages []kept[message] `json:"messages"`
+		Skipped  int64           `json:"skipped,omitempty"`
+	}
+	if err := s.get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
+		return err
+	}
+	q, query := &view.Queue.v, c.query()
+	query.Set("state", strings.ReplaceAll(c.State, "-", "_"))
+	if q.IsDead && q.Can.Bodies {
+		if err := s.get(ctx, queuePath(c.Name)+"/shared", query, &view.Shared); err != nil {
+			return err
+		}
+	}
+	if c.Newest {
+		query.Set("order", "newest")
+	}
+	var err error
+	if view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*message) bool { return true }); err != nil {
+		return err
+	}
+	defer s.warnOfSkipped(view.Skipped)
+	if s.json {
+		s.out.object(view)
+		return nil
+	}
+	s.printQueue(q)
+	s.printCallers(q)
+	if view.Shared != nil {
+		s.printShared(&view.Shared.v)
+	}
+	if c.Limit > 0 {
+		s.printMessages(q, view.Messages)
+	}
+	return nil
+}
+
+// search pages through the server's results until it has limit messages. It also returns
+// how many bodies the server could not search.
+func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*message) bool) (found []kept[message], skipped int64, err error) {
+	defer s.talk.endProgress()
+	found = []kept[message]{}
+	for scanned := int64(0); len(found) < limit; {
+		var step struct {
+			Messages             []kept[message]
+			Scanned, Skipped, Of int64
+			Next                 string
+		}
+		query.Set("limit", strconv.Itoa(min(limit-len(found), maxPage)))
+		if err := s.get(ctx, queuePath(name)+"/messages", query, &step); err != nil {
+			return nil, 0, err
+		}
+		skipped += step.Skipped
+		for _, m := range step.Messages {
+			if wanted(&m.v) {
+				found = append(found, m)
+			}
+		}
+		if step.Next == "" {
+			break
+		}
+		query.Set("after", step.Next)
+		scanned += step.Scanned
+		s.looking(scanned, step.Of, int64(len(found)))
+	}
+	return found, skipped, nil
+}
+
+// warnOfSkipped says that a search may have missed messages, if it has skipped any.
+func (s *session) warnOfSkipped(n int64) {
+	if n > 0 {
+		s.story().say(warn, "%s not searched: over 1 MiB, binary, or not decrypted.", count(n, "body was", "bodies were"))
+	}
+}
+
+func (s *session) looking(done, of, found int64) {
+	s.talk.progress(done, of, "Looking through %s. %s done, %s found.", messages(of), number(done), number(found))
+}
+
+func (s *session) printQueue(q *queue) {
+	s.out.say(strong, "%s", q.Name)
+	if q.Notice.Text != "" {
+		s.out.say(warn, "! %s", s.local(q.Notice))
+	}
+	for _, d := range q.Declared.Differences {
+		s.out.say(warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), q.Declared.Owner, cmp.Or(d.File, "none"))
+	}
+	if q.OnHold {
+		s.out.say(plain, "It is on hold: receives get nothing.")
+	}
+	s.out.gap()
+	s.out.table(flowColumns, []row{{cells: s.flow(q)}})
+	to := q.DeadLetters
+	if q.Returned > 0 {
+		s.out.say(warn, "%s a minute came back.", number(q.Returned))
+	}
+	if q.Died > 0 {
+		s.out.say(dead, "%s a minute became dead letters.", number(q.Died))
+	}
+	target := ""
+	if to.Missing {
+		target = to.Queue + ", which does not exist"
+	} else if to.Queue != "" {
+		target = fmt.Sprintf("%s after %s; it has %s", to.Queue, count(to.MaxReceives, "receive", "receives"), number(to.Count))
+	}
+	var consumers []string
+	for _, c := range q.Consumers {
+		consumers = append(consumers, c.title()+", "+stateWords(c.State, c.Reason))
+	}
+	s.out.gap()
+	s.out.facts(
+		cells("URL", q.URL),
+		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
+		cells("Encrypted by", q.EncryptedBy),
+		cells("Declared in", strings.TrimSuffix(q.Declared.Owner+": "+strings.Join(q.Declared.Settings, ", "), ": ")),
+		cells("Consumed by", strings.Join(consumers, "; ")),
+		cells("Dead letters to", target),
+		cells("Dead letters from", strings.Join(q.Sources, ", ")),
+		cells("First expires", s.clock(q.FirstExpires)),
+	)
+}
+
+func (s *session) printCallers(q *queue) {
+	var rows []row
+	for _, c := range q.Callers {
+		rows = append(rows, cells(cmp.Or(c.Name, none), c.Address, number(c.Sends), number(c.Receives), number(c.Deletes), s.clock(c.Last)))
+	}
+	if rows != nil {
+		s.out.gap()
+		s.out.table([]column{
+			{over: "Callers", head: "of this node"},
+			{head: "Address", spare: 1},
+			{over: "Sent", head: "a min", right: true},
+			{over: "Received", head: "a min", right: true},
+			{over: "Deleted", head: "a min", right: true},
+			{head: "Last call", spare: 2},
+		}, rows)
+	}
+}
+
+// printShared writes what dead letters have in common as the flags that choose them.
+func (s *session) printShared(all *shared) {
+	var rows []row
+	for _, f := range all.Fields {
+		for _, v := range f.Values[:min(len(f.Values), 2)] {
+			flag := "--where " + quote(f.Path+"="+v.Value)
+			if f.Kind == "source" {
+				flag = "--from " + quote(v.Value)
+			}
+			rows = append(rows, cells(number(v.Count), flag))
+		}
+	}
+	if rows != nil {
+		s.out.gap()
+		s.out.table([]column{{head: "Of " + number(all.Sampled), right: true}, {head: "What they share"}}, rows)
+	}
+}
+
+func (s *session) printMessages(q *queue, list []kept[message]) {
+	s.out.gap()
+	var rows []row
+	common := commonParts(list)
+	for _, m := range list {
+		rows = append(rows, cells(m.v.ID, s.clock(m.v.Sent), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), m.v.line(common)))
+	}
+	switch {
+	case rows == nil && q.messages() == 0:
+		s.out.say(plain, `No messages. "queues tail %s" shows them as they are sent.`, q.Name)
+	case rows == nil:
+		s.out.say(plain, "No message matches.")
+	default:
+		if len(common) > 0 {
+			s.out.say(soft, "All %d below have %s", len(rows), strings.Join(common, ", "))
+		}
+		s.out.table([]column{{head: "ID"}, {head: "Sent", spare: 1}, {head: "State"}, {head: "Receives", right: true, spare: 2}, {head: "Body", text: true}}, rows)
+		s.out.say(soft, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.messages(), int64(len(rows)))), q.Name)
+		if !q.Can.Bodies {
+			s.out.say(soft, "Bodies need queue:Peek.")
+		}
+	}
+}

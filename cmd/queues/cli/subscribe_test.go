@@ -1,0 +1,47 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/server"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/push/verify"
+)
+
+func TestLifeOfASubscription(t *testing.T) {
+	t.Parallel()
+	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
+	w.run(typed(""), "pause jobs").ends(1, "jobs has no subscription or function")
+	w.run(typed(""), "subscribe jobs --batch-window 0 -H X-Key:1 --to "+h.URL).ends(0, "whsec_")
+	w.run(typed(""), "subscribe jobs --to "+h.URL).ends(1, "--update")
+	var changed struct{ Secret string }
+	w.run(piped(""), "subscribe jobs --update --retry-delay 1m --new-secret").ends(0).decode(&changed)
+
+	p := w.run(typed(""), "test jobs")
+	c := h.next()
+	if _, err := verify.Push(c.Request, changed.Secret, verify.DefaultMaxBytes); err != nil || c.Header.Get("X-Key") != "1" {
+		t.Errorf("got %v with %v", err, c.Header)
+	}
+	c.answer(204, "")
+	p.ends(0, "→ 204")
+	p = w.run(typed(""), "test jobs subscription")
+	h.next().answer(404, "")
+	p.ends(1, "the test failed")
+
+	w.run(typed(""), "pause jobs").ends(0, "Paused the subscription")
+	w.sendAll("jobs", "a", "b")
+	w.run(typed(""), "show jobs").ends(0, "the subscription to "+h.URL+", paused")
+	w.run(typed(""), "resume jobs").ends(0, "Resumed")
+	h.next().answer(500, "")
+	gatewaytest.WaitFor(t, "the delivery", func() bool {
+		row := w.run(piped(""), "consumers").ends(0).out.String()
+		return strings.Contains(row, `"retried":2`) && strings.Contains(row, `"busy":0`)
+	})
+	w.run(typed(""), "consumers").ends(0).goldenWithout("consumers", `127\.0\.0\.1:\d+`)
+	w.run(typed(""), "consumers jobs").ends(0).goldenWithout("consumer", `127\.0\.0\.1:\d+`)
+
+	w.run(typed(""), "unsubscribe jobs").ends(0, "Its messages stay")
+	w.run(typed(""), "unsubscribe jobs").ends(1)
+	w.wantLeft("jobs", "a:1 b:1")
+}

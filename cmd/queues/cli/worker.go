@@ -1,0 +1,265 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"queues/engine/consumer"
+	"queues/gateway/admin/relay"
+)
+
+// leaveTimeout bounds each of the last calls to the server.
+const leaveTimeout = 5 * time.Second
+
+// Seconds is a flag such as 30, 30s or 5m.
+type Seconds int
+
+// UnmarshalText takes whole seconds only, as the server does.
+func (s *Seconds) UnmarshalText(text []byte) error {
+	n, err := strconv.Atoi(string(text))
+	if d, wrong := time.ParseDuration(string(text)); wrong == nil && d%time.Second == 0 {
+		n, err = int(d/time.Second), nil
+	}
+	if *s = Seconds(n); err != nil || n < 0 {
+		return errors.New("write whole seconds, such as 30s or 5m")
+	}
+	return nil
+}
+
+// Work are the flags that listen and function share.
+type Work struct {
+	Create      bool          `help:"Create the queue with default settings if it is missing, instead of waiting for it."`
+	BatchSize   *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
+	BatchWindow *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
+	Timeout     *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
+	Grace       time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may keep running after Ctrl-C before it is released (${default})."`
+	Bodies      bool          `short:"v" help:"Show the messages of each batch."`
+}
+
+func (f *Work) options(retryDelay *Seconds) relay.Options {
+	return relay.Options{BatchSize: f.BatchSize, BatchWindow: (*int)(f.BatchWindow), Timeout: (*int)(f.Timeout), RetryDelay: (*int)(retryDelay)}
+}
+
+// worker takes batches from the server, hands them to targets here, and reports back.
+type worker struct {
+	api    *client
+	feed   *feed
+	path   string
+	wish   relay.Join
+	grace  time.Duration
+	create bool
+	// joined is the server's first answer.
+	joined relay.Joined
+}
+
+// startWorker joins the server, waiting until it is reachable.
+func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish relay.Join) (*worker, error) {
+	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace, create: flags.Create}
+	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
+	if codeOf(err) == "invalid" {
+		err = usage("%s", escape(err.Error()))
+	}
+	return w, err
+}
+
+// join registers the worker or sends its heartbeat. With --create it creates a missing queue
+// on every call, because "queues dev" loses its queues when it restarts.
+func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
+	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
+	missing := codeOf(err) == "queue_not_found"
+	wasFunction := w.joined.Queue != "" && !w.joined.Temporary
+	if wasFunction && (j.Temporary || missing) { // do not fall back to an unrelated queue of the same name
+		return j, fmt.Errorf("the server no longer has the function %s", w.wish.Name)
+	}
+	if !w.create || !lacksOwnQueue(err) {
+		return j, err
+	}
+	if err := w.createQueue(ctx); err != nil {
+		return j, err
+	}
+	err = w.api.send(ctx, http.MethodPut, w.path, w.wish, &j)
+	return j, err
+}
+
+// createQueue creates the queue with default settings, unless somebody else just did.
+func (w *worker) createQueue(ctx context.Context) error {
+	err := w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{})
+	if codeOf(err) == "queue_exists" {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	at := w.api.describe(ctx)
+	w.feed.say(plain, "Created the queue %s in %s.", w.wish.Name, at.Region)
+	w.feed.say(warn, "%s", at.elsewhere())
+	return nil
+}
+
+// lacksOwnQueue reports whether the queue that the command names is missing.
+func lacksOwnQueue(err error) bool {
+	return codeOf(err) == "queue_not_found" || codeOf(err) == relay.CodeQueueDeleted
+}
+
+// withRetry repeats a call through restarts of the server, and until the queue exists.
+func (w *worker) withRetry(ctx context.Context, call func() error) error {
+	err := call()
+	for wait := firstRetry; ctx.Err() == nil; wait = min(2*wait, lastRetry) {
+		switch code := codeOf(err); {
+		case lacksOwnQueue(err):
+			w.feed.missesQueue(func() string { return w.waitingText(ctx) })
+		case code == relay.CodeNoQueueYet, code == "queue_deleted_recently":
+			w.feed.missesQueue(func() string { return err.Error() + " Waiting." })
+		case isTemporary(err), statusOf(err) == http.StatusInternalServerError:
+			w.feed.reached(err)
+		case code != relay.CodeNoWorker:
+			return err
+		}
+		pause(ctx, wait)
+		if _, err = w.join(ctx); err == nil {
+			w.feed.reached(nil)
+			err = call()
+		}
+	}
+	return err
+}
+
+// waitingText says where the queue is missing, and where else it may be.
+func (w *worker) waitingText(ctx context.Context) string {
+	at := w.api.describe(ctx)
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.wish.Name, at.Region, at.elsewhere())
+	return strings.TrimSpace(text)
+}
+
+// run gives each target one batch at a time, until ctx ends or the server refuses.
+func (w *worker) run(ctx context.Context, targets []consumer.Target) error {
+	defer w.leave(ctx)
+	taking, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	working, cut := outlive(taking, w.grace)
+	var heart, lanes sync.WaitGroup
+	w.feed.state(w.joined)
+	heart.Go(func() { fail(w.beat(working)) })
+	for _, t := range targets {
+		lanes.Go(func() {
+			for taking.Err() == nil {
+				if err := w.step(taking, working, t); err != nil {
+					fail(err)
+				}
+			}
+		})
+	}
+	lanes.Wait()
+	cut()
+	heart.Wait()
+	return unlessStopped(ctx, context.Cause(taking))
+}
+
+// unlessStopped drops an error after Ctrl-C, which is the usual end.
+func unlessStopped(ctx context.Context, err error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil
+	}
+	return err
+}
+
+// outlive returns a context that ends some time after its parent.
+func outlive(parent context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	forget := context.AfterFunc(parent, func() { pause(ctx, by); cancel() })
+	return ctx, func() { forget(); cancel() }
+}
+
+func (w *worker) beat(ctx context.Context) error {
+	for pause(ctx, relay.Heartbeat) {
+		var j relay.Joined
+		if err := w.withRetry(ctx, func() (err error) { j, err = w.join(ctx); return err }); err != nil {
+			return err
+		}
+		w.feed.state(j)
+	}
+	return nil
+}
+
+// step waits until the target is ready, then fetches, delivers and answers one batch.
+func (w *worker) step(taking, working context.Context, t consumer.Target) error {
+	slot, err := t.Reserve(taking)
+	if err != nil {
+		return err
+	}
+	var packed relay.Batch
+	err = w.withRetry(taking, func() error {
+		return w.api.call(taking, http.MethodPost, w.path+"/next", url.Values{"wait": {"25"}}, nil, &packed)
+	})
+	if err != nil || len(packed.Messages) == 0 {
+		slot.Cancel()
+		return err
+	}
+	batch := packed.Unpack(time.Now())
+	result := slot.Deliver(working, batch)
+	if result.Kind != consumer.Answered && working.Err() != nil {
+		return working.Err() // leave gives it back
+	}
+	line := lineOf(batch, result, packed.MaxReceives)
+	if line.Settled, err = w.answer(working, batch, result); err != nil {
+		w.feed.say(warn, "The server did not take the answer for %s, which may come again.", messages(line.Messages))
+		return err
+	}
+	return w.feed.delivered(line, batch)
+}
+
+// answer reports a result. If the server no longer knows the batch, it deletes the finished
+// messages by handle. The others become visible when their claim expires.
+func (w *worker) answer(ctx context.Context, b consumer.Batch, r consumer.Result) (s relay.Settled, err error) {
+	ctx, cancel := outlive(ctx, leaveTimeout)
+	defer cancel()
+	answer := relay.AnswerOf(b, r)
+	post := func() error { return w.api.send(ctx, http.MethodPost, w.path+"/answer", answer, &s) }
+	if err = w.withRetry(ctx, post); codeOf(err) != relay.CodeNoBatch {
+		return s, err
+	}
+	if answer.Handles = relay.Done(b, r); answer.Handles == nil {
+		return s, nil
+	}
+	err = w.withRetry(ctx, post)
+	return s, err
+}
+
+// leave removes the worker from the server and releases its unanswered batches.
+func (w *worker) leave(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+	defer cancel()
+	var s relay.Settled
+	if err := w.api.call(ctx, http.MethodDelete, w.path, nil, nil, &s); err != nil {
+		w.feed.say(warn, "Could not notify the server. Messages in flight become visible after their timeout.")
+	} else if s.GivenBack > 0 {
+		w.feed.say(plain, "Gave back %s.", messages(s.GivenBack))
+	}
+}
+
+// greet prints the queue that the command consumes, and its other consumers.
+func (w *worker) greet(ctx context.Context, doing string) {
+	var q queue
+	waiting := ""
+	if w.api.get(ctx, queuePath(w.joined.Queue), nil, &q) == nil { // without it the greeting is only shorter
+		waiting = number(q.Waiting) + " waiting, "
+	}
+	w.feed.say(strong, "%s: %s%s", w.joined.Queue, waiting, doing)
+	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(int64(w.joined.Timeout)))
+	if q.OnHold {
+		w.feed.say(warn, "The queue is on hold: nothing is delivered.")
+	}
+	for _, c := range q.Consumers {
+		if c.Name != w.joined.Consumer && c.State != string(consumer.Paused) {
+			w.feed.say(warn, "It shares the messages with %s.", c.title())
+		}
+	}
+}

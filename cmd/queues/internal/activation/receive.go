@@ -1,0 +1,116 @@
+package activation
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Ports holds a server's listening sockets. Absent ones are nil.
+type Ports struct {
+	API, Admin net.Listener
+	// Functions are the ports of the Lambda Runtime API.
+	Functions []net.Listener
+	// Stay is true when somebody else keeps them open too, as systemd does.
+	Stay bool
+}
+
+// adminName is the name of the admin port's socket. Of the sockets without a known
+// name, the first is the API port and the second the admin port.
+const adminName = "admin"
+
+// functionName is the name of each socket of a function.
+const functionName = "lambda"
+
+// firstSocket is the number of the first socket that systemd passes on.
+const firstSocket = 3
+
+// The environment variables that describe the sockets.
+const (
+	pidVariable   = "LISTEN_PID"
+	countVariable = "LISTEN_FDS"
+	namesVariable = "LISTEN_FDNAMES"
+	// ownVariable carries state across the server's own exec: the PID, Stay, and the
+	// descriptors, API port first. A function's descriptor has a ":name" suffix.
+	// systemd's fixed numbers cannot be used, because the running server may occupy them.
+	ownVariable = "_QUEUES_PORTS"
+)
+
+// Receive returns the inherited ports and unsets their variables. Call it only once.
+func Receive() (Ports, error) {
+	var numbers []int
+	var names []string
+	pid := strconv.Itoa(os.Getpid())
+	stay := false
+	if own := strings.Fields(os.Getenv(ownVariable)); len(own) > 2 && own[0] == pid {
+		stay = own[1] == strconv.FormatBool(true)
+		for _, text := range own[2:] {
+			text, name, _ := strings.Cut(text, ":")
+			number, err := strconv.Atoi(text)
+			if err != nil {
+				return Ports{}, fmt.Errorf("%s: %w", ownVariable, err)
+			}
+			numbers, names = append(numbers, number), append(names, name)
+		}
+	} else if os.Getenv(pidVariable) == pid {
+		count, err := strconv.Atoi(os.Getenv(countVariable))
+		if err != nil {
+			return Ports{}, fmt.Errorf("%s: %w", countVariable, err)
+		}
+		for i := range count {
+			numbers = append(numbers, firstSocket+i)
+		}
+		names, stay = strings.Split(os.Getenv(namesVariable), ":"), count > 0
+	}
+	var errs []error
+	for _, name := range []string{ownVariable, pidVariable, countVariable, namesVariable} {
+		errs = append(errs, os.Unsetenv(name))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return Ports{}, err
+	}
+	p, err := assign(numbers, names)
+	p.Stay = stay
+	return p, err
+}
+
+// assign converts descriptors to listeners and assigns their roles.
+func assign(numbers []int, names []string) (Ports, error) {
+	var p Ports
+	for i, number := range numbers {
+		l, err := listener(number)
+		if err != nil {
+			return p, err
+		}
+		switch isAdmin := i < len(names) && names[i] == adminName; {
+		case i < len(names) && names[i] == functionName:
+			p.Functions = append(p.Functions, l)
+		case !isAdmin && p.API == nil:
+			p.API = l
+		case p.Admin == nil:
+			p.Admin = l
+		default:
+			return p, fmt.Errorf("%d sockets were passed on: there may be one for the API port and one with the name %q", len(numbers), adminName)
+		}
+	}
+	return p, nil
+}
+
+// listener makes a listener of a socket.
+func listener(number int) (net.Listener, error) {
+	listens, err := unix.GetsockoptInt(number, unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
+	if err != nil {
+		return nil, fmt.Errorf("file %d was passed on as a port but is not a socket: %w", number, err)
+	}
+	if listens == 0 {
+		return nil, fmt.Errorf("file %d was passed on as a port and does not listen: a socket of systemd needs ListenStream= and Accept=no", number)
+	}
+	file := os.NewFile(uintptr(number), "port")
+	l, err := net.FileListener(file)
+	return l, errors.Join(err, file.Close()) // the listener has a copy
+}

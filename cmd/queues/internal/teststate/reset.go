@@ -1,0 +1,164 @@
+package teststate
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+
+	"queues/compat/queuefile/reconcile"
+	"queues/engine"
+	"queues/engine/auth/handlekey"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/engine/store/encryption"
+	"queues/engine/store/sqlite"
+	"queues/engine/testbench/history"
+	"queues/gateway/admin/api"
+)
+
+// State is all that a test can leave behind in a server.
+type State struct {
+	History *history.Store
+	// Embedded is nil over PostgreSQL, where there are no snapshots.
+	Embedded      *sqlite.Store
+	Encrypted     *encryption.Store
+	Wakeups       *engine.Wakeups
+	Consumers     *consumer.Registry
+	Subscriptions *subscription.Service
+	// File is nil without a queues file.
+	File *reconcile.Follower
+
+	// changing orders resets and restores.
+	changing sync.Mutex
+	shelf    shelf
+}
+
+// scope chooses queues. An empty part matches all.
+type scope engine.QueueName
+
+func (s scope) has(n engine.QueueName) bool {
+	return (s.Account == "" || s.Account == n.Account) && (s.Region == "" || s.Region == n.Region) && (s.Name == "" || s.Name == n.Name)
+}
+
+// Reset deletes the queues that match the non-empty parts of a name, or only empties them.
+// Those of the queues file are there afterwards in either case.
+func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues bool) error {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	ctx, cancel := engine.SeeThrough(ctx)
+	defer cancel()
+	defer s.prompt()
+	r := reset{scope: scope(name), keep: keepQueues}
+	if s.File != nil && !keepQueues {
+		r.file, r.applyFile = s.File, name.Account == "" || name.Account == s.File.Source.Home.Account
+	}
+	err := s.History.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
+	if err == nil && s.Embedded != nil {
+		err = s.Embedded.EndCooldowns(ctx, r.has)
+	}
+	if err == nil && r.applyFile {
+		err = s.applyFile()
+	}
+	if err != nil {
+		return err
+	}
+	return s.resumeConsumers(ctx, r)
+}
+
+// resumeConsumers keeps the failures and pauses of one test from stopping deliveries in
+// the next. A kept queue keeps its pause: its endpoint may be from a stranger's snapshot.
+func (s *State) resumeConsumers(ctx context.Context, r reset) error {
+	for _, c := range s.Consumers.List() {
+		if r.has(c.Queue) && (c.State == consumer.Failing || c.State == consumer.Paused && !r.keep) {
+			if err := s.Consumers.Resume(ctx, c.ID); err != nil && !errors.Is(err, consumer.ErrNotFound) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// reset is one call of Reset.
+type reset struct {
+	scope
+	keep      bool
+	file      *reconcile.Follower
+	applyFile bool
+}
+
+func (r *reset) run(ctx context.Context, store engine.Store) (done []engine.QueueID, err error) {
+	all, err := store.Stats(ctx, engine.StatsParams{})
+	for _, q := range all.Queues {
+		if !r.has(q.Queue.Name) {
+			continue
+		}
+		if err := r.clear(ctx, store, q.Queue); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
+			return done, err
+		}
+		done = append(done, q.Queue.ID)
+	}
+	return done, err
+}
+
+func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) error {
+	keep := r.keep
+	if r.file != nil {
+		declared, wholly, err := r.file.Covers(ctx, q)
+		if err != nil {
+			return err
+		}
+		keep, r.applyFile = wholly, r.applyFile || declared
+	}
+	if !keep {
+		return store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID})
+	}
+	tasks, err := store.ListMoves(ctx, engine.ListMovesParams{Source: q.ID, Limit: 1})
+	if len(tasks) > 0 && tasks[0].Status == engine.MoveRunning {
+		if _, err = store.CancelMove(ctx, engine.CancelMoveParams{Source: q.ID, Task: tasks[0].ID}); err == nil {
+			_, err = store.Move(ctx) // its last step, so that the next test can start one
+		}
+	}
+	if err != nil && engine.ErrorCode(err) != engine.MoveEnded {
+		return err
+	}
+	if err := store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		return err
+	}
+	return resetNotices(ctx, store, q)
+}
+
+// resetNotices ends the notice of expired messages, and forgets the other dismissals.
+func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) error {
+	stats, err := store.Stats(ctx, engine.StatsParams{Queue: q.ID})
+	if err != nil {
+		return err
+	}
+	clean := engine.Dismissed{Expired: stats.Queues[0].Totals.Expired}
+	if q.Dismissed == clean {
+		return nil
+	}
+	_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
+		q.Dismissed = clean
+		return nil
+	}})
+	return err
+}
+
+// prompt tells the background work of changes that did not pass through the engine.
+func (s *State) prompt() {
+	for _, work := range []engine.Work{engine.Sweeping, engine.Moving, engine.Resuming} {
+		s.Wakeups.Prompt(work)
+	}
+	s.Wakeups.Tell(engine.QueueChanges)
+	s.Wakeups.Tell(subscription.News())
+	s.Wakeups.Tell(handlekey.News())
+}
+
+func (s *State) applyFile() error {
+	s.File.Reload()
+	if err := s.File.Trouble(); err != nil {
+		return &api.Error{Status: http.StatusConflict, Code: "file_not_applied", Text: "It is done, but the queues file cannot be applied: " + err.Error()}
+	}
+	return nil
+}

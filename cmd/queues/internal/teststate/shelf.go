@@ -1,0 +1,82 @@
+package teststate
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+
+	"queues/engine/store/sqlite"
+	"queues/gateway/admin/api"
+	"queues/gateway/admin/testbench"
+)
+
+// The bounds of all snapshots together.
+const (
+	maxSnapshots = 100
+	maxBytes     = 2 * sqlite.MaxSnapshotBytes
+)
+
+// shelf keeps snapshots by name. They never change.
+type shelf struct {
+	// making is held while one is saved or read, so that only one is outside the bounds.
+	making sync.Mutex
+	mu     sync.Mutex
+	saved  map[string]*sqlite.Snapshot
+}
+
+func (s *shelf) put(name string, build func() (*sqlite.Snapshot, error)) (testbench.Snapshot, error) {
+	s.making.Lock()
+	defer s.making.Unlock()
+	snap, err := build()
+	if err != nil {
+		return testbench.Snapshot{}, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next, bytes := map[string]*sqlite.Snapshot{}, 0
+	maps.Copy(next, s.saved)
+	next[name] = snap
+	for _, one := range next {
+		bytes += one.Bytes()
+	}
+	if len(next) > maxSnapshots || bytes > maxBytes {
+		text := fmt.Sprintf("The server keeps at most %d snapshots and %d MiB. Delete one.", maxSnapshots, maxBytes>>20)
+		return testbench.Snapshot{}, &api.Error{Status: http.StatusConflict, Code: "too_many_snapshots", Text: text}
+	}
+	s.saved = next
+	return describe(name, snap), nil
+}
+
+func (s *shelf) get(name string) (*sqlite.Snapshot, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if snap := s.saved[name]; snap != nil {
+		return snap, nil
+	}
+	text := fmt.Sprintf("There is no snapshot %q. There are: %v.", name, slices.Sorted(maps.Keys(s.saved)))
+	return nil, &api.Error{Status: http.StatusNotFound, Code: "snapshot_not_found", Text: text}
+}
+
+// List returns the snapshots, ordered by name.
+func (s *State) List() []testbench.Snapshot {
+	s.shelf.mu.Lock()
+	defer s.shelf.mu.Unlock()
+	list := []testbench.Snapshot{}
+	for _, name := range slices.Sorted(maps.Keys(s.shelf.saved)) {
+		list = append(list, describe(name, s.shelf.saved[name]))
+	}
+	return list
+}
+
+// Remove forgets a snapshot, if there is one of that name.
+func (s *State) Remove(name string) {
+	s.shelf.mu.Lock()
+	defer s.shelf.mu.Unlock()
+	delete(s.shelf.saved, name)
+}
+
+func describe(name string, s *sqlite.Snapshot) testbench.Snapshot {
+	return testbench.Snapshot{Name: name, Saved: s.Saved, Queues: s.Queues, Messages: s.Messages, Bytes: s.Bytes()}
+}

@@ -1,6 +1,0 @@
-package load
-
-import "queues/gateway/latency"
-
-// Histogram counts how long requests took.
-type Histogram = latency.Histogram

@@ -1,0 +1,159 @@
+package loadgen
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"time"
+)
+
+// Job is one unit of work of one connection: one exchange or a few. It returns the
+// number of messages that it moved; none without an error counts as ErrEmpty.
+type Job func(c *Conn) (messages int, err error)
+
+// Work makes jobs on queues. The zero Batch is the single form of an action.
+type Work struct {
+	Wire *Wire
+	// Queues lists queue URLs. Each job picks one at random.
+	Queues []string
+	// Batch is how many messages each request has, at most 10.
+	Batch int
+	// Groups is the number of message groups, picked at random for each message. It is 0
+	// for no groups, or EachItsOwn.
+	Groups int
+	// FIFO gives each message a deduplication id.
+	FIFO bool
+	// Wait is how long a receive waits, in whole seconds.
+	Wait time.Duration
+}
+
+// EachItsOwn as Work.Groups gives each message its own group.
+const EachItsOwn = -1
+
+// batch returns how many messages a request has.
+func (w Work) batch() int { return max(w.Batch, 1) }
+
+// Send sends messages.
+func (w Work) Send() func(int) Job {
+	send := w.sender()
+	return func(i int) Job {
+		rng := w.rng(i)
+		return func(c *Conn) (int, error) { return send(c, rng.IntN(len(w.Queues)), rng) }
+	}
+}
+
+// rng returns connection i's random source, seeded identically in every run.
+func (w Work) rng(i int) *rand.Rand {
+	return rand.New(rand.NewPCG(uint64(i), uint64(max(w.Groups, 0))))
+}
+
+// sender makes the function that sends one request's messages to a queue.
+func (w Work) sender() func(c *Conn, queue int, rng *rand.Rand) (int, error) {
+	if w.Groups != 0 {
+		return w.sendGrouped
+	}
+	requests := make([]*Request, len(w.Queues))
+	for i, q := range w.Queues {
+		if w.Batch > 0 {
+			requests[i] = w.Wire.SendBatch(q, w.Batch)
+		} else {
+			requests[i] = w.Wire.Send(q)
+		}
+	}
+	return func(c *Conn, queue int, _ *rand.Rand) (int, error) { return w.sent(c, requests[queue].Bytes()) }
+}
+
+// sent performs a send and returns the number of messages accepted.
+func (w Work) sent(c *Conn, request []byte) (int, error) {
+	if w.Batch == 0 {
+		return SendOne(c, w.Wire, request)
+	}
+	body, err := c.Do(SendMessageBatch, request)
+	if err != nil {
+		return 0, err
+	}
+	n, err := w.Wire.Protocol.entries(body, w.Batch)
+	if got := w.Wire.Protocol.count(body, memberMessageID); err == nil && got != n {
+		return 0, &EntryError{Done: got, Of: n, Body: string(clip(body))}
+	}
+	return n, err
+}
+
+// SendOne makes a SendMessage and returns how many messages were sent.
+func SendOne(c *Conn, w *Wire, request []byte) (int, error) {
+	body, err := c.Do(SendMessage, request)
+	return w.Protocol.count(body, memberMessageID), err
+}
+
+// sendGrouped sends one request's messages, each to a group.
+func (w Work) sendGrouped(c *Conn, queue int, rng *rand.Rand) (int, error) {
+	groups, dedups := make([]string, w.batch()), make([]string, w.batch())
+	for i := range groups {
+		// Do not use rng, which repeats in every run.
+		id := strconv.FormatUint(rand.Uint64(), 36) + "-" + strconv.FormatUint(rand.Uint64(), 36)
+		if groups[i] = id; w.Groups > 0 {
+			groups[i] = "g" + strconv.Itoa(rng.IntN(w.Groups))
+		}
+		if w.FIFO {
+			dedups[i] = id
+		}
+	}
+	if w.Batch == 0 {
+		c.Out = w.Wire.AppendGrouped(c.Out[:0], &c.Scratch, w.Queues[queue], groups[0], dedups[0])
+	} else {
+		c.Out = w.Wire.appendGroupedBatch(c.Out[:0], &c.Scratch, w.Queues[queue], groups, dedups)
+	}
+	return w.sent(c, c.Out)
+}
+
+// receives returns a receive for each queue.
+func (w Work) receives() []*Request {
+	requests := make([]*Request, len(w.Queues))
+	for i, q := range w.Queues {
+		requests[i] = w.Wire.Receive(q, w.batch(), w.Wait)
+	}
+	return requests
+}
+
+// Attributes gets the attributes of a random queue. Each response counts as one
+// message.
+func (w Work) Attributes() func(int) Job {
+	requests := make([]*Request, len(w.Queues))
+	for i, q := range w.Queues {
+		requests[i] = w.Wire.GetQueueAttributes(q)
+	}
+	return func(i int) Job {
+		rng := w.rng(i)
+		return func(c *Conn) (int, error) {
+			body, err := c.Do(GetQueueAttributes, requests[rng.IntN(len(requests))].Bytes())
+			if err != nil || !contains(body, memberWaiting) {
+				return 0, err
+			}
+			return 1, nil
+		}
+	}
+}
+
+// Cycle sends, receives and deletes on a random queue. The queues need a backlog, so
+// that a receive never depends on the preceding send.
+func (w Work) Cycle() func(int) Job {
+	send, receives := w.sender(), w.receives()
+	return func(i int) Job {
+		rng := w.rng(i)
+		var got []string
+		return func(c *Conn) (int, error) {
+			q := rng.IntN(len(w.Queues))
+			if n, err := send(c, q, rng); n == 0 || err != nil {
+				return n, err
+			}
+			var err error
+			if got, err = w.take(c, receives[q], got[:0]); err != nil {
+				return 0, err
+			}
+			if len(got) == 0 {
+				return 0, fmt.Errorf("%w in a cycle", ErrEmpty)
+			}
+			return w.settle(c, DeleteMessage, w.Queues[q], got)
+		}
+	}
+}

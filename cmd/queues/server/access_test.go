@@ -1,0 +1,249 @@
+package server
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// keysFor creates a keys file with a root key, an operator's token and a non-operator's
+// token.
+func keysFor(t *testing.T) (file, operator, other string) {
+	t.Helper()
+	dir := t.TempDir()
+	file = filepath.Join(dir, "keys.yaml")
+	issue := func(name, statement string) string {
+		args := []string{"keys", "new", name, "--keys", file}
+		if statement != "" {
+			policy := filepath.Join(dir, name+".json")
+			if err := os.WriteFile(policy, []byte(`{"Version":"2012-10-17","Statement":{"Effect":"Allow",`+statement+`,"Resource":"*"}}`), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			args = append(args, "--token", "--policy", policy)
+		}
+		code, stdout, stderr := execute(t, args...)
+		if code != exitOK {
+			t.Fatalf("%s: %s", name, stderr)
+		}
+		return strings.TrimSpace(stdout)
+	}
+	issue("root", "")
+	return file, issue("operator", `"Action":"queue:Operate"`), issue("other", `"Action":"*"`)
+}
+
+// An address that others can reach needs access keys, and each protection that is
+// off there has a warning.
+func TestReachableWithKeys(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Listen, c.Admin = "0.0.0.0:0", "0.0.0.0:0"
+	if err := c.Validate(); err == nil {
+		t.Error("everybody may reach a server without keys")
+	}
+	c.Insecure = true
+	open := run(t, c)
+	open.waitOutput(t, "whoever reaches the server may do everything")
+	open.waitOutput(t, "whoever reaches the admin port may read and change every queue")
+	open.waitOutput(t, "access  everybody may do everything")
+
+	// Others can reach loopback through a proxy.
+	c = onFreePorts(t)
+	c.TrustedProxies = []string{"127.0.0.1"}
+	run(t, c).waitOutput(t, "whoever reaches the server may do everything")
+
+	c = onFreePorts(t)
+	c.Listen, c.Admin = "0.0.0.0:0", "0.0.0.0:0"
+	c.Keys, _, _ = keysFor(t)
+	guarded := run(t, c)
+	guarded.waitOutput(t, "the connections are not encrypted")
+	guarded.waitOutput(t, "access  callers sign with access keys")
+	if strings.Contains(guarded.output.String(), "whoever reaches") {
+		t.Errorf("it warns of what is not so:\n%s", guarded.output)
+	}
+	page, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+guarded.Addr()+"/", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	page.Header.Set("Accept", "text/html")
+	resp, err := guarded.client.Do(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if text, err := io.ReadAll(resp.Body); err != nil || !strings.Contains(string(text), "The credentials are an access key of this server.") {
+		t.Errorf("a browser sees %s %s, %v", resp.Status, text, err)
+	}
+	if status, body := guarded.call(t, "ListQueues", "{}"); status != http.StatusForbidden || !strings.Contains(body, "AccessDeniedException") {
+		t.Errorf("an unsigned request gets %d %s", status, body)
+	}
+}
+
+// A file that is emptied later lets nobody in.
+func TestEmptiedKeys(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Keys, _, _ = keysFor(t)
+	r := run(t, c)
+	if err := os.WriteFile(c.Keys, []byte("principals:\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r.waitOutput(t, "principals=0")
+	if status, body := r.call(t, "ListQueues", "{}"); status != http.StatusForbidden {
+		t.Errorf("got %d %s, want 403", status, body)
+	}
+}
+
+// SIGHUP reads the keys again, or says that there are none.
+func TestReloadAtHangup(t *testing.T) {
+	t.Parallel()
+	for name, guarded := range map[string]bool{"Keys": true, "NoKeys": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c, want := onFreePorts(t), "there is nothing to read again"
+			if guarded {
+				c.Keys, _, _ = keysFor(t)
+				want = "keys are read"
+			}
+			r := run(t, c)
+			r.log.Info("before")
+			r.waitOutput(t, "msg=before")
+			before := strings.Count(r.output.String(), want)
+			hangups := make(chan os.Signal, 1)
+			hangups <- syscall.SIGHUP
+			close(hangups)
+			r.reloadOn(hangups)
+			r.log.Info("after")
+			r.waitOutput(t, "msg=after")
+			if got := strings.Count(r.output.String(), want); got != before+1 {
+				t.Errorf("%d lines say %q, want %d", got, want, before+1)
+			}
+		})
+	}
+	if signals := StopSignals([]string{"backup", "file"}); !slices.Contains(signals, os.Signal(syscall.SIGTERM)) {
+		t.Errorf("a backup ends by %v", signals)
+	}
+}
+
+// An operator's token opens the admin port under any host name.
+func TestTokens(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	var operator, other string
+	c.Keys, operator, other = keysFor(t)
+	r := run(t, c)
+	for name, test := range map[string]struct {
+		path, token, forwarded string
+		status                 int
+	}{
+		"Operator":       {"/counts", operator, "", 200},
+		"OperatorAfar":   {"/counts", operator, "10.1.1.1", 200},
+		"NoOperator":     {"/counts", other, "", 403},
+		"UnknownToken":   {"/counts", operator[:len(operator)-1] + "!", "", 401},
+		"OtherName":      {"/counts", "", "", 403},
+		"Health":         {"/health/ready", "", "10.1.1.1", 200},
+		"HealthNoMatter": {"/health/ready", "nonsense", "", 200},
+	} {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.AdminAddr()+test.path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Host = "queues.example"
+		if test.token != "" {
+			req.Header.Set("Authorization", "Bearer "+test.token)
+		}
+		if test.forwarded != "" {
+			req.Header.Set("X-Forwarded-For", test.forwarded)
+		}
+		resp, err := r.client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != test.status {
+			t.Errorf("%s: status %d, want %d", name, resp.StatusCode, test.status)
+		}
+	}
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.AdminAddr()+"/counts", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("X-Forwarded-For", "10.1.1.1")
+	resp, err := r.client.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	var body struct{ Reason string }
+	if err := json.NewDecoder(resp.Body).Decode(&body); err != nil || resp.StatusCode != 401 || resp.Header.Get("WWW-Authenticate") != "Bearer" || !strings.Contains(body.Reason, "queues keys new --token") {
+		t.Errorf("without a token through a proxy: %s %+v, %v", resp.Status, body, err)
+	}
+}
+
+// The decision is explained from files, and with the policy of a running server.
+func TestExplainPolicy(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"Policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Closed\",\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\"}]}"}}`, 200, "jobs")
+	keys, _, _ := keysFor(t)
+	open := filepath.Join(t.TempDir(), "open.json")
+	if err := os.WriteFile(open, []byte(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:SendMessage","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	explain := func(args ...string) []string {
+		return append([]string{"policy", "explain", "--keys", keys, "--admin", r.AdminAddr()}, args...)
+	}
+	for _, test := range []struct {
+		args []string
+		want string
+	}{
+		{explain("other", "SendMessage", "jobs"), `(?s)^denied: sqs:SendMessage on arn:aws:sqs:us-east-1:000000000000:jobs: the queue's policy denies it\n.*of the queue +1 "Closed" +deny +applies\n$`},
+		{explain("root", "sqs:ReceiveMessage", "jobs"), `^allowed: .*the root user may do everything`},
+		{explain("anonymous", "SendMessage", "000000000000/jobs", "--policy", open), `(?s)^denied: .*does not hold: IpAddress aws:SourceIp\n$`},
+		{explain("anonymous", "SendMessage", "000000000000/jobs", "--policy", open, "--with", "aws:sourceip=10.1.1.1"), `^allowed: `},
+		{explain("operator", "queue:Operate"), `^allowed: queue:Operate on arn:aws:sqs:::: `},
+		{explain("arn:aws:iam::111122223333:user/x", "PurgeQueue", "arn:aws:sqs:us-east-1:000000000000:jobs"), `^denied: `},
+	} {
+		code, stdout, stderr := execute(t, test.args...)
+		if code != exitOK || !regexp.MustCompile(test.want).MatchString(stdout) {
+			t.Errorf("%v: exit %d\n%s%s", test.args[6:], code, stdout, stderr)
+		}
+	}
+	wantExit(t, exitFailed, `there is no action "Dance"`, explain("root", "Dance", "jobs")...)
+	wantExit(t, exitFailed, `has no principal "who"`, explain("who", "SendMessage", "jobs")...)
+	wantExit(t, exitFailed, "has that name", explain("root", "SendMessage", "none")...)
+	wantExit(t, exitFailed, "name the queue", explain("root", "SendMessage")...)
+	wantExit(t, exitFailed, "give the queue's URL or ARN", explain("anonymous", "SendMessage", "jobs")...)
+}
+
+// A key in the environment guards the server as a file does, also where others can
+// reach it.
+func TestKeyInEnvironment(t *testing.T) {
+	for _, command := range []string{"serve", "dev"} {
+		if _, err := parse([]string{command, "--listen=:9324"}, io.Discard, io.Discard); err == nil {
+			t.Errorf("%s: everybody may reach a server without keys", command)
+		}
+	}
+	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIAENVIRONMENT")
+	t.Setenv("QUEUES_SECRET_ACCESS_KEY", "a-secret-of-the-environment")
+	var warnings strings.Builder
+	for _, command := range []string{"serve", "dev"} {
+		c, err := parse([]string{command, "--listen=:9324"}, io.Discard, &warnings)
+		if s, ok := c.(serveCommand); err != nil || !ok || !s.KeyInEnvironment || warnings.String() != "" {
+			t.Fatalf("%s: %+v, %v, %s", command, c, err, &warnings)
+		}
+	}
+	c := onFreePorts(t)
+	c.KeyInEnvironment = true
+	r := run(t, c)
+	if status, body := r.call(t, "ListQueues", "{}"); status != http.StatusForbidden {
+		t.Errorf("an unsigned request gets %d %s", status, body)
+	}
+}

@@ -1,0 +1,161 @@
+package server
+
+import (
+	"context"
+	"io"
+	"net"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/awsapi"
+)
+
+// off is the flag value that disables the admin port or a mode.
+const off = "off"
+
+// cooldown is how long AWS blocks the name of a deleted queue, and a second
+// purge of the same queue.
+const cooldown = 60 * time.Second
+
+// Config holds all settings. The tags define flags and environment variables. Fields
+// without a flag are for programs and tests that embed the server.
+type Config struct {
+	Listen         string      `env:"QUEUES_LISTEN" placeholder:"HOST:PORT" help:"Address of the SQS API. An IP address alone gets the usual port (127.0.0.1:9324)."`
+	Like           awsapi.Like `env:"QUEUES_LIKE" placeholder:"SERVER" help:"Stand in for \"localstack\" or \"elasticmq\": use its port, health checks and queue URLs, and read its init scripts or configuration."`
+	Admin          string      `env:"QUEUES_ADMIN" placeholder:"HOST:PORT" help:"Address of health checks, counts and backups, or \"off\" for none (127.0.0.1:9325; dev: any free port if that is taken)."`
+	AdminHost      []string    `env:"QUEUES_ADMIN_HOST" placeholder:"NAME" help:"Host names that the admin port accepts without a token, besides IP addresses and localhost."`
+	Keys           string      `env:"QUEUES_KEYS" placeholder:"FILE" help:"File of access keys, made by \"queues keys new\": callers must sign, and policies say what they may do."`
+	EncryptionKeys string      `env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"File of encryption keys, made by \"queues encryption new\": messages are encrypted at rest. It is reloaded when it changes."`
+	Insecure       bool        `env:"QUEUES_INSECURE" help:"Allow addresses that other machines can reach without access keys: whoever reaches the port may do everything."`
+	Queues         string      `env:"QUEUES_QUEUES" placeholder:"FILE" help:"File that declares queues, or anything that \"queues import\" reads. It is applied at the start and when it changes, and deletes nothing."`
+	DryRun         bool        `help:"Check the settings, the queues file, the keys, the certificate and the database of --store, and exit. Neither ports nor a data folder are opened."`
+	Data           string      `env:"QUEUES_DATA" placeholder:"DIR" help:"Data folder (serve: ./data; dev: a temporary one, removed at the end)."`
+	Sync           string      `env:"QUEUES_SYNC" placeholder:"MODE" help:"Durability of acknowledged requests: \"full\", on disk, a power cut loses nothing; \"normal\", a crash of the process loses nothing; \"off\", a crash of the machine may ruin the data (serve: full; dev: off)."`
+	Database       Database    `embed:""`
+	Cooldowns      string      `env:"QUEUES_COOLDOWNS" placeholder:"MODE" help:"AWS's 60-second waits before reusing a deleted queue's name or purging again: \"on\" or \"off\" (serve: on; dev: off)."`
+	Region         string      `env:"QUEUES_REGION" placeholder:"NAME" help:"Region of requests that name none (us-east-1)."`
+	Account        string      `env:"QUEUES_ACCOUNT" placeholder:"DIGITS" help:"Default account. Without access keys, a 12-digit key id selects another (000000000000)."`
+	PublicURL      string      `name:"public-url" env:"QUEUES_PUBLIC_URL" placeholder:"URL" help:"Base of queue URLs, instead of the request's host."`
+	TrustedProxies []string    `env:"QUEUES_TRUSTED_PROXIES" placeholder:"CIDR" help:"Proxies whose X-Forwarded-Proto, -Host and -For are trusted."`
+	AllowOrigin    []string    `env:"QUEUES_ALLOW_ORIGIN" placeholder:"ORIGIN" help:"Origins whose web pages may use the API, such as https://app.example.com."`
+	TLSCert        string      `name:"tls-cert" env:"QUEUES_TLS_CERT" placeholder:"FILE" help:"Certificate chain for both ports, in PEM. It is reloaded when it changes."`
+	TLSKey         string      `name:"tls-key" env:"QUEUES_TLS_KEY" placeholder:"FILE" help:"Private key of the certificate, in PEM."`
+	RequireTLS     bool        `name:"require-tls" env:"QUEUES_REQUIRE_TLS" help:"Refuse requests sent without TLS to this server, or to a trusted proxy in front of it."`
+	PushTo         []string    `env:"QUEUES_PUSH_TO" placeholder:"CIDR" help:"Networks that every subscription may push to, also by plain HTTP. Elsewhere only public HTTPS is allowed without queue:Operate."`
+	PushCA         string      `name:"push-ca" env:"QUEUES_PUSH_CA" placeholder:"FILE" help:"Authorities to trust for the certificates of push endpoints, beside the system's, in PEM."`
+	LogLevel       string      `env:"QUEUES_LOG_LEVEL" default:"info" placeholder:"LEVEL" help:"debug (a line for every request), info, warn or error (${default})."`
+	LogFormat      string      `env:"QUEUES_LOG_FORMAT" default:"text" placeholder:"FORMAT" help:"text or json (${default})."`
+	KeyRate        int         `env:"QUEUES_KEY_RATE" placeholder:"N" help:"Maximum requests a second of each access key, unless the file of keys gives it a limit (no limit)."`
+	KeyBurst       int         `env:"QUEUES_KEY_BURST" placeholder:"N" help:"Maximum requests that a key may make at once after a pause (as many as --key-rate)."`
+	StandardRate   int         `env:"QUEUES_STANDARD_RATE" placeholder:"N" help:"Maximum sends a second, and likewise receives, for each standard queue; a batch counts once (no limit)."`
+	FIFORate       int         `name:"fifo-rate" env:"QUEUES_FIFO_RATE" placeholder:"N" help:"The same for each FIFO queue; AWS has 300 (no limit)."`
+	MetricsQueues  int         `env:"QUEUES_METRICS_QUEUES" default:"1000" placeholder:"N" help:"Maximum queues that have series of their own at /metrics, 15 each (${default})."`
+	MaxBody        Size        `env:"QUEUES_MAX_BODY" default:"16MiB" placeholder:"SIZE" help:"Largest body of a request (${default})."`
+	MaxMemory      Size        `env:"QUEUES_MAX_MEMORY" default:"${max_memory}" placeholder:"SIZE" help:"Maximum bytes of requests and answers in memory at once (${default} here, based on available memory)."`
+	MaxConnections int         `env:"QUEUES_MAX_CONNECTIONS" default:"${max_connections}" placeholder:"N" help:"Maximum open connections (${default} here, based on memory and the open file limit)."`
+	MaxWaiting     int         `env:"QUEUES_MAX_WAITING" default:"16384" placeholder:"N" help:"Maximum waiting receives; further ones return immediately (${default})."`
+	MaxQueues      int         `env:"QUEUES_MAX_QUEUES" default:"100000" placeholder:"N" help:"Maximum queues, of all accounts and regions together; each takes 2 to 4 KB of memory (${default})."`
+
+	MaxQueueBytes   Size `env:"QUEUES_MAX_QUEUE_BYTES" placeholder:"SIZE" help:"Maximum bytes of messages in each queue; past it sends to that queue get OverLimit (no limit)."`
+	MaxAccountBytes Size `env:"QUEUES_MAX_ACCOUNT_BYTES" placeholder:"SIZE" help:"The same for all queues of each account together (no limit)."`
+
+	PushAutoPause *time.Duration `env:"QUEUES_PUSH_AUTO_PAUSE" default:"24h" placeholder:"DURATION" help:"Pause a subscription whose endpoint has been failing for this long; 0 for never (${default})."`
+
+	APILimits        string `name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
+	MaxProjectQueues int    `env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
+
+	Lambda     []string `env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. Settings follow after commas: batch-size=10, window=0s, timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
+	LambdaFrom []string `env:"QUEUES_LAMBDA_FROM" placeholder:"CIDR" help:"Networks from which functions may connect, and take messages without a key (loopback)."`
+	LambdaHost []string `env:"QUEUES_LAMBDA_HOST" placeholder:"NAME" help:"Names by which functions know this server, beside addresses, names without a dot, and those in .internal, .local and .svc."`
+
+	// Dev is true for "queues dev": other defaults for Data, Sync, Cooldowns and APILimits.
+	Dev bool `kong:"-"`
+	// TestBench serves /test/ on the admin port. Only "queues dev" sets it.
+	TestBench bool `kong:"-"`
+	// SkipTime is --skip-time. It needs TestBench.
+	SkipTime bool `kong:"-"`
+	// BadDay needs TestBench.
+	BadDay BadDay `kong:"-"`
+	// Snapshot is a file for the test bench to restore at the start.
+	Snapshot string `kong:"-"`
+	// AnyAdmin lets the admin port be any free one when that of Admin is taken;
+	// the default of "queues dev" while Admin is empty.
+	AnyAdmin bool `kong:"-"`
+	// KeyInEnvironment is true if the environment holds an access key; see
+	// [keyring.Variables].
+	KeyInEnvironment bool `kong:"-"`
+	// Clock, if set, replaces the machine's or the database's clock.
+	Clock engine.Clock `kong:"-"`
+	// Listener and AdminListener are used in place of Listen and Admin unless
+	// nil.
+	Listener      net.Listener `kong:"-"`
+	AdminListener net.Listener `kong:"-"`
+	// LambdaListeners are used for the functions that have their ports.
+	LambdaListeners []net.Listener `kong:"-"`
+	// PortsStay declares that Listener and AdminListener stay open for a successor.
+	PortsStay bool `kong:"-"`
+	// Output receives the log and the startup banner. Nil discards them.
+	Output io.Writer `kong:"-"`
+	// NoBanner leaves out the text that says where the server is.
+	NoBanner bool `kong:"-"`
+	// Stdout receives the ready line of --like. Nil discards it.
+	Stdout io.Writer `kong:"-"`
+	// InFlightLimit is for tests; see engine.Options.
+	InFlightLimit int64 `kong:"-"`
+	// PushDial is for tests; see push.Options.
+	PushDial func(ctx context.Context, network, address string) (net.Conn, error) `kong:"-"`
+	// LikeRoot is for tests: it stands for "/" where --like looks for files.
+	LikeRoot string `kong:"-"`
+	// NoListen is for tests; see postgres.Options.
+	NoListen bool `kong:"-"`
+	// Fault is for tests; see sqlite.Options.
+	Fault func(point string) error `kong:"-"`
+}
+
+// withDefaults fills the fields that are empty, as the command line would.
+func (c Config) withDefaults() Config {
+	c.likeDefaults()
+	c.AnyAdmin = c.AnyAdmin || c.Dev && c.Admin == ""
+	set(&c.Admin, "127.0.0.1:9325")
+	set(&c.Region, "us-east-1")
+	set(&c.Account, "000000000000")
+	set(&c.LogLevel, "info")
+	set(&c.LogFormat, "text")
+	set(&c.MetricsQueues, 1000)
+	set(&c.MaxBody, 16<<20)
+	set(&c.MaxMemory, here().budget())
+	set(&c.MaxConnections, here().connections())
+	set(&c.MaxWaiting, 16384)
+	set(&c.PushAutoPause, new(24*time.Hour))
+	set(&c.MaxQueues, 100_000)
+	if c.Output == nil {
+		c.Output = io.Discard
+	}
+	if c.Dev {
+		set(&c.Cooldowns, off)
+		set(&c.APILimits, off)
+	}
+	set(&c.Cooldowns, "on")
+	set(&c.APILimits, "on")
+	if c.Database.given() {
+		return c
+	}
+	if c.Clock == nil {
+		c.Clock = c.newClock()
+	}
+	if c.Dev {
+		set(&c.Sync, "off")
+	} else {
+		set(&c.Sync, "full")
+		set(&c.Data, "data")
+	}
+	return c
+}
+
+// set sets an empty field to value.
+func set[T comparable](field *T, value T) {
+	var zero T
+	if *field == zero {
+		*field = value
+	}
+}

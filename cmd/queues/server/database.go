@@ -1,0 +1,98 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"queues/engine/store/postgres"
+)
+
+// Database says where in PostgreSQL the data is.
+type Database struct {
+	Store       string `env:"QUEUES_STORE" placeholder:"URL" help:"PostgreSQL database that any number of servers share, in place of a data folder: postgres://USER@HOST/DATABASE. The password comes from PGPASSFILE or PGPASSWORD."`
+	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues)."`
+}
+
+// errNoCopies is the answer to a backup or a restore of a database.
+var errNoCopies = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
+	"for that database, and run \"queues renew\" after a restore", errors.ErrUnsupported)
+
+var (
+	// The user's part ends at the last @, since people forget to escape their passwords.
+	passwordOfUser    = regexp.MustCompile(`(?is)(postgres(?:ql)?://[^:/?]*):.*@`)
+	passwordParameter = regexp.MustCompile(`(?i)(^|[?&=\s])(ssl)?password\s*=`)
+)
+
+func (d Database) given() bool { return d.Store != "" }
+
+func (d Database) schema() string { return cmp.Or(d.StoreSchema, postgres.DefaultSchema) }
+
+func (d Database) options(log *slog.Logger) postgres.Options {
+	return postgres.Options{URL: d.Store, Schema: d.schema(), Log: log}
+}
+
+// validate checks the URL that came with a flag. Its errors do not quote it.
+func (d Database) validate(flag string) error {
+	if _, err := d.parse(); err != nil {
+		return fmt.Errorf("%s: %w", flag, err)
+	}
+	return nil
+}
+
+func (d Database) parse() (*pgconn.Config, error) {
+	if !isDatabaseURL(d.Store) {
+		return nil, errors.New("name the database like postgres://USER@HOST:5432/DATABASE")
+	}
+	unreadable := errors.New("the URL cannot be read: write it like postgres://USER@HOST:5432/DATABASE?sslmode=verify-full, " +
+		"and escape @ : / ? # % in its values (@ is %40)")
+	// Otherwise part of the password could be parsed as the host or database, and
+	// printed.
+	_, rest, _ := strings.Cut(d.Store, "://")
+	if at := strings.LastIndexByte(rest, '@'); at >= 0 && strings.ContainsAny(rest[:at], "/?#@") {
+		return nil, unreadable
+	}
+	config, err := pgconn.ParseConfig(d.Store)
+	if err == nil {
+		return config, nil
+	}
+	// The driver's error quotes the URL, and so may its cause.
+	if _, malformed := url.Parse(d.Store); malformed != nil || errors.Unwrap(err) == nil || passwordParameter.MatchString(d.Store) {
+		return nil, unreadable
+	}
+	return nil, errors.Unwrap(err)
+}
+
+// String names the database for people, without a password.
+func (d Database) String() string {
+	config, err := d.parse()
+	if err != nil {
+		return "the database"
+	}
+	hosts := []string{net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port)))}
+	for _, f := range config.Fallbacks {
+		hosts = append(hosts, net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))))
+	}
+	// A host is there twice if it is tried with and without TLS.
+	return fmt.Sprintf("postgres://%s@%s/%s, schema %s", config.User, strings.Join(slices.Compact(hosts), ","), config.Database, d.schema())
+}
+
+func isDatabaseURL(text string) bool {
+	return strings.HasPrefix(text, "postgres://") || strings.HasPrefix(text, "postgresql://")
+}
+
+// refusePasswords refuses a command line with a database's password in it.
+func refusePasswords(args []string) error {
+	return require(!slices.ContainsFunc(args, passwordOfUser.MatchString) && !slices.ContainsFunc(args, passwordParameter.MatchString),
+		"every user of this machine can read a password on the command line: put it into ~/.pgpass or the file that PGPASSFILE names, "+
+			"or into PGPASSWORD, or put the whole URL into QUEUES_STORE")
+}

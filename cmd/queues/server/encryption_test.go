@@ -1,0 +1,343 @@
+package server
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+)
+
+// keyed returns the configuration of a server with the test bench and the keys "server" and "own".
+func keyed(t *testing.T) Config {
+	t.Helper()
+	c := onFreePorts(t)
+	c.TestBench, c.EncryptionKeys = true, filepath.Join(t.TempDir(), "encryption.yaml")
+	wantExit(t, exitOK, "keep a copy", "encryption", "new", "own", "--alias", "alias/mine", "--encryption-keys", c.EncryptionKeys)
+	return c
+}
+
+// changeKeys runs "queues encryption", and makes the server read the file as SIGHUP does.
+func (r *running) changeKeys(t *testing.T, args ...string) {
+	t.Helper()
+	wantExit(t, exitOK, "", slices.Concat([]string{"encryption"}, args, []string{"--encryption-keys", r.config.EncryptionKeys})...)
+	r.hangUp()
+}
+
+func (r *running) hangUp() {
+	hangups := make(chan os.Signal, 1)
+	hangups <- syscall.SIGHUP
+	close(hangups)
+	r.reloadOn(hangups)
+}
+
+// ask calls a route of the admin port, such as "GET /metrics", and checks the answer.
+func (r *running) ask(t *testing.T, route, body string, status int, text string) string {
+	t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	req, _ := http.NewRequestWithContext(t.Context(), method, "http://"+r.AdminAddr()+path, strings.NewReader(body))
+	req.Header.Set("Content-Type", "application/json")
+	res, err := r.client.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	got, _ := io.ReadAll(res.Body)
+	if res.StatusCode != status || !bytes.Contains(got, []byte(text)) {
+		t.Fatalf("%s: got %d %.2000s, want %d and %q", route, res.StatusCode, got, status, text)
+	}
+	return string(got)
+}
+
+func TestEncryptionCommands(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "encryption.yaml")
+	with := func(args string) []string { return append(strings.Fields(args), "--encryption-keys", file) }
+	wantExit(t, exitFailed, "queues encryption new", with("dev --dry-run")...)
+	wantExit(t, exitFailed, "does not exist", with("encryption rotate")...)
+	wantExit(t, exitOK, "is a new file", with("encryption new")...)
+	wantExit(t, exitFailed, "make its folder", "encryption", "new", "--encryption-keys", filepath.Join(file+".d", "keys"))
+	wantExit(t, exitFailed, "already", with("encryption new")...)
+	wantExit(t, exitUsage, "an alias is", with("encryption new own --alias mine")...)
+	wantExit(t, exitUsage, "needs a name", with("encryption new --account 000000000001")...)
+	for _, args := range []string{"new own --alias alias/mine --account 000000000001", "rotate", "disable alias/mine", "disable server", "enable server"} {
+		wantExit(t, exitOK, "", with("encryption "+args)...)
+	}
+	_, list, _ := execute(t, with("encryption list")...)
+	if !regexp.MustCompile(`\nserver +alias/aws/sqs +all +1,2 +[\d-]+ +enabled\nown +alias/mine +0+1 +1 +[\d-]+ +disabled\n$`).MatchString(list) {
+		t.Errorf("listed\n%s", list)
+	}
+	wantExit(t, exitOK, "nothing is wrong", with("dev --dry-run")...)
+	os.WriteFile(file, []byte("keys: []"), 0o600)
+	wantExit(t, exitFailed, "encryption.yaml:1: one key must", with("dev --dry-run")...)
+}
+
+func TestOperatorsSeeAMissingKey(t *testing.T) {
+	t.Parallel()
+	r := run(t, keyed(t))
+	const q, why = "/api/queues/q", `The encryption key \"own\" is disabled.`
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"{\"a\":\"kept\"}"}`, 200, "")
+	r.ask(t, "GET "+q+"/messages?find=kept", "", 200, "kept")
+	wantExit(t, exitOK, "Encrypted by   own", "show", "q", "--table", "--admin", r.AdminAddr())
+	r.changeKeys(t, "disable", "own")
+	r.waitOutput(t, "messages under a data key cannot be read")
+	r.ask(t, "GET "+q, "", 200, "Sends fail. Receives pass messages by, and those expire as usual. "+why)
+	r.want(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 400, "KmsDisabled")
+	r.ask(t, "GET /metrics", "", 200, `code="key_unavailable"`)
+	wantExit(t, exitOK, "Receives pass messages by", "ls", "--table", "--admin", r.AdminAddr())
+	wantExit(t, exitOK, "It cannot be decrypted", "show", "q", "1", "--table", "--admin", r.AdminAddr())
+	r.ask(t, "GET "+q+"/messages", "", 200, `"unreadable":"`+why)
+	r.ask(t, "GET "+q+"/messages.jsonl", "", 200, `"unreadable":"`+why)
+	r.ask(t, "GET "+q+"/messages.jsonl?format=csv", "", 200, `"unreadable"`)
+	r.ask(t, "GET "+q+"/messages/1/body", "", 409, "key_unavailable")
+	r.ask(t, "POST "+q+"/messages/1/resend", `{"to":"q","message":{"body":"other"}}`, 409, why)
+	r.ask(t, "POST "+q+"/resend", `{"all":true,"to":"q","set":{"path":"a","value":"other"}}`, 200, `"reason":"unreadable"`)
+	r.ask(t, "POST "+q+"/resend", `{"all":true,"to":"q"}`, 200, `"count":1`)
+
+	r.changeKeys(t, "enable", "own")
+	if got := r.ask(t, "GET "+q, "", 200, ""); strings.Contains(got, "key_unavailable") {
+		t.Errorf("the notice stays: %s", got)
+	}
+	os.WriteFile(r.config.EncryptionKeys, []byte("keys: ["), 0o600)
+	r.waitOutput(t, "the previous keys stay in use")
+	r.ask(t, "GET /metrics", "", 200, "queues_encryption_keys_failing 1")
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+}
+
+func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
+	t.Parallel()
+	r := run(t, keyed(t))
+	file := filepath.Join(t.TempDir(), "saved.jsonl")
+	purge := []string{"purge", "q", "--confirm", "q", "--save", file, "--admin", r.AdminAddr()}
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
+	r.changeKeys(t, "disable", "own")
+	r.waitOutput(t, "messages under a data key cannot be read")
+	wantExit(t, exitFailed, `so they stay: Message 1 cannot be decrypted. The encryption key "own" is disabled.`, purge...)
+
+	r.changeKeys(t, "enable", "own")
+	wantExit(t, exitOK, `"purged":true`, purge...)
+	if saved, err := os.ReadFile(file); err != nil || !strings.Contains(string(saved), `"body":"precious"`) {
+		t.Errorf("saved %q, %v; want the message", saved, err)
+	}
+}
+
+func TestRestartWithoutTheKeyFileRefusesSendsAndSaysSo(t *testing.T) {
+	t.Parallel()
+	const why = "the server has no key file"
+	c := keyed(t)
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.ask(t, "GET /metrics", "", 200, "queues_encryption_key_missing 0")
+	r.end(t)
+
+	c.EncryptionKeys = ""
+	r = run(t, c)
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"private"}`, 400, "KmsNotFound")
+	r.waitOutput(t, why)
+	r.ask(t, "GET /health/ready", "", 503, why)
+	r.ask(t, "GET /api/server", "", 200, why)
+	r.ask(t, "GET /api/queues/q", "", 200, "Sends fail.")
+	r.ask(t, "GET /metrics", "", 200, "queues_encryption_key_missing 1")
+	r.ask(t, "GET /metrics", "", 200, "queues_ready 0")
+}
+
+// A busy queue has no empty receive, and a dead-letter queue no receive at all.
+func TestUnreadableMessagesAreNoticedWithoutAnEmptyReceive(t *testing.T) {
+	t.Parallel()
+	r := run(t, keyed(t))
+	const q = "GET /api/queues/q"
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"old"}`, 200, "")
+	r.want(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"new"}`, 200, "")
+	r.ask(t, q, "", 200, "")
+	r.changeKeys(t, "disable", "own")
+	r.ask(t, q, "", 200, "Receives pass messages by")
+	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "new")
+	r.ask(t, "GET /metrics", "", 200, `code="key_unavailable"`)
+	r.changeKeys(t, "enable", "own")
+	if got := r.ask(t, q, "", 200, ""); strings.Contains(got, "key_unavailable") {
+		t.Errorf("the notice stays: %s", got)
+	}
+}
+
+func TestRewrapAndSnapshotsKeepMessagesReadable(t *testing.T) {
+	t.Parallel()
+	c := keyed(t)
+	r := run(t, c)
+	send := func(body string) { r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+body+`"}`, 200, "") }
+	r.want(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.ask(t, "POST /test/snapshots/empty", "", 200, "")
+	send("dropped")
+	r.ask(t, "POST /test/snapshots/empty/restore", "", 200, "")
+	send("kept")
+	r.ask(t, "POST /test/snapshots/one", "", 200, "")
+
+	other := onFreePorts(t)
+	other.Dev, other.TestBench, other.Data = true, true, ""
+	other.EncryptionKeys, other.Snapshot = c.EncryptionKeys, filepath.Join(t.TempDir(), "snapshot")
+	os.WriteFile(other.Snapshot, []byte(r.ask(t, "GET /test/snapshots/one", "", 200, "")), 0o600)
+	run(t, other).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+
+	rewrap := []string{"rewrap", "--table", "--admin", r.AdminAddr()}
+	r.changeKeys(t, "rotate")
+	r.changeKeys(t, "rotate", "own")
+	r.changeKeys(t, "disable", "own")
+	wantExit(t, exitFailed, "is disabled", rewrap...)
+	r.changeKeys(t, "enable", "own")
+	wantExit(t, exitOK, "own: the newest version is 2. Data keys rewrapped: 1.\n  Versions that the store no longer needs: 1\n", rewrap...)
+	r.end(t)
+	text, _ := os.ReadFile(c.EncryptionKeys)
+	os.WriteFile(c.EncryptionKeys, regexp.MustCompile(` +- version: 1\n.*\n.*\n`).ReplaceAll(text, nil), 0o600)
+	run(t, c).want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+}
+
+const signingSecret = "whsec_c2VjcmV0LXNpZ25pbmctc2VjcmV0LXNpZ25pbmc="
+
+// subscribe gives a new queue "pushed" a subscription with secrets.
+func (r *running) subscribe(t *testing.T, endpoint string) {
+	t.Helper()
+	r.want(t, "CreateQueue", `{"QueueName":"pushed"}`, 200, "")
+	q, err := r.engine.LookupName(t.Context(), engine.QueueName{Namespace: r.Home(), Name: "pushed"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var change subscription.Change
+	const text = `{"endpoint":%q,"headers":{"Authorization":"secret-header"},"signingSecret":%q,"batchTimeoutSeconds":0}`
+	if err := json.Unmarshal(fmt.Appendf(nil, text, endpoint, signingSecret), &change); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.subscriptions.Declare(t.Context(), q, change); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
+	t.Parallel()
+	headers := make(chan string, 10)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { headers <- r.Header.Get("Authorization") }))
+	t.Cleanup(endpoint.Close)
+	c := keyed(t)
+	r := run(t, c)
+	r.subscribe(t, endpoint.URL)
+	stored := func() []engine.Record {
+		records, _ := r.engine.AllRecords(t.Context(), "subscription")
+		return records
+	}
+	version := stored()[0].Version
+	r.subscribe(t, endpoint.URL)
+	if got := stored()[0].Version; got != version {
+		t.Errorf("the same declaration was stored again: got version %d, want %d", got, version)
+	}
+	r.ask(t, "POST /test/snapshots/s", "", 200, "")
+	z, _ := gzip.NewReader(strings.NewReader(r.ask(t, "GET /test/snapshots/s", "", 200, "")))
+	if snapshot, _ := io.ReadAll(z); !bytes.Contains(snapshot, []byte(`"Kind":"subscription"`)) {
+		t.Error("the snapshot's file lacks the subscription")
+	}
+	r.end(t)
+
+	right, _ := os.ReadFile(c.EncryptionKeys)
+	c.EncryptionKeys = keyed(t).EncryptionKeys
+	r = run(t, c)
+	r.waitOutput(t, "encrypted under a key that this node lacks")
+	os.WriteFile(c.EncryptionKeys, right, 0o600)
+	r.hangUp()
+	r.want(t, "SendMessage", `{"QueueUrl":"pushed","MessageBody":"m"}`, 200, "")
+	if got := <-headers; got != "secret-header" {
+		t.Errorf("got the header %q, want secret-header", got)
+	}
+}
+
+// Each secret must be found without a key file, which shows that the search works.
+func TestNoPlainTextInAnyFile(t *testing.T) {
+	t.Parallel()
+	const body = `{"a":"secret-body"}`
+	large := strings.Repeat("secret-large ", 90_000)
+	hash, digest := sha256.Sum256([]byte(body)), sha256.Sum256([]byte(large))
+	secrets := []string{
+		"secret-body", "secret-name", "secret-type", "secret-value", "secret-trace", "secret-dedup", "secret-edit", "secret-filter", "secret-large",
+		"secret-header", "secret-query", signingSecret,
+		hex.EncodeToString(hash[:]), string(digest[:]),
+	}
+	for _, encrypted := range []bool{true, false} {
+		t.Run(fmt.Sprint(encrypted), func(t *testing.T) {
+			t.Parallel()
+			c, secrets := keyed(t), slices.Clone(secrets)
+			keys, _ := os.ReadFile(c.EncryptionKeys)
+			if !encrypted {
+				c.EncryptionKeys, keys = "", nil
+			}
+			for _, found := range regexp.MustCompile(`material: (.*)`).FindAllSubmatch(keys, -1) {
+				material, _ := base64.StdEncoding.DecodeString(string(found[1]))
+				secrets = append(secrets, string(found[1]), string(material))
+			}
+			r := run(t, c)
+			r.want(t, "CreateQueue", `{"QueueName":"q","tags":{"queues:max-size":"2MiB"}}`, 200, "")
+			r.want(t, "CreateQueue", `{"QueueName":"q.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true","KmsMasterKeyId":"own"}}`, 200, "")
+			message := fmt.Sprintf(`"MessageBody":%q,"MessageGroupId":"g","MessageAttributes":{"secret-name":{"DataType":"String.secret-type","StringValue":"secret-value"}},`+
+				`"MessageSystemAttributes":{"AWSTraceHeader":{"DataType":"String","StringValue":"secret-trace"}}}`, body)
+			for _, start := range []string{`{"QueueUrl":"q",`, `{"QueueUrl":"q.fifo",`, `{"QueueUrl":"q.fifo","MessageDeduplicationId":"secret-dedup",`} {
+				r.want(t, "SendMessage", start+message, 200, "")
+			}
+			r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+large+`"}`, 200, "")
+			r.ask(t, "POST /api/queues/q/resend", `{"where":["a=secret-body","a=secret-filter"],"to":"q","first":true,"set":{"path":"a","value":"secret-edit"}}`, 200, `"moved":1`)
+			r.want(t, "ReceiveMessage", `{"QueueUrl":"q.fifo","MessageAttributeNames":["All"]}`, 200, "secret-value")
+			r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, large)
+
+			r.subscribe(t, "http://127.0.0.1:1/?secret-query")
+
+			root := filepath.Dir(c.Data)
+			wantExit(t, exitOK, "", "backup", filepath.Join(root, "backup"), "--admin", r.AdminAddr())
+			r.ask(t, "POST /test/snapshots/s", "", 200, "")
+			z, _ := gzip.NewReader(strings.NewReader(r.ask(t, "GET /test/snapshots/s", "", 200, "")))
+			files := map[string][]byte{}
+			files["snapshot"], _ = io.ReadAll(z)
+			readAll(root, "running ", files)
+			r.end(t)
+			readAll(root, "stopped ", files)
+			files["log"] = []byte(r.output.String())
+			for _, name := range []string{"running queues.db-wal", "stopped queues.db", "stopped backup", "snapshot"} {
+				if found := bytes.Contains(files[name], []byte("secret-body")); len(files[name]) == 0 || found == encrypted {
+					t.Errorf("%s has %d bytes, and the body: %t", name, len(files[name]), found)
+				}
+			}
+			for _, secret := range secrets {
+				holders := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return !bytes.Contains(files[name], []byte(secret)) })
+				if encrypted != (len(holders) == 0) {
+					t.Errorf("%q is in %v", secret, holders)
+				}
+			}
+		})
+	}
+}
+
+// readAll lets another process read the files: closing one here would end SQLite's locks on it.
+func readAll(root, prefix string, into map[string][]byte) {
+	filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			into[prefix+d.Name()], _ = exec.Command("cat", path).Output()
+		}
+		return nil
+	})
+}

@@ -1,0 +1,41 @@
+package server
+
+import (
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestFunctionsChangeWhileServing(t *testing.T) {
+	c := Config{Dev: true, Listen: "127.0.0.1:0", Admin: off, Lambda: []string{"kept=q@127.0.0.1:0", "old=q@127.0.0.1:0"}}.withDefaults()
+	a, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	defer a.startConsumers(t.Context())()
+	before := a.functionListeners()
+	var text strings.Builder
+	if a.describeFunctions(&text); !strings.Contains(text.String(), "--network host -e AWS_LAMBDA_RUNTIME_API="+before[0].Addr().String()+" IMAGE") {
+		t.Errorf("the start says:\n%s", &text)
+	}
+
+	c.Lambda = []string{"kept=other@127.0.0.1:0,batch-size=3", "blocked=q@" + a.Addr(), "new=q@" + before[1].Addr().String()}
+	list, _, _ := c.functions()
+	if err := a.functions.Apply(slices.Concat(list, list)); err == nil || !slices.Equal(a.functionListeners(), before) {
+		t.Errorf("an invalid list: %v", err)
+	}
+	if err := a.functions.Apply(list); !errors.Is(err, syscall.EADDRINUSE) {
+		t.Errorf("a port that is taken: %v", err)
+	}
+	got := a.consumers.List()
+	if len(got) != 2 || got[0].Queue.Name != "other" || got[0].Settings.BatchSize != 3 || got[1].Name != "new" || a.functionListeners()[0] != before[0] {
+		t.Errorf("the consumers are %+v", got)
+	}
+	if err := a.Close(); err != nil || !errors.Is(a.functions.Apply(list), net.ErrClosed) {
+		t.Errorf("functions outlive the server: %v", err)
+	}
+}

@@ -1,0 +1,95 @@
+package server
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"net/http"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// handle puts a message into a queue of that name, and receives it.
+func (r *running) handle(t *testing.T, queue string) string {
+	t.Helper()
+	ctx := t.Context()
+	name := engine.QueueName{Namespace: r.Home(), Name: queue}
+	settings := engine.Settings{Retention: time.Hour, VisibilityTimeout: time.Hour}
+	made, err := r.encrypted.CreateQueue(ctx, engine.CreateQueueParams{Name: name, Settings: settings})
+	if err != nil {
+		t.Fatal(err)
+	}
+	messages := []engine.NewMessage{{Message: engine.Message{Body: "private"}}}
+	if _, err := r.encrypted.Send(ctx, engine.SendParams{Queue: made.Queue.ID, Messages: messages}); err != nil {
+		t.Fatal(err)
+	}
+	g, err := r.engine.Reopen(ctx, engine.ActionReceive, name, made.Queue.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := g.Claim(ctx, engine.ReceiveParams{Max: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res.Messages[0].Handle
+}
+
+// forged signs a handle's content with the secret that every copy of the data shows.
+func (r *running) forged(handle string) string {
+	const macBytes = 16
+	raw, _ := base64.RawURLEncoding.DecodeString(handle)
+	content := raw[:len(raw)-macBytes]
+	secret := r.store.Secret()
+	mac := hmac.New(sha256.New, secret[:])
+	mac.Write(content)
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(content)[:len(raw)])
+}
+
+func (r *running) fetches(t *testing.T, handle string, want bool) {
+	t.Helper()
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.Addr()+"/live/v1/body", nil)
+	req.Header.Set("Queues-Receipt-Handle", handle)
+	res, err := r.client.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	if got := res.StatusCode == http.StatusOK; got != want {
+		t.Errorf("got %s, want the body: %t", res.Status, want)
+	}
+}
+
+func TestACopyOfTheDataForgesNoHandle(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"none", "keys", "encryption"} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			c := onFreePorts(t)
+			switch file { // without a file the forgery works, which shows that it is a good one
+			case "keys":
+				c.Keys, _, _ = keysFor(t)
+			case "encryption":
+				c = keyed(t)
+			}
+			r := run(t, c)
+			before := r.handle(t, "before")
+			r.fetches(t, r.forged(before), file == "none")
+			rotate := []string{"rotate-handles", "--table", "--admin", r.AdminAddr()}
+			switch file {
+			case "none":
+				wantExit(t, exitFailed, "Start it with --keys", rotate...)
+			case "encryption":
+				wantExit(t, exitOK, "have a new secret", rotate...)
+			}
+			after := r.handle(t, "after")
+			r.end(t)
+
+			r = run(t, c)
+			r.fetches(t, before, true)
+			r.fetches(t, after, true)
+			r.fetches(t, r.forged(after), file == "none")
+		})
+	}
+}

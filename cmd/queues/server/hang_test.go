@@ -1,0 +1,72 @@
+package server
+
+import (
+	"encoding/json"
+	"net/http"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// ready asks whether the server is ready.
+func (r *running) ready(t *testing.T) (status int, reason string) {
+	t.Helper()
+	begun := time.Now()
+	resp, err := r.client.Get("http://" + r.AdminAddr() + "/health/ready")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	var body struct{ Reason string }
+	if err := json.NewDecoder(resp.Body).Decode(&body); err != nil {
+		t.Fatal(err)
+	}
+	if took := time.Since(begun); took > 2*time.Second {
+		t.Errorf("the check took %v", took)
+	}
+	return resp.StatusCode, body.Reason
+}
+
+// The server is not ready while the disk hangs, and repeated checks do not pile up. It
+// is ready again once the disk responds.
+func TestReadinessWhileTheDiskHangs(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	hung, answers := make(chan struct{}), make(chan struct{})
+	c.Fault = func(point string) error {
+		select {
+		case <-hung:
+			if point == "commit" {
+				<-answers
+			}
+		default:
+		}
+		return nil
+	}
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	if status, reason := r.ready(t); status != http.StatusOK {
+		t.Fatalf("at first: %d %s", status, reason)
+	}
+	close(hung)
+	first, _ := r.ready(t)
+	before := runtime.NumGoroutine()
+	for range 100 {
+		if status, reason := r.ready(t); status != http.StatusServiceUnavailable || !strings.Contains(reason, "disk hangs") {
+			t.Fatalf("while the disk hangs: %d %q", status, reason)
+		}
+	}
+	// Other tests have goroutines too.
+	if after := runtime.NumGoroutine(); first != http.StatusServiceUnavailable || after > before+80 {
+		t.Errorf("%d goroutines before 100 checks and %d after, the first said %d", before, after, first)
+	}
+	close(answers)
+	for deadline := time.Now().Add(patience); ; {
+		if status, reason := r.ready(t); status == http.StatusOK {
+			return
+		} else if time.Now().After(deadline) {
+			t.Fatalf("afterwards: %d %s", status, reason)
+		}
+	}
+}

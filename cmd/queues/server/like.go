@@ -1,0 +1,68 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"time"
+
+	"queues/gateway/admin"
+	"queues/gateway/awsapi"
+	"queues/gateway/probe"
+)
+
+// likeDefaults fills in the port and the region, which depend on --like.
+func (c *Config) likeDefaults() {
+	port := "9324"
+	switch c.Like {
+	case awsapi.LocalStack:
+		port = "4566"
+		set(&c.Region, cmp.Or(os.Getenv("AWS_DEFAULT_REGION"), os.Getenv("DEFAULT_REGION")))
+	case awsapi.ElasticMQ:
+		set(&c.Region, "elasticmq")
+	}
+	set(&c.Listen, "127.0.0.1")
+	if net.ParseIP(c.Listen) != nil {
+		c.Listen = net.JoinHostPort(c.Listen, port)
+	}
+}
+
+func (c Config) validateLike() error {
+	return require(c.Like == "" || c.Like == awsapi.LocalStack || c.Like == awsapi.ElasticMQ, "--like: %q is not known: use localstack or elasticmq", c.Like)
+}
+
+// probes returns the door of other servers' health checks. They need no credentials and
+// reach the store, so a server with access keys has them only with --like.
+func (a *App) probes() *probe.Door {
+	health := admin.SharedCheck(a.engine.Health)
+	return &probe.Door{
+		LocalStack: a.config.Like == awsapi.LocalStack || a.keys == nil,
+		Health:     a.config.Like != "",
+		Scripts:    a.config.initScripts(),
+		Ready: func(ctx context.Context) error {
+			if a.gateway.Draining() {
+				return errors.New("the server is shutting down")
+			}
+			return cmp.Or(health(ctx), a.gateway.Stuck())
+		},
+	}
+}
+
+// sayReady prints the line that scripts wait for. It goes to standard output, as it
+// does in the other servers, so the log keeps its format.
+func (a *App) sayReady() {
+	if a.config.Like == "" || a.config.Stdout == nil {
+		return
+	}
+	line := "Ready."
+	if a.config.Like == awsapi.ElasticMQ {
+		line = fmt.Sprintf("=== ElasticMQ server (Queues %s) started in %d ms ===", Version(), time.Since(a.created).Milliseconds())
+	}
+	if _, err := fmt.Fprintln(a.config.Stdout, line); err != nil {
+		a.log.Info("cannot print the ready line", slog.Any("error", err))
+	}
+}

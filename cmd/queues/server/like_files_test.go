@@ -1,0 +1,61 @@
+package server
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/gateway/awsapi"
+)
+
+// mounted returns a root folder that has one file.
+func mounted(t *testing.T, path, content string) string {
+	t.Helper()
+	root := t.TempDir()
+	path = filepath.Join(root, path)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+func TestLikeInitScripts(t *testing.T) {
+	t.Parallel()
+	for _, folder := range []string{"/etc/localstack/init/ready.d", "/docker-entrypoint-initaws.d"} {
+		c, stdout := devLike(t, awsapi.LocalStack), &output{}
+		c.Stdout = stdout
+		c.LikeRoot = mounted(t, folder+"/01.sh", "awslocal sqs create-queue --queue-name jobs --region us-east-1\nawslocal sns create-topic --name news\n")
+		s := transcribe(t, c)
+		s.expect("/jobs<", "GET /?Action=ListQueues") // the very first request
+		s.expect(`{"completed": true, "scripts": [{"stage": "READY", "name": "01.sh", "state": "SUCCESSFUL"}]}`, "GET /_localstack/init/ready")
+		if err := s.end(t); err != nil || stdout.String() != "Ready.\n" || !strings.Contains(s.output.String(), "01.sh:2") {
+			t.Errorf("error %v, standard output %q, log:\n%s", err, stdout, s.output)
+		}
+	}
+}
+
+func TestLikeElasticMQConfiguration(t *testing.T) {
+	t.Parallel()
+	const full = "queues { jobs {} }\nrest-sqs.bind-port = 4100\naws { region = eu-central-1, accountId = 123456789012 }"
+	for conf, arn := range map[string]string{full: "sqs:eu-central-1:123456789012:jobs", "queues { jobs {} }": "sqs:elasticmq:000000000000:jobs"} {
+		c, stdout := devLike(t, awsapi.ElasticMQ), &output{}
+		c.Stdout, c.LikeRoot = stdout, mounted(t, "/opt/elasticmq.conf", conf)
+		s := transcribe(t, c)
+		s.expect(arn, "GET /queue/jobs"+askARN, signedAs("x", "us-east-1"))
+		if err := s.end(t); err != nil || !strings.HasPrefix(stdout.String(), "=== ElasticMQ server (Queues ") {
+			t.Errorf("error %v, standard output %q", err, stdout)
+		}
+	}
+
+	c := Config{Like: awsapi.ElasticMQ, Listen: "0.0.0.0", LikeRoot: mounted(t, "/opt/elasticmq.conf", full)}
+	if err := c.adoptFiles(); err != nil || c.Listen != "0.0.0.0:4100" {
+		t.Errorf("it listens on %s: %v", c.Listen, err)
+	}
+	if code, _, stderr := execute(t, "dev", "--dry-run", "--like=elasticmq", "--region=us-east-1", "--queues", c.Queues); code == exitOK || !strings.Contains(stderr, "one region") {
+		t.Errorf("queues that no client can reach: exit code %d, %s", code, stderr)
+	}
+}

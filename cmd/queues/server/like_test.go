@@ -1,0 +1,259 @@
+package server
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine/store/storetest"
+	"queues/gateway/awsapi"
+)
+
+var updateLike = flag.Bool("update-like", false, "write the golden files of --like")
+
+// transcript records requests to a server and its answers.
+type transcript struct {
+	*running
+	t    *testing.T
+	text strings.Builder
+}
+
+func devLike(t *testing.T, like awsapi.Like) Config {
+	c := onFreePorts(t)
+	c.Dev, c.Like, c.Clock = true, like, storetest.NewManualClock(time.Unix(1_800_000_000, 0))
+	if like == awsapi.LocalStack {
+		c.Region = "us-east-1" // whatever AWS_DEFAULT_REGION says
+	}
+	return c
+}
+
+func transcribe(t *testing.T, c Config) *transcript { return &transcript{running: run(t, c), t: t} }
+
+// ask sends "METHOD TARGET BODY" and returns "STATUS TYPE BODY".
+func (s *transcript) ask(line string, headers ...string) string {
+	s.t.Helper()
+	words := append(strings.SplitN(line, " ", 3), "")
+	req, err := http.NewRequest(words[0], "http://"+s.Addr()+words[1], strings.NewReader(words[2]))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, header := range headers {
+		name, value, _ := strings.Cut(header, ": ")
+		req.Header.Set(name, value)
+	}
+	req.Host = req.Header.Get("Host")
+	resp, err := s.client.Do(req)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return strings.TrimSpace(fmt.Sprintf("%d %s %s", resp.StatusCode, resp.Header.Get("Content-Type"), body))
+}
+
+func (s *transcript) expect(want, line string, headers ...string) {
+	s.t.Helper()
+	if got := s.ask(line, headers...); !strings.Contains(got, want) {
+		s.t.Errorf("%s %q: got %.600s, want %q", line, headers, got, want)
+	}
+}
+
+func (s *transcript) record(line string, headers ...string) {
+	s.t.Helper()
+	fmt.Fprintf(&s.text, "> %s\n%s\n\n", strings.Join(append([]string{line}, headers...), "\n> "), s.ask(line, headers...))
+}
+
+func (s *transcript) compare(name string) {
+	s.t.Helper()
+	got := regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`).ReplaceAllString(strings.ReplaceAll(s.text.String(), s.Addr(), "HOST"), "ID")
+	path := filepath.Join("testdata", "like", name+".golden")
+	if *updateLike {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(path)
+	if diff := cmp.Diff(string(want), got); err != nil || diff != "" {
+		s.t.Errorf("%s: %v (-want +got):\n%s", path, err, diff)
+	}
+}
+
+func signedAs(key, region string) string {
+	return "Authorization: AWS4-HMAC-SHA256 Credential=" + key + "/20270101/" + region + "/sqs/aws4_request"
+}
+
+const (
+	listJobs   = "GET /_aws/sqs/messages?QueueUrl=jobs"
+	acceptJSON = "Accept: application/json"
+	askARN     = "?Action=GetQueueAttributes&AttributeName.1=QueueArn"
+)
+
+func TestLikeDefaults(t *testing.T) {
+	t.Setenv("AWS_DEFAULT_REGION", "eu-west-1")
+	for want, c := range map[string]Config{
+		"127.0.0.1:9324 us-east-1": {},
+		"127.0.0.1:4566 eu-west-1": {Like: awsapi.LocalStack},
+		"[::]:4566 eu-west-1":      {Like: awsapi.LocalStack, Listen: "::"},
+		"127.0.0.1:9324 us-west-2": {Like: awsapi.LocalStack, Listen: "127.0.0.1:9324", Region: "us-west-2"},
+		"0.0.0.0:9324 elasticmq":   {Like: awsapi.ElasticMQ, Listen: "0.0.0.0"},
+	} {
+		if c = c.withDefaults(); c.Listen+" "+c.Region != want {
+			t.Errorf("got %s %s, want %s", c.Listen, c.Region, want)
+		}
+	}
+}
+
+func TestLikeProbes(t *testing.T) {
+	t.Parallel()
+	c := devLike(t, awsapi.LocalStack)
+	s := transcribe(t, c)
+	for _, path := range []string{"health", "health?reload", "init", "init/ready", "init/BOOT", "init/shutdown", "info"} {
+		s.record("GET /_localstack/" + path)
+	}
+	s.record("GET /health")
+	s.record("HEAD /_localstack/health")
+	s.record(`POST /_localstack/health {"action":"restart"}`)
+	s.record("GET /_localstack/health", "Origin: https://example.com")
+	s.expect("200 ", "GET /_localstack/health", "Host: queues.shop:4566")
+	s.expect("public name", "GET /_localstack/health?Action=ListQueues", "Host: queues.shop:4566")
+	s.expect("public name", "GET /_aws/sqs/messages/us-east-1/000000000000/jobs", "Host: queues.shop:4566")
+	s.expect("public name", "GET /v1/projects/default/queues", "Host: queues.shop:4566")
+	s.expect("Send the receipt handle", "GET /live/v1/body", "Host: queues.shop:4566")
+	if err := s.store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s.record("GET /_localstack/health")
+	s.record("GET /_localstack/init/ready")
+	s.compare("probes")
+}
+
+func TestLikeLocalStackURLs(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, awsapi.LocalStack))
+	const create, cloud = "GET /?Action=CreateQueue&QueueName=jobs", ".localhost.localstack.cloud:4566"
+	s.expect(s.Addr()+"/000000000000/jobs<", create)
+	s.expect(s.Addr()+"/queue/eu-west-1/000000000000/jobs<", create, signedAs("test", "eu-west-1"))
+	s.expect(cloud+"/000000000000/jobs<", create, signedAs("test", "us-west-2"), "Host: sqs.us-west-2"+cloud)
+	s.expect(cloud+"/queue/us-east-1/000000000000/jobs<", create, "Host: sqs.us-west-2"+cloud)
+	for base, region := range map[string]string{
+		"sqs.eu-west-1" + cloud:          "eu-west-1",
+		"eu-west-1.queue" + cloud:        "eu-west-1",
+		"queue" + cloud:                  "us-east-1",
+		"localhost:4566/queue/eu-west-1": "eu-west-1",
+		"localhost:4566":                 "us-west-2",
+		"sqs.example.com":                "us-west-2",
+	} {
+		url, arn, signed := base+"/000000000000/jobs", "sqs:"+region+":", signedAs("test", "us-west-2")
+		s.expect(arn, "GET /"+askARN+"&QueueUrl=http://"+url, signed)
+		host, path, _ := strings.Cut(url, "/")
+		s.expect(arn, "GET /"+path+askARN, signed, "Host: "+host)
+	}
+}
+
+func TestLikeElasticMQPaths(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, awsapi.ElasticMQ))
+	s.expect(s.Addr()+"/mq/000000000000/health<", "GET /mq/?Action=CreateQueue&QueueName=health", signedAs("111111111111", "eu-west-1"))
+	s.expect(s.Addr()+"/000000000000/health<", "GET /?Action=ListQueues")
+	for _, path := range []string{"/queue/health", "/000000000000/health", "/mq/queue/health"} {
+		s.expect("arn:aws:sqs:elasticmq:000000000000:health", "GET "+path+askARN, signedAs("x", "us-west-2"))
+	}
+	s.expect("200 ", "GET /health")
+	s.expect("200 ", "GET /mq/health")
+}
+
+func TestLikeListing(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, ""))
+	s.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	s.record(listJobs)
+	s.record(listJobs, acceptJSON)
+	s.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"in flight"}`, 200, "")
+	s.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "in flight")
+	s.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":" <visible>\r\n","MessageAttributes":{"a":{"DataType":"String","StringValue":"b"}}}`, 200, "")
+	s.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"delayed","DelaySeconds":9}`, 200, "")
+	s.record(listJobs + "&ShowInvisible=False")
+	s.record("GET /_aws/sqs/messages/us-east-1/000000000000/jobs", acceptJSON)
+	s.record(listJobs+"&ShowInvisible=True", acceptJSON)
+	s.record("POST /_aws/sqs/messages Action=ReceiveMessage&QueueUrl=jobs&ShowDelayed=1", "Content-Type: application/x-www-form-urlencoded")
+	s.record(`POST /_aws/sqs/messages/ {"QueueUrl":"jobs"}`, "X-Amz-Target: AmazonSQS.ReceiveMessage")
+	s.record(listJobs + "&Action=PurgeQueue")
+	s.record("GET /_aws/sqs/messages")
+	s.record("GET /_aws/sqs/messages/eu-west-1/000000000000/jobs", acceptJSON)
+	s.compare("listing")
+	s.expect("400 ", listJobs+"&Action=%00%ff%3C%ef%bf%bf", acceptJSON)
+	s.want(t, "ReceiveMessage", `{"QueueUrl":"jobs","AttributeNames":["All"]}`, 200, `"ApproximateReceiveCount":"1"`)
+
+	s.want(t, "CreateQueue", `{"QueueName":"jobs.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"}}`, 200, "")
+	for _, body := range []string{"a1", "a2", "b1"} {
+		s.want(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":"jobs.fifo","MessageBody":%q,"MessageGroupId":%q}`, body, body[:1]), 200, "")
+	}
+	s.want(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo"}`, 200, `"a1"`)
+	for query, want := range map[string]int{"": 1, "&ShowInvisible=1": 3} {
+		if got := s.ask(listJobs + ".fifo" + query); strings.Count(got, "<Body>") != want {
+			t.Errorf("FIFO%s: got %s, want %d messages", query, got, want)
+		}
+	}
+}
+
+// A listing is whole, over several pages of the store, or it is an error.
+func TestLikeListingIsWhole(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, devLike(t, ""))
+	s.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	large := `{"QueueUrl":"jobs","DelaySeconds":9,"MessageBody":"` + strings.Repeat("x", 1e6) + `"}`
+	for range 8 {
+		s.want(t, "SendMessage", large, 200, "")
+	}
+	s.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"last"}`, 200, "")
+	s.expect("<Body>last<", listJobs)
+	s.want(t, "SendMessage", large, 200, "")
+	s.expect("too large to list", listJobs)
+}
+
+func TestLikeListingAccess(t *testing.T) {
+	t.Parallel()
+	open := transcribe(t, onFreePorts(t))
+	open.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	open.expect("403 ", listJobs+"&Action=ReceiveMessage")
+
+	c := devLike(t, "")
+	var operator, reader string
+	c.Keys, operator, reader = keysFor(t)
+	c.Data = open.config.Data
+	if err := open.end(t); err != nil {
+		t.Fatal(err)
+	}
+	s := transcribe(t, c)
+	s.expect("403 ", listJobs)
+	s.expect("403 ", listJobs, "Authorization: Bearer wrong")
+	s.expect("not authorized to perform: queue:peek", listJobs, "Authorization: Bearer "+operator)
+	s.expect("200 ", listJobs, "Authorization: Bearer "+reader)
+	s.expect("404 ", "GET /_localstack/health")
+}
+
+func TestFirstSteps(t *testing.T) {
+	t.Parallel()
+	dev := devLike(t, "")
+	for i, c := range []Config{dev, dev, onFreePorts(t)} {
+		r := run(t, c)
+		if err := r.end(t); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(r.output.String(), "export AWS_ENDPOINT_URL=http://"+r.Addr()+" AWS_REGION=us-east-1"); got != (i == 0) {
+			t.Errorf("start %d printed:\n%s", i, r.output)
+		}
+	}
+}

@@ -1,0 +1,241 @@
+package server
+
+import (
+	"io"
+	"sync"
+	"time"
+)
+
+const (
+	// gatherDelay is the longest that a line is buffered. One write per request would
+	// cost a send about a tenth of its CPU time.
+	gatherDelay = 50 * time.Millisecond
+	// gatherSize is how many bytes of log are written together.
+	gatherSize = 64 << 10
+	// lineRoom limits the bytes buffered for a blocked log. auditRoom separately limits
+	// the number of audit lines.
+	lineRoom  = 1 << 20
+	auditRoom = 10_000
+	// endWait limits the total wait for the log at exit.
+	endWait = time.Second
+	// firstPause and lastPause bound the backoff after a failed write.
+	firstPause = 100 * time.Millisecond
+	lastPause  = time.Minute
+)
+
+// logWriter batches log lines and writes them in order, without blocking callers. If
+// its buffer is full, it drops lines and logs their count in their place. It retries
+// failed writes. Buffered lines are lost if the process is killed.
+type logWriter struct {
+	to io.Writer
+
+	// mu guards the fields below. It is never held during a write.
+	mu sync.Mutex
+	// dropped formats the warning with the counts of all dropped lines and of audit
+	// lines.
+	dropped func(lines, changes int) []byte
+	// chunks holds the buffered text, oldest first. New lines go into the last chunk.
+	chunks []*chunk
+	// bytes is the size of the buffered ordinary lines, and audit is the number of
+	// buffered audit lines. Both include the chunk being written.
+	bytes, audit int
+	// lines and changes count what was dropped since the last line.
+	lines, changes int
+	// writing is true while the write goroutine runs. due means to write without waiting
+	// for more lines. timer, if set, triggers the next write.
+	writing, due bool
+	timer        *time.Timer
+	// pause is the current backoff, or zero if there was no failure.
+	pause time.Duration
+	// until is the deadline of close. rest is closed when nothing is left to write or
+	// retry.
+	until time.Time
+	rest  chan struct{}
+}
+
+// chunk is a batch of lines and its share of the buffer limits.
+type chunk struct {
+	text         []byte
+	bytes, audit int
+}
+
+// writerOf wraps w in a logWriter, unless it already is one.
+func writerOf(w io.Writer) *logWriter {
+	if o, ok := w.(*logWriter); ok {
+		return o
+	}
+	return &logWriter{to: w, dropped: droppedLine(Config{LogFormat: "text"})}
+}
+
+// setFormat sets the format of the dropped-lines warning.
+func (o *logWriter) setFormat(c Config) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.dropped = droppedLine(c)
+}
+
+// Write buffers one or more lines. It never fails or blocks.
+func (o *logWriter) Write(text []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	room := lineRoom
+	if o.lines > 0 {
+		room /= 2 // one large gap says more than many small ones
+	}
+	if o.bytes+len(text) > room {
+		o.lines++
+		return len(text), nil
+	}
+	o.fillGap()
+	c := o.add(text)
+	c.bytes += len(text)
+	o.bytes += len(text)
+	o.wake(len(o.chunks) > 1 || !o.until.IsZero())
+	return len(text), nil
+}
+
+// auditWriter writes the lines about changes to queues. They have their own buffer
+// limit and are flushed immediately.
+type auditWriter struct{ *logWriter }
+
+// Write buffers one line. It never fails or blocks.
+func (o auditWriter) Write(text []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.audit == auditRoom {
+		o.lines++
+		o.changes++
+		return len(text), nil
+	}
+	o.fillGap()
+	o.add(text).audit++
+	o.audit++
+	o.wake(true)
+	return len(text), nil
+}
+
+// add appends text to the buffer.
+func (o *logWriter) add(text []byte) *chunk {
+	last := len(o.chunks) - 1
+	if last < 0 || len(o.chunks[last].text) >= gatherSize {
+		o.chunks, last = append(o.chunks, &chunk{}), last+1
+	}
+	c := o.chunks[last]
+	c.text = append(c.text, text...)
+	return c
+}
+
+// fillGap puts a line where others were dropped.
+func (o *logWriter) fillGap() {
+	if o.lines > 0 {
+		o.add(o.dropped(o.lines, o.changes))
+		o.lines, o.changes = 0, 0
+	}
+}
+
+// wake starts or schedules a write, unless one is running or backing off.
+func (o *logWriter) wake(now bool) {
+	o.due = o.due || now
+	switch {
+	case o.writing || o.pause > 0 && o.timer != nil:
+	case o.due:
+		o.writing = true
+		go o.write()
+	case o.timer == nil:
+		o.timer = time.AfterFunc(gatherDelay, o.flush)
+	}
+}
+
+// flush starts writing the buffer immediately.
+func (o *logWriter) flush() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.timer != nil {
+		o.timer.Stop()
+		o.timer = nil
+	}
+	o.wake(true)
+}
+
+// write writes what is due.
+func (o *logWriter) write() {
+	for c := o.next(); c != nil; c = o.next() {
+		n, err := o.to.Write(c.text)
+		if err != nil {
+			o.failed(c, n)
+			return
+		}
+		o.mu.Lock()
+		o.pause = 0
+		o.bytes -= c.bytes
+		o.audit -= c.audit
+		o.mu.Unlock()
+	}
+}
+
+// next removes and returns the oldest chunk. It returns nil to stop the writer.
+func (o *logWriter) next() *chunk {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.chunks) < 2 {
+		o.fillGap()
+	}
+	if len(o.chunks) > 1 || len(o.chunks) == 1 && o.due {
+		c := o.chunks[0]
+		o.chunks = o.chunks[1:]
+		o.due = o.due && len(o.chunks) > 0
+		return c
+	}
+	o.writing, o.due = false, false
+	if len(o.chunks) > 0 {
+		o.wake(false)
+		return nil
+	}
+	o.chunks = nil
+	o.releaseClose()
+	return nil
+}
+
+// failed puts back what was not written, and tries again later.
+func (o *logWriter) failed(c *chunk, written int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	c.text = c.text[written:]
+	o.chunks = append([]*chunk{c}, o.chunks...)
+	o.writing = false
+	o.pause = min(max(firstPause, 2*o.pause), lastPause)
+	if o.timer != nil {
+		o.timer.Stop()
+	}
+	o.timer = time.AfterFunc(o.pause, o.flush)
+	o.releaseClose()
+}
+
+// releaseClose unblocks close.
+func (o *logWriter) releaseClose() {
+	if o.rest != nil {
+		close(o.rest)
+		o.rest = nil
+	}
+}
+
+// close flushes the buffer. All calls together wait at most endWait, so a blocked or
+// failing log loses its lines. Later lines are written without delay.
+func (o *logWriter) close() {
+	o.mu.Lock()
+	if o.until.IsZero() {
+		o.until = time.Now().Add(endWait)
+	}
+	if o.rest == nil {
+		o.rest = make(chan struct{})
+	}
+	rest, left := o.rest, time.Until(o.until)
+	o.mu.Unlock()
+	o.flush()
+	timer := time.NewTimer(left)
+	defer timer.Stop()
+	select {
+	case <-rest:
+	case <-timer.C:
+	}
+}

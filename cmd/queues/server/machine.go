@@ -1,0 +1,125 @@
+package server
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"sync"
+
+	"queues/gateway"
+	"queues/gateway/admin"
+)
+
+// machine describes the resources available to the process. The default limits derive
+// from it.
+type machine struct {
+	// memory is in bytes, zero for unknown. It is a container's limit when
+	// contained is true, else the machine's.
+	memory    int64
+	contained bool
+	// files is the open file limit, or zero if unknown.
+	files int
+}
+
+// here returns this machine's resources, measured on first use.
+var here = sync.OnceValue(func() machine {
+	root := os.DirFS("/")
+	m := machine{memory: machineMemory(root), files: openFiles()}
+	if limit := containerMemory(root); limit > 0 && (m.memory == 0 || limit < m.memory) {
+		m.memory, m.contained = limit, true
+	}
+	return m
+})
+
+const (
+	// mostBudget and mostConnections are the defaults on a large machine.
+	mostBudget      = 512 << 20
+	mostConnections = 16384
+	// leastBudget fits the default maximum body twice: raw and decoded.
+	leastBudget = 32 << 20
+	// outsideHeap is the memory used besides the Go heap and SQLite's page cache: the
+	// binary, SQLite's working memory and threads.
+	outsideHeap = 48 << 20
+	// mostPages limits the writer's page cache. The other connections share the same
+	// amount.
+	mostPages = 16 << 20
+	// eachConnection is the memory of a connection with a waiting receive.
+	eachConnection = 32 << 10
+	// leastMemory is the memory needed to run with leastBudget.
+	leastMemory = 120 << 20
+)
+
+// pages returns the size of the SQLite writer's page cache, in bytes.
+func (m machine) pages() int64 {
+	if m.memory == 0 {
+		return mostPages
+	}
+	return min(mostPages, m.memory/32)
+}
+
+// heap returns the limit for the Go heap, or zero for no limit. It leaves an eighth of
+// the memory for socket buffers, which cgroup v2 counts. They took 41 MiB for 200
+// connections with 1 MiB messages.
+func (m machine) heap() int64 {
+	if m.memory == 0 {
+		return 0
+	}
+	return max(2*leastBudget, m.memory-m.memory/8-outsideHeap-2*m.pages())
+}
+
+// budget returns the default of --max-memory, three fifths of the heap. The rest is for
+// GC headroom, connections and queues.
+func (m machine) budget() Size {
+	if m.memory == 0 {
+		return mostBudget
+	}
+	return Size(min(mostBudget, m.heap()*3/5) >> 20 << 20)
+}
+
+const (
+	// storeFiles is the most descriptors needed apart from connections, even during a
+	// backup.
+	storeFiles = 64
+	// leastFiles is the smallest usable open file limit.
+	leastFiles = 256
+)
+
+// connectionsByFiles returns how many API connections fit the open file limit. It
+// reserves descriptors for the store, the spare connections, and the admin port, so
+// that health checks always work.
+func (m machine) connectionsByFiles() int {
+	if m.files == 0 {
+		return math.MaxInt
+	}
+	return max(1, m.files-storeFiles-m.adminConnections()-gateway.SpareConnections)
+}
+
+// adminConnections bounds the connections of the admin port. Each open console holds a
+// few, so there are more where files are not scarce.
+func (m machine) adminConnections() int {
+	if m.files > 0 && m.files <= 4096 {
+		return admin.MaxConnections
+	}
+	return 256
+}
+
+// connections returns the default of --max-connections.
+func (m machine) connections() int {
+	most := m.connectionsByFiles()
+	if m.memory > 0 {
+		most = min(most, int(m.memory/8/eachConnection))
+	}
+	return min(most, mostConnections)
+}
+
+// String describes the available memory.
+func (m machine) String() string {
+	switch {
+	case m.memory == 0:
+		return "memory unknown"
+	case m.contained:
+		return fmt.Sprintf("%d MiB container", m.memory>>20)
+	default:
+		return fmt.Sprintf("%d MiB machine", m.memory>>20)
+	}
+}

@@ -1,0 +1,70 @@
+package server
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+// The default limits follow the machine's resources.
+func TestDefaultsFitTheMachine(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		machine     machine
+		budget      Size
+		connections int
+	}{
+		"Unknown":       {machine{}, 512 << 20, 16384},
+		"Plenty":        {machine{memory: 24 << 30, files: 1 << 20}, 512 << 20, 16384},
+		"Container512":  {machine{memory: 512 << 20, contained: true, files: 1 << 20}, 220 << 20, 2048},
+		"Container256":  {machine{memory: 256 << 20, contained: true, files: 1 << 20}, 96 << 20, 1024},
+		"Container128":  {machine{memory: 128 << 20, contained: true, files: 1 << 20}, 38 << 20, 512},
+		"TooLittle":     {machine{memory: 64 << 20, contained: true, files: 1 << 20}, 38 << 20, 256},
+		"FewFiles":      {machine{memory: 24 << 30, files: 300}, 512 << 20, 140},
+		"HardlyAnyFile": {machine{memory: 24 << 30, files: 100}, 512 << 20, 1},
+	} {
+		if got := test.machine.budget(); got != test.budget {
+			t.Errorf("%s: --max-memory is %s, want %s", name, got, test.budget)
+		}
+		if got := test.machine.connections(); got != test.connections {
+			t.Errorf("%s: --max-connections is %d, want %d", name, got, test.connections)
+		}
+		if m := test.machine; m.memory >= leastMemory && m.heap()+2*m.pages()+outsideHeap > m.memory {
+			t.Errorf("%s: heap, pages and the rest are more than there is", name)
+		}
+	}
+}
+
+// Settings that do not fit get a startup warning with a fix.
+func TestWarnings(t *testing.T) {
+	t.Parallel()
+	small := machine{memory: 256 << 20, contained: true, files: 1024}
+	for name, test := range map[string]struct {
+		machine     machine
+		config      Config
+		want        string
+		connections int
+	}{
+		"Fits":            {small, Config{MaxMemory: small.budget(), MaxConnections: small.connections()}, "", small.connections()},
+		"Plenty":          {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxMemory: 512 << 20, MaxConnections: 16384}, "", 16384},
+		"TooMuchMemory":   {small, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "--max-memory is more than fits", 1},
+		"TooLittleMemory": {machine{memory: 64 << 20, contained: true, files: 1024}, Config{MaxMemory: 32 << 20, MaxConnections: 1}, "too little memory", 1},
+		"TooManyConnections": {
+			machine{memory: 24 << 30, files: 300},
+			Config{MaxMemory: 512 << 20, MaxConnections: 1000},
+			"--max-connections is more than the limit of open files allows", 140,
+		},
+		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "the open file limit is low", 1},
+	} {
+		var out bytes.Buffer
+		c := test.config
+		c.fit(test.machine, slog.New(slog.NewTextHandler(&out, nil)))
+		if got := out.String(); !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
+			t.Errorf("%s: logged %q, want %q in it", name, got, test.want)
+		}
+		if c.MaxConnections != test.connections {
+			t.Errorf("%s: %d connections, want %d", name, c.MaxConnections, test.connections)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+package server
+
+import "testing"
+
+func TestMetricsAndCallsNeedAnOperator(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	var operator, other string
+	c.Keys, operator, other = keysFor(t)
+	r := run(t, c)
+	for _, path := range []string{"/metrics", "/api/calls"} {
+		for header, want := range map[string]int{"": 401, "Bearer " + other: 403, "Bearer " + operator: 200} {
+			if got := r.browse(t, "GET", path, "Host", r.AdminAddr(), "Authorization", header).StatusCode; got != want {
+				t.Errorf("%s from another machine: got %d, want %d", path, got, want)
+			}
+		}
+	}
+}
+
+func TestNothingIsRecordedWithoutAnAdminPort(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Admin = off
+	if r := run(t, c); r.calls != nil || r.commits != nil {
+		t.Error("want neither a log of calls nor measures of commits")
+	}
+}

@@ -1,0 +1,115 @@
+//go:build postgres
+
+package server
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store/encryption"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// sendMarked sends a small and a large message that have the mark in every part. It returns
+// what must not be found if the queue encrypts.
+func sendMarked(t *testing.T, r *running, queue, mark string) (texts []string) {
+	t.Helper()
+	for _, body := range []string{mark + "body", strings.Repeat(mark+"piece", 150_000)} {
+		r.want(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":%q,"MessageGroupId":"g",
+			"MessageAttributes":{"%[3]sname":{"DataType":"String","StringValue":"%[3]svalue"}}}`, queue, body, mark), http.StatusOK, "MessageId")
+	}
+	digest := sha256.Sum256([]byte(mark + "body")) // the deduplication id
+	return []string{mark + "body", mark + "piece", mark + "name", mark + "value", hex.EncodeToString(digest[:])}
+}
+
+func TestPostgresKeepsNoPlainText(t *testing.T) {
+	t.Parallel()
+	ctx, ok := t.Context(), func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	server, err := pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: []string{"fsync = off", "wal_keep_size = 1GB"}})
+	ok(err)
+	t.Cleanup(func() { server.Close() })
+	node := nodeOf(Database{server.URL(), "queues"})
+	keyless := run(t, node) // only such a node writes plain pieces
+	node.EncryptionKeys = filepath.Join(t.TempDir(), "keys.yaml")
+	ok(encryption.AddKey(node.EncryptionKeys, encryption.NewKey{}))
+	a, b := run(t, node), run(t, node)
+	const create = `{"QueueName":%q,"tags":{"queues:max-size":"4MiB"},"Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"%s}}`
+	a.want(t, "CreateQueue", fmt.Sprintf(create, "secret.fifo", ""), http.StatusOK, "secret")
+	a.want(t, "CreateQueue", fmt.Sprintf(create, "open.fifo", `,"SqsManagedSseEnabled":"false"`), http.StatusOK, "open")
+	// The open queue proves that the search finds what is there.
+	hidden, shown := sendMarked(t, a, "secret.fifo", "hidden-"), sendMarked(t, keyless, "open.fifo", "shown-")
+	b.want(t, "ReceiveMessage", `{"QueueUrl":"secret.fifo","MaxNumberOfMessages":2}`, http.StatusOK, "hidden-piecehidden-piece")
+
+	c, err := pgx.Connect(ctx, server.URL())
+	ok(err)
+	defer c.Close(ctx)
+	const send = `select queues.send($1, 'sent in SQL', group_id => 'g')`
+	if _, err := c.Exec(ctx, send, "secret.fifo"); err == nil || !strings.Contains(err.Error(), "encrypts") {
+		t.Errorf("a send in SQL to the queue that encrypts: %v", err)
+	}
+	_, err = c.Exec(ctx, send, "open.fifo")
+	ok(err)
+
+	// The text of a row has bytea in hex, and nothing compressed.
+	var tables bytes.Buffer
+	rows, _ := c.Query(ctx, `select tablename from pg_tables where schemaname = 'queues'`)
+	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	ok(err)
+	for _, name := range names {
+		_, err := c.PgConn().CopyTo(ctx, &tables, "copy queues."+name+" to stdout")
+		ok(err)
+	}
+	for _, r := range []*running{a, b, keyless} {
+		ok(r.end(t))
+	}
+	ok(server.Stop())
+
+	found := map[[2]string]bool{}
+	search := func(place string, data []byte) {
+		for _, text := range slices.Concat(hidden, shown) {
+			if bytes.Contains(data, []byte(text)) || place == "tables" && bytes.Contains(data, hex.AppendEncode(nil, []byte(text))) {
+				found[[2]string{place, text}] = true
+			}
+		}
+	}
+	search("tables", tables.Bytes())
+	search("logs", []byte(server.Log()+a.output.String()+b.output.String()))
+	root := os.DirFS(server.Dir())
+	ok(fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() {
+			return err
+		}
+		data, err := fs.ReadFile(root, path)
+		folder, _, _ := strings.Cut(path, "/")
+		search(folder, data)
+		return err
+	}))
+	for _, text := range shown {
+		for _, place := range []string{"tables", "base", "pg_wal"} {
+			if !found[[2]string{place, text}] {
+				t.Errorf("the search has missed %q in %s", text, place)
+			}
+		}
+	}
+	for f := range found {
+		if slices.Contains(hidden, f[1]) {
+			t.Errorf("%s has %q", f[0], f[1])
+		}
+	}
+}

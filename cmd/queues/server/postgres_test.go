@@ -1,0 +1,183 @@
+//go:build postgres
+
+package server
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+	"queues/engine/store/postgres/pgtest"
+)
+
+func nodeOf(d Database) Config {
+	return Config{Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Database: d}
+}
+
+func (d Database) args(command ...string) []string {
+	return append(command, "--store", d.Store, "--store-schema", d.StoreSchema)
+}
+
+func (r *running) wantPage(t *testing.T, path string, status int, text string) {
+	t.Helper()
+	resp, err := r.client.Get("http://" + r.AdminAddr() + path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	if got, _ := io.ReadAll(resp.Body); resp.StatusCode != status || !strings.Contains(string(got), text) {
+		t.Errorf("%s: got %d %s, want %d and %q", path, resp.StatusCode, got, status, text)
+	}
+}
+
+// This follows the guide, with a role that may only serve.
+func TestPostgresFromMigrateToCheck(t *testing.T) {
+	t.Parallel()
+	owner := Database{pgtest.URL(t), pgtest.Schema(t)}
+	role := owner.StoreSchema
+	pgtest.Exec(t, owner.Store, "create role "+role+" login password 'hunter2'")
+	t.Cleanup(func() { pgtest.Exec(t, owner.Store, fmt.Sprintf("drop owned by %s; drop role %[1]s", role)) })
+	u, err := url.Parse(owner.Store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	u.User = url.UserPassword(role, "hunter2")
+	node := nodeOf(Database{u.String(), owner.StoreSchema})
+
+	wantExit(t, exitOK, "nothing is wrong with the database", owner.args("serve", "--dry-run")...)
+	wantExit(t, exitUnseen, "could not be checked", owner.args("check")...) // the dry run made nothing
+	if _, err := New(node); err == nil || !strings.Contains(err.Error(), "queues migrate") {
+		t.Fatalf("a start before the migration: %v", err)
+	}
+	wantExit(t, exitOK, "up to date", owner.args("migrate", "--serve-role", role)...)
+
+	a := run(t, node)
+	a.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	a.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusOK, "MessageId")
+	b := run(t, node)
+	for _, page := range [][2]string{
+		{"/", "<html"},
+		{"/health/ready", "ok"},
+		{"/api/queues/jobs", `"waiting":1`},
+		{"/api/queues/jobs/messages", "hello"},
+		{"/metrics", `queues_messages_waiting{account="000000000000",queue="jobs",region="us-east-1"} 1`},
+		{"/metrics", fmt.Sprintf("queues_nodes{version=%q} 2", Version())},
+	} {
+		b.wantPage(t, page[0], http.StatusOK, page[1])
+	}
+	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), t.TempDir())
+	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "--every=1h", "--keep=1", t.TempDir())
+	wantExit(t, exitFailed, "pg_dump", "backup", "--admin", b.AdminAddr(), "-")
+	wantExit(t, exitOK, "marked as restored", owner.args("renew")...)
+	b.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
+	wantExit(t, exitOK, "nothing wrong", owner.args("check")...)
+	for _, r := range []*running{a, b} {
+		err := r.end(t)
+		if said := r.output.String(); err != nil || strings.Contains(said, "hunter2") || !strings.Contains(said, "schema "+owner.StoreSchema) {
+			t.Errorf("a node ended with %v, and said:\n%s", err, said)
+		}
+	}
+	pgtest.Exec(t, owner.Store, "delete from "+owner.StoreSchema+".message")
+	wantExit(t, exitFailed, "is damaged", owner.args("check")...)
+}
+
+func TestPostgresRenewPausesSubscriptions(t *testing.T) {
+	t.Parallel()
+	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	r := run(t, nodeOf(d))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	wantExit(t, exitOK, `"state":"active"`, "subscribe", "jobs", "--to", "http://127.0.0.1:1/jobs", "--admin", r.AdminAddr())
+	if err := r.end(t); err != nil {
+		t.Fatal(err)
+	}
+	wantExit(t, exitOK, "subscriptions paused: 1", d.args("renew")...)
+	r = run(t, nodeOf(d))
+	r.wantPage(t, "/api/queues/jobs/consumers/subscription", http.StatusOK, `"restored"`)
+	wantExit(t, exitOK, `"resumed":1`, "resume", "--restored", "--admin", r.AdminAddr())
+	wantExit(t, exitOK, "marked as restored", d.args("renew", "--resume")...)
+	wantExit(t, exitOK, `"resumed":0`, "resume", "--restored", "--admin", r.AdminAddr())
+}
+
+func TestPostgresComesLateAndGoes(t *testing.T) {
+	t.Parallel()
+	db, err := pgtest.NewServer(t.Context(), pgtest.ServerOptions{Settings: []string{"fsync = off"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { db.Close() })
+	db.Stop()
+
+	c, r := nodeOf(Database{Store: db.URL()}), &running{output: &output{}, client: &http.Client{}}
+	c.Output = r.output
+	opened := make(chan error, 1)
+	go func() {
+		var err error
+		r.App, err = newUntil(t.Context(), c)
+		opened <- err
+	}()
+	r.waitOutput(t, "waiting for the database")
+	if err := db.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-opened; err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+
+	r = run(t, c)
+	db.Stop()
+	r.wantPage(t, "/health/ready", http.StatusServiceUnavailable, "database")
+	r.wantPage(t, "/health/live", http.StatusOK, "ok")
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusServiceUnavailable, "")
+	if err := r.end(t); err != nil {
+		t.Errorf("a stop without the database: %v", err)
+	}
+}
+
+func TestPostgresAwayWhenConsumersStart(t *testing.T) {
+	t.Parallel()
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx := t.Context()
+	db, err := pgtest.NewServer(ctx, pgtest.ServerOptions{Settings: []string{"fsync = off"}})
+	check(db, err)
+	defer db.Close()
+	pushed, tell := context.WithCancel(ctx)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { tell() }))
+	defer endpoint.Close()
+	a, err := New(nodeOf(Database{Store: db.URL()}))
+	check(a, err)
+	defer a.Close()
+	made, err := a.store.CreateQueue(ctx, engine.CreateQueueParams{Name: engine.QueueName{Name: "jobs"}, Settings: engine.Settings{Retention: time.Hour}})
+	check(made, err)
+	check(a.store.Send(ctx, engine.SendParams{Queue: made.Queue.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "hello"}}}}))
+	check(a.subscriptions.Declare(ctx, made.Queue, subscription.Change{Endpoint: &endpoint.URL, BatchSize: new(1)}))
+
+	db.Stop()
+	defer a.startConsumers(ctx)()
+	check(nil, db.Start(ctx))
+	select {
+	case <-pushed.Done():
+	case <-time.After(patience):
+		t.Error("nothing was pushed after the database came back")
+	}
+}
+
+func TestPostgresNodesApplyOneQueuesFileAtOnce(t *testing.T) {
+	t.Parallel()
+	d := Database{pgtest.URL(t), pgtest.Schema(t)}
+	wantExit(t, 0, "", d.args("migrate")...)
+	startOnRing(t, nodeOf(d), nodeOf(d), nodeOf(d))
+}

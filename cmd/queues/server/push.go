@@ -1,0 +1,64 @@
+package server
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net"
+	"os"
+
+	"queues/gateway/push"
+)
+
+// newPusher creates the HTTP client for subscriptions.
+func (a *App) newPusher() (*push.Pusher, error) {
+	o, err := a.config.pushOptions()
+	if err != nil {
+		return nil, err
+	}
+	o.Own = a.ownAddresses
+	return push.New(o), nil
+}
+
+func (a *App) ownAddresses() []net.Addr {
+	own := []net.Addr{a.listener.Addr()}
+	if a.adminListener != nil {
+		own = append(own, a.adminListener.Addr())
+	}
+	for _, l := range a.functionListeners() {
+		own = append(own, l.Addr())
+	}
+	return own
+}
+
+func (c Config) validatePush() error {
+	_, err := c.pushOptions()
+	return err
+}
+
+func (c Config) pushOptions() (o push.Options, err error) {
+	o.Dial, o.MaxConnections = c.PushDial, here().pushConnections()
+	if o.Allowed, err = parseNetworks("--push-to", c.PushTo); err != nil || c.PushCA == "" {
+		return o, err
+	}
+	pem, err := os.ReadFile(c.PushCA)
+	if err != nil {
+		return o, fmt.Errorf("--push-ca: %w", err)
+	}
+	if o.Roots, err = x509.SystemCertPool(); err != nil {
+		return o, fmt.Errorf("--push-ca: cannot read the system's authorities: %w", err)
+	}
+	return o, require(o.Roots.AppendCertsFromPEM(pem), "--push-ca: %s has no certificate: give a file in PEM", c.PushCA)
+}
+
+// pushConnections returns the limit on concurrent pushes.
+func (m machine) pushConnections() int {
+	const each = 128 << 10 // buffers, TLS, goroutines and a short answer
+	most := push.MaxConnections
+	if m.files > 0 {
+		most = min(most, m.files/8)
+	}
+	if m.memory > 0 {
+		most = min(most, int(m.memory/8/each))
+	}
+	return most
+}

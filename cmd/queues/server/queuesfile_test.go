@@ -1,0 +1,199 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+func allDone(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func saveText(path, text string) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
+}
+
+func withQueuesFile(t *testing.T, text string) Config {
+	c := onFreePorts(t)
+	c.Queues = filepath.Join(t.TempDir(), "queues.yaml")
+	allDone(t, saveText(c.Queues, text))
+	return c
+}
+
+func (r *running) wantFileFailing(t *testing.T, failing int) {
+	t.Helper()
+	resp, err := r.client.Get("http://" + r.AdminAddr() + "/metrics")
+	allDone(t, err)
+	defer resp.Body.Close()
+	if got, _ := io.ReadAll(resp.Body); !strings.Contains(string(got), fmt.Sprint("\nqueues_file_failing ", failing)) {
+		t.Errorf("queues_file_failing is not %d", failing)
+	}
+}
+
+func TestQueuesFileIsFollowed(t *testing.T) {
+	t.Parallel()
+	c := withQueuesFile(t, "queues: {first: }\n")
+	r := run(t, c)
+	r.want(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
+	in := func(name string) string { return filepath.Join(filepath.Dir(c.Queues), name) }
+
+	allDone(t, saveText(in("new"), "queues: {renamed: }\n"), os.Rename(c.Queues, in("old")), os.Rename(in("new"), c.Queues))
+	r.waitOutput(t, "create renamed")
+
+	// Kubernetes swaps a link to a folder.
+	allDone(t, os.Remove(c.Queues), os.Symlink("..data/queues.yaml", c.Queues))
+	r.waitOutput(t, "is not applied")
+	for _, name := range []string{"v1", "v2"} {
+		allDone(t, saveText(in(name+"/queues.yaml"), "queues: {"+name+": }\n"), os.Symlink(name, in("..tmp")), os.Rename(in("..tmp"), in("..data")))
+		r.waitOutput(t, "create "+name)
+	}
+	r.want(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
+}
+
+func TestBrokenQueuesFileChangesNothing(t *testing.T) {
+	t.Parallel()
+	const good = "queues:\n  a:\n    attributes:\n      MessageRetentionPeriod: 1209600\n"
+	c := withQueuesFile(t, good)
+	r := run(t, c)
+	refused := func(text, why string) {
+		t.Helper()
+		allDone(t, saveText(c.Queues, text))
+		r.waitOutput(t, why)
+		r.wantFileFailing(t, 1)
+		wantExit(t, 0, why, "show", "a", "--admin", r.AdminAddr())
+		r.want(t, "GetQueueAttributes", `{"QueueUrl":"a","AttributeNames":["All"]}`, 200, "1209600")
+		r.want(t, "GetQueueUrl", `{"QueueName":"b"}`, 400, "")
+	}
+	refused(strings.TrimSuffix(good, "9600\n"), "end it with a line break")
+	refused(good+"  b:\n  c: {tag: 1}\n", "queues.yaml:6:7: unknown key")
+	wantExit(t, 1, "queues.yaml:6:7", "dev", "--dry-run", "--queues", c.Queues)
+	wantExit(t, 1, "queues.yaml:6:7", "dev", "--queues", c.Queues)
+	wantExit(t, 1, "queues.yaml:6:7", "plan", c.Queues, "--admin", r.AdminAddr())
+
+	allDone(t, saveText(c.Queues, good+"  mended:\n...\n"))
+	r.waitOutput(t, "create mended")
+	r.wantFileFailing(t, 0)
+	wantExit(t, 0, "the queues file", "dev", "--dry-run", "--queues", c.Queues)
+	refused(good+"  b:\n", "end it with the line")
+}
+
+func TestQueuesFileRunsConsumers(t *testing.T) {
+	t.Parallel()
+	const file = "queues:\n  a: {subscription: {endpoint: {file: url}}}\n  %s: {functions: {work: {listen: %q}}}\n"
+	c := withQueuesFile(t, fmt.Sprintf(file, "b", "127.0.0.1:0"))
+	c.Keys, _, _ = keysFor(t) // the server needs no permission
+	c.Lambda = []string{"flagged=b@127.0.0.1:0"}
+	url := filepath.Join(filepath.Dir(c.Queues), "url")
+	allDone(t, saveText(url, "http://127.0.0.1:1/first"))
+	r := run(t, c)
+	for _, text := range []string{"127.0.0.1:1/first", "work:", "flagged:"} {
+		wantExit(t, 0, text, "export", "--admin", r.AdminAddr())
+	}
+	allDone(t, saveText(url, "http://127.0.0.1:1/second"))
+	r.waitOutput(t, "update a subscription")
+
+	// A port that is taken is tried again.
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	allDone(t, err, saveText(c.Queues, fmt.Sprintf(file, "c", taken.Addr())))
+	r.waitOutput(t, "is in use")
+	taken.Close()
+	r.waitOutput(t, "b: the file no longer names")
+	wantExit(t, 0, taken.Addr().String(), "export", "--admin", r.AdminAddr())
+}
+
+func TestPlanApplyExport(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	admin, file := "--admin="+r.AdminAddr(), "../../../compat/queuefile/testdata/full.yaml"
+	wantExit(t, 1, "create orders\n  DelaySeconds: 1\n", "plan", file, admin, "--table", "--check")
+	wantExit(t, 0, "Changed 4 queues", "apply", file, admin, "--table")
+	r.want(t, "SetQueueAttributes", `{"QueueUrl":"orders","Attributes":{"DelaySeconds":"7"}}`, 200, "")
+	wantExit(t, 0, "DelaySeconds is 7, but shop says 1.", "show", "orders", admin, "--table")
+	wantExit(t, 0, "update orders\n  DelaySeconds: 7 -> 1\n", "plan", file, admin, "--table")
+	_, exported, _ := execute(t, "export", "--all", admin)
+	wantExit(t, 0, `{"changes":[]`, "plan", withQueuesFile(t, exported).Queues, admin, "--check")
+	wantExit(t, 0, "delete orders-dead", "apply", withQueuesFile(t, "{owner: shop, queues: {}}").Queues, admin, "--prune", "--table")
+	r.want(t, "GetQueueUrl", `{"QueueName":"orders"}`, 400, "")
+}
+
+// startOnRing starts servers at once, with a file whose redrives form cycles.
+func startOnRing(t *testing.T, nodes ...Config) {
+	const size = 10
+	text := "queues:\n  self: {redrive: {deadLetterQueue: self, maxReceiveCount: 1}}\n"
+	for i := range size {
+		text += fmt.Sprintf("  q%d: {redrive: {deadLetterQueue: q%d, maxReceiveCount: 1}, subscription: {endpoint: 'http://127.0.0.1:1'}}\n", i, (i+1)%size)
+	}
+	file, servers := withQueuesFile(t, text).Queues, make([]*running, len(nodes))
+	var starts sync.WaitGroup
+	for i, c := range nodes {
+		c.Queues = file
+		starts.Go(func() { servers[i] = run(t, c) })
+	}
+	if starts.Wait(); t.Failed() {
+		return
+	}
+	for _, r := range servers {
+		wantExit(t, 0, `{"changes":[]}`, "plan", file, "--admin", r.AdminAddr())
+		wantExit(t, 0, `"settings":["RedrivePolicy","subscription"],"differences":[]`, "show", "q9", "--admin", r.AdminAddr())
+		r.want(t, "GetQueueAttributes", `{"QueueUrl":"q9","AttributeNames":["RedrivePolicy"]}`, 200, ":q0")
+	}
+}
+
+func TestQueuesFileWithCycles(t *testing.T) {
+	t.Parallel()
+	startOnRing(t, onFreePorts(t))
+}
+
+func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
+	t.Parallel()
+	c := withQueuesFile(t, "queues: {a: , b: }\n")
+	c.MaxQueues, c.Output = 1, io.Discard
+	if a, err := New(c); err == nil {
+		t.Fatal("a first start went on without its queues", a.Close())
+	}
+	c.MaxQueues = 2
+	r := run(t, c)
+	r.want(t, "DeleteQueue", `{"QueueUrl":"b"}`, 200, "")
+	r.want(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
+	allDone(t, r.end(t), r.Close())
+
+	c.Cooldowns = off // the limit stands in for the cooldown, which would take a minute
+	r = run(t, c)
+	r.wantFileFailing(t, 1)
+	r.want(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
+	r.waitOutput(t, "create b")
+	r.wantFileFailing(t, 0)
+}
+
+func TestSkippedQueueIsNotPruned(t *testing.T) {
+	t.Parallel()
+	r, script := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "init.sh")
+	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
+	wantExit(t, 0, "create", "apply", script, "--admin", r.AdminAddr())
+	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
+	wantExit(t, 1, "queues import", "apply", script, "--prune", "--admin", r.AdminAddr())
+	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
+}
+
+func TestQueuesFileLiftsLimits(t *testing.T) {
+	t.Parallel()
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	file := func(delay, most string) string {
+		return withQueuesFile(t, `{queues: {a: {attributes: {DelaySeconds: `+delay+`}, tags: {"queues:max-delay": `+most+`}}}}`).Queues
+	}
+	wantExit(t, 1, "1:56: The tag queues:max-delay must be", "plan", file("3600", "long"), admin)
+	wantExit(t, 1, "delay of 3601 seconds needs", "plan", file("3601", "1h"), admin)
+	wantExit(t, 0, "Changed 1 queue", "apply", file("3600", "1h"), admin, "--table")
+	wantExit(t, 0, "Changed 1 queue", "apply", file("7200", "2h"), admin, "--table")
+	wantExit(t, 0, "Changed 1 queue", "apply", file("900", "15m"), admin, "--table")
+}

@@ -1,0 +1,48 @@
+package server
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"queues/engine"
+	"queues/gateway"
+)
+
+// A key has its own limit, else its principal's, else that of the flags.
+func TestRatesOfKeys(t *testing.T) {
+	t.Parallel()
+	a := &App{config: Config{Keys: filepath.Join(t.TempDir(), "keys.yaml"), KeyRate: 10, KeyBurst: 20}, log: slog.New(slog.DiscardHandler)}
+	if err := os.WriteFile(a.config.Keys, []byte(`principals:
+- {name: root, account: "000000000000", keys: [{id: FLAGS, secret: s}]}
+- name: root
+  account: "000000000001"
+  limit: {rate: 30}
+  keys:
+  - {id: PRINCIPAL, secret: s}
+  - {id: OWN, secret: s, limit: {rate: 40, burst: 50}}
+  - {id: NONE, secret: s, limit: none}
+`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.openKeys(); err != nil {
+		t.Fatal(err)
+	}
+	defer a.closeSecrets()
+	for key, want := range map[string]engine.Rate{"FLAGS": {PerSecond: 10, Burst: 20}, "PRINCIPAL": {PerSecond: 30}, "OWN": {PerSecond: 40, Burst: 50}, "NONE": {}} {
+		if got := a.signatures().Key(key).Holder.(*gateway.Identity).Rate; got != want {
+			t.Errorf("%s: got %+v, want %+v", key, got, want)
+		}
+	}
+}
+
+func TestWrongRates(t *testing.T) {
+	t.Parallel()
+	for flag, want := range map[string]string{
+		"--key-rate=1": "no access keys to limit", "--key-burst=1": "give --key-rate too",
+		"--fifo-rate=-1": "--fifo-rate: -1: use a number", "--standard-rate=1000001": "from 1 to 1000000",
+	} {
+		wantExit(t, 2, want, "serve", "--dry-run", flag)
+	}
+}

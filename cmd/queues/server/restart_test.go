@@ -1,0 +1,63 @@
+package server
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/internal/activation"
+)
+
+// portAt is a port at an address.
+type portAt struct {
+	net.Listener
+	address string
+}
+
+func (p portAt) Addr() net.Addr {
+	addr, _ := net.ResolveTCPAddr("tcp", p.address)
+	return addr
+}
+
+// An inherited port is subject to the same rules as --listen.
+func TestTakePorts(t *testing.T) {
+	t.Parallel()
+	here, everywhere := portAt{address: "127.0.0.1:1"}, portAt{address: "0.0.0.0:2"}
+	for name, test := range map[string]struct {
+		ports    activation.Ports
+		insecure bool
+		want     string
+	}{
+		"None":             {activation.Ports{}, false, ""},
+		"Loopback":         {activation.Ports{API: here, Admin: portAt{address: "127.0.0.1:3"}}, false, ""},
+		"Everywhere":       {activation.Ports{API: everywhere}, false, "--listen: other machines can reach 0.0.0.0:2"},
+		"AdminEverywhere":  {activation.Ports{API: here, Admin: everywhere}, false, "--admin: other machines can reach 0.0.0.0:2"},
+		"InsecureAnywhere": {activation.Ports{API: everywhere, Stay: true}, true, ""},
+	} {
+		c := Config{Insecure: test.insecure}
+		err := c.take(test.ports)
+		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
+			t.Errorf("%s: got %v, want %q", name, err, test.want)
+		}
+		if err == nil && (c.Listener != test.ports.API || c.AdminListener != test.ports.Admin || c.PortsStay != test.ports.Stay) {
+			t.Errorf("%s: the configuration is %+v", name, c)
+		}
+	}
+}
+
+// A dry run finds what would stop a start, while a server has the ports and the data.
+func TestDryRun(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	broken := filepath.Join(t.TempDir(), "broken")
+	if err := os.WriteFile(broken, []byte("principles:"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"serve", "--dry-run", "--listen", r.Addr(), "--data", r.config.Data}
+	wantExit(t, 0, "nothing is wrong", args...)
+	wantExit(t, 1, "this field is not known", append(args, "--keys", broken)...)
+	wantExit(t, 1, "not a valid certificate and key", append(args, "--tls-cert", broken, "--tls-key", broken)...)
+	wantExit(t, 2, "unknown flag --gone", append(args, "--gone")...)
+}

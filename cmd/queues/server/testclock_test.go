@@ -1,0 +1,63 @@
+package server
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"queues/gateway/gatewaytest"
+)
+
+func TestOnlyDevMovesTime(t *testing.T) {
+	wantExit(t, 2, "--skip-time", "serve", "--skip-time")
+	wantExit(t, 2, "needs the embedded store", "dev", "--skip-time", "--store", "postgres://localhost/queues")
+	if (Config{}).withDefaults().testClock() != nil {
+		t.Error("serve has the test clock")
+	}
+}
+
+func TestAdvanceLeavesTheWallClock(t *testing.T) {
+	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIABENCH")
+	t.Setenv("QUEUES_SECRET_ACCESS_KEY", benchSecret)
+	c, dir := onFreePorts(t), t.TempDir()
+	c.TestBench, c.KeyInEnvironment = true, true
+	c.TLSCert, c.TLSKey = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+	cert, key, err := gatewaytest.NewCertificate("app")
+	if err := errors.Join(err, os.WriteFile(c.TLSCert, cert, 0o644), os.WriteFile(c.TLSKey, key, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	signing := run(t, c)
+	c = onFreePorts(t)
+	c.TestBench = true
+	var token string
+	c.Keys, token, _ = keysFor(t)
+	browsing := run(t, c)
+	cookie, _ := browsing.signIn(t, token)
+	for _, r := range []*running{signing, browsing} {
+		if _, err := r.config.testClock().Advance(t.Context(), 50*365*24*time.Hour); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if resp := browsing.browse(t, "GET", "/counts", "Sec-Fetch-Site", "same-origin", "Cookie", cookie); resp.StatusCode != http.StatusOK {
+		t.Errorf("with an earlier session: got %s", resp.Status)
+	}
+	config := gatewaytest.ClientTLS()
+	config.RootCAs.AppendCertsFromPEM(cert)
+	signing.client.Transport.(*http.Transport).TLSClientConfig = config
+	req := signed("ListQueues", "{}")()
+	req.RequestURI, req.URL.Scheme, req.URL.Host = "", "https", signing.Addr()
+	resp, err := signing.client.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := gatewaytest.ReadAnswer(t, resp).Text; resp.StatusCode != http.StatusOK {
+		t.Errorf("signed by the wall clock: got %s %s", resp.Status, text)
+	}
+	if date, err := http.ParseTime(resp.Header.Get("Date")); err != nil || time.Since(date).Abs() > time.Hour {
+		t.Errorf("got Date %v, %v, want the wall clock's", date, err)
+	}
+}

@@ -1,0 +1,77 @@
+package server
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/gateway/gatewaytest"
+)
+
+// With a certificate both ports speak TLS, and queue URLs say so. Health and callers
+// on this machine need none on the admin port.
+func TestServeTLS(t *testing.T) {
+	t.Parallel()
+	cert, key, err := gatewaytest.NewCertificate("app")
+	dir := t.TempDir()
+	c := onFreePorts(t)
+	c.TLSCert, c.TLSKey = filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+	if err := errors.Join(err, os.WriteFile(c.TLSCert, cert, 0o644), os.WriteFile(c.TLSKey, key, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r := run(t, c)
+	r.waitOutput(t, "serves SQS on https://"+r.Addr())
+	elsewhere := &App{certificate: r.certificate, listener: portAt{address: "10.0.0.7:1"}}
+	if got, want := elsewhere.endpoint(""), "https://localhost:1"; got != want {
+		t.Errorf("at an address that the certificate lacks: got %s, want its name, %s", got, want)
+	}
+	for address, want := range map[string]string{
+		"127.0.0.1:2": "https://127.0.0.1:2/", "10.0.0.7:2": "https://localhost:2/", "127.0.0.9:2": "http://127.0.0.9:2/",
+	} {
+		elsewhere.adminListener = portAt{address: address}
+		if got := elsewhere.consoleURL(); got != want {
+			t.Errorf("console at %s: got %s, want %s", address, got, want)
+		}
+	}
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 403, "InvalidSecurity") // in plain HTTP
+
+	config := gatewaytest.ClientTLS()
+	config.RootCAs.AppendCertsFromPEM(cert)
+	r.client.Transport.(*http.Transport).TLSClientConfig = config
+	get := func(url string) string {
+		t.Helper()
+		resp, err := r.client.Get(url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return gatewaytest.ReadAnswer(t, resp).Text
+	}
+	if got, want := get("https://"+r.Addr()+"/?Action=CreateQueue&QueueName=jobs"), "<QueueUrl>https://"+r.Addr()+"/000000000000/jobs</QueueUrl>"; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	for _, scheme := range []string{"http://", "https://"} {
+		if got := get(scheme + r.AdminAddr() + "/health/ready"); !strings.Contains(got, `"ok"`) {
+			t.Errorf("%s: %s", scheme, got)
+		}
+	}
+	wantExit(t, 0, "copy.db: ", "backup", "--admin", r.AdminAddr(), filepath.Join(dir, "copy.db"))
+	wantExit(t, 1, "certificate signed by unknown authority", "backup", "--admin", "https://"+r.AdminAddr(), filepath.Join(dir, "other.db"))
+}
+
+// Unusable TLS settings are refused at startup.
+func TestValidateTLS(t *testing.T) {
+	t.Parallel()
+	for want, c := range map[string]Config{
+		"give both, or neither":            {TLSCert: "tls.crt"},
+		"every request would be refused":   {RequireTLS: true},
+		"":                                 {RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
+		"--tls-cert and --tls-key: one is": {TLSKey: "tls.key", RequireTLS: true, TrustedProxies: []string{"10.0.0.1"}},
+	} {
+		if err := c.Validate(); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/store/sqlite"
+	"queues/gateway"
+)
+
+// syncModes are the values of --sync.
+var syncModes = map[string]sqlite.SyncMode{"full": sqlite.Full, "normal": sqlite.Normal, "off": sqlite.Off}
+
+// minMemory is the least memory budget: the largest answer, ten messages of
+// 1 MiB with every byte escaped, must fit.
+const minMemory = 96 << 20
+
+// leastAllowed returns the minimum of --max-memory: minMemory, or the default if that
+// is smaller. Below minMemory, a receive of ten large, heavily escaped messages is
+// refused, but a smaller one fits.
+func leastAllowed() Size { return min(minMemory, here().budget()) }
+
+// Validate reports every problem in the configuration, with its fix. Empty fields are
+// valid and take their defaults.
+func (c Config) Validate() error {
+	c = c.withDefaults()
+	return errors.Join(
+		c.validateAddresses(),
+		c.validateLike(),
+		c.validateURLs(),
+		c.validateTLS(),
+		c.validatePush(),
+		c.validateRates(),
+		c.validateFunctions(),
+		require(gateway.IsRegion(c.Region), "--region: %q is not the name of a region: use lower-case letters, digits and hyphens, such as eu-west-1", c.Region),
+		require(engine.IsAccount(c.Account), "--account: %q is not an account number: write 12 digits", c.Account),
+		c.validateStore(),
+		require(!c.SkipTime || c.testClock() != nil, "--skip-time: it needs the embedded store: leave out --store"),
+		require(c.Cooldowns == "on" || c.Cooldowns == off, "--cooldowns: %q is not a mode: use on or off", c.Cooldowns),
+		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
+		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),
+		require(c.MaxBody >= 1<<20, "--max-body: %s is smaller than the largest message: use at least 1MiB", c.MaxBody),
+		require(c.MaxMemory >= max(leastAllowed(), 2*c.MaxBody), "--max-memory: %s is too little with --max-body %s: use at least %s, or a smaller body", c.MaxMemory, c.MaxBody, max(leastAllowed(), 2*c.MaxBody)),
+		require(c.MaxConnections >= 1, "--max-connections: %d: use at least 1", c.MaxConnections),
+		require(c.MaxWaiting >= 1, "--max-waiting: %d: use at least 1", c.MaxWaiting),
+		require(c.MetricsQueues >= 1, "--metrics-queues: %d: use at least 1", c.MetricsQueues),
+		require(*c.PushAutoPause >= 0, "--push-auto-pause: %s: use a time such as 24h, or 0 for never", c.PushAutoPause),
+		require(c.MaxQueues >= 1, "--max-queues: %d: use at least 1", c.MaxQueues),
+	)
+}
+
+// validateAddresses checks where the server listens.
+func (c Config) validateAddresses() error {
+	errs := []error{c.validateAddress("--listen", c.Listen, c.Listener)}
+	if c.Admin != off {
+		errs = append(errs, c.validateAddress("--admin", c.Admin, c.AdminListener))
+		_, port, _ := net.SplitHostPort(c.Listen)
+		errs = append(errs, require(c.Listen != c.Admin || port == "0" || c.Listener != nil || c.AnyAdmin,
+			"--admin: %s is the address of --listen: choose another port, or \"off\"", c.Admin))
+	}
+	return errors.Join(errs...)
+}
+
+func (c Config) validateAddress(flag, address string, given net.Listener) error {
+	if given != nil {
+		return nil
+	}
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return fmt.Errorf("%s: %q is not an address: write HOST:PORT, such as 127.0.0.1:9324", flag, address)
+	}
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return fmt.Errorf("%s: %q is not a port: use a number from 0, for any free one, to 65535", flag, port)
+	}
+	if !isLoopback(host) && !c.Insecure && !c.guarded() {
+		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
+			"make an access key with \"queues keys new root\" and name its file with --keys, "+
+			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
+	}
+	return nil
+}
+
+// isLoopback reports whether host is loopback, without a DNS lookup.
+func isLoopback(host string) bool {
+	if strings.EqualFold(host, "localhost") {
+		return true
+	}
+	addr, err := netip.ParseAddr(host)
+	return err == nil && addr.Unmap().IsLoopback()
+}
+
+// validateURLs checks the flags that name other hosts.
+func (c Config) validateURLs() error {
+	var errs []error
+	if c.PublicURL != "" {
+		errs = append(errs, require(isOrigin(strings.TrimSuffix(c.PublicURL, "/")),
+			"--public-url: %q: write scheme, host and port only, such as https://sqs.example.com", c.PublicURL))
+	}
+	for _, origin := range c.AllowOrigin {
+		errs = append(errs, require(isOrigin(origin),
+			"--allow-origin: %q is not an origin: write scheme, host and port only, such as https://app.example.com, one for each site", origin))
+	}
+	_, err := c.trustedProxies()
+	return errors.Join(append(errs, err)...)
+}
+
+// isOrigin reports whether text is scheme://host[:port] and no more.
+func isOrigin(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && gateway.IsHost(u.Host) && text == u.Scheme+"://"+u.Host
+}
+
+// trustedProxies reads the networks of --trusted-proxies.
+func (c Config) trustedProxies() ([]netip.Prefix, error) {
+	return parseNetworks("--trusted-proxies", c.TrustedProxies)
+}
+
+// parseNetworks reads the addresses and networks of a flag.
+func parseNetworks(flag string, texts []string) ([]netip.Prefix, error) {
+	prefixes := make([]netip.Prefix, 0, len(texts))
+	for _, text := range texts {
+		prefix, err := netip.ParsePrefix(text)
+		if addr, addrErr := netip.ParseAddr(text); addrErr == nil {
+			prefix, err = addr.Prefix(addr.BitLen())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %q is not an address or network: write it like 10.0.0.0/8", flag, text)
+		}
+		prefixes = append(prefixes, prefix.Masked())
+	}
+	return prefixes, nil
+}
+
+// logLevels are the values of --log-level.
+var logLevels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
+
+func has[V any](m map[string]V, key string) bool {
+	_, ok := m[key]
+	return ok
+}
+
+// require returns the formatted error unless ok.
+func require(ok bool, format string, args ...any) error {
+	if ok {
+		return nil
+	}
+	return fmt.Errorf(format, args...)
+}

@@ -1,0 +1,116 @@
+package eventsource
+
+import (
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/protocol"
+)
+
+// MaxBytes bounds the sum of [Size] over a batch, so that its event stays within
+// Lambda's 6 MiB.
+const MaxBytes = 6<<20 - len(`{"Records":[]}`)
+
+// Append appends the event of a batch.
+func Append(b []byte, q *engine.Queue, batch []engine.Delivery) []byte {
+	arn := compat.QueueARN(q.Name)
+	b = append(b, `{"Records":[`...)
+	for i := range batch {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		d := &batch[i]
+		b = member(b, `{"messageId":`, d.ID.String())
+		b = member(b, `,"receiptHandle":`, d.Handle)
+		b = member(b, `,"body":`, d.Body)
+		b = appendSystemAttributes(b, q, d)
+		b = appendAttributes(b, d.Attributes)
+		b = member(b, `,"md5OfBody":`, protocol.MD5OfBody(d.Body))
+		b = member(b, `,"eventSource":"aws:sqs","eventSourceARN":`, arn)
+		b = member(b, `,"awsRegion":`, q.Name.Region)
+		b = append(b, '}')
+	}
+	return append(b, "]}"...)
+}
+
+// Size is how many bytes a message adds to an event.
+func Size(q *engine.Queue, d *engine.Delivery) int {
+	// The body is the largest part, so measure it without copying or hashing it.
+	rest := *d
+	rest.Body = ""
+	var room [1024]byte
+	n := len(Append(room[:0], q, []engine.Delivery{rest})) - len(`{"Records":[]}`) + len(",") + len(d.Body)
+	for _, r := range d.Body {
+		switch {
+		case r == '"', r == '\\', r == '\n', r == '\r', r == '\t':
+			n++
+		case r < ' ', r == '\uFFFD': // an upper bound; U+FFFD may stand for invalid UTF-8
+			n += len(`u0000`)
+		}
+	}
+	return n
+}
+
+func appendSystemAttributes(b []byte, q *engine.Queue, d *engine.Delivery) []byte {
+	b = number(b, `,"attributes":{"ApproximateReceiveCount":`, int64(d.Receives))
+	b = optional(b, `,"AWSTraceHeader":`, d.Trace)
+	b = number(b, `,"SentTimestamp":`, d.Sent.UnixMilli())
+	if q.Kind == engine.FIFO {
+		b = fmt.Appendf(b, `,"SequenceNumber":"%020d"`, d.Sequence)
+	}
+	b = optional(b, `,"MessageGroupId":`, d.Group)
+	b = member(b, `,"SenderId":`, d.Sender)
+	b = optional(b, `,"MessageDeduplicationId":`, d.Dedup)
+	if d.Source.Name != "" {
+		b = member(b, `,"DeadLetterQueueSourceArn":`, compat.QueueARN(d.Source))
+	}
+	b = number(b, `,"ApproximateFirstReceiveTimestamp":`, d.FirstReceived.UnixMilli())
+	return append(b, '}')
+}
+
+// appendAttributes appends the message attributes and their digest.
+func appendAttributes(b []byte, attributes []engine.Attribute) []byte {
+	b = append(b, `,"messageAttributes":{`...)
+	if len(attributes) == 0 {
+		return append(b, '}')
+	}
+	digested := make(map[string]protocol.MessageAttributeValue, len(attributes))
+	for i, a := range attributes {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = protocol.AppendJSONString(b, a.Name)
+		value := protocol.MessageAttributeValue{DataType: &a.Type}
+		if strings.HasPrefix(a.Type, "Binary") {
+			value.BinaryValue = a.Value
+			b = member(b, `:{"binaryValue":`, base64.StdEncoding.EncodeToString(a.Value))
+		} else {
+			value.StringValue = new(string(a.Value))
+			b = member(b, `:{"stringValue":`, *value.StringValue)
+		}
+		b = append(member(b, `,"stringListValues":[],"binaryListValues":[],"dataType":`, a.Type), '}')
+		digested[a.Name] = value
+	}
+	return member(b, `},"md5OfMessageAttributes":`, protocol.MD5OfAttributes(digested))
+}
+
+func member(b []byte, before, value string) []byte {
+	return protocol.AppendJSONString(append(b, before...), value)
+}
+
+func optional(b []byte, before, value string) []byte {
+	if value == "" {
+		return b
+	}
+	return member(b, before, value)
+}
+
+// number appends a number in quotes, as all system attributes are strings.
+func number(b []byte, before string, n int64) []byte {
+	b = append(append(b, before...), '"')
+	return append(strconv.AppendInt(b, n, 10), '"')
+}

@@ -1,0 +1,113 @@
+package eventsource
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"queues/engine"
+)
+
+func named(name string) engine.QueueName {
+	return engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: name}
+}
+
+func delivery(id byte, m engine.Message) engine.Delivery {
+	m.ID, m.Sender = engine.MessageID{id}, "000000000000"
+	return engine.Delivery{
+		Message: m, Handle: "handle", Sequence: 2, Receives: 1, Sent: time.UnixMilli(1797493188137), FirstReceived: time.UnixMilli(1797493188475),
+	}
+}
+
+// The golden files are written by hand, in the order of AWS's keys.
+func TestGolden(t *testing.T) {
+	standard := delivery(1, engine.Message{Body: "info", Trace: "Root=1-5bef4de7-ad49b0e87f6ef6c87fc2e700", Attributes: []engine.Attribute{
+		{Name: "n", Type: "Number", Value: []byte("6")}, {Name: "b", Type: "Binary.png", Value: []byte("1100")},
+	}})
+	fifo := delivery(1, engine.Message{Body: "<a&b>", Group: "a", Dedup: "pay-17"})
+	fifo.Source = named("source.fifo")
+	for file, got := range map[string][]byte{
+		"standard": Append(nil, &engine.Queue{Name: named("orders")}, []engine.Delivery{standard}),
+		"fifo":     Append(nil, &engine.Queue{Name: named("f.fifo"), Kind: engine.FIFO}, []engine.Delivery{fifo}),
+	} {
+		want, err := os.ReadFile("testdata/" + file + ".json")
+		if want = bytes.Join(bytes.Fields(want), nil); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s: %v\n got %s\nwant %s", file, err, got, want)
+		}
+	}
+}
+
+func FuzzEvent(f *testing.F) {
+	f.Add("plain", "")
+	f.Add("\"\\\n\r\t<é", "\"")
+	f.Add("\x00\xff", "\xff")
+	f.Fuzz(func(t *testing.T, body, other string) {
+		q := &engine.Queue{Name: named("q")}
+		d := delivery(1, engine.Message{Body: body, Group: other, Attributes: []engine.Attribute{{Name: other, Type: other, Value: []byte(other)}}})
+		text := Append(nil, q, []engine.Delivery{d, d})
+		var read struct{ Records [2]struct{ Body string } }
+		if err := json.Unmarshal(text, &read); err != nil || utf8.ValidString(body) && read.Records[1].Body != body {
+			t.Fatalf("%s: %v", text, err)
+		}
+		if most := len(Append(nil, q, nil)) + 2*Size(q, &d); len(text) > most {
+			t.Errorf("%d bytes, but Size promised %d", len(text), most)
+		}
+	})
+}
+
+var (
+	pair   = []engine.Delivery{delivery(1, engine.Message{}), delivery(2, engine.Message{})}
+	second = pair[1].ID.String()
+
+	answers = []struct {
+		text    string
+		fails   bool
+		mistake string
+	}{
+		{text: ``},
+		{text: `null`},
+		{text: `"done"`},
+		{text: `OK`},
+		{text: `{"statusCode":200}`},
+		{text: `{"batchItemFailures":null}`},
+		{text: `{"batchItemFailures": []}`},
+		{text: `{"batchItemFailures":[{"itemIdentifier":"ID"},{"itemIdentifier":"ID"}]}`, fails: true},
+		{text: `{"BatchItemFailures":[{"ItemIdentifier":"ID"}]}`, fails: true},
+		{text: `{"batchItemFailures":[{"itemId":"ID"}]}`, mistake: "misspelled"},
+		{text: `{"batchItemFailures":[{"itemIdentifier":null}]}`, mistake: "empty"},
+		{text: `{"batchItemFailures":[{"itemIdentifier":"other"}]}`, mistake: "no messageId"},
+		{text: `{"batchItemFailures":["ID"]}`, mistake: "must be a list"},
+		{text: `{"batchItemFailures":[],"n":NaN}`, mistake: "not a JSON object"},
+		{text: `"{\"batchItemFailures\":[]}"`, mistake: "not a JSON object"},
+	}
+)
+
+func TestFailures(t *testing.T) {
+	for _, c := range answers {
+		var want []engine.MessageID
+		if c.fails {
+			want = append(want, pair[1].ID)
+		}
+		got, err := Failures([]byte(strings.ReplaceAll(c.text, "ID", second)), pair)
+		if !slices.Equal(got, want) || (err != nil) != (c.mistake != "") || err != nil && !strings.Contains(err.Error(), c.mistake) {
+			t.Errorf("%s: got %v, %v; want %v, %q", c.text, got, err, want, c.mistake)
+		}
+	}
+}
+
+func FuzzFailures(f *testing.F) {
+	for _, c := range answers {
+		f.Add([]byte(strings.ReplaceAll(c.text, "ID", second)))
+	}
+	f.Fuzz(func(t *testing.T, answer []byte) {
+		failed, err := Failures(answer, pair[1:])
+		if len(failed) > 0 && (err != nil || !slices.Equal(failed, []engine.MessageID{pair[1].ID})) {
+			t.Errorf("got %v, %v", failed, err)
+		}
+	})
+}

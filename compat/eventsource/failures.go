@@ -1,0 +1,77 @@
+package eventsource
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+
+	"queues/engine"
+)
+
+// Failures returns the messages listed in batchItemFailures, without duplicates. An error
+// means that the list is invalid and the whole batch failed. It never quotes the answer.
+func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
+	// Keys match in any case, so a struct without JSON tags loses no failure.
+	var top struct{ BatchItemFailures json.RawMessage }
+	if err := json.Unmarshal(answer, &top); err != nil {
+		// Python's NaN, or an answer that was encoded twice.
+		if bytes.Contains(bytes.ToLower(answer), []byte("batchitemfailures")) {
+			return nil, errors.New("the answer mentions batchItemFailures but is not a JSON object")
+		}
+	}
+	if top.BatchItemFailures == nil || string(top.BatchItemFailures) == "[]" {
+		return nil, nil
+	}
+	ids := IDs(batch)
+	seen := make(map[engine.MessageID]bool)
+	var failed []engine.MessageID
+	for i, item := range Items[struct{ ItemIdentifier string }](top.BatchItemFailures) {
+		if item == nil {
+			return nil, errors.New(`batchItemFailures must be a list like [{"itemIdentifier":"MESSAGE ID"}]`)
+		}
+		id, known := ids[item.ItemIdentifier]
+		switch {
+		case item.ItemIdentifier == "":
+			return nil, fmt.Errorf("batchItemFailures[%d] has no itemIdentifier: it is empty or misspelled", i)
+		case !known:
+			return nil, fmt.Errorf("batchItemFailures[%d].itemIdentifier is no messageId of this batch", i)
+		case !seen[id]:
+			seen[id] = true
+			failed = append(failed, id)
+		}
+	}
+	return failed, nil
+}
+
+// Items yields the elements of a JSON list, and ends with nil if it is not a list of T.
+// Null is an empty list. It decodes one element at a time, because a decoded list of "{}"
+// is many times larger than its JSON.
+func Items[T any](list json.RawMessage) iter.Seq2[int, *T] {
+	return func(yield func(int, *T) bool) {
+		d := json.NewDecoder(bytes.NewReader(list))
+		if first, err := d.Token(); err != nil || first != nil && first != json.Delim('[') {
+			yield(0, nil)
+			return
+		}
+		for i := 0; d.More(); i++ {
+			item := new(T)
+			if d.Decode(item) != nil {
+				item = nil
+			}
+			if !yield(i, item) || item == nil {
+				return
+			}
+		}
+	}
+}
+
+// IDs returns the message ids of a batch, keyed by their string form.
+func IDs(batch []engine.Delivery) map[string]engine.MessageID {
+	ids := make(map[string]engine.MessageID, len(batch))
+	for i := range batch {
+		ids[batch[i].ID.String()] = batch[i].ID
+	}
+	return ids
+}

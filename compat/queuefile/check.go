@@ -1,0 +1,143 @@
+package queuefile
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/lambda"
+)
+
+// Entry is a queue of a file with its full name.
+type Entry struct {
+	Name engine.QueueName
+	*Queue
+	at path
+}
+
+// Entries returns all queues. Home fills in the account and region that the file leaves out.
+func (f *File) Entries(home engine.Namespace) (all []Entry) {
+	add := func(n Namespace, at path) {
+		space := engine.Namespace{Account: cmp.Or(n.Account, f.Account, home.Account), Region: cmp.Or(n.Region, f.Region, home.Region)}
+		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
+			all = append(all, Entry{engine.QueueName{Namespace: space, Name: name}, cmp.Or(n.Queues[name], &Queue{}), at.to("queues", name)})
+		}
+	}
+	add(f.Namespace, nil)
+	for i, n := range f.Namespaces {
+		add(n, path{"namespaces", itemKey(i)})
+	}
+	return all
+}
+
+// wrongAt reports a mistake at the last key of the path that the file has.
+func (r *reader) wrongAt(at path, format string, args ...any) {
+	for r.places[at.id()] == nil {
+		at = at[:len(at)-1]
+	}
+	r.wrong(r.places[at.id()], format, args...)
+}
+
+// check applies the rules that the grammar cannot state.
+func (r *reader) check(f *File) {
+	entries, declared, taken := f.Entries(engine.Namespace{}), map[engine.QueueName]bool{}, map[string]bool{}
+	for _, e := range entries {
+		if declared[e.Name] {
+			r.wrongAt(e.at, "the queue %s is declared twice in one account and region", e.Name.Name)
+		}
+		declared[e.Name] = true
+	}
+	for _, e := range entries {
+		q := compat.DefaultQueue(e.Name)
+		r.checkSettings(e, q)
+		if e.Redrive != nil {
+			target, at := engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}, e.at.to("redrive", "deadLetterQueue")
+			if !declared[target] {
+				r.wrongAt(at, `the file has no queue %s in this account and region: add "%[1]s: {}" to its queues`, target.Name)
+			} else if compat.DefaultQueue(target).Kind != q.Kind {
+				r.wrongAt(at, "a queue and its dead-letter queue must both be FIFO queues, or neither")
+			}
+		}
+		if e.Subscription != nil {
+			r.checkSubscription(e, q)
+		}
+		for _, fn := range e.Lambdas() {
+			r.checkFunction(e.at.to("functions", fn.Name), fn, taken)
+		}
+	}
+}
+
+func (r *reader) checkSettings(e Entry, q *engine.Queue) {
+	// Attributes are added one by one, so that each mistake gets its own line.
+	good := map[string]string{}
+	q.Tags = e.Tags
+	for _, name := range slices.Sorted(maps.Keys(e.Attributes)) {
+		good[name] = e.Attributes[name]
+		if _, err := compat.WithAttributes(q, good, false); err != nil {
+			delete(good, name)
+			if strings.HasPrefix(err.Message, "Unknown") {
+				err.Message = name + " needs a FIFO queue, whose name ends in .fifo"
+			}
+			if name == "DelaySeconds" { // the grammar has checked the rest
+				err.Message = `"DelaySeconds" must be a whole number from 0 to 900`
+			}
+			r.wrongAt(e.at.to("attributes", name), "%s", err.Message)
+		}
+	}
+	if _, err := compat.CheckPolicy(string(e.Policy), false); err != nil {
+		text := err.Message
+		if err.Cause != nil {
+			text += " Cause: " + strings.ReplaceAll(err.Cause.Error(), "\n", "; ")
+		}
+		r.wrongAt(e.at.to("policy"), "%s", text)
+	}
+	if len(e.Tags) > compat.MaxTags {
+		r.wrongAt(e.at.to("tags"), "a queue has at most %d tags", compat.MaxTags)
+	}
+	for key, value := range e.Tags {
+		if err := compat.CheckTags(map[string]string{key: value}); err != nil {
+			r.wrongAt(e.at.to("tags", key), "%s", err.Message)
+		} else if err := (&engine.Queue{Tags: map[string]string{key: value}}).CheckLimits(nil); err != nil {
+			r.wrongAt(e.at.to("tags", key), "%v", err)
+		}
+	}
+}
+
+func (r *reader) checkSubscription(e Entry, q *engine.Queue) {
+	if r.places[e.at.to("redrive").id()] != nil {
+		q.Redrive = &engine.Redrive{}
+	}
+	if bad, ok := errors.AsType[*engine.Error](e.Subscription.check(q)); ok {
+		field, _, _ := strings.Cut(bad.Text, " ")
+		r.wrongAt(e.at.to("subscription", field), "%s", bad.Text)
+	}
+}
+
+// check leaves out the values that are not known yet.
+func (s *Subscription) check(q *engine.Queue) error {
+	c := s.AsChange()
+	if s.Endpoint.isReference() {
+		c.Endpoint = new("https://example.com")
+	}
+	maps.DeleteFunc(c.Headers, func(_, value string) bool { return value == subscription.Hidden })
+	return c.Check(q)
+}
+
+func (r *reader) checkFunction(at path, f lambda.Function, taken map[string]bool) {
+	if err := f.Validate(); err != nil {
+		// Its errors begin with a setting as --lambda spells it.
+		flag, rest, _ := strings.Cut(err.Error(), ": ")
+		key := map[string]string{"batch-size": "batchSize", "window": "windowSeconds", "stop-group-after": "stopGroupAfter", "filter": "filters"}[flag]
+		key = cmp.Or(key, "listen")
+		r.wrongAt(at.to(key), "%s: %s", key, rest)
+	}
+	if taken[f.Name] || taken[f.Listen] {
+		r.wrongAt(at, "each function needs a name and a port of its own")
+	}
+	taken[f.Name], taken[f.Listen] = true, !strings.HasSuffix(f.Listen, ":0")
+}

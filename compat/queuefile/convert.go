@@ -1,0 +1,139 @@
+package queuefile
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/lambda"
+)
+
+// The attributes that have keys of their own.
+const (
+	attrPolicy  = "Policy"
+	attrRedrive = "RedrivePolicy"
+)
+
+var filteredWords = []string{consumer.FilteredDelete: "delete", consumer.FilteredDeadLetter: "deadLetter", consumer.FilteredLeave: "leave"}
+
+// FromAttributes converts SQS attributes and tags to a queue. It omits read-only attributes
+// and default values.
+func FromAttributes(attributes, tags map[string]string) (*Queue, error) {
+	q, known := &Queue{Attributes: map[string]string{}, Tags: tags}, attributesShape().fields
+	defaults := compat.AttributesOf(compat.DefaultQueue(engine.QueueName{Name: "any.fifo"}))
+	for name, value := range attributes {
+		if known[name] != nil && value != defaults[name] && name != "FifoQueue" {
+			q.Attributes[name] = value
+		}
+	}
+	if text := attributes[attrPolicy]; text != "" {
+		if q.Policy = json.RawMessage(text); !json.Valid(q.Policy) {
+			return nil, errors.New("the attribute Policy is not JSON")
+		}
+	}
+	if text := attributes[attrRedrive]; text != "" {
+		var p struct {
+			DeadLetterTargetArn string
+			MaxReceiveCount     json.Number
+		}
+		badJSON := json.Unmarshal([]byte(text), &p)
+		count, badCount := p.MaxReceiveCount.Int64()
+		if badJSON != nil || badCount != nil || p.DeadLetterTargetArn == "" {
+			return nil, errors.New("the attribute RedrivePolicy must be JSON with deadLetterTargetArn and maxReceiveCount")
+		}
+		q.Redrive = &Redrive{p.DeadLetterTargetArn[strings.LastIndex(p.DeadLetterTargetArn, ":")+1:], int(count)}
+	}
+	return q, nil
+}
+
+// AsChange converts the subscription for its service. Resolve the file first.
+func (s *Subscription) AsChange() subscription.Change {
+	c := s.Change
+	c.Endpoint, c.Headers = &s.Endpoint.Value, map[string]string{}
+	for name, value := range s.Headers {
+		c.Headers[name] = value.Value
+	}
+	if s.SigningSecret.Value != "" {
+		c.SigningSecret = &s.SigningSecret.Value
+	}
+	return c
+}
+
+// FromSubscription returns a subscription without its signing secrets and default values.
+func FromSubscription(s *subscription.Subscription) *Subscription {
+	d := subscription.Default()
+	out := &Subscription{Endpoint: Secret{Value: s.Endpoint}, Headers: map[string]Secret{}, Change: subscription.Change{
+		Format:                unless(d.Format, s.Format),
+		BatchSize:             unless(d.BatchSize, s.BatchSize),
+		BatchTimeoutSeconds:   unless(d.BatchTimeoutSeconds, s.BatchTimeoutSeconds),
+		MaxConcurrency:        unless(d.MaxConcurrency, s.MaxConcurrency),
+		MaxRetries:            subscription.NullableInt{Given: s.MaxRetries != nil, Value: s.MaxRetries},
+		RetryDelaySeconds:     subscription.NullableInt{Given: s.RetryDelaySeconds != nil, Value: s.RetryDelaySeconds},
+		RetryBackoff:          unless(d.RetryBackoff, s.RetryBackoff),
+		MaxRetryDelaySeconds:  unless(d.MaxRetryDelaySeconds, s.MaxRetryDelaySeconds),
+		RequestTimeoutSeconds: unless(d.RequestTimeoutSeconds, s.RequestTimeoutSeconds),
+		OnExhausted:           unless(d.OnExhausted, s.OnExhausted),
+	}}
+	for name := range s.Headers {
+		out.Headers[name] = Secret{Value: subscription.Hidden}
+	}
+	return out
+}
+
+func unless[T comparable](usual, value T) *T {
+	if value == usual {
+		return nil
+	}
+	return &value
+}
+
+// Lambdas returns the queue's functions, ordered by name.
+func (e Entry) Lambdas() (all []lambda.Function) {
+	duration := func(seconds float64) time.Duration { return time.Duration(math.Round(seconds * float64(time.Second))) }
+	for _, name := range slices.Sorted(maps.Keys(e.Functions)) {
+		f := e.Functions[name]
+		l := lambda.Function{
+			Name: name, Queue: e.Name, Listen: cmp.Or(f.Listen, "127.0.0.1:0"), BatchSize: f.BatchSize, MaxConcurrency: f.MaxConcurrency,
+			Window: duration(f.WindowSeconds), Timeout: duration(f.TimeoutSeconds), Backoff: f.Backoff, StopGroupAfter: f.StopGroupAfter,
+			Filtered: consumer.Filtered(max(0, slices.Index(filteredWords, f.Filtered))),
+			Answers:  lambda.Answers{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
+		}
+		if f.ItemFailures != nil {
+			if l.Answers.ItemFailures = lambda.ItemFailuresOff; *f.ItemFailures {
+				l.Answers.ItemFailures = lambda.ItemFailuresOn
+			}
+		}
+		for _, filter := range f.Filters {
+			l.Filters = append(l.Filters, string(filter))
+		}
+		all = append(all, l)
+	}
+	return all
+}
+
+// FromLambda returns a function as the file writes it.
+func FromLambda(l lambda.Function) Function {
+	f := Function{
+		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency, WindowSeconds: l.Window.Seconds(), TimeoutSeconds: l.Timeout.Seconds(),
+		Backoff: l.Backoff, StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Answers.IgnoreOrder),
+	}
+	if l.Filtered != 0 {
+		f.Filtered = filteredWords[l.Filtered]
+	}
+	if l.Answers.ItemFailures != lambda.ItemFailuresAuto {
+		f.ItemFailures = new(l.Answers.ItemFailures == lambda.ItemFailuresOn)
+	}
+	for _, filter := range l.Filters {
+		f.Filters = append(f.Filters, json.RawMessage(Canonical(filter)))
+	}
+	return f
+}

@@ -1,0 +1,109 @@
+// Package queuefile reads and writes the file that declares queues.
+//
+// One table, in grammar.go, says what the file may hold. The parser walks it and the
+// JSON Schema is printed from it. The rules for values stay where the APIs have them:
+// in compat, subscription and lambda. Package declare applies a file.
+package queuefile
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"queues/engine/consumer/subscription"
+)
+
+// File declares queues.
+type File struct {
+	// Owner tells this file from others on the same server. Empty means the name of the file.
+	Owner string `json:"owner,omitempty"`
+	Namespace
+	// Namespaces take the account and region that they leave out from the top of the file.
+	Namespaces []Namespace `json:"namespaces,omitempty"`
+}
+
+// Namespace is the queues of one account and region. Empty means the server's.
+type Namespace struct {
+	Account string `json:"account,omitempty"`
+	Region  string `json:"region,omitempty"`
+	// Queues are keyed by their SQS names. A name that ends in .fifo makes a FIFO queue.
+	Queues map[string]*Queue `json:"queues,omitzero"`
+}
+
+// Queue is the declaration of one queue.
+type Queue struct {
+	// Attributes have the names and values of SQS, without Policy and RedrivePolicy.
+	Attributes   map[string]string   `json:"attributes,omitempty"`
+	Redrive      *Redrive            `json:"redrive,omitempty"`
+	Tags         map[string]string   `json:"tags,omitempty"`
+	Policy       json.RawMessage     `json:"policy,omitempty"`
+	Subscription *Subscription       `json:"subscription,omitempty"`
+	Functions    map[string]Function `json:"functions,omitempty"`
+}
+
+// Redrive names a dead-letter queue of the same account and region.
+type Redrive struct {
+	DeadLetterQueue string `json:"deadLetterQueue"`
+	MaxReceiveCount int    `json:"maxReceiveCount"`
+}
+
+// Subscription has the names of the Queues API. Its own fields replace those of Change.
+type Subscription struct {
+	Endpoint      Secret            `json:"endpoint"`
+	Headers       map[string]Secret `json:"headers,omitempty"`
+	SigningSecret Secret            `json:"signingSecret,omitzero"`
+	subscription.Change
+}
+
+// Secret is a text, or the variable or file that holds it.
+type Secret struct {
+	Value string `json:"-"`
+	Env   string `json:"env,omitempty"`
+	File  string `json:"file,omitempty"`
+}
+
+// Function is a Lambda function that consumes the queue. Zero settings take defaults.
+type Function struct {
+	Listen         string            `json:"listen,omitempty"`
+	BatchSize      int               `json:"batchSize,omitempty"`
+	WindowSeconds  float64           `json:"windowSeconds,omitempty"`
+	TimeoutSeconds float64           `json:"timeoutSeconds,omitempty"`
+	MaxConcurrency int               `json:"maxConcurrency,omitempty"`
+	Filters        []json.RawMessage `json:"filters,omitempty"`
+	// Filtered is delete, deadLetter or leave.
+	Filtered string `json:"filtered,omitempty"`
+	Backoff  bool   `json:"backoff,omitempty"`
+	// ItemFailures is ReportBatchItemFailures. Nil decides by each answer.
+	ItemFailures   *bool `json:"itemFailures,omitempty"`
+	KeepOrder      *bool `json:"keepOrder,omitempty"`
+	StopGroupAfter int   `json:"stopGroupAfter,omitempty"`
+}
+
+// Problem is a mistake in a file, or a note on it. Line and Column are zero if unknown.
+type Problem struct {
+	File         string
+	Line, Column int
+	Text         string
+}
+
+// String returns FILE:LINE:COLUMN: TEXT, which editors can follow.
+func (p Problem) String() string {
+	place := p.File
+	for _, n := range []int{p.Line, p.Column} {
+		if n > 0 {
+			place += fmt.Sprint(":", n)
+		}
+	}
+	return strings.TrimPrefix(place+": "+p.Text, ": ")
+}
+
+// Problems is the error of a file, with one line for each mistake.
+type Problems []Problem //nolint:errname // a list, like scanner.ErrorList
+
+func (ps Problems) Error() string {
+	lines := make([]string, len(ps))
+	for i, p := range ps {
+		lines[i] = p.String()
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,118 @@
+package cloudformation
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/compat/queuefile"
+	"queues/compat/queuefile/importer/draft"
+)
+
+const defaultTimeout = "3" // Lambda's, in seconds
+
+// source holds the properties of an event source mapping or a SAM event.
+type source struct {
+	Queue, EventSourceArn, Enabled string
+	BatchSize                      int `json:",string"`
+	MaximumBatchingWindowInSeconds int `json:",string"`
+	FunctionResponseTypes          []string
+	FilterCriteria                 struct{ Filters []struct{ Pattern string } }
+	ScalingConfig                  struct {
+		MaximumConcurrency int `json:",string"`
+	}
+}
+
+func (t *template) mapping(id, properties *yaml.Node) error {
+	var name string
+	if err := t.decode(draft.Field(properties, "FunctionName"), &name); err != nil {
+		return err
+	}
+	if _, after, ok := strings.Cut(name, ":function:"); ok {
+		name = after
+	}
+	name, _, _ = strings.Cut(name, ":") // a version or alias
+	for function, resource := range draft.Fields(draft.Field(t.root, "Resources")) {
+		if !strings.HasSuffix(draft.Text(resource, "Type"), "::Function") {
+			continue
+		}
+		if physical, err := t.physicalName(function.Value); err == nil && physical == name {
+			return t.eventSource(id, function.Value, properties)
+		}
+	}
+	t.Note(t.at(id), "the function %q is not in this template: its timeout is unknown", name)
+	return t.addFunction(id, name, 0, properties)
+}
+
+// eventSource connects a function of the template, by its logical id, to a queue.
+func (t *template) eventSource(key *yaml.Node, function string, properties *yaml.Node) error {
+	name, err := t.physicalName(function)
+	if err != nil {
+		return err
+	}
+	resource := draft.Field(t.root, "Resources", function)
+	given := draft.Field(resource, "Properties", "Timeout")
+	if given == nil && draft.Text(resource, "Type") == "AWS::Serverless::Function" {
+		given = draft.Field(t.root, "Globals", "Function", "Timeout")
+	}
+	timeout := json.Number(defaultTimeout)
+	if err := t.decode(given, &timeout); err != nil {
+		return err
+	}
+	seconds, err := timeout.Float64()
+	if err != nil {
+		return err
+	}
+	return t.addFunction(key, name, seconds, properties)
+}
+
+func (t *template) source(properties *yaml.Node) (s source, err error) {
+	known := &yaml.Node{Kind: yaml.MappingNode}
+	for key, value := range draft.Fields(properties) {
+		switch key.Value {
+		case "FunctionName":
+		case "Queue", "EventSourceArn", "Enabled", "BatchSize", "MaximumBatchingWindowInSeconds", "FunctionResponseTypes", "FilterCriteria", "ScalingConfig":
+			known.Line, known.Content = properties.Line, append(known.Content, key, value)
+		default:
+			t.skipOn(errors.New("functions have no such setting here"), key)
+		}
+	}
+	err = t.decode(known, &s)
+	return s, err
+}
+
+func (t *template) addFunction(key *yaml.Node, name string, timeout float64, properties *yaml.Node) error {
+	s, err := t.source(properties)
+	q := t.queues[cmp.Or(s.Queue, s.EventSourceArn)]
+	switch {
+	case err != nil:
+		return err
+	case q == nil:
+		return errors.New("its source is not a queue of this template")
+	case strings.EqualFold(s.Enabled, "false"):
+		return errors.New("it is not enabled")
+	}
+	f := queuefile.Function{
+		TimeoutSeconds: timeout,
+		BatchSize:      s.BatchSize, WindowSeconds: float64(s.MaximumBatchingWindowInSeconds), MaxConcurrency: s.ScalingConfig.MaximumConcurrency,
+		ItemFailures: new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures")),
+	}
+	for _, filter := range s.FilterCriteria.Filters {
+		if !json.Valid([]byte(filter.Pattern)) {
+			return errors.New("a filter's Pattern is not JSON")
+		}
+		f.Filters = append(f.Filters, json.RawMessage(filter.Pattern))
+	}
+	// Here a function has one queue, so each further source needs its own name.
+	for base, n := name, 2; t.functions[name]; n++ {
+		name = fmt.Sprint(base, "-", n)
+	}
+	t.functions[name], q.Functions[name] = true, f
+	t.Note(t.at(key), "the code of %s is not imported: run it with queues function %[1]s -- COMMAND", name)
+	return nil
+}

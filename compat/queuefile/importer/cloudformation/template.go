@@ -1,0 +1,188 @@
+// Package cloudformation reads the queues, queue policies and SQS event sources of a
+// CloudFormation or SAM template. It evaluates only the values that they need.
+package cloudformation
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/compat/queuefile/importer/draft"
+)
+
+const queueType = "AWS::SQS::Queue"
+
+type template struct {
+	*draft.Draft
+	path       string
+	root       *yaml.Node
+	parameters map[string]string
+	queues     map[string]*draft.Queue // by ARN, URL and name
+	policies   map[*draft.Queue]string // logical ids
+	functions  map[string]bool
+}
+
+// Read adds the queues of a template to d. Parameters may include pseudo parameters.
+func Read(d *draft.Draft, path string, data []byte, parameters map[string]string) {
+	t := &template{
+		Draft: d, path: path, root: d.ParseYAML(path, data), parameters: parameters,
+		queues: map[string]*draft.Queue{}, policies: map[*draft.Queue]string{}, functions: map[string]bool{},
+	}
+	for name := range parameters {
+		if draft.Field(t.root, "Parameters", name) == nil && !strings.HasPrefix(name, "AWS::") {
+			d.Fail(draft.Place{File: path}, "the template has no parameter %q", name)
+		}
+	}
+	resources := draft.Field(t.root, "Resources")
+	if t.root != nil && (resources == nil || resources.Kind != yaml.MappingNode) {
+		d.Fail(t.at(t.root), "a template needs a mapping of Resources")
+	}
+	// Queues come first, because the other resources attach to them.
+	for id, resource := range draft.Fields(resources) {
+		if draft.Text(resource, "Type") == queueType && t.enabled(id, resource) {
+			t.queue(id, draft.Field(resource, "Properties"))
+		}
+	}
+	for id, resource := range draft.Fields(resources) {
+		if kind := draft.Text(resource, "Type"); kind != queueType && t.enabled(id, resource) {
+			t.skipOn(t.attach(id, kind, draft.Field(resource, "Properties")), id)
+		}
+	}
+}
+
+func (t *template) at(n *yaml.Node) draft.Place { return draft.Place{File: t.path, Line: n.Line} }
+
+// skipOn notes that the entry under key is left out, if err is set.
+func (t *template) skipOn(err error, key *yaml.Node) {
+	if err != nil {
+		t.Note(t.at(key), "skipped %s: %v", key.Value, err)
+	}
+}
+
+func (t *template) enabled(id, resource *yaml.Node) bool {
+	name := draft.Text(resource, "Condition")
+	if name == "" {
+		return true
+	}
+	holds, err := t.condition(name)
+	if err == nil && !holds {
+		err = fmt.Errorf("the condition %s is false", name)
+	}
+	t.skipOn(err, id)
+	return err == nil
+}
+
+func (t *template) attach(id *yaml.Node, kind string, properties *yaml.Node) error {
+	switch kind {
+	case "AWS::SQS::QueuePolicy", "AWS::SQS::QueueInlinePolicy":
+		return t.policy(id, properties)
+	case "AWS::Lambda::EventSourceMapping":
+		return t.mapping(id, properties)
+	case "AWS::Serverless::Function":
+		for name, event := range draft.Fields(draft.Field(properties, "Events")) {
+			err := errors.New("only SQS events are imported")
+			if draft.Text(event, "Type") == "SQS" {
+				err = t.eventSource(name, id.Value, draft.Field(event, "Properties"))
+			}
+			t.skipOn(err, name)
+		}
+		return nil
+	case "AWS::Lambda::Function": // read through its mappings
+		return nil
+	case "":
+		return errors.New("it has no Type, and loops and macros are not expanded")
+	}
+	return fmt.Errorf("%s is not part of SQS", kind)
+}
+
+func (t *template) queue(id, properties *yaml.Node) {
+	name, err := t.physicalName(id.Value)
+	if err == nil && t.queues[name] != nil {
+		err = fmt.Errorf("another queue is named %q", name)
+	}
+	if err != nil {
+		t.Fail(t.at(id), "the name of %s: %v", id.Value, err)
+		return
+	}
+	if properties != nil && properties.Kind != yaml.MappingNode && properties.Tag != "!!null" {
+		t.Fail(t.at(properties), "Properties must be a mapping")
+	}
+	if draft.Field(properties, "QueueName") == nil {
+		t.Note(t.at(id), "%s has no QueueName: it is named %q", id.Value, name)
+	}
+	q := t.Declare(t.at(id), "", name)
+	t.queues[name], t.queues[q.ARN], t.queues[q.URL] = q, q, q
+	for key, value := range draft.Fields(properties) {
+		t.skipOn(t.property(q, key, value), key)
+	}
+}
+
+func (t *template) property(q *draft.Queue, key, n *yaml.Node) error {
+	if key.Value == "Tags" {
+		var tags []struct{ Key, Value string }
+		if err := t.decode(n, &tags); err != nil {
+			return err
+		}
+		for _, tag := range tags {
+			q.Tags[tag.Key] = tag.Value
+		}
+		return nil
+	}
+	value, err := t.eval(n)
+	if err != nil || value == nil || key.Value == "QueueName" {
+		return err
+	}
+	return t.set(q, key, key.Value, value)
+}
+
+// set sets an attribute to a text, or to the JSON of another value.
+func (t *template) set(q *draft.Queue, key *yaml.Node, name string, value any) error {
+	text, ok := value.(string)
+	if !ok {
+		data, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		text = string(data)
+	}
+	if !t.Spend(t.at(key), len(text)) {
+		return errLimit
+	}
+	q.Set(t.at(key), name, text)
+	return nil
+}
+
+func (t *template) policy(id, properties *yaml.Node) error {
+	var p struct {
+		Queue          string
+		Queues         []string
+		PolicyDocument any
+	}
+	if err := t.decode(properties, &p); err != nil {
+		return err
+	}
+	if p.Queue != "" {
+		p.Queues = append(p.Queues, p.Queue)
+	}
+	if p.PolicyDocument == nil || len(p.Queues) == 0 {
+		return errors.New("it needs a queue and a PolicyDocument")
+	}
+	for _, url := range p.Queues {
+		q := t.queues[url]
+		if q == nil {
+			t.Note(t.at(id), "skipped the policy of %q: it is not a queue of this template", url)
+			continue
+		}
+		if earlier := t.policies[q]; earlier != "" {
+			t.Note(t.at(id), "%s replaces %s on %q: a queue has one policy", id.Value, earlier, q.Name)
+		}
+		t.policies[q] = id.Value
+		if err := t.set(q, id, "Policy", p.PolicyDocument); err != nil {
+			return err
+		}
+	}
+	return nil
+}

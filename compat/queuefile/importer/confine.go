@@ -1,0 +1,93 @@
+package importer
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"queues/compat/queuefile/importer/draft"
+)
+
+// harmlessVariables hold no secret. Scripts need the region, and the expansion of every
+// word reads PWD.
+var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION", "PWD"}
+
+// confine keeps the source at path from reading the environment and other people's files.
+// Each thing that it withholds gets one note.
+func confine(d *draft.Draft, path string) {
+	noted := map[string]bool{}
+	withhold := func(what string) {
+		if !noted[what] {
+			noted[what] = true
+			d.Note(draft.Place{File: path}, `%s was not read: pass --trust to read it, as "queues apply" and --queues do`, what)
+		}
+	}
+
+	lookupEnv := d.LookupEnv
+	d.LookupEnv = func(name string) (string, bool) {
+		value, isSet := lookupEnv(name)
+		if !isSet || slices.Contains(harmlessVariables, name) {
+			return value, isSet
+		}
+		withhold("the variable " + name)
+		return "", false
+	}
+
+	folder := path
+	if !isFolder(path) {
+		folder = filepath.Dir(path)
+	}
+	d.CheckPath = func(name string) error {
+		inside, err := isPlainlyInside(folder, name)
+		if err != nil || inside {
+			return err
+		}
+		withhold(fmt.Sprintf("the file %q", name))
+		return fmt.Errorf("%q is hidden, or outside %q", name, folder)
+	}
+	d.ReadFile = func(name string) ([]byte, error) {
+		if err := d.CheckPath(name); err != nil {
+			return nil, err
+		}
+		return readFile(name)
+	}
+}
+
+// isPlainlyInside reports whether name, after its links, is in folder or below it, and not
+// hidden as .env and .aws/credentials are.
+func isPlainlyInside(folder, name string) (bool, error) {
+	folder, err := realPath(folder)
+	if err != nil {
+		return false, err
+	}
+	name, err = realPath(name)
+	if err != nil {
+		return false, err
+	}
+	relative, err := filepath.Rel(folder, name)
+	if err != nil {
+		return false, err
+	}
+	// The ".." that leaves the folder begins with a dot too.
+	hasDot := strings.Contains("/"+filepath.ToSlash(relative), "/.")
+	return relative == "." || !hasDot, nil
+}
+
+// realPath returns the absolute path without links. It follows links before it cleans the
+// path, as opening the file does.
+func realPath(path string) (string, error) {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", err
+	}
+	if filepath.IsAbs(path) {
+		return path, nil
+	}
+	here, err := filepath.Abs(".")
+	if err != nil {
+		return "", err
+	}
+	here, err = filepath.EvalSymlinks(here)
+	return filepath.Join(here, path), err
+}

@@ -1,0 +1,153 @@
+// Package draft collects the queues, notes and errors that an importer finds.
+package draft
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+)
+
+// Limits of one import. The budget counts bytes, and each step costs as much as stepCost bytes.
+const (
+	budget   = 32 << 20
+	stepCost = 64
+	maxDepth = 200
+)
+
+// Place is a line of a source.
+type Place struct {
+	File string
+	Line int
+}
+
+// Problem returns a text at this place.
+func (p Place) Problem(format string, args ...any) queuefile.Problem {
+	return queuefile.Problem{File: p.File, Line: p.Line, Text: fmt.Sprintf("%.400s", fmt.Sprintf(format, args...))}
+}
+
+// Beside resolves a path that the source names.
+func (p Place) Beside(path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(filepath.Dir(p.File), path)
+}
+
+// Draft is an import in progress.
+type Draft struct {
+	// Scripts are the names of the init scripts read so far.
+	Scripts []string
+	// Account and Region are the server's.
+	Account, Region string
+	// Home is the namespace that the source names for all its queues, if any.
+	Home      queuefile.Namespace
+	LookupEnv func(string) (string, bool)
+	ReadFile  func(string) ([]byte, error)
+	// CheckPath returns why the source may not read a file or list a folder, or nil.
+	CheckPath func(string) error
+
+	queues        map[string]*Queue // by ARN
+	notes, errors queuefile.Problems
+	spent, depth  int
+}
+
+// Queue is a queue in the terms of SQS.
+type Queue struct {
+	Name, ARN, URL string
+	Tags           map[string]string
+	Functions      map[string]queuefile.Function
+
+	at         Place
+	region     string
+	attributes map[string]string
+	places     map[string]Place
+}
+
+// Set sets an SQS attribute.
+func (q *Queue) Set(at Place, name, value string) { q.attributes[name], q.places[name] = value, at }
+
+// Note reports something that is left out or changed.
+func (d *Draft) Note(at Place, format string, args ...any) {
+	if d.spent <= budget {
+		d.notes = append(d.notes, at.Problem(format, args...))
+	}
+}
+
+// Fail reports a mistake. The importer goes on, to find the others.
+func (d *Draft) Fail(at Place, format string, args ...any) {
+	if d.spent <= budget { // later errors only follow from the exhausted budget
+		d.errors = append(d.errors, at.Problem(format, args...))
+	}
+}
+
+// Spend charges one step that handles size bytes, and reports whether the importer may go on.
+func (d *Draft) Spend(at Place, size int) bool {
+	if d.spent+stepCost+size > budget {
+		d.Fail(at, "too much to read: this loops, nests or grows beyond the importer's limit")
+	}
+	d.spent = min(d.spent+stepCost+size, budget+1)
+	return d.spent <= budget
+}
+
+// Enter is Spend for a step that may recurse. Each call needs a Leave.
+func (d *Draft) Enter(at Place) bool {
+	if d.depth++; d.depth > maxDepth {
+		return d.Spend(at, budget)
+	}
+	return d.Spend(at, 0)
+}
+
+// Leave ends the step that Enter began.
+func (d *Draft) Leave() { d.depth-- }
+
+// ARN returns the ARN of a resource. An empty region means the default.
+func (d *Draft) ARN(service, region, name string) string {
+	region = cmp.Or(region, d.Home.Region, d.Region)
+	return fmt.Sprintf("arn:%s:%s:%s:%s:%s", compat.Partition(region), service, region, cmp.Or(d.Home.Account, d.Account), name)
+}
+
+// URL returns the URL that a queue would have on AWS.
+func (d *Draft) URL(region, name string) string {
+	return fmt.Sprintf("https://sqs.%s.amazonaws.com/%s/%s", cmp.Or(region, d.Home.Region, d.Region), cmp.Or(d.Home.Account, d.Account), name)
+}
+
+// Find returns a declared queue, or nil.
+func (d *Draft) Find(region, name string) *Queue { return d.queues[d.ARN("sqs", region, name)] }
+
+// URLs lists the declared queues of a region whose names start with prefix.
+func (d *Draft) URLs(at Place, region, prefix string) (urls []string) {
+	if !d.Spend(at, len(d.queues)) {
+		return nil
+	}
+	start := d.ARN("sqs", region, prefix)
+	for arn, q := range d.queues {
+		if strings.HasPrefix(arn, start) {
+			urls = append(urls, q.URL)
+		}
+	}
+	slices.Sort(urls)
+	return urls
+}
+
+// Declare returns a queue, and adds it if it is new.
+func (d *Draft) Declare(at Place, region, name string) *Queue {
+	if q := d.Find(region, name); q != nil {
+		return q
+	}
+	q := &Queue{
+		Name: name, ARN: d.ARN("sqs", region, name), at: at, region: region,
+		URL:  d.URL(region, name),
+		Tags: map[string]string{}, Functions: map[string]queuefile.Function{},
+		attributes: map[string]string{}, places: map[string]Place{},
+	}
+	if d.queues == nil {
+		d.queues = map[string]*Queue{}
+	}
+	d.queues[q.ARN] = q
+	return q
+}

@@ -1,0 +1,147 @@
+package draft
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"queues/compat/queuefile"
+)
+
+// Finish checks the queues and returns them as a file, with the notes.
+func (d *Draft) Finish() (*queuefile.File, []queuefile.Problem, error) {
+	if d.spent > budget {
+		return nil, sorted(d.notes), sorted(d.errors)
+	}
+	regions := map[string]map[string]*queuefile.Queue{}
+	add := func(q *Queue, out *queuefile.Queue) {
+		region := cmp.Or(q.region, d.Home.Region)
+		if regions[region] == nil {
+			regions[region] = map[string]*queuefile.Queue{}
+		}
+		regions[region][q.Name] = out
+	}
+	d.unifyRegions()
+	for _, arn := range slices.Sorted(maps.Keys(d.queues)) {
+		q := d.queues[arn]
+		out := d.convert(q)
+		d.check(q, out)
+		add(q, out)
+		if r := out.Redrive; r != nil && d.Find(q.region, r.DeadLetterQueue) == nil {
+			d.Note(q.places["RedrivePolicy"], "the dead-letter queue %q is not declared here: it is added without settings", r.DeadLetterQueue)
+			add(d.Declare(q.at, q.region, r.DeadLetterQueue), &queuefile.Queue{})
+		}
+	}
+	if len(d.errors) > 0 {
+		return nil, sorted(d.notes), sorted(d.errors)
+	}
+	file := &queuefile.File{Namespace: d.Home}
+	file.Queues = map[string]*queuefile.Queue{}
+	for _, region := range slices.Sorted(maps.Keys(regions)) {
+		if region == d.Home.Region || len(regions) == 1 {
+			file.Region, file.Queues = region, regions[region]
+		} else {
+			file.Namespaces = append(file.Namespaces, queuefile.Namespace{Region: region, Queues: regions[region]})
+		}
+	}
+	if problems := validate(file); problems != nil {
+		return nil, sorted(d.notes), problems
+	}
+	return file, sorted(d.notes), nil
+}
+
+// unifyRegions keeps queues that name the server's region together with those that name none.
+func (d *Draft) unifyRegions() {
+	for _, q := range d.queues {
+		if q.region == d.Region {
+			d.Home.Region = cmp.Or(d.Home.Region, d.Region)
+		}
+	}
+}
+
+func (d *Draft) convert(q *Queue) *queuefile.Queue {
+	out := &queuefile.Queue{Attributes: map[string]string{}, Tags: q.Tags, Functions: q.Functions}
+	for name, value := range q.attributes {
+		switch at := q.places[name]; {
+		case value == "" && (strings.HasSuffix(name, "Policy") || name == "KmsMasterKeyId"): // removes it
+		case name == "FifoQueue":
+			if !strings.EqualFold(value, strconv.FormatBool(strings.HasSuffix(q.Name, ".fifo"))) {
+				d.Fail(at, "queue %q: the name of a FIFO queue must end in .fifo, and no other name may", q.Name)
+			}
+		case name == "RedrivePolicy":
+			out.Redrive = d.redrive(at, q, value)
+		case name != "Policy":
+			out.Attributes[name] = value
+		case json.Valid([]byte(value)):
+			out.Policy = json.RawMessage(value)
+		default:
+			d.Fail(at, "queue %q: Policy is not JSON", q.Name)
+		}
+	}
+	return out
+}
+
+func (d *Draft) redrive(at Place, q *Queue, text string) *queuefile.Redrive {
+	policy := struct {
+		DeadLetterTargetArn string
+		MaxReceiveCount     json.Number
+	}{MaxReceiveCount: "10"} // AWS's default
+	err := json.Unmarshal([]byte(text), &policy)
+	count, countErr := strconv.Atoi(policy.MaxReceiveCount.String())
+	arn := policy.DeadLetterTargetArn
+	if err != nil || countErr != nil || !strings.HasPrefix(arn, "arn:") {
+		d.Fail(at, "queue %q: RedrivePolicy must be JSON with a deadLetterTargetArn and a whole maxReceiveCount", q.Name)
+		return nil
+	}
+	name := arn[strings.LastIndex(arn, ":")+1:]
+	if local := d.ARN("sqs", q.region, name); local != arn {
+		d.Note(at, "%q is taken as %q: set --region and --account if your clients use the first", arn, local)
+	}
+	return &queuefile.Redrive{DeadLetterQueue: name, MaxReceiveCount: count}
+}
+
+// check validates one queue alone, so that its mistakes get lines of the source.
+func (d *Draft) check(q *Queue, out *queuefile.Queue) {
+	alone := queuefile.Namespace{Account: d.Home.Account, Region: cmp.Or(q.region, d.Home.Region), Queues: map[string]*queuefile.Queue{}}
+	if out.Redrive != nil {
+		alone.Queues[out.Redrive.DeadLetterQueue] = &queuefile.Queue{}
+	}
+	alone.Queues[q.Name] = out
+	for _, p := range validate(&queuefile.File{Namespace: alone}) {
+		at, match := q.at, ""
+		for name, place := range q.places {
+			if cmp.Or(len(name)-len(match), strings.Compare(name, match)) > 0 && strings.Contains(p.Text, name) {
+				at, match = place, name
+			}
+		}
+		d.Fail(at, "queue %q: %s", q.Name, p.Text)
+	}
+}
+
+// validate returns the mistakes that queuefile finds, without places.
+func validate(file *queuefile.File) queuefile.Problems {
+	data, err := queuefile.Marshal(file)
+	if err == nil {
+		_, err = queuefile.Parse("", data)
+	}
+	problems, ok := errors.AsType[queuefile.Problems](err)
+	if err != nil && !ok {
+		return queuefile.Problems{{Text: err.Error()}}
+	}
+	for i, p := range problems {
+		problems[i] = queuefile.Problem{Text: p.Text}
+	}
+	return problems
+}
+
+// sorted orders problems by place, and drops the repeats that loops cause.
+func sorted(problems queuefile.Problems) queuefile.Problems {
+	slices.SortFunc(problems, func(a, b queuefile.Problem) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Text, b.Text))
+	})
+	return slices.Compact(problems)
+}

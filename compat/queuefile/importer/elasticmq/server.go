@@ -1,0 +1,45 @@
+package elasticmq
+
+import "queues/compat/queuefile"
+
+// Server holds the settings that are not about queues. Zero means not set.
+type Server struct {
+	// Protocol, Host, Port and ContextPath make queue URLs. The host "*" means the caller's.
+	Protocol, Host, ContextPath string
+	Port                        int
+	BindHost                    string
+	BindPort, StatsPort         int
+	Account, Region             string
+	// Notes name the addresses above, for a caller that does not use them.
+	Notes []queuefile.Problem
+}
+
+func (r *reader) server() *Server {
+	s := &Server{}
+	texts := map[string]*string{
+		"node-address.protocol": &s.Protocol, "node-address.host": &s.Host, "node-address.context-path": &s.ContextPath,
+		"rest-sqs.bind-hostname": &s.BindHost, "aws.accountId": &s.Account, "aws.account-id": &s.Account, "aws.region": &s.Region,
+	}
+	ports := map[string]*int{"node-address.port": &s.Port, "rest-sqs.bind-port": &s.BindPort, "rest-stats.bind-port": &s.StatsPort}
+	for _, section := range []struct{ name, flag string }{
+		{"node-address", "--public-url"}, {"rest-sqs", "--listen"}, {"rest-stats", "--admin"}, {"aws", ""},
+	} {
+		if n := r.root.fields[section.name]; n != nil && section.flag != "" {
+			s.Notes = append(s.Notes, n.at.Problem("skipped %s: a queues file has no addresses; the server's flag is %s", section.name, section.flag))
+		}
+		for key, v := range r.section(section.name) {
+			switch path := section.name + "." + key; {
+			case texts[path] != nil:
+				*texts[path] = r.text(v)
+			case ports[path] != nil:
+				*ports[path] = r.number(v)
+			case key == "enabled" && r.boolean(v), key == "sqs-limits" && v.text == "strict", path == "rest-stats.bind-hostname":
+			case key == "sqs-limits":
+				r.Note(v.at, "skipped sqs-limits: the limits of SQS always apply")
+			default:
+				r.Note(v.at, "skipped %q: Queues has no such setting", path)
+			}
+		}
+	}
+	return s
+}

@@ -1,0 +1,124 @@
+package queuefile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func sample(name string) []byte { return must(os.ReadFile(filepath.Join("testdata", name))) }
+
+func TestAllMistakesAtOnce(t *testing.T) {
+	mark := regexp.MustCompile(` # (\d+) (.*)`)
+	for _, name := range []string{"wrong.yaml", "unfit.yaml"} {
+		want := "^"
+		for i, line := range strings.Split(string(sample(name)), "\n") {
+			if m := mark.FindStringSubmatch(line); m != nil {
+				want += fmt.Sprintf("%s:%d:%s: .*%s.*\n", name, i+1, m[1], regexp.QuoteMeta(m[2]))
+			}
+		}
+		_, err := Parse(name, sample(name))
+		if got := fmt.Sprintln(err); !regexp.MustCompile(want+"$").MatchString(got) || strings.Contains(got, "hunter2") {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
+	}
+}
+
+func TestUnreadableFiles(t *testing.T) {
+	bomb := "queues:\n a:\n  policy:\n   x0: &x0 " + strings.Repeat("x", 10_000)
+	for i := range 30 {
+		bomb += fmt.Sprintf("\n   x%d: &x%[1]d [*x%d, *x%[2]d]", i+1, i)
+	}
+	for _, c := range [][2]string{
+		{"", "f:1:1: the file is empty"},
+		{"queues:\n", "must be a mapping"},
+		{"queues:\n\ta: {}", "f:2:1: this is not YAML"},
+		{"queues: {}\n---\nqueues: {}", "f:2:1: a second document"},
+		{"owner: *hunter2", "f:1:8: this is not YAML: an alias"},
+		{"queues: &a {<<: *a}", "nested too deeply"},
+		{bomb, "too large"},
+		{strings.Repeat(" ", MaxBytes+1), "larger than"},
+	} {
+		if _, err := Parse("f", []byte(c[0])); !strings.Contains(fmt.Sprint(err), c[1]) {
+			t.Errorf("%.40q: got %v, want %s", c[0], err, c[1])
+		}
+	}
+}
+
+func TestValuesArriveAsWritten(t *testing.T) {
+	all := must(Parse("f", sample("full.yaml"))).Entries(engine.Namespace{})
+	dead := all[1].Attributes
+	got := fmt.Sprintln(all[0].Name, all[3].Name, all[0].Tags["version"], dead["MessageRetentionPeriod"], dead["DelaySeconds"], all[2].Lambdas()[0].Timeout)
+	if want := "{{000000000000 us-east-1} orders} {{111111111111 eu-west-1} orders} 1.10 1209600 0 1.5s\n"; got != want {
+		t.Errorf("got %swant %s", got, want)
+	}
+	if diff := cmp.Diff(all[2].Functions["charge"], FromLambda(all[2].Lambdas()[0])); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestSecretsComeFromVariablesAndFiles(t *testing.T) {
+	dir := t.TempDir()
+	read := func(s Secret) (string, error) { return s.Read(dir) }
+	f := must(Parse("f", []byte("queues: {a: {subscription: {endpoint: {env: HOOK_URL}, headers: {Key: {file: key}}}}}")))
+	if got := fmt.Sprint(f.Resolve(read)); !strings.Contains(got, "HOOK_URL holds no value") || !strings.Contains(got, "no such file") {
+		t.Errorf("without them: %s", got)
+	}
+	t.Setenv("HOOK_URL", "https://example.com/a")
+	if err := errors.Join(os.WriteFile(filepath.Join(dir, "key"), []byte("hunter2\n"), 0o600), f.Resolve(read)); err != nil {
+		t.Fatal(err)
+	}
+	if c := f.Queues["a"].Subscription.AsChange(); *c.Endpoint != "https://example.com/a" || c.Headers["Key"] != "hunter2" {
+		t.Errorf("got %s %q", *c.Endpoint, c.Headers)
+	}
+}
+
+func TestExamplesOfTheGuide(t *testing.T) {
+	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(must(os.ReadFile("../../cmd/queues/guide/queues-file.md")), -1)
+	if len(examples) == 0 {
+		t.Error("the guide has no example")
+	}
+	for _, m := range examples {
+		if _, err := Parse("example", m[1]); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// Every mistake has a place, and what is read survives being written.
+func FuzzParse(f *testing.F) {
+	for _, name := range []string{"full.yaml", "wrong.yaml", "unfit.yaml"} {
+		f.Add(sample(name))
+	}
+	f.Add([]byte(`queues: {"null": {tags: {"<<": "true", 1: "~", a: " b"}, functions: {f: {filters: ['{"body":[1e2,-0,"1",99999999999999999999]}']}}}}`))
+	f.Add([]byte(`queues: {a: {policy: '{"Statement":{"Effect":"Deny","Principal":"*","Action":"*","Resource":[1e999,"1e999"]}}'}}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		file, err := Parse("f", data)
+		if err != nil {
+			if ps, _ := errors.AsType[Problems](err); len(ps) == 0 || ps[0].Line < 1 || ps[0].Column < 1 {
+				t.Fatalf("no place: %v", err)
+			}
+			return
+		}
+		written := must(Marshal(file))
+		if again, err := Parse("f", written); err != nil || !bytes.Equal(encode(file), encode(again)) {
+			t.Fatalf("%v\n%s\nwas %s\nis  %s", err, written, encode(file), encode(again))
+		}
+	})
+}

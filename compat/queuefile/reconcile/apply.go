@@ -1,0 +1,129 @@
+package reconcile
+
+import (
+	"context"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/admin/api"
+	"queues/protocol"
+)
+
+func (p *plan) apply(ctx context.Context) error {
+	if err := p.authorize(ctx); err != nil {
+		return err
+	}
+	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putRedrive, p.putSubscription, p.putRecord} {
+		for _, s := range p.steps {
+			if err := phase(ctx, s); err != nil {
+				return &api.PartlyAppliedError{Queue: p.title(s.Name), Err: err}
+			}
+		}
+	}
+	for _, q := range p.dropped {
+		if err := p.drop(ctx, q); err != nil {
+			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+		}
+	}
+	for _, q := range p.shared {
+		if err := p.release(ctx, q); err != nil {
+			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+		}
+	}
+	for _, key := range p.orphans {
+		if err := p.write(ctx, key, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// authorize checks every permission before the first write.
+func (p *plan) authorize(ctx context.Context) error {
+	for _, s := range p.steps {
+		u, subscribes := s.update, s.setsSubscription && s.Subscription != nil
+		configures := s.setsRedrive || s.setsSubscription || !s.creates && (len(u.Attributes) > 0 || s.record != nil)
+		for _, need := range []struct {
+			applies bool
+			engine.Access
+		}{
+			{s.creates, engine.Access{Action: engine.ActionCreate, Tags: u.Tags}},
+			{configures, engine.Access{Action: engine.ActionConfigure}},
+			{!s.creates && len(u.Tags) > 0, engine.Access{Action: engine.ActionTag, Tags: u.Tags}},
+			{len(u.Untag) > 0, engine.Access{Action: engine.ActionUntag, TagKeys: u.Untag}},
+			{subscribes, engine.Access{Action: engine.ActionReceive}},
+			{subscribes, engine.Access{Action: engine.ActionAcknowledge}},
+		} {
+			if need.Who, need.Name = p.caller.Who, s.Name; need.applies {
+				if err := p.allowed(ctx, need.Access, need.Action); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	if p.request.Prune {
+		for _, q := range p.dropped {
+			if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: q.Name}, engine.ActionDelete); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *plan) callerOf(s *step) compat.Caller {
+	who := p.caller.Who
+	return compat.Caller{Account: s.Name.Account, Region: s.Name.Region, Principal: who.ID, Identity: who.Identity, Request: who.Request}
+}
+
+func (p *plan) update(ctx context.Context, s *step, u compat.Update) (err error) {
+	if len(u.Attributes)+len(u.Tags)+len(u.Untag) > 0 {
+		_, _, err = compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, u)
+	}
+	return err
+}
+
+func (p *plan) putQueue(ctx context.Context, s *step) error {
+	if s.creates {
+		if s.after.Kind == engine.FIFO {
+			s.update.Attributes["FifoQueue"] = "true"
+		}
+		in := &protocol.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
+		made, refused := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: protocol.CreateQueue, Input: in})
+		if refused != nil && refused.Kind != protocol.QueueNameExists {
+			return refused
+		}
+		q, err := p.Engine.LookupName(ctx, s.Name)
+		if err != nil {
+			return err
+		}
+		if s.after.ID = q.ID; made.Created {
+			return nil
+		}
+		// Somebody else was faster, perhaps with other settings.
+	}
+	return p.update(ctx, s, s.update)
+}
+
+func (p *plan) putRedrive(ctx context.Context, s *step) error {
+	if !s.setsRedrive {
+		return nil
+	}
+	return p.update(ctx, s, compat.Update{Attributes: map[string]string{keyRedrive: compat.AttributesOf(s.after)[keyRedrive]}})
+}
+
+func (p *plan) putSubscription(ctx context.Context, s *step) (err error) {
+	if s.setsSubscription && s.Subscription == nil {
+		err = except(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
+	} else if s.setsSubscription {
+		_, err = p.Subscriptions.Declare(ctx, s.after, s.Subscription.AsChange())
+	}
+	return err
+}
+
+func (p *plan) putRecord(ctx context.Context, s *step) error {
+	if s.record == nil {
+		return nil
+	}
+	return p.write(ctx, s.after.ID.String(), []byte(jsonOf(s.record)))
+}

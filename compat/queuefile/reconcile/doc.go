@@ -1,0 +1,20 @@
+// Package reconcile reconciles a server's queues with a queues file.
+//
+// A file owns the settings that it names, and no others. So it can share a queue with
+// Terraform or with an operator. A change by hand is not undone at once: it may be the fix
+// for an outage. It shows as a difference until the file follows or is applied again.
+//
+// A plan checks the whole file, and an apply checks all permissions, before the first
+// write. The writes are not one transaction. Each can be repeated, so a failed apply is
+// completed by the next, and two nodes can apply one file at once without a lease.
+// Queues come first and redrives second, which allows any order and cycles.
+//
+// Each declaration is a record in the store, keyed by the queue's id. So every node shows
+// the same differences, and pruning never deletes a queue that somebody else created under
+// the same name. The records hold no secret.
+//
+// Only a file that names its owner may prune. File names repeat, and an importer may skip a
+// queue that is still wanted. Imported files have no owner.
+//
+// Functions open ports on a node. Only that node's own file declares them: see [Follower].
+package reconcile

@@ -1,0 +1,64 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+	"queues/engine/store/storetest"
+	"queues/gateway/lambda"
+)
+
+// The tests of plans are in gateway/admin/api, and those of a whole server in app.
+
+// absentStore fails every read of records while it is away.
+type absentStore struct {
+	engine.Store
+	away atomic.Bool
+}
+
+func (s *absentStore) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+	if s.away.Load() {
+		return nil, &engine.Error{Code: engine.Unavailable, Text: "away"}
+	}
+	return s.Store.Records(ctx, p)
+}
+
+func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
+	clock, log := storetest.NewManualClock(time.Unix(1e9, 0)), slog.New(slog.DiscardHandler)
+	wakeups := engine.NewWakeups(clock)
+	store := &absentStore{Store: storetest.NewModel(clock, wakeups.Report)}
+	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups})
+	var applies atomic.Int32
+	f := &Follower{
+		Service:      &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
+		Source:       Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
+		SetFunctions: func([]lambda.Function) error { applies.Add(1); return nil },
+		Log:          log,
+	}
+	if err := errors.Join(os.WriteFile(f.Source.Path, []byte("queues: {a.fifo: {tags: {x: y}}}"), 0o600), f.Start(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if f.watcher.Reload(); applies.Load() != 1 {
+		t.Error("an event applied the same file again")
+	}
+	if f.Reload(); applies.Load() != 2 {
+		t.Error("Reload did not apply the file")
+	}
+	store.away.Store(true)
+	if f.Reload(); !engine.HasCode(f.Trouble(), engine.Unavailable) {
+		t.Errorf("without the store: %v", f.Trouble())
+	}
+	store.away.Store(false)
+	if f.watcher.Reload(); f.Trouble() != nil || applies.Load() < 3 {
+		t.Errorf("with the store back: %v after %d applies", f.Trouble(), applies.Load())
+	}
+}

@@ -1,0 +1,262 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/admin/api"
+)
+
+// plan is what one file would change.
+type plan struct {
+	*Service
+	caller  api.FileCaller
+	request api.FileRequest
+	// owner and home identify the file. home is the namespace at its top.
+	owner string
+	home  engine.Namespace
+	// unnamed is true if owner is only the name of the file, which others may have too.
+	unnamed bool
+	records map[string]record
+
+	steps []*step
+	named map[engine.QueueName]*step
+	// dropped are the queues that have left the file, and shared those that stay for
+	// other files. orphans are the keys of records whose queues are gone.
+	dropped, shared []*engine.Queue
+	orphans         []string
+
+	out      api.FilePlan
+	problems []string
+}
+
+// step is what happens to one queue of the file.
+type step struct {
+	queuefile.Entry
+	creates       bool
+	before, after *engine.Queue
+	// update holds what differs, apart from redrive and subscription.
+	update                        compat.Update
+	setsRedrive, setsSubscription bool
+	// record is nil if the stored one stays.
+	record *record
+}
+
+// title names a queue briefly.
+func (p *plan) title(name engine.QueueName) string {
+	if name.Namespace == p.caller.Home {
+		return name.Name
+	}
+	return compat.QueueARN(name)
+}
+
+func (p *plan) note(name engine.QueueName, format string, args ...any) {
+	p.out.Notes = append(p.out.Notes, p.title(name)+": "+fmt.Sprintf(format, args...))
+}
+
+func (p *plan) refuse(name engine.QueueName, format string, args ...any) {
+	p.problems = append(p.problems, p.title(name)+": "+fmt.Sprintf(format, args...))
+}
+
+func (p *plan) make(ctx context.Context, f *queuefile.File) (err error) {
+	if p.records, err = p.readAll(ctx); err != nil {
+		return err
+	}
+	for _, e := range f.Entries(p.caller.Home) {
+		s := &step{Entry: e}
+		if p.named[e.Name] != nil {
+			p.refuse(e.Name, "the file declares this queue twice")
+		}
+		p.steps, p.named[e.Name] = append(p.steps, s), s
+		if err := p.find(ctx, s); err != nil {
+			return err
+		}
+		if err := p.compare(ctx, s); err != nil {
+			return err
+		}
+	}
+	for _, s := range p.steps {
+		if r := s.after.Redrive; r != nil && (s.before.Redrive == nil || s.before.Redrive.Target != r.Target) {
+			if target := p.named[r.Target]; target == nil || !target.after.RedriveAllow.Allows(s.Name) {
+				p.refuse(s.Name, "the file must declare %s, with no RedriveAllowPolicy that refuses this queue", r.Target.Name)
+			}
+		}
+	}
+	if err := p.findDropped(ctx); err != nil {
+		return err
+	}
+	if p.problems != nil {
+		return invalid("%s", strings.Join(p.problems, "\n"))
+	}
+	return nil
+}
+
+// reaches reports whether the caller may work in the queue's account.
+func (p *plan) reaches(name engine.QueueName) bool {
+	return p.caller.Operator || name.Account == p.caller.Who.Account
+}
+
+func (p *plan) find(ctx context.Context, s *step) (err error) {
+	// A declared endpoint is trusted, and a plan would confirm a guessed secret.
+	if !p.reaches(s.Name) || s.Subscription != nil && !p.caller.Operator {
+		return api.NewError(http.StatusForbidden, "A file with subscriptions, or with queues of another account, needs queue:Operate.")
+	}
+	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
+		return err
+	}
+	if s.before, err = p.Engine.LookupName(ctx, s.Name); engine.HasCode(err, engine.QueueNotFound) {
+		s.before, s.creates, err = compat.DefaultQueue(s.Name), true, nil
+	}
+	return err
+}
+
+// keys returns the settings that the file names.
+func (s *step) keys() []string {
+	keys := slices.Collect(maps.Keys(s.Attributes))
+	for key := range s.Tags {
+		keys = append(keys, tagPrefix+key)
+	}
+	for key, named := range map[string]bool{keyPolicy: s.Policy != nil, keyRedrive: s.Redrive != nil, keySubscription: s.Subscription != nil} {
+		if named {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func (p *plan) compare(ctx context.Context, s *step) error {
+	sub, err := p.Subscriptions.Stored(ctx, s.before)
+	if err != nil {
+		return err
+	}
+	have, keys := settingsOf(s.before, sub), s.keys()
+	left := p.left(s, have)
+	if p.request.Prune {
+		keys, left = append(keys, left...), nil
+	}
+	slices.Sort(keys)
+	attributes := p.project(s, keys)
+	if sub, err = p.subscription(ctx, s, sub == nil); err != nil {
+		return err
+	}
+	want, change := settingsOf(s.after, sub), api.FileChange{Action: "update", Queue: p.title(s.Name)}
+	s.update = compat.Update{Attributes: map[string]string{}, Tags: map[string]string{}}
+	if s.creates {
+		have, change.Action = nil, "create"
+	}
+	for _, key := range keys {
+		if have[key] != want[key] {
+			change.Differences = append(change.Differences, api.Difference{Setting: key, Server: have[key], File: want[key]})
+			s.set(key, attributes[key])
+		} else if key == keySubscription && s.setsSubscription {
+			change.Differences = append(change.Differences, api.Difference{Setting: key, Server: "a secret", File: "another secret"})
+		}
+	}
+	if s.creates || change.Differences != nil {
+		p.out.Changes = append(p.out.Changes, change)
+	}
+	p.claim(ctx, s, want, left)
+	return p.checkRetention(ctx, s)
+}
+
+// checkRetention refuses a retention that would delete messages at once. Somebody may have
+// raised it by hand to save them.
+func (p *plan) checkRetention(ctx context.Context, s *step) error {
+	if s.creates || s.after.Retention >= s.before.Retention {
+		return nil
+	}
+	p.note(s.Name, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
+	n, err := p.counts(ctx, s.before)
+	if !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention && !p.request.DeleteMessages {
+		p.refuse(s.Name, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
+			s.after.Retention, s.before.Retention.Seconds())
+	}
+	return err
+}
+
+// left returns the settings that this file no longer declares but that are still in effect.
+func (p *plan) left(s *step, have settings) []string {
+	old, keys, usual := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
+	left := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
+		return old.Owner != p.owner || slices.Contains(keys, key) || have[key] == usual[key]
+	})
+	slices.Sort(left)
+	return left
+}
+
+// project works out the queue after the step, and returns the attributes to set. A key
+// that the file does not name goes back to its default.
+func (p *plan) project(s *step, keys []string) map[string]string {
+	values, attributes := compat.AttributesOf(compat.DefaultQueue(s.Name)), map[string]string{}
+	values[keyPolicy], values["KmsDataKeyReusePeriodSeconds"] = string(s.Policy), "300"
+	maps.Copy(values, s.Attributes)
+	s.after = new(*s.before)
+	s.after.Tags = maps.Collect(maps.All(s.before.Tags))
+	for _, key := range keys {
+		switch tag, isTag := strings.CutPrefix(key, tagPrefix); {
+		case isTag:
+			delete(s.after.Tags, tag)
+		case key == keyRedrive:
+			s.after.Redrive = nil
+		case key != keySubscription:
+			attributes[key] = values[key]
+		}
+	}
+	if maps.Copy(s.after.Tags, s.Tags); len(s.after.Tags) > compat.MaxTags {
+		p.refuse(s.Name, "the queue would have more than %d tags", compat.MaxTags)
+	}
+	if r := s.Redrive; r != nil {
+		s.after.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: s.Name.Namespace, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
+	}
+	switch after, wrong := compat.WithAttributes(s.after, attributes, p.Engine.Guarded()); {
+	case wrong == nil:
+		s.after = after
+		if err := after.CheckLimits(s.before.Tags); err != nil {
+			p.refuse(s.Name, "%v", err)
+		}
+	case wrong.Cause != nil:
+		p.refuse(s.Name, "%s %v", wrong.Message, wrong.Cause)
+	default:
+		p.refuse(s.Name, "%s", wrong.Message)
+	}
+	return attributes
+}
+
+// subscription returns the declared subscription, without secrets.
+func (p *plan) subscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
+	if s.Subscription != nil {
+		sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
+		if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
+			p.refuse(s.Name, "subscription: %v", err)
+			err = nil
+		} else if isNew && s.Subscription.SigningSecret.Value == "" {
+			p.note(s.Name, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")
+		}
+	}
+	return sub, err
+}
+
+// set notes that a setting must be written.
+func (s *step) set(key, attribute string) {
+	tag, isTag := strings.CutPrefix(key, tagPrefix)
+	switch value, stays := s.after.Tags[tag]; {
+	case isTag && stays:
+		s.update.Tags[tag] = value
+	case isTag:
+		s.update.Untag = append(s.update.Untag, tag)
+	case key == keyRedrive:
+		s.setsRedrive = true
+	case key == keySubscription:
+		s.setsSubscription = true
+	default:
+		s.update.Attributes[key] = attribute
+	}
+}

@@ -1,0 +1,109 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/gateway/admin/api"
+)
+
+// findDropped finds the queues that this file declared earlier and no longer names.
+func (p *plan) findDropped(ctx context.Context) error {
+	for key, r := range p.records {
+		if s := p.named[r.Queue]; !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) || s != nil && s.before.ID.String() == key {
+			continue
+		}
+		switch q, err := p.Engine.LookupName(ctx, r.Queue); {
+		case except(err, engine.QueueNotFound) != nil:
+			return err
+		case err != nil || q.ID.String() != key:
+			p.orphans = append(p.orphans, key)
+		// The same file may be applied once for each region. Those runs leave each other alone.
+		case r.Home != p.home || !p.Engine.MayInspect(ctx, p.caller.Who, q):
+		case len(r.Sharers) > 0:
+			p.shared = append(p.shared, q)
+			p.note(q.Name, "the file no longer names this queue. It stays for %s.", strings.Join(without(r.owners(), p.owner), ", "))
+		default:
+			p.dropped = append(p.dropped, q)
+		}
+	}
+	return p.checkDropped(ctx)
+}
+
+// checkDropped plans the deletions, and refuses those that would lose messages.
+func (p *plan) checkDropped(ctx context.Context) error {
+	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.title(a.Name), p.title(b.Name)) })
+	for _, q := range p.dropped {
+		if !p.request.Prune {
+			p.noteLeft(q.Name, "this queue")
+			continue
+		}
+		n, err := p.messages(ctx, q)
+		if err := cmp.Or(err, p.checkUnused(ctx, q)); err != nil {
+			return err
+		}
+		if n > 0 && !p.request.DeleteMessages {
+			p.refuse(q.Name, "the queue still has messages (%d): empty it, or add --delete-messages", n)
+		}
+		p.out.Changes = append(p.out.Changes, api.FileChange{Action: "delete", Queue: p.title(q.Name), Messages: n})
+	}
+	return nil
+}
+
+func (p *plan) open(ctx context.Context, action engine.Action, q *engine.Queue) (engine.Grant, error) {
+	return p.Engine.OpenQueue(ctx, engine.Access{Who: p.caller.Who, Action: action}, q)
+}
+
+func (p *plan) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
+	g, err := p.open(ctx, engine.ActionInspect, q)
+	if err != nil {
+		return engine.Counts{}, err
+	}
+	return g.Counts(ctx)
+}
+
+func (p *plan) messages(ctx context.Context, q *engine.Queue) (int64, error) {
+	n, err := p.counts(ctx, q)
+	return n.Visible + n.InFlight + n.Delayed, err
+}
+
+// checkUnused refuses to delete the dead-letter queue of a queue that stays.
+func (p *plan) checkUnused(ctx context.Context, q *engine.Queue) error {
+	g, err := p.open(ctx, engine.ActionListSources, q)
+	if err != nil {
+		return err
+	}
+	// A page of this size has a source outside of the plan, if there is one.
+	page, err := g.Sources(ctx, "", len(p.steps)+len(p.dropped)+1)
+	for _, source := range page.Queues {
+		s := p.named[source.Name]
+		moves := s != nil && (s.after.Redrive == nil || s.after.Redrive.Target != q.Name)
+		if !moves && !slices.ContainsFunc(p.dropped, func(d *engine.Queue) bool { return d.ID == source.ID }) {
+			p.refuse(q.Name, "the queue cannot be pruned: %s sends its dead letters to it", source.Name.Name)
+		}
+	}
+	return err
+}
+
+// drop handles a queue that was removed from the file. It deletes the queue only when
+// pruning.
+func (p *plan) drop(ctx context.Context, q *engine.Queue) error {
+	if !p.request.Prune {
+		return p.release(ctx, q)
+	}
+	n, err := p.messages(ctx, q)
+	if n > 0 && !p.request.DeleteMessages {
+		return invalid("A message has arrived since the plan, so the queue stays.")
+	}
+	g, denied := p.open(ctx, engine.ActionDelete, q)
+	if err = cmp.Or(err, denied); err == nil {
+		err = g.Delete(ctx)
+	}
+	if except(err, engine.QueueNotFound) != nil {
+		return err
+	}
+	return p.write(ctx, q.ID.String(), nil)
+}

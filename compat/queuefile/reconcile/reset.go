@@ -1,0 +1,28 @@
+package reconcile
+
+import (
+	"context"
+
+	"queues/compat"
+	"queues/engine"
+)
+
+// Covers reports whether the file declares a queue, and whether applying the file undoes
+// every change to its settings.
+func (f *Follower) Covers(ctx context.Context, q *engine.Queue) (declared, wholly bool, err error) {
+	stored, err := f.Service.Engine.Record(ctx, recordKind, q.ID.String())
+	r := decode(stored)
+	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
+		return false, false, err
+	}
+	sub, err := f.Service.Subscriptions.Stored(ctx, q)
+	plain := *q
+	plain.Settings, plain.Tags = compat.DefaultSettings(), nil
+	defaults := settingsOf(&plain, nil)
+	for key, value := range settingsOf(q, sub) {
+		if _, named := r.Settings[key]; !named && value != defaults[key] {
+			return true, false, err
+		}
+	}
+	return true, !q.OnHold, err
+}

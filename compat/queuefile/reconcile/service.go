@@ -1,0 +1,149 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/admin/api"
+	"queues/gateway/lambda"
+)
+
+// Service plans, applies and exports files. It implements [api.Files].
+type Service struct {
+	Engine        *engine.Engine
+	Subscriptions *subscription.Service
+	// Functions lists those of this node.
+	Functions func() []lambda.Port
+}
+
+// Apply plans a file that came over the admin API and, unless it is a dry run, applies it.
+func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileRequest) (api.FilePlan, error) {
+	f, err := queuefile.ParseUntrusted(in.Name, []byte(in.Text))
+	if err == nil {
+		// A caller must not have the server's own secrets sent to an endpoint.
+		err = f.Resolve(func(queuefile.Secret) (string, error) {
+			return "", errors.New(`the server reads no variable or file for a caller: send the value, as "queues apply" does`)
+		})
+	}
+	if err != nil {
+		return api.FilePlan{}, invalid("%v", err)
+	}
+	if in.Prune && f.Owner == "" {
+		return api.FilePlan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
+			`Convert another tool's file with "queues import" first.`)
+	}
+	out, err := s.run(ctx, c, in, f)
+	running := map[string]lambda.Function{}
+	for _, p := range s.Functions() {
+		running[p.Name] = p.Function
+	}
+	for _, fn := range functionsOf(f, c.Home) {
+		if have := running[fn.Name]; have.Queue != fn.Queue || jsonOf(queuefile.FromLambda(have)) != jsonOf(queuefile.FromLambda(fn)) {
+			out.Notes = append(out.Notes, "The function "+fn.Name+" is not applied: it opens a port, so the server must read it with --queues.")
+		}
+	}
+	return out, err
+}
+
+func (s *Service) run(ctx context.Context, c api.FileCaller, in api.FileRequest, f *queuefile.File) (api.FilePlan, error) {
+	p := &plan{
+		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name), unnamed: f.Owner == "",
+		home:  engine.Namespace{Account: cmp.Or(f.Account, c.Home.Account), Region: cmp.Or(f.Region, c.Home.Region)},
+		named: map[engine.QueueName]*step{}, out: api.FilePlan{Changes: []api.FileChange{}},
+	}
+	err := p.make(ctx, f)
+	if err == nil && !in.DryRun {
+		err = p.apply(ctx)
+	}
+	return p.out, err
+}
+
+func functionsOf(f *queuefile.File, home engine.Namespace) (all []lambda.Function) {
+	for _, e := range f.Entries(home) {
+		all = append(all, e.Lambdas()...)
+	}
+	return all
+}
+
+// Export returns a file of all queues in the namespaces. It holds no secret.
+func (s *Service) Export(ctx context.Context, c api.FileCaller, spaces []engine.Namespace) ([]byte, error) {
+	f := &queuefile.File{}
+	for _, space := range spaces {
+		n := queuefile.Namespace{Account: space.Account, Region: space.Region, Queues: map[string]*queuefile.Queue{}}
+		for p, more := (engine.ListQueuesParams{Namespace: space, Limit: pageSize}), true; more; {
+			page, err := s.Engine.ListQueues(ctx, c.Who, p)
+			if err != nil {
+				return nil, err
+			}
+			for _, q := range page.Queues {
+				if p.After = q.Name.Name; err == nil {
+					n.Queues[q.Name.Name], err = s.export(ctx, c, q)
+				}
+			}
+			if more = page.More; err != nil {
+				return nil, err
+			}
+		}
+		for _, q := range n.Queues {
+			if q.Redrive != nil && n.Queues[q.Redrive.DeadLetterQueue] == nil {
+				q.Redrive = nil // its target was deleted, so no server would take it
+			}
+		}
+		if space == c.Home {
+			f.Namespace = n
+		} else {
+			f.Namespaces = append(f.Namespaces, n)
+		}
+	}
+	return queuefile.Marshal(f)
+}
+
+func (s *Service) export(ctx context.Context, c api.FileCaller, q *engine.Queue) (*queuefile.Queue, error) {
+	if err := s.allowed(ctx, engine.Access{Who: c.Who, Name: q.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
+		return nil, err
+	}
+	out, err := queuefile.FromAttributes(compat.AttributesOf(q), q.Tags)
+	if err != nil {
+		return nil, err
+	}
+	sub, err := s.Subscriptions.Stored(ctx, q)
+	if sub != nil {
+		out.Subscription = queuefile.FromSubscription(sub)
+	}
+	out.Functions = map[string]queuefile.Function{}
+	for _, p := range s.Functions() {
+		if p.Queue == q.Name {
+			out.Functions[p.Name] = queuefile.FromLambda(p.Function)
+		}
+	}
+	return out, err
+}
+
+// allowed returns the first denial of the actions. The queue need not exist.
+func (s *Service) allowed(ctx context.Context, a engine.Access, actions ...engine.Action) error {
+	for _, a.Action = range actions {
+		if _, err := s.Engine.OpenWith(ctx, a); except(err, engine.QueueNotFound) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// except returns nil for an error that has the code.
+func except(err error, code engine.Code) error {
+	if engine.HasCode(err, code) {
+		return nil
+	}
+	return err
+}
+
+func invalid(format string, args ...any) error {
+	return &api.Error{Status: http.StatusBadRequest, Code: "invalid", Text: fmt.Sprintf(format, args...)}
+}

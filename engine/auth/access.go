@@ -1,0 +1,137 @@
+package auth
+
+import (
+	"context"
+	"log/slog"
+	"weak"
+
+	"queues/engine"
+	"queues/engine/auth/policy"
+)
+
+// Identity is an authenticated caller, as carried by a request's
+// engine.Principal.
+type Identity struct {
+	Who      policy.Principal
+	Policies []*policy.Policy
+	// EveryAccount is set for an operator on the admin port; see [policy.Request].
+	EveryAccount bool
+}
+
+// Options configure an [Authorizer]. All are required.
+type Options struct {
+	// PolicyOf returns the document of a queue's policy; empty for none.
+	PolicyOf func(*engine.Queue) string
+	// Partition returns the part of AWS that a region belongs to.
+	Partition func(region string) string
+	// Log gets a line for each decision, at the level debug.
+	Log *slog.Logger
+}
+
+// Authorizer decides by policies. It is an [engine.Authorizer].
+type Authorizer struct {
+	options  Options
+	compiled policies
+}
+
+// New returns an authorizer.
+func New(o Options) *Authorizer {
+	return &Authorizer{options: o, compiled: policies{compiled: make(map[weak.Pointer[engine.Queue]]*policy.Policy)}}
+}
+
+// operations maps each engine action to the SQS operation that needs the same
+// permissions.
+var operations = map[engine.Action]string{
+	engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes",
+	engine.ActionConfigure: "SetQueueAttributes", engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue",
+	engine.ActionUntag: "UntagQueue", engine.ActionAllow: "AddPermission", engine.ActionDisallow: "RemovePermission",
+	engine.ActionPurge: "PurgeQueue", engine.ActionDelete: "DeleteQueue", engine.ActionSend: "SendMessage",
+	engine.ActionReceive: "ReceiveMessage", engine.ActionAcknowledge: "DeleteMessage",
+	engine.ActionChangeVisibility: "ChangeMessageVisibility", engine.ActionListSources: "ListDeadLetterSourceQueues",
+	engine.ActionStartMove: "StartMessageMoveTask", engine.ActionCancelMove: "CancelMessageMoveTask",
+	engine.ActionListMoves: "ListMessageMoveTasks", engine.ActionList: "ListQueues",
+}
+
+// needs are the permissions that each action requires.
+var needs = func() map[engine.Action]policy.Needs {
+	all := make(map[engine.Action]policy.Needs, len(operations))
+	for action, operation := range operations {
+		all[action], _ = policy.NeedsOf(operation)
+	}
+	all[engine.ActionPeek], all[engine.ActionEdit] = policy.Needs{Queue: policy.Peek}, policy.Needs{Queue: policy.Edit}
+	return all
+}()
+
+// Authorize decides about one request. Its error has a [DeniedError].
+func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
+	if _, ok := a.Who.Identity.(Server); ok {
+		return nil
+	}
+	if reader, ok := a.Who.Identity.(Reader); ok {
+		return reader.authorize(a.Action)
+	}
+	need, known := needs[a.Action]
+	if !known {
+		return &engine.Error{Code: engine.Internal, Text: "no permission is known to " + string(a.Action)}
+	}
+	r := z.request(&a, need)
+	d := policy.Decide(&r)
+	if !a.Quiet && z.options.Log.Enabled(ctx, slog.LevelDebug) {
+		z.log(ctx, &r, d)
+	}
+	if d.Allowed {
+		return nil
+	}
+	if a.Quiet {
+		return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied"}
+	}
+	return z.deny(&r, d)
+}
+
+// request translates an access check into a policy request.
+func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
+	r := policy.Request{
+		Actions:  need.Queue,
+		Resource: policy.Resource{Partition: z.options.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
+		Tags:     a.Tags,
+		TagKeys:  a.TagKeys,
+	}
+	if len(a.Tags) > 0 {
+		r.Actions |= need.Tags
+	}
+	if who, ok := a.Who.Identity.(*Identity); ok {
+		r.Principal, r.Identity, r.EveryAccount = who.Who, who.Policies, who.EveryAccount
+	}
+	if a.Who.Request != nil {
+		r.Time, r.Values = a.Who.Request.Time(), a.Who.Request
+	}
+	if a.Queue != nil {
+		r.Resource.Tags, r.Queue = a.Queue.Tags, z.compiled.of(a.Queue, z.options.PolicyOf(a.Queue))
+	}
+	return r
+}
+
+// MayOperate returns nil for somebody who may operate the server as a whole.
+func (z *Authorizer) MayOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
+	r := policy.Request{
+		Principal: who.Who, Identity: who.Policies, Actions: policy.Operate, Resource: policy.Resource{Partition: z.options.Partition("")},
+		Time: request.Time(), Values: request,
+	}
+	d := policy.Decide(&r)
+	z.log(ctx, &r, d)
+	if d.Allowed {
+		return nil
+	}
+	return z.deny(&r, d)
+}
+
+// log names the statement that decided.
+func (z *Authorizer) log(ctx context.Context, r *policy.Request, d policy.Decision) {
+	statement := ""
+	if d.Statement != nil {
+		statement = d.Statement.String()
+	}
+	z.options.Log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
+		slog.String("permission", d.Action.String()), slog.String("resource", r.Resource.ARN()),
+		slog.String("reason", d.Reason.String()), slog.String("statement", statement))
+}

@@ -1,0 +1,217 @@
+package auth_test
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth"
+	"queues/engine/auth/policy"
+)
+
+const owner, stranger = "111122223333", "444455556666"
+
+var jobs = engine.QueueName{Namespace: engine.Namespace{Account: owner, Region: "us-east-1"}, Name: "jobs"}
+
+func newAuthorizer(log *slog.Logger) *auth.Authorizer {
+	return auth.New(auth.Options{
+		PolicyOf:  func(q *engine.Queue) string { return q.Extra["Policy"] },
+		Partition: func(string) string { return "aws" },
+		Log:       log,
+	})
+}
+
+// user is a user of an account with policies.
+func user(t *testing.T, account string, documents ...string) *auth.Identity {
+	t.Helper()
+	id := &auth.Identity{Who: policy.Principal{Kind: policy.User, Account: account, ARN: "arn:aws:iam::" + account + ":user/ann", Name: "ann", ID: "AIDAANN"}}
+	for _, document := range documents {
+		p, err := policy.CompileIdentity(document)
+		if err != nil {
+			t.Fatal(err)
+		}
+		id.Policies = append(id.Policies, p)
+	}
+	return id
+}
+
+// statement is a policy of one statement.
+func statement(effect, rest string) string {
+	return `{"Version":"2012-10-17","Statement":{"Effect":"` + effect + `",` + rest + `}}`
+}
+
+func queueWith(policy string) *engine.Queue {
+	return &engine.Queue{Name: jobs, Settings: engine.Settings{Extra: map[string]string{"Policy": policy}}, Tags: map[string]string{"team": "a"}}
+}
+
+// ask is what a request to the queue jobs asks.
+func ask(who *auth.Identity, action engine.Action, q *engine.Queue) engine.Access {
+	a := engine.Access{Action: action, Name: jobs, Queue: q}
+	if who != nil {
+		a.Who = engine.Principal{Account: who.Who.Account, Identity: who}
+	}
+	return a
+}
+
+// denial returns why something is denied, and fails for what is allowed.
+func denial(t *testing.T, z *auth.Authorizer, a engine.Access) *auth.DeniedError {
+	t.Helper()
+	err := z.Authorize(t.Context(), a)
+	d, ok := errors.AsType[*auth.DeniedError](err)
+	if !ok || engine.ErrorCode(err) != engine.AccessDenied {
+		t.Fatalf("%s: %v, want a denial", a.Action, err)
+	}
+	return d
+}
+
+// Every engine action requires permissions, and a policy that grants them
+// suffices.
+func TestEveryAction(t *testing.T) {
+	t.Parallel()
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	for action, permissions := range map[engine.Action]string{
+		engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes", engine.ActionConfigure: "SetQueueAttributes",
+		engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue", engine.ActionUntag: "UntagQueue", engine.ActionAllow: "AddPermission",
+		engine.ActionDisallow: "RemovePermission", engine.ActionPurge: "PurgeQueue", engine.ActionDelete: "DeleteQueue", engine.ActionSend: "SendMessage",
+		engine.ActionReceive: "ReceiveMessage", engine.ActionAcknowledge: "DeleteMessage", engine.ActionChangeVisibility: "ChangeMessageVisibility",
+		engine.ActionListSources: "ListDeadLetterSourceQueues", engine.ActionListMoves: "ListMessageMoveTasks",
+		engine.ActionStartMove:  "StartMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
+		engine.ActionCancelMove: "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
+		engine.ActionList:       "ListQueues",
+	} {
+		names := strings.Fields(permissions)
+		grants := func(names []string) *auth.Identity {
+			return user(t, owner, statement("Allow", `"Action":["sqs:`+strings.Join(names, `","sqs:`)+`"],"Resource":"*"`))
+		}
+		if err := z.Authorize(t.Context(), ask(grants(names), action, nil)); err != nil {
+			t.Errorf("%s with %s: %v", action, permissions, err)
+		}
+		for i, name := range names {
+			rest := append([]string{"NoSuchAction"}, names[:i]...)
+			if d := denial(t, z, ask(grants(append(rest, names[i+1:]...)), action, nil)); d.Permission.String() != "sqs:"+name {
+				t.Errorf("%s without %s: %s is missing", action, name, d.Permission)
+			}
+		}
+	}
+	if err := z.Authorize(t.Context(), ask(user(t, owner), "dance", nil)); err == nil || engine.ErrorCode(err) != engine.Internal {
+		t.Errorf("an action without permissions: %v, want Internal", err)
+	}
+}
+
+// A queue that is created with tags requires one more permission, whose
+// conditions see the tags.
+func TestTagsAtCreation(t *testing.T) {
+	t.Parallel()
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	create := statement("Allow", `"Action":"sqs:CreateQueue","Resource":"*"`)
+	tag := statement("Allow", `"Action":"sqs:TagQueue","Resource":"*","Condition":{"StringEquals":{"aws:RequestTag/team":"a"}}`)
+	for _, test := range []struct {
+		policies []string
+		tags     map[string]string
+		allowed  bool
+	}{
+		{[]string{create}, nil, true},
+		{[]string{create}, map[string]string{"team": "a"}, false},
+		{[]string{create, tag}, map[string]string{"team": "a"}, true},
+		{[]string{create, tag}, map[string]string{"team": "b"}, false},
+	} {
+		a := ask(user(t, owner, test.policies...), engine.ActionCreate, nil)
+		a.Tags = test.tags
+		if err := z.Authorize(t.Context(), a); (err == nil) != test.allowed {
+			t.Errorf("%v with %d policies: %v", test.tags, len(test.policies), err)
+		}
+	}
+}
+
+// Strangers cannot tell a queue that is closed to them from one that does not
+// exist, whatever its policy says.
+func TestStrangersLearnNothing(t *testing.T) {
+	t.Parallel()
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	all := `"Action":"sqs:*","Resource":"*"`
+	tagged := statement("Allow", all+`,"Condition":{"StringEquals":{"aws:ResourceTag/team":"a"}}`)
+	for name, who := range map[string]*auth.Identity{
+		"Anonymous": nil, "NoPolicy": user(t, stranger), "Allowed": user(t, stranger, statement("Allow", all)), "ByTag": user(t, stranger, tagged),
+	} {
+		for _, document := range []string{
+			"", statement("Deny", `"Principal":"*","Action":"sqs:*"`), "no policy at all",
+			statement("Allow", `"Principal":{"AWS":"`+owner+`"},"Action":"sqs:*"`),
+		} {
+			for _, action := range []engine.Action{engine.ActionSend, engine.ActionFind, engine.ActionDelete, engine.ActionStartMove} {
+				want := denial(t, z, ask(who, action, nil)).Error()
+				if got := denial(t, z, ask(who, action, queueWith(document))).Error(); got != want {
+					t.Errorf("%s, %s, %s: %q, but %q without the queue", name, action, document, got, want)
+				}
+			}
+		}
+	}
+}
+
+// A caller with some access to a queue learns which statement denies it.
+func TestDenialOfTheInvited(t *testing.T) {
+	t.Parallel()
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	q := queueWith(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"` + stranger + `"},"Action":"sqs:SendMessage"},
+		{"Sid":"Night","Effect":"Deny","Principal":"*","Action":"sqs:SendMessage"}]}`)
+	d := denial(t, z, ask(user(t, stranger, statement("Allow", `"Action":"sqs:*","Resource":"*"`)), engine.ActionSend, q))
+	if d.Reason != policy.QueueDenies || d.Statement == nil || d.Statement.Sid != "Night" || !d.Foreign {
+		t.Errorf("denied by %+v", d)
+	}
+}
+
+// The queue's current policy applies, and is released with the queue.
+func TestPolicyOfAVersion(t *testing.T) {
+	t.Parallel()
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	open, closed := queueWith(statement("Allow", `"Principal":"*","Action":"sqs:SendMessage"`)), queueWith("")
+	for range 2 {
+		if err := z.Authorize(t.Context(), ask(nil, engine.ActionSend, open)); err != nil {
+			t.Error(err)
+		}
+		denial(t, z, ask(nil, engine.ActionSend, closed))
+	}
+	if n := z.Compiled(); n != 1 {
+		t.Errorf("%d policies are compiled, want 1", n)
+	}
+	runtime.KeepAlive(open)
+	for deadline := time.Now().Add(time.Minute); z.Compiled() > 0; runtime.Gosched() {
+		if runtime.GC(); time.Now().After(deadline) {
+			t.Fatal("the policy outlives its queue")
+		}
+	}
+}
+
+// A line names the statement that decided.
+func TestDebugLine(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	z := newAuthorizer(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	who := user(t, owner, `{"Version":"2012-10-17","Statement":[{"Sid":"Jobs","Effect":"Allow","Action":"sqs:SendMessage","Resource":"*"}]}`)
+	if err := z.Authorize(t.Context(), ask(who, engine.ActionSend, queueWith(""))); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"msg=access allowed=true principal=arn:aws:iam::111122223333:user/ann permission=sqs:SendMessage", `statement="statement 1 \"Jobs\""`} {
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("the log is %s without %s", &log, want)
+		}
+	}
+}
+
+// An allowed request does not allocate.
+func TestAllocations(t *testing.T) {
+	z := newAuthorizer(slog.New(slog.DiscardHandler))
+	q := queueWith(statement("Deny", `"Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:PrincipalAccount":"999999999999"}}`))
+	a := ask(user(t, owner, statement("Allow", `"Action":"sqs:SendMessage","Resource":"arn:aws:sqs:*:*:jobs"`)), engine.ActionSend, q)
+	if n := testing.AllocsPerRun(100, func() {
+		if err := z.Authorize(t.Context(), a); err != nil {
+			t.Error(err)
+		}
+	}); n != 0 {
+		t.Errorf("%v allocations, want none", n)
+	}
+}

@@ -1,0 +1,47 @@
+package auth
+
+import (
+	"runtime"
+	"sync"
+	"weak"
+
+	"queues/engine"
+	"queues/engine/auth/policy"
+)
+
+// policies are the compiled policies of queues. A queue whose settings have
+// changed is another [engine.Queue], so each version is compiled once, and
+// forgotten with it.
+type policies struct {
+	mu       sync.RWMutex
+	compiled map[weak.Pointer[engine.Queue]]*policy.Policy
+}
+
+// of returns the policy of a queue, given its document; nil for an empty one.
+func (p *policies) of(q *engine.Queue, document string) *policy.Policy {
+	if document == "" {
+		return nil
+	}
+	key := weak.Make(q)
+	p.mu.RLock()
+	known := p.compiled[key]
+	p.mu.RUnlock()
+	if known != nil {
+		return known
+	}
+	// A stored policy is usable even if it has errors.
+	made, _ := policy.CompileQueue(document)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.compiled[key] == nil {
+		p.compiled[key] = made
+		runtime.AddCleanup(q, p.forget, key)
+	}
+	return made
+}
+
+func (p *policies) forget(key weak.Pointer[engine.Queue]) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.compiled, key)
+}

@@ -1,0 +1,78 @@
+package auth
+
+import (
+	"queues/engine"
+	"queues/engine/auth/policy"
+)
+
+// DeniedError explains a denial. It is the cause of an [engine.Error] with the
+// code AccessDenied.
+type DeniedError struct {
+	Who policy.Principal
+	// Permission is the one that is missing, or the first of them.
+	Permission policy.Actions
+	Reason     policy.Reason
+	// Resource is the ARN of the queue.
+	Resource string
+	// Foreign is true for a queue of another account, and for an anonymous caller.
+	Foreign bool
+	// Statement is the one that denied; nil if none did.
+	Statement *policy.Statement
+	// Hint is a likely mistake, for the operator; mostly it is empty.
+	Hint string
+}
+
+// Error describes the denial for the operator.
+func (d *DeniedError) Error() string {
+	text := d.Permission.String() + " on " + d.Resource + ": " + d.Reason.String()
+	if d.Statement != nil {
+		text += " (" + d.Statement.String() + ")"
+	}
+	return text
+}
+
+// deny makes the error for a decision.
+func (z *Authorizer) deny(r *policy.Request, d policy.Decision) error {
+	foreign := r.Principal.Account == "" || r.Principal.Account != r.Resource.Account
+	if foreign && !invited(r) {
+		// This caller must not learn whether the queue exists, what its policy
+		// denies, or its tags.
+		unknown := *r
+		unknown.Queue, unknown.Resource.Tags = nil, nil
+		d = policy.Decide(&unknown)
+	}
+	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{
+		Who: r.Principal, Permission: d.Action, Reason: d.Reason, Resource: r.Resource.ARN(), Foreign: foreign, Statement: d.Statement,
+		Hint: regionHint(r, d),
+	}}
+}
+
+// regionHint names a statement of the caller that fails only on its region.
+// Clients often use a different region than their operator expects.
+func regionHint(r *policy.Request, d policy.Decision) string {
+	if d.Reason != policy.NoIdentityAllows {
+		return ""
+	}
+	_, all := policy.Explain(r)
+	for _, j := range all {
+		if j.Policy >= 0 && j.Verdict == policy.OtherRegion && !j.Statement.Deny {
+			return j.Statement.String() + " of the caller's policy names this queue in another region, and the client is set to " + r.Resource.Region
+		}
+	}
+	return ""
+}
+
+// invited reports whether the queue's policy would allow a required permission
+// if no statement denied it.
+func invited(r *policy.Request) bool {
+	if r.Queue == nil {
+		return false
+	}
+	_, all := policy.Explain(r)
+	for _, j := range all {
+		if j.Policy < 0 && j.Verdict == policy.Applies && !j.Statement.Deny {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,247 @@
+package handlekey
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/storetest"
+)
+
+var jobs = engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "r"}, Name: "jobs"}
+
+// world is one store and its nodes, in a time bubble.
+type world struct {
+	t      *testing.T
+	clock  *storetest.ManualClock
+	model  *storetest.Model
+	shared bool
+	full   atomic.Bool
+	nodes  []*node
+}
+
+type node struct {
+	engine.Store
+	w        *world
+	wakeups  *engine.Wakeups
+	engine   *engine.Engine
+	service  *Service
+	material atomic.Pointer[Material]
+}
+
+func inWorld(t *testing.T, f func(w *world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		clock := storetest.NewManualClock(time.Time{})
+		f(&world{t: t, clock: clock, model: storetest.NewModel(clock, nil)})
+	})
+}
+
+func accessKeys(secrets ...string) Material {
+	var m Material
+	for _, secret := range secrets {
+		m.All = append(m.All, []byte(secret))
+	}
+	m.Wrapping = m.All
+	return m
+}
+
+// bare starts a node without a service. It has all that a copy of the data has.
+func (w *world) bare() *node {
+	n := &node{w: w, wakeups: engine.NewWakeups(w.clock)}
+	n.Store = w.model.Node(w.clock, n.wakeups.Report)
+	o := engine.Options{Clock: w.clock, Log: slog.New(slog.DiscardHandler), Wakeups: n.wakeups}
+	if w.shared {
+		o.Nodes = func() int { return 2 }
+	}
+	n.engine = engine.New(n, o)
+	return n
+}
+
+func (w *world) start(m Material) *node {
+	n := w.bare()
+	n.material.Store(&m)
+	n.service = must(Start(w.t.Context(), n.engine, Options{
+		Material:    func() Material { return *n.material.Load() },
+		StoreSecret: n.Secret(),
+		Log:         slog.New(slog.DiscardHandler),
+	}))
+	w.t.Cleanup(n.service.Stop)
+	w.nodes = append(w.nodes, n)
+	w.tell()
+	return n
+}
+
+// tell brings the news to every node, and then that of their own changes.
+func (w *world) tell() {
+	for range 2 {
+		for _, n := range w.nodes {
+			n.wakeups.Tell(News())
+		}
+		synctest.Wait()
+	}
+}
+
+func (w *world) record() engine.Record {
+	return must(w.bare().engine.Record(w.t.Context(), recordKind, recordKey))
+}
+
+func (n *node) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if n.w.full.Load() {
+		return r, &engine.Error{Code: engine.Unavailable, Text: "full"}
+	}
+	return n.Store.PutRecord(ctx, r)
+}
+
+// handle sends a message and receives it.
+func (n *node) handle() string {
+	ctx := n.w.t.Context()
+	settings := engine.Settings{Retention: 100 * time.Hour, VisibilityTimeout: time.Hour}
+	q := must(n.CreateQueue(ctx, engine.CreateQueueParams{Name: jobs, Settings: settings})).Queue
+	must(n.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "m"}}}}))
+	g := must(n.engine.Reopen(ctx, engine.ActionReceive, jobs, q.ID))
+	return must(g.Claim(ctx, engine.ReceiveParams{Max: 1})).Messages[0].Handle
+}
+
+func (n *node) accepts(handle string, want bool) {
+	n.w.t.Helper()
+	_, err := n.engine.OpenHandle(n.w.t.Context(), engine.Principal{}, engine.ActionFetch, handle)
+	if err != nil && !engine.HasCode(err, engine.UnknownReceipt) {
+		n.w.t.Fatal(err)
+	}
+	if got := err == nil; got != want {
+		n.w.t.Errorf("the handle is accepted: got %t, want %t", got, want)
+	}
+}
+
+func TestTheDataAloneForgesNoHandle(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start(accessKeys("a"))
+		n.accepts(w.bare().handle(), false)
+		w.start(accessKeys("a")).accepts(n.handle(), true)
+
+		stranger := w.start(accessKeys("guessed"))
+		n.accepts(stranger.handle(), false)
+		stranger.accepts(n.handle(), false)
+
+		before := w.record().Version
+		w.tell()
+		if after := w.record().Version; after != before {
+			t.Errorf("nodes with different files keep writing: got version %d, want %d", after, before)
+		}
+	})
+}
+
+func TestHandlesOutliveAnUpgradeAndARotationByTwelveHours(t *testing.T) {
+	inWorld(t, func(w *world) {
+		old := w.bare().handle()
+		n := w.start(accessKeys("a"))
+		for range 2 {
+			next := n.handle()
+			w.clock.Advance(12*time.Hour - time.Millisecond)
+			restarted := w.start(accessKeys("a"))
+			restarted.accepts(old, true)
+			w.clock.Advance(time.Millisecond)
+			restarted.accepts(old, false)
+			n.accepts(old, false)
+			n.accepts(next, true)
+
+			old = next
+			want := w.clock.Now().Add(12 * time.Hour)
+			if got := must(n.service.Rotate(t.Context())); !got.Equal(want) {
+				t.Errorf("old handles end at %v, want %v", got, want)
+			}
+		}
+	})
+}
+
+func TestANewKeySignsOnlyOnceAllNodesCanKnowIt(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.shared = true
+		older := w.bare()
+		older.handle()
+		a := w.start(accessKeys("a"))
+		older.accepts(a.handle(), true)
+		w.clock.Advance(lead)
+		older.accepts(a.handle(), false)
+
+		b := w.start(accessKeys("a"))
+		must(a.service.Rotate(t.Context()))
+		last := a.handle()
+		b.accepts(last, true)
+		w.tell()
+		w.clock.Advance(lead)
+		next := b.handle()
+		w.clock.Advance(overlap - time.Millisecond)
+		b.accepts(last, true)
+		w.clock.Advance(time.Millisecond)
+		b.accepts(last, false)
+		a.accepts(next, true)
+	})
+}
+
+func TestHandlesOutliveChangesOfTheKeysFile(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start(accessKeys("a", "b"))
+		handle := n.handle()
+		n.service.Stop()
+		n = w.start(accessKeys("b", "c"))
+		n.accepts(handle, true)
+		n.material.Store(new(accessKeys("d")))
+		w.tell()
+		w.start(accessKeys("d")).accepts(handle, true)
+
+		// After a rotation, a key that has left the file unwraps nothing new.
+		must(n.service.Rotate(t.Context()))
+		w.start(accessKeys("c")).accepts(n.handle(), false)
+	})
+}
+
+func TestAnEncryptionKeyFileTakesOverFromAccessKeys(t *testing.T) {
+	inWorld(t, func(w *world) {
+		client := w.start(accessKeys("a"))
+		handle := client.handle()
+		client.service.Stop()
+		both := accessKeys("encryption", "a")
+		both.Wrapping = both.All[:1]
+		both.Encryption = true
+		n := w.start(both)
+		n.accepts(handle, true)
+		w.clock.Advance(overlap)
+		n.accepts(client.handle(), false)
+		next := n.handle()
+		w.start(accessKeys("a")).accepts(next, false)
+	})
+}
+
+func TestKeysThatTheStoreLacksAreStoredLater(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.full.Store(true)
+		n := w.start(accessKeys("a"))
+		handle := n.handle()
+		if _, err := n.service.Rotate(t.Context()); err == nil {
+			t.Error("a rotation that was not stored has succeeded")
+		}
+		w.full.Store(false)
+		time.Sleep(longestPause)
+		synctest.Wait()
+		w.start(accessKeys("a")).accepts(handle, true)
+
+		// A failover loses a rotation.
+		before := w.record()
+		must(n.service.Rotate(t.Context()))
+		next := n.handle()
+		before.Version = w.record().Version
+		must(w.model.PutRecord(t.Context(), before))
+		n.wakeups.Tell(engine.Vacancies)
+		synctest.Wait()
+		w.clock.Advance(overlap)
+		restarted := w.start(accessKeys("a"))
+		restarted.accepts(next, true)
+		restarted.accepts(handle, false)
+	})
+}

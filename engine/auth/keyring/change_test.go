@@ -1,0 +1,204 @@
+package keyring_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine/auth/keyring"
+)
+
+// byHand is a file as somebody may write it.
+const byHand = `# ours
+
+principals:
+# the boss
+- name: root
+  account: "000000000000"
+  keys:
+  # laptop
+  - secret:  ` + hidden + `   # long
+    id: AKIA1
+
+  # phone
+  - id: AKIA2
+    secret: ` + hidden + `
+    # lost once
+  # end of the keys
+
+  # nobody knows
+- name: worker   # of the shop
+  account: "000000000000"
+  id: AIDA1
+  tokens:
+  policies:
+    - {
+"Statement": {"Effect": "Allow", "Action": "sqs:*", "Resource": "*"}
+}
+# the end
+`
+
+// A change leaves every other line as it was.
+func TestChangeKeepsLines(t *testing.T) {
+	t.Parallel()
+	path := write(t, byHand)
+	// change makes a change and wants some lines in place of others.
+	change := func(err error, was, is string) {
+		t.Helper()
+		after, readErr := os.ReadFile(path)
+		if err != nil || readErr != nil {
+			t.Fatal(err, readErr)
+		}
+		if want := strings.Replace(byHand, was, is, 1); want != string(after) {
+			t.Errorf("got - in place of +:\n%s", cmp.Diff(string(after), want))
+		}
+		if err := os.WriteFile(path, []byte(byHand), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	change(keyring.SetDisabled(path, "AKIA1", true), "id: AKIA1\n", "id: AKIA1\n    disabled: true\n")
+	change(keyring.Remove(path, "AKIA1"), byHand[strings.Index(byHand, "  # laptop"):strings.Index(byHand, "\n  # phone")], "")
+	change(keyring.Remove(path, "AKIA2"), byHand[strings.Index(byHand, "  # phone"):strings.Index(byHand, "  # end of")], "")
+	change(keyring.Remove(path, "worker"), byHand[strings.Index(byHand, "- name: worker"):strings.Index(byHand, "# the end")], "")
+
+	key := issue(t, path, "root", false)
+	entry := "  - id: " + key.ID + "\n    created: 2026-11-20\n    secret: " + key.Secret.Reveal() + "\n"
+	change(nil, "    # lost once\n", "    # lost once\n"+entry)
+	token := issue(t, path, "worker", true)
+	data, err := os.ReadFile(path)
+	if err != nil || !strings.Contains(string(data), "  tokens:\n    - id: "+token.ID+"\n      created: 2026-11-20\n      sha256: ") {
+		t.Errorf("the token is not where it belongs: %v\n%s", err, data)
+	}
+}
+
+// YAML in flow style can be changed too.
+func TestChangeBrackets(t *testing.T) {
+	t.Parallel()
+	path := write(t, "principals: # ours\n  - {name: root, account: '000000000000', keys: [{id: AKIA1, disabled: 'false', secret: "+hidden+"}, {id: AKIA2, secret: "+hidden+"}]}\n")
+	third := issue(t, path, "root", false)
+	if err := keyring.SetDisabled(path, "AKIA1", true); err != nil {
+		t.Fatal(err)
+	}
+	if err := keyring.Remove(path, "AKIA2"); err != nil {
+		t.Fatal(err)
+	}
+	principals, _, err := keyring.List(path)
+	if err != nil || len(principals) != 1 || len(principals[0].Keys) != 2 {
+		t.Fatalf("got %v, %v", principals, err)
+	}
+	if keys := principals[0].Keys; !keys[0].Disabled || keys[0].ID != "AKIA1" || keys[1].ID != third.ID {
+		t.Errorf("got %+v and %+v", keys[0], keys[1])
+	}
+	if data, err := os.ReadFile(path); err != nil || !strings.Contains(string(data), "# ours") {
+		t.Errorf("the comment is lost: %v\n%s", err, data)
+	}
+}
+
+// Concurrent changes lose nothing, and preserve symlinks and permissions.
+func TestChangeAtOnce(t *testing.T) {
+	t.Parallel()
+	path := write(t, root)
+	if err := os.Chmod(path, 0o640); err != nil {
+		t.Fatal(err)
+	}
+	link := filepath.Join(t.TempDir(), "keys.yaml")
+	if err := os.Symlink(path, link); err != nil {
+		t.Fatal(err)
+	}
+	var all sync.WaitGroup
+	for range 10 {
+		all.Go(func() { issue(t, path, "root", false) })
+		all.Go(func() { issue(t, link, "root", false) })
+	}
+	all.Wait()
+	principals, _, err := keyring.List(path)
+	if err != nil || len(principals[0].Keys) != 20 {
+		t.Errorf("%d keys are there, %v", len(principals[0].Keys), err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
+		t.Errorf("the file is %v, %v", info, err)
+	}
+	if left, err := os.ReadDir(filepath.Dir(path)); err != nil || len(left) != 1 {
+		t.Errorf("%v, %v are left", left, err)
+	}
+}
+
+// A failed change says why and changes nothing.
+func TestChangeRefused(t *testing.T) {
+	t.Parallel()
+	path := write(t, byHand+`- {name: worker, account: "111122223333", id: AIDA2}`)
+	policy := write(t, `{"Statement": {"Effect": "Allow"}}`)
+	order := keyring.Order{Account: "000000000000", Name: "worker", Now: noon}
+	with := func(change func(*keyring.Order)) error {
+		o := order
+		change(&o)
+		_, err := keyring.Issue(path, o)
+		return err
+	}
+	for want, err := range map[string]error{
+		"no key or token AKIA3":                   keyring.SetDisabled(path, "AKIA3", true),
+		"no key, token or principal AKIA3":        keyring.Remove(path, "AKIA3"),
+		"arn:aws:iam::111122223333:user/worker":   keyring.Remove(path, "worker"),
+		"file does not exist":                     keyring.Remove(path+"x", "worker"),
+		"cannot be the name of a principal":       with(func(o *keyring.Order) { o.Name = "a b" }),
+		"is not an account":                       with(func(o *keyring.Order) { o.Account = "1" }),
+		"change its policies and expiry there":    with(func(o *keyring.Order) { o.Expires = noon }),
+		policy + ":1: policy of new: statement 1": with(func(o *keyring.Order) { o.Name, o.PolicyFile = "new", policy }),
+	} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	if data, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(data), byHand) {
+		t.Errorf("the file has changed: %v\n%s", err, data)
+	}
+}
+
+// Any user who can read the folder or the file can lock them. That must not
+// keep a key enabled.
+func TestReadersCannotHoldUpAChange(t *testing.T) {
+	t.Parallel()
+	path := write(t, byHand)
+	for _, name := range []string{path, filepath.Dir(path)} {
+		file, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// Nor does the lock of a command that was killed.
+	if err := os.WriteFile(filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := keyring.SetDisabled(path, "AKIA1", true); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNewFileBelongsToTheFoldersOwner(t *testing.T) {
+	t.Parallel()
+	dir, want := t.TempDir(), os.Geteuid()
+	if want == 0 {
+		want = 1234
+		if err := os.Chown(dir, want, want); err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := filepath.Join(dir, "keys.yaml")
+	issue(t, path, "root", false)
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := int(info.Sys().(*syscall.Stat_t).Uid); got != want || info.Mode().Perm() != 0o600 {
+		t.Errorf("the file has owner %d and mode %v, want %d and 0600", got, info.Mode(), want)
+	}
+}

@@ -1,0 +1,92 @@
+package keyring
+
+import (
+	"fmt"
+	"strings"
+
+	"queues/engine/configfile"
+)
+
+// The environment variables for a key pair. With the suffix _FILE, each names a
+// file that holds the value, as with Docker secrets.
+const (
+	idVariable     = "QUEUES_ACCESS_KEY_ID"
+	secretVariable = "QUEUES_SECRET_ACCESS_KEY"
+	fileSuffix     = "_FILE"
+)
+
+// Variables are the names of all variables that [Options.Getenv] is asked for.
+func Variables() []string {
+	return []string{idVariable, secretVariable, idVariable + fileSuffix, secretVariable + fileSuffix}
+}
+
+// inEnvironment reports whether the environment has a key, or a part of one.
+func (o *Options) inEnvironment() bool {
+	if o.Getenv == nil {
+		return false
+	}
+	for _, name := range Variables() {
+		if o.Getenv(name) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// readEnvironment adds the key of the environment to the root user of the account.
+func (k *Keyring) readEnvironment(files *configfile.Watcher, r *reader) error {
+	id, err := k.variable(files, r, idVariable)
+	if err != nil {
+		return err
+	}
+	secret, err := k.variable(files, r, secretVariable)
+	if err != nil {
+		return err
+	}
+	switch {
+	case !idForm.MatchString(id):
+		return fmt.Errorf("%s has to be letters and digits, such as %s", idVariable, newKeyID())
+	case !secretForm.MatchString(secret):
+		return fmt.Errorf("%s must be text without spaces, ideally 40 random letters and digits", secretVariable)
+	case r.taken[id]:
+		return fmt.Errorf("the key %s of the environment is in %s too: remove it from one of them", id, r.path)
+	case len(secret) < weakSecret:
+		r.warnings = append(r.warnings, secretVariable+" is short and can be guessed")
+	}
+	root := r.find(k.options.Account, rootName)
+	if root == nil {
+		root = &Principal{Who: whoIs(k.options.Account, rootName, "")}
+		r.principals = append(r.principals, root)
+	}
+	root.Keys = append(root.Keys, &Key{Credential: Credential{ID: id, Owner: root}, Secret: NewSecret(secret)})
+	return nil
+}
+
+// variable returns the value of a variable, or of the file that it names.
+func (k *Keyring) variable(files *configfile.Watcher, r *reader, name string) (string, error) {
+	value, path := k.options.Getenv(name), k.options.Getenv(name+fileSuffix)
+	switch {
+	case value != "" && path != "":
+		return "", fmt.Errorf("%s and %s%s are both set: unset one", name, name, fileSuffix)
+	case value == "" && path == "":
+		return "", fmt.Errorf("%s is not set, and a key needs both %s and %s", name, idVariable, secretVariable)
+	case path == "":
+		return value, nil
+	}
+	data, warnings, err := files.Read(path)
+	if err != nil {
+		return "", fmt.Errorf("%s%s: %w", name, fileSuffix, err)
+	}
+	r.warnings = append(r.warnings, warnings...)
+	return strings.TrimSpace(string(data)), nil
+}
+
+// find returns the principal of that name in an account, or nil.
+func (r *reader) find(account, name string) *Principal {
+	for _, p := range r.principals {
+		if p.Who.Account == account && p.Name() == name {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package keyring
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+
+	"queues/engine/configfile"
+)
+
+// Options say where to find the keys.
+type Options struct {
+	// File has principals and their keys; empty for none.
+	File string
+	// Getenv reads the environment, which may hold one key for the root user of
+	// Account. Nil ignores the environment.
+	Getenv  func(name string) string
+	Account string
+	// Prepare derives the caller's data for each key whenever the keys are
+	// loaded. It may be nil.
+	Prepare func(*Key) any
+	// Log receives warnings about the keys and reload errors.
+	Log *slog.Logger
+}
+
+// Any reports whether there are keys anywhere. It does not look into the file.
+func (o *Options) Any() bool { return o.File != "" || o.inEnvironment() }
+
+// Keyring holds the current principals. It is safe for concurrent use.
+type Keyring struct {
+	options Options
+	ring    atomic.Pointer[ring]
+	files   *configfile.Watcher
+	// reloaded is the function of [Keyring.OnReload], or nil.
+	reloaded atomic.Pointer[func()]
+}
+
+// Open reads the keys and watches where they come from until Close. Its errors
+// say what to do.
+func Open(o Options) (*Keyring, error) {
+	k := &Keyring{options: o}
+	var err error
+	k.files, err = configfile.Watch(configfile.Options{
+		Load: k.load,
+		Failed: func(err error) {
+			o.Log.LogAttrs(context.Background(), slog.LevelError, "cannot reload the keys; the previous keys stay in use",
+				slog.Any("error", err))
+		},
+		Unwatched: func(err error) {
+			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "changes of the keys may go unnoticed until the server is told to read them",
+				slog.Any("error", err))
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+// Reload reads the keys again. If it fails, the old keys stay in use.
+func (k *Keyring) Reload() error { return k.files.Reload() }
+
+// Close stops watching. The last loaded keys remain available.
+func (k *Keyring) Close() error { return k.files.Close() }
+
+// load reads all keys and activates them if they are valid.
+func (k *Keyring) load(files *configfile.Watcher) error {
+	r := newReader(k.options.File)
+	if k.options.File != "" {
+		data, warnings, err := files.Read(k.options.File)
+		if err != nil {
+			return err
+		}
+		r.warnings = warnings
+		if _, err := r.read(data); err != nil {
+			return err
+		}
+	}
+	if k.options.inEnvironment() {
+		if err := k.readEnvironment(files, r); err != nil {
+			return err
+		}
+	}
+	next := newRing(r.principals)
+	if k.options.Prepare != nil {
+		for _, key := range next.keys {
+			key.Prepared = k.options.Prepare(key)
+		}
+	}
+	k.ring.Store(next)
+	if reloaded := k.reloaded.Load(); reloaded != nil {
+		(*reloaded)()
+	}
+	for _, warning := range r.warnings {
+		k.options.Log.LogAttrs(context.Background(), slog.LevelWarn, "warning about keys", slog.String("warning", warning))
+	}
+	k.options.Log.LogAttrs(context.Background(), slog.LevelInfo, "keys are read", slog.Int("principals", len(r.principals)),
+		slog.Int("keys", len(next.keys)), slog.Int("tokens", len(next.tokens)))
+	return nil
+}

@@ -1,0 +1,143 @@
+package keyring
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"time"
+
+	"queues/engine/auth/policy"
+)
+
+// Why a key or a token is not accepted.
+var (
+	ErrUnknown  = errors.New("the key is unknown")
+	ErrDisabled = errors.New("the key is disabled")
+	ErrExpired  = errors.New("the principal has expired")
+)
+
+// Principal is somebody with keys. Without a policy it may do nothing by itself,
+// except as the root user of its account.
+type Principal struct {
+	Who      policy.Principal
+	Policies []*policy.Policy
+	// Expires is when all its keys end; zero for never.
+	Expires time.Time
+	Keys    []*Key
+	Tokens  []*Token
+	// Limit is the default for its keys; nil if the file sets none.
+	Limit *Limit
+}
+
+// Name returns the name used in the file.
+func (p *Principal) Name() string {
+	if p.Who.Kind == policy.Root {
+		return rootName
+	}
+	return p.Who.Name
+}
+
+// Credential is what keys and tokens have in common.
+type Credential struct {
+	ID    string
+	Owner *Principal
+	// Created is a day; zero for unknown.
+	Created  time.Time
+	Disabled bool
+}
+
+// Refused returns why the credential is not accepted at a time, or nil.
+func (c *Credential) Refused(now time.Time) error {
+	switch {
+	case c.Disabled:
+		return ErrDisabled
+	case !c.Owner.Expires.IsZero() && !now.Before(c.Owner.Expires):
+		return ErrExpired
+	}
+	return nil
+}
+
+// Key is an access key, which signs requests.
+type Key struct {
+	Credential
+	Secret Secret
+	// SessionToken is what a temporary key sends with each request; empty for a permanent
+	// key.
+	SessionToken Secret
+	// Limit is nil if the file gives none.
+	Limit *Limit
+	// Prepared is what [Options.Prepare] returned for the key.
+	Prepared any
+}
+
+// Token is a bearer token. Only its hash is stored.
+type Token struct {
+	Credential
+	hash [sha256.Size]byte
+}
+
+// The lengths of a token's ID prefix and of the whole token.
+const (
+	tokenIDLength = 20
+	tokenLength   = tokenIDLength + 1 + 43 // 32 bytes in Base64
+)
+
+// ring is an immutable snapshot of the principals.
+type ring struct {
+	principals []*Principal
+
+	keys   map[string]*Key
+	tokens map[string]*Token
+}
+
+func newRing(principals []*Principal) *ring {
+	r := &ring{principals: principals, keys: make(map[string]*Key), tokens: make(map[string]*Token)}
+	for _, p := range principals {
+		for _, k := range p.Keys {
+			r.keys[k.ID] = k
+		}
+		for _, t := range p.Tokens {
+			r.tokens[t.ID] = t
+		}
+	}
+	return r
+}
+
+// Key finds an access key by its ID. The error is [ErrUnknown], [ErrDisabled] or
+// [ErrExpired]. With the last two it still returns the key.
+func (k *Keyring) Key(id string, now time.Time) (*Key, error) {
+	key := k.ring.Load().keys[id]
+	if key == nil {
+		return nil, ErrUnknown
+	}
+	return key, key.Refused(now)
+}
+
+// Token returns the owner of a token. It returns the same errors as
+// [Keyring.Key].
+func (k *Keyring) Token(text string, now time.Time) (*Principal, error) {
+	token, err := k.token(text, now)
+	if err != nil {
+		return nil, err
+	}
+	return token.Owner, nil
+}
+
+func (k *Keyring) token(text string, now time.Time) (*Token, error) {
+	if len(text) != tokenLength {
+		return nil, ErrUnknown
+	}
+	token := k.ring.Load().tokens[text[:tokenIDLength]]
+	if token == nil {
+		return nil, ErrUnknown
+	}
+	var sent [tokenLength]byte
+	copy(sent[:], text)
+	if hash := sha256.Sum256(sent[:]); subtle.ConstantTimeCompare(hash[:], token.hash[:]) == 0 {
+		return nil, ErrUnknown
+	}
+	if err := token.Refused(now); err != nil {
+		return nil, err
+	}
+	return token, nil
+}

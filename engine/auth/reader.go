@@ -1,0 +1,16 @@
+package auth
+
+import "queues/engine"
+
+// Reader is the identity of somebody on the server's own machine who has no token. A
+// reader may look at every queue, as a backup would allow, and change nothing.
+type Reader struct{}
+
+func (Reader) authorize(action engine.Action) error {
+	switch action {
+	case engine.ActionList, engine.ActionFind, engine.ActionInspect, engine.ActionListTags,
+		engine.ActionListSources, engine.ActionListMoves, engine.ActionPeek:
+		return nil
+	}
+	return &engine.Error{Code: engine.AccessDenied, Text: "without a token you can only look"}
+}

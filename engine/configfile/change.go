@@ -1,0 +1,101 @@
+package configfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Change replaces a file atomically with what edit makes of it. A missing file starts as
+// the template, unless that is empty. Concurrent calls run one at a time.
+func Change(path, template string, edit func(data []byte) ([]byte, error)) (err error) {
+	t, err := Follow(path)
+	if err != nil {
+		return err
+	}
+	unlock, err := lock(t.File())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, unlock()) }()
+	folder, err := os.Open(filepath.Dir(t.File()))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, folder.Close()) }()
+
+	data, _, err := t.Read(path)
+	if template != "" && errors.Is(err, fs.ErrNotExist) {
+		data, err = []byte(template), nil
+	}
+	if err != nil {
+		return err
+	}
+	if data, err = edit(data); err != nil {
+		return err
+	}
+	if err := replace(t.File(), data); err != nil {
+		return fmt.Errorf("%s stays as it was: %w", path, err)
+	}
+	return folder.Sync()
+}
+
+// replace writes a file in place of another, if there is one, and lets the same
+// users read it.
+func replace(path string, data []byte) (err error) {
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.Remove(file.Name()))
+		}
+	}()
+	_, err = file.Write(data)
+	if err = errors.Join(err, keepAccess(file, path), file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	err = os.Rename(file.Name(), path)
+	if errors.Is(err, syscall.EBUSY) {
+		return fmt.Errorf("it is mounted by itself: change it where it comes from: %w", err)
+	}
+	return err
+}
+
+// keepAccess copies the owner and mode of the file at path to file.
+func keepAccess(file *os.File, path string) error {
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return giveToFolderOwner(file)
+	}
+	if err != nil {
+		return err
+	}
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		if err := file.Chown(int(s.Uid), int(s.Gid)); err != nil {
+			return fmt.Errorf("it belongs to user %d and group %d: do this as that user: %w", s.Uid, s.Gid, err)
+		}
+	}
+	return file.Chmod(info.Mode().Perm())
+}
+
+// giveToFolderOwner transfers a file that root created to the owner of its
+// folder. That is usually the server's user, who could replace the file anyway.
+func giveToFolderOwner(file *os.File) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	folder, err := os.Stat(filepath.Dir(file.Name()))
+	if err != nil {
+		return err
+	}
+	s, ok := folder.Sys().(*syscall.Stat_t)
+	if !ok || s.Uid == 0 || folder.Mode()&fs.ModeSticky != 0 {
+		return nil
+	}
+	return file.Chown(int(s.Uid), int(s.Gid))
+}

@@ -1,0 +1,64 @@
+package configfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// lock waits until nobody else changes the file at path. Whoever can open a file or
+// a folder can lock it, so the lock is a file beside it that only its owner
+// can open.
+func lock(path string) (unlock func() error, err error) {
+	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
+	for {
+		file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+		switch {
+		case err == nil:
+			// The folder's owner must be able to wait for root too.
+			if err := giveToFolderOwner(file); err != nil {
+				return nil, errors.Join(err, file.Close())
+			}
+		case errors.Is(err, fs.ErrExist):
+			if file, err = os.OpenFile(name, os.O_RDWR|syscall.O_NOFOLLOW, 0); errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s cannot be changed: %w", path, err)
+		}
+		held, err := hold(file)
+		if held {
+			return func() error { return errors.Join(os.Remove(name), file.Close()) }, nil
+		}
+		if err := errors.Join(err, file.Close()); err != nil {
+			return nil, fmt.Errorf("%s cannot be locked: %w", path, err)
+		}
+	}
+}
+
+// hold locks a file. False without an error means retry: usually the previous
+// holder has removed the file.
+func hold(file *os.File) (bool, error) {
+	// This refuses a file that another user has put into a folder like /tmp.
+	if _, err := Follow(file.Name()); err != nil {
+		return false, err
+	}
+	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); errors.Is(err, syscall.EINTR) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	locked, err := file.Stat()
+	if err != nil {
+		return false, err
+	}
+	current, err := os.Lstat(file.Name())
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && os.SameFile(locked, current), err
+}

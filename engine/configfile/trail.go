@@ -1,0 +1,148 @@
+package configfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// maxLinks bounds the links on the way to a file.
+const maxLinks = 40
+
+// Trail is a resolved path: the symlinks that it passes through, then the file.
+// No entry has a symlink among its parents.
+type Trail []string
+
+// File is the file itself, which may not be there.
+func (t Trail) File() string { return t[len(t)-1] }
+
+// Follow resolves a path, and refuses it if other users can redirect it.
+func Follow(path string) (Trail, error) { return follow(path, checkFolder) }
+
+func follow(path string, check func(folder, entry string, info fs.FileInfo) error) (Trail, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	var t Trail
+	at, rest := "/", split(path)
+	for len(rest) > 0 {
+		name := rest[0]
+		rest = rest[1:]
+		if name == ".." {
+			at = filepath.Dir(at)
+			continue
+		}
+		next := filepath.Join(at, name)
+		info, err := os.Lstat(next)
+		missing := errors.Is(err, fs.ErrNotExist) && len(rest) == 0
+		switch {
+		case missing:
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, fmt.Errorf("%s: %w", next, fs.ErrNotExist)
+		case err != nil:
+			return nil, err
+		}
+		if err := check(at, next, info); err != nil {
+			return nil, err
+		}
+		if !missing && info.Mode()&fs.ModeSymlink != 0 {
+			if t = append(t, next); len(t) > maxLinks {
+				return nil, fmt.Errorf("%s goes through too many links", path)
+			}
+			target, err := os.Readlink(next)
+			if err != nil {
+				return nil, err
+			}
+			if filepath.IsAbs(target) {
+				at = "/"
+			}
+			rest = append(split(target), rest...)
+			continue
+		}
+		at = next
+	}
+	return append(t, at), nil
+}
+
+// split returns the names in a path.
+func split(path string) []string {
+	return strings.FieldsFunc(path, func(r rune) bool { return r == filepath.Separator })
+}
+
+// checkFolder refuses a folder in which others can replace an entry. Where the
+// sticky bit is set, as in /tmp and where Kubernetes mounts secrets, they can do
+// so only with their own. The info is nil when there is no such entry.
+func checkFolder(folder, entry string, info fs.FileInfo) error {
+	in, err := os.Stat(folder)
+	switch {
+	case err != nil:
+		return err
+	case !othersWrite(in):
+		return nil
+	case in.Mode()&fs.ModeSticky == 0:
+		return fmt.Errorf("others can write the folder %s, and so replace what is in it: take that right away with \"chmod go-w %s\"", folder, folder)
+	case info != nil && isForeign(info):
+		return fmt.Errorf("%s belongs to user %d, in a folder where everybody can make files: move it into one of your own", entry, ownerOf(info))
+	}
+	return nil
+}
+
+// othersWrite reports whether others than the owner can write a file or folder.
+// A group with the owner's id counts as the owner: Linux distributions create
+// such a group for each user and let it write.
+func othersWrite(info fs.FileInfo) bool {
+	owner, group := uint32(0), uint32(0)
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		owner, group = s.Uid, s.Gid
+	}
+	own := owner == group && owner != 0
+	return info.Mode()&0o002 != 0 || info.Mode()&0o020 != 0 && !own
+}
+
+// ownerOf returns the uid of a file's owner.
+func ownerOf(info fs.FileInfo) int {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int(s.Uid)
+	}
+	return 0
+}
+
+// isForeign reports whether a file belongs neither to this user nor to root.
+func isForeign(info fs.FileInfo) bool {
+	owner := ownerOf(info)
+	return owner != 0 && owner != os.Geteuid()
+}
+
+// Read reads the file of a trail, which is called path. It refuses one that
+// others can write, and returns a warning about one that others can read.
+func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
+	info, err := os.Stat(t.File())
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil, fmt.Errorf("%s: %w", path, fs.ErrNotExist)
+	case err != nil:
+		return nil, nil, err
+	case !info.Mode().IsRegular():
+		return nil, nil, fmt.Errorf("%s is not a file", path)
+	case othersWrite(info):
+		return nil, nil, fmt.Errorf("others can write %s, and so let themselves in: take that right away with \"chmod go-w %s\", "+
+			"and check it for unknown entries", path, path)
+	}
+	if info.Mode()&0o004 != 0 {
+		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, path))
+	}
+	// Only warn: a container's files may belong to users of the host.
+	if isForeign(info) {
+		warnings = append(warnings, fmt.Sprintf("%s belongs to user %d, who can change it", path, ownerOf(info)))
+	}
+	data, err = os.ReadFile(t.File())
+	if errors.Is(err, fs.ErrPermission) {
+		err = fmt.Errorf("this user may not read %s: give it to the user that the server runs as: %w", path, err)
+	}
+	return data, warnings, err
+}

@@ -1,0 +1,58 @@
+package configfile
+
+import (
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// entry is a file that belongs to somebody.
+type entry struct {
+	fs.FileInfo
+	mode         fs.FileMode
+	owner, group uint32
+}
+
+func (e entry) Mode() fs.FileMode { return e.mode }
+func (e entry) Sys() any          { return &syscall.Stat_t{Uid: e.owner, Gid: e.group} }
+
+// A user's private group counts as that user. Root has none.
+func TestOthersWrite(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		entry
+		want bool
+	}{
+		"Owner":            {entry{mode: 0o755, owner: 1000, group: 100}, false},
+		"Everybody":        {entry{mode: 0o602, owner: 1000, group: 1000}, true},
+		"Group":            {entry{mode: 0o660, owner: 1000, group: 100}, true},
+		"GroupOfItsOwner":  {entry{mode: 0o660, owner: 1000, group: 1000}, false},
+		"GroupOfRoot":      {entry{mode: 0o660}, true},
+		"GroupOnlyReading": {entry{mode: 0o640, owner: 1000, group: 100}, false},
+	} {
+		if got := othersWrite(test.entry); got != test.want {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+// In a folder like /tmp, anybody may have planted a file that another user
+// owns.
+func TestStickyFolder(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o777|fs.ModeSticky); err != nil {
+		t.Fatal(err)
+	}
+	self := uint32(os.Geteuid())
+	for _, owner := range []uint32{0, self} {
+		if err := checkFolder(dir, "keys.yaml", entry{owner: owner}); err != nil {
+			t.Errorf("a file of user %d: %v", owner, err)
+		}
+	}
+	if err := checkFolder(dir, "keys.yaml", entry{owner: self + 1}); err == nil || !strings.Contains(err.Error(), "keys.yaml belongs to user") {
+		t.Errorf("a file of another user: %v", err)
+	}
+}

@@ -1,0 +1,35 @@
+package configfile
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fsnotify/fsnotify"
+)
+
+// A file that is written piece by piece is read when it is whole: half a policy may
+// allow what the other half denies.
+func TestReadWhenWritten(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const path = "/etc/queues/keys.yaml"
+		pieces, read := 0, []int(nil)
+		events := make(chan fsnotify.Event)
+		w := &Watcher{
+			options: Options{Load: func(*Watcher) error { read = append(read, pieces); return nil }},
+			system:  &fsnotify.Watcher{Events: events}, trails: map[string]Trail{path: {path}}, done: make(chan struct{}),
+		}
+		go w.run(t.Context())
+		for pieces < 10 {
+			pieces++
+			events <- fsnotify.Event{Name: path, Op: fsnotify.Write}
+			time.Sleep(settle / 2)
+		}
+		time.Sleep(settle)
+		synctest.Wait()
+		if len(read) != 1 || read[0] != pieces {
+			t.Errorf("it was read after %v pieces of %d", read, pieces)
+		}
+	})
+}

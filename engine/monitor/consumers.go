@@ -1,0 +1,149 @@
+package monitor
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/monitor/diagnose"
+)
+
+// Consumer is a subscription, function or listener, and what is wrong with it.
+type Consumer struct {
+	*consumer.Status
+	// Notice is nil if the consumer needs no attention.
+	Notice *diagnose.Notice
+}
+
+// Label names the consumer within its queue. A recreated subscription has the same label,
+// so links and metrics stay valid.
+func (c Consumer) Label() string {
+	if c.Kind == consumer.KindSubscription {
+		return string(c.Kind)
+	}
+	if c.Name == string(consumer.KindSubscription) {
+		return string(c.Kind) + "." + c.Name
+	}
+	return c.Name
+}
+
+// Batches counts its deliveries on this node.
+func (c Consumer) Batches() (sum int64) {
+	for _, n := range c.Totals.Batches {
+		sum += n
+	}
+	return sum
+}
+
+// same reports whether the displayed fields are equal. Comparing the newest delivery covers
+// all totals except Filtered.
+func (c Consumer) same(o Consumer) bool {
+	return c.ID == o.ID && c.sameSetup(o) && c.State == o.State && c.Reason == o.Reason && c.Since.Equal(o.Since) &&
+		c.LastErrorAt.Equal(o.LastErrorAt) && c.Here == o.Here && c.Busy == o.Busy && c.Workers == o.Workers &&
+		c.Totals.Filtered == o.Totals.Filtered && slices.Equal(c.StoppedGroups, o.StoppedGroups) &&
+		slices.Equal(c.Recent[:min(1, len(c.Recent))], o.Recent[:min(1, len(o.Recent))])
+}
+
+func (c Consumer) sameSetup(o Consumer) bool {
+	a, b := c.Settings, o.Settings
+	a.Size, a.Filter, b.Size, b.Filter = nil, nil, nil, nil // functions are never equal
+	return c.Address == o.Address && c.Pool() == o.Pool() && reflect.DeepEqual(a, b)
+}
+
+// Pool returns its workers; nil for a subscription.
+func (c Consumer) Pool() *consumer.Workers {
+	pool, _ := c.Target.(*consumer.Workers)
+	return pool
+}
+
+// roster has the consumers by their queues' names.
+type roster map[engine.QueueName][]Consumer
+
+func rosterOf(all []consumer.Status) roster {
+	r := make(roster, len(all))
+	for i := range all {
+		r[all[i].Queue] = append(r[all[i].Queue], Consumer{Status: &all[i]})
+	}
+	return r
+}
+
+func sameConsumers(a, b []Consumer) bool { return slices.EqualFunc(a, b, Consumer.same) }
+
+// attach assigns the consumers to their queues, and marks changed queues for reevaluation.
+func (v *View) attach() {
+	for i, q := range v.Queues {
+		// A new queue does not inherit the subscription of a deleted one with the same name.
+		own := slices.DeleteFunc(slices.Clone(v.roster[q.Queue.Name]), func(c Consumer) bool {
+			return c.Kind == consumer.KindSubscription && c.QueueID != q.Queue.ID
+		})
+		if !sameConsumers(own, q.Consumers) {
+			q = v.own(i)
+			q.Consumers, q.due = own, time.Time{}
+		}
+	}
+}
+
+// Stranded returns the functions whose queues do not exist, in any order.
+func (v *View) Stranded() (stranded []Consumer) {
+	for name, consumers := range v.roster {
+		for _, c := range consumers {
+			if c.Kind == consumer.KindFunction && v.Find(name) == nil {
+				c.Notice = diagnose.OfStranded(c.Name, name.Name)
+				stranded = append(stranded, c)
+			}
+		}
+	}
+	return stranded
+}
+
+// ConsumerFacts returns what package notice needs to know of a queue's consumers.
+func (s *Survey) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
+	for _, c := range q.Consumers {
+		f := diagnose.Consumer{
+			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, Window: c.Settings.Window,
+			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(),
+		}
+		if c.Kind != consumer.KindSubscription {
+			f.Title += " " + c.Name
+		}
+		if f.Condition == diagnose.Unstaffed && q.Counts.InFlight > 0 && s.engine.Nodes() > 1 {
+			f.Condition = diagnose.Delivers // its workers may be busy on another node
+		}
+		if c.Settings.Filtered == consumer.FilteredDelete {
+			f.FilterDeleted = c.Totals.Filtered
+		}
+		for _, g := range c.StoppedGroups {
+			f.Stopped = append(f.Stopped, diagnose.Group{Name: g.Group, Head: g.Sequence, Since: g.Since})
+		}
+		facts = append(facts, f)
+	}
+	return facts
+}
+
+// succeeds is false on a node that has not seen it deliver.
+func (c Consumer) succeeds() bool {
+	failed := func(r consumer.Record) bool { return !r.Test && r.Acked < int64(r.Messages) }
+	return c.Here && len(c.Recent) > 0 && !slices.ContainsFunc(c.Recent, failed)
+}
+
+func (c Consumer) condition() diagnose.Condition {
+	switch {
+	case c.State == consumer.Failing:
+		return diagnose.Probes
+	case c.Reason == consumer.ReasonNoWorkers:
+		return diagnose.Unstaffed
+	case c.State != consumer.Paused:
+		return diagnose.Delivers
+	case c.Reason == consumer.ReasonRestored:
+		return diagnose.PausedAsRestored
+	case c.Reason == consumer.ReasonEndpointGone:
+		return diagnose.PausedAsGone
+	case c.Reason == consumer.ReasonEndpointFailing:
+		return diagnose.PausedAsFailing
+	case c.Reason == consumer.ReasonStoppedGroups:
+		return diagnose.PausedAsStopped
+	}
+	return diagnose.PausedByHand
+}

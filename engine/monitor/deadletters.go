@@ -1,0 +1,96 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// A probe reads both ends of a dead-letter queue, so that a flood from one source hides
+// neither the older nor the newer dead letters of another. These bound each end.
+const (
+	lettersPerEnd = 500
+	pagesPerEnd   = 4
+)
+
+// letters is a count of a queue's dead letters, with the state that it is true for.
+type letters struct {
+	diagnose.Letters
+	// version is the dead-letter queue's.
+	version   uint64
+	dismissed time.Time
+}
+
+// mayHaveLetters reports whether the figures allow enough dead letters for a notice.
+func (q *Queue) mayHaveLetters() bool {
+	return q.Totals.DeadLettered >= diagnose.Few && q.triage.held >= diagnose.Few
+}
+
+func (q *Queue) needsLetterCount() bool {
+	isCurrent := q.letters.version == q.triage.version && q.letters.dismissed.Equal(q.Queue.Dismissed.DeadLetters)
+	return q.mayHaveLetters() && !isCurrent
+}
+
+// knownLetters returns the last count, unless the figures or a dismissal have outdated it.
+func (q *Queue) knownLetters() diagnose.Letters {
+	if !q.mayHaveLetters() || !q.letters.dismissed.Equal(q.Queue.Dismissed.DeadLetters) {
+		return diagnose.Letters{}
+	}
+	known := q.letters.Letters
+	known.Count = min(known.Count, q.triage.held)
+	return known
+}
+
+// countLetters counts the queue's dead letters that are still there and not dismissed. It
+// keeps the previous count if it fails.
+func (s *Survey) countLetters(ctx context.Context, q *Queue) error {
+	grant, err := s.open(ctx, q.target())
+	if err != nil {
+		return err
+	}
+	found := letters{version: q.triage.version, dismissed: q.Queue.Dismissed.DeadLetters}
+	seen := map[uint64]bool{}
+	count := func(m *engine.Peeked) {
+		if !seen[m.Sequence] && m.Source == q.Queue.Name && m.Arrived.After(found.dismissed) {
+			found.Count++
+			if found.Since.IsZero() || m.Arrived.Before(found.Since) {
+				found.Since = m.Arrived
+			}
+		}
+		seen[m.Sequence] = true
+	}
+	for _, newest := range []bool{true, false} {
+		sawAll, err := readEnd(ctx, grant, newest, count)
+		if err != nil {
+			return err
+		}
+		found.OrMore = !sawAll && int64(len(seen)) < q.triage.held
+		if sawAll {
+			break
+		}
+	}
+	q.letters = found
+	return nil
+}
+
+// readEnd visits the newest or the oldest messages, and reports whether those were all.
+func readEnd(ctx context.Context, grant engine.Grant, newest bool, visit func(*engine.Peeked)) (bool, error) {
+	p := engine.PeekParams{Newest: newest, Limit: lettersPerEnd}
+	for page := 0; page < pagesPerEnd && p.Limit > 0; page++ {
+		res, err := grant.Peek(ctx, p)
+		if err != nil {
+			return false, err
+		}
+		for i := range res.Messages {
+			visit(&res.Messages[i])
+		}
+		if res.Next == 0 {
+			return true, nil
+		}
+		p.After = res.Next
+		p.Limit -= len(res.Messages)
+	}
+	return false, nil
+}

@@ -1,0 +1,126 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Consumer holds the facts about a subscription or function that notices depend on.
+type Consumer struct {
+	// Name is its name among the queue's consumers, and Title names it in a sentence.
+	Name, Title string
+	Condition   Condition
+	// Since is when the condition began.
+	Since time.Time
+	// Window is how long a message may wait for its batch to fill.
+	Window  time.Duration
+	Stopped []Group
+	// FilterDeleted counts the messages that its filter has deleted, and Delivered is true
+	// once it has let one through.
+	FilterDeleted int64
+	Delivered     bool
+	// Succeeds is true if this node saw its latest deliveries, and none of them failed.
+	Succeeds bool
+}
+
+// Condition says whether a consumer delivers, or why not.
+type Condition uint8
+
+// The conditions.
+const (
+	Delivers Condition = iota
+	// Probes means that the target is failing and gets only occasional probes.
+	Probes
+	Unstaffed
+	PausedByHand
+	PausedAsGone
+	PausedAsFailing
+	PausedAsStopped
+	PausedAsRestored
+)
+
+// workerGrace is how long a function's workers may take to come back, as after a deployment.
+const workerGrace = time.Minute
+
+// OfConsumer returns the most severe notice for a consumer, or nil. It never quotes the
+// target's error, which may contain a message.
+func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
+	say := func(code Code, since time.Time, format string, args ...any) *Notice {
+		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
+	}
+	paused := func(why string) *Notice {
+		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", clock(c.Since), why, wait(q.Waiting))
+	}
+	switch {
+	case q.OnHold || c.Condition == PausedByHand:
+		return nil
+	case c.Condition == PausedAsRestored:
+		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Waiting))
+	case c.Condition == PausedAsGone:
+		return paused("its endpoint answered 410 Gone")
+	case c.Condition == PausedAsFailing:
+		return paused("it had failed for too long")
+	case c.Condition == PausedAsStopped:
+		return paused("too many groups have stopped")
+	case c.Condition == Probes:
+		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", clock(c.Since), wait(q.Waiting))
+	case len(c.Stopped) > 0:
+		first := slices.MinFunc(c.Stopped, func(a, b Group) int { return a.Since.Compare(b.Since) })
+		groups := first.Name
+		if len(c.Stopped) > 1 {
+			groups += " and others"
+		}
+		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
+	case c.Condition == Unstaffed && q.Waiting > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
+		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Waiting))
+	case c.Condition == Delivers && !c.Succeeds && fails(q):
+		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",
+			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))
+	case c.FilterDeleted > 0 && !c.Delivered:
+		return say(FilterDeletes, time.Time{}, "has got nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
+	}
+	return nil
+}
+
+// OfStranded returns the notice of a function whose queue does not exist.
+func OfStranded(function, queue string) *Notice {
+	return &Notice{Code: NoQueue, Text: "The function " + function + " waits for the queue " + queue + ", which does not exist in this region and account."}
+}
+
+// unservedSince returns since when messages have waited without a receive.
+func unservedSince(q Queue) time.Time {
+	if due := q.Oldest.Add(q.Delay); due.After(q.LastReceive) {
+		return due
+	}
+	return q.LastReceive
+}
+
+// allPaused reports whether the queue grows because all its receivers are paused.
+func allPaused(q Queue) bool {
+	return len(q.Consumers) > 0 && q.Minute.Received == 0 &&
+		!slices.ContainsFunc(q.Consumers, func(c Consumer) bool { return c.Condition != PausedByHand })
+}
+
+// stopsGroup reports whether a consumer keeps the message at the head of a stopped group.
+func stopsGroup(q Queue, sequence uint64) bool {
+	return slices.ContainsFunc(q.Consumers, func(c Consumer) bool {
+		return slices.ContainsFunc(c.Stopped, func(g Group) bool { return g.Head == sequence })
+	})
+}
+
+// waitsForConsumer describes why the healthiest of a queue's consumers is waiting.
+func waitsForConsumer(consumers []Consumer) string {
+	switch c := slices.MinFunc(consumers, func(a, b Consumer) int { return int(a.Condition) - int(b.Condition) }); {
+	case c.Condition == Probes:
+		return c.Title + " is failing, and only probes until that ends."
+	case c.Condition == Unstaffed:
+		return c.Title + " has no workers."
+	case c.Condition != Delivers:
+		return c.Title + " is paused."
+	case c.Window > 0:
+		return c.Title + " takes it when it has room. A batch waits up to " + Period(c.Window) + " to fill."
+	default:
+		return c.Title + " takes it when it has room."
+	}
+}

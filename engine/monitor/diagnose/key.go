@@ -1,0 +1,29 @@
+package diagnose
+
+// Keys says what a queue's encryption keys prevent. The texts are sentences, or empty.
+type Keys struct {
+	// Sends says why sends fail, and Receives why messages are passed by.
+	Sends, Receives string
+}
+
+func keyUnavailable(q Queue) *Notice {
+	const passed = "Receives pass messages by, and those expire as usual. "
+	k := q.Keys
+	if q.Waiting == 0 {
+		k.Receives = ""
+	}
+	var text string
+	switch {
+	case k == Keys{}:
+		return nil
+	case k.Receives == "":
+		text = "Sends fail. " + k.Sends
+	case k.Sends == "":
+		text = passed + k.Receives
+	case k.Sends == k.Receives:
+		text = "Sends fail. " + passed + k.Sends
+	default:
+		text = "Sends fail. " + k.Sends + " " + passed + k.Receives
+	}
+	return &Notice{Code: KeyUnavailable, Text: text}
+}

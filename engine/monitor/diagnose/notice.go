@@ -1,0 +1,390 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Code names a kind of notice.
+type Code string
+
+// The kinds of notices, worst first.
+const (
+	Store           Code = "store"
+	Holdup          Code = "holdup"
+	Damaged         Code = "damaged"
+	Full            Code = "full"
+	KeyUnavailable  Code = "key_unavailable"
+	Expiring        Code = "expiring"
+	ConsumerPaused  Code = "consumer_paused"
+	ConsumerFailing Code = "consumer_failing"
+	GroupStopped    Code = "group_stopped"
+	NoWorkers       Code = "no_workers"
+	NoQueue         Code = "no_queue"
+	Failing         Code = "failing"
+	NobodyReceives  Code = "nobody_receives"
+	GroupBlocked    Code = "group_blocked"
+	InFlightLimit   Code = "in_flight_limit"
+	TooSlow         Code = "too_slow"
+	FilterDeletes   Code = "filter_deletes"
+	// These two last until somebody acts, so they must not hide what goes wrong now.
+	DeadLetters Code = "dead_letters"
+	Expired     Code = "expired"
+)
+
+// Dismissible reports whether an operator can end such a notice while its cause remains.
+func (c Code) Dismissible() bool { return c == NobodyReceives || c == DeadLetters || c == Expired }
+
+// Notice is what is wrong with a queue.
+type Notice struct {
+	Code Code
+	Text string
+	// Since is when it began, as far as that is known.
+	Since time.Time
+	// Message is the sequence number of the message that is the cause; zero for none.
+	Message uint64
+	// Consumer names the consumer that is the cause; empty for none.
+	Consumer string
+}
+
+// Rank orders notices: the worst has the smallest rank, and nil the largest.
+func (n *Notice) Rank() int {
+	order := []Code{
+		Store, Holdup, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Failing, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, DeadLetters, Expired,
+	}
+	if n == nil {
+		return len(order)
+	}
+	return slices.Index(order, n.Code)
+}
+
+// Queue holds the facts needed to judge a queue.
+type Queue struct {
+	FIFO, OnHold bool
+	// Damaged is true if the store cannot read the queue's figures.
+	Damaged bool
+	// HasDeadLetters is true when other queues send their dead letters here.
+	HasDeadLetters             bool
+	Waiting, InFlight, Delayed int64
+	// InFlightLimit is the most that can be in flight.
+	InFlightLimit int64
+	// Bytes is the size of the messages, and MaxBytes its limit; zero for none.
+	Bytes, MaxBytes int64
+	// Account is what the account's queues hold together. It is zero for all but the
+	// largest queue of each region, so that one cause makes one notice.
+	Account Usage
+	// Oldest is when the oldest message was sent, zero for none. It may be delayed.
+	Oldest           time.Time
+	Retention, Delay time.Duration
+	// LastReceive is when a message was last received, zero for never.
+	LastReceive time.Time
+	// Minute is what happened in the last minute, and DeadHour how many messages
+	// became dead letters in the last hour.
+	Minute   Activity
+	DeadHour int64
+	// DeadSince is when the first of those died, zero for not known. OneReceiver is true
+	// if they all failed with the same receiver.
+	DeadSince   time.Time
+	OneReceiver bool
+	// Letters are its dead letters that nobody has resent, removed or dismissed.
+	Letters Letters
+	// Expired counts the messages that expired since that notice was last dismissed.
+	Expired int64
+	// AbsenceDismissed is when [NobodyReceives] was last dismissed, zero for never.
+	AbsenceDismissed time.Time
+	// ReturnedBeforeResend is the number of messages returned in the queue's last
+	// failing minute. It is zero unless resent dead letters can explain the
+	// improvement since.
+	ReturnedBeforeResend int64
+	// WaitingBefore is how many messages were waiting at times a minute apart. The last
+	// is a minute ago.
+	WaitingBefore []int64
+	// Blocked is a message group that is stuck; nil for none.
+	Blocked *Group
+	// Consumers are its subscription and functions.
+	Consumers []Consumer
+	Keys      Keys
+}
+
+// Letters counts dead letters that wait in a dead-letter queue.
+type Letters struct {
+	Count int64
+	// OrMore is true if not all of that queue was read.
+	OrMore bool
+	// Since is when the first arrived there.
+	Since time.Time
+}
+
+// Activity counts what happened to messages.
+type Activity struct{ Sent, Received, Deleted, Returned, Dead int64 }
+
+// Fails reports whether there were enough receives to judge, and more messages
+// came back than were deleted.
+func (a Activity) Fails() bool { return a.Received >= Few && a.Returned > a.Deleted }
+
+// Usage is what counts towards a limit of bytes. MaxBytes is zero for no limit.
+type Usage struct{ Messages, Bytes, MaxBytes int64 }
+
+// full is true at 90 % of the limit or more, or when a message of average size
+// no longer fits.
+func (u Usage) full() bool {
+	return u.MaxBytes > 0 && u.Messages > 0 && u.MaxBytes-u.Bytes < max(u.MaxBytes/10, u.Bytes/u.Messages)
+}
+
+// Group is a message group of a FIFO queue whose first message fails.
+type Group struct {
+	Name string
+	// Head is the sequence number of its first message.
+	Head uint64
+	// Receives of MaxReceives is how often the first message was received. MaxReceives
+	// is zero for a queue without dead letters.
+	Receives, MaxReceives int
+	// Behind counts the messages that wait for the first one.
+	Behind int64
+	OrMore bool
+	Since  time.Time
+}
+
+// Thresholds for notices.
+const (
+	soon = time.Hour
+	// firstReceive is how long messages may wait for a queue's first receiver to be deployed.
+	firstReceive = time.Hour
+	growing      = 10 // minutes
+	fewTries     = 2
+)
+
+// Few is the least number of receives or dead letters that is worth a notice.
+const Few = 10
+
+// Long is how long messages wait before that is worth a notice.
+const Long = 5 * time.Minute
+
+// NextChange returns when time alone may next change the kind of a queue's notice,
+// while its figures stay as they are.
+func NextChange(q Queue, now time.Time) time.Time {
+	next := now.Add(24 * time.Hour)
+	var blocked, unstaffed time.Time
+	if len(q.Consumers) > 0 {
+		unstaffed = unservedSince(q).Add(workerGrace)
+	}
+	if q.Blocked != nil {
+		blocked = q.Blocked.Since.Add(Long)
+	}
+	for _, t := range [...]time.Time{warnsFrom(q), q.Oldest.Add(q.Delay + Long), q.LastReceive.Add(Long), q.Oldest.Add(q.Delay + firstReceive), blocked, unstaffed} {
+		if t.After(now) && t.Before(next) {
+			next = t
+		}
+	}
+	return next
+}
+
+// warnsFrom returns when to start warning that the oldest message will expire.
+// The lead time is shorter for a short retention, or the warning would never
+// end.
+func warnsFrom(q Queue) time.Time { return q.Oldest.Add(q.Retention - min(soon, q.Retention/4)) }
+
+// Judge returns a queue's most severe notice, or nil. A queue that is on hold gets none
+// unless it is damaged or full, or lacks a key. A notice ends with its cause or by a
+// dismissal, never because it is old.
+func Judge(q Queue, now time.Time) *Notice {
+	if n := cmp.Or(damaged(q), full(q), keyUnavailable(q)); n != nil || q.OnHold {
+		return n
+	}
+	var worst *Notice
+	for _, rule := range []func(Queue, time.Time) *Notice{
+		expiring, failing, nobodyReceives, groupBlocked, inFlightLimit, tooSlow, deadLetters, expired,
+	} {
+		if worst = rule(q, now); worst != nil {
+			break
+		}
+	}
+	for _, c := range q.Consumers {
+		if n := OfConsumer(q, c, now); n.Rank() < worst.Rank() {
+			worst = n
+		}
+	}
+	return worst
+}
+
+// OfStore returns the notice of a store in trouble. It leaves other causes than a full
+// disk to the log: they name the server's files.
+func OfStore(diskFull bool) *Notice {
+	if diskFull {
+		return &Notice{Code: Store, Text: "Nothing new can be stored: the disk is full. Receiving, deleting and purging work, and make room."}
+	}
+	return &Notice{Code: Store, Text: "Nothing new can be stored safely: the server's data is damaged or gone. Its log says what to do."}
+}
+
+// OfDatabase is [OfStore] for a store in a database.
+func OfDatabase(diskFull bool) *Notice {
+	if diskFull {
+		return &Notice{Code: Store, Text: "Nothing new can be stored: the database's disk is full. Make room there."}
+	}
+	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is away, or takes no writes. This node's log says why."}
+}
+
+// OfHoldup returns the notice of something that keeps a database from reusing space.
+func OfHoldup(kind, who, remedy string) *Notice {
+	return &Notice{Code: Holdup, Text: "The database cannot reuse the space of deleted messages. A " + kind +
+		" has held it for over a minute: " + who + ". " + remedy + "."}
+}
+
+func damaged(q Queue) *Notice {
+	if !q.Damaged {
+		return nil
+	}
+	return &Notice{Code: Damaged, Text: "The queue is damaged: its state cannot be read, so its figures are unknown and calls on it fail. " +
+		"Delete it, with its messages, and create it again. Only a backup has those messages."}
+}
+
+// full ignores a dead-letter queue's own limit: dead letters are never refused.
+// But they count towards the account's limit.
+func full(q Queue) *Notice {
+	own := Usage{Messages: q.Waiting + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
+	switch all := q.Account; {
+	case all.full():
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The account is %d %% full, and this queue holds %d %% of that: sends that do not fit get OverLimit, in all its queues. "+
+				"Make room, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
+	case own.full() && !q.HasDeadLetters:
+		return &Notice{Code: Full, Text: fmt.Sprintf(
+			"The queue is %d %% full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
+	}
+	return nil
+}
+
+func expiring(q Queue, now time.Time) *Notice {
+	if q.Oldest.IsZero() {
+		return nil
+	}
+	ends := q.Oldest.Add(q.Retention)
+	if warnsFrom(q).After(now) {
+		return nil
+	}
+	return &Notice{Code: Expiring, Since: warnsFrom(q), Text: fmt.Sprintf(
+		"Messages are lost from %s on: the oldest has been here for %s.", clock(ends), Age(now.Sub(q.Oldest)))}
+}
+
+// fails stays true while deletes of resent dead letters mask continuing
+// failures.
+func fails(q Queue) bool {
+	return q.Minute.Fails() || q.ReturnedBeforeResend > 0 && q.Minute.Returned >= max(Few, q.ReturnedBeforeResend/2)
+}
+
+func failing(q Queue, _ time.Time) *Notice {
+	if !fails(q) {
+		return nil
+	}
+	ended := q.Minute.Returned + q.Minute.Deleted
+	text := fmt.Sprintf("Messages fail: %s of the last %s receives ended by timeout, not by a delete.", Number(q.Minute.Returned), Number(ended))
+	if len(q.Consumers) > 0 {
+		text = fmt.Sprintf("Messages fail: %s of the last %s that were delivered came back.", Number(q.Minute.Returned), Number(ended))
+	}
+	if q.DeadHour > 1 && !q.DeadSince.IsZero() {
+		text += fmt.Sprintf(" %s became dead letters since %s.", Number(q.DeadHour), clock(q.DeadSince))
+	}
+	return &Notice{Code: Failing, Text: text}
+}
+
+func deadLetters(q Queue, now time.Time) *Notice {
+	letters := q.Letters
+	if letters.Count < Few {
+		return nil
+	}
+	text := Number(letters.Count) + " messages became dead letters"
+	if letters.OrMore {
+		text = "At least " + text
+	}
+	switch {
+	case now.Sub(letters.Since) >= time.Hour:
+		text += " since " + clock(letters.Since)
+	case q.OneReceiver:
+		text += " in the last hour, all by the same receiver"
+	default:
+		text += " in the last hour"
+	}
+	return &Notice{Code: DeadLetters, Since: letters.Since, Text: text + "."}
+}
+
+func expired(q Queue, _ time.Time) *Notice {
+	if q.Expired <= 0 {
+		return nil
+	}
+	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a receiver was done with them.", Number(q.Expired))}
+}
+
+// lacksReceivers leaves a queue with consumers to their notices, which know the cause.
+func lacksReceivers(q Queue, now time.Time) bool {
+	if q.Waiting == 0 || len(q.Consumers) > 0 {
+		return false
+	}
+	waited := now.Sub(q.Oldest) - q.Delay
+	if q.LastReceive.IsZero() {
+		return waited >= firstReceive && !q.HasDeadLetters // dead letters wait for an operator
+	}
+	return waited >= Long && now.Sub(q.LastReceive) >= Long
+}
+
+func nobodyReceives(q Queue, now time.Time) *Notice {
+	dismissed := q.AbsenceDismissed.After(q.LastReceive)
+	switch {
+	case dismissed || !lacksReceivers(q, now):
+		return nil
+	case q.LastReceive.IsZero():
+		return &Notice{Code: NobodyReceives, Since: q.Oldest, Text: fmt.Sprintf(
+			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Waiting))}
+	}
+	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
+		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Waiting))}
+}
+
+func groupBlocked(q Queue, now time.Time) *Notice {
+	g := q.Blocked
+	if g == nil || allPaused(q) || g.Receives < fewTries || g.Behind == 0 || now.Sub(g.Since) < Long {
+		return nil
+	}
+	tries := fmt.Sprintf("%d times", g.Receives)
+	if g.MaxReceives > 0 {
+		tries = fmt.Sprintf("%d of %d times", g.Receives, g.MaxReceives)
+	}
+	behind := waits(g.Behind)
+	if g.OrMore {
+		behind = "at least " + behind
+	}
+	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
+		"One group stands still: the first message of %s was received %s, and %s behind it.", g.Name, tries, behind)}
+}
+
+func inFlightLimit(q Queue, _ time.Time) *Notice {
+	if q.InFlightLimit == 0 || q.InFlight < q.InFlightLimit {
+		return nil
+	}
+	answer := "Receives get OverLimit."
+	if q.FIFO {
+		answer = "Receives get nothing."
+	}
+	return &Notice{Code: InFlightLimit, Text: fmt.Sprintf(
+		"%s messages are in flight, the most there can be. %s", Number(q.InFlight), answer)}
+}
+
+func tooSlow(q Queue, now time.Time) *Notice {
+	n := len(q.WaitingBefore)
+	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) || lacksReceivers(q, now) {
+		return nil
+	}
+	before := q.WaitingBefore[n-growing-1:]
+	for i := range growing {
+		if before[i+1] < before[i] {
+			return nil
+		}
+	}
+	if before[1] == 0 || before[growing] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
+		return nil
+	}
+	return &Notice{Code: TooSlow, Text: fmt.Sprintf(
+		"Receivers are too slow: %s messages come in a minute, %s get done.", Number(q.Minute.Sent), Number(q.Minute.Deleted))}
+}

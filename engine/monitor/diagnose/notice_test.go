@@ -1,0 +1,228 @@
+package diagnose
+
+import (
+	"testing"
+	"time"
+)
+
+var now = time.Date(2026, 3, 4, 3, 12, 31, 0, time.UTC)
+
+func ago(d time.Duration) time.Time { return now.Add(-d) }
+
+// busy is a queue without a fault.
+func busy() Queue {
+	return Queue{
+		Waiting: 20, InFlight: 5, InFlightLimit: 120_000, Oldest: ago(time.Second), Retention: 4 * 24 * time.Hour,
+		LastReceive: ago(time.Second), Minute: Activity{Sent: 100, Received: 100, Deleted: 99},
+		WaitingBefore: make([]int64, 60),
+	}
+}
+
+func growth(from, step int64) (w []int64) {
+	for i := range int64(11) {
+		w = append(w, from+i*step)
+	}
+	return w
+}
+
+func TestJudge(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		change func(*Queue)
+		want   Code
+		text   string
+	}{
+		"nothing wrong":             {func(*Queue) {}, "", ""},
+		"room for more":             {func(q *Queue) { q.Bytes, q.MaxBytes = 900, 1000 }, "", ""},
+		"dead letters need no room": {func(q *Queue) { q.Bytes, q.MaxBytes, q.HasDeadLetters = 990, 1000, true }, "", ""},
+		"nearly full on hold": {
+			func(q *Queue) { q.Bytes, q.MaxBytes, q.OnHold = 901, 1000, true }, Full,
+			"The queue is 90 % full: sends that do not fit get OverLimit. Check its receivers, or raise --max-queue-bytes.",
+		},
+		"messages are lost soon": {
+			func(q *Queue) { q.Oldest = ago(95*time.Hour + 2*time.Minute) }, Expiring,
+			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
+		},
+		"messages that nobody has ever received": {
+			func(q *Queue) { q.Oldest, q.LastReceive = ago(95*time.Hour+2*time.Minute), time.Time{} }, Expiring,
+			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
+		},
+		"dead letters are lost soon": {
+			func(q *Queue) {
+				q.Oldest, q.LastReceive, q.HasDeadLetters = ago(95*time.Hour+2*time.Minute), time.Time{}, true
+			}, Expiring,
+			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
+		},
+		"an hour before the end is early enough": {func(q *Queue) { q.Oldest = ago(94 * time.Hour); q.WaitingBefore = nil }, "", ""},
+		"a queue that keeps messages for a minute": {
+			func(q *Queue) { q.Retention, q.Oldest = time.Minute, ago(30*time.Second) }, "", "",
+		},
+		"receives that time out": {
+			func(q *Queue) { q.Minute = Activity{Received: 164, Returned: 150, Deleted: 14} }, Failing,
+			"Messages fail: 150 of the last 164 receives ended by timeout, not by a delete.",
+		},
+		"as many deletes as timeouts":  {func(q *Queue) { q.Minute = Activity{Received: 20, Returned: 10, Deleted: 10} }, "", ""},
+		"nine receives say little":     {func(q *Queue) { q.Minute = Activity{Received: 9, Returned: 9} }, "", ""},
+		"nine dead letters say little": {func(q *Queue) { q.Letters = Letters{Count: 9, Since: now} }, "", ""},
+		"dead letters": {
+			func(q *Queue) { q.Letters = Letters{Count: 19, Since: now} }, DeadLetters, "19 messages became dead letters in the last hour.",
+		},
+		"nobody receives": {
+			func(q *Queue) {
+				q.Waiting, q.Oldest, q.LastReceive = 2641, ago(12*time.Minute), ago(12*time.Minute+19*time.Second)
+			}, NobodyReceives,
+			"Nobody receives: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages wait.",
+		},
+		"nobody receives one message": {
+			func(q *Queue) { q.Waiting, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
+			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
+		},
+		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
+		"a delay that has just ended":       {func(q *Queue) { q.Delay, q.Oldest, q.LastReceive = Long, ago(Long), ago(time.Hour) }, "", ""},
+		"dead letters wait for an operator": {func(q *Queue) { q.Oldest, q.LastReceive, q.HasDeadLetters = ago(time.Hour), time.Time{}, true }, "", ""},
+		"old trouble hides no new": {
+			func(q *Queue) { q.Letters.Count, q.Expired, q.InFlight = 50, 1, 120_000 }, InFlightLimit,
+			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
+		},
+		"messages have expired": {func(q *Queue) { q.Expired = 3 }, Expired, "Messages were lost: 3 expired before a receiver was done with them."},
+		"absent receivers are not slow": {
+			func(q *Queue) {
+				q.Oldest, q.LastReceive, q.AbsenceDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
+				q.WaitingBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
+			}, "", "",
+		},
+		"nobody receives on hold": {
+			func(q *Queue) { q.OnHold, q.Oldest, q.LastReceive = true, ago(time.Hour), ago(time.Hour) }, "", "",
+		},
+		"a blocked group": {
+			func(q *Queue) {
+				q.FIFO, q.Blocked = true, &Group{Name: "customer-8841", Receives: 4, MaxReceives: 5, Behind: 63, Since: ago(9 * time.Minute)}
+			}, GroupBlocked,
+			"One group stands still: the first message of customer-8841 was received 4 of 5 times, and 63 wait behind it.",
+		},
+		"a blocked group without dead letters": {
+			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 7, Behind: 1, Since: ago(5 * time.Minute)} }, GroupBlocked,
+			"One group stands still: the first message of a was received 7 times, and 1 waits behind it.",
+		},
+		"a group whose first message was received once": {
+			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 1, Behind: 1, Since: ago(time.Hour)} }, "", "",
+		},
+		"a group that nobody waits in":  {func(q *Queue) { q.Blocked = &Group{Receives: 3, Since: ago(time.Hour)} }, "", ""},
+		"a group that has just stopped": {func(q *Queue) { q.Blocked = &Group{Receives: 3, Behind: 9, Since: ago(time.Minute)} }, "", ""},
+		"too many in flight": {
+			func(q *Queue) { q.InFlight = 120_000 }, InFlightLimit,
+			"120,000 messages are in flight, the most there can be. Receives get OverLimit.",
+		},
+		"too many in flight on a FIFO queue": {
+			func(q *Queue) { q.FIFO, q.InFlight = true, 120_000 }, InFlightLimit,
+			"120,000 messages are in flight, the most there can be. Receives get nothing.",
+		},
+		"receivers are too slow": {
+			func(q *Queue) {
+				q.Oldest, q.WaitingBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Received: 180, Deleted: 180}
+			}, TooSlow, "Receivers are too slow: 211 messages come in a minute, 180 get done.",
+		},
+		"a queue that shrank once in ten minutes": {
+			func(q *Queue) {
+				q.Oldest, q.WaitingBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Deleted: 180}
+				q.WaitingBefore[5] = 99
+			}, "", "",
+		},
+		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.WaitingBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
+		"the worst comes first": {
+			func(q *Queue) { q.Letters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
+			"Messages fail: 12 of the last 12 receives ended by timeout, not by a delete.",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := busy()
+			test.change(&q)
+			n := Judge(q, now)
+			if n == nil {
+				n = &Notice{}
+			}
+			if n.Code != test.want || n.Text != test.text {
+				t.Errorf("got %s: %q\nwant %s: %q", n.Code, n.Text, test.want, test.text)
+			}
+		})
+	}
+}
+
+func TestPace(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		change func(*Queue)
+		want   Pace
+	}{
+		"keeps up": {func(*Queue) {}, Pace{State: KeepsUp}},
+		"on hold":  {func(q *Queue) { q.OnHold = true }, Pace{State: OnHold}},
+		"idle":     {func(q *Queue) { q.Minute = Activity{} }, Pace{State: Idle}},
+		"behind":   {func(q *Queue) { q.Waiting, q.WaitingBefore = 790, []int64{0, 665, 690, 715, 740, 765} }, Pace{State: Behind, Growth: 25}},
+		"emptying": {func(q *Queue) { q.Waiting, q.WaitingBefore = 900, []int64{1400, 1300} }, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
+		"fails":    {func(q *Queue) { q.Minute.Returned = 100 }, Pace{State: Fails}},
+		"empties because messages die": {
+			func(q *Queue) { q.Waiting, q.WaitingBefore, q.Minute.Returned = 900, []int64{1400}, 100 }, Pace{State: Fails},
+		},
+		"fails and grows":             {func(q *Queue) { q.Waiting, q.Minute.Returned = 500, 100 }, Pace{State: Behind, Growth: 100}},
+		"a trickle that nobody takes": {func(q *Queue) { q.Waiting, q.Minute = 3, Activity{Sent: 1} }, Pace{State: Behind, Growth: 1}},
+		"a new queue with much": {
+			func(q *Queue) { q.Waiting, q.WaitingBefore = 900, nil }, Pace{State: KeepsUp},
+		},
+		"much, but as much as before": {func(q *Queue) { q.Waiting, q.WaitingBefore = 900, growth(900, 0) }, Pace{State: KeepsUp}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := busy()
+			test.change(&q)
+			if got := PaceOf(q); got != test.want {
+				t.Errorf("got %+v, want %+v", got, test.want)
+			}
+		})
+	}
+}
+
+func TestWords(t *testing.T) {
+	t.Parallel()
+	for n, want := range map[int64]string{0: "0", 999: "999", 2641: "2,641", 120_000: "120,000", 1_001: "1,001", 1_240_000: "1.24 M", 12_000_000: "12 M", -5000: "-5,000"} {
+		if got := Number(n); got != want {
+			t.Errorf("%d is written %q, want %q", n, got, want)
+		}
+	}
+	for seconds, want := range map[int]string{0: "0 s", 601: "601 s", 5400: "90 min", 86_400: "1 day", 90_000: "25 h", 345_600: "4 days"} {
+		if got := Period(time.Duration(seconds) * time.Second); got != want {
+			t.Errorf("a setting of %d s is written %q, want %q", seconds, got, want)
+		}
+	}
+	for d, want := range map[time.Duration]string{
+		0: "0 s", 9 * time.Second: "9 s", 90 * time.Second: "1 min 30 s", 12*time.Minute + 19*time.Second: "12 min",
+		5*time.Hour + 7*time.Minute: "5 h 7 min", 26 * time.Hour: "1 d 2 h", 72 * time.Hour: "3 d",
+	} {
+		if got := Age(d); got != want {
+			t.Errorf("%s is written %q, want %q", d, got, want)
+		}
+	}
+}
+
+func TestAConsumerOfAFailingQueueHasANotice(t *testing.T) {
+	t.Parallel()
+	q := busy()
+	q.Minute = Activity{Received: 142, Returned: 75, Deleted: 67}
+	c := Consumer{Name: "subscription", Title: "The subscription"}
+	const want = "The subscription fails: 75 of the last 142 messages that were delivered came back."
+	if got := OfConsumer(q, c, now); got == nil || got.Text != want {
+		t.Errorf("got %v, want %q", got, want)
+	}
+	c.Succeeds = true
+	if got := OfConsumer(q, c, now); got != nil {
+		t.Errorf("got %v for a consumer whose deliveries succeed, want none", got)
+	}
+}
+
+func TestDamageComesFirstEvenOnHold(t *testing.T) {
+	t.Parallel()
+	n := Judge(Queue{Damaged: true, OnHold: true}, now)
+	if n == nil || n.Code != Damaged || n.Rank() >= (&Notice{Code: Full}).Rank() {
+		t.Errorf("got %+v, want the notice %s, ranked before %s", n, Damaged, Full)
+	}
+}

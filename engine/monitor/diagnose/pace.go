@@ -1,0 +1,75 @@
+package diagnose
+
+import (
+	"strings"
+	"time"
+)
+
+// State summarizes how well a queue's receivers keep up.
+type State string
+
+// The states of a queue.
+const (
+	KeepsUp  State = "keeps_up"
+	Behind   State = "behind"
+	Fails    State = "fails"
+	Emptying State = "emptying"
+	OnHold   State = "on_hold"
+	Idle     State = "idle"
+)
+
+// Pace is whether receivers keep up with senders.
+type Pace struct {
+	State State
+	// Growth is how many more messages are waiting each minute, for [Behind].
+	Growth int64
+	// EmptyIn is when the queue will be empty, for [Emptying].
+	EmptyIn time.Duration
+}
+
+// String returns the pace in words, such as "+25 a min".
+func (p Pace) String() string {
+	switch p.State {
+	case Behind:
+		return "+" + Number(p.Growth) + " a min"
+	case Emptying:
+		return "empty in " + Age(max(time.Minute, p.EmptyIn.Round(time.Minute)))
+	}
+	return strings.ReplaceAll(string(p.State), "_", " ")
+}
+
+// paceMinutes is the period over which growth is measured. It smooths out
+// single bursts.
+const paceMinutes = 5
+
+// PaceOf returns the pace of a queue.
+func PaceOf(q Queue) Pace {
+	switch {
+	case q.OnHold:
+		return Pace{State: OnHold}
+	case q.Minute == Activity{}:
+		return Pace{State: Idle}
+	}
+	switch growth := growthOf(q); {
+	case growth > 0:
+		return Pace{State: Behind, Growth: growth}
+	case fails(q): // few wait because they are in flight or die, not because they get done
+		return Pace{State: Fails}
+	case growth < 0:
+		return Pace{State: Emptying, EmptyIn: time.Duration(q.Waiting) * time.Minute / time.Duration(-growth)}
+	}
+	return Pace{State: KeepsUp}
+}
+
+// growthOf returns how many more messages wait each minute.
+func growthOf(q Queue) int64 {
+	minutes := min(paceMinutes, len(q.WaitingBefore))
+	if minutes == 0 || q.Waiting <= q.Minute.Deleted { // less than a minute's work
+		return 0
+	}
+	more := q.Waiting - q.WaitingBefore[len(q.WaitingBefore)-minutes]
+	if more > 0 && q.Minute.Deleted == 0 && q.Waiting > q.Minute.Sent { // a trickle piles up too
+		return max(1, more/int64(minutes))
+	}
+	return more / int64(minutes)
+}

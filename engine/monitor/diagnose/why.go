@@ -1,0 +1,134 @@
+package diagnose
+
+import (
+	"fmt"
+	"time"
+)
+
+// Reason is why a message is not delivered.
+type Reason string
+
+// The reasons, in the order in which they are looked for.
+const (
+	Unreadable         Reason = "unreadable"
+	Held               Reason = "on_hold"
+	StopsGroup         Reason = "stops_group"
+	Delayed            Reason = "delayed"
+	InFlight           Reason = "in_flight"
+	BehindGroup        Reason = "behind_group"
+	NextReceiveMovesIt Reason = "next_receive_moves_it"
+	LimitReached       Reason = "in_flight_limit"
+	ForConsumer        Reason = "consumer"
+	NobodyAsks         Reason = "nobody_asks"
+	Late               Reason = "late"
+	NoisyGroup         Reason = "noisy_group"
+	Ahead              Reason = "ahead"
+)
+
+// Why is the one reason why a message is not delivered right now.
+type Why struct {
+	Reason Reason
+	Text   string
+	// Until is when the reason ends by itself, zero for not known.
+	Until time.Time
+}
+
+// Message holds the facts needed to explain why a message is not delivered.
+type Message struct {
+	Sequence uint64
+	// InFlight and Delayed are its state, and Until when that ends.
+	InFlight, Delayed bool
+	Until             time.Time
+	// Holder received it at Received; empty for somebody unknown.
+	Holder   string
+	Received time.Time
+	// Receives of MaxReceives is how often it was received in this queue. MaxReceives is
+	// zero for a queue without dead letters, which go to Target.
+	Receives, MaxReceives int
+	Target                string
+	// Group is its message group, which waits for another message if Blocked.
+	Group          string
+	Blocked, Noisy bool
+	// Late is true when it was received so often that others go first.
+	Late bool
+	// Ahead is how many messages are received before it; there may be more if AndMore.
+	Ahead   int64
+	AndMore bool
+	// Unreadable says why it cannot be decrypted; empty if it can.
+	Unreadable string
+}
+
+// WhyNot returns why a message that is in the queue is not delivered at a time.
+func WhyNot(q Queue, m Message, now time.Time) Why {
+	switch {
+	case m.Unreadable != "":
+		return Why{Unreadable, "It cannot be decrypted, so no receive gets it. " + m.Unreadable, time.Time{}}
+	case q.OnHold:
+		return Why{Held, "The queue is on hold: receives get nothing until it is released.", time.Time{}}
+	case stopsGroup(q, m.Sequence):
+		return Why{StopsGroup, "It has no retries left, and stops its group until you remove it or resume the consumer.", time.Time{}}
+	case m.Delayed:
+		return Why{Delayed, fmt.Sprintf("It is delayed for %s more, until %s.", Age(m.Until.Sub(now)), clock(m.Until)), m.Until}
+	case m.InFlight:
+		return Why{InFlight, inFlight(m, now), m.Until}
+	case m.Blocked:
+		return Why{BehindGroup, fmt.Sprintf("Its group %s waits for an earlier message.", m.Group), time.Time{}}
+	case m.MaxReceives > 0 && m.Receives >= m.MaxReceives:
+		return Why{NextReceiveMovesIt, fmt.Sprintf(
+			"It was received %s, as often as allowed: the next receive moves it to %s.", times(m.Receives), m.Target), time.Time{}}
+	case q.InFlightLimit > 0 && q.InFlight >= q.InFlightLimit:
+		return Why{LimitReached, fmt.Sprintf("%s messages are in flight, the most there can be.", Number(q.InFlight)), time.Time{}}
+	case len(q.Consumers) > 0 && q.Minute.Deleted == 0:
+		return Why{ForConsumer, "It can be received now. " + waitsForConsumer(q.Consumers), time.Time{}}
+	}
+	return whyNotYet(q, m, now)
+}
+
+// whyNotYet is [WhyNot] for a message that a receive could get.
+func whyNotYet(q Queue, m Message, now time.Time) Why {
+	switch {
+	case q.LastReceive.IsZero():
+		return Why{NobodyAsks, "Nobody has received from this queue yet.", time.Time{}}
+	case now.Sub(q.LastReceive) >= Long:
+		return Why{NobodyAsks, fmt.Sprintf("Nobody receives: the last receive was at %s, %s ago.", clock(q.LastReceive), Age(now.Sub(q.LastReceive))), time.Time{}}
+	case m.Late:
+		return Why{Late, fmt.Sprintf("It can be received now, but after all others: it came back %s.", times(m.Receives)), time.Time{}}
+	case m.Noisy:
+		return Why{NoisyGroup, fmt.Sprintf("It can be received now, but after other groups: %s has many messages in flight.", m.Group), time.Time{}}
+	case m.Ahead == 0:
+		return Why{Ahead, "It can be received now, and is the next.", time.Time{}}
+	case m.AndMore:
+		return Why{Ahead, fmt.Sprintf("It can be received now. More than %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+	case m.Ahead == 1:
+		return Why{Ahead, "It can be received now. 1 is ahead of it.", time.Time{}}
+	}
+	return Why{Ahead, fmt.Sprintf("It can be received now. %s are ahead of it.", Number(m.Ahead)), time.Time{}}
+}
+
+func inFlight(m Message, now time.Time) string {
+	holder := m.Holder
+	if holder == "" {
+		holder = "somebody"
+	}
+	text := fmt.Sprintf("It is in flight for %s more: %s received it at %s and has until %s to delete it. If it does not, the message comes back.",
+		Age(m.Until.Sub(now)), holder, clock(m.Received), clock(m.Until))
+	if m.MaxReceives == 0 {
+		return text
+	}
+	switch left := m.MaxReceives - m.Receives; {
+	case left <= 0:
+		return text + fmt.Sprintf(" No receive is left: after that it moves to %s.", m.Target)
+	case left == 1:
+		return text + fmt.Sprintf(" One more receive is left; after that it moves to %s.", m.Target)
+	default:
+		return text + fmt.Sprintf(" %d more receives are left.", left)
+	}
+}
+
+// times says how often something happened.
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return Number(int64(n)) + " times"
+}

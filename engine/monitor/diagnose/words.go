@@ -1,0 +1,78 @@
+package diagnose
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// Number writes a whole number as people read it: 2,641, and from a million on 1.24 M.
+func Number(n int64) string {
+	if n < 0 {
+		return "-" + Number(-n)
+	}
+	if n >= 1e6 {
+		return strconv.FormatFloat(float64(n/1e4)/100, 'f', -1, 64) + " M"
+	}
+	if n >= 1000 {
+		return fmt.Sprintf("%d,%03d", n/1000, n%1000)
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+// Age writes a span in its two largest units at most: 12 min, 5 h 7 min, 3 d.
+func Age(d time.Duration) string {
+	units := []struct {
+		size time.Duration
+		name string
+	}{{24 * time.Hour, "d"}, {time.Hour, "h"}, {time.Minute, "min"}, {time.Second, "s"}}
+	for i, unit := range units {
+		if d < unit.size && unit.size > time.Second {
+			continue
+		}
+		text := fmt.Sprintf("%d %s", d/unit.size, unit.name)
+		// Omit the seconds from ten minutes on.
+		if i+1 < len(units)-1 || d < 10*time.Minute && i+1 < len(units) {
+			if rest := d % unit.size / units[i+1].size; rest > 0 {
+				text += fmt.Sprintf(" %d %s", rest, units[i+1].name)
+			}
+		}
+		return text
+	}
+	return "" // not reached: the last unit takes every span
+}
+
+// Period writes a setting in the largest unit that expresses it exactly: 4
+// days, 90 s.
+func Period(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d == 0 || d%time.Minute != 0:
+		return Number(int64(d/time.Second)) + " s"
+	case d%time.Hour != 0:
+		return Number(int64(d/time.Minute)) + " min"
+	case d%day != 0:
+		return Number(int64(d/time.Hour)) + " h"
+	case d == day:
+		return "1 day"
+	}
+	return Number(int64(d/day)) + " days"
+}
+
+// clock writes a time for a text.
+func clock(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// wait and waits say that messages are waiting.
+func wait(n int64) string {
+	if n == 1 {
+		return "1 message waits"
+	}
+	return Number(n) + " messages wait"
+}
+
+func waits(n int64) string {
+	if n == 1 {
+		return "1 waits"
+	}
+	return Number(n) + " wait"
+}

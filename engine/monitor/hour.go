@@ -1,0 +1,133 @@
+package monitor
+
+import (
+	"math"
+	"time"
+
+	"queues/engine"
+)
+
+// Figure is a per-minute statistic.
+type Figure int
+
+// The figures. Waiting and InFlight are levels at the minute's end; the others count
+// what happened in it.
+const (
+	Sent Figure = iota
+	Received
+	Deleted
+	Returned
+	Died
+	Arrived
+	removed // by an operator
+	Waiting
+	InFlight
+	waitingBefore
+	inFlightBefore
+	figures
+)
+
+// minute is an [engine.Minute] in a third of the memory.
+type minute struct {
+	number int32
+	of     [figures]int32
+}
+
+func numberOf(t time.Time) int32 { return int32(t.Unix() / 60) }
+
+func (m *minute) start() time.Time { return time.Unix(int64(m.number)*60, 0).UTC() }
+
+// hour has the minutes in which a queue changed, oldest first. Views share it.
+type hour []minute
+
+// merge returns a copy of the hour in which news replaces everything from its
+// first minute on.
+func (h hour) merge(news []engine.Minute) hour {
+	if len(news) == 0 {
+		return h
+	}
+	for len(h) > 0 && h[len(h)-1].number >= numberOf(news[0].Start) {
+		h = h[:len(h)-1]
+	}
+	h = append(make(hour, 0, len(h)+len(news)), h...)
+	for _, n := range news {
+		m := minute{number: numberOf(n.Start)}
+		for f, value := range [figures]int64{
+			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, Died: n.DeadLettered, Arrived: n.DeadArrived,
+			Waiting: n.Visible, InFlight: n.InFlight, waitingBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
+			// No total counts these: they are what the totals leave unexplained.
+			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
+		} {
+			m.of[f] = int32(min(value, math.MaxInt32))
+		}
+		h = append(h, m)
+	}
+	return h
+}
+
+// trim drops the minutes that are over an hour old.
+func (h hour) trim(now time.Time) hour {
+	for i := range h {
+		if h[i].number >= numberOf(now)-engine.KeptMinutes {
+			return h[i:]
+		}
+	}
+	return nil
+}
+
+// since returns the start of the last unbroken run of minutes that pass a test. The
+// latest minute may be too young to pass.
+func (h hour) since(pass func(*minute) bool) time.Time {
+	if len(h) == 0 {
+		return time.Time{}
+	}
+	i := len(h) - 1
+	for i > 0 && h[i-1].number == h[i].number-1 && pass(&h[i-1]) {
+		i--
+	}
+	return h[i].start()
+}
+
+// Series fills into with a figure of consecutive minutes. The last is the running one.
+func (q *Queue) Series(f Figure, now time.Time, into []int64) {
+	quiet := [figures]int64{Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
+	h, number := q.hour, numberOf(now)
+	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
+		into[i] = quiet
+		if last := len(h) - 1; last >= 0 && h[last].number >= number {
+			if into[i] = int64(h[last].of[f]); f >= Waiting {
+				quiet = int64(h[last].of[f-Waiting+waitingBefore])
+			}
+			h = h[:last]
+		}
+	}
+}
+
+// lastMinute counts a figure as [Queue].Minute says.
+func (q *Queue) lastMinute(f Figure, now time.Time) int64 {
+	var two [2]int64
+	q.Series(f, now, two[:])
+	// A new queue was there for only a part of the minute before.
+	seconds := min(max(now.Truncate(time.Minute).Unix()-q.Queue.Created.Unix(), 1), 60)
+	n := two[1] + (two[0]*min(60-now.Unix()%60, seconds)+seconds-1)/seconds
+	if f == Sent && now.Sub(q.Counts.Oldest) < time.Minute {
+		// The estimate must not contradict the messages that are there to see.
+		n = max(n, min(q.Messages(), two[0]+two[1]))
+	}
+	return n
+}
+
+// waitingBefore estimates how many messages waited 11 to 1 minutes before now.
+func (q *Queue) waitingBefore(now time.Time) []int64 {
+	if len(q.hour) == 0 {
+		return nil
+	}
+	const minutes = 11
+	ends := make([]int64, minutes+2)
+	q.Series(Waiting, now, ends)
+	for i := range minutes {
+		ends[i] += (ends[i+1] - ends[i]) * (now.Unix() % 60) / 60
+	}
+	age := max(1, int(now.Sub(q.Queue.Created)/time.Minute))
+	return ends[max(0, minutes-age):minutes]
+}

@@ -1,0 +1,73 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// Keys knows which queues lack an encryption key.
+type Keys interface {
+	// Trouble returns why sends fail, and why receives pass messages by.
+	Trouble(*engine.Queue) (sends, receives error)
+	// Lacking is zero while every message can be decrypted. Otherwise it changes with the keys.
+	Lacking() uint64
+	// TroubleVersion changes whenever a result of Lacking or Trouble may have.
+	TroubleVersion() uint64
+}
+
+func (s *Survey) keysVersion() uint64 {
+	if s.Keys == nil {
+		return 0
+	}
+	return s.Keys.TroubleVersion()
+}
+
+func (s *Survey) lacking() uint64 {
+	if s.Keys == nil {
+		return 0
+	}
+	return s.Keys.Lacking()
+}
+
+func (q *Queue) mayBeUnreadable() bool { return q.lacking != 0 && q.Counts.Visible > 0 }
+
+// unreadable says why the oldest waiting message cannot be decrypted, if so. Only an empty
+// receive reports such a message, and a busy queue or a dead-letter queue has none.
+func (s *Survey) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
+	grant, err := s.open(ctx, q.Name)
+	if err != nil {
+		return "", err
+	}
+	res, err := grant.Peek(ctx, engine.PeekParams{State: engine.StateVisible, Limit: 1})
+	if len(res.Messages) == 0 || !engine.IsKeyError(res.Messages[0].KeyError) {
+		return "", err
+	}
+	return res.Messages[0].KeyError.Error(), nil
+}
+
+func (s *Survey) keysOf(q *engine.Queue) (k diagnose.Keys) {
+	if s.Keys == nil {
+		return k
+	}
+	sends, receives := s.Keys.Trouble(q)
+	if sends != nil {
+		k.Sends = sends.Error()
+	}
+	if receives != nil {
+		k.Receives = receives.Error()
+	}
+	return k
+}
+
+// reviewKeys makes the queues due whose keys have changed.
+func (s *Survey) reviewKeys(v *View) {
+	lacking := s.lacking()
+	for i, q := range v.Queues {
+		if q.lacking != lacking || q.keys != s.keysOf(q.Queue) {
+			v.own(i).due = time.Time{}
+		}
+	}
+}

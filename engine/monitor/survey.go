@@ -1,0 +1,216 @@
+// Package monitor judges all queues of a server: their rates, history, pace and
+// notices. The admin API and the metrics both read it, so they say the same.
+//
+// A survey works only when somebody looks. It then asks the store for what changed since
+// the last look, and judges only those queues and the ones that time has changed. All
+// that it keeps can be read from the store again. It checks no permissions.
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/monitor/diagnose"
+)
+
+// Step is how often time alone may change a queue's figures.
+const Step = 5 * time.Second
+
+// Witness knows what this node saw of a queue's receivers.
+type Witness interface {
+	// LastAsked returns when somebody last asked for messages, even in vain.
+	LastAsked(engine.QueueID) time.Time
+	// FailsAlone reports whether all receives that failed since a time had one receiver.
+	FailsAlone(engine.QueueID, time.Time) bool
+}
+
+// Survey keeps the latest [View]. It is safe for concurrent use.
+type Survey struct {
+	// Keys may be set before the first look.
+	Keys Keys
+
+	engine    *engine.Engine
+	witness   Witness
+	consumers func() []consumer.Status
+	log       *slog.Logger
+	// latest holds the view while nobody updates it. Others wait for that update
+	// rather than repeat its work.
+	latest chan *View
+}
+
+// New returns a survey that has not looked yet. It lists the consumers at each look.
+func New(e *engine.Engine, w Witness, consumers func() []consumer.Status, log *slog.Logger) *Survey {
+	s := &Survey{engine: e, witness: w, consumers: consumers, log: log, latest: make(chan *View, 1)}
+	s.latest <- &View{}
+	return s
+}
+
+// Look returns a view that has every commit made before the call.
+func (s *Survey) Look(ctx context.Context) (*View, error) { return s.Recent(ctx, 0) }
+
+// Recent is Look for callers that can share a view that is younger than maxAge.
+func (s *Survey) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
+	var v *View
+	select {
+	case v = <-s.latest:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	defer func() { s.latest <- v }()
+	if clock := s.engine.Clock(); maxAge > 0 && !clock.Frozen() && clock.Now().Sub(v.Now) < maxAge {
+		return v, nil
+	}
+	next, err := s.update(ctx, v)
+	if err == nil {
+		v = next
+	}
+	return next, err
+}
+
+func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
+	res, err := s.engine.OperatorStats(ctx, engine.StatsParams{Since: old.Revision, Minutes: true})
+	if err != nil {
+		return nil, err
+	}
+	v := *old
+	v.Now, v.Revision = res.Now, res.Revision
+	v.roster, v.keys = rosterOf(s.consumers()), s.keysVersion()
+	if res.Partial && len(res.Queues)+len(res.Deleted) == 0 && v.Now.Before(v.due) && v.keys == old.keys && maps.EqualFunc(v.roster, old.roster, sameConsumers) {
+		return &v, nil
+	}
+	v.Version++
+	if v.merge(res) {
+		v.rewire()
+	}
+	if limit := s.engine.MaxBytes().Account; limit > 0 {
+		v.weighAccounts(limit)
+	}
+	if len(v.roster)+len(old.roster) > 0 {
+		v.attach()
+	}
+	if v.keys != old.keys {
+		s.reviewKeys(&v)
+	}
+	var suspects []*Queue
+	v.due = v.Now.Add(time.Hour)
+	for i, q := range v.Queues {
+		if !q.due.After(v.Now) || v.targetChanged(q) {
+			q = v.own(i)
+			q.triage = v.triageOf(q)
+			if s.judge(q, v.Now); q.needsProbe(v.Now) {
+				q.due, suspects = nextStep(v.Now), append(suspects, q)
+			}
+		}
+		if q.due.Before(v.due) {
+			v.due = q.due
+		}
+	}
+	if err := s.probe(ctx, suspects, v.Now, v.Now.Sub(old.Now)); err != nil {
+		return nil, err
+	}
+	return &v, nil
+}
+
+// merge applies the store's changes to a copy of the list. It reports whether
+// queues or their dead-letter queues were added or removed.
+func (v *View) merge(res engine.StatsResult) (rewired bool) {
+	if !res.Partial {
+		v.Queues = nil
+	}
+	v.Queues = slices.Clone(v.Queues)
+	var added []*Queue
+	for _, stats := range res.Queues {
+		q := &Queue{QueueStats: stats, Version: v.Version, owner: v.Version}
+		i, found := v.index(stats.Queue.Name)
+		if !found {
+			added = append(added, q)
+		} else {
+			old := v.Queues[i]
+			if v.Queues[i], q.Sources = q, old.Sources; old.Queue.ID == stats.Queue.ID {
+				q.hour, q.probed, q.lacking = old.hour, old.probed, old.lacking
+				q.letters = old.letters
+			}
+			rewired = rewired || old.target() != q.target()
+		}
+		q.hour, q.Minutes = q.hour.merge(stats.Minutes), nil
+	}
+	if len(added) > 0 {
+		v.insert(added)
+	}
+	if len(res.Deleted) > 0 {
+		gone := make(map[engine.QueueID]bool, len(res.Deleted))
+		for _, id := range res.Deleted {
+			gone[id] = true
+		}
+		v.Queues = slices.DeleteFunc(v.Queues, func(q *Queue) bool { return gone[q.Queue.ID] })
+	}
+	return rewired || len(added)+len(res.Deleted) > 0
+}
+
+// insert adds queues without sorting the others again.
+func (v *View) insert(added []*Queue) {
+	// A queue that was created again during the store's read may be there twice.
+	slices.Reverse(added)
+	slices.SortStableFunc(added, func(a, b *Queue) int { return compare(a, b.Queue.Name) })
+	added = slices.CompactFunc(added, func(a, b *Queue) bool { return a.Queue.Name == b.Queue.Name })
+	all, from := make([]*Queue, 0, len(v.Queues)+len(added)), 0
+	for _, q := range added {
+		to, _ := v.index(q.Queue.Name)
+		all, from = append(append(all, v.Queues[from:to]...), q), to
+	}
+	v.Queues = append(all, v.Queues[from:]...)
+}
+
+// rewire recomputes the sources of each dead-letter queue.
+func (v *View) rewire() {
+	sources := map[engine.QueueName][]string{}
+	for _, q := range v.Queues {
+		if r := q.Queue.Redrive; r != nil && r.Target != q.Queue.Name {
+			sources[r.Target] = append(sources[r.Target], q.Queue.Name.Name)
+		}
+	}
+	for i, q := range v.Queues {
+		if names := sources[q.Queue.Name]; !slices.Equal(names, q.Sources) {
+			q = v.own(i)
+			q.Sources, q.due = names, time.Time{}
+		}
+	}
+}
+
+// weighAccounts tells the largest queue of each namespace how full its account is.
+func (v *View) weighAccounts(limit int64) {
+	accounts, largest := map[string]diagnose.Usage{}, map[*Queue]bool{}
+	for space := range v.Namespaces() {
+		queues, sum := v.In(space), accounts[space.Account]
+		for _, q := range queues {
+			sum = diagnose.Usage{Messages: sum.Messages + q.Messages(), Bytes: sum.Bytes + q.Bytes, MaxBytes: limit}
+		}
+		accounts[space.Account] = sum
+		largest[slices.MaxFunc(queues, func(a, b *Queue) int { return cmp.Compare(a.Bytes, b.Bytes) })] = true
+	}
+	for i, q := range v.Queues {
+		var usage diagnose.Usage
+		if largest[q] {
+			usage = accounts[q.Queue.Name.Account]
+		}
+		if usage != q.account {
+			q = v.own(i)
+			q.account, q.due = usage, time.Time{}
+		}
+	}
+}
+
+// own returns a queue that may be changed: no earlier view shares it.
+func (v *View) own(i int) *Queue {
+	if v.Queues[i].owner != v.Version {
+		v.Queues[i] = new(*v.Queues[i])
+		v.Queues[i].owner = v.Version
+	}
+	return v.Queues[i]
+}

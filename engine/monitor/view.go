@@ -1,0 +1,154 @@
+package monitor
+
+import (
+	"iter"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// View has all queues at one moment. It is shared: nobody may change it.
+type View struct {
+	// Queues are ordered by account, region and name.
+	Queues []*Queue
+	Now    time.Time
+	// Revision is for [engine.Engine.AwaitChange].
+	Revision engine.Revision
+	// Version is the same in two views only if Queues is.
+	Version uint64
+	// due is when the first queue must be judged again.
+	due    time.Time
+	roster roster
+	// keys is [Keys.TroubleVersion].
+	keys uint64
+}
+
+// Queue is a queue with its figures and what follows from them.
+type Queue struct {
+	// QueueStats has no Minutes; see [Queue.Series].
+	engine.QueueStats
+	// Minute is what happened in the last minute: in the running minute of the clock, and
+	// in the share of the one before that lies within 60 seconds, rounded up. So one send
+	// shows at once, and a steady rate is steady.
+	Minute diagnose.Activity
+	// DeadHour and ArrivedHour count the dead letters that left and came in the last hour.
+	DeadHour, ArrivedHour int64
+	// Notice is nil for a queue that needs no attention.
+	Notice *diagnose.Notice
+	Pace   diagnose.Pace
+	// Sources are the names of the other queues whose dead letters come here.
+	Sources []string
+	// Consumers are ordered by their ids.
+	Consumers []Consumer
+	// Version is that of the first view with the queue's latest commit.
+	Version uint64
+
+	hour    hour
+	probed  probed
+	letters letters
+	account diagnose.Usage
+	keys    diagnose.Keys
+	// lacking is [Keys.Lacking] when it was last judged.
+	lacking uint64
+	// triage is that of its dead-letter queue.
+	triage triage
+	// due is when it must be judged again, and owner the version of the view that made
+	// this copy.
+	due   time.Time
+	owner uint64
+}
+
+// WaitsSince returns when the oldest message was sent or, in a queue with a delay, when
+// that ended. It is zero if none waits or is in flight. A message's own delay is not known.
+func (q *Queue) WaitsSince(now time.Time) time.Time {
+	if q.Counts.Visible+q.Counts.InFlight == 0 || q.Counts.Oldest.IsZero() {
+		return time.Time{}
+	}
+	if ended := q.Counts.Oldest.Add(q.Queue.Delay); !ended.After(now) {
+		return ended
+	}
+	return q.Counts.Oldest
+}
+
+// FirstExpires returns when the oldest message expires; zero for none.
+func (q *Queue) FirstExpires() time.Time {
+	if q.Counts.Oldest.IsZero() {
+		return time.Time{}
+	}
+	return q.Counts.Oldest.Add(q.Queue.Retention)
+}
+
+// Dismiss returns d with the queue's notice dismissed at the view's time. The queue must
+// have a notice. One that is not [diagnose.Code.Dismissible] changes nothing.
+func (q *Queue) Dismiss(d engine.Dismissed, now time.Time) engine.Dismissed {
+	switch q.Notice.Code {
+	case diagnose.DeadLetters:
+		d.DeadLetters = now
+	case diagnose.NobodyReceives:
+		d.NobodyReceives = now
+	case diagnose.Expired:
+		d.Expired = q.Totals.Expired
+	}
+	return d
+}
+
+func (q *Queue) target() engine.QueueName {
+	if q.Queue.Redrive == nil {
+		return engine.QueueName{}
+	}
+	return q.Queue.Redrive.Target
+}
+
+// Find returns the queue that has the name, or nil.
+func (v *View) Find(name engine.QueueName) *Queue {
+	if i, found := v.index(name); found {
+		return v.Queues[i]
+	}
+	return nil
+}
+
+// Target returns the dead-letter queue of a queue, or nil.
+func (v *View) Target(q *Queue) *Queue {
+	if q.Queue.Redrive == nil {
+		return nil
+	}
+	return v.Find(q.target())
+}
+
+// In returns the queues of a namespace.
+func (v *View) In(space engine.Namespace) []*Queue {
+	from, _ := v.index(engine.QueueName{Namespace: space})
+	rest := v.Queues[from:]
+	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Queue.Name.Namespace != space })]
+}
+
+// Namespaces yields each namespace that has queues, and their number.
+func (v *View) Namespaces() iter.Seq2[engine.Namespace, int] {
+	return func(yield func(engine.Namespace, int) bool) {
+		for i, n := 0, 0; i < len(v.Queues); i += n {
+			space := v.Queues[i].Queue.Name.Namespace
+			if n = len(v.In(space)); !yield(space, n) {
+				return
+			}
+		}
+	}
+}
+
+func (v *View) index(name engine.QueueName) (int, bool) {
+	return slices.BinarySearchFunc(v.Queues, name, compare)
+}
+
+func compare(q *Queue, b engine.QueueName) int {
+	switch a := &q.Queue.Name; {
+	case a.Account != b.Account:
+		return strings.Compare(a.Account, b.Account)
+	case a.Region != b.Region:
+		return strings.Compare(a.Region, b.Region)
+	default:
+		return strings.Compare(a.Name, b.Name)
+	}
+}

@@ -1,0 +1,125 @@
+package encryption
+
+import (
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine/configfile"
+)
+
+// Keys follows a key file. It is safe for concurrent use.
+type Keys struct {
+	path  string
+	log   *slog.Logger
+	files *configfile.Watcher
+	// stale is true while the latest version of the file is refused.
+	stale atomic.Bool
+
+	mu   sync.Mutex
+	file *File
+	// changed gets every file that is loaded; nil before a [Store] uses the keys.
+	changed func(*File)
+	// reloaded is the function of [Keys.OnReload], or nil.
+	reloaded func()
+}
+
+// OpenKeys reads a key file and watches it until Close. Its errors say what to do.
+func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
+	k := &Keys{path: path, log: log}
+	var err error
+	k.files, err = configfile.Watch(configfile.Options{
+		Load: k.load,
+		Failed: func(err error) {
+			k.stale.Store(true)
+			log.Error("cannot reload the encryption keys; the previous keys stay in use", slog.Any("error", err))
+		},
+		Unwatched: func(err error) {
+			log.Warn("changes of the encryption keys may go unnoticed until the server is told to read them", slog.Any("error", err))
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return k, nil
+}
+
+// Reload reads the file again. If it fails, the old keys stay in use.
+func (k *Keys) Reload() error { return k.files.Reload() }
+
+// Close stops watching. The last loaded keys stay in use.
+func (k *Keys) Close() error { return k.files.Close() }
+
+func (k *Keys) load(files *configfile.Watcher) error {
+	data, warnings, err := files.Read(k.path)
+	if err != nil {
+		return err
+	}
+	f, err := parse(k.path, data)
+	if err != nil {
+		return err
+	}
+	k.stale.Store(false)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.file = f; k.changed != nil {
+		k.changed(f)
+	}
+	if k.reloaded != nil {
+		k.reloaded()
+	}
+	for _, warning := range warnings {
+		k.log.Warn("warning about encryption keys", slog.String("warning", warning))
+	}
+	disabled := 0
+	for _, key := range f.Keys {
+		if !key.Enabled {
+			disabled++
+		}
+	}
+	k.log.Info("encryption keys are read", slog.Int("keys", len(f.Keys)), slog.Int("disabled", disabled))
+	return nil
+}
+
+// follow calls changed with the present file and all later ones.
+func (k *Keys) follow(changed func(*File)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.changed = changed
+	changed(k.file)
+}
+
+// OnReload sets the function to call whenever a new file is in use. It must not block, or
+// call a method of k.
+func (k *Keys) OnReload(f func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.reloaded = f
+}
+
+// HandleSecrets returns a secret for each version of the server's own key, the newest first,
+// even while that key is disabled. They wrap the keys of receipt handles, and open no message.
+func (k *Keys) HandleSecrets() [][]byte {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var secrets [][]byte
+	for _, v := range slices.Backward(k.file.server().Versions) {
+		secrets = append(secrets, v.handleSecret)
+	}
+	return secrets
+}
+
+// ReadFile reads a key file once.
+func ReadFile(path string) (f *File, warnings []string, err error) {
+	t, err := configfile.Follow(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	data, warnings, err := t.Read(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err = parse(path, data)
+	return f, warnings, err
+}

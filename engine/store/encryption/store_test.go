@@ -1,0 +1,321 @@
+package encryption
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
+
+func TestContentIsSealedAndComesBack(t *testing.T) {
+	t.Parallel()
+	n, ctx := start(t), t.Context()
+	q, m := n.queue("q.fifo", ""), fullMessage()
+	check(t, n.PutPiece(ctx, engine.PutPieceParams{Queue: q.ID, Body: m.Large.ID, Data: []byte("piece")}))
+	given := []engine.NewMessage{{Message: m}}
+	must(n.Send(ctx, engine.SendParams{Queue: q.ID, Messages: given}))
+	stored := n.stored(q)[0].Message
+	lacks(t, append(codec.EncodeMessage(&stored), stored.Body...), "private")
+
+	peeked := must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 100})).Messages[0]
+	d := must(n.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})).Messages[0]
+	for _, got := range []engine.Message{given[0].Message, peeked.Message, d.Message, must(n.Received(ctx, q.ID, d.Ref))} {
+		equal(t, cmp.Diff(fullMessage(), got), "")
+	}
+	equal(t, peeked.Bytes, m.Size())
+	cut := must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 4})).Messages[0]
+	equal(t, cut.Body, "priv")
+	equal(t, cut.BodyBytes, m.BodySize())
+
+	n.after(SetEnabled(n.path, ServerName, false))
+	_, err := n.Received(ctx, q.ID, d.Ref)
+	wantCode(t, err, engine.KeyDisabled)
+	peeked = must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 100})).Messages[0]
+	wantCode(t, peeked.KeyError, engine.KeyDisabled)
+	equal(t, peeked.Body+peeked.Dedup+peeked.Large.Secret, "")
+}
+
+func TestTheKeyOfAQueue(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.after(AddKey(n.path, NewKey{Name: "theirs", Account: "111111111111"}))
+	n.after(AddKey(n.path, NewKey{Name: "ours", Account: "000000000000"}))
+	const arn = "arn:aws:kms:us-east-1:000000000000:"
+	for id, want := range map[string]string{
+		"": "server", "alias/aws/sqs": "server", arn + "alias/aws/sqs": "server", "none": "", "ours": "ours",
+		"own": "own", "alias/mine": "own", arn + "key/own": "own", arn + "alias/mine": "own",
+	} {
+		q, got := n.queue("q"+id, id), ""
+		n.send(q, "m")
+		if key := n.stored(q)[0].Key; key != 0 {
+			got = n.ring.Load().keys[key].Key
+		}
+		equal(t, id+": "+got, id+": "+want)
+		equal(t, must(n.Encrypts(q)), want != "")
+	}
+	for _, id := range []string{"nobody", "alias/own", arn + "key/", arn + "own", "arn:aws:sqs:us-east-1:000000000000:key/own"} {
+		n.refuses(n.queue("q"+id, id), engine.KeyNotFound)
+	}
+	n.refuses(n.queue("denied", "theirs"), engine.KeyDenied)
+}
+
+func TestDisabledKeyLosesNothing(t *testing.T) {
+	t.Parallel()
+	for name, readable := range map[string]string{"q": "a2 b1", "q.fifo": "b1"} {
+		n := start(t)
+		q := n.queue(name, "own")
+		n.send(q, "a1")
+		n.after(SetEnabled(n.path, "own", false))
+		n.refuses(q, engine.KeyDisabled)
+		n.setKey(q, "")
+		n.send(q, "a2 b1")
+		check(t, n.want(q, readable).KeyError)
+		wantCode(t, n.want(q, "").KeyError, engine.KeyDisabled)
+		_, passed := n.Trouble(q)
+		wantCode(t, passed, engine.KeyDisabled)
+
+		n.after(SetEnabled(n.path, "own", true))
+		_, passed = n.Trouble(q)
+		check(t, passed)
+		n.want(q, map[string]string{"q": "a1", "q.fifo": "a1 a2"}[name])
+	}
+}
+
+func TestLongPollWaitsForTheKey(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t)
+		q := n.queue("q", "own")
+		n.send(q, "m")
+		n.after(SetEnabled(n.path, "own", false))
+		g, ended := must(n.engine.Reopen(t.Context(), engine.ActionReceive, q.Name, q.ID)), make(chan error, 1)
+		poll := func() {
+			go func() {
+				_, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1, Wait: time.Second})
+				ended <- err
+			}()
+			synctest.Wait()
+			equal(t, len(ended), 0)
+		}
+		poll()
+		n.clock.Advance(time.Second)
+		wantCode(t, <-ended, engine.KeyDisabled)
+		equal(t, len(must(g.Claim(t.Context(), engine.ReceiveParams{Max: 1})).Messages), 0)
+
+		poll()
+		n.after(SetEnabled(n.path, "own", true))
+		check(t, <-ended)
+		equal(t, n.stored(q)[0].Receives, 1)
+	})
+}
+
+func TestWithoutTheRightFile(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	q, fifo := n.queue("q", ""), n.queue("q.fifo", "")
+	n.send(q, "sealed")
+
+	bare := n.beside("")
+	wantCode(t, bare.want(q, "").KeyError, engine.KeyNotFound)
+	wantCode(t, must(bare.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 9})).Messages[0].KeyError, engine.KeyNotFound)
+	bare.refuses(q, engine.KeyNotFound)
+
+	wrong := n.beside(keyFile(t))
+	wantCode(t, wrong.want(q, "").KeyError, engine.KeyInvalid)
+	wrong.refuses(q, engine.KeyInvalid)
+	wrong.refuses(fifo, engine.KeyInvalid)
+	wantCode(t, wrong.Health(t.Context()), engine.KeyInvalid)
+	// A rotation and a rewrap are the way out if the right file is lost for good.
+	wrong.watch()
+	check(t, Rotate(wrong.path, ServerName))
+	must(wrong.Rewrap(t.Context()))
+	check(t, wrong.Health(t.Context()))
+	wrong.send(fifo, "new")
+	wrong.want(fifo, "new")
+	n.want(q, "sealed")
+}
+
+func TestNodeWithoutAFileStoresNoPlainTextOnceAnotherHasOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx := t.Context()
+		bare := blankNode(t).beside("")
+		own := bare.queue("own", "own")
+		open := bare.queue("open", "none")
+		bare.send(own, "before")
+		check(t, bare.Health(ctx))
+
+		bare.beside(keyFile(t))
+		bare.o.Wakeups.Tell(engine.RecordsOf(recordKind))
+		synctest.Wait()
+		wantCode(t, bare.Health(ctx), engine.KeyNotFound)
+		bare.refuses(own, engine.KeyNotFound)
+		bare.send(open, "plain")
+
+		g := must(bare.engine.Reopen(ctx, engine.ActionSend, own.Name, own.ID))
+		body := meanwhile(func() { t.Error("the upload has begun") })
+		_, err := g.SendStream(ctx, engine.NewMessage{}, engine.Stream{Reader: body, Length: -1})
+		wantCode(t, err, engine.KeyNotFound)
+
+		edit := engine.Edit{Sequence: bare.stored(own)[0].Sequence, Target: own.ID, Content: &engine.NewMessage{}}
+		_, err = bare.Edit(ctx, engine.EditParams{Queue: own.ID, Edits: []engine.Edit{edit}})
+		wantCode(t, err, engine.KeyNotFound)
+
+		must(bare.PutRecord(ctx, engine.Record{Kind: "consumer", Key: "k", Value: []byte(`{"last_error":"private"}`)}))
+		lacks(t, bare.records("consumer")[0].Value, "private")
+
+		check(t, bare.Replace(ctx, bare.loseDataKeys)) // as with a plain snapshot
+		bare.send(own, "after")
+	})
+}
+
+func TestWrongFileLeavesNoTrace(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	q, own, fifo := n.queue("q", ""), n.queue("own", "own"), n.queue("q.fifo", "")
+	n.send(fifo, "a")
+	path := keyFile(t, NewKey{Name: "own"})
+	check(t, Rotate(path, ServerName))
+	wrong := n.beside(path)
+	for _, q := range []*engine.Queue{q, own, fifo} {
+		wrong.refuses(q, engine.KeyInvalid)
+	}
+
+	right := n.beside(n.path)
+	equal(t, must(right.try(fifo, "a")).Duplicate, true)
+	right.after(Rotate(n.path, ServerName))
+	right.send(q, "m")
+	right.send(own, "m")
+}
+
+// meanwhile is an empty reader that runs a function.
+type meanwhile func()
+
+func (f meanwhile) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
+func TestEncryptionBeginsDuringAnUpload(t *testing.T) {
+	t.Parallel()
+	n, ctx := start(t), t.Context()
+	q := n.queue("q", "none")
+	g := must(n.engine.Reopen(ctx, engine.ActionSend, q.Name, q.ID))
+	body := io.MultiReader(meanwhile(func() { n.setKey(q, "own") }), strings.NewReader("private\x00"))
+	must(g.SendStream(ctx, engine.NewMessage{}, engine.Stream{Reader: body, Length: -1}))
+	stored := n.stored(q)[0]
+	equal(t, stored.Key != 0 && stored.Large.Secret == "", true)
+	lacks(t, must(n.model.Piece(ctx, stored.Large.ID, 0)), "private")
+}
+
+func TestDeduplicationOutlivesEveryChange(t *testing.T) {
+	t.Parallel()
+	first := blankNode(t).beside("")
+	q := first.queue("q.fifo", "")
+	first.send(q, "before")
+	n := first.beside(keyFile(t, NewKey{Name: "own"}))
+	sent := []string{"before"}
+	for i, change := range []func(){
+		func() {},
+		func() { n.after(Rotate(n.path, ServerName)) },
+		func() { n.setKey(q, "own") },
+		func() { n.after(SetEnabled(n.path, ServerName, false)) },
+		func() { n.setKey(q, "none") },
+		func() { n.setKey(q, "own") },
+		func() { n = n.beside(n.path) },
+	} {
+		change()
+		for _, body := range sent {
+			equal(t, must(n.try(q, body)).Duplicate, true)
+		}
+		sent = append(sent, strings.Repeat("x", i+1))
+		equal(t, must(n.try(q, sent[i+1])).Duplicate, false)
+	}
+	other := n.queue("other.fifo", "own")
+	n.send(other, "x")
+	if n.stored(other)[0].Dedup == n.stored(q)[1].Dedup {
+		t.Error("two queues store the same hash")
+	}
+}
+
+func TestMovesAndEdits(t *testing.T) {
+	t.Parallel()
+	n, ctx := start(t), t.Context()
+	from, to := n.queue("from.fifo", ""), n.queue("to.fifo", "own")
+	n.send(from, "moved edited")
+	content := &engine.NewMessage{Message: engine.Message{Body: "private", Group: "e", Dedup: "private"}}
+	stored := n.stored(from)
+	p := engine.EditParams{Queue: from.ID, Edits: []engine.Edit{
+		{Sequence: stored[0].Sequence, Op: engine.EditMove, Target: to.ID},
+		{Sequence: stored[1].Sequence, Op: engine.EditMove, Target: to.ID, Content: content},
+	}}
+	n.after(SetEnabled(n.path, "own", false))
+	_, err := n.Edit(ctx, p)
+	wantCode(t, err, engine.KeyDisabled)
+	n.after(SetEnabled(n.path, "own", true))
+	gone := engine.Edit{Sequence: stored[0].Sequence, Op: engine.EditMove, Content: content}
+	wantCode(t, must(n.Edit(ctx, engine.EditParams{Queue: from.ID, Edits: []engine.Edit{gone}})).Edits[0].Err, engine.NoTarget)
+	gone.Content = &engine.NewMessage{Message: stored[0].Message}
+	_, err = n.Edit(ctx, engine.EditParams{Queue: from.ID, Edits: []engine.Edit{gone}})
+	wantCode(t, err, engine.KeyInvalid)
+
+	must(n.Edit(ctx, p))
+	equal(t, n.stored(to)[0].Key, stored[0].Key)
+	equal(t, n.ring.Load().keys[n.stored(to)[1].Key].Key, "own")
+	for _, d := range n.want(to, "moved private").Messages {
+		equal(t, d.Dedup, d.ID.String())
+	}
+}
+
+func TestDamagedMessageBlocksOnlyItsGroup(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	q, dead := n.queue("q.fifo", ""), n.queue("dead.fifo", "")
+	n.update(q, func(q *engine.Queue) {
+		q.Redrive, q.VisibilityTimeout = &engine.Redrive{Target: dead.Name, MaxReceives: 1}, 0
+	})
+	n.below.damage.Store(true)
+	n.send(q, "a1 a2 b1")
+	n.want(q, "b1")
+	n.want(q, "")
+	equal(t, n.Status().Damaged, 1)
+	n.clock.Advance(damagedPause)
+	n.want(q, "a2")
+	equal(t, must(n.Peek(t.Context(), engine.PeekParams{Queue: dead.ID, Limit: 1})).Messages[0].KeyError, error(errDamaged))
+
+	many := n.queue("many", "")
+	for range maxClaims + 1 {
+		n.below.damage.Store(true)
+		n.send(many, "damaged")
+	}
+	n.send(many, "whole")
+	one := engine.ReceiveParams{Queue: many.ID, Max: 1}
+	res := must(n.Receive(t.Context(), one))
+	equal(t, res.More && len(res.Messages) == 0, true)
+	equal(t, must(n.Receive(t.Context(), one)).Messages[0].Body, "whole")
+}
+
+func TestRecordsThatQuoteMessages(t *testing.T) {
+	t.Parallel()
+	n, ctx := start(t), t.Context()
+	const value = `{"last_error":"private","state":"failing"}`
+	for kind, without := range map[string]string{"consumer": "failing", "triage-task": `{"sealed":`} {
+		r := must(n.PutRecord(ctx, engine.Record{Kind: kind, Key: "k", Value: []byte(value)}))
+		lacks(t, n.records(kind)[0].Value, "private")
+		edit := engine.EditParams{Queue: n.queue("q", "").ID, Record: &r, RecordValue: func([]engine.Edited) []byte { return []byte(value) }}
+		r = must(n.Edit(ctx, edit)).Record
+		lacks(t, n.records(kind)[0].Value, "private")
+		list := engine.ListRecordsParams{Kind: kind, Limit: 1}
+		equal(t, string(r.Value)+string(must(n.Records(ctx, list))[0].Value), value+value)
+		equal(t, strings.Contains(string(must(n.beside("").Records(ctx, list))[0].Value), without), true)
+		r.Value = nil
+		must(n.PutRecord(ctx, r))
+		equal(t, len(n.records(kind)), 0)
+	}
+}

@@ -1,0 +1,242 @@
+package encryption
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/store/storetest"
+)
+
+// node is a server over the model: the layer, its key file, and an engine.
+type node struct {
+	*Store
+	t      *testing.T
+	path   string
+	clock  *storetest.ManualClock
+	model  *storetest.Model
+	below  *flaky
+	engine *engine.Engine
+}
+
+// flaky is a store whose records can fail, and whose messages can be damaged.
+type flaky struct {
+	engine.Store
+	full, away atomic.Bool
+	damage     atomic.Bool
+}
+
+var errAway = &engine.Error{Code: engine.Unavailable, Text: "away"}
+
+func (f *flaky) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if f.full.Load() {
+		return r, errAway
+	}
+	return f.Store.PutRecord(ctx, r)
+}
+
+func (f *flaky) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+	if f.away.Load() {
+		return nil, errAway
+	}
+	return f.Store.Records(ctx, p)
+}
+
+func (f *flaky) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	if f.damage.Swap(false) {
+		p.Messages[0].Body += "!"
+	}
+	return f.Store.Send(ctx, p)
+}
+
+// keyFile makes a file with the server's key and these.
+func keyFile(t testing.TB, keys ...NewKey) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "keys.yaml")
+	for _, k := range append([]NewKey{{}}, keys...) {
+		check(t, AddKey(path, k))
+	}
+	return path
+}
+
+func copyOf(t *testing.T, path string) string {
+	t.Helper()
+	to := filepath.Join(t.TempDir(), "keys.yaml")
+	check(t, os.WriteFile(to, must(os.ReadFile(path)), 0o600))
+	return to
+}
+
+// start begins with an empty store, and the keys "server" and "own".
+func start(t *testing.T) *node {
+	t.Helper()
+	return blankNode(t).beside(keyFile(t, NewKey{Name: "own", Aliases: []string{"alias/mine"}}))
+}
+
+func blankNode(t *testing.T) *node {
+	clock := storetest.NewManualClock(time.Time{})
+	return &node{t: t, clock: clock, model: storetest.NewModel(clock, nil)}
+}
+
+// beside starts another node, which hears no news of this one. An empty path is no key file.
+func (n *node) beside(path string, prepare ...func(*flaky)) *node {
+	n.t.Helper()
+	log, wakeups := slog.New(slog.DiscardHandler), engine.NewWakeups(n.clock)
+	other := &node{t: n.t, path: path, clock: n.clock, model: n.model, below: &flaky{Store: n.model.Node(n.clock, wakeups.Report)}}
+	for _, f := range prepare {
+		f(other.below)
+	}
+	o := Options{Wakeups: wakeups, Log: log}
+	if path != "" {
+		// No watcher: the test decides when a node reads its file.
+		o.Keys = &Keys{file: other.read()}
+	}
+	other.Store = must(Wrap(n.t.Context(), other.below, o))
+	n.t.Cleanup(other.Stop)
+	other.engine = engine.New(other.Store, engine.Options{Clock: n.clock, Log: log, Wakeups: wakeups, Encrypts: other.Encrypts, NoKeyFile: path == ""})
+	return other
+}
+
+func (n *node) read() *File {
+	n.t.Helper()
+	f, _, err := ReadFile(n.path)
+	check(n.t, err)
+	return f
+}
+
+// after reads the key file after a change of it.
+func (n *node) after(err error) {
+	n.t.Helper()
+	check(n.t, err)
+	n.reload(n.read())
+}
+
+// dropFirstVersions removes version 1 of every key.
+func dropFirstVersions(path string) error {
+	first := regexp.MustCompile(` +- version: 1\n.*\n.*\n`)
+	return os.WriteFile(path, first.ReplaceAll(must(os.ReadFile(path)), nil), 0o600)
+}
+
+// queue makes a queue with a key: "" for the server's, "none" for none.
+func (n *node) queue(name, key string) *engine.Queue {
+	n.t.Helper()
+	p := engine.CreateQueueParams{Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "r"}, Name: name}}
+	p.Settings = engine.Settings{Retention: time.Hour, VisibilityTimeout: time.Second, Extra: extra(key)}
+	if strings.HasSuffix(name, ".fifo") {
+		p.Kind = engine.FIFO
+	}
+	return must(n.CreateQueue(n.t.Context(), p)).Queue
+}
+
+func extra(key string) map[string]string {
+	if key == "none" {
+		return map[string]string{engine.ExtraManagedKey: "false"}
+	}
+	return map[string]string{engine.ExtraKey: key}
+}
+
+func (n *node) update(q *engine.Queue, change func(*engine.Queue)) {
+	must(n.UpdateQueue(n.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { change(q); return nil }}))
+}
+
+func (n *node) setKey(q *engine.Queue, key string) {
+	n.update(q, func(q *engine.Queue) { q.Extra = extra(key) })
+}
+
+// try sends a body. On a FIFO queue its first letter is its group.
+func (n *node) try(q *engine.Queue, body string) (engine.Sent, error) {
+	m := engine.Message{ID: engine.MessageID(uuid.New()), Body: body}
+	if q.Kind == engine.FIFO {
+		m.Group, m.Dedup = body[:1], body
+	}
+	sent, err := n.Send(n.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+	if err != nil {
+		return engine.Sent{}, err
+	}
+	return sent[0], nil
+}
+
+func (n *node) send(q *engine.Queue, bodies string) {
+	n.t.Helper()
+	for body := range strings.FieldsSeq(bodies) {
+		_, err := n.try(q, body)
+		check(n.t, err)
+	}
+}
+
+func (n *node) refuses(q *engine.Queue, code engine.Code) {
+	n.t.Helper()
+	before := len(n.stored(q))
+	_, err := n.try(q, "refused")
+	wantCode(n.t, err, code)
+	equal(n.t, len(n.stored(q)), before)
+}
+
+// want receives and deletes exactly these bodies, each for the first time.
+func (n *node) want(q *engine.Queue, bodies string) engine.ReceiveResult {
+	n.t.Helper()
+	res, err := n.Receive(n.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
+	check(n.t, err)
+	var got []string
+	for _, d := range res.Messages {
+		got = append(got, d.Body)
+		equal(n.t, d.Receives, 1)
+		must(n.Acknowledge(n.t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{d.Ref}}))
+	}
+	equal(n.t, strings.Join(got, " "), bodies)
+	return res
+}
+
+// stored returns the messages as the store has them.
+func (n *node) stored(q *engine.Queue) []engine.Peeked {
+	return must(n.model.Peek(n.t.Context(), engine.PeekParams{Queue: q.ID, Limit: 100, BodyBytes: engine.WholeBody})).Messages
+}
+
+func (n *node) records(kind string) []engine.Record {
+	return must(n.model.Records(n.t.Context(), engine.ListRecordsParams{Kind: kind, Limit: 100}))
+}
+
+func (n *node) loseDataKeys() error {
+	for _, r := range n.records(recordKind) {
+		r.Value = nil
+		must(n.model.PutRecord(n.t.Context(), r))
+	}
+	return nil
+}
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func equal[T comparable](t testing.TB, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Fatalf("got %v, want %v", got, want)
+	}
+}
+
+func wantCode(t testing.TB, err error, code engine.Code) {
+	t.Helper()
+	if !engine.HasCode(err, code) {
+		t.Fatalf("got %v, want an error with the code %d", err, code)
+	}
+}
+
+func lacks(t testing.TB, data []byte, secret string) {
+	t.Helper()
+	if bytes.Contains(data, []byte(secret)) {
+		t.Errorf("%q shows %q", data, secret)
+	}
+}

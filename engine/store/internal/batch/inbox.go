@@ -1,0 +1,272 @@
+// Package batch holds the calls that wait for the writer of a store, which takes many of
+// them into one transaction.
+package batch
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine"
+)
+
+// Limits on the requests that wait for the writer. Beyond them a call fails as
+// overloaded. Large requests cannot use all the bytes, so they never crowd out
+// small ones.
+const (
+	maxWaiting           = 16384
+	maxWaitingBytes      = 64 << 20
+	maxLargeWaitingBytes = 48 << 20
+)
+
+// The bounds of one transaction. A single request may be larger.
+const (
+	maxBatch      = 256
+	maxBatchBytes = 8 << 20
+	// maxSharedBytes limits the bytes of large requests in a transaction that
+	// also has small ones. One large request is always admitted.
+	maxSharedBytes = 1 << 20
+)
+
+// smallBytes is the size up to which a request is small.
+const smallBytes = 16 << 10
+
+// The phases of a request. The caller and the writer move it on with a compare
+// and swap, so that exactly one of them wins.
+const (
+	// waiting: the caller may still take it back.
+	waiting int32 = iota
+	// taken: the writer has it.
+	taken
+	// answered: the writer is done and the caller reads the outcome.
+	answered
+	// gone: the caller left, before or after the request was taken.
+	gone
+)
+
+// Request is a pointer to a struct that embeds a [Ticket].
+type Request interface{ ticket() *Ticket }
+
+// Ticket is where a caller and the writer meet.
+type Ticket struct {
+	bytes int
+	phase atomic.Int32
+	err   error
+	done  chan struct{}
+}
+
+func (t *Ticket) ticket() *Ticket { return t }
+
+// Begin claims the request for the writer. It returns false if the caller has
+// left.
+func (t *Ticket) Begin() bool { return t.phase.CompareAndSwap(waiting, taken) }
+
+// Answer hands the caller its outcome. It returns false if the caller has left.
+func (t *Ticket) Answer(err error) bool {
+	t.err = err
+	there := t.phase.CompareAndSwap(taken, answered)
+	if t.done != nil {
+		close(t.done)
+	}
+	return there
+}
+
+// Err returns the outcome of a request that was answered.
+func (t *Ticket) Err() error { return t.err }
+
+// Await waits for the outcome or for the end of the context. A patient caller stays once
+// the writer has its request. The name is for errors.
+func (t *Ticket) Await(ctx context.Context, name string, patient bool) error {
+	select {
+	case <-t.done:
+		return t.err
+	case <-ctx.Done():
+	}
+	if t.phase.CompareAndSwap(waiting, gone) {
+		return ctx.Err()
+	}
+	if !patient && t.phase.CompareAndSwap(taken, gone) {
+		return &engine.Error{Code: engine.OutcomeUnknown, Text: name + " was given up while it was being done", Err: ctx.Err()}
+	}
+	<-t.done
+	return t.err
+}
+
+// Inbox queues requests for the writer. Small requests overtake large ones:
+// callers can send bodies much faster than the writer stores them, so a small
+// send or a delete would otherwise wait behind megabytes. Concurrent calls have
+// no defined order, so callers cannot observe this.
+type Inbox[R Request] struct {
+	mu           sync.Mutex
+	small, large lane[R]
+	closed       error
+	// nudged is true when the writer should maintain its files.
+	nudged bool
+	// wake holds one token when the writer should check for work.
+	wake chan struct{}
+}
+
+// lane is a part of the inbox, first in, first out.
+type lane[R Request] struct {
+	queue []R
+	bytes int
+}
+
+// New returns an empty inbox.
+func New[R Request]() *Inbox[R] { return &Inbox[R]{wake: make(chan struct{}, 1)} }
+
+// Put adds a request. An urgent one is the store's own and always finds room.
+func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
+	t := r.ticket()
+	t.bytes, t.done = size, make(chan struct{})
+	b.mu.Lock()
+	if err := b.refusal(size, urgent); err != nil {
+		b.mu.Unlock()
+		return err
+	}
+	to := b.laneOf(size)
+	to.queue = append(to.queue, r)
+	to.bytes += size
+	b.mu.Unlock()
+	b.notify()
+	return nil
+}
+
+// refusal returns the error that rejects a request, or nil.
+func (b *Inbox[R]) refusal(size int, urgent bool) error {
+	bytes, large := b.small.bytes+b.large.bytes, b.large.bytes
+	full := b.rest() >= maxWaiting ||
+		bytes > 0 && bytes+size > maxWaitingBytes ||
+		b.laneOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
+	switch {
+	case b.closed != nil:
+		return b.closed
+	case full && !urgent:
+		return &engine.Error{Code: engine.Overloaded, Text: "too much is waiting for the disk; nothing was done, try again"}
+	}
+	return nil
+}
+
+// laneOf returns the lane for a request of the given size.
+func (b *Inbox[R]) laneOf(size int) *lane[R] {
+	if size > smallBytes {
+		return &b.large
+	}
+	return &b.small
+}
+
+// Busy reports whether a call with the given body size would be refused because
+// too much work is waiting for the disk. It does not block.
+func (b *Inbox[R]) Busy(bytes int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.closed == nil && b.refusal(int(bytes), false) != nil
+}
+
+func (b *Inbox[R]) notify() {
+	select {
+	case b.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Idle reports whether the inbox is open and the writer has nothing to do.
+func (b *Inbox[R]) Idle() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.closed == nil && !b.nudged && b.rest() == 0
+}
+
+// rest is how many requests wait. b.mu must be held.
+func (b *Inbox[R]) rest() int { return len(b.small.queue) + len(b.large.queue) }
+
+// Nudge wakes the writer to maintain its files.
+func (b *Inbox[R]) Nudge() {
+	b.mu.Lock()
+	b.nudged = true
+	b.mu.Unlock()
+	b.notify()
+}
+
+// Wait blocks until there is something for the writer to do. It returns false
+// when there never will be.
+func (b *Inbox[R]) Wait() bool {
+	for {
+		b.mu.Lock()
+		some := b.nudged || b.rest() > 0
+		closed := b.closed != nil
+		b.nudged = false
+		b.mu.Unlock()
+		if some || closed {
+			return some
+		}
+		<-b.wake
+	}
+}
+
+// Take moves at most one transaction's worth of requests into batch. It drops
+// those whose callers have left.
+func (b *Inbox[R]) Take(batch []R) []R {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.share(batch)
+}
+
+// share fills one transaction from both lanes. b.mu must be held.
+func (b *Inbox[R]) share(batch []R) []R {
+	if len(b.large.queue) == 0 {
+		return b.small.take(batch, maxBatch, maxBatchBytes)
+	}
+	// One request of either kind is in every transaction, so neither starves.
+	batch = b.small.take(batch, maxBatch-1, maxBatchBytes)
+	if len(batch) > 0 {
+		return b.large.take(batch, maxBatch, maxSharedBytes)
+	}
+	return b.large.take(batch, maxBatch, maxBatchBytes)
+}
+
+// take moves requests into batch until it holds most requests or the moved ones
+// would exceed mostBytes. The first is taken whatever its size.
+func (l *lane[R]) take(batch []R, most, mostBytes int) []R {
+	n, bytes := 0, 0
+	for _, r := range l.queue {
+		t := r.ticket()
+		if n > 0 && (len(batch) >= most || bytes+t.bytes > mostBytes) {
+			break
+		}
+		n++
+		l.bytes -= t.bytes
+		if t.Begin() {
+			batch = append(batch, r)
+			bytes += t.bytes
+		}
+	}
+	rest := copy(l.queue, l.queue[n:])
+	clear(l.queue[rest:])
+	l.queue = l.queue[:rest]
+	return batch
+}
+
+// Close refuses further requests with err. Those that wait stay.
+func (b *Inbox[R]) Close(err error) {
+	b.mu.Lock()
+	if b.closed == nil {
+		b.closed = err
+	}
+	b.mu.Unlock()
+	b.notify()
+}
+
+// Len returns how many requests wait, and how many of them were abandoned.
+func (b *Inbox[R]) Len() (all, left int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, queue := range [][]R{b.small.queue, b.large.queue} {
+		for _, r := range queue {
+			if r.ticket().phase.Load() == gone {
+				left++
+			}
+		}
+	}
+	return b.rest(), left
+}

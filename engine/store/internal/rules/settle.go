@@ -1,0 +1,139 @@
+package rules
+
+// Settle applies elapsed time to the queue, doing a bounded amount of work.
+func (w *Window) Settle() {
+	w.expire()
+	w.relay()
+	w.promote()
+}
+
+// behind reports that the lists still offer messages which must not be received.
+func (w *Window) behind() bool { return w.CutID != 0 || w.RelayID != 0 }
+
+// lastExpired returns the latest send time of a message whose retention is over.
+func (w *Window) lastExpired() int64 {
+	if !w.tx.mayExpire {
+		return 0
+	}
+	return w.Now - Millis(w.Queue.Retention)
+}
+
+func (w *Window) expired(m *Message) bool {
+	return m.Sent <= w.lastExpired() || m.ID <= w.CutID && m.Sent <= w.CutSent
+}
+
+func (w *Window) expire() {
+	if w.Oldest > w.lastExpired() && w.CutID == 0 {
+		return
+	}
+	left := w.work.step()
+	goes := func(m *Message) bool {
+		if left == 0 || !w.expired(m) {
+			return false
+		}
+		left--
+		if w.work.expiredBytes += m.Size; w.work.expiredBytes >= maxExpiredBytes {
+			left = 0
+		}
+		return true
+	}
+	for _, kind := range [...]ListKind{AgedList, AllList} {
+		over := w.leading(&w.lists[kind], left, goes)
+		w.loadGroups(over)
+		for _, m := range over {
+			w.remove(m)
+		}
+		w.tx.totals.Expired += int64(len(over))
+		w.work.settled += len(over)
+	}
+	w.reline()
+	switch {
+	case left > 0:
+		w.CutID, w.CutSent = 0, 0
+		w.findOldest()
+	case w.lastExpired() >= w.CutSent:
+		// A longer retention must not bring the rest back.
+		w.CutID, w.CutSent = w.LastID, w.lastExpired()
+	}
+}
+
+// findOldest makes Oldest exact.
+func (w *Window) findOldest() {
+	w.Oldest = Never
+	for _, kind := range [...]ListKind{AgedList, AllList} {
+		if e, ok := w.at(&w.lists[kind], 0); ok {
+			w.Oldest = min(w.Oldest, e.message.Sent)
+		}
+	}
+}
+
+// promote makes due messages visible.
+func (w *Window) promote() {
+	l := &w.lists[DueList]
+	if l.floor() > w.Now {
+		return
+	}
+	due := w.leading(l, w.work.step(), func(m *Message) bool { return m.Due <= w.Now })
+	w.work.settled += len(due)
+	w.loadRuns(due)
+	for _, m := range due {
+		if w.giveBack(m); w.fifo() {
+			w.reline() // groups line up in the order in which their heads fell due
+		}
+	}
+	w.reline()
+}
+
+// relay applies a FIFO queue's new delay to its messages, newest first.
+func (w *Window) relay() {
+	for left := w.work.step(); left > 0 && w.RelayID != 0; {
+		page := w.page(NewestList, w.RelayID-1, left)
+		w.loadGroups(page)
+		for _, m := range page {
+			w.RelayID = m.ID
+			w.applyDelay(m)
+		}
+		if len(page) == 0 || page[len(page)-1].Arrived+w.RelaySpan <= w.Now {
+			w.RelayID, w.RelaySpan = 0, 0
+		}
+		left -= len(page)
+		w.work.settled += len(page)
+	}
+	w.reline()
+}
+
+// applyDelay applies the FIFO queue's current delay to a message that was never
+// received.
+func (w *Window) applyDelay(m *Message) {
+	switch due := m.Sent + Millis(w.Queue.Delay); {
+	case m.gone || m.Receives > 0 || m.Origin != nil || m.Place == InFlight:
+	case due > w.Now:
+		w.place(m, Delayed, due)
+	case m.Place == Delayed:
+		w.reveal(m)
+	}
+}
+
+// nextSweep returns when the queue needs a sweep; Never for no time.
+func (w *Window) nextSweep() int64 {
+	const (
+		// Calls do not wait for a sweep to expire messages, so it can take many together.
+		expiryPause = 1000
+		doubtPause  = 60_000
+	)
+	if w.behind() || w.Spent != 0 {
+		return w.Now
+	}
+	next := max(w.Now, w.lists[DueList].floor())
+	if w.Oldest == Never {
+		return next
+	}
+	end := w.Oldest + Millis(w.Queue.Retention)
+	switch {
+	case !w.tx.mayExpire:
+		end = max(end, w.Now+doubtPause)
+	case w.tx.totals.Expired > 0:
+		end = max(end, w.Now+expiryPause)
+	}
+	return min(next, max(end, w.Now))
+}

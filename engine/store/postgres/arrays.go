@@ -1,0 +1,92 @@
+package postgres
+
+import (
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"queues/engine/store/internal/rules"
+)
+
+// arrays are rows as a statement takes them: one array for each column.
+type arrays struct {
+	columns    []array
+	rows, next int
+}
+
+// array is one column. Only one of its slices is used.
+type array struct {
+	ints  pgtype.FlatArray[int64]
+	keys  pgtype.FlatArray[pgtype.UUID]
+	bytes pgtype.FlatArray[[]byte]
+}
+
+// row begins a row. The calls that follow add its columns.
+func (t *arrays) row() *arrays {
+	if t.columns == nil {
+		t.columns = make([]array, 0, 8)
+	}
+	t.rows, t.next = t.rows+1, 0
+	return t
+}
+
+func (t *arrays) column() *array {
+	if t.next++; t.next > len(t.columns) {
+		t.columns = append(t.columns, array{})
+	}
+	return &t.columns[t.next-1]
+}
+
+func (t *arrays) ints(values ...int64) *arrays {
+	for _, v := range values {
+		c := t.column()
+		c.ints = append(c.ints, v)
+	}
+	return t
+}
+
+// keys adds NULL for the zero key.
+func (t *arrays) keys(values ...rules.Key) *arrays {
+	for _, v := range values {
+		c := t.column()
+		c.keys = append(c.keys, pgtype.UUID{Bytes: v, Valid: v != rules.Key{}})
+	}
+	return t
+}
+
+// bytes adds NULL for nil.
+func (t *arrays) bytes(values ...[]byte) *arrays {
+	for _, v := range values {
+		c := t.column()
+		c.bytes = append(c.bytes, v)
+	}
+	return t
+}
+
+// args appends the columns to the arguments of a statement.
+func (t *arrays) args(args []any) []any {
+	for _, c := range t.columns {
+		switch {
+		case c.ints != nil:
+			args = append(args, c.ints)
+		case c.keys != nil:
+			args = append(args, c.keys)
+		default:
+			args = append(args, c.bytes)
+		}
+	}
+	return args
+}
+
+// firstRow appends the values of the first row instead.
+func (t *arrays) firstRow(args []any) []any {
+	for _, c := range t.columns {
+		switch {
+		case c.ints != nil:
+			args = append(args, c.ints[0])
+		case c.keys != nil:
+			args = append(args, c.keys[0])
+		default:
+			args = append(args, c.bytes[0])
+		}
+	}
+	return args
+}

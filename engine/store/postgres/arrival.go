@@ -1,0 +1,138 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+)
+
+const (
+	markIntakeSQL   = `select pg_try_advisory_xact_lock('arrival'::regclass::int, 0)`
+	readArrivalsSQL = `select a.number, a.queue, greatest(0, date_part('epoch', now() - a.sent) * 1000)::bigint,
+			a.id, a.name, a.sender, coalesce(a.trace_header, ''), a.body,
+			a.group_id, a.deduplication_id, a.delay_seconds, coalesce(a.attributes, '{}'),
+			coalesce((select a.number <= last_number and pg_visible_in_snapshot(a.xid, seen) from cleared where queue = a.queue), false)
+		from unnest($1::bigint[]) n cross join lateral (select * from arrival where number = n and queue = any($2) limit 1) a`
+	// removeArrivalsSQL moves the refused arrivals to the table undelivered.
+	removeArrivalsSQL = `with gone as (delete from arrival where ctid = any(array(
+			select a.ctid from unnest($1::bigint[]) n cross join lateral (select ctid from arrival where number = n limit 1) a)) returning *)
+		insert into undelivered select ($3::text[])[array_position($2::bigint[], number)], now(), * from gone where number = any($2)`
+	// clearArrivalsSQL is part of a purge or deletion. To delete the rows there would be
+	// unbounded work.
+	clearArrivalsSQL = `insert into cleared select $1, pg_current_snapshot(), n, $2 from pg_sequence_last_value('arrival_number') n where n is not null
+		on conflict (queue) do update set seen = excluded.seen, last_number = excluded.last_number, at = excluded.at`
+)
+
+// arrival is a message that was sent in SQL.
+type arrival struct {
+	Number, Queue, WaitedMS   int64
+	ID                        [16]byte
+	Name, Sender, Trace, Body string
+	Group, Dedup              *string
+	DelaySeconds              *int64
+	Attributes                []byte
+	// Cleared is true if it was committed before a purge or the deletion of its queue.
+	Cleared bool
+}
+
+// message returns the message to send, or why it is invalid. It ignores the
+// queue's settings: the SQL function checked them while it could still fail the
+// application's call.
+func (a *arrival) message(w *rules.Window) (m engine.NewMessage, err error) {
+	if w == nil {
+		return m, errors.New("the queue was deleted before the transaction committed")
+	}
+	if err := (&engine.Queue{Kind: w.Queue.Kind}).CheckIDs(a.Group, a.Dedup); err != nil {
+		return m, err
+	}
+	m.Message = engine.Message{ID: a.ID, Body: a.Body, Sender: a.Sender, Trace: a.Trace}
+	if a.Group != nil {
+		m.Group = *a.Group
+	}
+	if a.Dedup != nil {
+		m.Dedup = *a.Dedup
+	}
+	if a.DelaySeconds != nil {
+		m.Delay = new(time.Duration(*a.DelaySeconds) * time.Second)
+	}
+	var attributes map[string]struct {
+		DataType, StringValue string
+		BinaryValue           []byte
+	}
+	if json.Unmarshal(a.Attributes, &attributes) != nil {
+		return m, errors.New("the attributes cannot be read") // without the cause, which may quote them
+	}
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		v := attributes[name]
+		m.Attributes = append(m.Attributes, engine.Attribute{Name: name, Type: v.DataType, Value: append(v.BinaryValue, v.StringValue...)})
+	}
+	return m, nil
+}
+
+// refusals are the arrivals that no queue can take.
+type refusals struct {
+	numbers        []int64
+	names, reasons []string
+}
+
+// takeArrivals moves the listed arrivals into the given queues in one
+// transaction. It skips those that are gone or belong to other queues.
+func (s *Store) takeArrivals(ctx context.Context, queues, numbers []int64) error {
+	var refused refusals
+	err := s.transact(ctx, queues, func(x *exchange) error {
+		var all []arrival
+		b := &pgx.Batch{}
+		b.Queue(markIntakeSQL)
+		b.Queue(readArrivalsSQL, numbers, queues).Query(func(rows pgx.Rows) (err error) {
+			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[arrival])
+			return err
+		})
+		if err := x.send(b); err != nil {
+			return err
+		}
+		refused = deliver(x, all)
+		return nil
+	})
+	// Warn after an unknown outcome too: a spurious warning is better than none.
+	if len(refused.numbers) > 0 && (err == nil || engine.ErrorCode(err) == engine.OutcomeUnknown) {
+		s.log.Warn("messages sent in SQL were put into the table undelivered", slog.Int("messages", len(refused.numbers)),
+			slog.String("queue", refused.names[0]), slog.String("reason", refused.reasons[0]))
+	}
+	return err
+}
+
+// deliver sends arrivals and deletes their rows. As for dead letters, no byte limit
+// applies: the database has them already.
+func deliver(x *exchange, all []arrival) (r refusals) {
+	var numbers []int64
+	messages, waited := map[*rules.Window][]engine.NewMessage{}, map[*rules.Window][]int64{}
+	for _, a := range all {
+		if numbers = append(numbers, a.Number); a.Cleared {
+			continue
+		}
+		w := x.window(a.Queue)
+		if m, err := a.message(w); err != nil {
+			r = refusals{append(r.numbers, a.Number), append(r.names, a.Name), append(r.reasons, err.Error())}
+		} else {
+			messages[w], waited[w] = append(messages[w], m), append(waited[w], a.WaitedMS)
+		}
+	}
+	for w, list := range messages {
+		w.ExpectSend(&engine.SendParams{Messages: list})
+	}
+	rules.Prefetch(x.windows, false)
+	for w, list := range messages {
+		w.Admit(list, waited[w])
+	}
+	x.last.Queue(removeArrivalsSQL, numbers, r.numbers, r.reasons)
+	return r
+}

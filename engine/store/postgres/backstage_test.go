@@ -1,0 +1,194 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+// backstage is a node whose background work the test does by hand, and a session beside it.
+type backstage struct {
+	*Store
+	t    testing.TB
+	time *storetest.ManualClock
+	sql  appSession
+}
+
+// appSession is a connection of an application or an operator.
+type appSession struct {
+	*pgx.Conn
+	t testing.TB
+}
+
+func newBackstage(t testing.TB) *backstage {
+	clock := storetest.NewManualClock(time.Time{})
+	b := openBackstage(t, Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t), Clock: clock, NoListen: true})
+	b.time = clock
+	b.intake.stop()
+	return b
+}
+
+func openBackstage(t testing.TB, o Options) *backstage {
+	t.Helper()
+	s, err := Open(t.Context(), o)
+	b := &backstage{Store: s, t: t}
+	b.ok(err)
+	t.Cleanup(func() { s.Close() })
+	b.sql = b.session()
+	return b
+}
+
+func (b *backstage) ok(err error) {
+	b.t.Helper()
+	if err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+// serving opens another node, with an engine that does the background work.
+func (b *backstage) serving() *backstage {
+	o := b.o
+	o.Wakeups = engine.NewWakeups(o.Clock)
+	o.Report = o.Wakeups.Report
+	other := openBackstage(b.t, o)
+	e := engine.New(other.Store, engine.Options{Clock: o.Clock, Wakeups: o.Wakeups, Log: slog.New(slog.DiscardHandler)})
+	e.Start()
+	b.t.Cleanup(e.Close)
+	return other
+}
+
+func (b *backstage) session() appSession {
+	c, err := pgx.Connect(b.t.Context(), b.o.URL)
+	b.ok(err)
+	b.t.Cleanup(func() { c.Close(context.Background()) })
+	return appSession{c, b.t}.do("set client_encoding = utf8; set search_path = " + pgx.Identifier{b.o.Schema}.Sanitize())
+}
+
+func (s appSession) do(sql string, args ...any) appSession {
+	s.t.Helper()
+	if _, err := s.Exec(s.t.Context(), sql, args...); err != nil {
+		s.t.Fatalf("%s: %v", sql, err)
+	}
+	return s
+}
+
+func (s appSession) count(rows string) (n int) {
+	s.t.Helper()
+	if err := s.QueryRow(s.t.Context(), "select count(*) from "+rows).Scan(&n); err != nil {
+		s.t.Fatalf("%s: %v", rows, err)
+	}
+	return n
+}
+
+func (b *backstage) wantRows(n int, tables ...string) {
+	b.t.Helper()
+	for _, table := range tables {
+		if got := b.sql.count(table); got != n {
+			b.t.Fatalf("%s: %d rows, want %d", table, got, n)
+		}
+	}
+}
+
+func (b *backstage) awaitRows(n int, table string) {
+	b.t.Helper()
+	for end := time.Now().Add(time.Minute); b.sql.count(table) != n && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	b.wantRows(n, table)
+}
+
+func (b *backstage) create(name string, changes ...func(*engine.CreateQueueParams)) *entry {
+	p := engine.CreateQueueParams{
+		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: name},
+		Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
+	}
+	if strings.HasSuffix(name, ".fifo") {
+		p.Kind, p.Settings.ContentDedup = engine.FIFO, true
+	}
+	for _, change := range changes {
+		change(&p)
+	}
+	r, err := b.CreateQueue(b.t.Context(), p)
+	b.ok(err)
+	e, err := b.registry.byID(b.t.Context(), r.Queue.ID)
+	b.ok(err)
+	return e
+}
+
+// fill sends n messages, each in a group of its own.
+func (b *backstage) fill(q *entry, n int, delay *time.Duration) {
+	p := engine.SendParams{Queue: q.ID}
+	for i := range n {
+		id := uuid.New()
+		p.Messages = append(p.Messages, engine.NewMessage{
+			Delay: delay, Message: engine.Message{ID: engine.MessageID(id), Body: fmt.Sprint(i), Group: id.String(), Dedup: id.String()},
+		})
+	}
+	_, err := b.Send(b.t.Context(), p)
+	b.ok(err)
+}
+
+// consume receives and deletes all that is visible.
+func (b *backstage) consume(q *entry) (all []engine.Message) {
+	b.t.Helper()
+	for {
+		r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 200})
+		if b.ok(err); len(r.Messages) == 0 {
+			return all
+		}
+		p := engine.AcknowledgeParams{Queue: q.ID}
+		for _, d := range r.Messages {
+			all, p.Refs = append(all, d.Message), append(p.Refs, d.Ref)
+		}
+		_, err = b.Acknowledge(b.t.Context(), p)
+		b.ok(err)
+	}
+}
+
+// finish does steps until there are no more.
+func (b *backstage) finish(step func(context.Context) (engine.SweepResult, error)) (engine.SweepResult, error) {
+	for range 1000 {
+		if r, err := step(b.t.Context()); !r.More {
+			return r, err
+		}
+	}
+	b.t.Fatal("the steps do not end")
+	return engine.SweepResult{}, nil
+}
+
+func (b *backstage) sweepAll() {
+	b.t.Helper()
+	_, err := b.finish(b.Sweep)
+	b.ok(err)
+}
+
+// pages returns how many pages a statement of the store reads once it is planned.
+func (b *backstage) pages(sql string, args ...any) int {
+	b.t.Helper()
+	var plans []struct{ Plan map[string]any }
+	var values []string
+	for _, arg := range args {
+		values = append(values, fmt.Sprintf("'%v'", arg))
+	}
+	b.ok(b.with(b.t.Context(), func(ctx context.Context, c *conn) error {
+		run := "execute measured(" + strings.Join(values, ",") + ")"
+		if _, err := c.Exec(ctx, "prepare measured as "+sql+";"+run); err != nil {
+			return err
+		}
+		defer c.Exec(ctx, "deallocate measured")
+		return c.QueryRow(ctx, "explain (analyze, buffers, format json) "+run, pgx.QueryExecModeSimpleProtocol).Scan(&plans)
+	}))
+	return int(plans[0].Plan["Shared Hit Blocks"].(float64) + plans[0].Plan["Shared Read Blocks"].(float64))
+}

@@ -1,0 +1,53 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"queues/engine/store/postgres/internal/audit"
+	"queues/engine/store/postgres/internal/schema"
+)
+
+// patient lets a transaction take as long as its data needs.
+const patient = `; set local statement_timeout = 0; set local idle_in_transaction_session_timeout = '10min'`
+
+const schemaVersionSQL = `select max(number) from migration`
+
+// Check verifies the invariants in one snapshot of a schema and returns all
+// violations, joined. It changes nothing and blocks no node. Its run time grows
+// with the data.
+//
+// It returns an [engine.Error] only if the check could not run.
+func Check(ctx context.Context, o Options) error {
+	var findings []error
+	err := alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) (err error) {
+		var version int
+		switch err := c.QueryRow(ctx, schemaVersionSQL).Scan(&version); {
+		case sqlState(err) == stateNoTable:
+			return unusable("there is no data in the schema "+s.o.Schema+", or this role may not see it", nil)
+		case err != nil:
+			return err
+		case version > schema.Version:
+			return schema.ErrNewer
+		case version < piecesSince:
+			return unusable("the schema "+s.o.Schema+" is of an older version; run `queues migrate` first", nil)
+		}
+		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+patient); err != nil {
+			return err
+		}
+		findings, err = audit.Run(ctx, c.Conn)
+		if sqlClass(err) == "XX" || sqlState(err) == stateNoTable { // PostgreSQL itself has met damage
+			findings, err = []error{err}, nil
+		}
+		return err
+	})
+	return errors.Join(append(findings, err)...)
+}
+
+// CuredByDeleting reports whether deleting the queues that an error of [Check] names cures
+// all its findings.
+func CuredByDeleting(err error) bool {
+	findings, ok := err.(interface{ Unwrap() []error })
+	return ok && !slices.ContainsFunc(findings.Unwrap(), func(finding error) bool { return !errors.Is(finding, audit.ErrDamagedQueue) })
+}

@@ -1,0 +1,148 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// garbageRows is how many rows of one table a step deletes.
+const garbageRows = 500
+
+// collectGarbageSQL does a step for the epoch that has waited longest and that
+// no other node is collecting. Unless that was its last step, the epoch goes to
+// the end of the line. It finds a message's large body as codec.DecodeHead does. To spare
+// every sweep a statement, it also says when the first upload ends.
+const collectGarbageSQL = `with
+	g as (delete from garbage where ctid = (
+		select ctid from garbage where at >= $1 order by at, epoch limit 1 for update skip locked) returning *),
+	m as (delete from message where ctid = any(array(select r.ctid from g cross join lateral (
+		select ctid from message where epoch = g.epoch and id >= g.next_id order by id limit $2) r)) returning id, substr(meta, 1, 33) as head),
+	loose as (insert into upload (body, until) select encode(substr(head, 18), 'hex')::uuid, $3 from m
+		where substr(head, 1, 1) in ('\x05', '\x07') and length(head) = 33 on conflict do nothing),
+	d as (delete from delivery where ctid = any(array(select r.ctid from g cross join lateral (
+		select ctid from delivery where epoch = g.epoch and id between g.next_id and (select max(id) from m) order by id limit $2) r))),
+	p as (delete from grp where ctid = any(array(select r.ctid from g cross join lateral (
+		select ctid from grp where epoch = g.epoch and grp >= g.next_grp order by grp, version limit $2) r
+		where (select count(*) from m) < $2)) returning grp),
+	again as (insert into garbage (epoch, next_id, next_grp)
+		select epoch, coalesce((select max(id) + 1 from m), next_id), coalesce((select max(grp::text collate "C")::uuid from p), next_grp)
+		from g where (select count(*) from m) = $2 or (select count(*) from p) = $2)
+	select exists (select from g), least((select at from garbage where at >= $1 order by at, epoch limit 1), ` + databaseNow + `), ` + databaseNow + `,
+		(select until from upload where until > 0 and until >= $4 order by until limit 1)`
+
+// collectGarbage deletes some rows that a purge or a deletion has left, and reports whether
+// there were any. It returns when the first upload ends, too.
+func (s *Store) collectGarbage(ctx context.Context, c *conn) (found bool, uploadEnds int64, err error) {
+	var first, databaseTime int64
+	var until *int64
+	now, from, uploadsFrom := s.now(), s.sweeps.garbage.from(s), s.sweeps.uploads.from(s)
+	if err := c.QueryRow(ctx, collectGarbageSQL, from, garbageRows, now, uploadsFrom).Scan(&found, &first, &databaseTime, &until); err != nil {
+		return false, 0, err
+	}
+	if uploadEnds = rules.Never; until != nil {
+		uploadEnds = *until
+	}
+	s.sweeps.garbage.found(from, first, databaseTime)
+	s.sweeps.uploads.found(uploadsFrom, uploadEnds, now)
+	return found, uploadEnds, nil
+}
+
+// Durations for litter collection, in milliseconds.
+const (
+	litterPause    = codec.MinuteMS
+	litterFullLook = 60 * codec.MinuteMS
+	keptGroups     = 5 * codec.MinuteMS
+	// keptCleared is far longer than the intake needs to drop what a purge has covered.
+	keptCleared = 14 * 24 * 60 * codec.MinuteMS
+)
+
+// Each statement deletes up to $1 rows from before $2, beginning at the key in its other
+// parameters. If there were that many, it returns the key of the last.
+const (
+	oldMemosSQL = `with old as (select ctid, generation, epoch, key from memo where generation < $2 and (generation, epoch, key) >= ($3, $4, $5)
+			order by generation, epoch, key limit $1 for update skip locked),
+		gone as (delete from memo where ctid = any(array(select ctid from old)))
+		select generation, epoch, key from old offset $1 - 1`
+	oldGroupsSQL = `with old as (select ctid, emptied from grp where emptied < $2 and emptied >= $3 order by emptied limit $1 for update skip locked),
+		gone as (delete from grp where ctid = any(array(select ctid from old)))
+		select emptied from old offset $1 - 1`
+	oldMinutesSQL = `with old as (select ctid, minute, queue from minute where minute > 0 and minute < $2 and (minute, queue) >= ($3, $4)
+			order by minute, queue limit $1 for update skip locked),
+		gone as (delete from minute where ctid = any(array(select ctid from old)))
+		select minute, queue from old offset $1 - 1`
+	oldClearedSQL = `with old as (select ctid, at from cleared where at > 0 and at < $2 and at >= $3 order by at limit $1 for update skip locked),
+		gone as (delete from cleared where ctid = any(array(select ctid from old)))
+		select at from old offset $1 - 1`
+)
+
+// litterKind is a kind of row that expires by age alone.
+type litterKind struct {
+	sql string
+	// kept is the lowest key that must stay.
+	kept []any
+}
+
+const litterKinds = 4
+
+func litterAt(now int64) [litterKinds]litterKind {
+	now -= lateCommit // a running exchange uses an earlier time
+	return [...]litterKind{
+		{oldMemosSQL, []any{now/rules.MemoSpan - 1, 0, uuid.Nil}},
+		{oldGroupsSQL, []any{now - keptGroups}},
+		{oldMinutesSQL, []any{now/codec.MinuteMS - engine.KeptMinutes - 1, 0}},
+		{oldClearedSQL, []any{now - keptCleared}},
+	}
+}
+
+// litter deletes old rows, in at most one round per minute.
+type litter struct {
+	// busy is true during a step, which owns from and started.
+	busy atomic.Bool
+	// from holds the key at which each kind resumes. It was last reset at
+	// started.
+	from    [litterKinds][]any
+	started int64
+	// ended is when the last round ended.
+	ended atomic.Int64
+}
+
+// collect does one step, and reports whether the round goes on.
+func (l *litter) collect(ctx context.Context, c *conn, now int64) (more bool, err error) {
+	if !elapsed(l.ended.Load(), now, litterPause) || l.busy.Swap(true) {
+		return false, nil
+	}
+	defer l.busy.Store(false)
+	// Start over now and then to find rows that were skipped while locked.
+	if l.started == 0 || elapsed(l.started, now, litterFullLook) {
+		l.started = now
+		for i, kind := range litterAt(0) {
+			l.from[i] = kind.kept
+		}
+	}
+	for i, kind := range litterAt(now) {
+		rows, err := c.Query(ctx, kind.sql, append([]any{garbageRows, kind.kept[0]}, l.from[i]...)...)
+		if err != nil {
+			return false, err
+		}
+		switch last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values); {
+		case err == nil:
+			l.from[i], more = last, true
+		case errors.Is(err, pgx.ErrNoRows):
+			l.from[i] = kind.kept
+		default:
+			return false, err
+		}
+	}
+	if !more {
+		l.ended.Store(now)
+	}
+	return more, nil
+}

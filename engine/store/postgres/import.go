@@ -1,0 +1,162 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store/postgres/internal/audit"
+	"queues/engine/store/postgres/internal/schema"
+	"queues/engine/store/transfer"
+)
+
+const (
+	// The keys of receipt handles are no data: a node with access keys makes them as it starts.
+	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
+		exists (select from queue) or exists (select from record where kind > '\x00' and kind <> 'handle-keys') or exists (select from arrival), nextval('number')`
+	// Rows left by deleted queues may collide with the imported numbers.
+	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
+		delete from minute; delete from dropped; delete from cleared; delete from upload; delete from piece;
+		delete from record where kind = 'handle-keys'`
+	importSecretSQL = `update meta set secret = $1 where one`
+	importNumberSQL = `select setval('number', $1)`
+)
+
+// Imported counts what an import has copied.
+type Imported struct{ Queues, Messages, Bytes int64 }
+
+// Import copies another store into a schema, which it creates if needed. That
+// store's receipt handles stay valid. It writes and checks everything in one
+// transaction. After any error but OutcomeUnknown the schema has none of it.
+//
+// It returns DataInUse if the schema has queues, records or living nodes. It calls progress
+// now and then.
+func Import(ctx context.Context, o Options, from transfer.Source, progress func(Imported)) (Imported, error) {
+	s, err := newStore(o)
+	if err != nil {
+		return Imported{}, err
+	}
+	c, err := s.dialer.dial(ctx)
+	if err != nil {
+		return Imported{}, openingError(err)
+	}
+	defer c.close()
+	if err := schema.Migrate(ctx, c.Conn, s.o.Schema, Roles{}); err != nil {
+		return Imported{}, openingError(err)
+	}
+	im := &importer{ctx: ctx, conn: c, from: from, store: from.Store(), progress: progress, rows: map[table][][]any{}}
+	for _, step := range []func() error{
+		im.refuseUsed, // the lock would stop nodes that serve
+		func() error { return im.exec("begin" + patient + "; lock table meta, node, queue") },
+		im.refuseUsed,
+		im.refuseOlder,
+		func() error { return im.exec(importClearSQL) },
+		func() error { return from.Queues(im.queue) },
+		func() error { return from.Sends(im.send) },
+		func() error { return from.Attempts(im.attempt) },
+		func() error { return from.Records(im.record) },
+		func() error { return from.DeletedNames(im.deletedName) },
+		im.commit,
+	} {
+		if err := step(); err != nil {
+			return Imported{}, err
+		}
+	}
+	return im.done, nil
+}
+
+// importer is one import. It holds a few megabytes of rows at a time.
+type importer struct {
+	ctx      context.Context
+	conn     *conn
+	from     transfer.Source
+	store    transfer.Store
+	progress func(Imported)
+	done     Imported
+	// number is the last one that either store has used.
+	number int64
+
+	// The buffered rows and their approximate size in bytes.
+	rows    map[table][][]any
+	batch   pgx.Batch
+	waiting int
+}
+
+func (im *importer) exec(sql string) error {
+	_, err := im.conn.Exec(im.ctx, sql)
+	return err
+}
+
+func (im *importer) refuseUsed() error {
+	var served, filled bool
+	switch err := im.conn.QueryRow(im.ctx, importTargetSQL).Scan(&served, &filled, &im.number); {
+	case err != nil:
+		return err
+	case filled:
+		return &engine.Error{Code: engine.DataInUse, Text: "the schema already has queues or other data; name a new schema, or drop this one"}
+	case served:
+		return &engine.Error{Code: engine.DataInUse, Text: "nodes are running on the schema; stop them first. One that was killed counts for some seconds more"}
+	}
+	im.number = max(im.number, im.store.LastNumber)
+	return nil
+}
+
+func (im *importer) refuseOlder() error {
+	var oldest int
+	if err := im.conn.QueryRow(im.ctx, oldestVersionSQL).Scan(&oldest); err != nil || oldest >= piecesSince {
+		return err
+	}
+	return unusable("the schema's upgrade is not finished; run `queues migrate` first", nil)
+}
+
+// table names a table and, with spaces between them, the columns that an import fills.
+type table struct{ name, columns string }
+
+// add buffers a row. bytes is the size of its long columns.
+func (im *importer) add(to table, bytes int, row ...any) error {
+	im.rows[to] = append(im.rows[to], row)
+	return im.grow(bytes)
+}
+
+func (im *importer) grow(bytes int) error {
+	const rowBytes, flushBytes = 400, 4 << 20
+	if im.waiting += rowBytes + bytes; im.waiting < flushBytes {
+		return nil
+	}
+	return im.flush()
+}
+
+func (im *importer) flush() error {
+	for to, rows := range im.rows {
+		if _, err := im.conn.CopyFrom(im.ctx, pgx.Identifier{to.name}, strings.Fields(to.columns), pgx.CopyFromRows(rows)); err != nil {
+			return err
+		}
+	}
+	if err := im.conn.SendBatch(im.ctx, &im.batch).Close(); err != nil {
+		return err
+	}
+	clear(im.rows)
+	im.batch, im.waiting = pgx.Batch{}, 0
+	im.progress(im.done)
+	return nil
+}
+
+func (im *importer) commit() error {
+	im.batch.Queue(importSecretSQL, im.store.Secret[:])
+	im.batch.Queue(importNumberSQL, im.number)
+	if err := im.flush(); err != nil {
+		return err
+	}
+	findings, err := audit.Run(im.ctx, im.conn.Conn)
+	if err != nil {
+		return err
+	}
+	if len(findings) > 0 {
+		return &engine.Error{Code: engine.Internal, Text: "the copy did not pass its check", Err: errors.Join(findings...)}
+	}
+	im.batch.Queue("commit")
+	return im.conn.commit(im.ctx, &im.batch)
+}

@@ -1,0 +1,276 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/storetest"
+	"queues/engine/store/transfer"
+)
+
+var importAtEnd = flag.String("import.end", "/Walk/|/Bodies/(Cycle|Moves)", "the cases of TestImportSuite whose data is imported at their end, if no restart has done it")
+
+// folder is a data folder with the schema that it will move to.
+type folder struct {
+	t   testing.TB
+	dir string
+	o   Options
+	// opens counts down to the move.
+	opens int
+}
+
+func newFolder(t testing.TB) *folder {
+	return &folder{t: t, dir: t.TempDir(), o: Options{Clock: storetest.NewManualClock(time.Time{})}}
+}
+
+func (f *folder) ok(err error) {
+	f.t.Helper()
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func (f *folder) embedded() engine.Store {
+	s, err := sqlite.Open(context.Background(), sqlite.Options{Dir: f.dir, Clock: f.o.Clock, Report: f.o.Report, Sync: sqlite.Off})
+	f.ok(err)
+	return s
+}
+
+func (f *folder) options() Options {
+	if f.o.Schema == "" {
+		f.o.URL, f.o.Schema = pgtest.URL(f.t), pgtest.Schema(f.t)
+	}
+	return f.o
+}
+
+func (f *folder) node() engine.Store {
+	s, err := Open(context.Background(), f.options())
+	f.ok(err)
+	return s
+}
+
+func (f *folder) try(wrap func(transfer.Source) transfer.Source, progress func(Imported)) error {
+	return sqlite.Export(context.Background(), f.dir, func(from transfer.Source) error {
+		_, err := Import(context.Background(), f.options(), wrap(from), progress)
+		return err
+	})
+}
+
+func (f *folder) tryPlainly() error {
+	return f.try(func(from transfer.Source) transfer.Source { return from }, func(Imported) {})
+}
+
+// move imports the folder, and compares what both stores then show.
+func (f *folder) move() {
+	f.t.Helper()
+	f.ok(f.tryPlainly())
+	if d := cmp.Diff(f.contents(f.embedded()), f.contents(f.node())); d != "" {
+		f.t.Fatalf("(-folder +database):\n%s", d)
+	}
+}
+
+// contents closes the store.
+func (f *folder) contents(s engine.Store) map[engine.QueueID][]any {
+	defer s.Close()
+	ctx, all := context.Background(), map[engine.QueueID][]any{{}: {s.Secret()}}
+	stats, err := s.Stats(ctx, engine.StatsParams{})
+	f.ok(err)
+	for _, q := range stats.Queues {
+		id := q.Queue.ID
+		tasks, err := s.ListMoves(ctx, engine.ListMovesParams{Source: id, Limit: 10})
+		f.ok(err)
+		// The import may have counted some as expired.
+		q.Totals.Expired += q.Counts.Visible + q.Counts.InFlight + q.Counts.Delayed
+		all[id] = []any{q.Queue, q.Totals, q.LastSend, q.LastReceive, append([]engine.MoveTask{}, tasks...)}
+		for p := (engine.PeekParams{Queue: id, Limit: engine.MaxPeek, BodyBytes: engine.WholeBody}); ; {
+			page, err := s.Peek(ctx, p)
+			f.ok(err)
+			for _, m := range page.Messages {
+				large := m.Large
+				m.Large = nil // it would print as an address
+				all[id] = append(all[id], fmt.Sprintf("%+v", m), large)
+				for i := 0; large != nil && i < large.Pieces(); i++ {
+					data, err := s.Piece(ctx, large.ID, i)
+					f.ok(err)
+					all[id] = append(all[id], crc32.ChecksumIEEE(data))
+				}
+			}
+			if p.After = page.Next; p.After == 0 {
+				break
+			}
+		}
+	}
+	return all
+}
+
+// Each case begins over SQLite and is in PostgreSQL after its first restart. A walk may take
+// a few restarts more.
+func TestImportSuite(t *testing.T) {
+	var folders sync.Map
+	atEnd := regexp.MustCompile(*importAtEnd)
+	storetest.Run(t, storetest.Harness{
+		Open: func(t testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
+			found, known := folders.LoadOrStore(data, &folder{t: t, dir: data, opens: 2})
+			f := found.(*folder)
+			f.o.Clock, f.o.Report = clock, report
+			if !known && strings.Contains(t.Name(), "/Walk/") {
+				f.opens += int(crc32.ChecksumIEEE([]byte(t.Name())) % 6)
+			}
+			if !known && atEnd.MatchString(t.Name()) {
+				t.Cleanup(func() {
+					if f.opens > 0 {
+						f.move()
+					}
+				})
+			}
+			switch f.opens--; {
+			case f.opens > 0:
+				return f.embedded()
+			case f.opens == 0:
+				f.move()
+			}
+			return f.node()
+		},
+		Check: func(t testing.TB, data string) {
+			found, _ := folders.Load(data)
+			if f := found.(*folder); f.opens <= 0 {
+				f.ok(Check(t.Context(), f.o))
+			}
+		},
+		Features: storetest.Features{Persistent: true},
+	})
+}
+
+// fill makes a queue if need be, and sends it n messages in seven groups.
+func (f *folder) fill(s engine.Store, kind engine.Kind, n int, body string) engine.QueueID {
+	r, err := s.CreateQueue(f.t.Context(), engine.CreateQueueParams{
+		Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "r"}, Name: fmt.Sprint("q", kind)},
+		Kind: kind, Settings: engine.Settings{Retention: time.Hour, VisibilityTimeout: 2 * time.Hour},
+	})
+	f.ok(err)
+	p := engine.SendParams{Queue: r.Queue.ID, Messages: make([]engine.NewMessage, n)}
+	for i := range n {
+		p.Messages[i].Message = engine.Message{Body: body, Group: fmt.Sprint(i % 7), Dedup: fmt.Sprint(i)}
+	}
+	_, err = s.Send(f.t.Context(), p)
+	f.ok(err)
+	return p.Queue
+}
+
+// The folder has rows that have expired, and a delay that has not reached all its messages.
+func TestImportUnfinishedWork(t *testing.T) {
+	t.Parallel()
+	for name, delay := range map[string]time.Duration{"Expiry": 0, "Delay": time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			f := newFolder(t)
+			s, clock := f.embedded(), f.o.Clock.(*storetest.ManualClock)
+			for _, kind := range []engine.Kind{engine.Standard, engine.FIFO} {
+				q := f.fill(s, kind, 5000, "old")
+				_, err := s.Receive(t.Context(), engine.ReceiveParams{Queue: q, Max: 2000})
+				f.ok(err)
+				clock.Advance(59 * time.Minute)
+				f.fill(s, kind, 3000, "")
+				clock.Advance(time.Minute)
+				_, err = s.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q, Change: func(q *engine.Queue) error {
+					q.Retention, q.Delay = 100*time.Hour, delay
+					return nil
+				}})
+				f.ok(err)
+			}
+			f.ok(s.Close())
+			f.ok(sqlite.Export(t.Context(), f.dir, func(from transfer.Source) error {
+				return from.Queues(func(q transfer.Queue) error {
+					if q.Expired == 0 || q.Messages != 3000 {
+						t.Errorf("%d messages and %d expired ones, want 3000 and some", q.Messages, q.Expired)
+					}
+					return nil
+				})
+			}))
+			f.move()
+		})
+	}
+}
+
+func TestImportRefusesASchemaInUse(t *testing.T) {
+	t.Parallel()
+	f := newFolder(t)
+	refused := func(want string) {
+		t.Helper()
+		if err := f.tryPlainly(); err == nil || engine.ErrorCode(err) != engine.DataInUse || !strings.Contains(err.Error(), want) {
+			t.Fatalf("got %v, want %q", err, want)
+		}
+	}
+	s := f.embedded()
+	f.fill(s, engine.FIFO, 3, "moves")
+	f.ok(s.Close())
+
+	s = f.node()
+	q := f.fill(s, engine.FIFO, 9, "tried")
+	refused("already has queues")
+	f.ok(s.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q}))
+	_, err := s.PutRecord(t.Context(), engine.Record{Kind: "handle-keys", Key: "all", Value: []byte("[]")}) // no data
+	f.ok(err)
+	refused("nodes are running")
+	f.ok(s.Close())
+	f.move() // the deleted queue's rows have the same epoch
+	refused("already has queues")
+}
+
+// faultySource gets one part wrong.
+type faultySource struct {
+	transfer.Source
+	part string
+}
+
+func (s faultySource) Messages(q transfer.Queue, yield func(transfer.Message) error) error {
+	if s.part == "messages" {
+		return nil
+	}
+	return s.Source.Messages(q, yield)
+}
+
+func (s faultySource) Groups(q transfer.Queue, yield func(transfer.Group) error) error {
+	switch s.part {
+	case "groups":
+		return nil
+	case "disk":
+		return errors.New("the disk has failed")
+	}
+	return s.Source.Groups(q, yield)
+}
+
+func TestImportIsAllOrNothing(t *testing.T) {
+	t.Parallel()
+	f := newFolder(t)
+	s := f.embedded()
+	f.fill(s, engine.FIFO, 9, strings.Repeat("x", 1<<20))
+	f.ok(s.Close())
+	empty := f.contents(f.node())
+	for part, want := range map[string]string{"messages": "0 were read", "groups": "did not pass its check", "disk": "the disk has failed"} {
+		flushes := 0
+		err := f.try(func(from transfer.Source) transfer.Source { return faultySource{from, part} }, func(Imported) { flushes++ })
+		if err == nil || !strings.Contains(err.Error(), want) || part == "disk" && flushes != 2 {
+			t.Errorf("got %v after %d flushes, want %q", err, flushes, want)
+		}
+		f.ok(Check(t.Context(), f.o))
+		if d := cmp.Diff(empty, f.contents(f.node())); d != "" {
+			t.Fatalf("a failed import has left something:\n%s", d)
+		}
+	}
+	f.move()
+}

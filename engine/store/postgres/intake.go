@@ -1,0 +1,211 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/internal/rules"
+)
+
+// arrivalNews is the NOTIFY payload of the SQL function send.
+const arrivalNews = "arrival"
+
+// Commits that closely follow a notification send none of their own. So the
+// intake scans again after firstEcho, doubling the delay up to lastEcho.
+const (
+	firstEcho = 10 * time.Millisecond
+	lastEcho  = 320 * time.Millisecond
+)
+
+// The bounds of one step.
+const (
+	intakeRows  = 500
+	intakeBytes = 4 << 20
+	// cautiousSpan is how many numbers a scan covers after a failed one, which
+	// may have met too many deleted rows.
+	cautiousSpan = 200_000
+)
+
+// findArrivalsSQL returns the first arrivals that a [bookmark] does not rule out: those
+// with a higher number, and those of transactions that have ended since.
+const findArrivalsSQL = `with found as (
+		(select number, queue, size from arrival where number > $1 and number <= $5 and queue <> all($4) order by number limit $3)
+		union all
+		select a.* from pg_snapshot_xip($2::text::pg_snapshot) x cross join lateral (
+			select number, queue, size from arrival where xid >= x and xid <= x and (xid, number) <= (x, $1) and queue <> all($4)
+			order by xid, number limit $3) a
+		where pg_visible_in_snapshot(x, pg_current_snapshot())
+		union all
+		select number, queue, size from arrival where $1 > 0 and number + 0 <= $1 and queue <> all($4)
+			and xid >= pg_snapshot_xmax($2::text::pg_snapshot) and xid < pg_snapshot_xmax(pg_current_snapshot())
+		order by number limit $3)
+	select coalesce(pg_sequence_last_value('arrival_number'), 0), pg_current_snapshot()::text,
+		concat('arrival'::regclass::oid, pg_postmaster_start_time(), pg_stat_get_bgwriter_stat_reset_time()),
+		array_agg(number), array_agg(queue), array_agg(size), pg_try_advisory_xact_lock_shared('arrival'::regclass::int, 0)
+	from found`
+
+// bookmark says which arrivals are gone: all up to a number that a snapshot
+// saw. So no scan walks deleted rows again, however long any transaction stays
+// open.
+type bookmark struct {
+	number   int64
+	snapshot string
+	// life changes with a restart, a crash (which resets the statistics), a failover and a
+	// restore. Numbers and transaction ids may then be used again.
+	life string
+}
+
+// arrivals is the result of one scan, ordered by number.
+type arrivals struct {
+	// next is the bookmark to use once they are moved.
+	next                   bookmark
+	numbers, queues, sizes []int64
+	// free is false while another node takes arrivals: see [busyPause].
+	free, more bool
+}
+
+// intake moves what applications have sent in SQL into the queues. Every node has one.
+type intake struct {
+	s *Store
+	// bell signals that an application has committed a message.
+	bell bell
+	// glance requests a single scan, without follow-up scans.
+	glance bell
+	stop   func()
+
+	// The rest belongs to the goroutine.
+	at bookmark
+	// started is when a scan last began at the first number.
+	started int64
+	// damaged lists the queues to skip until the next full scan.
+	damaged  []int64
+	cautious bool
+}
+
+func newIntake(s *Store) *intake {
+	in := &intake{s: s, bell: make(bell, 1), glance: make(bell, 1), stop: func() {}}
+	in.rewind("")
+	return in
+}
+
+func (in *intake) start() {
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	in.stop = func() { cancel(); <-done }
+	go func() { defer close(done); in.run(ctx) }()
+}
+
+func (in *intake) run(ctx context.Context) {
+	var echo <-chan time.Time
+	pause, failing := 2*lastEcho, false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-in.bell:
+			pause = firstEcho
+		case <-in.glance:
+		case <-echo:
+			pause *= 2
+		}
+		found, err := in.drain(ctx)
+		if err != nil && !failing && ctx.Err() == nil && engine.ErrorCode(err) != engine.Closed {
+			in.s.log.Warn("messages sent in SQL cannot be moved into their queues now; they are kept", slog.Any("error", err))
+		}
+		if failing, echo = err != nil, nil; found {
+			pause = firstEcho
+		}
+		if !failing && pause <= lastEcho {
+			echo = after(pause)
+		}
+	}
+}
+
+// drain takes all that is committed, and reports whether there was anything.
+func (in *intake) drain(ctx context.Context) (found bool, err error) {
+	for more := true; more && err == nil; {
+		var a arrivals
+		a, err = in.step(ctx)
+		found, more = found || a.free && len(a.numbers) > 0, a.more && a.free
+	}
+	return found, err
+}
+
+func (in *intake) rewind(life string) {
+	in.at, in.started, in.damaged = bookmark{snapshot: "1:1:", life: life}, 0, []int64{}
+}
+
+// step moves the oldest arrivals. Concurrent nodes preserve the order: each
+// finds all earlier arrivals and, under the queues' locks, moves those that
+// remain.
+func (in *intake) step(ctx context.Context) (arrivals, error) {
+	if err := in.s.enter(ctx); err != nil {
+		return arrivals{}, err
+	}
+	defer in.s.calls.Done()
+	// An occasional full scan finds rows that a tool has copied in.
+	if now := in.s.now(); elapsed(in.started, now, litterFullLook) || len(in.damaged) > 0 && elapsed(in.started, now, codec.MinuteMS) {
+		in.rewind(in.at.life)
+		in.started = now
+	}
+	a, err := in.look(ctx)
+	switch {
+	case err != nil:
+	case a.next.life != in.at.life && in.at.number > 0:
+		in.rewind(a.next.life)
+		return arrivals{free: true, more: true}, nil
+	case len(a.numbers) == 0:
+		in.at = a.next
+	case a.free:
+		if err = in.take(ctx, a); err == nil {
+			in.at = a.next
+		}
+	}
+	return a, err
+}
+
+func (in *intake) look(ctx context.Context) (a arrivals, err error) {
+	last := int64(rules.Never)
+	if in.cautious {
+		last = in.at.number + cautiousSpan
+	}
+	err = in.s.with(ctx, func(ctx context.Context, c *conn) error {
+		return c.QueryRow(ctx, findArrivalsSQL, in.at.number, in.at.snapshot, intakeRows, in.damaged, last).
+			Scan(&a.next.number, &a.next.snapshot, &a.next.life, &a.numbers, &a.queues, &a.sizes, &a.free)
+	})
+	a.next.number, a.more = min(a.next.number, last), a.next.number > last
+	if in.cautious = err != nil || a.more; err != nil {
+		return arrivals{}, err
+	}
+	queues, bytes := map[int64]bool{}, int64(0)
+	for i, number := range a.numbers {
+		queues[a.queues[i]] = true
+		if bytes += a.sizes[i]; i+1 == intakeRows || bytes >= intakeBytes || len(queues) == stepQueues {
+			a.numbers, a.queues, a.next.number, a.more = a.numbers[:i+1], a.queues[:i+1], number, true
+			break
+		}
+	}
+	return a, nil
+}
+
+// take moves arrivals into their queues. One damaged queue does not stop the others.
+func (in *intake) take(ctx context.Context, a arrivals) error {
+	queues := slices.Compact(slices.Sorted(slices.Values(a.queues)))
+	err := in.s.takeArrivals(ctx, queues, a.numbers)
+	if !isDamage(ctx, err) {
+		return err
+	}
+	for _, queue := range queues {
+		if err := in.s.takeArrivals(ctx, []int64{queue}, a.numbers); isDamage(ctx, err) {
+			in.damaged = append(in.damaged, queue)
+			in.s.log.Error("a queue rejects its messages sent in SQL; they are kept", slog.Int64("queue_number", queue), slog.Any("error", err))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+//go:build postgres
+
+package schema
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store/postgres/pgtest"
+)
+
+const addition = "alter table queue add column extra int;"
+
+var removal = fmt.Sprintf("-- oldest: %d\nalter table queue drop column slug;", Version+1)
+
+// site is a schema at the version of this program.
+type site struct {
+	*testing.T
+	name string
+	conn *pgx.Conn
+}
+
+func newSite(t *testing.T) site {
+	t.Parallel()
+	s := site{T: t, name: pgtest.Schema(t)}.another()
+	s.upgrade(Version, "")
+	return s
+}
+
+// another returns the site with a connection of its own.
+func (s site) another() site {
+	var err error
+	if s.conn, err = pgx.Connect(s.Context(), pgtest.URL(s)); err != nil {
+		s.Fatal(err)
+	}
+	s.Cleanup(func() { s.conn.Close(context.Background()) })
+	s.exec("set search_path = " + s.name)
+	return s
+}
+
+func (s site) exec(sql string, args ...any) {
+	s.Helper()
+	if _, err := s.conn.Exec(s.Context(), sql, args...); err != nil {
+		s.Fatal(err)
+	}
+}
+
+// upgrade migrates as a program with further migrations would, and wants that version and error.
+func (s site) upgrade(version int, refusal string, further ...string) {
+	s.Helper()
+	from := fstest.MapFS{}
+	names, _ := fs.Glob(files, "migrations/*")
+	for _, name := range names {
+		data, _ := files.ReadFile(name)
+		from[name] = &fstest.MapFile{Data: data}
+	}
+	for i, sql := range further {
+		from[fmt.Sprintf("migrations/%04d_test.sql", Version+1+i)] = &fstest.MapFile{Data: []byte(sql)}
+	}
+	var got int
+	err := errors.Join(migrate(s.Context(), s.conn, from, s.name, Roles{}), s.conn.QueryRow(s.Context(), "select max(number) from migration").Scan(&got))
+	if got != version || (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+		s.Fatalf("got version %d and the error %v, want %d and %q", got, err, version, refusal)
+	}
+}
+
+func TestRemovalWaitsForOlderNodes(t *testing.T) {
+	s := newSite(t)
+	s.exec("insert into node (id, name, version, schema, listens, expires) values (1, '', '', $1, false, 'infinity')", Version)
+	s.upgrade(Version+1, "", addition, removal)
+	s.upgrade(Version+1, "") // an older node may still start
+	s.upgrade(Version+1, "upgrade or stop them", addition, removal, "create table later ();")
+	s.exec("update node set expires = now()")
+	s.upgrade(Version+2, "", addition, removal)
+	s.upgrade(Version+2, "", addition)
+	s.upgrade(Version+2, "newer version")
+}
+
+func TestFailedMigrationLeavesNothing(t *testing.T) {
+	s := newSite(t)
+	s.upgrade(Version, "division by zero", addition, "select 1/0;")
+	reader := s.another()
+	reader.exec("begin; table queue")
+	s.upgrade(Version, "lock timeout", addition)
+	reader.exec("commit")
+	s.upgrade(Version+1, "", addition)
+}
+
+func TestServerGetsLaterTables(t *testing.T) {
+	s := newSite(t)
+	const role = "pg_signal_backend" // any that exists
+	if err := Migrate(t.Context(), s.conn, s.name, Roles{Serve: role}); err != nil {
+		t.Fatal(err)
+	}
+	const later = "create table later (id serial);"
+	server := s.another()
+	server.exec("set role " + role)
+	server.upgrade(Version, "needs a migration", later)
+	s.upgrade(Version+1, "", later)
+	server.upgrade(Version+1, "", later, removal)
+	server.exec("insert into later default values")
+}

@@ -1,0 +1,164 @@
+package postgres
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store/postgres/internal/schema"
+)
+
+const (
+	readMetaSQL = `select secret, renewed, ahead, doubted, (select oid::bigint from pg_namespace where nspname = $1),
+		exists (select from witness where one and xmin = writer), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
+		(select max(oldest) from migration where number > 0), ` + databaseNow + ` from meta where one`
+	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, doubted = greatest(doubted, $3) where one`
+
+	// Queue numbers, revisions and versions of records skip all values that the
+	// lost history may have used: 16,000 for each second since 1970.
+	renewSQL = `with marked as (
+			update meta set renewed = greatest(renewed + 1, $2), horizon = setval('number', greatest(nextval('number') + 1000, $2 * 16))
+			where one and renewed = $1 returning one)
+		insert into witness (one) select one from marked on conflict (one) do update set writer = default`
+)
+
+// meta is what the database says about the store as a whole.
+type meta struct {
+	secret                  []byte
+	renewed, ahead, doubted int64
+	schemaOID               int64
+	witnessed               bool
+	transactions            int64
+	oldestVersion           int
+	now                     int64
+}
+
+func (s *Store) readMeta(ctx context.Context, c *conn) (m meta, err error) {
+	err = c.QueryRow(ctx, readMetaSQL, s.o.Schema).
+		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.now)
+	return m, err
+}
+
+// history is the furthest database state that a node has seen.
+//
+// A database that was set back in time would reuse ids, and an old receipt
+// handle would name another message. So it is marked as renewed, and each queue
+// renews itself when it is next used. Nobody can tell a failover that lost
+// commits from one that did not, so every recovery counts. That does no harm:
+// the handle of a message's last receive stays valid.
+type history struct {
+	renewed, transactions atomic.Int64
+}
+
+// attach reads what a node keeps in memory. It writes nothing.
+func (s *Store) attach(ctx context.Context, c *conn) error {
+	m, err := s.readMeta(ctx, c)
+	if err != nil {
+		return err
+	}
+	if m.oldestVersion > schema.Version {
+		return schema.ErrNewer
+	}
+	copy(s.secret[:], m.secret)
+	s.lockBase.Store(m.schemaOID << 32)
+	s.history.renewed.Store(m.renewed)
+	s.clock.learn(m, 0)
+	return s.registry.refresh(ctx, c)
+}
+
+// join returns a new connection for the pool. It may lead to another server than the last.
+func (s *Store) join(ctx context.Context) (*conn, error) {
+	c, err := s.dialer.dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.follow(ctx, c); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// follow makes sure that the database is still this node's, notices when it was set back, and
+// agrees with the other nodes on the time.
+func (s *Store) follow(ctx context.Context, c *conn) error {
+	asked, renewed, transactions := s.now(), s.history.renewed.Load(), s.history.transactions.Load()
+	m, err := s.readMeta(ctx, c)
+	switch {
+	case err != nil:
+		return err
+	case string(m.secret) != string(s.secret[:]):
+		return s.fail(unusable("the schema now holds another store than this node has opened; start the node again", nil))
+	case m.oldestVersion > schema.Version:
+		return s.fail(schema.ErrNewer)
+	}
+	s.lockBase.Store(m.schemaOID << 32) // a restored schema has a new one
+	if err := s.shareClock(ctx, c, m, asked); err != nil {
+		return err
+	}
+	if !m.witnessed || m.renewed < renewed || m.renewed == renewed && m.transactions < transactions {
+		if err := s.renew(ctx, c, m.renewed); err != nil {
+			return err
+		}
+		if m, err = s.readMeta(ctx, c); err != nil {
+			return err
+		}
+	}
+	s.history.transactions.Store(m.transactions)
+	if m.renewed == renewed {
+		return nil
+	}
+	if err := s.registry.refresh(ctx, c); err != nil {
+		return err
+	}
+	if s.history.renewed.CompareAndSwap(renewed, m.renewed) {
+		s.pool.cut(c) // they may lead to the former primary
+		s.log.Warn("the database has recovered, failed over or been restored; new sequence numbers leap ahead, so that none is used twice")
+	}
+	return nil
+}
+
+// renew marks the database as set back, unless another node has changed the mark since.
+func (s *Store) renew(ctx context.Context, c *conn, mark int64) error {
+	var b pgx.Batch
+	b.Queue(lockCatalogSQL, s.lockKey(0))
+	b.Queue(renewSQL, mark, max(s.now(), s.history.renewed.Load()+1))
+	return c.commit(ctx, &b)
+}
+
+// shareClock publishes this node's clock corrections. asked is its time before
+// it read m.
+func (s *Store) shareClock(ctx context.Context, c *conn, m meta, asked int64) error {
+	if s.o.Clock != nil {
+		asked = 0
+	}
+	ahead, doubted := s.clock.learn(m, asked)
+	if s.o.Clock == nil && s.clock.newlyDoubtful() {
+		s.log.Warn("the clock may be wrong, so no message expires for now",
+			slog.Time("store", s.clock.Now()), slog.Time("database", time.UnixMilli(m.now)), slog.Time("node", time.Now()))
+	}
+	if ahead == m.ahead && doubted == m.doubted {
+		return nil
+	}
+	if ahead > m.ahead {
+		s.log.Warn("the database's clock was set back; the store's clock keeps running ahead of it", slog.Duration("ahead", time.Duration(ahead)*time.Millisecond))
+	}
+	var b pgx.Batch
+	b.Queue(shareClockSQL, m.ahead, ahead, doubted)
+	return c.commit(ctx, &b)
+}
+
+// Renew marks a database as set back in time. Nodes notice that by themselves,
+// except in one case: the files of a stopped server are restored while no node
+// runs.
+func Renew(ctx context.Context, o Options) error {
+	return alone(ctx, o, (*dialer).dial, func(s *Store, c *conn) error {
+		if err := s.attach(ctx, c); err != nil {
+			return err
+		}
+		return s.renew(ctx, c, s.history.renewed.Load())
+	})
+}

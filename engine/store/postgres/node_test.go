@@ -1,0 +1,197 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/postgres/internal/schema"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// wakeTimes returns the sorted delays between the response to a send and that
+// of the waiting receive.
+func wakeTimes(from, to *peer, q *engine.Queue, n int) (times []time.Duration) {
+	for range n {
+		done := to.poll(q)
+		from.put(q, 0)
+		sent := time.Now()
+		to.check(<-done)
+		times = append(times, time.Since(sent))
+	}
+	slices.Sort(times)
+	return times
+}
+
+// Woken by the beat, all but the first would take a second. So a few quick ones are proof
+// enough, and a busy machine may delay the rest.
+func TestNodeWakesWithin50ms(t *testing.T) {
+	o := peerOptions(t)
+	a := startPeer(t, o)
+	q, b := a.create("q"), startPeer(t, o)
+	if times := wakeTimes(a, b, q, 30); times[5] > 50*time.Millisecond {
+		t.Errorf("woken after %v", times)
+	}
+	pgtest.Exec(t, o.URL, "select pg_terminate_backend(pid) from pg_stat_activity where query = 'listen "+a.node.channel()+"'")
+	if times := wakeTimes(a, b, q, 30); times[5] > 50*time.Millisecond {
+		t.Errorf("after the loss of the listening connections: woken after %v", times)
+	}
+}
+
+func TestNodeWakesWithoutNews(t *testing.T) {
+	t.Parallel()
+	for name, noListen := range map[string]bool{"NoListen": true, "SenderDies": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := peerOptions(t)
+			o.NoListen = noListen
+			a, b := startPeer(t, o), startPeer(t, o)
+			if !noListen {
+				a.silence()
+			}
+			now, later, gone := a.create("now"), a.create("later"), a.create("gone")
+			sent, due, deleted := b.poll(now), b.poll(later), b.poll(gone)
+			a.put(now, 0)
+			a.put(later, 2*time.Second)
+			a.check(a.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: gone.ID}))
+			b.check(errors.Join(<-sent, <-due))
+			if err := <-deleted; engine.ErrorCode(err) != engine.QueueNotFound {
+				t.Errorf("a receive on a deleted queue got %v", err)
+			}
+		})
+	}
+}
+
+func TestNodeSeesChangesWithoutListening(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	o.NoListen = true
+	a := startPeer(t, o)
+	q, b := a.create("q"), startPeer(t, o)
+	res, err := b.Stats(t.Context(), engine.StatsParams{})
+	b.check(err)
+	changed := b.Changed(res.Revision)
+	_, err = a.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.OnHold = true; return nil }})
+	a.check(err)
+	b.until("the settings are known", func() bool { return b.registry.knownID(q.ID).OnHold })
+	select {
+	case <-changed:
+	case <-time.After(30 * time.Second):
+		t.Error("Changed did not tell")
+	}
+}
+
+func TestNodeNoticesThatNothingIsDelivered(t *testing.T) {
+	t.Parallel()
+	p := startPeer(t, peerOptions(t))
+	p.silence()
+	l := &listener{node: p.node}
+	l.open(t.Context())
+	defer l.close()
+	p.check(l.exec(t.Context(), "unlisten *"))
+	if err := l.listen(t.Context()); !errors.Is(err, errDeaf) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestNodeNotifiesSparingly(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	a := startPeer(t, o)
+	q, spy := a.create("q"), a.session(o.URL, "listen "+a.node.channel())
+	load := func() (bulletins, most int) {
+		began := time.Now()
+		for range 200 {
+			a.put(q, 0)
+		}
+		pgtest.Exec(t, o.URL, "notify "+a.node.channel()+", 'the end'")
+		for most = int(time.Since(began)/(10*time.Millisecond)) + 2; ; {
+			n, err := spy.WaitForNotification(t.Context())
+			a.check(err)
+			if b, ok := decodeBulletin(a.Secret(), n.Payload); !ok {
+				return bulletins, most
+			} else if b.from == a.node.id && len(b.reports) > 0 {
+				bulletins++
+			}
+		}
+	}
+	if n, _ := load(); n > 0 {
+		t.Errorf("a lone node sent %d bulletins", n)
+	}
+	startPeer(t, o)
+	a.until("the second node is known", func() bool { return a.Nodes() == 2 })
+	if n, most := load(); n == 0 || n > most {
+		t.Errorf("one of two sent %d bulletins, want 1 to %d", n, most)
+	}
+}
+
+func TestNodesComeAndGo(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	o.Version = "old"
+	a, leaves := startPeer(t, o), startPeer(t, o)
+	o.Version = "new"
+	dies := startPeer(t, o)
+	a.until("all are known", func() bool { return maps.Equal(a.Status().Nodes, map[string]int{"old": 2, "new": 1}) })
+	wantTakeOver := func(nodes int) {
+		a.until("one has gone", func() bool { return a.Nodes() == nodes && len(a.engine.Orphans()) > 0 })
+		<-a.engine.Orphans()
+	}
+	a.check(leaves.Close())
+	wantTakeOver(2)
+	dies.silence()
+	pgtest.Exec(t, o.URL, "update "+o.Schema+".node set expires = expires - interval '15s' where version = 'new'")
+	wantTakeOver(1)
+}
+
+func TestNodeKeepsItsReceivesWhileTheDatabaseIsAway(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	proxy, err := pgtest.NewProxy(server.Addr())
+	a := startPeer(t, Options{URL: server.URL()})
+	a.check(err)
+	t.Cleanup(func() { proxy.Close() })
+	b, q := startPeer(t, Options{URL: pgtest.URLOf(proxy.Addr())}), a.create("q")
+	done := b.poll(q)
+	proxy.Cut()
+	a.put(q, 0)
+	b.o.Report([]engine.Report{{Queue: q.ID, Ready: 1}}) // it looks in vain
+	for range 2 {
+		if _, err := b.Counts(t.Context(), q.ID); err == nil {
+			t.Fatal("the database is not away")
+		}
+	}
+	proxy.Heal()
+	b.check(<-done)
+}
+
+// The SQL plays a newer version: first its migration that adds, then the one that removes.
+func TestNodeBesideANewerVersion(t *testing.T) {
+	t.Parallel()
+	o, fatal := peerOptions(t), make(chan error, 2)
+	o.OnFatal = func(err error) { fatal <- err }
+	running := startPeer(t, o)
+	q := running.create("q")
+	wakeTimes(running, running, q, 1) // prepares its statements
+	newer := func(sql string) { pgtest.Exec(t, o.URL, "set search_path = "+o.Schema+"; "+sql) }
+	for _, table := range []string{"queue", "state", "message", "delivery", "alarm", "node", "meta"} {
+		newer("alter table " + table + " add column added int not null default 0")
+	}
+	newer(fmt.Sprintf("insert into migration values (%d, 0)", schema.Version+1))
+	restarted := startPeer(t, o)
+	wakeTimes(running, restarted, q, 1)
+	wakeTimes(restarted, running, running.create("r"), 1)
+	running.check(restarted.Close())
+
+	newer(fmt.Sprintf("insert into migration values (%d, %d)", schema.Version+2, schema.Version+1))
+	running.until("the node gives up", func() bool { return len(fatal) > 0 })
+	if err := <-fatal; engine.ErrorCode(err) != engine.DataNewer || running.Health(t.Context()) == nil {
+		t.Errorf("got %v, want DataNewer and no health", err)
+	}
+}

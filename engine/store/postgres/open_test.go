@@ -1,0 +1,211 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store/postgres/internal/schema"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+func TestOpenAllAtOnce(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	var nodes sync.WaitGroup
+	for range 4 {
+		nodes.Go(func() {
+			if err := openError(t, o); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	nodes.Wait()
+}
+
+func TestOpenRefusesSchemas(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	succeed(t, Probe(t.Context(), o))
+	failWith(t, Renew(t.Context(), o), engine.DataUnusable, "no store")
+	pgtest.Exec(t, o.URL, "create schema "+o.Schema+" create table migration ()") // Probe has made none
+	failWith(t, openError(t, o), engine.DataUnusable, "a schema of its own")
+	o.Schema = "a';b"
+	failWith(t, openError(t, o), engine.DataUnusable, "the name of a schema")
+}
+
+func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
+	t.Parallel()
+	for sql, code := range map[string]engine.Code{
+		"update %s.migration set oldest = number": engine.DataNewer,
+		"update %s.meta set secret = sha256('')":  engine.DataUnusable,
+	} {
+		o, fatal := peerOptions(t), make(chan error, 1)
+		o.OnFatal = func(err error) { fatal <- err }
+		succeed(t, Migrate(t.Context(), o, Roles{}))
+		pgtest.Exec(t, o.URL, fmt.Sprintf("insert into %s.migration values (%d, 0)", o.Schema, schema.Version+1))
+		p := startPeer(t, o)
+		q := p.create("q")
+		pgtest.Exec(t, o.URL, fmt.Sprintf(sql, o.Schema))
+		p.until("the node gives up", func() bool { return len(fatal) > 0 })
+		failWith(t, <-fatal, code, "")
+		failWith(t, p.trySend(q, "a"), engine.Unavailable, "node")
+	}
+}
+
+func TestOpenComparesTheClockWithTheLastCommit(t *testing.T) {
+	t.Parallel()
+	for _, off := range []time.Duration{-2 * time.Hour, -time.Minute, time.Minute} {
+		o, committed := peerOptions(t), time.Now().Add(off).Truncate(time.Second)
+		o.Clock = storetest.NewManualClock(committed)
+		startPeer(t, o).create("q")
+		o.Clock = nil
+		running := startPeer(t, o)
+		o.ExpiryGrace = time.Minute
+		for _, p := range []*peer{startPeer(t, o), running} {
+			if p.check(p.with(t.Context(), p.follow)); p.mayExpire() != (off > -time.Hour) || p.Clock().Now().Before(committed) {
+				t.Errorf("last commit %v: the time is %v, may expire %v", committed, p.Clock().Now(), p.mayExpire())
+			}
+		}
+	}
+}
+
+func TestOpenWithThreeRoles(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t, "synchronous_commit = off", "default_transaction_isolation = serializable")
+	succeed(t, server.Exec(t.Context(), "create user owner", "create user server", `create user "The App"`, "create user stranger", `create schema "order" authorization owner`))
+	as := func(role string) Options { return Options{URL: server.URL() + "&user=" + role, Schema: "order"} }
+	failWith(t, Probe(t.Context(), as("server")), engine.DataUnusable, "needs a migration")
+	failWith(t, openError(t, as("server")), engine.DataUnusable, "needs a migration")
+	failWith(t, Migrate(t.Context(), as("owner"), Roles{Serve: "nobody"}), engine.DataUnusable, "does not exist")
+	succeed(t, Migrate(t.Context(), as("owner"), Roles{Serve: "server", Send: "The App"}))
+	failWith(t, openError(t, as("stranger")), engine.DataUnusable, "lacks rights")
+	failWith(t, Migrate(t.Context(), as("server"), Roles{Serve: "stranger"}), engine.DataUnusable, "only the owner")
+	succeed(t, Renew(t.Context(), as("server")))
+
+	p := startPeer(t, as("server"))
+	q := p.create("q")
+	p.check(p.tryDelete(q, p.hold(q, "a")))
+	const send = `select "order".send('q', 'b')`
+	waiting := p.poll(q)
+	p.session(as("The%20App").URL, send)
+	p.check(errors.Join(<-waiting, p.Health(t.Context()), p.with(t.Context(), p.evict), p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID})))
+	for role, statements := range map[string][]string{
+		"server":    {`create table "order".t ()`, `drop table "order".message`, `truncate "order".message`},
+		"The%20App": {`table "order".message`, `table "order".meta`, `delete from "order".arrival`},
+		"stranger":  {send},
+	} {
+		for _, sql := range statements {
+			if _, err := p.session(as(role).URL, "select").Exec(t.Context(), sql); sqlState(err) != stateNoRight {
+				t.Errorf("%s: %s: %v", role, sql, err)
+			}
+		}
+	}
+	p.check(p.with(t.Context(), func(ctx context.Context, c *conn) error {
+		_, err := c.Exec(ctx, `do $$ begin
+			assert current_setting('synchronous_commit') = 'on' and current_setting('transaction_isolation') = 'read committed';
+			assert not exists (table pg_db_role_setting), 'a role was changed'; end $$`, pgx.QueryExecModeSimpleProtocol)
+		return err
+	}))
+	if size := p.Status().DataBytes; size <= 0 {
+		t.Errorf("the data has %d bytes", size)
+	}
+}
+
+func TestOpenAndHealthNoticeAMissingRight(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	owner, node := Options{URL: server.URL()}, Options{URL: server.URL() + "&user=server"}
+	succeed(t, server.Exec(t.Context(), "create user server", "create user colleague superuser"))
+	succeed(t, Migrate(t.Context(), owner, Roles{Serve: "server"}))
+	pgtest.Exec(t, server.URL()+"&user=colleague", "create table queues.spare ()")
+	p := startPeer(t, node)
+	q := p.create("q")
+
+	p.check(server.Exec(t.Context(), "revoke usage on queues.number from server"))
+	failWith(t, Probe(t.Context(), node), engine.DataUnusable, "usage on number")
+	p.check(server.Exec(t.Context(), "revoke insert on queues.message from server"))
+	failWith(t, openError(t, node), engine.DataUnusable, "--serve-role server")
+	failWith(t, p.trySend(q, "refused"), engine.Unavailable, "lacks a right")
+	failWith(t, p.Health(t.Context()), engine.Unavailable, "insert on message")
+
+	p.check(Migrate(t.Context(), owner, Roles{Serve: "server"}))
+	p.until("the node is ready without a call", func() bool { return p.Status().Trouble == nil })
+	p.hold(q, "a")
+}
+
+// secure makes a server admit the role app only by TLS and password. It returns the certificate's file.
+func secure(t *testing.T, server *pgtest.Server, password string) string {
+	t.Helper()
+	web := httptest.NewTLSServer(nil) // it has a certificate for 127.0.0.1
+	web.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(web.TLS.Certificates[0].PrivateKey)
+	var owner syscall.Stat_t
+	succeed(t, errors.Join(err, syscall.Stat(server.Dir(), &owner)))
+	for name, content := range map[string][]byte{
+		"server.crt":  pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}),
+		"server.key":  pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+		"pg_hba.conf": []byte("host all postgres all trust\nhostssl all app all scram-sha-256\n"),
+	} {
+		path := filepath.Join(server.Dir(), name)
+		succeed(t, errors.Join(os.WriteFile(path, content, 0o600), os.Chown(path, int(owner.Uid), -1)))
+	}
+	succeed(t, server.Exec(t.Context(), "create user app superuser password '"+password+"'"))
+	succeed(t, server.Set(t.Context(), "ssl", "on"))
+	succeed(t, server.Await(t.Context(), "select current_setting('ssl')::boolean"))
+	return filepath.Join(server.Dir(), "server.crt")
+}
+
+func TestOpenWithTLSAndPassword(t *testing.T) {
+	t.Parallel()
+	const password = "swordfish"
+	server := peerServer(t)
+	failWith(t, openError(t, Options{URL: "postgres://postgres@" + server.Addr() + "?sslmode=require"}), engine.Unavailable, "TLS")
+	at := "@" + server.Addr() + "/postgres?sslmode="
+	verified := at + "verify-full&sslrootcert=" + secure(t, server, password)
+	for rest, text := range map[string]string{
+		at + "disable":            "no encryption",
+		at + "verify-full":        "certificate",
+		at + "nonsense":           "not valid",
+		verified + ".missing":     "cannot be read",
+		"-wrong" + verified:       "password authentication failed",
+		"%zz" + verified:          "not valid",
+		"/x" + verified:           "not valid",
+		"@" + password + verified: "not valid",
+	} {
+		err := openError(t, Options{URL: "postgres://app:" + password + rest})
+		if failWith(t, err, engine.DataUnusable, text); strings.Contains(err.Error(), password) {
+			t.Errorf("the error tells the password: %v", err)
+		}
+	}
+	passwords := filepath.Join(t.TempDir(), "pgpass")
+	o := Options{URL: "postgres://app" + verified + "&passfile=" + passwords}
+	failWith(t, openError(t, o), engine.DataUnusable, "no password was found")
+	succeed(t, os.WriteFile(passwords, []byte(server.Addr()+":*:app:"+password), 0o600))
+	p := startPeer(t, o)
+	p.hold(p.create("q"), "a")
+
+	p.check(server.Exec(t.Context(), "alter user app password 'new'"))
+	p.until("the node says that its login is refused", func() bool {
+		p.pool.cut(nil)
+		return strings.Contains(fmt.Sprint(p.Health(t.Context())), "refuses this node's login")
+	})
+	p.check(os.WriteFile(passwords, []byte("*:*:*:app:new"), 0o600))
+	p.awaitReady()
+}

@@ -1,0 +1,73 @@
+package postgres
+
+import (
+	"cmp"
+	"log/slog"
+	"regexp"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/postgres/internal/schema"
+)
+
+// DefaultSchema is the schema of a store whose options name none.
+const DefaultSchema = "queues"
+
+// Options configure a [Store]. Only URL is required.
+type Options struct {
+	// URL names the database as libpq does, and the same PG… variables complete
+	// it. Of several hosts the store uses the writable one.
+	URL string
+	// Schema holds all of the store, and nothing else.
+	Schema string
+	// Clock replaces the database's clock in tests.
+	Clock engine.Clock
+	// Report is called for every commit. It may be nil.
+	Report engine.ReportFunc
+	// Wakeups knows which queues have waiting receives, and is signalled for work
+	// that other nodes leave. It is nil for a store without an engine.
+	Wakeups *engine.Wakeups
+	// Version is the program version shown to other nodes.
+	Version string
+	// OnCommit is called with the size and duration of every commit. It may be
+	// nil.
+	OnCommit engine.CommitFunc
+	// Log receives warnings. Nil discards them.
+	Log *slog.Logger
+	// ExpiryGrace is how long nothing expires if Open finds the last commit more
+	// than an hour old: either no node was running, or the clock is wrong.
+	ExpiryGrace time.Duration
+	// OnFatal is called in its own goroutine when the store has failed
+	// permanently. The process should then exit. It may be nil.
+	OnFatal func(error)
+	// NoListen makes the node poll for changes instead of using LISTEN.
+	NoListen bool
+	// Lanes is how many exchanges run at a time; zero for 2.
+	Lanes int
+	// CacheBytes bounds the rows kept between exchanges; zero for 16 MiB.
+	CacheBytes int64
+	// WindowRows is for tests: the most rows that one read takes from a list.
+	WindowRows int
+	// NoCache is for tests: no rows are kept between exchanges.
+	NoCache bool
+}
+
+// Roles name the roles to which [Migrate] grants their rights.
+type Roles = schema.Roles
+
+var schemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
+
+// complete fills in the defaults.
+func (o *Options) complete() error {
+	o.Schema = cmp.Or(o.Schema, DefaultSchema)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	o.Lanes = cmp.Or(max(o.Lanes, 0), 2)
+	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
+	if o.Report == nil {
+		o.Report = func([]engine.Report) {}
+	}
+	if !schemaName.MatchString(o.Schema) {
+		return unusable("the name of a schema has 1 to 63 of a-z, 0-9 and _, and begins with no digit", nil)
+	}
+	return nil
+}

@@ -1,0 +1,256 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+)
+
+var outage = flag.Duration("outage", time.Second, "how long calls go on failing in TestOutageLong")
+
+func TestOutageShortOnlyDelaysCalls(t *testing.T) {
+	t.Parallel()
+	network := networkTo(t, peerServer(t))
+	p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+	q := p.create("q")
+	network.Cut()
+	p.until("the node has noticed", func() bool { return !p.node.listens.Load() })
+	time.AfterFunc(time.Second, network.Heal)
+	p.hold(q, "a")
+}
+
+func TestOutageLong(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	q := p.create("q")
+	held, waiting := p.hold(q, "a"), p.poll(q)
+	p.check(server.Stop())
+	for end := time.Now().Add(*outage); time.Now().Before(end); {
+		start := time.Now()
+		failWith(t, p.trySend(q, "refused"), engine.Unavailable, "connection refused")
+		if took := time.Since(start); took < connectionWait || took > connectionWait+patience {
+			t.Errorf("the refusal took %v", took)
+		}
+	}
+	failWith(t, p.Health(t.Context()), engine.Unavailable, "no connection")
+	failWith(t, p.Status().Trouble, engine.Unavailable, "")
+	failWith(t, openError(t, p.o), engine.Unavailable, "connection refused")
+
+	p.check(server.Start(t.Context()))
+	p.until("the node is ready without a call", func() bool { return p.Status().Trouble == nil })
+	p.check(p.trySend(q, "b"))
+	p.check(<-waiting)
+	p.check(p.tryDelete(q, held))
+	if next := p.hold(q, "c"); next.Sequence != held.Sequence+2 {
+		t.Errorf("after a clean restart the sequence went from %d to %d", held.Sequence, next.Sequence)
+	}
+}
+
+func TestOutageBlackhole(t *testing.T) {
+	t.Parallel()
+	network := networkTo(t, peerServer(t))
+	p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+	q := p.create("q")
+	// The next call must get the connection of the last, which has its statements prepared.
+	p.silence()
+	p.intake.stop()
+	p.until("no connection is being made", func() (done bool) {
+		p.pool.change(func() { done = !p.pool.dialing })
+		return done
+	})
+	lease := func() error {
+		_, err := p.Lease(t.Context(), engine.LeaseParams{Name: "l", Holder: "h", For: time.Hour})
+		return err
+	}
+	p.check(lease())
+	network.Blackhole()
+	start := time.Now()
+	failWith(t, lease(), engine.OutcomeUnknown, "")
+	if took := time.Since(start); took > slowWork+silence+patience {
+		t.Errorf("the call hung for %v", took)
+	}
+	failWith(t, p.trySend(q, "refused"), engine.Unavailable, "no connection")
+	failWith(t, p.Status().Trouble, engine.Unavailable, "")
+	network.Heal()
+	p.awaitReady()
+	p.hold(q, "a")
+}
+
+func TestOutageOfTheStandbyIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	primary := peerServer(t, "synchronous_commit = local", "client_min_messages = error")
+	a, b := startPeer(t, Options{URL: primary.URL()}), startPeer(t, Options{URL: primary.URL()})
+	q := a.create("q")
+	params := engine.CreateQueueParams{Name: engine.QueueName{Name: "q.fifo"}, Kind: engine.FIFO, Settings: q.Settings}
+	fifo, err := a.CreateQueue(t.Context(), params)
+	a.check(err)
+	held := a.hold(q, "a")
+	a.silence()
+	b.silence()
+	_, network := standbyOf(t, primary, false)
+	network.Blackhole()
+	params.Name.Name = "new.fifo"
+	for _, call := range []func(*peer) error{
+		func(p *peer) error { return p.trySend(fifo.Queue, "once") },
+		func(p *peer) error {
+			_, err := p.Receive(t.Context(), engine.ReceiveParams{Queue: fifo.Queue.ID, Max: 1, AttemptID: "once"})
+			return err
+		},
+		func(p *peer) error { return p.tryDelete(q, held) },
+		func(p *peer) error { _, err := p.CreateQueue(t.Context(), params); return err },
+		func(p *peer) error {
+			_, err := p.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error { q.OnHold = true; return nil }})
+			return err
+		},
+		func(p *peer) error { return p.Health(t.Context()) },
+	} {
+		// The second and third try find that all is done already.
+		for _, p := range []*peer{a, a, b} {
+			done := make(chan error, 1)
+			go func() { done <- call(p) }()
+			p.until("the call returns", func() bool {
+				p.check(primary.Exec(t.Context(), "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'"))
+				return len(done) > 0
+			})
+			failWith(t, <-done, engine.OutcomeUnknown, "standby")
+		}
+	}
+	network.Heal()
+	a.awaitReady()
+}
+
+func TestOutageOfConnections(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	succeed(t, server.Exec(t.Context(), "create role few login connection limit 1", "create schema queues authorization few"))
+	p := startPeer(t, Options{URL: server.URL() + "&user=few"})
+	var callers sync.WaitGroup
+	for _, q := range []*engine.Queue{p.create(1), p.create(2), p.create(3)} {
+		callers.Go(func() {
+			for range 20 {
+				if err := errors.Join(p.trySend(q, "a"), p.Health(t.Context())); err != nil {
+					t.Errorf("with one connection: %v", err)
+				}
+			}
+		})
+	}
+	callers.Wait()
+	failWith(t, openError(t, p.o), engine.Unavailable, "too many connections")
+	p.check(server.Exec(t.Context(), "alter role few connection limit 0", "select pg_terminate_backend(pid, 60000) from pg_stat_activity where usename = 'few'"))
+	failWith(t, p.Health(t.Context()), engine.Unavailable, "too many connections")
+	p.check(server.Exec(t.Context(), "alter role few connection limit -1"))
+	p.awaitReady()
+}
+
+func TestOutageOfWrites(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	q := p.create("q")
+	p.check(server.Set(t.Context(), "default_transaction_read_only", "on"))
+	p.until("the node is not ready", func() bool { return p.Health(t.Context()) != nil })
+	failWith(t, p.trySend(q, "refused"), engine.Unavailable, "read")
+	p.check(server.Set(t.Context(), "default_transaction_read_only", "off"))
+	p.awaitReady()
+	p.hold(q, "a")
+}
+
+// fillDisk leaves the table of messages no room to grow. Where the test may mount no file
+// system, a trigger raises the error of a full one.
+func fillDisk(t *testing.T, server *pgtest.Server) (free func() error) {
+	t.Helper()
+	disk := filepath.Join(filepath.Dir(server.Dir()), "small")
+	succeed(t, os.Mkdir(disk, 0o700))
+	var owner syscall.Stat_t
+	succeed(t, syscall.Stat(server.Dir(), &owner))
+	if err := syscall.Mount("none", disk, "tmpfs", 0, fmt.Sprintf("size=1m,uid=%d", owner.Uid)); err != nil {
+		t.Logf("the full disk is simulated: %v", err)
+		succeed(t, server.Exec(t.Context(), "create function no_room() returns trigger language plpgsql as 'begin raise disk_full; end'",
+			"create trigger no_room before insert on queues.message for each row execute function no_room()"))
+		return func() error { return server.Exec(t.Context(), "drop function no_room cascade") }
+	}
+	t.Cleanup(func() { syscall.Unmount(disk, syscall.MNT_DETACH) })
+	succeed(t, server.Exec(t.Context(), "create tablespace small location '"+disk+"'", "alter table queues.message set tablespace small"))
+	ballast := filepath.Join(disk, "ballast")
+	if err := os.WriteFile(ballast, make([]byte, 1<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("filling the disk: %v", err)
+	}
+	return func() error { return os.Remove(ballast) }
+}
+
+func TestOutageOfDiskSpace(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	q, large := p.create("q"), strings.Repeat("x", 100_000)
+	p.check(p.trySend(q, "a"))
+	free := fillDisk(t, server)
+	for _, err := range []error{p.trySend(q, large), p.Health(t.Context()), p.Status().Trouble} {
+		if !errors.Is(err, engine.ErrDiskFull) {
+			t.Errorf("got %v, want a full disk", err)
+		}
+	}
+	p.check(p.tryDelete(q, p.takeOnly(q, "a")))
+	p.check(free())
+	p.hold(q, large)
+	p.condition.full.Store(new(time.Now().Add(-fullDiskMemory)))
+	p.check(errors.Join(p.Health(t.Context()), p.Status().Trouble))
+}
+
+func TestFrozenNodeLosesItsLocks(t *testing.T) {
+	t.Parallel()
+	unfinished := func(sql string) func(*testing.T, *conn, string) {
+		return func(t *testing.T, c *conn, lock string) {
+			batch := c.PgConn().StartPipeline(t.Context())
+			batch.SendQueryParams(lock, nil, nil, nil, nil)
+			batch.SendFlushRequest()
+			batch.SendQueryParams(sql, nil, nil, nil, nil)
+			succeed(t, batch.Flush())
+			_, err := batch.GetResults()
+			succeed(t, err)
+		}
+	}
+	for name, freeze := range map[string]func(t *testing.T, c *conn, lock string){
+		"BetweenTrips": func(t *testing.T, c *conn, lock string) {
+			_, err := c.Exec(t.Context(), "begin;"+lock)
+			succeed(t, err)
+		},
+		"WhileSending": unfinished("select"),
+		"WhileReading": unfinished("select repeat('x', 100000) from generate_series(1, 10000)"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := startPeer(t, peerOptions(t))
+			q := p.create("q")
+			frozen, err := p.dialer.dial(t.Context())
+			p.check(err)
+			defer frozen.close()
+			start := time.Now()
+			freeze(t, frozen, fmt.Sprintf("select pg_advisory_xact_lock(%d)", p.lockKey(p.registry.knownID(q.ID).number)))
+			p.check(p.trySend(q, "a")) // it would fail at lock_timeout
+			took := time.Since(start)
+			if t.Logf("the send took %v", took); took < 2*time.Second {
+				t.Error("the other node has not had its time")
+			}
+			var b pgx.Batch
+			if b.Queue("commit"); name == "BetweenTrips" && !retryable(frozen.commit(t.Context(), &b)) {
+				t.Error("the node that wakes up does not know that nothing has happened")
+			}
+		})
+	}
+}

@@ -1,0 +1,198 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+// upload stores a body whose pieces have one byte each: their index.
+func (b *backstage) upload(q *entry, pieces int) *engine.LargeBody {
+	b.t.Helper()
+	l := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(pieces) * engine.PieceBytes}
+	for i := range pieces {
+		b.ok(b.PutPiece(b.t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
+	}
+	return l
+}
+
+func (b *backstage) sendLarge(q *entry, l *engine.LargeBody) error {
+	id := uuid.New()
+	m := engine.Message{ID: engine.MessageID(id), Large: l, Group: "large", Dedup: id.String()}
+	_, err := b.Send(b.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+	return err
+}
+
+func TestPiecesAreSweptInSteps(t *testing.T) {
+	t.Parallel()
+	b, ctx := newBackstage(t), t.Context()
+	kept := b.create("kept")
+	b.ok(b.sendLarge(kept, b.upload(kept, 1)))
+	for name, end := range map[string]func(*entry, *engine.LargeBody) error{
+		"dropped": func(_ *entry, l *engine.LargeBody) error { return b.DropUpload(ctx, l.ID) },
+		"late":    func(*entry, *engine.LargeBody) error { b.time.Advance(engine.UploadTimeout); return nil },
+		"done":    func(q *entry, l *engine.LargeBody) error { defer b.consume(q); return b.sendLarge(q, l) },
+		"purged": func(q *entry, l *engine.LargeBody) error {
+			return errors.Join(b.sendLarge(q, l), b.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}))
+		},
+		"deleted": func(q *entry, l *engine.LargeBody) error {
+			return errors.Join(b.sendLarge(q, l), b.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}))
+		},
+	} {
+		q := b.create(name)
+		b.ok(end(q, b.upload(q, stepPieces+2)))
+		for range 5 {
+			if b.sql.count("piece") == 1+stepPieces+2 {
+				_, err := b.Sweep(ctx)
+				b.ok(err)
+			}
+		}
+		b.wantRows(1+2, "piece")
+		b.ok(Check(ctx, b.o))
+		b.sweepAll()
+		b.wantRows(1, "piece")
+		b.wantRows(0, "upload")
+	}
+}
+
+func TestSendLosesToASweepWhoseClockIsAhead(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l := b.upload(q, stepPieces+1)
+	o := b.o
+	o.Clock = storetest.NewManualClock(b.time.Now().Add(engine.UploadTimeout))
+	ahead := openBackstage(t, o)
+
+	sender := b.session().do("begin; select from upload for update")
+	if r, err := ahead.finish(ahead.Sweep); err != nil || r.Next.IsZero() {
+		t.Errorf("a sweep beside a send gave %+v, %v; want a time to try again", r, err)
+	}
+	b.wantRows(stepPieces+1, "piece")
+	sender.do("rollback")
+
+	_, err := ahead.Sweep(t.Context())
+	b.ok(err)
+	b.wantRows(1, "piece")
+	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
+	failWith(t, b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: l.Pieces(), Data: []byte{1}}), engine.BodyGone, "")
+}
+
+func TestSendWaitsForWhoEndsItsUpload(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l, sent := b.upload(q, 1), make(chan error)
+	dropper := b.session().do("begin; update upload set queue = 0")
+	go func() { sent <- b.sendLarge(q, l) }()
+	b.awaitRows(1, "pg_locks where locktype = 'tuple' and relation = 'upload'::regclass")
+	dropper.do("commit")
+	failWith(t, <-sent, engine.BodyGone, "")
+	b.wantRows(0, "message")
+}
+
+// No commit tells the other node of the upload.
+func TestUploadOfADeadNodeIsSwept(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	other := b.serving()
+	b.upload(q, 2)
+	b.sql.do("update upload set until = $1", b.now()-overdueAfter-1)
+	other.node.hurry.ring()
+	b.awaitRows(0, "piece")
+}
+
+func TestPiecesLeaveConnectionsToOthers(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	stored := b.upload(q, 1)
+	b.ok(b.sendLarge(q, stored))
+	holder := b.session().do("begin; lock table piece in share mode")
+	var uploads sync.WaitGroup
+	for range 2 * sharedConnections {
+		uploads.Go(func() {
+			if err := b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID(uuid.New()), Data: []byte{1}}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	b.awaitRows(pieceWriters, "pg_locks where relation = 'piece'::regclass and not granted")
+	b.fill(q, 1, nil)
+	_, err := b.Piece(t.Context(), stored.ID, 0)
+	_, peekErr := b.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1})
+	holder.do("rollback")
+	uploads.Wait()
+	b.ok(errors.Join(err, peekErr))
+}
+
+func TestBodySurvivesALostAnswer(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	direct := openBackstage(t, Options{URL: server.URL(), NoListen: true})
+	network := networkTo(t, server)
+	far := openBackstage(t, Options{URL: pgtest.URLOf(network.Addr()), NoListen: true})
+	q := direct.create("q")
+	l := far.upload(q, 2)
+	// The send stops in its commit, and gets no answer from there on.
+	direct.sql.do(`create function halt() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock(7); return null; end';
+		create constraint trigger halt after insert on message initially deferred for each row execute function halt();
+		select pg_advisory_lock(7)`)
+	sent := make(chan error)
+	go func() { sent <- far.sendLarge(q, l) }()
+	direct.awaitRows(1, "pg_locks where locktype = 'advisory' and not granted")
+	network.HoldAnswers()
+	direct.sql.do("select pg_advisory_unlock(7)")
+	direct.awaitRows(1, "message")
+	network.Cut()
+	failWith(t, <-sent, engine.OutcomeUnknown, "")
+
+	direct.ok(direct.DropUpload(t.Context(), l.ID))
+	failWith(t, direct.sendLarge(q, l), engine.BodyGone, "")
+	direct.sweepAll()
+	if data, err := direct.Piece(t.Context(), l.ID, 1); err != nil || string(data) != "\x01" {
+		t.Errorf("the last piece is %q, %v", data, err)
+	}
+	direct.ok(Check(t.Context(), direct.o))
+	network.Heal()
+}
+
+// A failover to an asynchronous standby loses the last pieces. No send may take the rest.
+func TestUploadEndsWithItsLostPieces(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q")
+	l := b.upload(q, 3)
+	b.sql.do("delete from piece where n = 2; update upload set pieces = 2")
+	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
+	failWith(t, b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: 3, Data: []byte{3}}), engine.BodyGone, "")
+}
+
+func TestLongDedupWindowIsSweptAfterItsEnd(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	q := b.create("q.fifo", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagDedupWindow: "1h"} })
+	b.time.Advance(4 * time.Minute)
+	for minute := 0; minute <= 60; minute += 3 {
+		b.sweepAll()
+		sent, err := b.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "b", Group: "g", Dedup: "d"}}}})
+		if b.ok(err); sent[0].Duplicate != (minute%60 != 0) {
+			t.Errorf("after %d minutes the send gave %+v", minute, sent[0])
+		}
+		b.time.Advance(3 * time.Minute)
+	}
+	b.ok(Check(t.Context(), b.o))
+	b.time.Advance(time.Hour + 10*time.Minute)
+	b.sweepAll()
+	b.wantRows(0, "memo")
+}

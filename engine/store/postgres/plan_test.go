@@ -1,0 +1,271 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"queues/engine/store/postgres/internal/schema"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// A scan of a big table must go through an index, from its first column on, and the index
+// must take the whole condition. A wrong index shows as a filter, a gap or a sort.
+//
+// excused has the faults that a statement may have, by their beginning, and says why.
+var excused = map[string][]string{
+	// The index has found the row, or the few rows, that the filter tests.
+	"deleteRecordSQL": {"filter on record_pkey (version = $3)"},
+	"updateRecordSQL": {"filter on record_pkey (version = $3)"},
+	"returnLeaseSQL":  {"filter on lease_pkey (holder = $2)"},
+	"readArrivalsSQL": {"filter on arrival_pkey (queue = ANY"},
+	"nextPieceSQL":    {"filter on upload_pkey ("},
+	"trimDroppedSQL":  {"filter on dropped_pkey (deleted < $1)"},
+	// They read all active move tasks.
+	"beatSQL":      {"no start in moving_pkey"},
+	"nextTasksSQL": {"no start in moving_pkey", "sort"},
+	// It skips queues that have failed, and sorts the rows that have committed
+	// late since the last scan.
+	"findArrivalsSQL": {"filter on arrival_pkey (queue <> ALL", "filter on arrival_late (queue <> ALL", "filter on arrival_late (((number + 0)", "sort"},
+	// It stops at the first row, and skips at most one record.
+	"importTargetSQL": {"no start", "filter on record_pkey (kind <>"},
+}
+
+// unplanned are the texts that have no plan to test.
+var unplanned = []string{
+	"importClearSQL", // several statements, which empty their tables
+}
+
+// smallTables have a few rows at most, or are never searched.
+var smallTables = []string{"migration", "meta", "witness", "node", "undelivered"}
+
+// bigTables say how to make row i of each other table. It belongs to the queue or epoch q
+// and the group g. With rare it is in the partial indexes.
+var bigTables = map[string]string{
+	"queue":    `i, i, g, 's', q, 'r', i, 0, false, '', '', i, i, case when rare then q end`,
+	"dropped":  `i, i, int8send(q), i`,
+	"record":   `int8send(q), int8send(i), i, ''`,
+	"lease":    `int8send(i), '', i`,
+	"pulse":    `i`,
+	"state":    `q, i, i, q, i, i, ''`,
+	"message":  `q, i, i, case when rare then i end, case when rare then g end, null, '', repeat('x', 200)::bytea`,
+	"delivery": `q, i, case when rare then i end, i, i, i, i, 1, 2, false, g, case when rare then g end`,
+	"grp":      `q, g, i, i, 1, 0, case when rare then i end, case when rare then i end`,
+	"memo":     `1, q, g, i, i, ''`,
+	"alarm":    `q, i`,
+	"minute":   `q, i, ''`,
+	"garbage":  `i`,
+	"move":     `q, i, i, i, ''`,
+	"moving":   `i`,
+	"arrival":  `i, q::text::xid8, q, now(), g, 1, null, '', '', '', '', null, null, null, null, ''`,
+	"upload":   `md5(i::text)::uuid, q, i, i, i`,
+	"piece":    `g, i, ''`,
+	"cleared":  `i, pg_current_snapshot(), i, i`,
+}
+
+// planner explains the statements in one schema, under the store's settings.
+type planner struct {
+	t *testing.T
+	*conn
+	// executes has the command that runs each prepared statement.
+	executes map[string]string
+	// columns are those of each index.
+	columns map[string][]string
+	// faults has the states of the tables in which a statement has a fault.
+	faults map[[2]string][]string
+}
+
+func TestPlans(t *testing.T) {
+	t.Parallel()
+	p := newPlanner(t)
+	for name, sql := range allStatements(t) {
+		if !slices.Contains(unplanned, name) {
+			p.prepare(name, sql)
+		}
+	}
+	t.Logf("%d statements", len(p.executes))
+	p.look("new")
+	p.analyse("empty")
+	for _, shape := range []struct {
+		name, queue, group, rare string
+		rows                     int
+	}{
+		{"one row", "1", "1", "true", 1},
+		{"a few rows", "i % 3", "i", "i % 2 = 0", 20},
+		{"one queue, one group", "1", "1", "true", 3000},
+		{"one queue, plain messages", "1", "i", "false", 3000},
+		{"many queues", "i % 1000", "i", "i % 10 = 0", 3000},
+	} {
+		for table, row := range bigTables {
+			p.do(fmt.Sprintf(`insert into %s select %s from generate_series(1::bigint, %d) i,
+				lateral (select (%s)::bigint q, md5((%s)::text)::uuid g, %s rare) r`, table, row, shape.rows, shape.queue, shape.group, shape.rare))
+		}
+		p.look(shape.name)
+		p.analyse(shape.name)
+		p.forTables("delete from %s")
+		p.look(shape.name + ", emptied")
+		p.analyse(shape.name + ", emptied")
+	}
+	for _, f := range slices.SortedFunc(maps.Keys(p.faults), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
+		if !slices.ContainsFunc(excused[f[0]], func(e string) bool { return strings.HasPrefix(f[1], e) }) {
+			t.Errorf("%s: %s [%d states, first: %s]", f[0], f[1], len(p.faults[f]), p.faults[f][0])
+		}
+	}
+}
+
+func TestPlansFindFaults(t *testing.T) {
+	t.Parallel()
+	p := newPlanner(t)
+	for sql, want := range map[string]string{
+		`select * from message where arrived = $1`:                        "no start",
+		`select * from message where id = $1`:                             "no start",
+		`select * from memo where generation = $1 and key = $2`:           "gap",
+		`select * from message where epoch = $1 and arrived = $2`:         "filter",
+		`select * from message where epoch = $1 order by arrived limit 1`: "sort",
+	} {
+		p.prepare(sql, sql)
+		if got := p.explain(sql); !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("%s: got %q, want %q", sql, got, want)
+		}
+	}
+}
+
+func newPlanner(t *testing.T) *planner {
+	p := &planner{t: t, executes: map[string]string{}, columns: map[string][]string{}, faults: map[[2]string][]string{}}
+	s, err := newStore(Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t)})
+	p.ok(err)
+	p.conn, err = s.dialer.dial(t.Context())
+	p.ok(err)
+	t.Cleanup(p.close)
+	p.ok(schema.Migrate(t.Context(), p.Conn, s.o.Schema, Roles{}))
+	p.forTables("alter table %s set (autovacuum_enabled = off)")
+	var table, index string
+	var columns []string
+	rows, _ := p.Query(t.Context(), `select relname, coalesce(indexrelid::regclass::text, ''),
+			array(select pg_get_indexdef(indexrelid, generate_series(1, indnkeyatts), true))
+		from pg_class left join pg_index on indrelid = oid where relkind = 'r' and relnamespace = current_schema()::regnamespace`)
+	_, err = pgx.ForEachRow(rows, []any{&table, &index, &columns}, func() error {
+		if p.columns[index] = columns; bigTables[table] == "" && !slices.Contains(smallTables, table) {
+			t.Errorf("add %s to bigTables or smallTables", table)
+		}
+		return nil
+	})
+	p.ok(err)
+	return p
+}
+
+func (p *planner) ok(err error) {
+	p.t.Helper()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p *planner) do(sql string) {
+	if _, err := p.Exec(p.t.Context(), sql); err != nil {
+		p.t.Fatalf("%s: %v", sql, err)
+	}
+}
+
+func (p *planner) forTables(format string) {
+	for table := range bigTables {
+		p.do(fmt.Sprintf(format, table))
+	}
+}
+
+func (p *planner) prepare(name, sql string) {
+	d, err := p.PgConn().Prepare(p.t.Context(), fmt.Sprint("s", len(p.executes)), sql, nil)
+	if err != nil {
+		p.t.Errorf("%s: %v; see allStatements", name, err)
+		return
+	}
+	// A generic plan does not look at the values.
+	if p.executes[name] = "execute " + d.Name; len(d.ParamOIDs) > 0 {
+		p.executes[name] += "(null" + strings.Repeat(", null", len(d.ParamOIDs)-1) + ")"
+	}
+}
+
+func (p *planner) analyse(state string) {
+	p.forTables("analyze %s")
+	p.look(state + ", analysed")
+	p.forTables("vacuum %s")
+	p.look(state + ", vacuumed")
+}
+
+// look notes the faults of all statements as the tables are now.
+func (p *planner) look(state string) {
+	p.do("discard plans")
+	for name := range p.executes {
+		for _, fault := range slices.Compact(slices.Sorted(slices.Values(p.explain(name)))) {
+			key := [2]string{name, fault}
+			p.faults[key] = append(p.faults[key], state)
+		}
+	}
+}
+
+func (p *planner) explain(name string) []string {
+	var plans []struct{ Plan planNode }
+	if err := p.QueryRow(p.t.Context(), "explain (format json, costs off) "+p.executes[name], pgx.QueryExecModeSimpleProtocol).Scan(&plans); err != nil {
+		p.t.Fatalf("%s: %v", name, err)
+	}
+	return plans[0].Plan.faults(p.columns)
+}
+
+type planNode struct {
+	Type       string `json:"Node Type"`
+	Table      string `json:"Relation Name"`
+	Index      string `json:"Index Name"`
+	Condition  string `json:"Index Cond"`
+	JoinFilter string `json:"Join Filter"`
+	Filter     string
+	Plans      []planNode
+}
+
+func (n planNode) scansBigTable() bool {
+	return bigTables[n.Table] != "" && strings.HasSuffix(n.Type, "Scan") && n.Type != "Tid Scan"
+}
+
+// unbounded reports whether the node reads a big table without a limit.
+func (n planNode) unbounded() bool {
+	return n.scansBigTable() || n.Type != "Limit" && slices.ContainsFunc(n.Plans, planNode.unbounded)
+}
+
+func (n planNode) faults(columns map[string][]string) (all []string) {
+	for _, below := range n.Plans {
+		all = append(all, below.faults(columns)...)
+	}
+	if strings.HasSuffix(n.Type, "Sort") && n.unbounded() {
+		all = append(all, "sort")
+	}
+	if n.JoinFilter != "" && n.unbounded() {
+		all = append(all, "join filter "+n.JoinFilter)
+	}
+	if !n.scansBigTable() {
+		return all
+	}
+	if n.Index == "" {
+		return append(all, "no start in the table "+n.Table)
+	}
+	if n.Filter != "" {
+		all = append(all, "filter on "+n.Index+" "+n.Filter)
+	}
+	// The columns of other tables come with a prefix.
+	words := planWord.FindAllString(n.Condition, -1)
+	used := func(column string) bool { return slices.Contains(words, column) }
+	switch unused := slices.IndexFunc(columns[n.Index], func(c string) bool { return !used(c) }); {
+	case unused == 0:
+		all = append(all, "no start in "+n.Index)
+	case unused > 0 && slices.ContainsFunc(columns[n.Index][unused:], used):
+		all = append(all, "gap in "+n.Index+" "+n.Condition)
+	}
+	return all
+}
+
+var planWord = regexp.MustCompile(`[\w."]+`)

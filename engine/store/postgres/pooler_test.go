@@ -1,0 +1,60 @@
+//go:build postgres && pgbouncer
+
+package postgres
+
+import (
+	"strings"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+// behindPooler does what the store asks of an operator who uses a pooler, and returns the pooler's URL.
+func behindPooler(t *testing.T, server *pgtest.Server) string {
+	t.Helper()
+	start := func() string {
+		pooler, err := server.NewPooler(t.Context())
+		succeed(t, err)
+		t.Cleanup(func() { pooler.Close() })
+		return pooler.URL()
+	}
+	o := Options{URL: start()}
+	succeed(t, Migrate(t.Context(), o, Roles{}))
+	err := openError(t, o)
+	failWith(t, err, engine.DataUnusable, "alter role")
+	pgtest.Exec(t, o.URL, `do $$ begin assert not exists (select from pg_settings where source = 'session' and name !~ 'application_name|client_encoding|^transaction_'); end $$`)
+	_, advice, _ := strings.Cut(err.Error(), "\n")
+	succeed(t, server.Exec(t.Context(), advice))
+	return start()
+}
+
+func TestPooler(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	o := Options{URL: behindPooler(t, server)}
+	a, b := startPeer(t, o), startPeer(t, o)
+	t.Logf("prepared statements: %v", !a.dialer.unnamed.Load())
+	q := a.create("q")
+	waiting := b.poll(q)
+	a.check(a.trySend(q, "a"))
+	b.check(<-waiting)
+
+	gone := b.create("gone")
+	a.check(a.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: gone.ID}))
+	_, err := b.FindQueue(t.Context(), gone.Name)
+	failWith(t, err, engine.QueueNotFound, "")
+
+	held := a.hold(q, "b")
+	a.check(server.Kill())
+	a.check(server.Start(t.Context()))
+	b.until("the node has noticed the recovery", func() bool { return b.history.renewed.Load() != 0 })
+	b.awaitReady()
+	b.check(b.tryDelete(q, held))
+}
+
+func TestPoolerWalk(t *testing.T) {
+	t.Parallel()
+	storetest.Walk(t, harness(1, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema}), 1)
+}

@@ -1,0 +1,98 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// patience is what a loaded machine may add to a timeout of the store.
+const patience = 3 * time.Second
+
+func succeed(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// failWith wants an error that has the code and says the text.
+func failWith(t testing.TB, err error, code engine.Code, text string) {
+	t.Helper()
+	if err == nil || engine.ErrorCode(err) != code || !strings.Contains(err.Error(), text) {
+		t.Fatalf("got the error %v, want code %d with %q", err, code, text)
+	}
+}
+
+func networkTo(t testing.TB, server *pgtest.Server) *pgtest.Proxy {
+	t.Helper()
+	network, err := pgtest.NewProxy(server.Addr())
+	succeed(t, err)
+	t.Cleanup(func() { network.Close() })
+	return network
+}
+
+// standbyOf returns a standby and the network between it and its primary.
+func standbyOf(t testing.TB, primary *pgtest.Server, async bool) (*pgtest.Server, *pgtest.Proxy) {
+	t.Helper()
+	network := networkTo(t, primary)
+	standby, err := primary.NewStandby(t.Context(), pgtest.StandbyOptions{Via: network.Addr(), Async: async})
+	succeed(t, err)
+	t.Cleanup(func() { standby.Close() })
+	return standby, network
+}
+
+// openError opens a store only to see whether that works.
+func openError(t testing.TB, o Options) error {
+	s, err := Open(t.Context(), o)
+	if err != nil {
+		return err
+	}
+	return s.Close()
+}
+
+func (p *peer) trySend(q *engine.Queue, body string) error {
+	m := engine.Message{ID: engine.MessageID(uuid.New()), Body: body}
+	if q.Kind == engine.FIFO {
+		m.Group, m.Dedup = "g", body
+	}
+	_, err := p.Send(p.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+	return err
+}
+
+// hold sends a message to an empty queue and receives it.
+func (p *peer) hold(q *engine.Queue, body string) engine.Delivery {
+	p.t.Helper()
+	p.check(p.trySend(q, body))
+	return p.takeOnly(q, body)
+}
+
+func (p *peer) takeOnly(q *engine.Queue, body string) engine.Delivery {
+	p.t.Helper()
+	r, err := p.Receive(p.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
+	if p.check(err); len(r.Messages) != 1 || r.Messages[0].Body != body {
+		p.t.Fatalf("received %+v, want only %q", r.Messages, body)
+	}
+	return r.Messages[0]
+}
+
+// tryDelete lets a stale handle act, as far as the store allows.
+func (p *peer) tryDelete(q *engine.Queue, d engine.Delivery) error {
+	outcomes, err := p.Acknowledge(p.t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{d.Ref}, Stale: engine.StaleActs})
+	if err != nil {
+		return err
+	}
+	return outcomes[0]
+}
+
+func (p *peer) awaitReady() {
+	p.t.Helper()
+	p.until("the node is ready", func() bool { return p.Health(p.t.Context()) == nil && p.Status().Trouble == nil })
+}

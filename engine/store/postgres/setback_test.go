@@ -1,0 +1,167 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+func TestFailoverKeepsMessagesAndHandles(t *testing.T) {
+	t.Parallel()
+	primary := peerServer(t)
+	standby, _ := standbyOf(t, primary, false)
+	failWith(t, openError(t, Options{URL: standby.URL()}), engine.Unavailable, "read only")
+	p := startPeer(t, Options{URL: "postgres://postgres@" + standby.Addr() + "," + primary.Addr() + "/postgres"})
+	q, other := p.create("q"), p.create("other")
+	held, waiting := p.hold(q, "a"), p.poll(other)
+	p.check(p.trySend(q, "b"))
+	p.check(primary.Kill())
+	p.check(standby.Promote(t.Context()))
+	p.awaitReady()
+	p.check(p.tryDelete(q, held))
+	p.takeOnly(q, "b")
+	p.check(p.trySend(other, "c"))
+	p.check(<-waiting)
+}
+
+// A setback copies a database. Its result puts the copy in the database's place.
+type setback func(t *testing.T, server *pgtest.Server, network *pgtest.Proxy) (restore func())
+
+func runProgram(t *testing.T, input []byte, program string, args ...string) []byte {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(input), t.Output()
+	out, err := cmd.Output()
+	succeed(t, err)
+	return out
+}
+
+func laggingStandby(t *testing.T, server *pgtest.Server, network *pgtest.Proxy) func() {
+	standby, replication := standbyOf(t, server, true)
+	replication.Blackhole()
+	return func() {
+		succeed(t, server.Kill())
+		replication.Cut()
+		succeed(t, standby.Promote(t.Context()))
+		network.Retarget(standby.Addr())
+	}
+}
+
+// restoredDump leaves the connections of a running node open.
+func restoredDump(t *testing.T, server *pgtest.Server, _ *pgtest.Proxy) func() {
+	bin := os.Getenv(pgtest.BinVariable)
+	dump := runProgram(t, nil, filepath.Join(bin, "pg_dump"), "--format=custom", server.URL())
+	return func() {
+		succeed(t, server.Exec(t.Context(), "alter schema queues rename to former"))
+		runProgram(t, dump, filepath.Join(bin, "pg_restore"), "--single-transaction", "--dbname="+server.URL())
+	}
+}
+
+func coldCopy(t *testing.T, server *pgtest.Server, _ *pgtest.Proxy) func() {
+	whileDown := func(script string) {
+		succeed(t, server.Stop())
+		runProgram(t, nil, "sh", "-ec", script, server.Dir())
+		succeed(t, server.Start(t.Context()))
+	}
+	whileDown(`cp -a "$0" "$0.copy"`)
+	return func() { whileDown(`rm -r "$0"; mv "$0.copy" "$0"`) }
+}
+
+func TestSetback(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		copy            setback
+		restart, byHand bool
+	}{
+		"LaggingStandby":          {copy: laggingStandby},
+		"LaggingStandbyAtOpening": {copy: laggingStandby, restart: true},
+		"Dump":                    {copy: restoredDump},
+		"DumpAtOpening":           {copy: restoredDump, restart: true},
+		"ColdCopy":                {copy: coldCopy},
+		"ColdCopyAtOpening":       {copy: coldCopy, restart: true, byHand: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := peerServer(t)
+			network := networkTo(t, server)
+			p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+			q, deleted := p.create("q"), p.create("deleted")
+			before := p.hold(q, "held")
+			p.check(p.trySend(q, "kept"))
+			restore := tc.copy(t, server, network)
+
+			p.awaitReady()
+			kept, lost, lostQueue := p.takeOnly(q, "kept"), p.hold(q, "lost"), p.create("lost")
+			p.check(p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: deleted.ID}))
+			lostRecord, err := p.PutRecord(t.Context(), engine.Record{Kind: "k", Key: "k", Value: []byte("v")})
+			p.check(err)
+			p.check(p.with(t.Context(), p.follow)) // as the next beat would
+			if tc.restart {
+				p.engine.Close()
+				p.Close()
+			}
+			if restore(); tc.byHand {
+				p.check(Renew(t.Context(), p.o))
+			}
+			if tc.restart {
+				p = startPeer(t, p.o)
+			}
+			p.until("the node has noticed", func() bool { return p.history.renewed.Load() != 0 })
+			p.awaitReady()
+
+			_, err = p.FindQueue(t.Context(), lostQueue.Name)
+			failWith(t, err, engine.QueueNotFound, "")
+			p.hold(deleted, "back again")
+			p.takeOnly(q, "kept")
+			if next := p.hold(q, "new"); next.Sequence <= lost.Sequence {
+				t.Errorf("the sequence went from %d to %d", lost.Sequence, next.Sequence)
+			}
+			failWith(t, p.tryDelete(q, lost), engine.MessageGone, "")
+			failWith(t, p.tryDelete(q, kept), engine.StaleReceipt, "")
+			p.check(p.tryDelete(q, before))
+			record, err := p.PutRecord(t.Context(), engine.Record{Kind: "k", Key: "k", Value: []byte("v")})
+			if p.check(err); record.Version <= lostRecord.Version {
+				t.Errorf("the record's version went from %d to %d", lostRecord.Version, record.Version)
+			}
+			p.hold(p.create("new"), "a")
+		})
+	}
+}
+
+func TestSetbackIsNotSeenInMaintenance(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	succeed(t, openError(t, o))
+	pgtest.Exec(t, o.URL, "vacuum (full, freeze) "+o.Schema+".witness")
+	if mark := startPeer(t, o).history.renewed.Load(); mark != 0 {
+		t.Errorf("the store was renewed at %d", mark)
+	}
+}
+
+func TestRegistryCatchesUpBeyondTheHorizon(t *testing.T) {
+	t.Parallel()
+	o, clock := peerOptions(t), storetest.NewManualClock(time.Time{})
+	o.Clock = clock
+	p := startPeer(t, o)
+	kept, gone := p.create("kept"), []*engine.Queue{p.create(1), p.create(2)}
+	late := newRegistry(p.Store)
+	p.check(p.with(t.Context(), late.refresh))
+	for _, q := range gone {
+		clock.Advance(2 * droppedMemory)
+		p.check(p.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}))
+	}
+	p.session(o.URL, "do 'begin assert (select count(*) from "+o.Schema+".dropped) = 1; end'")
+	p.check(p.with(t.Context(), late.refresh))
+	if all := late.all(); len(all) != 1 || all[0].ID != kept.ID {
+		t.Errorf("the registry has %v", all)
+	}
+}

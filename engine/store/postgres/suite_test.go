@@ -1,0 +1,74 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"flag"
+	"math/rand/v2"
+	"sync"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+	"queues/engine/store/storetest"
+)
+
+func TestSuite(t *testing.T) { storetest.Run(t, harness(1, Options{})) }
+
+func TestSuiteTwoNodes(t *testing.T) { storetest.Run(t, harness(2, Options{})) }
+
+// The end of a small window is easily taken for the end of the queue.
+func TestSuiteWindowOfOne(t *testing.T) { variant(t, Options{WindowRows: 1}) }
+
+func TestSuiteWindowOfThree(t *testing.T) { variant(t, Options{WindowRows: 3}) }
+
+func TestSuiteNoCache(t *testing.T) { variant(t, Options{NoCache: true}) }
+
+var wholeVariants = flag.Bool("variants", false, "run the whole suite with small windows and without the cache, not only one walk")
+
+func variant(t *testing.T, o Options) {
+	t.Parallel()
+	if *wholeVariants {
+		storetest.Run(t, harness(1, o))
+	} else {
+		storetest.Walk(t, harness(1, o), rand.Uint64())
+	}
+}
+
+// harness gives each case of the suite a schema of its own, unless the options
+// name a database.
+func harness(nodes int, base Options) storetest.Harness {
+	var schemas sync.Map
+	options := func(t testing.TB, data string) Options {
+		if base.URL != "" {
+			return base
+		}
+		name, ok := schemas.Load(data)
+		if !ok {
+			name = pgtest.Schema(t)
+			schemas.Store(data, name)
+		}
+		o := base
+		o.URL, o.Schema = pgtest.URL(t), name.(string)
+		return o
+	}
+	return storetest.Harness{
+		Open: func(t testing.TB, data string, clock engine.Clock, report engine.ReportFunc) engine.Store {
+			t.Helper()
+			o := options(t, data)
+			o.Clock, o.Report = clock, report
+			s, err := Open(t.Context(), o)
+			if err != nil {
+				t.Fatalf("Open: %v", err)
+			}
+			return s
+		},
+		Check: func(t testing.TB, data string) {
+			t.Helper()
+			if err := Check(t.Context(), options(t, data)); err != nil {
+				t.Errorf("Check: %v", err)
+			}
+		},
+		Features: storetest.Features{Persistent: true, Nodes: nodes},
+	}
+}

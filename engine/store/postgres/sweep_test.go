@@ -1,0 +1,190 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+)
+
+func TestSweepCollectsGarbageInSteps(t *testing.T) {
+	b := newBackstage(t)
+	q, other := b.create("q"), b.create("other")
+	b.fill(q, 2*garbageRows+7, nil)
+	b.fill(other, 2, nil)
+	b.ok(b.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}))
+	b.fill(q, 1, nil)
+	holder := b.session().do("begin; select from garbage for update")
+	b.sweepAll()
+	b.wantRows(2*garbageRows+10, "message")
+	holder.do("rollback")
+	_, err := b.Sweep(t.Context())
+	b.ok(err)
+	b.wantRows(garbageRows+10, "message", "delivery")
+	b.sweepAll()
+	b.wantRows(3, "message", "delivery", "grp")
+	b.wantRows(0, "garbage")
+}
+
+func TestSweepCollectsLitter(t *testing.T) {
+	b := newBackstage(t)
+	q, gone := b.create("q.fifo"), b.create("gone")
+	b.fill(q, garbageRows+1, nil)
+	b.time.Advance(time.Minute)
+	b.consume(q)
+	b.sql.do("select send('gone', 'a')")
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: gone.ID}))
+	b.time.Advance(3 * time.Minute)
+	b.sweepAll()
+	b.wantRows(garbageRows+1, "memo", "grp")
+	b.time.Advance(7 * time.Minute)
+	b.sweepAll()
+	b.wantRows(0, "memo", "grp")
+	b.wantRows(1, "minute", "cleared")
+	b.time.Advance(15 * 24 * time.Hour)
+	b.sweepAll()
+	b.wantRows(0, "minute", "cleared")
+}
+
+func TestSweepPassesADamagedQueue(t *testing.T) {
+	b := newBackstage(t)
+	bad, good := b.create("bad"), b.create("good")
+	b.fill(bad, 1, new(time.Second))
+	b.fill(good, 2, new(time.Second))
+	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
+	b.time.Advance(time.Second)
+	if _, err := b.finish(b.Sweep); err == nil {
+		t.Error("the damage is not told")
+	}
+	b.wantRows(1, "delivery where due is not null")
+}
+
+func TestDamagedQueueCanBeDeleted(t *testing.T) {
+	b := newBackstage(t)
+	bad, good := b.create("bad"), b.create("good")
+	b.fill(bad, 3, new(time.Second))
+	b.fill(good, 1, new(time.Second))
+	b.sql.do("update state set data = '', token = 0 where queue = $1", bad.number)
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: bad.ID}))
+	b.ok(Check(t.Context(), b.o))
+	b.sweepAll()
+	b.wantRows(1, "queue", "state", "alarm", "message", "delivery")
+}
+
+func TestSweepWalksDeletedRowsOnce(t *testing.T) {
+	b := newBackstage(t)
+	b.session().do("begin; select pg_current_xact_id()")
+	b.sql.do(`insert into alarm select n, n from generate_series(1, 10000) n; insert into garbage select n, n from generate_series(1, 10000) n;
+		insert into memo select 1, n, gen_random_uuid(), 1, 1, '' from generate_series(1, 10000) n`)
+	b.sql.do("delete from alarm; delete from garbage; delete from memo")
+	look := func() [2]int {
+		o := b.newOverdue()
+		return [...]int{b.pages(nextAlarmsSQL, o.alarmsFrom, o.now, 1), b.pages(collectGarbageSQL, o.garbageFrom, 1, o.now, o.uploadsFrom)}
+	}
+	if n := b.pages(nextAlarmsSQL, 0, b.now(), 1); n < 50 {
+		t.Fatalf("the deleted rows cost only %d pages", n)
+	}
+	b.time.Advance(time.Hour)
+	b.sweepAll()
+	memos := b.pages(oldMemosSQL, append([]any{1, b.now()}, b.sweeps.litter.from[0]...)...)
+	if n := look(); max(n[0], n[1], memos) > 15 {
+		t.Errorf("the next sweep reads %v and %d pages", n, memos)
+	}
+}
+
+func TestSweepFindsALateAlarm(t *testing.T) {
+	b := newBackstage(t)
+	b.sweepAll()
+	b.sql.do("insert into alarm values (1, 999)")
+	b.time.Advance(fullLook * time.Millisecond)
+	b.sweepAll()
+	b.wantRows(0, "alarm")
+}
+
+func TestBackgroundIsLeftToTheNodeAtIt(t *testing.T) {
+	b := newBackstage(t)
+	q, target := b.create("q"), b.create("target")
+	b.fill(q, 3, new(time.Second))
+	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name})
+	b.ok(err)
+	b.time.Advance(time.Second)
+	node := b.session().do("begin").do("select pg_advisory_xact_lock($1)", b.lockKey(q.number)).
+		do("select pg_advisory_xact_lock('alarm'::regclass::int, 0)").do(markTaskSQL, q.number)
+	for _, step := range []func(context.Context) (engine.SweepResult, error){b.Sweep, b.Move} {
+		if r, err := step(t.Context()); err != nil || r != sweepAt(b.now()+busyPause) {
+			t.Fatalf("got %+v, %v; want a later try", r, err)
+		}
+	}
+	node.do("rollback")
+	b.sweepAll()
+	b.wantRows(0, "delivery where due is not null")
+	_, err = b.finish(b.Move)
+	if n := len(b.consume(target)); err != nil || n != 3 {
+		t.Errorf("%d messages moved, %v; want 3", n, err)
+	}
+}
+
+// The node that knows of the work lives, does nothing and tells nobody.
+func TestBackgroundFallsToAnotherNode(t *testing.T) {
+	t.Parallel()
+	b := newBackstage(t)
+	b.serving()
+	q, target := b.create("q"), b.create("target")
+	b.fill(q, 3, new(time.Second))
+	b.time.Advance(3 * time.Second)
+	b.awaitRows(0, "delivery where due is not null")
+	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name})
+	b.ok(err)
+	b.time.Advance(2 * time.Second)
+	b.awaitRows(0, "moving")
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: target.ID}))
+	b.ok(b.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: q.ID}))
+	b.awaitRows(0, "message")
+	b.wantRows(0, "move")
+}
+
+func TestBackgroundKeepsOnePaceOverNodes(t *testing.T) {
+	b := newBackstage(t)
+	nodes := []*backstage{b, openBackstage(t, b.o), openBackstage(t, b.o)}
+	q, target := b.create("q"), b.create("target")
+	b.fill(q, 50, nil)
+	_, err := b.StartMove(t.Context(), engine.StartMoveParams{Source: q.ID, Target: &target.Name, Rate: 10})
+	b.ok(err)
+	for range 10 {
+		var all sync.WaitGroup
+		for _, n := range nodes {
+			all.Go(func() {
+				if _, err := n.finish(n.Move); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+		b.time.Advance(100 * time.Millisecond)
+	}
+	tasks, err := b.ListMoves(t.Context(), engine.ListMovesParams{Source: q.ID, Limit: 1})
+	if n := len(b.consume(target)); err != nil || n != 10 || tasks[0].Moved != 10 {
+		t.Errorf("%d messages moved in a second, want 10: %+v, %v", n, tasks, err)
+	}
+}
+
+// A query a second would take minutes here.
+func TestBackgroundInABubble(t *testing.T) {
+	o := Options{URL: pgtest.URL(t), Schema: pgtest.Schema(t), NoListen: true}
+	synctest.Test(t, func(t *testing.T) {
+		o.Clock = engine.NewSystemClock()
+		b := openBackstage(t, o).serving()
+		b.create("q")
+		b.sql.do("select send('q', 'a')")
+		time.Sleep(time.Minute)
+		b.wantRows(1, "message")
+		time.Sleep(14 * 24 * time.Hour)
+		b.wantRows(0, "message", "alarm")
+	})
+}

@@ -1,0 +1,192 @@
+package sqlite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"sync"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const (
+	// backupSpare is how much room a copy leaves on the disk.
+	backupSpare = 64 << 20
+	// backupWAL is how much the WAL may grow beyond the size of the data while the
+	// copy holds its snapshot.
+	backupWAL = 1 << 30
+)
+
+// Copy is a finished copy of a store, one whole database in one file. It must
+// be closed before the next backup can start.
+type Copy struct {
+	store *Store
+	file  *os.File
+	// Size is its length in bytes.
+	Size  int64
+	close func() error
+}
+
+// Read implements [io.Reader]. It fails when the store needs the disk space.
+func (c *Copy) Read(p []byte) (int, error) {
+	if c.store.scarce.Load() {
+		return 0, errBackupRoom(0)
+	}
+	return c.file.Read(p)
+}
+
+// Close discards the copy and frees its space.
+func (c *Copy) Close() error { return c.close() }
+
+// Backup copies a consistent snapshot of the running store. The file is in the
+// data folder but already unlinked, so it cannot be left behind.
+//
+// It returns Overloaded while another copy is made or read, Unavailable when
+// there is no room for it, the WAL has grown too long meanwhile or a file of the
+// data is gone, Closed when the store closes, and the context's error.
+func (s *Store) Backup(ctx context.Context) (*Copy, error) {
+	if err := s.enter(ctx); err != nil {
+		return nil, err
+	}
+	defer s.calls.Done()
+	if !s.copying.CompareAndSwap(false, true) {
+		return nil, &engine.Error{Code: engine.Overloaded, Text: "a backup is being made: wait for it and try again"}
+	}
+	c, err := s.backup(ctx)
+	if err != nil {
+		s.copying.Store(false)
+		return nil, s.translateBackup(err)
+	}
+	return c, nil
+}
+
+func (s *Store) backup(ctx context.Context) (*Copy, error) {
+	// A new connection would recreate a missing WAL and hide the loss from the next
+	// start.
+	if err := s.file.Present(); err != nil {
+		return nil, err
+	}
+	if err := s.roomForBackup(); err != nil {
+		return nil, err
+	}
+	file, err := s.copyFile(ctx)
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return &Copy{store: s, file: file, Size: info.Size(), close: sync.OnceValue(func() error {
+		defer s.copying.Store(false)
+		return file.Close()
+	})}, nil
+}
+
+// copyFile copies the data file, and leaves the WAL short.
+func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
+	from, err := sqlitedb.Open(s.file.Path(), "query_only = ON", s.o.cacheSize(8),
+		fmt.Sprintf("synchronous = %d", s.o.Sync.pragma()))
+	if err != nil {
+		return nil, err
+	}
+	s.viewing.Store(true)
+	defer s.viewing.Store(false)
+	file, err := s.file.Copy(from, func(size int64) error { return s.mayContinue(ctx, size) })
+	err = errors.Join(err, s.catchUpWAL(from), from.Close())
+	if err != nil && file != nil {
+		err = errors.Join(err, file.Close())
+	}
+	return file, err
+}
+
+// mayContinue returns an error if a copy of size bytes must stop.
+func (s *Store) mayContinue(ctx context.Context, size int64) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	s.mu.RLock()
+	closing := s.closing
+	s.mu.RUnlock()
+	if closing {
+		return errClosed()
+	}
+	if s.scarce.Load() || !s.file.HasRoom(backupSpare) {
+		return errBackupRoom(0)
+	}
+	if s.file.WALSize() > size+backupWAL {
+		return &engine.Error{Code: engine.Unavailable, Text: "the backup was aborted because too much was written meanwhile: try again at a quieter time"}
+	}
+	return nil
+}
+
+// roomForBackup refuses a copy for which there is no room.
+func (s *Store) roomForBackup() error {
+	info, err := os.Stat(s.file.Path())
+	if err != nil {
+		return err
+	}
+	need := info.Size() + s.file.WALSize() + backupSpare
+	if s.scarce.Load() || !s.file.HasRoom(need) {
+		return errBackupRoom(need)
+	}
+	return nil
+}
+
+// catchUpWAL checkpoints the WAL that built up during a backup. Otherwise the
+// writer would do it all at once and block every caller. A failed sync is fatal
+// here too.
+func (s *Store) catchUpWAL(c *sqlitedb.Conn) error {
+	err := c.Query("PRAGMA wal_checkpoint(PASSIVE)", nil)
+	if err == nil {
+		return nil
+	}
+	s.log.Warn("the WAL checkpoint after a backup failed", slog.Any("error", err))
+	if sqlitedb.SeverityOf(err) != sqlitedb.Fatal {
+		return nil
+	}
+	return s.do(context.Background(), &request{name: "a backup", run: func(t *tx) error { return t.fail("checkpoint", err) }})
+}
+
+func errBackupRoom(need int64) error {
+	text := "the disk has no room for a backup: free some space in the data folder's file system and try again"
+	if need > 0 {
+		text = fmt.Sprintf("the disk has no room for a backup: it needs %d MiB free in the data folder's file system while it is made", need>>20+1)
+	}
+	return &engine.Error{Code: engine.Unavailable, Text: text}
+}
+
+// translateBackup returns the domain error of a backup that failed.
+func (s *Store) translateBackup(err error) error {
+	switch {
+	case errors.As(err, new(*engine.Error)), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return err
+	case sqlitedb.FullDisk(err):
+		return errBackupRoom(0)
+	}
+	s.noteDamage(err)
+	if datafile.Damaged(err) {
+		return &engine.Error{Code: engine.Unavailable, Text: "the data is damaged and cannot be backed up", Err: err}
+	}
+	return &engine.Error{Code: engine.Unavailable, Text: "the backup failed", Err: err}
+}
+
+// Restore creates a store from a copy, which it does not modify. It creates the
+// folder if necessary and refuses one that has data.
+//
+// On success the data is checked and synced. On failure nothing is left behind.
+// The restored store is independent: receipts issued elsewhere after the backup
+// do not work on it.
+func Restore(ctx context.Context, from string, o Options) error {
+	return datafile.Restore(ctx, from, o.folder())
+}
+
+// RestoreStream is [Restore] for a copy that is read from r. It refuses a truncated one.
+func RestoreStream(ctx context.Context, r io.Reader, o Options) error {
+	return datafile.RestoreStream(ctx, r, o.folder())
+}

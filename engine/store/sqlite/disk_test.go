@@ -1,0 +1,207 @@
+package sqlite
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/mattn/go-sqlite3"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// TestFailedFsyncIsFatal checks that no call succeeds once the state on disk is
+// unknown.
+func TestFailedFsyncIsFatal(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	told := make(chan error, 1)
+	f := open(t, withFaults(fs), func(o *Options) { o.OnFatal = func(err error) { told <- err } })
+	q := f.create("q")
+	f.send(q, 1)
+	fs.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync})
+	_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+	wantCode(t, "the send", err, engine.OutcomeUnknown)
+	if err := <-told; err == nil {
+		t.Error("OnFatal was told nothing")
+	}
+	fs.arm("", nil)
+	wantCode(t, "Health", f.Health(t.Context()), engine.Unavailable)
+	_, err = f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+	wantCode(t, "Receive", err, engine.Unavailable)
+	_, err = f.FindQueue(t.Context(), q.Name)
+	wantCode(t, "FindQueue", err, engine.Unavailable)
+}
+
+// TestFailedFsyncLeavesTheLog checks that neither the writer nor Close
+// checkpoints a failed store.
+func TestFailedFsyncLeavesTheLog(t *testing.T) {
+	t.Parallel()
+	body := strings.Repeat("x", 100<<10)
+	// About 1000 WAL pages, where a checkpoint starts.
+	for n := 30; n < 46; n++ {
+		fs := &faults{}
+		f := &fixture{t: t, clock: newTestClock()}
+		f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off, Fault: fs.ask}
+		f.open()
+		q := f.create("q")
+		for range n {
+			if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		fs.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync})
+		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)})
+		wantCode(t, "the send", err, engine.OutcomeUnknown)
+		before := walBytes(t, f)
+		if err := f.Close(); err != nil {
+			t.Errorf("Close: %v", err)
+		}
+		// Checkpoints before the failure are fine.
+		points := fs.since("commit")
+		if len(points) == 0 {
+			t.Fatalf("after %d sends no commit failed", n)
+		}
+		if slices.Contains(points, "checkpoint") || slices.Contains(points, "copy") {
+			t.Errorf("after %d sends and a failed sync the log was copied", n)
+		}
+		if after := walBytes(t, f); after != before {
+			t.Errorf("after %d sends, a failed sync and closing the log has %d bytes, had %d", n, after, before)
+		}
+	}
+}
+
+func TestDoubtfulCommit(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+	fs.arm("commit", sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize})
+	_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+	wantCode(t, "the send", err, engine.OutcomeUnknown)
+	fs.arm("", nil)
+	f.send(q, 1)
+}
+
+// TestFullDisk checks that a full disk refuses new data but allows deletions,
+// and that the store recovers when there is space again.
+func TestFullDisk(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q, other := f.create("q"), f.create("other")
+	f.send(other, 5)
+	f.send(q, 2)
+	got := f.receive(q, 2)
+	full := sqlite3.Error{Code: sqlite3.ErrFull}
+	fs.mu.Lock()
+	fs.at, fs.err = "commit", full
+	// The reserve provides space after the first failure.
+	fs.stop = func(point string) {
+		if point == "rollback" || point == "copying" || f.writer.reserve.held {
+			return
+		}
+		fs.arm("", nil)
+	}
+	fs.mu.Unlock()
+	f.ack(q, got[0])
+	_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+	wantCode(t, "a send", err, engine.Unavailable)
+	_, err = f.CreateQueue(t.Context(), engine.CreateQueueParams{Name: name("new")})
+	wantCode(t, "a creation", err, engine.Unavailable)
+	wantCode(t, "Health", f.Health(t.Context()), engine.Unavailable)
+	f.ack(q, got[1])
+	if err := errors.Join(
+		f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}),
+		f.DeleteQueue(t.Context(), engine.DeleteQueueParams{Queue: other.ID}),
+	); err != nil {
+		t.Errorf("a purge and a deletion: %v", err)
+	}
+	f.sweep()
+	f.clock.advance(2 * reserveRetry * time.Millisecond)
+	f.counts(q) // the writer looks for room after each transaction
+	f.send(q, 1)
+	if c := f.counts(q); c.Visible != 1 || c.InFlight != 0 {
+		t.Errorf("counts are %+v, want 1 visible", c)
+	}
+}
+
+// TestFullDiskBesideCommits runs out of space elsewhere than in a WAL append.
+// The store must still treat the disk as full and use its reserve for
+// deletions.
+func TestFullDiskBesideCommits(t *testing.T) {
+	t.Parallel()
+	full := sqlite3.Error{Code: sqlite3.ErrFull}
+	for point, err := range map[string]sqlite3.Error{
+		"copy":    full,
+		"copying": full,
+		// The index of a WAL that has grown long.
+		"commit": {Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize, SystemErrno: syscall.ENOSPC},
+	} {
+		t.Run(point, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				fs := &faults{}
+				f := open(t, withFaults(fs))
+				q := f.create("q")
+				f.send(q, 1)
+				got := f.receive(q, 1)
+				fs.arm(point, err)
+				_ = f.fillWAL(q) // it may end before the checkpoint does
+				synctest.Wait()
+				fs.arm("", nil)
+				_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+				wantCode(t, "a send", err, engine.Unavailable)
+				wantCode(t, "Health", f.Health(t.Context()), engine.Unavailable)
+				f.ack(q, got...)
+			})
+		})
+	}
+}
+
+// The error says that another program has locked the data file.
+func TestLockedDataFile(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+	fs.arm("begin", sqlite3.Error{Code: sqlite3.ErrBusy})
+	_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "b")})
+	fs.arm("", nil)
+	if engine.ErrorCode(err) != engine.Unavailable || !strings.Contains(err.Error(), "another program has locked the data file") {
+		t.Errorf("got %v, want Unavailable and what to do about the lock", err)
+	}
+}
+
+// A stop does not wait for a program that has locked the data file.
+func TestHurry(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	other, err := sqlitedb.Open(f.path(), "busy_timeout = 10000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	if err := other.Exec("BEGIN IMMEDIATE"); err != nil {
+		t.Fatal(err)
+	}
+	f.Hurry()
+	begun := time.Now()
+	for range 3 {
+		_, err = f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+		wantCode(t, "a send", err, engine.Unavailable)
+	}
+	if took := time.Since(begun); took > lockWait/2 {
+		t.Errorf("three sends waited %v for the lock", took)
+	}
+	if err := other.Exec("ROLLBACK"); err != nil {
+		t.Fatal(err)
+	}
+	f.send(q, 1)
+}

@@ -1,0 +1,108 @@
+package sqlite
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/transfer"
+)
+
+// The exported data is tested with its importer, in engine/store/postgres.
+
+func TestExportRefuses(t *testing.T) {
+	t.Parallel()
+	changed := func(sql string) string {
+		f := &fixture{t: t, o: Options{Dir: t.TempDir(), Clock: newTestClock(), Sync: Off}}
+		f.open()
+		f.send(f.create("q"), 1)
+		f.number(sql)
+		f.Close()
+		return f.o.Dir
+	}
+	for dir, want := range map[string]string{
+		open(t).o.Dir:                       "in use",
+		makeOld(t, SchemaVersion()-1).o.Dir: "start the server on it once",
+		changed("DELETE FROM messages"):     "counters that differ",
+		changed("INSERT INTO meta VALUES ('copied', x'0000000000000001')"): "start the server on it once",
+	} {
+		if err := Export(t.Context(), dir, func(transfer.Source) error { return nil }); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestExportHoldsTheFolderAndChangesNothing(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.send(f.create("q"), 3)
+	f.finish()
+	path, seen := filepath.Join(f.o.Dir, DataName), ""
+	before, _ := os.ReadFile(path)
+	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
+		if _, err := Open(t.Context(), f.o); err == nil || engine.ErrorCode(err) != engine.DataInUse {
+			t.Errorf("Open during an export: %v", err)
+		}
+		return from.Queues(func(q transfer.Queue) error {
+			return from.Messages(q, func(m transfer.Message) error { seen += string(m.Body); return nil })
+		})
+	})
+	if after, _ := os.ReadFile(path); err != nil || seen != "m0m1m2" || !bytes.Equal(before, after) {
+		t.Errorf("got %q, %v; the file is the same: %v", seen, err, bytes.Equal(before, after))
+	}
+}
+
+// Per-queue statements must neither read all queues' rows nor sort bodies.
+func TestExportPlans(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.finish()
+	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
+		for query, args := range map[string]int{exportQueuesSQL: 0, exportMessagesSQL: 2, exportLineSQL: 2, exportFairSQL: 1, exportTasksSQL: 1} {
+			err := from.(*export).conn.Query("EXPLAIN QUERY PLAN "+query, func(r sqlitedb.Row) error {
+				step := r.Text(3)
+				if strings.Contains(step, "TEMP") || strings.HasPrefix(step, "SCAN") && step != "SCAN queues" || strings.Contains(step, "KEY (rowid") && !strings.Contains(step, "rowid=") {
+					t.Errorf("%s in\n%s", step, query)
+				}
+				return nil
+			}, make([]any, args)...)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestMovedFolderIsRefused(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.finish()
+	undo, err := MarkMoved(f.o.Dir, "first")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A repeated move fails, and must leave the first one's mark.
+	undoRepeat, err := MarkMoved(f.o.Dir, "second")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := undoRepeat(); err != nil {
+		t.Fatal(err)
+	}
+	_, err = Open(t.Context(), f.o)
+	if !engine.HasCode(err, engine.DataUnusable) || !strings.Contains(err.Error(), "was moved to first") {
+		t.Fatalf("got %v, want the folder refused as moved", err)
+	}
+	if err := undo(); err != nil {
+		t.Fatal(err)
+	}
+	f.open()
+}

@@ -1,0 +1,82 @@
+package sqlite
+
+import (
+	"log/slog"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// fail makes the store refuse everything from now on.
+func (w *writer) fail(err error) {
+	if w.fatal != nil {
+		return
+	}
+	w.fatal = err
+	var refusal error = &engine.Error{
+		Code: engine.Unavailable,
+		Text: "the disk failed and the store has stopped: check the disk, then start the program again",
+		Err:  err,
+	}
+	w.store.failed.Store(&refusal)
+	w.inbox.Close(refusal)
+	w.log.Error("the disk failed to make a write durable; the store refuses everything, check the disk and start again",
+		slog.Any("error", err))
+	if onFatal := w.store.o.OnFatal; onFatal != nil {
+		go onFatal(err)
+	}
+}
+
+// checkFiles returns an error if one of the store's files is missing or replaced. The
+// store refuses new data until the same file is back.
+func (s *Store) checkFiles() error {
+	err := s.file.Present()
+	if err == nil {
+		err = s.file.Owned()
+	}
+	if err == nil {
+		if s.lost.Swap(nil) != nil {
+			s.log.Info("the data files are back; accepting new data again", slog.String("dir", s.o.Dir))
+		}
+		return nil
+	}
+	if s.lost.Swap(&err) == nil {
+		s.log.Error("nothing new is stored from now on: a file of the data is gone", slog.String("dir", s.o.Dir), slog.Any("error", err))
+	}
+	return err
+}
+
+// noteDamage marks the store unhealthy if err shows corruption. The store keeps
+// serving intact data.
+func (s *Store) noteDamage(err error) {
+	if err == nil || !datafile.Damaged(err) {
+		return
+	}
+	var found error = &engine.Error{
+		Code: engine.Unavailable,
+		Text: "the data in " + s.o.Dir + " is damaged: stop the server, " + datafile.AdviceDamaged, Err: err,
+	}
+	if s.damaged.CompareAndSwap(nil, &found) {
+		const message = "the data is damaged: " + datafile.AdviceDamaged
+		s.log.Error(message, slog.String("dir", s.o.Dir), slog.Any("error", err))
+	}
+}
+
+// lackRoom reports whether err means a full disk. If so, the store refuses new
+// data until the reserve is refilled.
+func (w *writer) lackRoom(err error) bool {
+	r := &w.reserve
+	if !sqlitedb.FullDisk(err) {
+		return false
+	}
+	r.retry = w.latest + reserveRetry
+	if !r.held {
+		return true
+	}
+	r.held = false
+	w.store.scarce.Store(true)
+	r.Free()
+	w.log.Error("the disk is full: nothing new is stored until there is room", slog.String("dir", w.store.o.Dir), slog.Any("error", err))
+	return true
+}

@@ -1,0 +1,85 @@
+package datafile
+
+import (
+	"context"
+	"errors"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Check looks for damage and broken invariants in a data folder that no process
+// has open. It writes only to the lock file, and does not create it. It returns
+// all findings, joined. Its run time grows with the data.
+//
+// A finding in readable data is not an [engine.Error].
+func Check(ctx context.Context, dir string, rules Rules) error {
+	f, err := lockFolder(Options{Dir: dir, Rules: rules}, false)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.check(ctx), f.release())
+}
+
+func (f *Folder) check(ctx context.Context) error {
+	path := f.path()
+	if err := f.examine(); err != nil {
+		return f.explain(err)
+	}
+	c, err := openReadOnly(path)
+	if err != nil {
+		return f.explain(err)
+	}
+	return errors.Join(checkAll(ctx, c, f.o.Rules), c.Close())
+}
+
+// CheckFile is [Check] for a single file that no process writes, such as a copy.
+// It changes nothing.
+func CheckFile(ctx context.Context, path string, rules Rules) error {
+	if err := refuseCopy(path, "check its folder"); err != nil {
+		return err
+	}
+	if size, err := sizeOf(path); err == nil && size > 0 {
+		if err := checkLength(path, size, 0); err != nil {
+			return explain(path, err)
+		}
+	}
+	c, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, path)
+	if err != nil {
+		return explain(path, err)
+	}
+	err = checkAll(ctx, c, rules)
+	if Damaged(err) || errors.As(err, new(*engine.Error)) {
+		err = explain(path, err)
+	}
+	return errors.Join(err, c.Close())
+}
+
+// refuseCopy refuses a file that cannot be a finished copy.
+func refuseCopy(path, advice string) error {
+	if _, err := sizeOf(path); err != nil { // reading a pipe or a device may have no end
+		return unusable("the file "+path+" cannot be read as a copy: give one that \"queues backup\" made", err)
+	}
+	if err := refusePartial(path); err != nil {
+		return err
+	}
+	if wal, err := sizeOf(path + "-wal"); err != nil || wal > 0 {
+		return errors.Join(err, unusable("the file "+path+" has a WAL next to it, so it is not a finished copy: "+advice, nil))
+	}
+	return nil
+}
+
+// checkAll checks everything in one snapshot of the database.
+func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
+	version, err := identify(c)
+	if err != nil {
+		return err
+	}
+	if version == 0 {
+		return unusable("the data file is empty", nil)
+	}
+	if err := c.Exec("BEGIN"); err != nil {
+		return err
+	}
+	return errors.Join(checkSchema(c, version), checkMeta(c), rules.All(ctx, c, version == int64(SchemaVersion())), c.Exec("COMMIT"))
+}

@@ -1,0 +1,143 @@
+package datafile
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// The names of unfinished copies in a data folder. After a crash, the next
+// start removes them.
+const (
+	copyName    = "backup.tmp"
+	restoreName = "restore.tmp"
+)
+
+// leftovers match the files of an interrupted backup or restore.
+var leftovers = []string{copyName + "*", restoreName + "*"}
+
+// PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
+// complete and synced.
+const PartialCopy = ".queues-backup-*.tmp"
+
+// copyStep is the number of pages copied between calls to mayContinue.
+const copyStep = 256
+
+// Copy copies a snapshot of the database. The WAL cannot reset while from holds
+// the snapshot. The returned file is in the folder but already unlinked, so it
+// cannot be left behind. Copy calls mayContinue repeatedly with the size of the
+// copy in bytes.
+func (f *File) Copy(from *sqlitedb.Conn, mayContinue func(size int64) error) (_ *os.File, err error) {
+	path := filepath.Join(f.folder.o.Dir, copyName)
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		// The file itself stays for as long as it is open.
+		if err = errors.Join(err, os.Remove(path)); err != nil {
+			err = errors.Join(err, file.Close())
+		}
+	}()
+	to, err := sqlitedb.Open(path, "journal_mode = OFF", "synchronous = OFF")
+	if err != nil {
+		return nil, err
+	}
+	err = copyPages(from, to, mayContinue)
+	if err == nil {
+		err = markCopy(to, f.folder.o.Now())
+	}
+	if err := errors.Join(err, to.Close()); err != nil {
+		return nil, err
+	}
+	return file, nil
+}
+
+// copyPages copies one snapshot without blocking the writer.
+func copyPages(from, to *sqlitedb.Conn, mayContinue func(size int64) error) (err error) {
+	if err := from.Exec("BEGIN"); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, from.Exec("COMMIT")) }()
+	if _, err := from.Int("SELECT count(*) FROM meta"); err != nil { // starts the snapshot
+		return err
+	}
+	b, err := to.Raw().Backup("main", from.Raw(), "main")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.Finish()) }()
+	for {
+		if err := mayContinue(int64(b.PageCount()) * pageSize); err != nil {
+			return err
+		}
+		before := b.Remaining()
+		done, err := b.Step(copyStep)
+		if done || err != nil {
+			return err
+		}
+		if b.Remaining() == before && before > 0 {
+			return errors.New("the copy makes no progress: something else has opened " + copyName)
+		}
+	}
+}
+
+// HasRoom reports whether size bytes are free on the data's disk. It reports
+// true if the free space is unknown.
+func (f *File) HasRoom(size int64) bool {
+	free, ok := freeSpace(f.folder.o.Dir)
+	return !ok || free >= size
+}
+
+// refusePartial refuses a copy that still has its temporary name. After a power
+// cut, unsynced data may be missing anywhere, so such a copy can pass every
+// check and still lack part of a message.
+func refusePartial(path string) error {
+	for _, pattern := range append([]string{PartialCopy}, leftovers...) {
+		if ok, err := filepath.Match(pattern, filepath.Base(path)); ok || err != nil {
+			return errors.Join(err, unusable("the file "+path+" is a copy that was never finished, and it may be incomplete: take one made by \"queues backup\"", nil))
+		}
+	}
+	return nil
+}
+
+// removeLeftovers removes unfinished copies from the folder.
+func (f *Folder) removeLeftovers() error {
+	var errs []error
+	for _, pattern := range leftovers {
+		paths, err := filepath.Glob(filepath.Join(escapeGlob(f.o.Dir), pattern))
+		errs = append(errs, err)
+		for _, path := range paths {
+			errs = append(errs, os.Remove(path))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// escapeGlob escapes glob metacharacters.
+func escapeGlob(path string) string {
+	var b []byte
+	for i := range len(path) {
+		if bytes.IndexByte([]byte(`*?[\`), path[i]) >= 0 {
+			b = append(b, '\\')
+		}
+		b = append(b, path[i])
+	}
+	return string(b)
+}
+
+// FreeSpace returns the bytes that are free on the data's disk, or -1 if the system does
+// not say.
+func (f *File) FreeSpace() int64 {
+	if free, ok := freeSpace(f.folder.o.Dir); ok {
+		return free
+	}
+	return -1
+}

@@ -1,0 +1,187 @@
+package datafile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/mattn/go-sqlite3"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// fullCheckLimit is the largest file that gets a full integrity check at startup.
+// That includes the indexes, since a missing entry hides a message forever. In
+// a larger file only the tables needed to start are checked; "queues check"
+// covers the rest.
+const fullCheckLimit = 64 << 20
+
+// examine checks the folder before anything modifies it. It refuses a damaged
+// store, because opening one would worsen or hide the damage.
+func (f *Folder) examine() error {
+	path := f.path()
+	size, err := sizeOf(path)
+	if err != nil {
+		return err
+	}
+	walSize, err := sizeOf(path + "-wal")
+	if err != nil {
+		return err
+	}
+	if size <= 1 { // SQLite takes a file of one byte for an empty one
+		return f.examineEmpty(path, size, walSize)
+	}
+	if f.unclean && walSize < 0 && !isCopy(path) {
+		return unusable("the last server on "+f.o.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
+			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(f.o.Dir, LockName), nil)
+	}
+	if journal, err := sizeOf(path + "-journal"); err != nil || journal > 0 {
+		// A rollback journal comes from another journal mode or from a renewal. SQLite
+		// must roll it back, which needs a writable connection.
+		return errors.Join(err, recoverJournal(path))
+	}
+	if f.synced && walSize > 0 {
+		if err := f.checkWAL(); err != nil {
+			return err
+		}
+	}
+	c, err := openReadOnly(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.examineData(c, path, size, walSize), c.Close())
+}
+
+// examineEmpty refuses a data file that is empty or missing (size -1) in a
+// folder that had data.
+func (f *Folder) examineEmpty(path string, size, walSize int64) error {
+	kept, err := sizeOf(filepath.Join(f.o.Dir, reserveName))
+	if err != nil || walSize <= 0 && kept <= 0 && !f.unclean {
+		return err
+	}
+	what := "empty"
+	if size < 0 {
+		what = "missing"
+	}
+	return unusable("the file "+path+" is "+what+", though there was data in this folder: put it back, or "+
+		adviceRestore+"; "+adviceEmpty, nil)
+}
+
+// isCopy reports whether a file is a copy that nobody has opened yet, which has
+// no WAL.
+func isCopy(path string) bool {
+	c, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = c.Close() }()
+	copied, err := readNumber(c, metaCopied)
+	return err == nil && copied != 0
+}
+
+// openReadOnly opens an idle database read-only. It does not create a WAL.
+func openReadOnly(path string) (*sqlitedb.Conn, error) {
+	walSize, err := sizeOf(path + "-wal")
+	if err != nil {
+		return nil, err
+	}
+	if walSize <= 0 {
+		return sqlitedb.OpenAs(sqlitedb.ToReadAlone, path)
+	}
+	return sqlitedb.OpenAs(sqlitedb.ToRead, path)
+}
+
+// examineData checks the database read-only: it may not be ours.
+func (f *Folder) examineData(c *sqlitedb.Conn, path string, size, walSize int64) error {
+	version, err := identify(c)
+	if err != nil {
+		return err
+	}
+	if version == 0 && f.unclean { // the previous owner had finished creating the store
+		return unusable("the last server on "+path+" was killed, and now there is no data in the file or in its WAL "+path+
+			"-wal: put them back, or "+adviceRestore+"; "+adviceEmpty, nil)
+	}
+	if version == 0 {
+		return nil
+	}
+	if walSize > 0 {
+		if err := walBelongs(c, path); err != nil {
+			return err
+		}
+	}
+	if err := checkLength(path, size, walSize); err != nil {
+		return err
+	}
+	if err := quickCheck(c, size+max(walSize, 0)); err != nil {
+		return err
+	}
+	// At any size, check the rows that the store loads into memory.
+	err = errors.Join(checkSchema(c, version), checkMeta(c), f.o.Rules.ToStart(context.Background(), c))
+	if err != nil {
+		return NotWhole(path, err)
+	}
+	return nil
+}
+
+// walBelongs refuses the WAL of another database. SQLite would apply it and
+// corrupt or revert the data. The check works only if the data file is readable
+// without its WAL.
+func walBelongs(c *sqlitedb.Conn, path string) error {
+	alone, err := sqlitedb.OpenAs(sqlitedb.ToReadAlone, path)
+	if err != nil {
+		return nil // nothing to compare with
+	}
+	defer func() { _ = alone.Close() }()
+	foreign := unusable("the WAL "+path+"-wal belongs to another file than "+path+
+		": put the original back or, if this is a backup, move the WAL away, and "+path+"-shm with it", nil)
+	if copied, err := readNumber(alone, metaCopied); err == nil && copied != 0 {
+		return foreign
+	}
+	before, err := readSecret(alone)
+	if err != nil {
+		return nil // the WAL may hold the first pages, or the file be half written to
+	}
+	with, err := readSecret(c)
+	if err != nil {
+		return err
+	}
+	if with != before {
+		return foreign
+	}
+	return nil
+}
+
+// quickCheck looks for damage in bounded time.
+func quickCheck(c *sqlitedb.Conn, size int64) error {
+	checks := []string{"PRAGMA integrity_check(1)"}
+	if size > fullCheckLimit {
+		checks = []string{"PRAGMA quick_check(meta)", "PRAGMA quick_check(queues)", "PRAGMA quick_check(queue_state)"}
+	}
+	for _, check := range checks {
+		found := ""
+		err := c.Query(check, func(r sqlitedb.Row) error {
+			if text := r.Text(0); text != "ok" && found == "" {
+				found = text
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if found != "" {
+			return fmt.Errorf("%s: %w", found, sqlite3.Error{Code: sqlite3.ErrCorrupt})
+		}
+	}
+	return nil
+}
+
+// recoverJournal lets SQLite roll back an interrupted transaction.
+func recoverJournal(path string) error {
+	c, err := sqlitedb.Open(path)
+	if err != nil {
+		return err
+	}
+	_, err = identify(c)
+	return errors.Join(err, c.Close())
+}

@@ -1,0 +1,60 @@
+package datafile
+
+import (
+	"errors"
+
+	"github.com/mattn/go-sqlite3"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Advice for error messages.
+const (
+	adviceRestore = "restore a backup with \"queues restore\""
+	// AdviceDamaged is for data that is damaged.
+	AdviceDamaged = "look at it with \"queues check\", and " + adviceRestore + " into another folder"
+	adviceEmpty   = "to start empty, give another folder or empty this one"
+)
+
+// unusable returns a DataUnusable error.
+func unusable(text string, err error) error {
+	return &engine.Error{Code: engine.DataUnusable, Text: text, Err: err}
+}
+
+// NotWhole returns the error for a data file that lacks required data.
+func NotWhole(path string, err error) error {
+	return unusable("the data in "+path+" is incomplete: "+AdviceDamaged, err)
+}
+
+// Damaged reports whether a failure means that the data is damaged.
+func Damaged(err error) bool {
+	if errors.Is(err, codec.ErrMessage) {
+		return true
+	}
+	e, ok := errors.AsType[sqlite3.Error](err)
+	return ok && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB)
+}
+
+// explain returns the domain's error for a data file that could not be opened.
+func explain(path string, err error) error {
+	if errors.As(err, new(*engine.Error)) {
+		return err
+	}
+	text := "the data in " + path + " cannot be used: check that this user may read and write there and that the disk has room"
+	if sqlitedb.FullDisk(err) {
+		text = "the disk is full, and opening the data in " + path + " takes some room: free some there, then start again"
+	}
+	if e, ok := errors.AsType[sqlite3.Error](err); ok {
+		switch e.Code {
+		case sqlite3.ErrNotADB:
+			text = "the file " + path + " is not a database, or its beginning is damaged: give another folder, or " + adviceRestore
+		case sqlite3.ErrCorrupt:
+			text = "the file " + path + " is damaged: " + AdviceDamaged
+		case sqlite3.ErrBusy, sqlite3.ErrLocked:
+			text = "the file " + path + " is locked by another program: close it there"
+		}
+	}
+	return unusable(text, err)
+}

@@ -1,0 +1,159 @@
+package datafile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// The public file names of a data folder. SQLite adds -wal and -shm to DataName
+// for the WAL and its index.
+const (
+	DataName = "queues.db"
+	LockName = "lock"
+)
+
+// Options configure a [Folder]. All but Fault are required.
+type Options struct {
+	// Dir is the folder. It is created if necessary.
+	Dir string
+	// Synced says that every transaction is on disk before the next is written.
+	Synced bool
+	Rules  Rules
+	// Configure applies the writer's per-connection settings.
+	Configure func(*sqlitedb.Conn) error
+	// OnRestore, unless nil, changes a restored copy before it is moved into place.
+	OnRestore func(context.Context, *sqlitedb.Conn) error
+	// Now is the store's clock.
+	Now func() time.Time
+	Log *slog.Logger
+	// Fault injects errors in tests and may be nil. It is called with "open" before
+	// opening the data, and with "reserve" before allocating disk space. Its result
+	// is treated as a system error.
+	Fault func(point string) error
+}
+
+// Rules check a store's rows. This package checks the files and the schema.
+type Rules struct {
+	// ToStart checks the rows needed at startup, for any size and schema version.
+	ToStart func(context.Context, *sqlitedb.Conn) error
+	// All checks everything. If current is false, the schema is older than the
+	// rules, and it checks only the file's integrity.
+	All func(ctx context.Context, c *sqlitedb.Conn, current bool) error
+}
+
+// Folder is a data folder that this process owns. Ownership ends with the
+// process, even after a crash.
+type Folder struct {
+	o Options
+	// lock is the locked file. It is nil when checking a folder that has none.
+	lock *os.File
+	// made is true if this process created the lock file and is its first owner.
+	made bool
+	// unclean is true if the previous owner did not close the data. Its WAL must
+	// then exist.
+	unclean bool
+	// synced is true when that owner also synced every transaction in the WAL before
+	// it wrote the next.
+	synced bool
+}
+
+// Own creates the folder if necessary and locks it. It returns DataInUse when
+// another process has it, and DataUnusable when it cannot be used.
+func Own(o Options) (*Folder, error) {
+	if err := makeFolder(o.Dir, o.Log); err != nil {
+		return nil, err
+	}
+	return lockFolder(o, true)
+}
+
+// fault returns the error that a test injects at point, if any.
+func (f *Folder) fault(point string) error {
+	if f.o.Fault == nil {
+		return nil
+	}
+	return f.o.Fault(point)
+}
+
+// path is where the data file is.
+func (f *Folder) path() string { return dataPath(f.o.Dir) }
+
+// dataPath returns the path of a folder's data file. It resolves symbolic
+// links, because SQLite keeps its other files next to the target.
+func dataPath(dir string) string {
+	path := filepath.Join(dir, DataName)
+	if file, err := filepath.EvalSymlinks(path); err == nil {
+		return file
+	}
+	return path
+}
+
+// makeFolder creates a folder, or checks the permissions of an existing one.
+func makeFolder(dir string, log *slog.Logger) error {
+	info, err := os.Stat(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return unusable("the data folder cannot be made: check the path and who may write above it", err)
+		}
+		writeInPlace(dir)
+		return syncFolder(filepath.Dir(dir))
+	case err != nil:
+		return unusable("the data folder cannot be opened: check the path", err)
+	case !info.IsDir():
+		return unusable("the path of the data folder "+dir+" is a file: give a folder", nil)
+	}
+	if info.Mode().Perm()&0o077 != 0 {
+		log.Warn("other users can access the data folder; restrict it with chmod 700",
+			slog.String("dir", dir), slog.String("mode", info.Mode().Perm().String()))
+	}
+	if networked(dir) {
+		log.Warn("the data folder is on a network file system, where locks and syncs may not hold",
+			slog.String("dir", dir))
+	}
+	writeInPlace(dir)
+	return nil
+}
+
+// syncFolder makes new names in a folder durable.
+func syncFolder(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// sizeOf returns the size of a file, or -1 if it does not exist.
+func sizeOf(path string) (int64, error) {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return -1, nil
+	case err != nil:
+		return 0, err
+	case !info.Mode().IsRegular():
+		return 0, fmt.Errorf("%s is not a file", path)
+	}
+	return info.Size(), nil
+}
+
+// MakeRoom frees the reserve file after Open failed on a full disk. Even
+// reading needs a little free space.
+func (f *Folder) MakeRoom() { _ = os.Truncate(filepath.Join(f.o.Dir, reserveName), 0) }
+
+// GiveUp releases a folder whose data could not be opened, and returns the
+// domain's error for it.
+func (f *Folder) GiveUp(err error) error {
+	return errors.Join(f.explain(err), f.release())
+}
+
+// explain returns the domain's error for data that could not be opened.
+func (f *Folder) explain(err error) error { return explain(filepath.Join(f.o.Dir, DataName), err) }

@@ -1,0 +1,219 @@
+package datafile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+func TestFolder(t *testing.T) {
+	t.Parallel()
+	// URL metacharacters are literal in a path.
+	dir := filepath.Join(t.TempDir(), "new", "a?b#c%20d e")
+	f := open(t, options(dir))
+	for path, want := range map[string]os.FileMode{
+		dir: 0o700, f.Path(): 0o600, f.Path() + "-wal": 0o600, filepath.Join(dir, LockName): 0o600,
+	} {
+		info, err := os.Stat(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := info.Mode().Perm(); got != want {
+			t.Errorf("%s has mode %o, want %o", path, got, want)
+		}
+	}
+	if err := f.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLooseModes(t *testing.T) {
+	t.Parallel()
+	var log bytes.Buffer
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	o := options(dir)
+	f := open(t, o)
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chmod(f.Path(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	o.Log = slog.New(slog.NewTextHandler(&log, nil))
+	f = open(t, o)
+	if info, err := os.Stat(f.Path()); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("the data file has mode %v (%v), want 600", info.Mode(), err)
+	}
+	for _, want := range []string{"chmod 700", "others could read the data file"} {
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("the log does not say %q: %s", want, log.String())
+		}
+	}
+	if err := f.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestOneProcessPerFolder(t *testing.T) {
+	t.Parallel()
+	o := options(t.TempDir())
+	f := open(t, o)
+	_, err := tryOpen(o)
+	wantCode(t, "a second Open", err, engine.DataInUse)
+	if !strings.Contains(err.Error(), fmt.Sprintf("pid %d", os.Getpid())) {
+		t.Errorf("the error does not name the owner: %v", err)
+	}
+	wantCode(t, "Check beside a server", Check(t.Context(), o.Dir, o.Rules), engine.DataInUse)
+	if err := errors.Join(f.Close(), open(t, o).Close()); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestRefusedData(t *testing.T) {
+	t.Parallel()
+	withFile := func(content []byte) func(*testing.T, string) {
+		return func(t *testing.T, dir string) {
+			t.Helper()
+			if err := os.WriteFile(filepath.Join(dir, DataName), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	withDatabase := func(statements string) func(*testing.T, string) {
+		return func(t *testing.T, dir string) {
+			t.Helper()
+			withFile(nil)(t, dir)
+			execOn(t, dir, statements)
+		}
+	}
+	// ours makes real data and breaks it.
+	ours := func(breakIt func(*testing.T, string)) func(*testing.T, string) {
+		return func(t *testing.T, dir string) {
+			t.Helper()
+			if err := open(t, options(dir)).Close(); err != nil {
+				t.Fatal(err)
+			}
+			breakIt(t, dir)
+		}
+	}
+	for name, tc := range map[string]struct {
+		prepare func(*testing.T, string)
+		code    engine.Code
+		advice  string
+	}{
+		"NotADatabase": {withFile(bytes.Repeat([]byte("text"), 1000)), engine.DataUnusable, "not a database"},
+		"ForeignDatabase": {
+			withDatabase("CREATE TABLE t (x)"), engine.DataUnusable, "another program",
+		},
+		"ForeignApplication": {
+			withDatabase("PRAGMA application_id = 7; CREATE TABLE t (x)"), engine.DataUnusable, "another program",
+		},
+		"NewerSchema": {
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "PRAGMA user_version = 99") }),
+			engine.DataNewer, "use that version",
+		},
+		"NoSecret": {
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM meta") }), engine.DataUnusable, "",
+		},
+		"NoStoreState": {
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM queue_state") }), engine.DataUnusable, "",
+		},
+		"Truncated": {
+			ours(func(t *testing.T, dir string) {
+				if err := os.Truncate(filepath.Join(dir, DataName), 3*pageSize); err != nil {
+					t.Fatal(err)
+				}
+			}), engine.DataUnusable, "damaged",
+		},
+		"FileIsAFolder": {
+			func(t *testing.T, dir string) {
+				if err := os.Mkdir(filepath.Join(dir, DataName), 0o700); err != nil {
+					t.Fatal(err)
+				}
+			}, engine.DataUnusable, "",
+		},
+		"LockIsAFolder": {
+			func(t *testing.T, dir string) {
+				if err := os.Mkdir(filepath.Join(dir, LockName), 0o700); err != nil {
+					t.Fatal(err)
+				}
+			}, engine.DataUnusable, "cannot be written",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			tc.prepare(t, dir)
+			before, _ := os.ReadFile(filepath.Join(dir, DataName))
+			_, err := tryOpen(options(dir))
+			wantCode(t, "Open", err, tc.code)
+			if !strings.Contains(err.Error(), tc.advice) {
+				t.Errorf("the error gives no such advice as %q: %v", tc.advice, err)
+			}
+			if after, _ := os.ReadFile(filepath.Join(dir, DataName)); !bytes.Equal(before, after) {
+				t.Error("the refused file was changed")
+			}
+		})
+	}
+}
+
+// TestForeignFileKeepsItsMode checks that a file that is refused is not touched.
+func TestForeignFileKeepsItsMode(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	path := filepath.Join(dir, DataName)
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	execOn(t, dir, "CREATE TABLE t (x)")
+	if err := os.Chmod(path, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	_, err := tryOpen(options(dir))
+	wantCode(t, "Open", err, engine.DataUnusable)
+	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o644 {
+		t.Errorf("the foreign file has mode %v, %v", info.Mode(), err)
+	}
+}
+
+func TestFolderIsAFile(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{path, filepath.Join(path, "below")} {
+		_, err := tryOpen(options(dir))
+		wantCode(t, "Open of "+dir, err, engine.DataUnusable)
+	}
+}
+
+// execOn runs statements on the data file of a folder.
+func execOn(t *testing.T, dir, statements string) {
+	t.Helper()
+	c, err := sqlitedb.Open(filepath.Join(dir, DataName))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(c.Exec(statements), c.Close()); err != nil {
+		t.Fatalf("%s: %v", statements, err)
+	}
+}
+
+func wantCode(t *testing.T, call string, err error, code engine.Code) {
+	t.Helper()
+	if got := engine.ErrorCode(err); err == nil || got != code {
+		t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
+	}
+}

@@ -1,0 +1,56 @@
+package datafile
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const putMetaSQL = `REPLACE INTO meta (key, value) VALUES (?, ?)`
+
+// putNumber stores a number under a key of its own.
+func putNumber(c *sqlitedb.Conn, key string, value int64) error {
+	return c.Prepare("meta.put", putMetaSQL).Run(nil, key, binary.BigEndian.AppendUint64(nil, uint64(value)))
+}
+
+// readNumber returns the number under a key, zero for none.
+func readNumber(c *sqlitedb.Conn, key string) (n int64, err error) {
+	err = c.Query("SELECT value FROM meta WHERE key = ?", func(r sqlitedb.Row) error {
+		if b := r.Blob(0); len(b) == 8 {
+			n = int64(binary.BigEndian.Uint64(b))
+			return nil
+		}
+		return fmt.Errorf("the value of %s is damaged", key)
+	}, key)
+	return n, err
+}
+
+// readSecret returns the random bytes that were made with the store.
+func readSecret(c *sqlitedb.Conn) (secret [32]byte, err error) {
+	n := 0
+	err = c.Query("SELECT value FROM meta WHERE key = 'secret'", func(r sqlitedb.Row) error {
+		n = copy(secret[:], r.Blob(0))
+		return nil
+	})
+	if err == nil && n != len(secret) {
+		err = unusable("the data has lost the secret of its receipt handles: "+AdviceDamaged, nil)
+	}
+	return secret, err
+}
+
+// checkMeta checks the store's metadata and its own state row.
+func checkMeta(c *sqlitedb.Conn) error {
+	_, err := readSecret(c)
+	for _, key := range []string{metaCopied, metaRenewed} {
+		_, wrong := readNumber(c, key)
+		err = errors.Join(err, wrong)
+	}
+	// No counter can reach these limits, and no time is after the year 9999.
+	n, wrong := c.Int("SELECT count(*) FROM queue_state WHERE number = 0 AND epoch BETWEEN 1 AND 1 << 62 AND cursor BETWEEN 1 AND 1 << 62 AND cut BETWEEN 0 AND 253402300799999")
+	if wrong == nil && n != 1 {
+		wrong = errors.New("the state of the store is missing or invalid")
+	}
+	return errors.Join(err, wrong)
+}

@@ -1,0 +1,206 @@
+package datafile
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// File is the data file of a folder, open together with its WAL.
+type File struct {
+	// Conn is the connection that writes. It is the first to be opened and the last
+	// to be closed, which [File.Close] does.
+	Conn *sqlitedb.Conn
+	// Secret holds random bytes created with the store.
+	Secret [32]byte
+	// Renewed is the first id after the last restore from a copy, or zero.
+	Renewed int64
+	// Reserve is unusable until the caller calls [Reserve.Take].
+	Reserve Reserve
+
+	folder *Folder
+	// path is where the file was when it was opened.
+	path string
+	// found is the WAL's size before Open, or -1 if there was none.
+	found    int64
+	walPages *sqlitedb.Stmt
+	// synced says that every transaction in the WAL was synced before the next was
+	// written, or will be.
+	synced bool
+	// opened and openedWAL are the files as they were opened.
+	opened, openedWAL fs.FileInfo
+	// data is our own descriptor of the data file. Closing it drops all of the
+	// process's locks on the file, so it closes after the last connection. A failed
+	// store never closes it.
+	data *os.File
+}
+
+// Open opens the data file, or creates it in an empty folder. The file counts
+// as in use only after [File.Begin].
+//
+// The order of the steps keeps the data safe. Checks come first, so refused
+// data stays unchanged. Work on the raw files follows, because SQLite trusts
+// the WAL that it finds. Only then does Open connect and migrate.
+func (f *Folder) Open() (*File, error) {
+	if err := f.fault("open"); err != nil {
+		return nil, err
+	}
+	file := &File{folder: f, path: f.path(), synced: f.o.Synced}
+	for _, step := range []func() error{
+		file.refuseElsewhere, // no other process may have the data
+		f.refuseMoved,        // nor another store
+		f.removeLeftovers,    // their space may be needed
+		f.examine,            // the store is intact or empty
+
+		file.loosen,     // before anything is written without a sync
+		file.create,     // for its owner's eyes only
+		file.rewriteWAL, // before any append or checkpoint
+		file.takeWAL,    // before SQLite makes another
+
+		file.connect,
+		file.migrate,
+		file.tighten, // only now is the file known to be ours
+		file.renew,   // after migrate, which knows its schema
+		file.configure,
+		file.readMeta,
+		file.resetWAL, // before appending to a WAL that may have holes
+		file.openData,
+	} {
+		if err := step(); err != nil {
+			file.Discard()
+			return nil, err
+		}
+	}
+	return file, nil
+}
+
+// loosen clears syncedMark unless every transaction will be synced.
+func (f *File) loosen() error {
+	if f.synced {
+		return nil
+	}
+	return f.folder.noteUnsynced()
+}
+
+// create makes the data file unless it is there, readable by its owner alone;
+// SQLite gives its other files the same mode.
+func (f *File) create() error {
+	file, err := os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	if f.opened, err = file.Stat(); err != nil {
+		return err
+	}
+	return syncFolder(filepath.Dir(f.path))
+}
+
+// connect opens the writing connection. A migration is a transaction in the WAL
+// too, so it syncs from the start.
+func (f *File) connect() (err error) {
+	if f.Conn, err = sqlitedb.Open(f.path, "synchronous = FULL"); err != nil {
+		return err
+	}
+	f.walPages = f.Conn.Prepare("wal.pages", "PRAGMA wal_checkpoint(NOOP)")
+	f.Reserve = newReserve(f)
+	return nil
+}
+
+func (f *File) migrate() error { return migrate(f.Conn) }
+
+// tighten makes the files private to their owner.
+func (f *File) tighten() error {
+	for _, file := range []string{f.path, f.path + "-wal", f.path + "-shm"} {
+		info, err := os.Stat(file)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode().Perm()&0o077 == 0 {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		f.folder.o.Log.Warn("others could read the data file; setting its mode to 600", slog.String("file", file))
+		if err := os.Chmod(file, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *File) renew() error { return renew(f.Conn, f.folder.o.Now()) }
+
+func (f *File) configure() error { return f.folder.o.Configure(f.Conn) }
+
+func (f *File) readMeta() (err error) {
+	if f.Secret, err = readSecret(f.Conn); err != nil {
+		return err
+	}
+	f.Renewed, err = readNumber(f.Conn, metaRenewed)
+	return err
+}
+
+func (f *File) openData() (err error) {
+	f.data, err = os.OpenFile(f.path, os.O_RDWR, 0)
+	return err
+}
+
+// Begin marks the data as in use: from now on a missing WAL means lost data.
+// Call it after everything else has succeeded.
+func (f *File) Begin() (err error) {
+	if f.openedWAL, err = os.Stat(f.path + "-wal"); err != nil {
+		return err
+	}
+	return f.folder.noteOpen(f.synced)
+}
+
+// Path returns the current path of the data file, with links resolved.
+func (f *File) Path() string { return f.folder.path() }
+
+// Sync makes checkpointed pages durable. Its error is fatal.
+func (f *File) Sync() error {
+	if err := syncData(f.data); err != nil {
+		return &sqlitedb.SyncError{Err: err}
+	}
+	return nil
+}
+
+// Discard closes a file that never came into use. The folder can be opened again.
+func (f *File) Discard() {
+	if f.Conn == nil {
+		return
+	}
+	if size, _ := sizeOf(f.path); size > 0 {
+		keepWAL(f.path) // the disk may have no room for another
+	}
+	_ = f.Conn.Close()
+	if f.data != nil {
+		_ = f.data.Close()
+	}
+	// The last connection may have checkpointed the WAL and removed it.
+	if size, _ := sizeOf(f.path + "-wal"); size < 0 {
+		_ = f.folder.noteClosed()
+	}
+}
+
+// Close closes the file and releases the folder. All other connections must be
+// closed: closing the last one checkpoints the WAL.
+func (f *File) Close() error {
+	if !f.Reserve.apart {
+		keepWAL(f.Path())
+	}
+	return errors.Join(f.folder.noteClosed(), f.Conn.Close(), f.data.Close(), f.folder.release())
+}
+
+// Abandon releases the folder and leaves the files as a crash would. Use it
+// after a failed sync, when the WAL's state on disk is unknown. Closing the
+// last connection would start a checkpoint, which corrupts the file if it is
+// interrupted. So the connection stays open and loses its finalizer.
+func (f *File) Abandon() error {
+	runtime.SetFinalizer(f.Conn.Raw(), nil)
+	return f.folder.release()
+}

@@ -1,0 +1,45 @@
+package datafile
+
+import (
+	"context"
+	"errors"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Contents is the data of a folder, open for reading. The fields are those of [File].
+type Contents struct {
+	Conn    *sqlitedb.Conn
+	Secret  [32]byte
+	Renewed int64
+}
+
+// Read checks a data folder as [Check] does, and then calls use. No server can take the
+// folder meanwhile.
+func Read(ctx context.Context, dir string, rules Rules, use func(Contents) error) (err error) {
+	f, err := lockFolder(Options{Dir: dir, Rules: rules}, true)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.release()) }()
+	if err := f.check(ctx); err != nil {
+		return errors.Join(unusable("the data in "+dir+" did not pass its check", nil), err)
+	}
+	c, err := openReadOnly(f.path())
+	if err != nil {
+		return f.explain(err)
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	version, versionErr := identify(c)
+	copied, copiedErr := readNumber(c, metaCopied)
+	renewed, renewedErr := readNumber(c, metaRenewed)
+	secret, err := readSecret(c)
+	if err := errors.Join(versionErr, copiedErr, renewedErr, err); err != nil {
+		return f.explain(err)
+	}
+	// Both a migration and a renewal would change the folder.
+	if version < int64(SchemaVersion()) || copied != 0 {
+		return unusable("this version has not yet served the data in "+dir+": start the server on it once, stop it, and try again", nil)
+	}
+	return use(Contents{Conn: c, Secret: secret, Renewed: renewed})
+}

@@ -1,0 +1,185 @@
+package datafile
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const (
+	// dataRoom is the space reserved for the data. It is refilled when less than
+	// dataLeast is left.
+	dataRoom  = 16 << 20
+	dataLeast = 12 << 20
+	// walRoom is the space reserved for the WAL until it can reset.
+	walRoom = 8 << 20
+)
+
+// Reserve is the space needed to drain queues on a full disk. A deletion writes
+// to the WAL before it frees anything, and a receive adds a row.
+//
+// The space is preallocated beyond the ends of the data file and the WAL. No
+// other program can take it, even if this process is killed. Free pages within
+// the data file count as well. The index of the WAL has its full size from the
+// start, and a WAL that is closed is kept for the next start (see keepWAL).
+type Reserve struct {
+	file        *File
+	pages, free *sqlitedb.Stmt
+	// left is the data's remaining space at the last measurement.
+	left int64
+	// apart is true if files cannot have blocks beyond their ends. The reserve is
+	// then a separate file, emptied when the disk is full. Another program may take
+	// that space first.
+	apart bool
+}
+
+func newReserve(f *File) Reserve {
+	return Reserve{
+		file:  f,
+		pages: f.Conn.Prepare("reserve.pages", "PRAGMA page_count"),
+		free:  f.Conn.Prepare("reserve.free_pages", "PRAGMA freelist_count"),
+	}
+}
+
+// Take fills the reserve for the first time and decides where to keep it.
+func (r *Reserve) Take() error {
+	err := r.fill(false)
+	if errors.Is(err, errors.ErrUnsupported) {
+		r.apart, r.left = true, dataRoom
+		r.file.folder.o.Log.Warn("this file system cannot keep room for removals within the data: when the disk is full, another program may take it",
+			slog.String("dir", r.file.folder.o.Dir))
+		return r.fill(false)
+	}
+	if dropWAL(r.file.Path()) && err != nil {
+		return r.fill(false) // earlier versions had the room in that file
+	}
+	return err
+}
+
+// Fill tops up the reserve. Unless all is set, it does so only if little is
+// left.
+func (r *Reserve) Fill(all bool) error {
+	if r.apart && !all {
+		return nil
+	}
+	return r.fill(all)
+}
+
+func (r *Reserve) fill(all bool) error {
+	if err := r.file.folder.fault("reserve"); err != nil {
+		return err
+	}
+	switch {
+	case r.apart:
+		return fillFile(r.apartPath(), dataRoom)
+	case !sqlitedb.TruncateLess():
+		return errors.ErrUnsupported
+	}
+	return errors.Join(r.fillData(all), r.fillWAL())
+}
+
+// Left returns the data's remaining space at the last measurement.
+func (r *Reserve) Left() int64 { return r.left }
+
+// Look updates Left.
+func (r *Reserve) Look() {
+	if !r.apart {
+		_, _ = r.measure()
+	}
+}
+
+// Free empties a separate reserve file. Space inside the store's own files is
+// already available to them.
+func (r *Reserve) Free() {
+	if r.apart {
+		_ = os.Truncate(r.apartPath(), 0)
+	}
+}
+
+// apartPath returns the path of the separate reserve file.
+func (r *Reserve) apartPath() string { return filepath.Join(r.file.folder.o.Dir, reserveName) }
+
+// measure updates r.left and returns the size of the data without free pages.
+func (r *Reserve) measure() (end int64, err error) {
+	var pages, free int64
+	err = errors.Join(
+		r.pages.Run(func(row sqlitedb.Row) error { pages = row.Int(0); return nil }),
+		r.free.Run(func(row sqlitedb.Row) error { free = row.Int(0); return nil }),
+	)
+	if err != nil {
+		return 0, err
+	}
+	has, err := allocated(r.file.data)
+	end = (pages - free) * pageSize
+	r.left = max(has, pages*pageSize) - end
+	return end, err
+}
+
+// fillData preallocates space for the data file.
+func (r *Reserve) fillData(all bool) error {
+	end, err := r.measure()
+	if err != nil || r.left >= dataRoom || !all && r.left >= dataLeast {
+		return err
+	}
+	if err := fillBeyond(r.file.data, end, dataRoom); err != nil {
+		_, _ = r.measure()
+		return err
+	}
+	r.left = dataRoom
+	return nil
+}
+
+// fillWAL preallocates space for the WAL.
+func (r *Reserve) fillWAL() error {
+	pages, _, err := r.file.WALPages()
+	if err != nil {
+		return err
+	}
+	file, err := os.OpenFile(r.file.Path()+"-wal", os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	end := walHeaderSize + pages*(frameHeaderSize+pageSize)
+	if has, err := allocated(file); err != nil || has >= end+walRoom/2 {
+		return err
+	}
+	return fillBeyond(file, end, walRoom)
+}
+
+// fillBeyond preallocates room bytes after end. If less is free, it returns an
+// error but still takes a part. A part drains many messages, and may be all
+// that an earlier version reserved.
+func fillBeyond(file *os.File, end, room int64) error {
+	failure := allocateBeyond(file, end+room)
+	for err := failure; sqlitedb.FullDisk(err) && room > 1<<20; err = allocateBeyond(file, end+room) {
+		room /= 2
+	}
+	return failure
+}
+
+// fillFile allocates a file of size bytes. On failure it leaves the file empty.
+func fillFile(path string, size int64) error {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	if err = errors.Join(allocate(file, size), file.Close()); err != nil {
+		return errors.Join(err, os.Truncate(path, 0))
+	}
+	return nil
+}
+
+// writeZeros extends a file to size by writing zeros.
+func writeZeros(file *os.File, size int64) error {
+	block := make([]byte, 1<<20)
+	for at := int64(0); at < size; at += int64(len(block)) {
+		if _, err := file.WriteAt(block, at); err != nil {
+			return err
+		}
+	}
+	return file.Sync()
+}

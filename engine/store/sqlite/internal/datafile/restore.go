@@ -1,0 +1,183 @@
+package datafile
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Restore creates a data folder from a copy, which it does not change. It refuses a
+// folder that has data.
+//
+// On success the data is checked and on disk. On failure nothing is left behind. The data
+// is marked as a copy, so receipts issued elsewhere after the backup do not work on it.
+func Restore(ctx context.Context, from string, o Options) error {
+	return restoreFrom(ctx, source{"the file " + from, func() (io.ReadCloser, error) {
+		if err := refuseCopy(from, "restore one made by \"queues backup\""); err != nil {
+			return nil, err
+		}
+		file, err := os.Open(from)
+		if err != nil {
+			return nil, unusable("the file "+from+" cannot be copied into "+o.Dir, err)
+		}
+		return file, nil
+	}}, o)
+}
+
+// RestoreStream is [Restore] for a copy that is read from r.
+func RestoreStream(ctx context.Context, r io.Reader, o Options) error {
+	return restoreFrom(ctx, source{"the input", func() (io.ReadCloser, error) { return io.NopCloser(r), nil }}, o)
+}
+
+// source is a copy to restore. Its name is for errors.
+type source struct {
+	name string
+	open func() (io.ReadCloser, error)
+}
+
+func restoreFrom(ctx context.Context, from source, o Options) error {
+	made, err := missing(o.Dir)
+	if err != nil {
+		return unusable("the data folder cannot be opened: check the path", err)
+	}
+	f, err := Own(o)
+	if err != nil {
+		return err
+	}
+	if err := f.restore(ctx, from); err != nil {
+		if f.made {
+			// Remove the lock file while holding it, so that no other process is using it.
+			err = errors.Join(err, os.Remove(f.lock.Name()))
+			for _, path := range made {
+				_ = os.Remove(path) // somebody may have put something there
+			}
+		}
+		return errors.Join(err, f.release())
+	}
+	// Record a clean close, so that the next start expects no WAL.
+	return errors.Join(f.noteClosed(), f.release())
+}
+
+// missing returns the folders along path that do not exist, innermost first.
+func missing(path string) (paths []string, err error) {
+	for ; ; path = filepath.Dir(path) {
+		switch _, err := os.Lstat(path); {
+		case errors.Is(err, fs.ErrNotExist):
+			paths = append(paths, path)
+		default:
+			return paths, err
+		}
+	}
+}
+
+func (f *Folder) restore(ctx context.Context, from source) (err error) {
+	dir := f.o.Dir
+	path := filepath.Join(dir, DataName)
+	if there := dataIn(path); len(there) > 0 {
+		return unusable("there is data in "+dir+" already, which is not overwritten: restore into an empty folder, or move "+
+			strings.Join(there, " and ")+" away", nil)
+	}
+	in, err := from.open()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = in.Close() }() // it was only read
+	if err := f.removeLeftovers(); err != nil {
+		return err
+	}
+	staged := filepath.Join(dir, restoreName)
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, f.removeLeftovers())
+		}
+	}()
+	if err := writeFile(ctx, in, staged); err != nil {
+		if sqlitedb.FullDisk(err) {
+			return unusable("the disk has no room for "+from.name, err)
+		}
+		return unusable(from.name+" cannot be copied into "+dir, err)
+	}
+	if err := f.makeReady(ctx, staged); err != nil {
+		if errors.As(err, new(*engine.Error)) {
+			return err
+		}
+		return unusable(from.name+" is not a whole store and was not restored: take another copy", err)
+	}
+	if err := os.Rename(staged, path); err != nil {
+		return err
+	}
+	return syncFolder(dir)
+}
+
+// dataIn returns the existing files of a database. A lone WAL index does not count.
+func dataIn(path string) (there []string) {
+	for _, file := range []string{path, path + "-wal", path + "-journal", path + "-shm"} {
+		if _, err := os.Lstat(file); err == nil && (file != path+"-shm" || len(there) > 0) {
+			there = append(there, file)
+		}
+	}
+	return there
+}
+
+// makeReady brings a staged copy to this version, checks it and marks it.
+func (f *Folder) makeReady(ctx context.Context, path string) (err error) {
+	size, err := sizeOf(path)
+	if err != nil || size == 0 {
+		return errors.Join(err, errors.New("it is empty"))
+	}
+	if err := checkLength(path, size, 0); err != nil {
+		return err
+	}
+	c, err := sqlitedb.Open(path, "synchronous = FULL")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	// Leave WAL mode: only this one file is moved into place.
+	if err := c.Exec("PRAGMA journal_mode = DELETE"); err != nil {
+		return err
+	}
+	// Check first: a migration would build on any damage.
+	if err := checkAll(ctx, c, f.o.Rules); err != nil {
+		return err
+	}
+	if err := migrate(c); err != nil {
+		return err
+	}
+	if err := checkAll(ctx, c, f.o.Rules); err != nil {
+		return err
+	}
+	if f.o.OnRestore != nil {
+		if err := f.o.OnRestore(ctx, c); err != nil {
+			return err
+		}
+	}
+	return markCopy(c, f.o.Now())
+}
+
+// writeFile copies in to a new file and syncs it.
+func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, out.Close()) }()
+	for {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		switch _, err := io.CopyN(out, in, 64<<20); {
+		case errors.Is(err, io.EOF):
+			return out.Sync()
+		case err != nil:
+			return err
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package datafile
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+const readSchemaSQL = `SELECT type || ' ' || name, coalesce(sql, '') FROM sqlite_schema WHERE name NOT LIKE 'sqlite_stat%'`
+
+// checkSchema compares a database's schema with the one expected for version.
+func checkSchema(c *sqlitedb.Conn, version int64) error {
+	want, err := schemaOf(version)
+	if err != nil {
+		return err
+	}
+	got, err := readSchema(c)
+	if err != nil {
+		return err
+	}
+	// Litestream adds these to every database that it replicates. They touch none of ours.
+	delete(got, "table _litestream_lock")
+	delete(got, "table _litestream_seq")
+	var findings []error
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if text, ok := got[name]; !ok {
+			findings = append(findings, fmt.Errorf("schema: no %q", name))
+		} else if text != want[name] {
+			findings = append(findings, fmt.Errorf("schema: %q is not ours", name))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(got)) {
+		if _, ok := want[name]; !ok {
+			findings = append(findings, fmt.Errorf("schema: %q is not ours", name))
+		}
+	}
+	return errors.Join(findings...)
+}
+
+// schemas caches the results of schemaOf by version: a
+// map[int64]map[string]string. A server needs one once, the tests thousands of
+// times.
+var schemas sync.Map
+
+// schemaOf returns the expected result of readSchema for a version.
+func schemaOf(version int64) (map[string]string, error) {
+	if schema, ok := schemas.Load(version); ok {
+		return schema.(map[string]string), nil
+	}
+	c, err := OpenScratch(version)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = c.Close() }()
+	schema, err := readSchema(c)
+	if err == nil {
+		schemas.Store(version, schema)
+	}
+	return schema, err
+}
+
+// OpenScratch opens an empty database in memory, with the schema of a version.
+func OpenScratch(version int64) (*sqlitedb.Conn, error) {
+	files, err := migrations()
+	if err != nil {
+		return nil, err
+	}
+	c, err := sqlitedb.OpenMemory()
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files[:version] {
+		if err := c.Exec(file); err != nil {
+			return nil, errors.Join(err, c.Close())
+		}
+	}
+	return c, nil
+}
+
+// readSchema returns the text of everything in a schema.
+func readSchema(c *sqlitedb.Conn) (map[string]string, error) {
+	schema := make(map[string]string)
+	err := c.Query(readSchemaSQL, func(r sqlitedb.Row) error { schema[r.Text(0)] = r.Text(1); return nil })
+	return schema, err
+}

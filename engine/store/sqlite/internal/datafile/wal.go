@@ -1,0 +1,125 @@
+package datafile
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// The WAL as SQLite lays it out, https://sqlite.org/fileformat2.html. All
+// numbers are big-endian; the lowest bit of the first selects the byte order of
+// the checksums' input.
+const (
+	walHeaderSize   = 32
+	frameHeaderSize = 24
+	walMagic        = 0x377f0682
+)
+
+// rewriteWAL rewrites and syncs the WAL left by a crash, before any use. It may
+// exist only in the page cache: after a failed sync the kernel marks the pages
+// clean, and later syncs report no error. Appends to such a WAL would be lost
+// with it, and an interrupted checkpoint would corrupt the data file.
+func (f *File) rewriteWAL() (err error) {
+	file, err := os.OpenFile(f.path+"-wal", os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	block := make([]byte, 1<<20)
+	for at := int64(0); ; {
+		n, err := file.ReadAt(block, at)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if n == 0 {
+			break
+		}
+		if _, err := file.WriteAt(block[:n], at); err != nil {
+			return err
+		}
+		at += int64(n)
+	}
+	return file.Sync()
+}
+
+// resetWAL checkpoints and empties an inherited WAL that may have holes, so
+// that no old frame follows new ones. If that fails, the WAL counts as
+// unsynced: a full disk must not prevent opening.
+func (f *File) resetWAL() error {
+	if !f.synced || f.folder.synced || f.found <= 0 {
+		return nil
+	}
+	busy := true
+	err := f.Conn.Query("PRAGMA wal_checkpoint(RESTART)", func(r sqlitedb.Row) error { busy = r.Int(0) != 0; return nil })
+	if err != nil || busy {
+		f.synced = false
+		if sqlitedb.SeverityOf(err) == sqlitedb.Fatal || Damaged(err) {
+			return err
+		}
+		return nil
+	}
+	return emptyWAL(f.path + "-wal")
+}
+
+// WALPages returns how many pages the WAL has, and how many of them are in the
+// data file already.
+func (f *File) WALPages() (pages, copied int64, err error) {
+	err = f.walPages.Run(func(r sqlitedb.Row) error { pages, copied = r.Int(1), r.Int(2); return nil })
+	return pages, copied, err
+}
+
+// WALSize returns the size of the WAL file, or zero if there is none.
+func (f *File) WALSize() int64 {
+	info, err := os.Stat(f.Path() + "-wal")
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// emptyWAL writes a new header, which invalidates all frames. The file keeps
+// its size.
+func emptyWAL(path string) (err error) {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	const version = 3007000
+	head := make([]byte, 0, walHeaderSize)
+	for _, n := range []uint32{walMagic, version, pageSize, 0, rand.Uint32(), rand.Uint32()} {
+		head = binary.BigEndian.AppendUint32(head, n)
+	}
+	head = binary.BigEndian.AppendUint64(head, walSum(binary.LittleEndian, 0, head))
+	if _, err := file.WriteAt(head, 0); err != nil {
+		return err
+	}
+	return file.Sync()
+}
+
+// walSum extends a checksum over data, whose length must be a multiple of
+// eight. sum packs SQLite's two 32-bit checksums.
+func walSum(order binary.ByteOrder, sum uint64, data []byte) uint64 {
+	a, b := uint32(sum>>32), uint32(sum)
+	for ; len(data) >= 8; data = data[8:] {
+		a += order.Uint32(data) + b
+		b += order.Uint32(data[4:]) + a
+	}
+	return uint64(a)<<32 | uint64(b)
+}
+
+// endOfWAL maps EOF errors to nil: a WAL may end anywhere.
+func endOfWAL(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil
+	}
+	return err
+}

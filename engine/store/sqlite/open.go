@@ -1,0 +1,163 @@
+package sqlite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// The public file names of data folders and copies.
+const (
+	// DataName is the database, and LockName the file whose lock owns the folder.
+	DataName = datafile.DataName
+	LockName = datafile.LockName
+	// PartialCopy is the [os.CreateTemp] pattern that names a copy until it is
+	// complete and synced.
+	PartialCopy = datafile.PartialCopy
+)
+
+// SchemaVersion is the version of the data that this program writes.
+func SchemaVersion() int { return datafile.SchemaVersion() }
+
+// Store is the embedded store.
+type Store struct {
+	o        Options
+	log      *slog.Logger
+	file     *datafile.File
+	writer   *writer
+	readers  *readers
+	registry *registry
+	leases   leases
+
+	revisions revisions
+
+	// failed is set after a fatal error, damaged after corruption was found, and lost
+	// while a file is missing.
+	failed, damaged, lost atomic.Pointer[error]
+	// copying is true while a backup is made or read, viewing while it holds the
+	// WAL, scarce while the disk is full.
+	copying, viewing, scarce atomic.Bool
+	// hurried is true while the process stops.
+	hurried atomic.Bool
+
+	mu      sync.RWMutex
+	closing bool
+	calls   sync.WaitGroup
+	close   func() error
+}
+
+var _ engine.Store = (*Store)(nil)
+
+// Open opens the data folder, and creates the store if there is none. It
+// returns DataInUse when another process has it, DataNewer when a newer version
+// wrote it, and DataUnusable when it cannot be opened, read or written.
+func Open(ctx context.Context, o Options) (*Store, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	s := &Store{o: o, log: o.logger(), registry: newRegistry()}
+	s.close = sync.OnceValue(s.closeAll)
+	folder, err := datafile.Own(o.folder())
+	if err != nil {
+		return nil, err
+	}
+	err = s.openData(folder)
+	if sqlitedb.FullDisk(err) {
+		folder.MakeRoom()
+		err = s.openData(folder)
+	}
+	if err != nil {
+		return nil, folder.GiveUp(err)
+	}
+	return s, nil
+}
+
+// openData opens the parts in dependency order: the file, the writer (which
+// loads the queues and takes the reserve), then the other connections. Only
+// then does it mark the data as in use and start goroutines, so a failure has
+// nothing to stop.
+func (s *Store) openData(folder *datafile.Folder) (err error) {
+	if s.file, err = folder.Open(); err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			s.file.Discard()
+		}
+	}()
+	w, err := newWriter(s.file.Conn, s)
+	if err != nil {
+		return err
+	}
+	if s.readers, err = openReaders(s.file.Path(), &s.o, s.noteDamage); err != nil {
+		return err
+	}
+	if w.copier, err = openCopier(s.file, &s.o); err != nil {
+		return errors.Join(err, s.readers.close())
+	}
+	if err := s.file.Begin(); err != nil {
+		return errors.Join(err, s.readers.close(), w.copier.conn.Close())
+	}
+	s.writer = w
+	go w.loop()
+	go w.copier.loop(w.inbox.Nudge)
+	return nil
+}
+
+// logger returns Log, or one that discards everything.
+func (o *Options) logger() *slog.Logger { return cmp.Or(o.Log, slog.New(slog.DiscardHandler)) }
+
+// configureWriter applies the writer's per-connection settings.
+func (o *Options) configureWriter(c *sqlitedb.Conn) error {
+	mode := o.Sync
+	pragmas := []string{
+		fmt.Sprintf("synchronous = %d", mode.pragma()),
+		"fullfsync = ON",
+		"checkpoint_fullfsync = ON",
+		"wal_autocheckpoint = 0", // automatic checkpoints hide their errors
+		fmt.Sprintf("journal_size_limit = %d", walKept),
+		fmt.Sprintf("busy_timeout = %d", lockWait.Milliseconds()),
+		o.cacheSize(1),
+		"temp_store = MEMORY",
+	}
+	for _, pragma := range pragmas {
+		if err := c.Exec("PRAGMA " + pragma); err != nil {
+			return err
+		}
+	}
+	// The driver is compiled to sync less in WAL mode. If the setting were ignored,
+	// we would silently lose durability.
+	got, err := c.Int("PRAGMA synchronous")
+	if err != nil {
+		return err
+	}
+	if got != mode.pragma() {
+		return fmt.Errorf("synchronous reads back as %d, want %d", got, mode.pragma())
+	}
+	return writable(c)
+}
+
+// writable fails for a read-only connection. SQLite silently falls back to one
+// if it cannot open the file for writing, and every change would then fail.
+func writable(c *sqlitedb.Conn) error {
+	if err := c.Exec("BEGIN IMMEDIATE"); err != nil {
+		return err
+	}
+	return c.Exec("ROLLBACK")
+}
+
+// folder returns the options of the data folder.
+func (o *Options) folder() datafile.Options {
+	return datafile.Options{
+		Dir: o.Dir, Synced: o.Sync == Full, Rules: rowRules(), Configure: o.configureWriter,
+		OnRestore: o.onRestore, Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
+	}
+}

@@ -1,0 +1,223 @@
+package sqlite
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/mattn/go-sqlite3"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+func TestPragmasReadBack(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		mode SyncMode
+		want int64
+	}{
+		"Full":   {Full, 2},
+		"Normal": {Normal, 1},
+		"Off":    {Off, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := open(t, func(o *Options) { o.Sync = tc.mode })
+			for range 2 { // a new store, and one opened again
+				c := f.writer.conn
+				for pragma, want := range map[string]int64{
+					"synchronous": tc.want, "page_size": pageSize, "auto_vacuum": 2,
+					"application_id": 0x51554555, "user_version": int64(SchemaVersion()),
+					"wal_autocheckpoint": 0, "journal_size_limit": walKept,
+				} {
+					if got, err := c.Int("PRAGMA " + pragma); err != nil || got != want {
+						t.Errorf("PRAGMA %s is %d (%v), want %d", pragma, got, err, want)
+					}
+				}
+				if got, err := c.Text("PRAGMA journal_mode"); err != nil || got != "wal" {
+					t.Errorf("PRAGMA journal_mode is %s (%v), want wal", got, err)
+				}
+				f.reopen()
+			}
+		})
+	}
+}
+
+// TestOpensEmptyFiles opens what a crash leaves of a store that had just begun:
+// nothing is lost there.
+func TestOpensEmptyFiles(t *testing.T) {
+	t.Parallel()
+	f := open(t, func(o *Options) {
+		for _, name := range []string{DataName, DataName + "-wal"} {
+			if err := os.WriteFile(filepath.Join(o.Dir, name), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+	f.send(f.create("q"), 1)
+}
+
+// TestOpensOnFullDisk opens a store where only the reserve is left: its
+// messages can be received and removed, which frees space.
+func TestOpensOnFullDisk(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q := f.create("q")
+	f.send(q, 3)
+	f.finish()
+	reserve := filepath.Join(f.o.Dir, reserveName)
+	f.o.Fault = func(point string) error {
+		if info, err := os.Stat(reserve); point == "open" && err == nil && info.Size() > 0 {
+			return sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize, SystemErrno: syscall.ENOSPC}
+		}
+		return nil
+	}
+	f.open()
+	if got := f.receive(q, 10); len(got) != 3 {
+		t.Errorf("received %d messages, want 3", len(got))
+	}
+}
+
+// TestHalfMade opens what a crash between the first page and the schema leaves.
+func TestHalfMade(t *testing.T) {
+	t.Parallel()
+	f := &fixture{t: t, clock: newTestClock()}
+	f.o = Options{Dir: t.TempDir(), Clock: f.clock}
+	if err := os.WriteFile(filepath.Join(f.o.Dir, DataName), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	execOn(t, f.o.Dir, "PRAGMA auto_vacuum = 2; PRAGMA journal_mode = WAL")
+	f.open()
+	f.send(f.create("q"), 1)
+	f.finish()
+}
+
+func TestSecretStays(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	secret := f.Secret()
+	f.reopen()
+	if f.Secret() != secret {
+		t.Error("the secret changed with a restart")
+	}
+	if other := open(t); other.Secret() == secret {
+		t.Error("two stores have one secret")
+	}
+}
+
+func TestSeverity(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		err  error
+		want sqlitedb.Severity
+	}{
+		"Fsync":      {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrFsync}, sqlitedb.Fatal},
+		"DirFsync":   {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrDirFsync}, sqlitedb.Fatal},
+		"Write":      {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite}, sqlitedb.Passing},
+		"Full":       {sqlite3.Error{Code: sqlite3.ErrFull}, sqlitedb.Passing},
+		"SHM":        {sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrSHMSize}, sqlitedb.Doubtful},
+		"TooBig":     {sqlite3.Error{Code: sqlite3.ErrTooBig}, sqlitedb.Culpable},
+		"Constraint": {&storageError{"x", sqlite3.Error{Code: sqlite3.ErrConstraint}}, sqlitedb.Culpable},
+		"Other":      {errors.New("other"), sqlitedb.Passing},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if got := sqlitedb.SeverityOf(tc.err); got != tc.want {
+				t.Errorf("severity %d, want %d", got, tc.want)
+			}
+		})
+	}
+}
+
+func TestStoredClock(t *testing.T) {
+	t.Parallel()
+	t.Run("Ahead", func(t *testing.T) {
+		t.Parallel()
+		var log bytes.Buffer
+		f := open(t, func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+		q := f.create("q")
+		f.send(q, 1)
+		f.clock.advance(-time.Hour)
+		f.reopen()
+		if !strings.Contains(log.String(), "the clock is behind") {
+			t.Errorf("no warning: %s", log.String())
+		}
+		f.send(q, 1) // Check finds it if it arrived before the other
+		f.finish()
+		f.o.Clock = &heldClock{testClock: f.clock}
+		f.open()
+		if got, want := f.o.Clock.(*heldClock).held, f.clock.Now().Add(time.Hour); !got.Equal(want) {
+			t.Errorf("the clock was told to hold %v, want %v", got, want)
+		}
+	})
+	t.Run("FarBehindNothingExpires", func(t *testing.T) {
+		t.Parallel()
+		f := open(t, func(o *Options) { o.ExpiryGrace = 10 * time.Minute })
+		q := f.create("q", func(s *engine.Settings) { s.Retention = time.Hour })
+		f.send(q, 3)
+		f.clock.advance(2 * time.Hour)
+		f.reopen()
+		if c := f.counts(q); c.Visible != 3 {
+			t.Errorf("within the grace there are %+v, want 3 visible", c)
+		}
+		f.sweep()
+		f.clock.advance(10 * time.Minute)
+		if c := f.counts(q); c != (engine.Counts{}) {
+			t.Errorf("after the grace there are %+v, want none", c)
+		}
+	})
+}
+
+// heldClock is a clock that can be told to go on from a time.
+type heldClock struct {
+	*testClock
+	held time.Time
+}
+
+func (c *heldClock) Hold(at time.Time) { c.held = at }
+
+// execOn runs statements on the data file of a folder.
+func execOn(t testing.TB, dir, statements string) {
+	t.Helper()
+	c, err := sqlitedb.Open(filepath.Join(dir, DataName))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(c.Exec(statements), c.Close()); err != nil {
+		t.Fatalf("%s: %v", statements, err)
+	}
+}
+
+func wantCode(t testing.TB, call string, err error, code engine.Code) {
+	t.Helper()
+	if err == nil {
+		t.Fatalf("%s succeeded, want code %d", call, code)
+	}
+	if got := engine.ErrorCode(err); got != code {
+		t.Fatalf("%s gave code %d, want %d: %v", call, got, code, err)
+	}
+}
+
+// sweep sweeps until there is nothing left to do.
+func (f *fixture) sweep() engine.SweepResult {
+	f.t.Helper()
+	for range 10_000 {
+		r, err := f.Sweep(context.Background())
+		if err != nil {
+			f.t.Fatalf("Sweep: %v", err)
+		}
+		if !r.More {
+			return r
+		}
+	}
+	f.t.Fatal("Sweep never ends")
+	return engine.SweepResult{}
+}

@@ -1,0 +1,55 @@
+package sqlite
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// withOutsider calls f with a new store and another connection to its file, and then
+// closes both. It returns the folder.
+func withOutsider(t *testing.T, f func(*Store, *sqlitedb.Conn) error) string {
+	t.Helper()
+	dir := t.TempDir()
+	s, err := Open(t.Context(), Options{Dir: dir, Clock: engine.NewSystemClock(), Sync: Off})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := sqlitedb.Open(filepath.Join(dir, DataName))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(f(s, c), c.Close(), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestLitestreamsTablesAreNoDamage(t *testing.T) {
+	t.Parallel()
+	dir := withOutsider(t, func(_ *Store, c *sqlitedb.Conn) error {
+		return c.Exec("CREATE TABLE _litestream_seq (id INTEGER PRIMARY KEY, seq INTEGER); CREATE TABLE _litestream_lock (id INTEGER)")
+	})
+	if err := Check(t.Context(), dir); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAnUnreadCopyDoesNotHoldTheWAL(t *testing.T) {
+	t.Parallel()
+	withOutsider(t, func(s *Store, c *sqlitedb.Conn) error {
+		unread, err := s.Backup(t.Context())
+		if err != nil {
+			return err
+		}
+		written := c.Exec("CREATE TABLE later (id INTEGER)")
+		busy, err := c.Int("PRAGMA wal_checkpoint(RESTART)")
+		if busy != 0 {
+			t.Error("a reader blocks the checkpoint")
+		}
+		return errors.Join(written, err, unread.Close())
+	})
+}

@@ -1,0 +1,75 @@
+package sqlite
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Schema 6 moves two queue rules out of the SQS-specific settings.
+func TestRulesMove(t *testing.T) {
+	t.Parallel()
+	source := func(name string) engine.QueueName {
+		return engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "cn-north-1"}, Name: name}
+	}
+	policy := func(text string) string { return `"RedriveAllowPolicy": "` + text + `"` }
+	tests := map[string]struct {
+		extra        string
+		contentDedup bool
+		allow        *engine.RedriveAllow
+	}{
+		"Nothing":  {extra: ``},
+		"DedupOn":  {extra: `"ContentBasedDeduplication": "true"`, contentDedup: true},
+		"DedupOff": {extra: `"ContentBasedDeduplication": "false"`},
+		"All":      {extra: policy(`{\"redrivePermission\":\"allowAll\"}`), allow: &engine.RedriveAllow{Who: engine.AllowAll}},
+		"None":     {extra: policy(`{\"redrivePermission\":\"denyAll\"}`), allow: &engine.RedriveAllow{Who: engine.AllowNone}},
+		"Listed": {
+			extra: policy(`{\"redrivePermission\":\"byQueue\",\"sourceQueueArns\":[\"arn:aws-cn:sqs:cn-north-1:000000000000:a-1\",\"arn:aws-cn:sqs:cn-north-1:000000000000:b.fifo\"]}`),
+			allow: &engine.RedriveAllow{Who: engine.AllowListed, Sources: []engine.QueueName{source("a-1"), source("b.fifo")}},
+		},
+	}
+	for title, test := range tests {
+		t.Run(title, func(t *testing.T) {
+			t.Parallel()
+			f := &fixture{t: t, clock: newTestClock()}
+			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			data, err := os.ReadFile(schemaFile(5))
+			if err != nil {
+				t.Fatal(err)
+			}
+			path := filepath.Join(f.o.Dir, DataName)
+			overwrite(t, path, 0, data)
+			c, err := sqlitedb.Open(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			extra := `"Policy": "\u0000é"`
+			if test.extra != "" {
+				extra += "," + test.extra
+			}
+			s := c.Prepare("test", "UPDATE queues SET settings = json_set(settings, '$.extra', json(?)) WHERE name = 'standard'")
+			if err := s.Run(nil, "{"+extra+"}"); err != nil {
+				t.Fatal(err)
+			}
+			if err := c.Close(); err != nil {
+				t.Fatal(err)
+			}
+			f.open()
+			t.Cleanup(f.finish)
+			q, err := f.FindQueue(t.Context(), name("standard"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			want := q.Settings
+			want.ContentDedup, want.RedriveAllow, want.Extra = test.contentDedup, test.allow, map[string]string{"Policy": "\x00é"}
+			if diff := cmp.Diff(want, q.Settings); diff != "" {
+				t.Errorf("the settings (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

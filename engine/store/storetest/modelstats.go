@@ -1,0 +1,155 @@
+package storetest
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
+
+// storedSize returns what a message adds to the bytes of its queue.
+func storedSize(m engine.Message) int64 { return int64(len(codec.EncodeMessage(&m)) + m.BodySize()) }
+
+// measure returns what the queue holds, whatever time has passed since it was settled.
+func (q *modelQueue) measure() (c engine.Counts, bytes int64) {
+	for _, msg := range q.messages {
+		switch msg.place {
+		case visible:
+			c.Visible++
+		case delayed:
+			c.Delayed++
+		case inFlight:
+			c.InFlight++
+		}
+		c.Oldest = earlier(c.Oldest, msg.sent)
+		bytes += msg.size
+	}
+	return c, bytes
+}
+
+// record ends a commit for a queue: what it did goes into the totals and the minute.
+func (w *world) record(q *modelQueue) {
+	s, did, before := &q.stats, q.did, q.stats.Counts
+	q.did = engine.Totals{}
+	if s.Counts, s.Bytes = q.measure(); did == (engine.Totals{}) && s.Counts == before {
+		return
+	}
+	w.change(q.ID)
+	s.Totals.Add(did)
+	if did.Sent > 0 {
+		s.LastSend = w.latest
+	}
+	if did.Received > 0 {
+		s.LastReceive = w.latest
+	}
+	if start := w.latest.Truncate(time.Minute); len(s.Minutes) == 0 || s.Minutes[len(s.Minutes)-1].Start.Before(start) {
+		s.Minutes = append(s.Minutes, engine.Minute{Start: start, Before: before.Level()})
+	}
+	minute := &s.Minutes[len(s.Minutes)-1]
+	minute.Add(did)
+	minute.Level = s.Counts.Level()
+}
+
+// change makes a new revision for a queue.
+func (w *world) change(queue engine.QueueID) {
+	w.revision++
+	w.changed[queue] = w.revision
+	for _, waiting := range w.waiting {
+		close(waiting)
+	}
+	w.waiting = nil
+}
+
+// room refuses a send that would exceed its limits.
+func (w *world) room(q *modelQueue, p engine.SendParams) error {
+	if p.Limits == (engine.ByteLimits{}) {
+		return nil
+	}
+	var size int64
+	for _, n := range p.Messages {
+		size += storedSize(n.Message)
+	}
+	return p.Limits.Check(q.stats.Bytes+size, w.accountBytes(q)+size)
+}
+
+// accountBytes returns what all queues of a queue's account hold.
+func (w *world) accountBytes(q *modelQueue) (account int64) {
+	for _, other := range w.queues {
+		if other.Name.Account == q.Name.Account {
+			account += other.stats.Bytes
+		}
+	}
+	return account
+}
+
+// Stats returns the figures of queues.
+func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	now, err := m.begin(ctx)
+	if err != nil {
+		return engine.StatsResult{}, err
+	}
+	res := engine.StatsResult{Revision: engine.Revision(strconv.Itoa(m.world.revision)), Now: now}
+	if p.Queue != (engine.QueueID{}) {
+		q, _, err := m.queue(ctx, p.Queue)
+		if err != nil {
+			return engine.StatsResult{}, err
+		}
+		res.Queues = append(res.Queues, q.figures(p.Minutes, now))
+		return res, nil
+	}
+	since, malformed := strconv.Atoi(string(p.Since))
+	res.Partial = malformed == nil && since <= m.world.revision
+	for id, revision := range m.world.changed {
+		switch q := m.world.queues[id]; {
+		case res.Partial && revision <= since:
+		case res.Partial && q == nil:
+			res.Deleted = append(res.Deleted, id)
+		case q != nil:
+			res.Queues = append(res.Queues, q.figures(p.Minutes, now))
+		}
+	}
+	return res, nil
+}
+
+// figures returns a copy of the queue's figures.
+func (q *modelQueue) figures(minutes bool, now time.Time) engine.QueueStats {
+	s := q.stats
+	s.Queue, s.Minutes = copyQueue(q.Queue), nil
+	if minutes {
+		s.Minutes = mergeMinutes(slices.Clone(q.stats.Minutes), nil, now)
+	}
+	return s
+}
+
+// Changed returns a channel that is closed by the first change after the revision.
+func (m *Model) Changed(since engine.Revision) <-chan struct{} {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	changed := make(chan struct{})
+	if string(since) == strconv.Itoa(m.world.revision) {
+		m.world.waiting = append(m.world.waiting, changed)
+	} else {
+		close(changed)
+	}
+	return changed
+}
+
+// firstKeptMinute returns the start of the oldest minute that a store keeps at a time.
+func firstKeptMinute(now time.Time) time.Time {
+	return now.Truncate(time.Minute).Add(-engine.KeptMinutes * time.Minute)
+}
+
+// mergeMinutes updates a queue's minutes with those of a later, partial result, and
+// drops those that are no longer kept. It reuses the memory of known.
+func mergeMinutes(known, news []engine.Minute, now time.Time) []engine.Minute {
+	first := firstKeptMinute(now)
+	known = slices.DeleteFunc(known, func(m engine.Minute) bool {
+		return m.Start.Before(first) || len(news) > 0 && !m.Start.Before(news[0].Start)
+	})
+	return append(known, news...)
+}

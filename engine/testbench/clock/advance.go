@@ -1,0 +1,95 @@
+package clock
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"queues/engine"
+)
+
+const (
+	// maxAhead keeps all times far from the limits of a Duration and of RFC 3339.
+	maxAhead = 100 * 365 * 24 * time.Hour
+	// After exactStops at plain timers, an advance stops for them only every hundredth
+	// of its span, or every maxStride. A push that fails for 14 days would take minutes.
+	exactStops = 1000
+	maxStride  = time.Hour
+)
+
+// ErrRange refuses an advance.
+var ErrRange = errors.New("the clock goes only forward, and at most 100 years ahead")
+
+// Advance moves the clock forward by d, rounded up to a millisecond, and returns when
+// all that fell due has happened. It reports false if it gave up waiting for something.
+// If the context ends on the way, the clock still moves by all of d.
+func (c *Clock) Advance(ctx context.Context, d time.Duration) (settled bool, err error) {
+	if err := c.takeTurn(ctx); err != nil {
+		return false, err
+	}
+	defer c.endTurn()
+	if d < 0 || d > maxAhead-c.State().Ahead {
+		return false, ErrRange
+	}
+	c.change(func(now, _ time.Time) { c.stopped, c.advancing = now, make(chan struct{}) })
+	defer c.change(func(_, _ time.Time) {
+		close(c.advancing)
+		if c.advancing = nil; !c.frozen {
+			c.stopped = time.Time{}
+		}
+	})
+	end, who := c.Now().Add(d), everybody
+	var stride time.Duration
+	for stops := 0; who != nobody; {
+		if !c.settle(ctx, who) {
+			who++
+			continue
+		}
+		if !c.Now().Before(end) {
+			break
+		}
+		at, kind := c.nextStop(end, stride)
+		if c.Hold(at); kind == plain {
+			stops++
+		}
+		if stops == exactStops {
+			stride = min(d/100, maxStride)
+		}
+	}
+	c.Hold(end)
+	return who == everybody, nil
+}
+
+// nextStop returns the time of the first timer, or end. No plain timer counts as sooner
+// than stride from now.
+func (c *Clock) nextStop(end time.Time, stride time.Duration) (time.Time, timerKind) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	soonest, kind := c.timeAt(c.wall.Now()).Add(stride), plain
+	for t := range c.timers {
+		at := t.at
+		if t.kind == plain && at.Before(soonest) {
+			at = soonest
+		}
+		if at.Before(end) {
+			end, kind = at, t.kind
+		}
+	}
+	return end, kind
+}
+
+// Keep makes a store remember the current time, so that a restart does not undo an
+// advance. A store notes the time of each write, so any write will do.
+func Keep(ctx context.Context, store engine.Store) error {
+	r, err := store.PutRecord(ctx, engine.Record{Kind: "testclock", Key: rand.Text(), Value: []byte{1}})
+	if err != nil {
+		return err
+	}
+	r.Value = nil
+	// The restore of a snapshot may have removed the record already.
+	if _, err = store.PutRecord(ctx, r); err != nil && engine.ErrorCode(err) != engine.RecordChanged {
+		return err
+	}
+	return nil
+}

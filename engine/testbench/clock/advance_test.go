@@ -1,0 +1,233 @@
+package clock_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/testbench/clock"
+	"queues/engine/triage"
+)
+
+// happensAfter requires that something happens after d, and not a millisecond sooner.
+func (e *env) happensAfter(d time.Duration, happened func() bool) {
+	e.Helper()
+	e.advance(d - ms)
+	want(e, happened(), false)
+	e.advance(ms)
+	want(e, happened(), true)
+}
+
+func TestAdvanceAppliesDeadlines(t *testing.T) {
+	run(t, "delay, visibility and retention", func(e *env) {
+		e.send("q", 5*sec)
+		e.happensAfter(5*sec, func() bool { return e.stats("q").Counts.Visible == 1 })
+		e.receive("q", 0)
+		e.happensAfter(30*sec, func() bool { return e.stats("q").Totals.Returned == 1 })
+		e.happensAfter(14*day-35*sec, func() bool { return e.stats("q").Totals.Expired == 1 })
+		want(e, e.ahead(), 14*day)
+	})
+	run(t, "deduplication", func(e *env) {
+		e.send("q.fifo", 0)
+		e.happensAfter(5*time.Minute, func() bool { return !e.send("q.fifo", 0).Duplicate })
+	})
+	run(t, "attempt ids", func(e *env) {
+		e.send("q.fifo", 0)
+		attempt := func() int {
+			p := engine.ReceiveParams{Max: 1, AttemptID: "a", Visibility: new(time.Hour)}
+			return len(must(e.open("q.fifo", engine.ActionReceive).Receive(e.Context(), p)).Messages)
+		}
+		want(e, attempt()+attempt(), 2)
+		e.advance(engine.AttemptWindow)
+		want(e, attempt(), 0)
+	})
+	run(t, "cooldowns", func(e *env) {
+		q := e.open("q", engine.ActionPurge)
+		want(e, q.Purge(e.Context()), nil)
+		e.happensAfter(time.Minute, func() bool { return q.Purge(e.Context()) == nil })
+		want(e, e.open("q", engine.ActionDelete).Delete(e.Context()), nil)
+		e.happensAfter(time.Minute, func() bool { return e.create("q") == nil })
+	})
+}
+
+func TestAdvanceKeepsThePace(t *testing.T) {
+	for name, begin := range map[string]func(*env){
+		"move": func(e *env) {
+			must(e.open("dead", engine.ActionStartMove).StartMove(e.Context(), engine.Principal{}, new(e.open("q", engine.ActionSend)), 2))
+		},
+		"resend": func(e *env) {
+			s := triage.New(e.engine, e.log)
+			s.Start()
+			e.Cleanup(s.Close)
+			_, _, err := s.Do(e.Context(), engine.Principal{}, triage.Order{Kind: triage.Resend, Queue: named("dead"), To: named("q"), Rate: 2}, triage.Approval{})
+			want(e, err, nil)
+		},
+	} {
+		run(t, name, func(e *env) {
+			for range 30 {
+				e.send("dead", 0)
+			}
+			e.set("q", func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: named("dead"), MaxReceives: 1} })
+			begin(e)
+			e.advance(10 * sec)
+			want(e, e.stats("q").Counts.Visible, 21)
+			e.advance(time.Hour)
+			want(e, e.stats("q").Counts.Visible, 30)
+		})
+	}
+}
+
+func TestAdvanceAnswersReceives(t *testing.T) {
+	run(t, "each at its own time", func(e *env) {
+		begun := e.clock.Now()
+		e.send("soon", 5*sec)
+		e.send("late", 21*sec)
+		soon, late := e.poll("soon", 20*sec), e.poll("late", 20*sec)
+		e.advance(25 * sec)
+		want(e, e.clock.State().Waiting, 0)
+		want(e, (<-soon).FirstReceived.Sub(begun), 5*sec)
+		want(e, (<-late).Body, "")
+	})
+	run(t, "that wake each other", func(e *env) {
+		for range 20 {
+			e.send("q", 5*sec)
+			e.poll("q", 20*sec)
+		}
+		e.happensAfter(5*sec, func() bool { return e.stats("q").Counts.InFlight == 20 })
+	})
+	run(t, "but not one that comes meanwhile", func(e *env) {
+		e.push("pushed", 0, endpoint{sec, consumer.Answered})
+		e.send("pushed", sec)
+		time.AfterFunc(ms, func() { e.receive("q", 20*sec) })
+		e.advance(time.Hour)
+		synctest.Wait()
+		want(e, e.clock.State().Waiting, 1)
+	})
+}
+
+func TestAdvancePushes(t *testing.T) {
+	run(t, "at the end of the window", func(e *env) {
+		e.push("q", time.Minute, endpoint{sec, consumer.Answered})
+		e.send("q", 5*sec)
+		e.happensAfter(65*sec, func() bool { return e.stats("q").Totals.Deleted == 1 })
+		e.send("q", 0)
+		e.advance(14 * day)
+		want(e, e.stats("q").Totals.Received, 2)
+	})
+	run(t, "to an endpoint that hangs", func(e *env) {
+		e.push("q", 0, endpoint{time.Hour, consumer.Answered})
+		e.send("q", 0)
+		e.send("other", 10*sec)
+		begun := time.Now()
+		want(e, must(e.clock.Advance(e.Context(), 10*sec)), false)
+		want(e, time.Since(begun), 5*sec)
+		want(e, e.ahead(), 10*sec)
+		want(e, e.stats("other").Counts.Visible, 1)
+	})
+	run(t, "to an endpoint that fails for 14 days", func(e *env) {
+		e.push("q", 0, endpoint{0, consumer.Failed})
+		e.send("q", 0)
+		e.advance(14 * day)
+		if n := e.stats("q").Totals; n.Expired != 1 || n.Received < 14*24 || n.Received > 1500 {
+			e.Errorf("got %+v, want the message expired after a bounded number of tries", n)
+		}
+	})
+}
+
+func TestAdvanceLimits(t *testing.T) {
+	run(t, "range", func(e *env) {
+		e.advance(99 * 365 * day)
+		for _, d := range []time.Duration{-1, 366 * day} {
+			_, err := e.clock.Advance(e.Context(), d)
+			want(e, err, clock.ErrRange)
+		}
+	})
+	run(t, "the caller leaves", func(e *env) {
+		e.push("q", 0, endpoint{2 * sec, consumer.Answered})
+		e.send("q", 0)
+		ctx, cancel := context.WithTimeout(e.Context(), sec)
+		defer cancel()
+		want(e, must(e.clock.Advance(ctx, 10*sec)), false)
+		time.Sleep(time.Minute)
+		want(e, e.ahead(), 10*sec)
+	})
+}
+
+func TestFreeze(t *testing.T) {
+	run(t, "stops delays but not long polls", func(e *env) {
+		e.send("q", 5*sec)
+		e.freeze(true)
+		want(e, e.receive("q", 20*sec).Body, "")
+		want(e, e.ahead(), -20*sec)
+		got := e.poll("q", 20*sec)
+		e.advance(2 * sec)
+		time.Sleep(10 * sec)
+		e.freeze(false)
+		thawed := time.Now()
+		want(e, (<-got).Body, "5s")
+		want(e, time.Since(thawed), 3*sec)
+	})
+	run(t, "stops the refill of a rate", func(e *env) {
+		q := e.open("q", engine.ActionReceive).Within(engine.Limits{Rate: 1})
+		allowed := func() bool {
+			_, err := q.Receive(e.Context(), engine.ReceiveParams{Max: 1})
+			return err == nil
+		}
+		e.freeze(true)
+		want(e, allowed(), true)
+		time.Sleep(time.Minute)
+		e.happensAfter(sec, allowed)
+	})
+}
+
+func TestRestart(t *testing.T) {
+	run(t, "goes on from the advanced time", func(e *env) {
+		e.send("q", 0)
+		e.advance(10 * day)
+		want(e, clock.Keep(e.Context(), e.store), nil)
+		e.stop()
+		e.start()
+		want(e, e.ahead(), 10*day)
+		e.happensAfter(4*day, func() bool { return e.stats("q").Totals.Expired == 1 })
+	})
+}
+
+// interrupted runs a function after each change of a record.
+type interrupted struct {
+	engine.Store
+	after func()
+}
+
+func (s interrupted) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	defer s.after()
+	return s.Store.PutRecord(ctx, r)
+}
+
+func TestKeep(t *testing.T) {
+	run(t, "during a restore", func(e *env) {
+		snap := must(e.store.Snapshot(e.Context()))
+		restore := func() { want(e, e.store.Replace(e.Context(), snap), nil) }
+		want(e, clock.Keep(e.Context(), interrupted{e.store, restore}), nil)
+	})
+}
+
+// receiver notes what a receive says of its waiting.
+type receiver chan bool
+
+func (receiver) Take(int64) bool      { return true }
+func (r receiver) Waiting(waits bool) { r <- waits }
+
+func TestReceiveDuringAnAdvance(t *testing.T) {
+	run(t, "counts as waiting", func(e *env) {
+		e.clock.Begin()
+		time.AfterFunc(2*sec, e.clock.End)
+		go func() { must(e.clock.Advance(e.Context(), sec)) }()
+		time.Sleep(sec)
+		r := make(receiver, 2)
+		e.clock.BeginReceive(e.Context(), engine.ReceiveParams{Wait: sec, Receiver: r}).Stop()
+		want(e, len(r) == 2 && <-r && !<-r, true)
+	})
+}

@@ -1,0 +1,179 @@
+package clock
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"queues/engine"
+)
+
+// lull is how long no queue must have changed before a leap, in wall time. Between two
+// sends of a test no call is under way either, and a leap there would reorder them.
+const lull = 100 * time.Millisecond
+
+// Skipper moves a clock toward the delayed message that a receive waits for, while no
+// other call is under way and no message is in flight.
+type Skipper struct {
+	clock *Clock
+	store engine.Store
+	log   *slog.Logger
+
+	mu sync.Mutex
+	// begun and ended count the calls, waiting receives included.
+	begun, ended int
+}
+
+// NewSkipper returns a skipper for the store that has this clock.
+func NewSkipper(clock *Clock, store engine.Store, log *slog.Logger) *Skipper {
+	return &Skipper{clock: clock, store: store, log: log}
+}
+
+// BeginCall notes a client's call, which lasts until [Skipper.EndCall].
+func (s *Skipper) BeginCall() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.begun++
+}
+
+// EndCall notes the end of a call.
+func (s *Skipper) EndCall() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ended++
+	nudge(s.clock.chance)
+}
+
+// Run skips until the context ends.
+func (s *Skipper) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		if err := s.leapOnce(ctx); err != nil && ctx.Err() == nil {
+			// Time still passes, and the clients' own calls report a store that fails.
+			s.log.Debug("time was not skipped", slog.Any("error", err))
+			engine.Signals{s.clock.chance, ctx.Done()}.Select()
+		}
+	}
+}
+
+// leapOnce waits for a lull and for a chance to leap. It returns after the leap, or when
+// a queue has changed.
+func (s *Skipper) leapOnce(ctx context.Context) error {
+	stats, err := s.store.Stats(ctx, engine.StatsParams{})
+	if err != nil {
+		return err
+	}
+	changed := s.store.Changed(stats.Revision)
+	pause, cancel := context.WithTimeout(ctx, lull)
+	defer cancel()
+	<-pause.Done()
+	for ctx.Err() == nil && !ready(changed) {
+		if arrived, err := s.leap(ctx, changed); arrived || err != nil {
+			return err
+		}
+		engine.Signals{s.clock.chance, changed, ctx.Done()}.Select()
+	}
+	return nil
+}
+
+// leap goes from timer to timer, and checks the conditions again at each: a consumer may
+// have claimed a message there. It reports whether it reached its goal.
+func (s *Skipper) leap(ctx context.Context, changed <-chan struct{}) (bool, error) {
+	c := s.clock
+	if err := c.takeTurn(ctx); err != nil {
+		return false, err
+	}
+	defer c.endTurn()
+	s.mu.Lock()
+	begun := s.begun
+	idle := s.idle(begun)
+	s.mu.Unlock()
+	if !idle || ready(changed) {
+		return false, nil
+	}
+	for c.settle(ctx, serverOnly) {
+		goal, err := s.goal(ctx)
+		if goal.IsZero() || err != nil {
+			return false, err
+		}
+		at, _ := c.nextStop(goal, 0)
+		if _, worked := c.answers(serverOnly); worked {
+			continue // the goal may be out of date
+		}
+		if moved := s.step(begun, at); !moved || at.Equal(goal) {
+			return moved, nil
+		}
+	}
+	return false, nil
+}
+
+// step moves the clock if the clients are still idle.
+func (s *Skipper) step(begun int, to time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	idle := s.idle(begun)
+	if idle {
+		s.clock.Hold(to)
+	}
+	return idle
+}
+
+// idle reports whether the clock runs, all calls are waiting receives, and none has
+// begun since that count. It needs the lock.
+func (s *Skipper) idle(begun int) bool {
+	state := s.clock.State()
+	return !state.Frozen && state.Waiting > 0 && s.begun == begun && s.begun-s.ended <= state.Waiting
+}
+
+// goal returns the time to leap to; zero for none.
+func (s *Skipper) goal(ctx context.Context) (goal time.Time, err error) {
+	stats, err := s.store.Stats(ctx, engine.StatsParams{})
+	if err != nil || slices.ContainsFunc(stats.Queues, func(q engine.QueueStats) bool { return q.Counts.InFlight > 0 }) {
+		return time.Time{}, err
+	}
+	waits := s.clock.lastWaits()
+	for _, q := range stats.Queues {
+		end, waited := waits[q.Queue.ID]
+		if !waited || q.Counts.Delayed == 0 || q.Queue.OnHold {
+			continue
+		}
+		due, err := s.firstDue(ctx, q.Queue)
+		if err != nil {
+			return time.Time{}, err
+		}
+		if !due.IsZero() {
+			goal = earlier(goal, earlier(due, end))
+		}
+	}
+	return goal, nil
+}
+
+// firstDue returns the first end of a delay that its message lives to see; zero for none.
+func (s *Skipper) firstDue(ctx context.Context, q *engine.Queue) (due time.Time, err error) {
+	p := engine.PeekParams{Queue: q.ID, State: engine.StateDelayed, Limit: engine.MaxPeek}
+	for {
+		page, err := s.store.Peek(ctx, p)
+		for _, m := range page.Messages {
+			if m.Until.Before(m.Sent.Add(q.Retention)) {
+				due = earlier(due, m.Until)
+			}
+		}
+		if p.After = page.Next; p.After == 0 || err != nil {
+			return due, err
+		}
+	}
+}
+
+// lastWaits returns when the last waiting receive of each queue ends.
+func (c *Clock) lastWaits() map[engine.QueueID]time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ends := map[engine.QueueID]time.Time{}
+	for r := range c.receives {
+		if r.at.After(ends[r.queue]) {
+			ends[r.queue] = r.at
+		}
+	}
+	return ends
+}

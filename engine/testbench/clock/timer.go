@@ -1,0 +1,134 @@
+package clock
+
+import (
+	"context"
+	"time"
+
+	"queues/engine"
+)
+
+type timerKind uint8
+
+const (
+	plain timerKind = iota
+	pace
+	timeout
+)
+
+// timer is guarded by its clock's lock.
+type timer struct {
+	clock *Clock
+	kind  timerKind
+	at    time.Time
+	// limit is the wall time at which a timeout fires whatever the clock says.
+	limit time.Time
+	alarm *time.Timer
+	fired chan struct{}
+}
+
+// NewTimer makes a timer that fires once the clock reaches at.
+func (c *Clock) NewTimer(at time.Time) engine.Timer { return c.newTimer(plain, at) }
+
+// NewPace makes a timer at which even the longest advance stops.
+func (c *Clock) NewPace(at time.Time) engine.Timer { return c.newTimer(pace, at) }
+
+// NewTimeout makes a timer that also fires when its span has passed on the wall clock.
+func (c *Clock) NewTimeout(at time.Time) engine.Timer { return c.newTimer(timeout, at) }
+
+func (c *Clock) newTimer(kind timerKind, at time.Time) *timer {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.add(kind, at, c.wall.Now())
+}
+
+// add needs the lock.
+func (c *Clock) add(kind timerKind, at, wall time.Time) *timer {
+	t := &timer{clock: c, kind: kind, at: at, fired: make(chan struct{})}
+	if kind == timeout {
+		t.limit = wall.Add(at.Sub(c.timeAt(wall)))
+	}
+	c.timers[t] = struct{}{}
+	t.schedule(wall)
+	return t
+}
+
+// schedule fires the timer, or sets the alarm for when it would be due.
+func (t *timer) schedule(wall time.Time) {
+	left, due := t.at.Sub(t.clock.timeAt(wall)), t.limit
+	if left <= 0 || t.clock.stopped.IsZero() {
+		due = earlier(due, wall.Add(left))
+	}
+	// The clock goes in milliseconds, so an earlier alarm would find nothing new.
+	switch wait := max(due.Sub(wall), time.Millisecond); {
+	case due.IsZero():
+	case !due.After(wall):
+		t.remove()
+		close(t.fired)
+		t.clock.stir()
+	case t.alarm == nil:
+		t.alarm = time.AfterFunc(wait, t.ring)
+	default:
+		t.alarm.Reset(wait)
+	}
+}
+
+func (t *timer) ring() {
+	t.clock.mu.Lock()
+	defer t.clock.mu.Unlock()
+	if _, pending := t.clock.timers[t]; pending {
+		t.schedule(t.clock.wall.Now())
+	}
+}
+
+func (t *timer) remove() {
+	if delete(t.clock.timers, t); t.alarm != nil {
+		t.alarm.Stop()
+	}
+}
+
+func (t *timer) C() <-chan struct{} { return t.fired }
+
+func (t *timer) Stop() {
+	t.clock.mu.Lock()
+	defer t.clock.mu.Unlock()
+	t.remove()
+}
+
+// receive is the timeout of a waiting receive.
+type receive struct {
+	*timer
+	queue engine.QueueID
+}
+
+// BeginReceive waits for the end of a running advance, then makes the caller an actor
+// until it stops the timer.
+func (c *Clock) BeginReceive(ctx context.Context, p engine.ReceiveParams) engine.Timer {
+	c.mu.Lock()
+	if over := c.advancing; over != nil {
+		c.mu.Unlock()
+		if p.Receiver != nil { // else the request counts as stuck, and readiness fails
+			p.Receiver.Waiting(true)
+			defer p.Receiver.Waiting(false)
+		}
+		engine.Signals{over, ctx.Done()}.Select()
+		c.mu.Lock()
+	}
+	defer c.mu.Unlock()
+	c.Begin()
+	wall := c.wall.Now()
+	r := &receive{c.add(timeout, c.timeAt(wall).Add(p.Wait), wall), p.Queue}
+	c.receives[r] = struct{}{}
+	nudge(c.chance)
+	return r
+}
+
+func (r *receive) Stop() {
+	c := r.clock
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, waits := c.receives[r]; waits {
+		r.remove()
+		delete(c.receives, r)
+		c.End()
+	}
+}

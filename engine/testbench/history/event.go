@@ -1,0 +1,87 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/engine"
+	"queues/engine/internal/codec"
+)
+
+// Kind says what happened to a message.
+type Kind string
+
+// The kinds of events.
+const (
+	Sent         Kind = "sent"
+	Deduplicated Kind = "deduplicated"
+	Received     Kind = "received"
+	Undone       Kind = "undone"
+	Deleted      Kind = "deleted"
+)
+
+// Event is one thing that happened to one message.
+type Event struct {
+	Kind Kind
+	At   time.Time
+	// Receives is the receive count of a delivery.
+	Receives int
+
+	order uint64
+	ref   engine.Ref
+	meta  []byte
+	body  string
+}
+
+// with copies the message, whose texts may be parts of a much larger request. Of a
+// large body it keeps the size and the digest.
+func (e Event) with(m *engine.Message) Event {
+	if m.Large != nil {
+		large, copied := *m.Large, *m
+		large.Secret, copied.Large, m = "", &large, &copied
+	}
+	e.meta, e.body = codec.EncodeMessage(m), strings.Clone(m.Body)
+	return e
+}
+
+// Message reports false if the event does not know its message; see [Page.InOrder].
+func (e Event) Message() (engine.Message, bool) {
+	m, err := codec.DecodeMessage(e.meta)
+	m.Body = e.body
+	return m, err == nil
+}
+
+// Counts count a queue's events, including those that were dropped for room.
+type Counts struct{ Sent, Received, Deleted, Dropped int64 }
+
+// Cursor is a place in a queue's history. The zero value is the start.
+type Cursor struct {
+	log  *log
+	next int64
+}
+
+// Page is a part of a queue's history.
+type Page struct {
+	Counts
+	Events []Event
+	Next   Cursor
+	// Restarted is true if the page does not continue the cursor's history.
+	Restarted bool
+}
+
+// InOrder sorts the events so that causes come first. It gives each delete the message
+// of its receive, if that is in the page.
+func (p Page) InOrder() []Event {
+	slices.SortStableFunc(p.Events, func(a, b Event) int { return cmp.Compare(a.order, b.order) })
+	receives := map[engine.Ref]*Event{}
+	for i := range p.Events {
+		if e := &p.Events[i]; e.Kind == Received {
+			receives[e.ref] = e
+		} else if r := receives[e.ref]; r != nil {
+			e.meta, e.body, e.Receives = r.meta, r.body, r.Receives
+		}
+	}
+	return p.Events
+}

@@ -1,0 +1,119 @@
+package search
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"queues/engine"
+	"queues/engine/triage/internal/jsonfield"
+)
+
+// AttributePrefix begins the path of a message attribute. Other paths are those of
+// package jsonfield.
+const AttributePrefix = "attribute:"
+
+// Filter chooses the messages that meet all its parts. The zero value chooses all.
+// Tasks store it as JSON.
+type Filter struct {
+	// Text is matched, ignoring case, against the body, the attributes and the
+	// group. It also finds a MessageId or deduplication id, whole or by its first
+	// eight characters or more.
+	Text  string       `json:"text,omitempty"`
+	State engine.State `json:"state,omitempty"`
+	// From selects dead letters from any of these queues.
+	From []string `json:"from,omitempty"`
+	// Where maps each path to its accepted values.
+	Where map[string][]string `json:"where,omitempty"`
+	// Sequences are at most [engine.MaxPeek] messages by their numbers.
+	Sequences []uint64 `json:"sequences,omitempty"`
+	// Except are the numbers of messages that are never chosen.
+	Except []uint64 `json:"except,omitempty"`
+}
+
+// minID keeps a short text such as "42" from finding random ids.
+const minID = 8
+
+// Check returns AccessDenied if the filter is about values that the grant hides.
+// Such a search would find nothing, and its reader would believe it.
+func (f *Filter) Check(g engine.Grant) error {
+	if g.SeesValues() || len(f.Where) == 0 && (f.Text == "" || uuid.Validate(f.Text) == nil) {
+		return nil
+	}
+	return &engine.Error{Code: engine.AccessDenied, Text: "a search for anything but a MessageId requires the permission queue:Peek"}
+}
+
+// matcher applies the parts of a filter that the store does not.
+type matcher struct {
+	Filter
+	met map[string]bool
+}
+
+func (f Filter) compile() matcher {
+	f.Text = strings.ToLower(f.Text)
+	return matcher{Filter: f, met: map[string]bool{}}
+}
+
+func (f *matcher) matches(m *engine.Peeked) bool {
+	return f.admits(m) &&
+		(f.Text == "" || f.hasText(m)) &&
+		(len(f.Where) == 0 || f.hasFields(m))
+}
+
+// admits applies the parts that need nothing of a message's content.
+func (f *matcher) admits(m *engine.Peeked) bool {
+	return !slices.Contains(f.Except, m.Sequence) && (len(f.From) == 0 || slices.Contains(f.From, m.Source.Name))
+}
+
+// lacksBody reports whether the filter asks about a body that the peek did not return.
+func (f *matcher) lacksBody(m *engine.Peeked) bool {
+	if m.Large == nil && m.KeyError == nil || m.Redacted || !f.admits(m) {
+		return false
+	}
+	for path := range f.Where {
+		// The attributes of a large message are there, but those of an encrypted one are not.
+		if m.KeyError != nil || !strings.HasPrefix(path, AttributePrefix) {
+			return true
+		}
+	}
+	return f.Text != ""
+}
+
+func (f *matcher) hasText(m *engine.Peeked) bool {
+	in := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
+	id := m.ID.String()
+	found := in(m.Body) || in(m.Group) ||
+		len(f.Text) >= minID && (strings.HasPrefix(id, f.Text) || in(m.Dedup)) || strings.EqualFold(m.Dedup, f.Text) ||
+		slices.ContainsFunc(m.Attributes, func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) })
+	if !found && strings.Contains(m.Body, `\`) {
+		// Python writes ü as \u00fc, and PHP / as \/. People look for what they read.
+		jsonfield.Walk(m.Body, func(field jsonfield.Field) { found = found || in(field.Text()) })
+	}
+	return found
+}
+
+func (f *matcher) hasFields(m *engine.Peeked) bool {
+	clear(f.met)
+	fields(m, func(_ Kind, path, value string) {
+		if slices.Contains(f.Where[path], value) {
+			f.met[path] = true
+		}
+	})
+	return len(f.met) == len(f.Where)
+}
+
+// fields visits what Where can name.
+func fields(m *engine.Peeked, visit func(kind Kind, path, value string)) {
+	for _, a := range m.Attributes {
+		if !strings.HasPrefix(a.Type, "Binary") {
+			visit(KindAttribute, AttributePrefix+a.Name, string(a.Value))
+		}
+	}
+	jsonfield.Walk(m.Body, func(f jsonfield.Field) {
+		if !strings.HasPrefix(f.Path, AttributePrefix) {
+			visit(KindBody, f.Path, f.Text())
+			f.WalkEmbedded(func(inner jsonfield.Field) { visit(KindBody, inner.Path, inner.Text()) })
+		}
+	})
+}

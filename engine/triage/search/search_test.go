@@ -1,0 +1,174 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/storetest"
+)
+
+// world is a real store with a queue "q", which takes the dead letters of "source".
+type world struct {
+	*Searcher
+	t      *testing.T
+	dir    string
+	clock  *storetest.ManualClock
+	engine *engine.Engine
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func newWorld(t *testing.T) *world {
+	t.Parallel()
+	clock, log := storetest.NewManualClock(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), slog.New(slog.DiscardHandler)
+	w, wakeups := &world{Searcher: New(clock), t: t, dir: t.TempDir(), clock: clock}, engine.NewWakeups(clock)
+	store := must(sqlite.Open(t.Context(), sqlite.Options{Dir: w.dir, Clock: clock, Report: wakeups.Report, Log: log}))
+	t.Cleanup(func() { store.Close() })
+	w.engine = engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups})
+	p := engine.CreateQueueParams{Name: engine.QueueName{Name: "q"}, Settings: engine.Settings{Retention: 24 * time.Hour}}
+	must(store.CreateQueue(t.Context(), p))
+	p.Name.Name, p.Settings.Redrive = "source", &engine.Redrive{Target: engine.QueueName{Name: "q"}, MaxReceives: 1}
+	must(store.CreateQueue(t.Context(), p))
+	return w
+}
+
+func (w *world) open(action engine.Action, name string) engine.Grant {
+	return must(w.engine.Open(w.t.Context(), engine.Principal{}, action, engine.QueueName{Name: name}))
+}
+
+func (w *world) send(queue string, n int, m engine.Message) []engine.Sent {
+	messages := slices.Repeat([]engine.NewMessage{{Message: m}}, n)
+	for i := range messages {
+		messages[i].Body = strings.ReplaceAll(m.Body, "#", fmt.Sprint(i))
+	}
+	return must(w.open(engine.ActionSend, queue).Send(w.t.Context(), messages))
+}
+
+func (w *world) kill(n int, body string) {
+	w.send("source", n, engine.Message{Body: body})
+	for must(w.open(engine.ActionInspect, "source").Counts(w.t.Context())).Visible > 0 {
+		must(w.open(engine.ActionReceive, "source").Receive(w.t.Context(), engine.ReceiveParams{Max: 10}))
+	}
+}
+
+func (w *world) step(q Query, visit func(*engine.Peeked) bool) Progress {
+	return must(w.Step(w.t.Context(), w.open(engine.ActionPeek, "q"), q, visit))
+}
+
+var tenant = []engine.Attribute{{Name: "tenant", Type: "String", Value: []byte("Acme")}}
+
+func TestFilters(t *testing.T) {
+	w := newWorld(t)
+	first := w.send("q", 1, engine.Message{Body: `{"p":"Stripe","card":{"n":1.0}}`})[0]
+	w.send("q", 1, engine.Message{Body: `{"p":"adyen","city":"M\u00fcnchen"}`, Attributes: tenant})
+	w.send("q", 1, engine.Message{Body: strings.Repeat(" ", 100_000) + "stripe", Group: "team-x"})
+	w.kill(1, `{"attribute:tenant":"Acme"}`)
+	must(w.open(engine.ActionReceive, "q").Receive(t.Context(), engine.ReceiveParams{Max: 1, Visibility: new(time.Hour)}))
+	var all []uint64
+	w.step(Query{}, func(m *engine.Peeked) bool { all = append(all, m.Sequence); return true })
+	type where = map[string][]string
+	for name, c := range map[string]struct {
+		Filter
+		want []int
+	}{
+		"WholeBodyInAnyCase": {Filter{Text: "STRIPE"}, []int{0, 2}},
+		"EscapedText":        {Filter{Text: "münchen"}, []int{1}},
+		"AttributeText":      {Filter{Text: "acme"}, []int{1, 3}},
+		"Group":              {Filter{Text: "team-"}, []int{2}},
+		"MessageID":          {Filter{Text: first.ID.String()}, []int{0}},
+		"StartOfID":          {Filter{Text: first.ID.String()[:8]}, []int{0}},
+		"TooLittleOfID":      {Filter{Text: first.ID.String()[:7]}, nil},
+		"State":              {Filter{Text: "stripe", State: engine.StateVisible}, []int{2}},
+		"Source":             {Filter{From: []string{"source", "other"}}, []int{3}},
+		"OneOfValues":        {Filter{Where: where{"p": {"Stripe", "adyen"}}}, []int{0, 1}},
+		"AllPaths":           {Filter{Where: where{"p": {"Stripe", "adyen"}, "card.n": {"1.0"}}}, []int{0}},
+		"Attribute":          {Filter{Where: where{"attribute:tenant": {"Acme"}}}, []int{1}},
+		"Sequences":          {Filter{Sequences: []uint64{all[3], all[1], all[3]}}, []int{1, 3}},
+	} {
+		for _, newest := range []bool{false, true} {
+			var got []int
+			// One a step, so that the cursor must lose and repeat nothing.
+			for q := (Query{Filter: c.Filter, Newest: newest, Want: 1}); ; {
+				q.After = w.step(q, func(m *engine.Peeked) bool { got = append(got, slices.Index(all, m.Sequence)); return false }).Next
+				if q.After == 0 {
+					break
+				}
+			}
+			if newest {
+				slices.Reverse(got)
+			}
+			if !slices.Equal(got, c.want) {
+				t.Errorf("%s, newest %t: want %v, got %v", name, newest, c.want, got)
+			}
+		}
+	}
+}
+
+func TestStepsAreShort(t *testing.T) {
+	w := newWorld(t)
+	w.send("q", StepMessages+7, engine.Message{Body: "hay"})
+	q := Query{Filter: Filter{Text: "needle"}}
+	first := w.step(q, nil)
+	q.After = first.Next
+	if second := w.step(q, nil); first.Scanned != StepMessages || second != (Progress{Scanned: 7}) {
+		t.Errorf("want steps of 10,000 and 7, got %+v and %+v", first, second)
+	}
+	slow := w.step(Query{}, func(*engine.Peeked) bool { w.clock.Advance(StepTime); return true })
+	if slow.Scanned != page || slow.Next == 0 {
+		t.Errorf("want the end after one peek, got %+v", slow)
+	}
+}
+
+func TestScansTakeTurnsAndListsPass(t *testing.T) {
+	w := newWorld(t)
+	w.send("q", 1, engine.Message{Body: "a"})
+	scan, listed := Query{Filter: Filter{Text: "a"}}, 0
+	w.step(scan, func(*engine.Peeked) bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		if _, err := w.Step(ctx, w.open(engine.ActionPeek, "q"), scan, nil); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("want a second scan to wait, got %v", err)
+		}
+		listed = w.step(Query{}, func(*engine.Peeked) bool { return true }).Scanned
+		return true
+	})
+	if listed != 1 {
+		t.Errorf("want 1 listed meanwhile, got %d", listed)
+	}
+}
+
+func TestSearchIsNoOracle(t *testing.T) {
+	w := newWorld(t)
+	const secret = "123e4567-e89b-12d3-a456-426614174000" // passes for a MessageId
+	id := w.send("q", 2, engine.Message{Body: secret, Attributes: []engine.Attribute{{Name: "a", Type: "String", Value: []byte(secret)}}})[0].ID
+	w.kill(2, `{"p":"same"}`)
+	g := w.open(engine.ActionInspect, "q")
+	for text, want := range map[string]int{secret: 0, id.String(): 1} {
+		got := 0
+		must(w.Step(t.Context(), g, Query{Filter: Filter{Text: text}}, func(*engine.Peeked) bool { got++; return true }))
+		if got != want {
+			t.Errorf("%s: want %d found, got %d", text, want, got)
+		}
+	}
+	for _, f := range []Filter{{Text: "same"}, {Where: map[string][]string{"p": {"same"}}}} {
+		if _, err := w.Shared(t.Context(), g, f, w.look); err == nil || engine.ErrorCode(err) != engine.AccessDenied {
+			t.Errorf("%+v: want AccessDenied, got %v", f, err)
+		}
+	}
+	if want, got := "[ source:2/2]", describe(must(w.Shared(t.Context(), g, Filter{}, w.look))); got != want {
+		t.Errorf("want %s, got %s", want, got)
+	}
+}

@@ -1,0 +1,75 @@
+package awsapi_test
+
+import (
+	"context"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"queues/compat"
+	"queues/gateway"
+	"queues/gateway/awsapi"
+	"queues/gateway/gatewaytest"
+	"queues/protocol"
+)
+
+// crowded is the door of a server in which others take memory while a body is read.
+type crowded struct {
+	*awsapi.Door
+	others int64
+}
+
+func (d crowded) Serve(x *gateway.Exchange) {
+	x.Peek()
+	if x.Borrow(d.others) != nil {
+		panic("there is no room for the others")
+	}
+	d.Door.Serve(x)
+	x.Return(d.others)
+}
+
+// A large body whose texts are copied counts twice while it is decoded, and is
+// refused when there is no room for that.
+func TestMemoryLimitOfDecoding(t *testing.T) {
+	t.Parallel()
+	const size = 100 << 10
+	text := strings.Repeat("q", size)
+	for name, test := range map[string]struct {
+		target, contentType, body string
+		status                    int
+	}{
+		"Plain":   {"AmazonSQS.ListQueues", "application/x-amz-json-1.0", `{"QueueNamePrefix":"` + text + `"}`, 200},
+		"Escaped": {"AmazonSQS.ListQueues", "application/x-amz-json-1.0", `{"QueueNamePrefix":"\u0071` + text + `"}`, 503},
+		"Form":    {"", "application/x-www-form-urlencoded", "Action=ListQueues&QueueNamePrefix=" + text, 503},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var s *gateway.Server
+			called := false
+			others := int64(3*size - len(test.body))
+			s = gateway.New(gateway.Options{
+				Log: discard, Account: "000000000000", Region: "us-east-1", Limits: gateway.Limits{MaxMemory: 3*size + 1<<10},
+				Door: crowded{awsapi.New(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
+					called = true
+					if got := s.Reserved(); got != 3*size {
+						t.Errorf("%d bytes are reserved after decoding, want %d", got, 3*size)
+					}
+					return compat.Result{}, nil
+				})}), others},
+			})
+			r := httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader(test.body))
+			r.Header.Set("Content-Type", test.contentType)
+			if test.target != "" {
+				r.Header.Set("X-Amz-Target", test.target)
+			}
+			w := httptest.NewRecorder()
+			s.ServeHTTP(w, r)
+			if w.Code != test.status || called != (test.status == 200) || test.status == 503 && !strings.Contains(w.Body.String(), "too many bytes of requests") {
+				t.Errorf("got %d %s, want %d", w.Code, w.Body, test.status)
+			}
+			if got := s.Reserved(); got != 0 {
+				t.Errorf("%d bytes stay reserved", got)
+			}
+		})
+	}
+}

@@ -1,0 +1,207 @@
+package awsapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+
+	"queues/compat"
+	"queues/gateway"
+	"queues/protocol"
+)
+
+// Service executes decoded calls. [compat.Service] implements it. Do must return soon
+// after its context ends.
+type Service interface {
+	Do(ctx context.Context, caller compat.Caller, call protocol.Call) (compat.Result, *protocol.Error)
+}
+
+// Options configure a [Door]. Service is required.
+type Options struct {
+	Service Service
+	// Lister serves LocalStack's message listing. Nil refuses it.
+	Lister Lister
+	// Like chooses how calls find their queues.
+	Like Like
+	// Account is the only account under [ElasticMQ].
+	Account string
+	// Region is the default region.
+	Region string
+	// Keys is true if callers need access keys. The welcome page mentions it.
+	Keys bool
+	// HealthURL returns the health check's URL for a caller who used that Host. It may be
+	// nil or return "".
+	HealthURL func(host string) string
+}
+
+// Door serves the SQS API. Make one with [New].
+type Door struct{ o Options }
+
+// New makes the door.
+func New(o Options) *Door { return &Door{o} }
+
+// Serve takes a request through the steps that every action shares.
+func (d *Door) Serve(x *gateway.Exchange) {
+	c := begin(x)
+	c.write(d.answer(c))
+}
+
+// Refuse writes the refusal in the request's protocol.
+func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+	c, ok := x.State.(*call)
+	if !ok {
+		c = begin(x)
+	}
+	c.write(c.fail(errorOf(r)))
+}
+
+// call is one request of the API.
+type call struct {
+	*gateway.Exchange
+	req     protocol.Request
+	codec   protocol.Codec
+	decoded protocol.Call
+	// listing is true for a request to LocalStack's message listing.
+	listing bool
+}
+
+// begin starts a call and detects its protocol.
+func begin(x *gateway.Exchange) *call {
+	r := x.Request
+	c := &call{Exchange: x, req: protocol.Request{
+		Method:      r.Method,
+		Path:        r.URL.Path,
+		RawQuery:    r.URL.RawQuery,
+		ContentType: r.Header.Get("Content-Type"),
+		Target:      r.Header.Get("X-Amz-Target"),
+		Accept:      r.Header.Get("Accept"),
+	}}
+	c.codec = protocol.Detect(&c.req)
+	c.detectListing()
+	x.State, x.Entry.Queue, x.Entry.Protocol = c, (*queueName)(c), c.codec.Name()
+	return c
+}
+
+// answer computes the response without writing it.
+func (d *Door) answer(c *call) protocol.Response {
+	const methods = "GET, POST"
+	if c.Preflight(methods) {
+		return protocol.Response{Status: http.StatusNoContent}
+	}
+	if c.req.Method != http.MethodGet && c.req.Method != http.MethodPost {
+		c.SetHeader("Allow", methods)
+		return c.fail(errMethod)
+	}
+	if !protocol.MayWait(c.codec, &c.req) {
+		c.Unwatch()
+	}
+	body, refusal := c.Body()
+	if refusal != nil {
+		return c.fail(errorOf(refusal))
+	}
+	c.req.Body = body
+	if c.codec != protocol.JSON {
+		if refusal := c.SignedForm(body); refusal != nil {
+			return c.fail(errorOf(refusal))
+		}
+	}
+	if !c.Caller.IsFor(service) {
+		return c.fail(errService)
+	}
+	if c.listing {
+		return d.list(c)
+	}
+	c.req.AnyRoot = d.o.Like == ElasticMQ
+	if err := c.decode(); err != nil {
+		if resp, ok := d.visit(c, err); ok {
+			return resp
+		}
+		if err.Kind == protocol.MissingAction {
+			err.Cause, err.Hint = errNoAction, func() string { return d.healthHint(c) }
+		}
+		return c.fail(err)
+	}
+	return c.encode(d.o.Service.Do(c.Request.Context(), d.place(c), c.decoded))
+}
+
+// encode turns the outcome of a call into its answer.
+func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Response {
+	if err != nil {
+		return c.fail(err)
+	}
+	c.Undo, c.Entry.Partial = result.Undo, failedEntries(result.Output)
+	c.Entry.Changes = c.Entry.Changes || result.Created
+	if result.Warning != "" {
+		c.Entry.Cause = errors.New(result.Warning)
+	}
+	if room := protocol.Room(c.codec, result.Output); room > 0 {
+		if refusal := c.HoldAnswer(room); refusal != nil {
+			return c.fail(errorOf(refusal))
+		}
+	}
+	return c.codec.EncodeOutput(c.decoded.Operation, result.Output, c.ID)
+}
+
+// caller describes the sender for package compat.
+func (c *call) caller() compat.Caller {
+	return compat.Caller{
+		Account:   c.Caller.Account,
+		Region:    c.Caller.Region,
+		Principal: c.Caller.Principal,
+		Identity:  c.identity(),
+		Request:   c.Info(),
+		BaseURL:   c.BaseURL(),
+		TraceID:   c.Request.Header.Get("X-Amzn-Trace-Id"),
+		Receiver:  c.Exchange,
+	}
+}
+
+// identity returns the verified signer for the engine's authorizer, or nil.
+func (c *call) identity() any {
+	if id := c.Caller.Identity(); id != nil {
+		return id.Principal
+	}
+	return nil
+}
+
+// largeBody is the body size, in bytes, above which decoding reserves memory.
+const largeBody = 64 << 10
+
+// decode decodes the request. Unescaping can double a large body's memory, so it
+// reserves that much. JSON without escapes is used in place and needs none.
+func (c *call) decode() (err *protocol.Error) {
+	if n := int64(len(c.req.Body)); n > largeBody && (c.codec != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0) {
+		if refusal := c.Borrow(n); refusal != nil {
+			return errorOf(refusal)
+		}
+		defer c.Return(n)
+	}
+	c.decoded, err = c.codec.Decode(&c.req)
+	c.req.Body = nil // the decoded call retains what it needs
+	c.Entry.Action, c.Entry.Changes = string(c.decoded.Operation), changes[c.decoded.Operation]
+	return err
+}
+
+// fail returns the answer for an error and keeps the error for the log.
+func (c *call) fail(err *protocol.Error) protocol.Response {
+	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
+	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
+	switch err.Kind {
+	case protocol.RequestThrottled, protocol.Throttling, protocol.KmsThrottled:
+		c.RetryAfter(gateway.Busy, err.RetryAfter) // their status does not mark them as temporary
+	}
+	return c.codec.EncodeError(err, c.ID)
+}
+
+// write sends the answer, with the headers that SQS has. They are spelled as AWS
+// spells them.
+func (c *call) write(resp protocol.Response) {
+	c.SetHeader("x-amzn-RequestId", c.ID)
+	if resp.QueryError != "" {
+		c.SetHeader("x-amzn-query-error", resp.QueryError)
+	}
+	c.Expose("x-amzn-RequestId, x-amzn-query-error, x-amz-retry-after, Retry-After, Date")
+	c.Write(gateway.Answer{Status: resp.Status, ContentType: resp.ContentType, Body: resp.Body})
+}

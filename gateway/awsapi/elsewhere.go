@@ -1,0 +1,30 @@
+package awsapi
+
+import (
+	"queues/gateway"
+	"queues/protocol"
+)
+
+// maxSkipped limits the body bytes discarded before responding. It exceeds the longest
+// encoding of the largest message.
+const maxSkipped = 8 << 20
+
+// Elsewhere is a door for SQS calls that reach the wrong port. It responds with an SQS
+// error that names the right one.
+type Elsewhere struct {
+	// Port describes this port in the error text.
+	Port string
+	// Endpoint returns the SQS endpoint for a caller who used that Host.
+	Endpoint func(host string) string
+}
+
+// Serve names the right port, with a status that no SDK retries.
+func (e Elsewhere) Serve(x *gateway.Exchange) {
+	x.Skip(maxSkipped)
+	c := begin(x)
+	c.write(c.fail(protocol.InvalidAddress.New("This is the " + e.Port + " of the server, which does not speak SQS. Use the endpoint " +
+		e.Endpoint(x.Request.Host) + " instead.")))
+}
+
+// Refuse is like Serve. The wrong port matters more than a temporary refusal.
+func (e Elsewhere) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { e.Serve(x) }

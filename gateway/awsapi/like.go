@@ -1,0 +1,84 @@
+package awsapi
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"queues/compat"
+	"queues/protocol"
+)
+
+// Like names a server whose way of finding queues the door follows. Empty is AWS's way:
+// the signature names the region.
+type Like string
+
+const (
+	// LocalStack lets a region in the queue's URL override the signature's.
+	LocalStack Like = "localstack"
+	// ElasticMQ has one region and one account, and serves under any context path.
+	ElasticMQ Like = "elasticmq"
+)
+
+// place returns the caller, in the namespace that the call is about.
+func (d *Door) place(c *call) compat.Caller {
+	caller := c.caller()
+	switch {
+	case d.o.Like == ElasticMQ:
+		caller.Region = d.o.Region
+		if !d.o.Keys {
+			caller.Account = d.o.Account
+		}
+		if op := c.decoded.Operation; op == protocol.CreateQueue || op == protocol.GetQueueURL || op == protocol.ListQueues {
+			// A list repeats the path for each queue.
+			if path := c.Request.URL.EscapedPath(); len(path) <= maxContextPath {
+				caller.BaseURL += strings.TrimRight(path, "/")
+			}
+		}
+	case d.o.Like == LocalStack || c.listing:
+		url := c.decoded.Queue()
+		if strings.HasPrefix(url, "/") { // the request was sent to the queue's URL
+			url = "http://" + c.Host() + url
+		}
+		caller.Region = cmp.Or(regionIn(url), caller.Region)
+		// Tests pass the URLs that we return to the listing, unsigned. So a URL must
+		// lead to its region by itself.
+		if caller.Region != cmp.Or(regionIn(caller.BaseURL), d.o.Region) {
+			caller.BaseURL += "/queue/" + caller.Region
+		}
+	}
+	c.Caller.Account, c.Caller.Region = caller.Account, caller.Region // for the log
+	return caller
+}
+
+// Bounds in bytes.
+const (
+	maxContextPath = 256
+	maxRegionURL   = 1024
+)
+
+// awsRegion is strict, so that the host sqs.example.com names no region.
+const awsRegion = `([a-z]{2,4}(?:-[a-z]{1,10}){1,2}-[0-9]{1,2})`
+
+// regionForms are LocalStack's "path", "standard" and "domain" forms of a queue URL.
+var regionForms = []*regexp.Regexp{
+	regexp.MustCompile(`^https?://[^/]*/queue/([a-z0-9][a-z0-9-]{0,31})/[0-9]{12}/[^/]`),
+	regexp.MustCompile(`^https?://sqs\.` + awsRegion + `\.`),
+	regexp.MustCompile(`^https?://` + awsRegion + `\.queue\.`),
+}
+
+// regionIn returns the region that a queue URL names, or "".
+func regionIn(url string) string {
+	if len(url) > maxRegionURL {
+		return ""
+	}
+	for _, form := range regionForms {
+		if m := form.FindStringSubmatch(url); m != nil {
+			return strings.Clone(m[1]) // the URL shares the memory of the request's body
+		}
+	}
+	if strings.Contains(url, "://queue.localhost.localstack.cloud") {
+		return "us-east-1" // the "domain" form leaves this region out
+	}
+	return ""
+}

@@ -1,0 +1,74 @@
+package awsapi
+
+import (
+	"context"
+	"strings"
+
+	"queues/compat"
+	"queues/gateway"
+	"queues/protocol"
+)
+
+// listingPath is where LocalStack lists the messages of a queue without receiving them.
+const listingPath = "/_aws/sqs/messages"
+
+// Lister lists messages. [compat.Service] implements it.
+type Lister interface {
+	ListMessages(ctx context.Context, caller compat.Caller, l compat.Listing) (compat.Result, *protocol.Error)
+}
+
+var (
+	errNoListing   = refusal(protocol.AccessDenied, listingPath+` needs "queues dev", or a server with --keys and a caller with queue:Peek.`)
+	errOnlyReceive = refusal(protocol.UnknownOperation, listingPath+" takes no action but ReceiveMessage.")
+)
+
+// detectListing marks a request for the listing. Such a request must never become a
+// real receive, even where the listing is off.
+func (c *call) detectListing() {
+	rest, ok := strings.CutPrefix(c.req.Path, listingPath)
+	if !ok || rest != "" && rest[0] != '/' {
+		return
+	}
+	c.listing, c.req.Path = true, "/"
+	if len(rest) > 1 {
+		c.req.Path = "/queue" + rest // /REGION/ACCOUNT/NAME, as a queue URL
+	}
+	if c.codec == protocol.QueryJSON {
+		c.codec = protocol.XMLAsJSON
+	}
+}
+
+// list answers the listing. Without an action, a request is read as a ReceiveMessage.
+func (d *Door) list(c *call) protocol.Response {
+	query, form := []byte(c.req.RawQuery), c.req.Body
+	if !namesAction(query) && !namesAction(form) {
+		c.req.RawQuery += "&Action=ReceiveMessage"
+	}
+	err := c.decode()
+	c.Entry.Action, c.Entry.Changes = "ListMessages", false
+	switch {
+	case d.o.Lister == nil:
+		return c.fail(errNoListing)
+	case err != nil:
+		return c.fail(err)
+	case c.decoded.Operation != protocol.ReceiveMessage:
+		return c.fail(errOnlyReceive)
+	}
+	if _, sent := c.Token(); sent {
+		if refusal := c.RequireToken(); refusal != nil {
+			return c.fail(errorOf(refusal))
+		}
+	}
+	return c.encode(d.o.Lister.ListMessages(c.Request.Context(), d.place(c), compat.Listing{
+		QueueURL: c.decoded.Queue(), Invisible: isOn("ShowInvisible", query, form), Delayed: isOn("ShowDelayed", query, form),
+	}))
+}
+
+// isOn reports whether a parameter is "true" or "1".
+func isOn(name string, query, form []byte) bool {
+	value, ok := gateway.Param(query, name)
+	if !ok {
+		value, _ = gateway.Param(form, name)
+	}
+	return value == "1" || strings.EqualFold(value, "true")
+}

@@ -1,0 +1,48 @@
+package awsapi_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"queues/gateway"
+	"queues/gateway/awsapi"
+	"queues/protocol"
+)
+
+// asked is a door that only records the result of Owns.
+type asked bool
+
+func (a *asked) Serve(x *gateway.Exchange)                      { *a = asked(awsapi.Owns(x)) }
+func (a *asked) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { *a = asked(awsapi.Owns(x)) }
+
+// FuzzOwns checks that Owns accepts every request that the codecs would act on, and
+// leaves a form's body readable.
+func FuzzOwns(f *testing.F) {
+	const form = "application/x-www-form-urlencoded"
+	f.Add("POST", "", form, "a=b&Action=ListQueues")
+	f.Add("POST", "Action=ListQueues", form, "")
+	f.Add("GET", "%41ction=ListQueues", "", "")
+	f.Add("POST", "", form+" ; charset=utf-8", "&&Action=&Act%69on=ListQueues")
+	f.Add("POST", "X=%zz&Action=%zz", form, "Action")
+	f.Fuzz(func(t *testing.T, method, query, contentType, body string) {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/queues", strings.NewReader(body))
+		r.Method, r.URL.RawQuery = method, query
+		r.Header.Set("Content-Type", contentType)
+		var owns asked
+		gateway.New(gateway.Options{Door: &owns, Log: discard, Account: "000000000000", Region: "us-east-1"}).ServeHTTP(httptest.NewRecorder(), r)
+		if method != http.MethodPost && method != http.MethodGet {
+			return // nothing is done by others
+		}
+		req := protocol.Request{Method: method, Path: "/v1/queues", RawQuery: query, ContentType: contentType}
+		if strings.HasPrefix(strings.ToLower(contentType), form) && method == http.MethodPost {
+			req.Body = []byte(body)
+		}
+		if codec := protocol.Detect(&req); codec != protocol.JSON {
+			if call, err := codec.Decode(&req); err == nil && !bool(owns) {
+				t.Errorf("%s ?%s %q %q is %s and not SQS's", method, query, contentType, body, call.Operation)
+			}
+		}
+	})
+}

@@ -1,0 +1,83 @@
+package awsapi
+
+import (
+	"crypto/sha256"
+	_ "embed" // of the page
+	"encoding/base64"
+	"html"
+	"net/http"
+	"strings"
+
+	"queues/protocol"
+)
+
+// welcome is the page for somebody who opens the server in a browser.
+//
+//go:embed welcome.html
+var welcome string
+
+// welcomePolicy lets the page have its own style and icon, and nothing else: no
+// script, no form, nothing from elsewhere, and no frame around it.
+var welcomePolicy = func() string {
+	_, rest, _ := strings.Cut(welcome, "<style>")
+	style, _, _ := strings.Cut(rest, "</style>")
+	sum := sha256.Sum256([]byte(style))
+	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) +
+		"'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+}()
+
+// visit serves browsers when err says that the request names no action. "/" gets the
+// welcome page, and the favicon an empty response. visit returns false for other
+// clients and for signed requests, which get AWS's error.
+func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
+	if err.Kind != protocol.MissingAction || c.req.Method != http.MethodGet || c.Caller.Signed {
+		return protocol.Response{}, false
+	}
+	first, _, _ := strings.Cut(c.req.Accept, ",")
+	wants := strings.ToLower(strings.TrimSpace(first))
+	switch {
+	case c.req.Path == "/" && (wants == "text/html" || strings.HasPrefix(wants, "text/html;")):
+		c.SetHeader("Cache-Control", "no-store")
+		c.SetHeader("Content-Security-Policy", welcomePolicy)
+		c.SetHeader("Cross-Origin-Resource-Policy", "same-origin")
+		c.SetHeader("Referrer-Policy", "no-referrer")
+		c.SetHeader("X-Content-Type-Options", "nosniff")
+		return protocol.Response{Status: http.StatusOK, ContentType: "text/html; charset=utf-8", Body: d.welcome(c)}, true
+	case c.req.Path == "/favicon.ico" && strings.HasPrefix(wants, "image/"):
+		c.SetHeader("Cache-Control", "max-age=86400")
+		return protocol.Response{Status: http.StatusNoContent}, true
+	}
+	return protocol.Response{}, false
+}
+
+// healthHint points a misdirected health check to the admin port.
+func (d *Door) healthHint(c *call) string {
+	if d.o.HealthURL == nil || !strings.Contains(c.req.Path, "health") {
+		return ""
+	}
+	url := d.o.HealthURL(c.Host())
+	if url == "" {
+		return "the admin port, which has the health checks, is off"
+	}
+	return "health checks are on the admin port: " + url
+}
+
+// welcome renders the page with URLs that work from the caller's machine.
+func (d *Door) welcome(c *call) []byte {
+	health := "The admin port, which has the health checks, is off."
+	if d.o.HealthURL != nil {
+		if url := html.EscapeString(d.o.HealthURL(c.Host())); url != "" {
+			health = `<a href="` + url + `">` + url + "</a> answers 200 while the server can do its work."
+		}
+	}
+	credentials := "Any credentials will do."
+	if d.o.Keys {
+		credentials = "The credentials are an access key of this server."
+	}
+	return []byte(strings.NewReplacer(
+		"{credentials}", credentials,
+		"{endpoint}", html.EscapeString(c.BaseURL()),
+		"{region}", html.EscapeString(d.o.Region),
+		"{health}", health,
+	).Replace(welcome))
+}

@@ -1,0 +1,63 @@
+package requestlog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// Advice suggests a fix for a failed call, or returns "" for a success. places returns
+// the namespaces, visible to the reader, that have a queue with the given name.
+func (c *Call) Advice(places func(name string) []engine.Namespace) string {
+	f := c.Failure
+	switch {
+	case !c.Failed():
+		return ""
+	case f.Code == "QueueDoesNotExist" && c.Queue.Name != "":
+		return c.missingQueue(places(c.Queue.Name))
+	case c.late > 0 && strings.Contains(f.Text, "parameter ReceiptHandle is invalid"):
+		what := "delete"
+		if c.did == engine.ActionChangeVisibility {
+			what = "change"
+		}
+		return fmt.Sprintf("The message was held for %s and the %s came %s late. Raise the visibility timeout of %s, or extend it while working.",
+			diagnose.Age(c.held), what, diagnose.Age(c.late), c.Queue.Name)
+	}
+	for _, row := range adviceByText {
+		if strings.Contains(f.Text, row.part) {
+			return row.advice
+		}
+	}
+	return cmp.Or(f.Advice, adviceOfQueuesAPI[f.Code], adviceByCause[f.Cause], adviceByCode[f.Code])
+}
+
+// missingQueue points to where the queue is: most often the client is set up for
+// another region.
+func (c *Call) missingQueue(places []engine.Namespace) string {
+	q := c.Queue
+	if slices.Contains(places, q.Namespace) {
+		return q.Name + " exists now. It was made after this call, or the caller may not see it."
+	}
+	if len(places) == 0 {
+		return fmt.Sprintf("No %s was found in %s of account %s. Create it, or check the spelling: names are case-sensitive.", q.Name, q.Region, q.Account)
+	}
+	there := "There is a " + q.Name
+	if strings.ContainsAny(q.Name[:1], "aeioAEIO") {
+		there = "There is an " + q.Name
+	}
+	places = slices.SortedFunc(slices.Values(places), func(a, b engine.Namespace) int {
+		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
+	})
+	i := slices.IndexFunc(places, func(n engine.Namespace) bool { return n.Account == q.Account })
+	switch {
+	case i < 0:
+		return fmt.Sprintf("%s in %s of account %s. This call asked for account %s.", there, places[0].Region, places[0].Account, q.Account)
+	case q.Region != c.Who.Region:
+		return fmt.Sprintf("%s in %s. The queue URL of this call names %s.", there, places[i].Region, q.Region)
+	}
+	return fmt.Sprintf("%s in %s. This call was signed for %s.", there, places[i].Region, q.Region)
+}

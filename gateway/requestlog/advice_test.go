@@ -1,0 +1,60 @@
+package requestlog_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/gateway"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/requestlog"
+	"queues/protocol"
+)
+
+func TestEveryErrorHasAdvice(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	for _, kind := range append(protocol.Kinds(), protocol.MissingAction) {
+		e.trace("a", engine.ActionFind, idOf(0)).End("", kind.Status, 0, &requestlog.Failure{Code: kind.Shape})
+		if got := e.advice(); !strings.HasSuffix(got, ".") {
+			t.Errorf("%s: want a sentence, got %q", kind.Shape, got)
+		}
+	}
+}
+
+func TestAdviceFitsTheCall(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 4096}})
+	e.serve(request("a@eu-west-1", "CreateQueue", `"QueueName":"order-events"`))
+	e.serve(request("111111111111", "CreateQueue", `"QueueName":"theirs"`))
+	e.create("q", `"MaximumMessageSize":"1024"`)
+	e.create("orders.fifo", `"FifoQueue":"true","VisibilityTimeout":"139"`)
+	e.do("a", "SendMessage", "orders.fifo", body, `"MessageGroupId":"g","MessageDeduplicationId":"1"`)
+	equal(t, "advice for a success", "", e.advice())
+	_, handle := e.receive("a", "orders.fifo")
+	e.clock.Advance(3 * time.Minute)
+	for _, c := range []struct{ action, queue, members, want string }{
+		{"SendMessage", "order-events", body, "There is an order-events in eu-west-1. This call was signed for us-east-1."},
+		{"SendMessage", "theirs", body, "There is a theirs in us-east-1 of account 111111111111. This call asked for account 000000000000."},
+		{"SendMessage", "no name", body, "The queue URL is missing or malformed."},
+		{"SendMessage", "orders.fifo", body, "Every message of a FIFO queue needs a group."},
+		{"SendMessage", "orders.fifo", body + `,"MessageGroupId":"g"`, "Give each message a deduplication id"},
+		{"SendMessage", "q", body + `,"MessageDeduplicationId":"d"`, "Only FIFO queues take"},
+		{"SendMessage", "q", `"MessageBody":"` + strings.Repeat("x", 2000) + `"`, "Body and attributes count together."},
+		{"SendMessage", "q", `"MessageBody":"` + strings.Repeat("x", 5000) + `"`, "The request is over --max-body."},
+		{"DeleteMessage", "q", handle, "The handle is from another queue."},
+		{"DeleteMessage", "orders.fifo", handle, "The message was held for 3 min and the delete came 41 s late. Raise the visibility timeout of orders.fifo, or"},
+		{"ChangeMessageVisibility", "orders.fifo", handle + `,"VisibilityTimeout":5`, "The message was held for 3 min and the change came"},
+		{"SendMessage", "later", body, "No later was found in us-east-1 of account 000000000000."},
+	} {
+		answer := e.do("a", c.action, c.queue, c.members)
+		if got := e.advice(); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: want %q, got %q", answer, c.want, got)
+		}
+	}
+	if _, err := e.engine.CreateQueue(t.Context(), engine.Principal{}, engine.CreateQueueParams{Name: engine.QueueName{Namespace: home, Name: "later"}}); err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "advice that is read later", "later exists now. It was made after this call, or the caller may not see it.", e.advice())
+}

@@ -1,0 +1,179 @@
+package requestlog
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+	"unique"
+
+	"queues/engine"
+)
+
+const (
+	// MaxCallers is how many callers of one queue are kept: the latest.
+	MaxCallers = 16
+	// generation is the minimum number of callers retained across all queues. The maximum
+	// is twice that.
+	generation = 30_000
+	// The last minute is counted in steps of stepMillis.
+	steps      = 6
+	stepMillis = 60_000 / steps
+)
+
+// Counts are numbers of messages.
+type Counts struct{ Sends, Receives, Deletes int64 }
+
+// Caller is somebody who uses a queue.
+type Caller struct {
+	Who
+	// Total counts since the caller was first seen. Minute counts the last minute; its
+	// oldest ten seconds are prorated.
+	Total, Minute Counts
+	// Last is the time of the last send, receive or delete. LastReceive includes
+	// receives that found nothing or still wait. Zero means never.
+	Last, LastSend, LastReceive time.Time
+}
+
+// verb indexes the counts of a caller.
+type verb int
+
+const (
+	sent verb = iota
+	received
+	deleted
+	verbs
+)
+
+type caller struct {
+	who         unique.Handle[Who]
+	total, last [verbs]int64
+	// recent counts by step, the step of the latest call first.
+	recent [steps + 1][verbs]uint32
+}
+
+func (c *caller) latest() int64 { return max(c.last[sent], c.last[received], c.last[deleted]) }
+
+// advance shifts recent so that the current step comes first.
+func (c *caller) advance(now int64) {
+	if passed := min(now/stepMillis-c.latest()/stepMillis, steps+1); passed > 0 {
+		copy(c.recent[passed:], c.recent[:])
+		clear(c.recent[:passed])
+	}
+}
+
+// minute counts the last minute, after advance.
+func (c *caller) minute(v verb, now int64) int64 {
+	n := int64(c.recent[steps][v]) * (stepMillis - now%stepMillis) / stepMillis
+	for _, step := range c.recent[:steps] {
+		n += int64(step[v])
+	}
+	return n
+}
+
+// callers keeps queues in two generations. A queue in use moves to the young one; when
+// that is full, the old one goes. So unused queues leave without a timer or a search.
+type callers struct {
+	mu         sync.Mutex
+	young, old map[engine.QueueID][]caller
+	// size counts the callers in young.
+	size int
+}
+
+// note counts n messages of a caller.
+func (cs *callers) note(queue engine.QueueID, who unique.Handle[Who], now int64, v verb, n int) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	c := cs.find(queue, who)
+	c.advance(now)
+	c.last[v] = max(c.last[v], now)
+	c.total[v] += int64(n)
+	c.recent[0][v] += uint32(n)
+}
+
+// find returns a caller's entry, and makes room for it if it is new.
+func (cs *callers) find(queue engine.QueueID, who unique.Handle[Who]) *caller {
+	if cs.size >= generation {
+		cs.young, cs.old, cs.size = map[engine.QueueID][]caller{}, cs.young, 0
+	}
+	list, ok := cs.young[queue]
+	if !ok {
+		list = cs.old[queue]
+		delete(cs.old, queue)
+		cs.young[queue] = list
+		cs.size += len(list)
+	}
+	oldest := 0
+	for i := range list {
+		if list[i].who == who {
+			return &list[i]
+		}
+		if list[i].latest() < list[oldest].latest() {
+			oldest = i
+		}
+	}
+	if len(list) == MaxCallers {
+		list[oldest] = caller{who: who}
+		return &list[oldest]
+	}
+	list = append(list, caller{who: who})
+	cs.young[queue] = list
+	cs.size++
+	return &list[len(list)-1]
+}
+
+func (cs *callers) forget(queue engine.QueueID) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.size -= len(cs.young[queue])
+	delete(cs.young, queue)
+	delete(cs.old, queue)
+}
+
+// of returns the callers of a queue. cs.mu is held.
+func (cs *callers) of(queue engine.QueueID) []caller {
+	if list, ok := cs.young[queue]; ok {
+		return list
+	}
+	return cs.old[queue]
+}
+
+// Callers returns who has used a queue, by name and address. A nil log knows nobody.
+func (l *Log) Callers(queue engine.QueueID) []Caller {
+	if l == nil {
+		return nil
+	}
+	l.callers.mu.Lock()
+	kept := slices.Clone(l.callers.of(queue))
+	l.callers.mu.Unlock()
+	now := l.clock.Now().UnixMilli()
+	var list []Caller
+	for _, c := range kept {
+		c.advance(now)
+		list = append(list, Caller{
+			Who:    c.who.Value(),
+			Total:  Counts{c.total[sent], c.total[received], c.total[deleted]},
+			Minute: Counts{c.minute(sent, now), c.minute(received, now), c.minute(deleted, now)},
+			Last:   timeOf(c.latest()), LastSend: timeOf(c.last[sent]), LastReceive: timeOf(c.last[received]),
+		})
+	}
+	slices.SortStableFunc(list, func(a, b Caller) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
+	})
+	return list
+}
+
+// LastAsked returns when somebody last asked a queue for messages, even if it got none.
+// It is zero if the log is nil or does not know.
+func (l *Log) LastAsked(queue engine.QueueID) time.Time {
+	if l == nil {
+		return time.Time{}
+	}
+	l.callers.mu.Lock()
+	defer l.callers.mu.Unlock()
+	var last int64
+	for _, c := range l.callers.of(queue) {
+		last = max(last, c.last[received])
+	}
+	return timeOf(last)
+}

@@ -1,0 +1,126 @@
+package requestlog
+
+import (
+	"cmp"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"time"
+	"unique"
+
+	"queues/engine"
+)
+
+// Kept is how many calls a log keeps.
+const Kept = 2000
+
+// Log is one node's memory of calls. It is safe for concurrent use.
+type Log struct {
+	clock    engine.Clock
+	callers  callers
+	receives receives
+
+	mu sync.Mutex
+	// ring has the call with an ID at ID % Kept.
+	ring []slot
+	// folds finds the slots that hold empty receives.
+	folds map[fold]*slot
+	// latest is the newest Rev, zero for none, and last the newest ID. Both count up
+	// from first.
+	first, latest, last uint64
+	// changed is closed by the next request; nil while nobody waits.
+	changed chan struct{}
+	seconds [Seconds]Second
+	actions map[string]*Action
+}
+
+type slot struct {
+	Call
+	fold fold
+}
+
+// fold is what empty receives must share to become one call.
+type fold struct {
+	who   unique.Handle[Who]
+	queue engine.QueueID
+}
+
+// New returns an empty log that goes by the engine's clock.
+func New(clock engine.Clock) *Log {
+	// Start from the time, so that cursors from before a restart are smaller.
+	first := uint64(max(clock.Now().UnixMicro(), 0))
+	return &Log{
+		first: first, last: first,
+		clock: clock, ring: make([]slot, Kept), folds: map[fold]*slot{}, actions: map[string]*Action{},
+		callers:  callers{young: map[engine.QueueID][]caller{}},
+		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
+	}
+}
+
+// add keeps a call. f matters for an empty receive only.
+func (l *Log) add(c *Call, f fold) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.count(c)
+	l.latest = max(l.latest, l.first) + 1
+	c.Rev = l.latest
+	if l.changed != nil {
+		close(l.changed)
+		l.changed = nil
+	}
+	if c.Folded > 0 {
+		if s := l.folds[f]; s != nil {
+			c.ID, c.First, c.Folded = s.ID, s.First, s.Folded+1
+			s.Call = *c
+			return
+		}
+	}
+	l.last++
+	c.ID = l.last
+	s := &l.ring[c.ID%Kept]
+	if s.Folded > 0 {
+		delete(l.folds, s.fold)
+	}
+	s.Call, s.fold = *c, f
+	if c.Folded > 0 {
+		l.folds[f] = s
+	}
+}
+
+// Recent returns the calls that are kept, newest first.
+func (l *Log) Recent() []Call {
+	list := make([]Call, 0, Kept)
+	l.mu.Lock()
+	for i := range l.ring {
+		if c := &l.ring[i].Call; c.ID != 0 {
+			list = append(list, *c)
+		}
+	}
+	l.mu.Unlock()
+	slices.SortFunc(list, func(a, b Call) int { return cmp.Compare(b.Rev, a.Rev) })
+	return list
+}
+
+// Changed returns a channel that is closed once the latest Rev differs from rev. An
+// empty log's Rev is zero.
+func (l *Log) Changed(rev uint64) <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if rev != l.latest {
+		done := make(chan struct{})
+		close(done)
+		return done
+	}
+	if l.changed == nil {
+		l.changed = make(chan struct{})
+	}
+	return l.changed
+}
+
+// timeOf converts Unix milliseconds; zero stays the zero time.
+func timeOf(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}

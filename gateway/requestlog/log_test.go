@@ -1,0 +1,154 @@
+package requestlog_test
+
+import (
+	"fmt"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"queues/engine"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/requestlog"
+)
+
+const body = `"MessageBody":"hello"`
+
+func TestCallsSayWhoDidWhat(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	e.create("q", "")
+	e.do("shop", "SendMessage", "q", body, `"DelaySeconds":60`)
+	e.do("shop", "SendMessageBatch", "q", `"Entries":[{"Id":"a",`+body+`},{"Id":"b",`+body+`}]`)
+	_, handle := e.receive("worker", "q")
+	e.do("worker", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":600`)
+	e.do("worker", "DeleteMessageBatch", "q", `"Entries":[{"Id":"a",`+handle+`},{"Id":"b","ReceiptHandle":"x"}]`)
+	e.do("jordan", "SendMessage", "none", body)
+	e.do("jordan", "Dance", "q")
+	var got []string
+	for _, c := range e.Recent() {
+		got = append(got, fmt.Sprintf("%s %s %s %d: %s", c.Who.Name, c.Action, c.Queue.Name, c.Status, c.Answer()))
+	}
+	equal(t, "calls", []string{
+		"jordan   400: The action Dance is not valid for this endpoint.",
+		"jordan SendMessage none 400: The specified queue does not exist.",
+		`worker DeleteMessageBatch q 200: 1 of the entries failed. The input receipt handle "…" is not a valid receipt handle.`,
+		"worker ChangeMessageVisibility q 200: to 10 min",
+		"worker ReceiveMessage q 200: 1 message",
+		"shop SendMessageBatch q 200: 2 messages",
+		"shop SendMessage q 200: delayed for 1 min",
+		"admin CreateQueue q 200: ",
+	}, got)
+	who := e.Recent()[0].Who
+	equal(t, "caller", "192.0.2.1 Boto3/1.40.0", who.Address+" "+who.Client)
+	equal(t, "errors", map[string]uint64{"QueueDoesNotExist": 1}, e.Actions()["SendMessage"].Errors)
+	equal(t, "failed entries", 1, e.Actions()["DeleteMessageBatch"].FailedEntries)
+
+	then := e.clock.Now().Add((requestlog.Seconds - 1) * time.Second)
+	first := e.History(then)[0]
+	equal(t, "calls and errors", []int64{8, 3}, []int64{first.Calls, first.Errors})
+	e.clock.Advance(requestlog.Seconds * time.Second)
+	e.do("shop", "SendMessage", "q", body)
+	equal(t, "calls ten minutes later", 1, e.History(e.clock.Now())[requestlog.Seconds-1].Calls)
+}
+
+func TestEmptyReceivesFoldAndOldCallsLeave(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	q := e.create("q", "")
+	first := e.clock.Now()
+	for range 12 {
+		e.do("a", "ReceiveMessage", "q")
+		e.do("b", "ReceiveMessage", "q")
+		e.clock.Advance(time.Second)
+	}
+	e.do("a", "ReceiveMessage", "q")
+	got := e.Recent()
+	equal(t, "calls, and the folded of each caller", []int{3, 13, 12}, []int{len(got), got[0].Folded, got[1].Folded})
+	equal(t, "times", []time.Time{first, e.clock.Now()}, []time.Time{got[0].First, got[0].At})
+	equal(t, "empty receives", 25, e.Actions()["ReceiveMessage"].Empty)
+
+	for range requestlog.Kept {
+		e.trace("c", engine.ActionFind, q).End("GetQueueUrl", 200, 0, nil)
+	}
+	e.do("a", "ReceiveMessage", "q")
+	got = e.Recent()
+	equal(t, "calls, and the folded", []int{requestlog.Kept, 1}, []int{len(got), got[0].Folded})
+	equal(t, "ids", requestlog.Kept-1, got[0].ID-got[requestlog.Kept-1].ID)
+}
+
+func TestAWaitingReceiverIsThereAndIsNotSlow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t, gatewaytest.Options{})
+		q := e.create("q", "")
+		changed := e.Changed(e.Recent()[0].Rev)
+		go e.do("worker", "ReceiveMessage", "q", `"WaitTimeSeconds":20`)
+		synctest.Wait()
+		equal(t, "last asked", e.clock.Now(), e.LastAsked(q))
+		equal(t, "caller", "worker", e.Callers(q)[0].Name)
+		time.Sleep(20 * time.Second)
+		e.clock.Advance(20 * time.Second)
+		<-changed
+		c, totals := e.Recent()[0], e.Actions()["ReceiveMessage"]
+		equal(t, "took and waited", []time.Duration{0, 20 * time.Second}, []time.Duration{c.Took, c.Waited})
+		equal(t, "calls within 0.1 ms", 1, totals.Buckets()[0.0001])
+	})
+}
+
+func TestCallersCountTheLastMinute(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	q := e.create("q", "")
+	for range 95 {
+		e.do("shop", "SendMessage", "q", body)
+		e.clock.Advance(time.Second)
+	}
+	_, handle := e.receive("worker", "q")
+	e.do("worker", "DeleteMessage", "q", handle)
+	got := e.Callers(q)
+	equal(t, "counts", []requestlog.Counts{{Sends: 95}, {Sends: 60}, {Receives: 1, Deletes: 1}}, []requestlog.Counts{got[0].Total, got[0].Minute, got[1].Minute})
+	equal(t, "times", []time.Time{e.clock.Now().Add(-time.Second), {}}, []time.Time{got[0].Last, got[0].LastReceive})
+	e.clock.Advance(time.Hour)
+	equal(t, "an hour later", requestlog.Counts{}, e.Callers(q)[0].Minute)
+	e.do("admin", "DeleteQueue", "q")
+	equal(t, "callers of a deleted queue", nil, e.Callers(q))
+}
+
+func TestCallersAreBounded(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	for i := range 20 {
+		e.clock.Advance(time.Second)
+		e.trace(strconv.Itoa(100+i), engine.ActionReceive, idOf(0))
+	}
+	for i := range 70_000 {
+		e.trace("119", engine.ActionReceive, idOf(i))
+		if i%10_000 == 0 {
+			e.trace("119", engine.ActionReceive, idOf(0))
+		}
+	}
+	got := e.Callers(idOf(0))
+	equal(t, "callers of a queue in use", requestlog.MaxCallers, len(got))
+	equal(t, "the oldest of them", "104", got[0].Name)
+	equal(t, "callers of an old and a newer queue", []int{0, 1}, []int{len(e.Callers(idOf(1))), len(e.Callers(idOf(40_000)))})
+}
+
+func TestConcurrentCallsAreAllCounted(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	q := e.create("q", "")
+	var wg sync.WaitGroup
+	for range 4 {
+		wg.Go(func() {
+			for range 10 {
+				e.do("a", "SendMessage", "q", body)
+				e.do("a", "ReceiveMessage", "q")
+				_, _, _, _ = e.Recent(), e.Actions(), e.Callers(q), e.Receives(idOf(1))
+			}
+		})
+	}
+	wg.Wait()
+	equal(t, "counts", requestlog.Counts{Sends: 40, Receives: 40}, e.Callers(q)[0].Total)
+}

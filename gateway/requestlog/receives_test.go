@@ -1,0 +1,91 @@
+package requestlog_test
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/gateway/gatewaytest"
+	"queues/gateway/requestlog"
+	"queues/protocol"
+)
+
+func TestReceivesTellWhoHeldAMessage(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	e.create("dead", "")
+	q := e.create("q", `"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":3}"`)
+	start := e.clock.Now()
+	e.do("shop", "SendMessage", "q", body)
+	id, stale := e.receive("a", "q")
+	e.clock.Advance(time.Minute)
+	_, handle := e.receive("b", "q")
+	equal(t, "one alone failed at first", true, e.FailsAlone(q, start))
+	e.do("a", "DeleteMessage", "q", stale) // succeeds and deletes nothing
+	e.clock.Advance(time.Second)
+	e.do("b", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":0`)
+	_, handle = e.receive("c", "q")
+	e.do("c", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":50`)
+	e.clock.Advance(time.Minute)
+	e.do("c", "ReceiveMessage", "q")
+	_, handle = e.receive("d", "dead")
+
+	var got []string
+	var ends []requestlog.End
+	for _, r := range e.Receives(id) {
+		got, ends = append(got, fmt.Sprint(r.Number, " ", r.Name, " ", r.At.Sub(start), r.Until.Sub(r.At), r.Queue == q)), append(ends, r.End)
+	}
+	equal(t, "receives", []string{"1 a 0s 30s true", "2 b 1m0s 1s true", "3 c 1m1s 50s true", "4 d 2m1s 30s false"}, got)
+	equal(t, "ends", []requestlog.End{requestlog.DeletedLate, requestlog.Released, requestlog.TimedOut, requestlog.Held}, ends)
+	equal(t, "one alone failed", false, e.FailsAlone(q, start))
+	e.do("d", "DeleteMessage", "dead", handle)
+	equal(t, "receives after a delete", 3, len(e.Receives(id)))
+}
+
+// observed is a request that has only an observer.
+type observed struct {
+	engine.RequestInfo
+	trace requestlog.Trace
+}
+
+func (o *observed) Observer() engine.Observer { return &o.trace }
+
+func TestAnUndoneReceiveIsForgotten(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	e.create("q", "")
+	e.do("shop", "SendMessage", "q", body)
+	caller := compat.Caller{Account: home.Account, Region: home.Region, Request: &observed{trace: e.Begin(requestlog.Who{})}}
+	res, err := compat.New(e.engine).Do(t.Context(), caller, protocol.Call{
+		Operation: protocol.ReceiveMessage, Input: &protocol.ReceiveMessageInput{QueueURL: new("/000000000000/q")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	res.Undo(t.Context())
+	id, _ := e.receive("worker", "q")
+	equal(t, "receives", 1, len(e.Receives(id)))
+}
+
+func TestOnlyReceivesWithoutADeleteTakeRoom(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	trace := e.trace("a", engine.ActionReceive, idOf(0))
+	receive := func(n int) []engine.Ref {
+		d := engine.Delivery{Message: engine.Message{ID: idOf(n)}, Ref: engine.Ref(strconv.Itoa(n)), Receives: 1, Deadline: e.clock.Now().Add(time.Hour)}
+		trace.Received([]engine.Delivery{d})
+		return []engine.Ref{d.Ref}
+	}
+	known := func() []int { return []int{len(e.Receives(idOf(0))), len(e.Receives(idOf(1)))} }
+	receive(0) // and again below, as with an attempt id
+	for n := range requestlog.MaxReceives {
+		trace.Acknowledged(receive(-1-n), []error{nil})
+		receive(n)
+	}
+	equal(t, "at the bound", []int{1, 1}, known())
+	receive(requestlog.MaxReceives)
+	equal(t, "past the bound", []int{0, 1}, known())
+}

@@ -1,0 +1,60 @@
+package requestlog
+
+import (
+	"strconv"
+	"strings"
+)
+
+const (
+	// maxText bounds a text that is kept, in bytes.
+	maxText = 400
+	// removed replaces redacted input.
+	removed = "…"
+	// Receipt handles begin with handlePrefix, here as on AWS, and have at least
+	// shortestHandle bytes.
+	handlePrefix   = "AQEB"
+	shortestHandle = 40
+)
+
+// redact removes quoted input from an error text. A client that mixes up its arguments
+// puts a body where a handle belongs, or a secret in place of a key id.
+func redact(code, text string) string {
+	switch {
+	case strings.HasPrefix(text, "Value "):
+		return blank(text, "Value ", " for parameter ")
+	case strings.HasPrefix(text, "The value of parameter "):
+		return blank(text, "The value of parameter ", " is not ")
+	case code == "ReceiptHandleIsInvalid":
+		return blank(text, `"`, `"`)
+	case strings.Contains(text, "not a valid key=value pair"):
+		return "A part of the Authorization header is not a valid key=value pair (missing equal-sign)."
+	case strings.Contains(code, "Signature"):
+		// Keep other quotes: they name parts of a signature, which is helpful.
+		for _, before := range []string{"'algorithm': '", "got '", "Got '", "not '"} {
+			text = blank(text, before, "'")
+		}
+	}
+	return text
+}
+
+// blank redacts the text between the first before and the last after, as that text may
+// contain either. It keeps a small number, which is just an out-of-range setting.
+func blank(text, before, after string) string {
+	head, rest, _ := strings.Cut(text, before)
+	end := strings.LastIndex(rest, after)
+	if end < 0 {
+		return text
+	}
+	if _, err := strconv.ParseInt(rest[:end], 10, 21); err == nil {
+		return text
+	}
+	return head + before + removed + rest[end:]
+}
+
+// keep returns a bounded copy of a caller's text, which ends where a handle begins.
+func keep(text string) string {
+	if i := strings.Index(text, handlePrefix); i >= 0 && len(text)-i >= shortestHandle {
+		text = text[:i] + removed
+	}
+	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), maxText)], ""))
+}

@@ -1,0 +1,100 @@
+package requestlog
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Seconds is how far back [Log.History] reaches.
+const Seconds = 600
+
+// Second counts the calls that ended in one second.
+type Second struct {
+	Calls, Errors int64
+	unix          int64
+}
+
+// bounds are the upper bounds of the buckets of latency.
+var bounds = [...]time.Duration{
+	100 * time.Microsecond, 250 * time.Microsecond, 500 * time.Microsecond,
+	time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond,
+	10 * time.Millisecond, 25 * time.Millisecond, 50 * time.Millisecond,
+	100 * time.Millisecond, 250 * time.Millisecond, 500 * time.Millisecond,
+	time.Second, 2500 * time.Millisecond, 10 * time.Second,
+}
+
+// Action sums up the calls of one action since the start.
+type Action struct {
+	Calls uint64
+	// Took is the sum of the time that the server worked on them.
+	Took time.Duration
+	// Empty counts empty receives. FailedEntries counts failed entries of successful
+	// batches.
+	Empty, FailedEntries uint64
+	// Errors counts failed calls by their code.
+	Errors  map[string]uint64
+	buckets [len(bounds) + 1]uint64
+}
+
+// Buckets returns cumulative call counts, keyed by upper bound in seconds.
+func (a *Action) Buckets() map[float64]uint64 {
+	buckets := make(map[float64]uint64, len(bounds))
+	var sum uint64
+	for i, bound := range bounds {
+		sum += a.buckets[i]
+		buckets[bound.Seconds()] = sum
+	}
+	return buckets
+}
+
+// count adds a call to the totals. l.mu is held.
+func (l *Log) count(c *Call) {
+	unix := c.At.Unix()
+	s := &l.seconds[uint64(unix)%Seconds]
+	if s.unix < unix {
+		*s = Second{unix: unix}
+	}
+	a := l.actions[c.Action]
+	if a == nil {
+		a = &Action{Errors: map[string]uint64{}}
+		l.actions[c.Action] = a
+	}
+	bucket, _ := slices.BinarySearch(bounds[:], c.Took)
+	s.Calls++
+	a.Calls++
+	a.buckets[bucket]++
+	a.Took += c.Took
+	a.Empty += uint64(c.Folded)
+	if f := c.Failure; c.Failed() {
+		s.Errors++
+		if a.FailedEntries += uint64(f.Entries); f.Entries == 0 {
+			a.Errors[f.Code]++
+		}
+	}
+}
+
+// Actions returns the totals by action. Requests that named none are under "".
+func (l *Log) Actions() map[string]Action {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	actions := make(map[string]Action, len(l.actions))
+	for name, a := range l.actions {
+		own := *a
+		own.Errors = maps.Clone(a.Errors)
+		actions[name] = own
+	}
+	return actions
+}
+
+// History returns the call counts per second, ending with the current second.
+func (l *Log) History(now time.Time) (history [Seconds]Second) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, s := range l.seconds {
+		if age := now.Unix() - s.unix; age >= 0 && age < Seconds {
+			history[Seconds-1-age] = s
+		}
+	}
+	return history
+}

@@ -1,0 +1,169 @@
+package requestlog
+
+import (
+	"strings"
+	"time"
+	"unique"
+
+	"queues/engine"
+)
+
+// Trace follows one request as its [engine.Observer]. It is a value, so that it can
+// be part of what a request allocates anyway. It belongs to one goroutine.
+//
+// Callers and receives are noted at once, before the answer is written: the client's
+// next request may depend on them.
+type Trace struct {
+	// Injected may be set before End.
+	Injected *Injected
+
+	log *Log
+	who unique.Handle[Who]
+	// queue is the first queue that the request opened. missed is the name of one that it
+	// failed to open.
+	queue  *engine.Queue
+	missed *engine.QueueName
+	did    engine.Action
+	// asked is when a receive began, and at when the engine answered, in Unix
+	// milliseconds.
+	asked, at        int64
+	messages         int
+	span, held, late time.Duration
+}
+
+// Begin starts the trace of a request. It copies the strings of a new caller.
+func (l *Log) Begin(who Who) Trace { return Trace{log: l, who: unique.Make(who)} }
+
+// Begun reports whether the trace came from [Log.Begin].
+func (t *Trace) Begun() bool { return t.log != nil }
+
+func (t *Trace) now() int64 { return t.log.clock.Now().UnixMilli() }
+
+// Opened implements [engine.Observer].
+func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Queue) {
+	if t.queue != nil {
+		return
+	}
+	t.queue, t.did = q, action
+	switch {
+	case q == nil:
+		t.missed = &engine.QueueName{
+			Namespace: engine.Namespace{Account: keep(name.Account), Region: keep(name.Region)}, Name: keep(name.Name),
+		}
+	case action == engine.ActionReceive: // the receiver is there while it waits
+		t.asked = t.now()
+		t.log.callers.note(q.ID, t.who, t.asked, received, 0)
+	}
+}
+
+// Sent implements [engine.Observer].
+func (t *Trace) Sent(messages []engine.NewMessage) {
+	t.at, t.messages, t.span = t.now(), len(messages), t.queue.Delay
+	if len(messages) > 0 && messages[0].Delay != nil {
+		t.span = *messages[0].Delay
+	}
+	t.log.callers.note(t.queue.ID, t.who, t.at, sent, t.messages)
+}
+
+// Received implements [engine.Observer].
+func (t *Trace) Received(deliveries []engine.Delivery) {
+	t.at, t.messages = t.now(), len(deliveries)
+	t.log.callers.note(t.queue.ID, t.who, t.at, received, t.messages)
+	for i := range deliveries {
+		t.log.receives.add(t.queue.ID, t.who, t.at, &deliveries[i])
+	}
+}
+
+// Undone implements [engine.Observer].
+func (t *Trace) Undone(deliveries []engine.Delivery) {
+	t.messages = 0
+	for i := range deliveries {
+		t.log.receives.update(deliveries[i].Ref, func(*receive) bool { return false })
+	}
+}
+
+// Acknowledged implements [engine.Observer].
+func (t *Trace) Acknowledged(refs []engine.Ref, outcomes []error) {
+	t.at = t.now()
+	for i, ref := range refs {
+		if outcomes[i] == nil {
+			t.messages++
+		}
+		t.log.receives.update(ref, func(r *receive) bool {
+			// A late delete may succeed and yet leave the message to its next receiver.
+			if t.isLate(r) {
+				r.end = DeletedLate
+			}
+			return outcomes[i] != nil || r.end != Held
+		})
+	}
+	t.log.callers.note(t.queue.ID, t.who, t.at, deleted, t.messages)
+}
+
+// Changed implements [engine.Observer].
+func (t *Trace) Changed(changes []engine.Change, outcomes []error) {
+	t.at = t.now()
+	for i, change := range changes {
+		if outcomes[i] == nil {
+			t.messages++
+			t.span = change.Timeout
+		}
+		t.log.receives.update(change.Ref, func(r *receive) bool {
+			if t.isLate(r); outcomes[i] == nil {
+				r.until, r.end = t.at+change.Timeout.Milliseconds(), Held
+				if change.Timeout == 0 {
+					r.end = Released
+				}
+			}
+			return true
+		})
+	}
+}
+
+// isLate reports whether the request missed the deadline of a receive, and notes by
+// how much.
+func (t *Trace) isLate(r *receive) bool {
+	if r.queue != t.queue.ID || r.end == Released || t.at <= r.until {
+		return false
+	}
+	t.held, t.late = time.Duration(t.at-r.at)*time.Millisecond, time.Duration(t.at-r.until)*time.Millisecond
+	return true
+}
+
+// shortestWait is the minimum that counts as a wait, given the clock's millisecond
+// resolution.
+const shortestWait = 5 * time.Millisecond
+
+// End records the request. The action is one of the door's fixed names, or empty.
+// took leaves out the wait for messages. The log takes over f, which is nil for a
+// success.
+func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
+	if t.at == 0 {
+		t.at = t.now()
+	}
+	at := timeOf(t.at)
+	c := Call{
+		At: at, First: at, Who: t.who.Value(), Action: action, Status: status, Took: took, Messages: t.messages, Failure: f,
+		Injected: t.Injected, did: t.did, span: t.span, held: t.held, late: t.late,
+	}
+	if f != nil {
+		f.Code = strings.TrimSuffix(f.Code, "Exception")
+		f.Text = keep(redact(f.Code, f.Text))
+	}
+	if waited := time.Duration(t.at-t.asked)*time.Millisecond - took; t.asked != 0 && waited >= shortestWait {
+		c.Waited = waited
+	}
+	same := fold{who: t.who}
+	switch {
+	case t.queue != nil:
+		c.Queue, same.queue = t.queue.Name, t.queue.ID
+		if ok := status < 300; ok && t.did == engine.ActionDelete {
+			t.log.callers.forget(t.queue.ID)
+		} else if ok && t.did == engine.ActionReceive && t.messages == 0 && t.Injected == nil {
+			c.Folded = 1
+		}
+	case t.missed != nil:
+		c.Queue = *t.missed
+	}
+	t.log.add(&c, same)
+}
