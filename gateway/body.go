@@ -64,9 +64,9 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	if isBusy := x.s.o.Busy; length > largeBody && isBusy != nil && isBusy(min(length, mostPayload)) {
 		return nil, busy
 	}
-	if x.s.o.Signatures != nil && x.isUnverified() {
-		// The signature cannot be verified without the body, and key ids are not secret.
-		// Stalled bodies must not use up all connections.
+	if !x.s.o.DoorChecksPages && x.Caller.Identity() == nil {
+		// Stalled bodies must not use up all connections. A signature is no help: it cannot be
+		// verified without the body, and key ids are not secret.
 		x.GiveWay()
 		defer x.conn.stay()
 	}

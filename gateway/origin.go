@@ -34,13 +34,25 @@ func (x *Exchange) admitOrigin() bool {
 		x.listed = true
 		return true
 	}
-	if len(sites) == 1 && sites[0] != "same-origin" && sites[0] != "none" {
+	site := FetchSite(x.Request.Header)
+	if len(sites) == 1 && site != "same-origin" && site != "none" {
 		return false
 	}
 	if len(origins) == 1 {
 		return x.s.isOwnOrigin(origins[0], x.peer)
 	}
-	return sites[0] != "same-origin" || x.s.isOwnOrigin("http://"+x.peer.host, x.peer)
+	return site != "same-origin" || x.s.isOwnOrigin("http://"+x.peer.host, x.peer)
+}
+
+// FetchSite returns a request's Sec-Fetch-Site, or "" if it has none. It returns
+// "cross-site" for a prefetch that claims to come from the user: Chromium labels those
+// "none" even when another site's speculation rules ask for them.
+func FetchSite(h http.Header) string {
+	site := h.Get("Sec-Fetch-Site")
+	if site == "none" && h["Sec-Purpose"] != nil {
+		return "cross-site"
+	}
+	return site
 }
 
 // checkUnlabeled refuses a GET or HEAD that a web page may have sent without saying so.
@@ -51,24 +63,61 @@ func (x *Exchange) checkUnlabeled() *Refusal {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
 	}
-	labeled := r.Header["Origin"] != nil || r.Header["Sec-Fetch-Site"] != nil
-	if labeled || isHarmless(r) {
+	refusal := x.suspectPage()
+	if refusal == nil || x.credentialsDecide() {
 		return nil
 	}
-	hasKeys := x.s.o.Signatures != nil
-	signed := credentialOf(r).signed
+	return refusal
+}
+
+// suspectPage returns why a GET may come from a web page, or nil if it cannot or does no harm.
+func (x *Exchange) suspectPage() *Refusal {
+	r := x.Request
+	site := FetchSite(r.Header)
 	switch {
-	case hasKeys && signed:
-		return nil // the signature or token decides
-	case isFromBrowser(r):
-		return unlabeledPage
-	case hasKeys, !x.mayBeRebound():
+	case r.Header["Origin"] != nil, isHarmless(r):
 		return nil
-	case signed && !hasBrowserEncoding(r):
-		return nil // an old SDK that calls by GET
+	case site == "none" && !onlyReads(r):
+		// The label survives redirects, so any site that the user opens can choose the URL.
+		return typedChange
+	case site != "":
+		return nil
+	case IsFromBrowser(r):
+		return unlabeledPage
+	case !x.mayBeRebound():
+		return nil
 	}
 	// After DNS rebinding a script can choose its User-Agent, so only the Host betrays it.
+	// Old SDKs call by GET under any name, and so may anybody where policies guard the queues.
+	anyHost := x.s.o.Signatures != nil || credentialOf(r).signed
+	if anyHost && !hasBrowserEncoding(r) {
+		return nil
+	}
 	return publicHost
+}
+
+// credentialsDecide reports whether the request has a valid token, or a signature that the
+// server will check. Anything else that looks like credentials could pass as anonymous.
+func (x *Exchange) credentialsDecide() bool {
+	o := &x.s.o
+	if token, sent := x.Token(); sent && o.Tokens != nil {
+		_, err := o.Tokens(token)
+		return err == nil
+	}
+	if o.Signatures == nil {
+		return false
+	}
+	claim, err := o.Signatures.Claim(x.Request, x.start)
+	return err != nil || claim.Key != nil
+}
+
+// onlyReads reports whether a URL names no SQS action that changes anything.
+func onlyReads(r *http.Request) bool {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	changes := slices.ContainsFunc(query["Action"], func(action string) bool {
+		return !strings.HasPrefix(action, "Get") && !strings.HasPrefix(action, "List")
+	})
+	return err == nil && !changes
 }
 
 // isHarmless reports whether a GET can only get the welcome page, its icon, or a body
@@ -83,9 +132,9 @@ func namesNoAction(r *http.Request) bool {
 	return r.URL.RawQuery == "" && r.ContentLength == 0 && r.Header.Get("X-Amz-Target") == ""
 }
 
-// isFromBrowser reports whether a request has a browser's headers. A page of another
+// IsFromBrowser reports whether a request has a browser's headers. A page of another
 // origin cannot change its User-Agent. Celery and PowerShell borrow the browsers' prefix.
-func isFromBrowser(r *http.Request) bool {
+func IsFromBrowser(r *http.Request) bool {
 	agent := r.UserAgent()
 	borrowed := strings.Contains(agent, "pycurl") || strings.Contains(agent, "PowerShell")
 	return r.Header["Referer"] != nil || strings.HasPrefix(agent, "Mozilla/") && !borrowed

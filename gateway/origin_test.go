@@ -23,6 +23,7 @@ func TestCrossSite(t *testing.T) {
 		"OwnOrigin":           {[][2]string{{"Origin", own}}, true, ""},
 		"OwnOriginSameOrigin": {[][2]string{{"Origin", own}, {"Sec-Fetch-Site", "same-origin"}}, true, ""},
 		"TypedAddress":        {[][2]string{{"Sec-Fetch-Site", "none"}}, true, ""},
+		"Prefetch":            {[][2]string{{"Sec-Fetch-Site", "none"}, {"Sec-Purpose", "prefetch"}}, false, ""},
 		"SameOriginImage":     {[][2]string{{"Sec-Fetch-Site", "same-origin"}}, true, ""},
 		"OtherOrigin":         {[][2]string{{"Origin", "https://evil.example"}}, false, ""},
 		"OtherPort":           {[][2]string{{"Origin", "http://127.0.0.1:1"}}, false, ""},
@@ -174,9 +175,11 @@ func TestReboundName(t *testing.T) {
 func TestUnlabeledPages(t *testing.T) {
 	t.Parallel()
 	const (
-		list    = "GET /?Action=ListQueues HTTP/1.1\nHost: "
-		browser = "\nUser-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko)\nAccept: text/html"
-		signed  = "\nAuthorization: AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sqs/aws4_request,SignedHeaders=host,Signature=0"
+		list     = "GET /?Action=ListQueues HTTP/1.1\nHost: "
+		browser  = "\nUser-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko)\nAccept: text/html"
+		encoding = "\nAccept-Encoding: gzip, deflate"
+		typed    = " HTTP/1.1\nHost: localhost\nSec-Fetch-Site: none"
+		signed   = "\nAuthorization: AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sqs/aws4_request,SignedHeaders=host,Signature=0"
 	)
 	open := gatewaytest.Start(t, gatewaytest.Options{PublicURL: "http://sqs.example.com:9324", AllowOrigins: []string{"http://app.example.com"}})
 	keyed := gatewaytest.Start(t, gatewaytest.Options{Signatures: oneKey})
@@ -197,6 +200,12 @@ func TestUnlabeledPages(t *testing.T) {
 		"ReboundTarget":       {server: open, head: "GET / HTTP/1.1\nHost: evil.example\nX-Amz-Target: AmazonSQS.ListQueues", want: 403},
 		"ReboundAsSDK":        {server: open, head: list + "evil.example\nAccept-Encoding: gzip, deflate" + signed, want: 403},
 		"ReboundWithRange":    {server: open, head: list + "evil.example\nAccept-Encoding: identity\nRange: bytes=0-" + signed, want: 403},
+		"ReboundWithKeys":     {server: keyed, head: list + "evil.example" + encoding, want: 403},
+		"ReboundFalseToken":   {server: keyed, head: list + "evil.example\nAuthorization: Bearer x" + encoding, want: 403},
+		"NavigationFalseKey":  {server: keyed, head: "GET /?Action=ListQueues&AWSAccessKeyId=k HTTP/1.1\nHost: queues" + browser, want: 403},
+		"TypedRead":           {server: open, head: "GET /?Action=ListQueues" + typed, want: 200},
+		"TypedChange":         {server: open, head: "GET /000000000000/q?%41ction=PurgeQueue" + typed, want: 403},
+		"TypedBoth":           {server: open, head: "GET /000000000000/q?Action=ListQueues&Action=PurgeQueue" + typed, want: 403},
 		"WelcomePage":         {server: open, head: "GET / HTTP/1.1\nHost: queues.shop" + browser, want: 200},
 		"ListedPage":          {server: open, head: list + "queues.shop\nOrigin: http://app.example.com" + browser, want: 200},
 		"CurlToService":       {server: open, head: list + "queues:9324", want: 200},

@@ -88,6 +88,11 @@ var (
 		Text: "The request comes from a browser that does not say which web page sent it. " +
 			"Use localhost in the address, or call from a page that the server's --allow-origin option lists.",
 	}
+	typedChange = &Refusal{
+		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+		Text: "From a browser's address bar, only Get and List actions work, because another site could redirect there. " +
+			"Use curl or an SDK.",
+	}
 	publicHost = &Refusal{
 		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
 		Text: "The Host is a public name, which a web page could point at this server. " +

@@ -23,7 +23,8 @@ type Options struct {
 	// Door is the API that the port serves.
 	Door Door
 	// DoorChecksPages leaves the checks of Origin and Host to the door. Otherwise the
-	// front refuses cross-site requests and malformed hosts.
+	// front refuses cross-site requests and malformed hosts. Such a door also decides
+	// itself whether a request gives way while its body arrives; see [Exchange.GiveWay].
 	DoorChecksPages bool
 	Log             *slog.Logger
 	// Audit logs changes to queues and reads of bodies, which Log's level must not hide. It

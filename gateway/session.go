@@ -46,7 +46,7 @@ func (s *Server) readSession(x *Exchange) *Refusal {
 // localhost. Otherwise a page can hide its origin, so missing headers prove nothing.
 func (x *Exchange) isFromOwnPage() bool {
 	h := x.Request.Header
-	if site := h.Get("Sec-Fetch-Site"); site != "" {
+	if site := FetchSite(h); site != "" {
 		return site == "same-origin" || site == "none"
 	}
 	origin := h.Get("Origin")

@@ -22,7 +22,8 @@ type unverifiedBudget struct {
 
 	mu   sync.Mutex
 	used int64
-	// holders lists each *reservation that has bytes, the oldest first.
+	// holders lists each *reservation that has bytes. The first has held them longest, and
+	// so is the slowest.
 	holders list.List
 }
 
@@ -71,7 +72,7 @@ func (b *unverifiedBudget) reserve(ctx context.Context, r *reservation, total in
 }
 
 // tryReserve raises r to total bytes and returns nil. If they do not fit, it returns the
-// oldest other reservation.
+// slowest other reservation.
 func (b *unverifiedBudget) tryReserve(r *reservation, total int64) (slowest *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

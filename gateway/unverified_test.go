@@ -180,3 +180,40 @@ func TestUnverifiedConnectionsGiveWay(t *testing.T) {
 		})
 	}
 }
+
+// When memory or connections run out, the request that has taken longest gives way, and no other.
+func TestSlowestGivesWayFirst(t *testing.T) {
+	t.Parallel()
+	const stalled, size = 4, 64 << 10
+	for name, o := range map[string]gatewaytest.Options{
+		"Memory":                 {Signatures: oneKey, Limits: gateway.Limits{MaxMemory: 8 * stalled * size}},
+		"Connections":            {Signatures: oneKey, Limits: gateway.Limits{MaxConnections: stalled}},
+		"ConnectionsWithoutKeys": {Limits: gateway.Limits{MaxConnections: stalled}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o.Service = sleeper(0)
+			inBubbleWith(t, o, func(t *testing.T, l *pipeListener) {
+				request := receiveOfSize(size, knownSecret)
+				var conns []net.Conn
+				for range stalled {
+					c := l.dial()
+					defer c.Close()
+					io.WriteString(c, strings.TrimSuffix(request, "}"))
+					conns = append(conns, c)
+					time.Sleep(time.Second)
+				}
+				newcomer := l.dial()
+				defer newcomer.Close()
+				if got := statusOf(newcomer, request); got != http.StatusOK {
+					t.Errorf("a new call: got %d, want 200", got)
+				}
+				for i, want := range []int{0, http.StatusOK, http.StatusOK, http.StatusOK} {
+					if got := statusOf(conns[i], "}"); got != want {
+						t.Errorf("stalled call %d: got %d, want %d", i, got, want)
+					}
+				}
+			})
+		})
+	}
+}

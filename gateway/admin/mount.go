@@ -53,13 +53,13 @@ func (d *door) serveBench(x *gateway.Exchange) {
 	}
 }
 
-const textForeign = "the request comes from a web page of another site"
+const textForeign = "the request comes from a web page of another site, or from a browser that does not say from which"
 
-// isForeign reports whether a browser says that a page of another origin made the
+// isForeign reports whether a page of another origin may have made the
 // request. This holds for GET too: such a page cannot read the answer, but it could
 // time a search.
 func isForeign(r *http.Request, host string) bool {
-	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
+	if site := gateway.FetchSite(r.Header); site != "" {
 		return site != "same-origin" && site != "none"
 	}
 	for _, name := range []string{"Origin", "Referer"} {
@@ -68,5 +68,6 @@ func isForeign(r *http.Request, host string) bool {
 			return err != nil || !strings.EqualFold(u.Host, host)
 		}
 	}
-	return false
+	// Over plain HTTP a page can hide its origin. The console always sends a Referer.
+	return gateway.IsFromBrowser(r)
 }

@@ -84,6 +84,7 @@ func TestWhoMayUseASession(t *testing.T) {
 	}{
 		"OwnPage":          {"GET /counts", []string{site, own}, 200},
 		"AddressBar":       {"GET /counts", []string{site, "none"}, 200},
+		"Prefetch":         {"GET /counts", []string{site, "none", "Sec-Purpose", "prefetch"}, 403},
 		"OtherSite":        {"GET /counts", []string{site, "cross-site"}, 403},
 		"OtherPort":        {"GET /counts", []string{site, "same-site"}, 403},
 		"PlainOwnPage":     {"GET /counts", []string{"Referer", "http://queues.example:9325/q/jobs"}, 200},

@@ -22,6 +22,12 @@ func TestOtherSitesCannotEvenLook(t *testing.T) {
 	} {
 		e.do("GET", "/api/queues", nil, header[:]...).status(want)
 	}
+	e.do("GET", "/api/queues", nil, "Sec-Fetch-Site", "none", "Sec-Purpose", "prefetch").status(403)
+	// Over plain HTTP, a page can hide its origin but not the browser. The console sends a Referer.
+	const browser = "Mozilla/5.0 (X11; Linux x86_64)"
+	e.do("GET", "/api/queues", nil, "User-Agent", browser).status(403)
+	e.do("GET", "/api/queues", nil, "User-Agent", browser, "Referer", "http://localhost:9325/").status(200)
+	e.do("GET", "/api/queues", nil, "User-Agent", "curl/8.5.0").status(200)
 	// With keys the console must ask for a token, since that would help.
 	for want, e := range map[int]*env{403: e, 401: setup{keys: true}.start(t)} {
 		rebound := e.request("GET", "/api/queues", nil, "Sec-Fetch-Site", "same-origin")
