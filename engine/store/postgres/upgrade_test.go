@@ -17,7 +17,7 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 	o, ctx := peerOptions(t), t.Context()
 	const sender = "pg_signal_backend" // any role that exists
 	sql := fmt.Sprintf("create schema %s; set search_path = %[1]s;", o.Schema)
-	names, _ := filepath.Glob("schema/migrations/0001_*")
+	names, _ := filepath.Glob("internal/schema/migrations/0001_*")
 	for _, name := range names {
 		text, err := os.ReadFile(name)
 		succeed(t, err)

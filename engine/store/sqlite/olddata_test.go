@@ -22,7 +22,7 @@ func makeOld(t *testing.T, schema int) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob("datafile/migrations/*.sql")
+	files, err := filepath.Glob("internal/datafile/migrations/*.sql")
 	for _, file := range files[:schema] {
 		text, wrong := os.ReadFile(file)
 		err = errors.Join(err, wrong, c.Exec(string(text)))
