@@ -5,13 +5,15 @@ ARGS      ?=
 FUZZTIME  ?= 30s
 # The package that waits most starts first, so the others can use the CPUs meanwhile.
 PKG       ?= ./integration ./...
+# make test leaves the tests of these tools to make test-long: they test no part of the product.
+TOOLS      = queues/integration/bench% queues/integration/mutants% queues/integration/torture%
+TEST_PKG   = $(if $(filter file,$(origin PKG)),$(filter-out $(TOOLS),$(shell $(GO) list $(PKG))),$(PKG))
 COVERFILE ?= coverage.out
 REF       ?=
 COUNT     ?= 8
 BENCH     ?= .
 # The baseline of make regression.
 RELEASE    = $(if $(REF),$(REF),$(shell git describe --tags --abbrev=0 2>/dev/null))
-LINT       = $(GO) tool -modfile=.ci/tools.mod golangci-lint
 # In CI a skipped test fails, unless .ci/skips has it.
 TEST       = $(GO) $(if $(CI),run ./integration/noskips,test)
 # All builds use the same flags. Otherwise SQLite would be compiled once for
@@ -28,7 +30,7 @@ export CGO_CPPFLAGS
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help cflags run dev build dist test test-long race lint fmt fuzz bench bench-peers bench-compare regression torture soak mutants metrics-test clients cover compatibility ci
+.PHONY: help cflags run dev build dist test test-long race lint fmt fuzz bench bench-peers bench-compare regression torture soak mutants metrics-test clients cover compatibility ci ci-full
 
 help: ## show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -62,20 +64,21 @@ package-test: dist ## run the image, the units, the completions and the man page
 	$(TEST) -tags packages -count=1 -v ./integration/packages $(ARGS)
 
 # GOGC is the server's own default, and saves the tests and the linker time. make lint runs vet.
-test: ## run all tests, the long ones in a short form (PKG=./engine/... for some)
-	GOGC=400 $(TEST) -vet=off -short -shuffle=on -timeout=20m $(PKG)
+# Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.
+test: ## run the tests, the long ones in a short form (PKG=./engine/... for some)
+	@GOGC=400 $(TEST) -vet=off -short -timeout=20m $(TEST_PKG) $(ARGS)
 
 test-long: ## run all tests in full
-	$(TEST) -shuffle=on -timeout=20m $(PKG)
+	GOGC=400 $(TEST) -shuffle=on -timeout=20m $(PKG) $(ARGS)
 
+# With -O1, SQLite compiles much faster.
 race: ## run all tests in full under the race detector (ARGS=-short)
-	GORACE="halt_on_error=1 atexit_sleep_ms=0" $(TEST) -race -shuffle=on -count=1 -timeout=30m $(PKG) $(ARGS)
+	CGO_CFLAGS=-O1 GORACE="halt_on_error=1 atexit_sleep_ms=0" $(TEST) -race -shuffle=on -count=1 -timeout=30m $(PKG) $(ARGS)
 
 lint: ## check formatting, module files and the rules in .golangci.yml
 	@test -z "$$(gofmt -l .)" || { gofmt -d .; exit 1; }
 	$(GO) mod tidy -diff
-	$(GO) vet -tags postgres ./...
-	$(LINT) run --allow-serial-runners
+	GO="$(GO)" .ci/golangci-lint run --allow-serial-runners
 
 fmt: ## format the code
 	gofmt -w .
@@ -128,7 +131,7 @@ testbench-test: build ## run users' test suites against the test bench; needs No
 	$(TEST) -tags testbench -count=1 -parallel 32 ./integration/testbench $(ARGS)
 
 .PHONY: postgres-test postgres-all postgres-bench cluster-example
-postgres-test: build ## test the PostgreSQL store as CI does, over servers that it installs and starts (ARGS="suite race" for some parts)
+postgres-test: build ## test the PostgreSQL store in a short form, over servers that it installs and starts (ARGS="suite race" for some parts)
 	GO="$(GO)" TEST="$(TEST)" .ci/postgres-test short $(ARGS)
 
 postgres-all: build ## run postgres-test in full, plus real clients, pgbouncer and the cluster example; needs root and Debian's packages
@@ -165,9 +168,12 @@ cover: ## show test coverage by package
 compatibility: ## run the SQS compatibility tests and write COMPATIBILITY.md (CLIENTS=results of make clients)
 	$(GO) run ./integration/compatibility $(if $(CLIENTS),-clients $(CLIENTS),-without-clients) $(ARGS)
 
-ci: ## run the whole CI
+ci: ## run the CI of every change
 	bash .ci/run
 
-# For .ci/run, which calls go by itself too.
+ci-full: ## run the checks that are too slow for make ci (ARGS="fuzz packages" for some parts)
+	bash .ci/full $(ARGS)
+
+# For .ci/steps, which calls go by itself too.
 cflags:
 	$(info $(CGO_CPPFLAGS)) @:
