@@ -27,7 +27,7 @@ type FileFlags struct {
 type Plan struct {
 	FileFlags
 	Check bool `help:"Exit with 1 if the server differs from the file."`
-	Trust bool `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
+	Trust bool `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them. Without it they are read only for header values and signing secrets, which go to the server and are never shown."`
 }
 
 // Apply is "queues apply".

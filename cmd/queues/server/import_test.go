@@ -148,6 +148,57 @@ func TestStrangersFilesShowNoSecrets(t *testing.T) {
 	}
 }
 
+func TestInputThatIsALink(t *testing.T) {
+	t.Parallel()
+	const secret = "hunter2"
+	const create = "awslocal sqs create-queue --queue-name "
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	home := t.TempDir()
+	in := func(name string) string { return filepath.Join(home, name) }
+	allDone(t,
+		saveText(in("private/a.sh"), create+secret),
+		saveText(in("download/.hidden"), create+secret),
+		os.Symlink("../private/a.sh", in("download/outside.sh")),
+		os.Symlink(".hidden", in("download/hidden.sh")),
+		os.Symlink("../private", in("download/folder")),
+		saveText(in("map/..2026_01/init.sh"), create+"orders"),
+		os.Symlink("..2026_01", in("map/..data")),
+		os.Symlink("..data/init.sh", in("map/init.sh")))
+	for _, command := range [][]string{{"import"}, {"plan", admin}} {
+		for _, link := range []string{in("download/outside.sh"), in("download/hidden.sh"), in("download/folder"), in("download/folder") + "/"} {
+			_, stdout, stderr := execute(t, append(command, link)...)
+			if strings.Contains(stdout+stderr, secret) || !strings.Contains(stderr, "pass --trust") {
+				t.Errorf("%s %s: got %s%s, want a refusal", command[0], link, stdout, stderr)
+			}
+			wantExit(t, 0, secret, append(command, link, "--trust")...)
+		}
+		wantExit(t, 0, "orders", append(command, in("map/init.sh"))...)
+		wantExit(t, 0, "orders", append(command, in("map"))...)
+	}
+}
+
+func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
+	const secret = "hunter2"
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	outside := filepath.Join(t.TempDir(), "token")
+	for _, test := range []struct{ setting, value, want string }{
+		{setting: "headers: {A: {env: SHOP_TOKEN}}", value: secret, want: `"create"`},
+		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "b", want: `"update"`},
+		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "\n" + secret, want: "not printable"},
+		{setting: "signingSecret: {env: SHOP_TOKEN}", value: "whsec_" + strings.Repeat(secret, 8), want: `"update"`},
+		{setting: "signingSecret: {env: SHOP_TOKEN}", value: secret, want: "must be whsec_"},
+	} {
+		t.Setenv("SHOP_TOKEN", test.value)
+		allDone(t, saveText(outside, test.value))
+		file := withQueuesFile(t, "queues: {q: {subscription: {endpoint: 'https://hooks.example/a', "+test.setting+"}}}\n").Queues
+		_, stdout, stderr := execute(t, "plan", file, admin)
+		if output := stdout + stderr; strings.Contains(output, secret) || !strings.Contains(output, test.want) {
+			t.Errorf("%s: got %s, want %s and no secret", test.setting, output, test.want)
+		}
+		execute(t, "apply", file, admin) // the next plan compares with this secret
+	}
+}
+
 func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
 	t.Setenv("SHOP_HOOK", "https://hooks.example/hunter2")
 	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()

@@ -2,6 +2,8 @@ package importer
 
 import (
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,8 +16,12 @@ import (
 var harmlessVariables = []string{"AWS_REGION", "AWS_DEFAULT_REGION", "PWD"}
 
 // confine keeps the source at path from reading the environment and other people's files.
-// Each thing that it withholds gets one note.
-func confine(d *draft.Draft, path string) {
+// Each thing that it withholds gets one note. It fails if the source itself is a link to
+// such a file.
+func confine(d *draft.Draft, path string) error {
+	if err := checkLink(path); err != nil {
+		return err
+	}
 	noted := map[string]bool{}
 	withhold := func(what string) {
 		if !noted[what] {
@@ -52,6 +58,26 @@ func confine(d *draft.Draft, path string) {
 		}
 		return readFile(name)
 	}
+	return nil
+}
+
+// checkLink refuses a link that leaves the folder that holds it, or leads to something
+// hidden. The user chose the link's name, but a stranger may have chosen its target.
+func checkLink(path string) error {
+	path = filepath.Clean(path) // Lstat follows a link that ends in a slash
+	if !isLink(path) {
+		return nil
+	}
+	inside, err := isPlainlyInside(filepath.Dir(path), path)
+	if err != nil || inside {
+		return err
+	}
+	return fmt.Errorf("%q is a link to something hidden, or outside its folder: pass --trust to follow it", path)
+}
+
+func isLink(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // isPlainlyInside reports whether name, after its links, is in folder or below it, and not
@@ -69,9 +95,14 @@ func isPlainlyInside(folder, name string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// The ".." that leaves the folder begins with a dot too.
-	hasDot := strings.Contains("/"+filepath.ToSlash(relative), "/.")
-	return relative == "." || !hasDot, nil
+	parts := strings.Split(filepath.ToSlash(relative), "/")
+	return !slices.Contains(parts, "..") && !slices.ContainsFunc(parts, isHidden), nil
+}
+
+// isHidden reports whether a part of a path is a hidden name. One with two leading dots is
+// not: Kubernetes keeps the files of a config map in such a folder, and links to them.
+func isHidden(name string) bool {
+	return name != "." && strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "..")
 }
 
 // realPath returns the absolute path without links. It follows links before it cleans the

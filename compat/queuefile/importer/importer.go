@@ -39,7 +39,7 @@ type Options struct {
 	LookupEnv func(string) (string, bool)
 	// Confined is for a source that may be a stranger's, when the result is printed. The
 	// source then reads no environment variable but the region and PWD, no hidden file, and no
-	// file outside its folder. A note names each.
+	// file outside its folder. A note names each. It may not be a link to such a file.
 	Confined bool
 }
 
@@ -66,7 +66,9 @@ func Load(path string, o Options) (*queuefile.File, []queuefile.Problem, error) 
 func Read(path string, o Options) (r Result, err error) {
 	d := o.draft()
 	if o.Confined {
-		confine(d, path)
+		if err := confine(d, path); err != nil {
+			return r, err
+		}
 	}
 	if isFolder(path) {
 		readScripts(d, path)
