@@ -46,7 +46,7 @@ type Commands struct {
 
 	Rewrap Rewrap `cmd:"" help:"Wrap a running server's data keys under the newest versions of the encryption keys, so that older ones can go."`
 
-	RotateHandles RotateHandles `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours."`
+	RotateHandles RotateHandles `cmd:"" help:"Replace the secret that signs a running server's receipt handles. Old handles work for 12 more hours, plus 15 minutes on PostgreSQL."`
 }
 
 // Command is a pointer to one of the [Commands].

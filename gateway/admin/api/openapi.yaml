@@ -267,7 +267,8 @@ paths:
       operationId: rotateHandles
       summary: Replace the secret that signs receipt handles
       description: >-
-        It applies to all nodes. Handles of the old secret work for 12 more hours. Needs queue:Operate, and a server with access keys or encryption keys.
+        It applies to all nodes. Handles of the old secret work for 12 more hours, plus 15 minutes on PostgreSQL.
+        Needs queue:Operate, and a server with access keys or encryption keys.
       requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RotatedHandles'}}}}
