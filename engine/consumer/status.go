@@ -37,6 +37,10 @@ const (
 	ReasonStoreFailing    = "store_failing"
 )
 
+// ReasonUnreadable is why a consumer is paused whose definition this node cannot read. The
+// registry does not have such a consumer: its owner reports it.
+const ReasonUnreadable = "unreadable"
+
 // Status is a snapshot of one consumer.
 type Status struct {
 	ID            string

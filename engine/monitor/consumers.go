@@ -138,6 +138,8 @@ func (c Consumer) condition() diagnose.Condition {
 		return diagnose.Delivers
 	case c.Reason == consumer.ReasonRestored:
 		return diagnose.PausedAsRestored
+	case c.Reason == consumer.ReasonUnreadable:
+		return diagnose.PausedAsUnreadable
 	case c.Reason == consumer.ReasonEndpointGone:
 		return diagnose.PausedAsGone
 	case c.Reason == consumer.ReasonEndpointFailing:

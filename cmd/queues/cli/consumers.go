@@ -206,6 +206,8 @@ func (c *consumerView) advice() string {
 	switch {
 	case len(c.Stopped) > 0:
 		return resume + " retries the stopped groups. Or delete their first messages in the console."
+	case c.Reason == consumer.ReasonUnreadable:
+		return "" // its warning says what helps
 	case c.State == string(consumer.Paused):
 		return resume + " starts the deliveries again."
 	case c.State == string(consumer.Failing):

@@ -188,7 +188,7 @@ func (a *App) open(ctx context.Context) error {
 		a.gateway.KeepPort()
 	}
 	if c.Admin != off {
-		a.survey = monitor.New(a.engine, a.calls, a.consumers.List, a.log)
+		a.survey = monitor.New(a.engine, a.calls, a.subscriptions.Consumers, a.log)
 		a.survey.Keys = a.encrypted
 		a.admin = admin.New(admin.Options{
 			Health: a.engine.Health, Draining: a.gateway.Draining, Counts: a.counts, Backup: a.backup, Hosts: c.adminHosts(), Endpoint: a.endpoint, Log: a.log,

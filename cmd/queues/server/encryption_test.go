@@ -261,6 +261,11 @@ func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
 	c.EncryptionKeys = keyed(t).EncryptionKeys
 	r = run(t, c)
 	r.waitOutput(t, "encrypted under a key that this node lacks")
+	admin := "--admin=" + r.AdminAddr()
+	wantExit(t, exitOK, "paused (unreadable)", "consumers", "--table", admin)
+	wantExit(t, exitOK, `"code":"consumer_paused"`, "consumers", admin)
+	wantExit(t, exitOK, "encryption-keys", "consumers", "pushed", "--table", admin)
+	wantExit(t, exitFailed, "would lack the subscription of pushed", "export", admin)
 	os.WriteFile(c.EncryptionKeys, right, 0o600)
 	r.hangUp()
 	r.want(t, "SendMessage", `{"QueueUrl":"pushed","MessageBody":"m"}`, 200, "")

@@ -133,7 +133,7 @@ func (s *step) keys() []string {
 }
 
 func (p *plan) compare(ctx context.Context, s *step) error {
-	sub, err := p.Subscriptions.Stored(ctx, s.before)
+	sub, err := p.readableSubscription(ctx, s.before)
 	if err != nil {
 		return err
 	}

@@ -109,7 +109,7 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 	}
 	var sub *subscription.Subscription
 	if r.Settings[keySubscription] != "" {
-		if sub, err = s.Subscriptions.Stored(ctx, q); err != nil {
+		if sub, err = s.readableSubscription(ctx, q); err != nil {
 			return nil, err
 		}
 	}

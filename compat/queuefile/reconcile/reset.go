@@ -15,7 +15,7 @@ func (f *Follower) Covers(ctx context.Context, q *engine.Queue) (declared, wholl
 	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
 		return false, false, err
 	}
-	sub, err := f.Service.Subscriptions.Stored(ctx, q)
+	sub, err := f.Service.readableSubscription(ctx, q)
 	plain := *q
 	plain.Settings, plain.Tags = compat.DefaultSettings(), nil
 	defaults := settingsOf(&plain, nil)

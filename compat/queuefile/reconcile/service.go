@@ -114,6 +114,9 @@ func (s *Service) export(ctx context.Context, c api.FileCaller, q *engine.Queue)
 		return nil, err
 	}
 	sub, err := s.Subscriptions.Stored(ctx, q)
+	if engine.HasCode(err, engine.InvalidSubscription) {
+		return nil, invalid("The export would lack the subscription of %s: %v.", q.Name.Name, err)
+	}
 	if sub != nil {
 		out.Subscription = queuefile.FromSubscription(sub)
 	}
@@ -124,6 +127,13 @@ func (s *Service) export(ctx context.Context, c api.FileCaller, q *engine.Queue)
 		}
 	}
 	return out, err
+}
+
+// readableSubscription returns a queue's subscription, or nil. One that cannot be read counts
+// as none, so it differs from any file.
+func (s *Service) readableSubscription(ctx context.Context, q *engine.Queue) (*subscription.Subscription, error) {
+	sub, err := s.Subscriptions.Stored(ctx, q)
+	return sub, except(err, engine.InvalidSubscription)
 }
 
 // allowed returns the first denial of the actions. The queue need not exist.

@@ -32,13 +32,18 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
 }
 
-// Stored returns a queue's subscription without secrets; nil if it has none that can be read.
-func (s *Service) Stored(ctx context.Context, q *engine.Queue) (sub *Subscription, err error) {
+// Stored returns a queue's subscription without secrets; nil if it has none. It returns
+// InvalidSubscription for one that this node cannot read.
+func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, error) {
 	r, err := s.engine.Record(ctx, recordKind, q.ID.String())
-	if e := decode(r, q); e.usable() == nil {
-		sub = e.redacted()
+	if err != nil || r.Version == 0 {
+		return nil, err
 	}
-	return sub, err
+	e := decode(r, q)
+	if err := e.usable(); err != nil {
+		return nil, err
+	}
+	return e.redacted(), nil
 }
 
 // Check reports whether the change makes a valid new subscription of the queue.

@@ -3,7 +3,10 @@ package subscription
 import "queues/engine/consumer"
 
 // ReasonUnreadable is why a subscription whose record cannot be read is paused.
-const ReasonUnreadable = "unreadable"
+const ReasonUnreadable = consumer.ReasonUnreadable
+
+// unknownAddress stands for the endpoint of such a subscription.
+const unknownAddress = "(unknown)"
 
 // View is a subscription as callers see it: without Secrets, and with [Hidden] for the
 // value of each header.
@@ -26,4 +29,21 @@ func (s *Service) view(e entry) View {
 		v.Status.State = consumer.Standby
 	}
 	return v
+}
+
+// Consumers is [consumer.Registry.List], followed by the subscriptions that this node cannot
+// read. Those have no consumer, and must not be missing from what an operator sees.
+func (s *Service) Consumers() []consumer.Status {
+	all := s.o.Consumers.List()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, e := range s.known {
+		if e.unreadable {
+			all = append(all, consumer.Status{
+				ID: e.consumerID(), Kind: consumer.KindSubscription, Address: unknownAddress, Queue: e.QueueName, QueueID: e.Queue,
+				Settings: e.ConsumerSettings(), State: consumer.Paused, Reason: ReasonUnreadable,
+			})
+		}
+	}
+	return all
 }

@@ -38,6 +38,7 @@ const (
 	PausedAsFailing
 	PausedAsStopped
 	PausedAsRestored
+	PausedAsUnreadable
 )
 
 // workerGrace is how long a function's workers may take to come back, as after a deployment.
@@ -57,6 +58,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return nil
 	case c.Condition == PausedAsRestored:
 		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Waiting))
+	case c.Condition == PausedAsUnreadable:
+		return say(ConsumerPaused, c.Since, "delivers nothing, because this node cannot read it. It may need a key of --encryption-keys, or a newer version. %s.", wait(q.Waiting))
 	case c.Condition == PausedAsGone:
 		return paused("its endpoint answered 410 Gone")
 	case c.Condition == PausedAsFailing:

@@ -1497,7 +1497,7 @@ components:
         kind: {type: string, enum: [subscription, function, listener], description: A listener lasts while a command listens.}
         target: {type: string, description: "The endpoint without its query, or the address of a function's port."}
         state: {type: string, enum: [active, failing, paused, standby]}
-        reason: {type: string, description: "manual, restored, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
+        reason: {type: string, description: "manual, restored, unreadable, endpoint_failing, endpoint_gone or too_many_stopped_groups; in standby no_workers, no_queue, other_node or store_failing."}
         since: {type: string, format: date-time}
         elsewhere: {type: boolean, description: "Another node runs it. Workers, totals and deliveries are only what this node saw."}
         workers: {type: integer}
