@@ -125,7 +125,7 @@ func (r *Registry) Put(s Spec) {
 		c.change(&s)
 		return
 	}
-	c := newConsumer(r, &s, r.states[s.ID])
+	c := newConsumer(r, &s, stateOf(r.states, &s))
 	r.consumers[s.ID] = c
 	if r.started {
 		spawn(c.clock, &r.running, c.run)

@@ -10,6 +10,19 @@ import (
 	"queues/engine"
 )
 
+// restorePauseKey is the key of a state that belongs to no consumer. It exists from a restore
+// until [Registry.ResumeRestored], and is the state of each subscription that has none.
+const restorePauseKey = "restore"
+
+// stateOf returns the state that applies to a consumer.
+func stateOf(states map[string]stored, spec *Spec) stored {
+	s, hasOwn := states[spec.ID]
+	if !hasOwn && spec.Kind == KindSubscription {
+		return states[restorePauseKey]
+	}
+	return s
+}
+
 // Suspend runs replace, which may change all records, while no consumer claims. Each then
 // goes on in the state that is stored for it.
 func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
@@ -25,7 +38,7 @@ func (r *Registry) Suspend(ctx context.Context, replace func() error) error {
 		err := errors.Join(replace(), r.load(ctx))
 		for c, s := range before {
 			if !c.spec.Load().Temporary {
-				s = r.states[c.id]
+				s = stateOf(r.states, c.spec.Load())
 			}
 			c.mu.Lock()
 			c.limiter.inherit(s.health)
@@ -50,6 +63,7 @@ func PausedRecord(id string, earlier []byte) engine.Record {
 
 // PauseRestored stores the state Paused with ReasonRestored for some consumers, and returns
 // for how many. One that is paused for another reason keeps that. Running nodes follow.
+// Subscriptions that are made before [Registry.ResumeRestored] start in the same state.
 func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, now time.Time) (paused int, err error) {
 	records, err := engine.AllRecords(ctx, store, RecordKind)
 	if err != nil {
@@ -59,7 +73,7 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 	for _, rec := range records {
 		byID[rec.Key] = rec
 	}
-	for _, id := range ids {
+	for _, id := range append([]string{restorePauseKey}, ids...) {
 		old := byID[id]
 		var s stored
 		// A state that cannot be read counts as paused.
@@ -76,7 +90,9 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 		if err != nil {
 			return paused, err
 		}
-		paused++
+		if id != restorePauseKey {
+			paused++
+		}
 	}
 	return paused, nil
 }
@@ -90,9 +106,12 @@ func (r *Registry) ResumeRestored(ctx context.Context) (resumed, left int, err e
 	}
 	r.mu.Lock()
 	states := maps.Clone(r.states)
+	for id, c := range r.consumers {
+		states[id] = stateOf(r.states, c.spec.Load())
+	}
 	r.mu.Unlock()
 	for id, s := range states {
-		if s.Reason != ReasonRestored {
+		if s.Reason != ReasonRestored || id == restorePauseKey {
 			continue
 		}
 		switch err := r.Resume(ctx, id); {
@@ -104,5 +123,20 @@ func (r *Registry) ResumeRestored(ctx context.Context) (resumed, left int, err e
 			resumed++
 		}
 	}
-	return resumed, left, nil
+	return resumed, left, r.endRestorePause(ctx)
+}
+
+// endRestorePause lets new subscriptions start active again.
+func (r *Registry) endRestorePause(ctx context.Context) error {
+	return r.withRecordLock(ctx, func() error {
+		pause, lasts := r.states[restorePauseKey]
+		if !lasts {
+			return nil
+		}
+		_, err := r.engine.PutRecord(ctx, engine.Record{Kind: RecordKind, Key: restorePauseKey, Version: pause.version})
+		if err != nil && !engine.HasCode(err, engine.RecordChanged) { // another node may be faster
+			return err
+		}
+		return r.load(ctx)
+	})
 }

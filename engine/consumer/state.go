@@ -25,7 +25,8 @@ type health struct {
 	Failures    int       `json:"failures,omitempty"`
 }
 
-// stored is the consumer state that all nodes share. A consumer without a record is active.
+// stored is the consumer state that all nodes share. A consumer without a record is active,
+// except after a restore: see [stateOf].
 type stored struct {
 	health
 	// Resumes counts calls of Resume, so that the node running the consumer misses none.
@@ -88,9 +89,10 @@ func (r *Registry) load(ctx context.Context) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for id, c := range r.consumers {
-		if states[id].version != r.states[id].version {
-			c.setStored(states[id])
+	for _, c := range r.consumers {
+		spec := c.spec.Load()
+		if s := stateOf(states, spec); s.version != stateOf(r.states, spec).version {
+			c.setStored(s)
 		}
 	}
 	r.states = states

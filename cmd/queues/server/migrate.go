@@ -51,7 +51,7 @@ func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%s: the subscriptions could not be paused: run the command again before you start a node: %w", c.Database, err)
 	}
-	_, err = fmt.Fprintf(stdout, "%s: marked as restored\n%s", c.Database, pausedLine(paused))
+	_, err = fmt.Fprintf(stdout, "%s: marked as restored\n%s", c.Database, pausedLine(paused, c.Resume))
 	return err
 }
 

@@ -132,16 +132,16 @@ func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused))
+	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused, c.Resume))
 	return err
 }
 
-// pausedLine tells how many subscriptions restore or renew has paused. It is empty for none.
-func pausedLine(paused int) string {
-	if paused == 0 {
+// pausedLine tells how many subscriptions restore or renew has paused. It is empty with --resume.
+func pausedLine(paused int, resume bool) string {
+	if resume {
 		return ""
 	}
-	return fmt.Sprintf("subscriptions paused: %d. If this is not a drill, run \"queues resume --restored\" once the server is up\n", paused)
+	return fmt.Sprintf("subscriptions paused: %d, and new ones start paused. If this is not a drill, run \"queues resume --restored\" once the server is up\n", paused)
 }
 
 func (c restoreCommand) restore(ctx context.Context, o sqlite.Options) error {

@@ -197,3 +197,26 @@ func TestCallerLeavesDuringAWrite(t *testing.T) {
 		n.equal("delivers once resumed", true, n.next().ID != "")
 	})
 }
+
+func TestNewSubscriptionStartsPausedUntilTheRestoreIsResumed(t *testing.T) {
+	onNode(t, func(n *node) {
+		n.stop()
+		paused, err := PauseRestored(n.ctx, n.model.Node(engine.NewSystemClock(), nil), time.Now())
+		n.check(err)
+		n.equal("paused", 0, paused)
+		n.start()
+		made := n.must(n.service.Declare(n.ctx, n.open(engine.ActionConfigure, "jobs").Queue, n.change(public)))
+		n.equal("reason", consumer.ReasonRestored, made.Status.Reason)
+		n.equal("pushed", "", n.push().ID)
+		n.stop()
+		n.start()
+		n.equal("pushed after a restart", "", n.next().ID)
+
+		resumed, left, err := n.consumers.ResumeRestored(n.ctx)
+		n.check(err)
+		n.equal("resumed and left", []int{1, 0}, []int{resumed, left})
+		n.equal("pushed after the resume", made.ID, n.next().ID)
+		n.check(n.service.Delete(n.ctx, user, jobs))
+		n.equal("the next one delivers", n.must(n.create(user, public)).ID, n.push().ID)
+	})
+}

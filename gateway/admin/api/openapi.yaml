@@ -524,7 +524,7 @@ paths:
       operationId: resumeRestored
       summary: Resume the subscriptions that a restore has paused
       description: >-
-        Covers all accounts and regions. Those paused for another reason stay paused. Needs queue:Operate.
+        Covers all accounts and regions. Those paused for another reason stay paused. New subscriptions no longer start paused. Needs queue:Operate.
       requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false}}}}
       responses:
         '200':
