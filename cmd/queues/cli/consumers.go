@@ -36,6 +36,9 @@ type consumerView struct {
 		Size        int64 `json:"batch_size"`
 		Window      int64 `json:"batch_window"`
 		Concurrency int64 `json:"max_concurrency"`
+		RetryDelay  int64 `json:"retry_delay"`
+		Backoff     bool
+		MaxDelay    int64 `json:"max_retry_delay"`
 	}
 	Connected            []struct{ Client, Address string }
 	Deliveries           []delivery
@@ -180,6 +183,7 @@ func (s *session) printConsumer(c *consumerView) {
 		cells("State", state),
 		cells("Format", set.Format),
 		cells("Settings", fmt.Sprintf("up to %s, window %s, timeout %s, %s at once", messages(set.Size), period(set.Window), period(set.Timeout), number(set.Concurrency))),
+		cells("Retry delay", c.retryDelay()),
 		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.Failed))),
 		cells("Messages", fmt.Sprintf("%s waiting, %s done, %s retried, %s dead-lettered, %s filtered",
 			number(c.Waiting), number(sum.Acked), number(sum.Retried), number(sum.Dead), number(sum.Filtered))),
@@ -197,6 +201,21 @@ func (s *session) printConsumer(c *consumerView) {
 	if advice := c.advice(); advice != "" {
 		s.out.gap()
 		s.out.say(plain, "%s", advice)
+	}
+}
+
+// retryDelay says how long a failed message waits.
+func (c *consumerView) retryDelay() string {
+	const defaultLimit = 60 // seconds
+	switch set := &c.Settings; {
+	case set.RetryDelay == defaultDelay && set.Backoff:
+		return "default: 1 s, doubling up to " + period(set.MaxDelay)
+	case set.RetryDelay == defaultDelay:
+		return "default: 1 s, doubling up to " + period(min(defaultLimit, set.MaxDelay))
+	case set.Backoff && set.RetryDelay > 0:
+		return period(set.RetryDelay) + ", doubling up to " + period(set.MaxDelay)
+	default:
+		return period(set.RetryDelay)
 	}
 }
 

@@ -42,6 +42,8 @@ type delivery struct {
 	Receives    int      `json:"receives,omitempty"`
 	MaxReceives int      `json:"max_receives,omitempty"`
 	Bodies      []string `json:"bodies,omitempty"`
+	// exhausted counts the messages that failed on their last receive.
+	exhausted int64
 }
 
 func lineOf(b consumer.Batch, r consumer.Result, maxReceives int) delivery {
@@ -52,6 +54,9 @@ func lineOf(b consumer.Batch, r consumer.Result, maxReceives int) delivery {
 	for _, m := range b.Messages {
 		if r.Kind != consumer.Answered || r.Outcomes[m.ID].Action != consumer.Ack {
 			d.Receives = max(d.Receives, m.Receives)
+			if maxReceives > 0 && m.Receives >= maxReceives {
+				d.exhausted++
+			}
 		}
 	}
 	return d
@@ -74,7 +79,12 @@ func (d *delivery) effect() string {
 		}
 	}
 	add(d.Acked, "done")
-	add(d.Retried, d.retry())
+	if dying := d.dying(); dying > 0 {
+		add(d.Retried-dying, "again")
+		add(dying, d.retry(dying))
+	} else {
+		add(d.Retried, d.retry(0))
+	}
 	add(d.DeadLettered, "dead-lettered")
 	add(d.Deferred, "deferred")
 	add(d.GivenBack, "given back")
@@ -85,11 +95,21 @@ func (d *delivery) effect() string {
 	return strings.Trim(strings.Join(parts, ", ")+": "+d.Text, ": ")
 }
 
-func (d *delivery) retry() string {
+// dying returns how many of the retried messages have no receive left, and so become dead
+// letters. It is zero if messages with another fate may be among the exhausted ones.
+func (d *delivery) dying() int64 {
+	if d.DeadLettered+d.Stopped > 0 {
+		return 0
+	}
+	return min(d.exhausted, d.Retried)
+}
+
+func (d *delivery) retry(dying int64) string {
 	text := "again"
-	atLimit := d.MaxReceives > 0 && d.Receives >= d.MaxReceives
-	if atLimit && d.Retried == 1 && d.DeadLettered+d.Stopped == 0 {
+	if dying == 1 {
 		text = "a dead letter"
+	} else if dying > 1 {
+		text = "dead letters"
 	}
 	if d.RetryIn > 0 {
 		text += " in " + seconds(d.RetryIn)

@@ -84,9 +84,13 @@ func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	// Report errors in the file even if no server answers.
 	var at server
 	unreached := s.get(ctx, "/server", nil, &at)
-	text, err := c.read(s, at, how.confined)
+	f, err := c.read(s, at, how.confined)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
+	}
+	text, err := queuefile.Marshal(f)
+	if err != nil {
+		return 0, err
 	}
 	if unreached != nil {
 		return 0, unreached
@@ -106,13 +110,15 @@ func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (cha
 		s.printFilePlan(plan.v, how.dryRun)
 	}
 	if plan.v.creates() { // they may be twins of queues that the user has in mind
+		at.Account = cmp.Or(f.Account, at.Account)
+		at.Region = cmp.Or(f.Region, at.Region)
 		s.talk.say(warn, "%s", at.elsewhere())
 	}
 	return len(plan.v.Changes), nil
 }
 
 // read returns the file with the values of its secrets.
-func (c *FileFlags) read(s *session, at server, confined bool) ([]byte, error) {
+func (c *FileFlags) read(s *session, at server, confined bool) (*queuefile.File, error) {
 	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
 	for _, note := range notes { // they may explain the error
 		s.talk.say(warn, "%s", note.String())
@@ -128,7 +134,7 @@ func (c *FileFlags) read(s *session, at server, confined bool) ([]byte, error) {
 	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(c.File)) }); err != nil {
 		return nil, err
 	}
-	return queuefile.Marshal(f)
+	return f, nil
 }
 
 // checkEndpointsAreWritten refuses an endpoint that comes from a variable or a file. A plan

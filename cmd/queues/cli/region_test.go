@@ -42,6 +42,8 @@ func TestNoTwinIsCreatedInSilence(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "queues.yaml")
 	w.must(os.WriteFile(file, []byte("queues: {jobs: {}}"), 0o600))
 	w.run(piped(""), "plan --region eu-west-1", file).ends(0, hint)
+	w.must(os.WriteFile(file, []byte("region: eu-west-2\nqueues: {jobs: {}}"), 0o600))
+	w.run(piped(""), "plan --region eu-west-1", file).ends(0, "This is eu-west-2", hint)
 	w.function(h, "jobs --region eu-west-1").says("There is no queue jobs in eu-west-1").stop(hint)
 	w.function(h, "jobs --region eu-west-1 --create").says("Region eu-west-1.").stop("Created the queue jobs in eu-west-1.", hint)
 }

@@ -19,12 +19,27 @@ type Subscribe struct {
 	Concurrency   *int     `json:"max_concurrency,omitempty" placeholder:"N" help:"Maximum requests at once (10)."`
 	Timeout       *Seconds `json:"timeout,omitempty" placeholder:"TIME" help:"How long a request may take (30s)."`
 	MaxRetries    *int     `json:"max_retries,omitempty" placeholder:"N" help:"Maximum retries of a message (-1: as the queue's redrive policy says)."`
-	RetryDelay    *Seconds `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits (1s, doubling up to 1m)."`
+	RetryDelay    *Delay   `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits, or \"default\" (1s, doubling up to 1m)."`
 	Backoff       *bool    `json:"backoff,omitempty" negatable:"" help:"Double that wait with each receive."`
 	MaxRetryDelay *Seconds `json:"max_retry_delay,omitempty" placeholder:"TIME" help:"Where the doubling ends (1h)."`
 	StopGroup     *bool    `json:"stop_group,omitempty" negatable:"" help:"FIFO: after its last retry a message stops its group instead of becoming a dead letter."`
 
 	Headers map[string]string `json:"headers,omitempty" kong:"-"`
+}
+
+// Delay is [Seconds], or defaultDelay.
+type Delay Seconds
+
+// defaultDelay is how the API writes the default retry delay.
+const defaultDelay = -1
+
+// UnmarshalText takes whole seconds, or "default".
+func (d *Delay) UnmarshalText(text []byte) error {
+	if string(text) == "default" {
+		*d = defaultDelay
+		return nil
+	}
+	return (*Seconds)(d).UnmarshalText(text)
 }
 
 func (c *Subscribe) run(ctx context.Context, s *session) (err error) {

@@ -40,6 +40,8 @@ func TestLifeOfASubscription(t *testing.T) {
 	})
 	w.run(typed(""), "consumers").ends(0).goldenWithout("consumers", `127\.0\.0\.1:\d+`)
 	w.run(typed(""), "consumers jobs").ends(0).goldenWithout("consumer", `127\.0\.0\.1:\d+`)
+	w.run(typed(""), "subscribe jobs --update --retry-delay default").ends(0)
+	w.run(typed(""), "consumers jobs").ends(0, "default: 1 s, doubling up to 1 min")
 
 	w.run(typed(""), "unsubscribe jobs").ends(0, "Its messages stay")
 	w.run(typed(""), "unsubscribe jobs").ends(1)
