@@ -7,7 +7,7 @@ import (
 
 // wholeNumber parses a string of decimal digits within the allowed range. Leading zeros
 // are accepted.
-func wholeNumber(s string, allowed span) (int64, bool) {
+func wholeNumber(s string, allowed Range) (int64, bool) {
 	for i := range len(s) {
 		if s[i] < '0' || s[i] > '9' {
 			return 0, false
@@ -18,7 +18,7 @@ func wholeNumber(s string, allowed span) (int64, bool) {
 		digits = "0"
 	}
 	n, err := strconv.ParseInt(digits, 10, 64)
-	return n, err == nil && allowed.holds(n)
+	return n, err == nil && allowed.Holds(n)
 }
 
 // boolean parses true, True, false or False.

@@ -50,9 +50,9 @@ var attributes = map[string]attribute{
 
 	"DelaySeconds":                  {Parse: parseDelay, Get: delayIn(rangeDelaySeconds).Get},
 	"MaximumMessageSize":            {Parse: parseMaximumMessageSize, Get: getMaximumMessageSize},
-	"MessageRetentionPeriod":        seconds("MessageRetentionPeriod", rangeMessageRetentionPeriod, func(s *engine.Settings) *time.Duration { return &s.Retention }),
-	"ReceiveMessageWaitTimeSeconds": seconds("ReceiveMessageWaitTimeSeconds", rangeReceiveMessageWaitTimeSeconds, func(s *engine.Settings) *time.Duration { return &s.ReceiveWait }),
-	"VisibilityTimeout":             seconds("VisibilityTimeout", rangeVisibilityTimeout, func(s *engine.Settings) *time.Duration { return &s.VisibilityTimeout }),
+	"MessageRetentionPeriod":        seconds("MessageRetentionPeriod", RangeRetention, func(s *engine.Settings) *time.Duration { return &s.Retention }),
+	"ReceiveMessageWaitTimeSeconds": seconds("ReceiveMessageWaitTimeSeconds", RangeWait, func(s *engine.Settings) *time.Duration { return &s.ReceiveWait }),
+	"VisibilityTimeout":             seconds("VisibilityTimeout", RangeVisibility, func(s *engine.Settings) *time.Duration { return &s.VisibilityTimeout }),
 
 	attrPolicy:               {Parse: parsePolicy, Get: extra(attrPolicy)},
 	attrRedrivePolicy:        {Parse: parseRedrivePolicy, Get: getRedrivePolicy},
@@ -91,7 +91,7 @@ func readOnly(of func(*engine.Queue) string) attribute {
 }
 
 // seconds returns an attribute for a duration in whole seconds.
-func seconds(name string, allowed span, field func(*engine.Settings) *time.Duration) attribute {
+func seconds(name string, allowed Range, field func(*engine.Settings) *time.Duration) attribute {
 	return attribute{
 		Parse: func(_ *attributeReader, value string) (setting, *protocol.Error) {
 			n, ok := wholeNumber(value, allowed)
@@ -129,7 +129,7 @@ func setExtra(name, value string) setting {
 }
 
 func parseMaximumMessageSize(_ *attributeReader, value string) (setting, *protocol.Error) {
-	n, ok := wholeNumber(value, rangeMaximumMessageSize)
+	n, ok := wholeNumber(value, RangeMessageBytes)
 	if !ok {
 		return nil, badAttribute("MaximumMessageSize")
 	}
@@ -140,8 +140,8 @@ func getMaximumMessageSize(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return strconv.Itoa(q.MaxMessageBytes), true
 }
 
-// defaultSettings returns the settings of a queue created without attributes.
-func defaultSettings() engine.Settings {
+// DefaultSettings returns the settings of a queue created without attributes.
+func DefaultSettings() engine.Settings {
 	return engine.Settings{
 		MaxMessageBytes:   defaultMaximumMessageSize,
 		Retention:         defaultMessageRetentionPeriod,

@@ -21,7 +21,7 @@ func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *pro
 		return Result{}, handleErr
 	case in.VisibilityTimeout == nil:
 		return Result{}, missing("VisibilityTimeout")
-	case !rangeVisibilityTimeout.holds(int64(*in.VisibilityTimeout)):
+	case !RangeVisibility.Holds(int64(*in.VisibilityTimeout)):
 		return Result{}, invalid(*in.VisibilityTimeout, "VisibilityTimeout", "Must be between 0 and 43200.")
 	case handleErr != nil:
 		return Result{}, handleErr
@@ -47,7 +47,7 @@ func hide(ctx context.Context, q engine.Grant, list []hiding) ([]*protocol.Error
 	for i, h := range list {
 		changes[i] = engine.HandleChange{Handle: h.Handle, Timeout: time.Duration(h.Seconds) * time.Second}
 	}
-	p := engine.HideParams{Changes: changes, Stale: engine.StaleActs, MaxTotal: maxTotalVisibility}
+	p := engine.HideParams{Changes: changes, Stale: engine.StaleActs, MaxTotal: MaxTotalVisibility}
 	if q.Kind == engine.FIFO {
 		p.Stale, p.RefuseExpired = engine.StaleFails, true
 	}

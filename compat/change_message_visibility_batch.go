@@ -72,7 +72,7 @@ func checkChange(i int, e protocol.ChangeMessageVisibilityBatchRequestEntry) *pr
 		return err
 	case e.VisibilityTimeout == nil:
 		return missing(entryMember(changeEntry, i, "VisibilityTimeout"))
-	case !rangeVisibilityTimeout.holds(int64(*e.VisibilityTimeout)):
+	case !RangeVisibility.Holds(int64(*e.VisibilityTimeout)):
 		return invalid(*e.VisibilityTimeout, "VisibilityTimeout", "VisibilityTimeout must be an integer between 0 and 43200.")
 	}
 	return err

@@ -35,13 +35,13 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.Create
 	if err := checkTags(in.Tags); err != nil {
 		return Result{}, err
 	}
-	if len(in.Tags) > maxTags {
+	if len(in.Tags) > MaxTags {
 		return Result{}, tooManyTags(name.Name)
 	}
 	if existing != nil && edit.differs(existing) == "" {
 		return created(c, name), nil
 	}
-	settings := defaultSettings()
+	settings := DefaultSettings()
 	if err := edit.apply(&settings); err != nil {
 		return Result{}, err
 	}

@@ -7,12 +7,9 @@ import (
 	"queues/protocol"
 )
 
-// RangeKeyReuse is the range of KmsDataKeyReusePeriodSeconds.
-var RangeKeyReuse = rangeKmsDataKeyReusePeriodSeconds
-
 // DefaultQueue returns the queue that a name would make without attributes. It has no id.
 func DefaultQueue(name engine.QueueName) *engine.Queue {
-	q := &engine.Queue{Name: name, Settings: defaultSettings()}
+	q := &engine.Queue{Name: name, Settings: DefaultSettings()}
 	if strings.HasSuffix(name.Name, ".fifo") {
 		q.Kind = engine.FIFO
 	}

@@ -26,7 +26,7 @@ func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.E
 }
 
 func parseKmsDataKeyReuse(_ *attributeReader, value string) (setting, *protocol.Error) {
-	n, ok := wholeNumber(value, rangeKmsDataKeyReusePeriodSeconds)
+	n, ok := wholeNumber(value, RangeKeyReuse)
 	if !ok {
 		return nil, badAttribute(attrKmsDataKeyReuse)
 	}

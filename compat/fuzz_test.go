@@ -53,7 +53,7 @@ func FuzzRedrivePolicy(f *testing.F) {
 		if err != nil || again != r {
 			t.Errorf("%q became %q, which reads as %+v, %v", policy, text, again, err)
 		}
-		if !rangeMaxReceiveCount.holds(int64(r.MaxReceives)) || r.Target.Account != fuzzCaller.Account {
+		if !RangeReceiveCount.Holds(int64(r.MaxReceives)) || r.Target.Account != fuzzCaller.Account {
 			t.Errorf("%q was accepted as %+v", policy, r)
 		}
 	})

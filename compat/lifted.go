@@ -8,12 +8,12 @@ import (
 )
 
 // RangeLiftedDelay is the range of a delay, in seconds, that some tag and retention allow.
-var RangeLiftedDelay = span{0, rangeMessageRetentionPeriod.Max - 1}
+var RangeLiftedDelay = Range{Min: 0, Max: RangeRetention.Max - 1}
 
 // DelayRange returns the delays, in seconds, that a message of the queue may have.
-func DelayRange(q *engine.Queue) Range { return span{0, int64(q.MaxDelay() / time.Second)} }
+func DelayRange(q *engine.Queue) Range { return Range{Min: 0, Max: int64(q.MaxDelay() / time.Second)} }
 
-func delayIn(allowed span) attribute {
+func delayIn(allowed Range) attribute {
 	return seconds("DelaySeconds", allowed, func(s *engine.Settings) *time.Duration { return &s.Delay })
 }
 

@@ -2,25 +2,29 @@ package compat
 
 import "time"
 
-// span is an inclusive range of integers.
-type span struct{ Min, Max int64 }
+// AWS lists its limits at
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-quotas.html.
 
-// holds reports whether n lies in the range.
-func (r span) holds(n int64) bool { return r.Min <= n && n <= r.Max }
+// Range is a range of whole numbers, both ends included.
+type Range struct{ Min, Max int64 }
 
-// The ranges of request members and queue attributes, by AWS's names.
+// Holds reports whether n lies in the range.
+func (r Range) Holds(n int64) bool { return r.Min <= n && n <= r.Max }
+
+// The ranges of request members and queue attributes. Times are in seconds.
 var (
-	rangeDelaySeconds                  = span{0, 900}
-	rangeKmsDataKeyReusePeriodSeconds  = span{60, 86_400}
-	rangeMaxNumberOfMessages           = span{1, 10}
-	rangeMaxReceiveCount               = span{1, 1000}
-	rangeMoveRate                      = span{1, 500} // MaxNumberOfMessagesPerSecond
-	rangeMoveResults                   = span{1, 10}  // MaxResults of ListMessageMoveTasks
-	rangeMaxResults                    = span{1, 1000}
-	rangeMaximumMessageSize            = span{1024, 1_048_576}
-	rangeMessageRetentionPeriod        = span{60, 1_209_600}
-	rangeReceiveMessageWaitTimeSeconds = span{0, 20}
-	rangeVisibilityTimeout             = span{0, 43_200}
+	RangeBatch        = Range{Min: 1, Max: 10}           // MaxNumberOfMessages
+	RangeKeyReuse     = Range{Min: 60, Max: 86_400}      // KmsDataKeyReusePeriodSeconds
+	RangeMessageBytes = Range{Min: 1024, Max: 1_048_576} // MaximumMessageSize
+	RangeMoveRate     = Range{Min: 1, Max: 500}          // MaxNumberOfMessagesPerSecond
+	RangePage         = Range{Min: 1, Max: 1000}         // MaxResults
+	RangeReceiveCount = Range{Min: 1, Max: 1000}         // maxReceiveCount
+	RangeRetention    = Range{Min: 60, Max: 1_209_600}   // MessageRetentionPeriod
+	RangeVisibility   = Range{Min: 0, Max: 43_200}       // VisibilityTimeout
+	RangeWait         = Range{Min: 0, Max: 20}           // WaitTimeSeconds
+
+	rangeDelaySeconds = Range{Min: 0, Max: 900}
+	rangeMoveResults  = Range{Min: 1, Max: 10} // MaxResults of ListMessageMoveTasks
 )
 
 // The defaults of queue attributes and request members.
@@ -33,16 +37,23 @@ const (
 	defaultVisibilityTimeout            = 30 * time.Second
 )
 
+// The limits that hold in every API. Lengths are in bytes.
+const (
+	MaxAttributeName     = 256
+	MaxMessageAttributes = 10
+	MaxTags              = 50
+	MaxTotalVisibility   = 12 * time.Hour
+	MaxTraceHeader       = 1024
+)
+
 // Sizes and counts that may not be exceeded. Lengths are in bytes unless the
 // comment says otherwise.
 const (
-	maxAttributeName      = 256
 	maxAttributeType      = 256
 	maxBatchBytes         = 1_048_576
 	maxBatchEntries       = 10
 	maxKmsMasterKeyID     = 2048
 	maxListedQueues       = 1000
-	maxMessageAttributes  = 10
 	maxPolicy             = 8192
 	maxPolicyActions      = 7
 	maxPolicyConditions   = 10
@@ -55,9 +66,6 @@ const (
 	maxTaskHandle         = 1024
 	maxTagKey             = 128 // characters
 	maxTagValue           = 256 // characters
-	maxTags               = 50
-	maxTotalVisibility    = 12 * time.Hour
-	maxTraceHeader        = 1024
 	maxNumberDigits       = 38
 	maxNumberExponent     = 126
 	maxNegativeExponent   = 128

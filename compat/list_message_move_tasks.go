@@ -21,7 +21,7 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protoc
 	}
 	limit := defaultMoveResults
 	if n := in.MaxResults; n != nil {
-		if !rangeMoveResults.holds(int64(*n)) {
+		if !rangeMoveResults.Holds(int64(*n)) {
 			return Result{}, protocol.InvalidParameterValue.New(textMoveResults)
 		}
 		limit = int(*n)

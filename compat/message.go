@@ -115,7 +115,7 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 		return nil
 	case q.Kind == engine.FIFO && *seconds > 0:
 		return invalid(*seconds, member, textNotThisKind+".")
-	case !DelayRange(q).holds(int64(*seconds)):
+	case !DelayRange(q).Holds(int64(*seconds)):
 		return invalid(*seconds, member, fmt.Sprintf("DelaySeconds must be >= 0 and <= %d.", DelayRange(q).Max))
 	}
 	return nil

@@ -27,8 +27,8 @@ func checkMessageAttributes(given map[string]protocol.MessageAttributeValue, op 
 			return nil, protocol.UnsupportedOperation.New("Message attribute list values in " + string(op) + " operation are not supported.")
 		}
 	}
-	if len(given) > maxMessageAttributes {
-		return nil, protocol.InvalidParameterValue.New(fmt.Sprintf("Number of message attributes [%d] exceeds the allowed maximum [%d].", len(given), maxMessageAttributes))
+	if len(given) > MaxMessageAttributes {
+		return nil, protocol.InvalidParameterValue.New(fmt.Sprintf("Number of message attributes [%d] exceeds the allowed maximum [%d].", len(given), MaxMessageAttributes))
 	}
 	var list []engine.Attribute
 	for _, name := range names {
@@ -60,7 +60,7 @@ func attributeNameFault(name string) string {
 	switch {
 	case name == "":
 		return "The request must contain non-empty message (user) attribute names."
-	case len(name) > maxAttributeName:
+	case len(name) > MaxAttributeName:
 		return "Message (user) attribute name must be shorter than 256 bytes."
 	case strings.HasPrefix(lower, "aws."), strings.HasPrefix(lower, "amazon."):
 		return "You can't use message attribute names beginning with 'AWS.' or 'Amazon'. These strings are reserved for internal use."

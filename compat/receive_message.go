@@ -50,19 +50,19 @@ func answerReceive(q engine.Grant, in *protocol.ReceiveMessageInput, messages []
 // readReceive validates the members of a receive, and puts those that are given into p.
 func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *protocol.ReceiveMessageInput) *protocol.Error {
 	if n := in.MaxNumberOfMessages; n != nil {
-		if !rangeMaxNumberOfMessages.holds(int64(*n)) {
+		if !RangeBatch.Holds(int64(*n)) {
 			return invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
 		}
 		p.Max = int(*n)
 	}
 	if n := in.WaitTimeSeconds; n != nil {
-		if !rangeReceiveMessageWaitTimeSeconds.holds(int64(*n)) {
+		if !RangeWait.Holds(int64(*n)) {
 			return invalid(*n, "WaitTimeSeconds", "Must be >= 0 and <= 20, if provided.")
 		}
 		p.Wait = time.Duration(*n) * time.Second
 	}
 	if n := in.VisibilityTimeout; n != nil {
-		if !rangeVisibilityTimeout.holds(int64(*n)) {
+		if !RangeVisibility.Holds(int64(*n)) {
 			return invalid(*n, "VisibilityTimeout", "Must be >= 0 and <= 43200, if provided.")
 		}
 		hide := time.Duration(*n) * time.Second

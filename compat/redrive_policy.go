@@ -52,7 +52,7 @@ func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) 
 		}
 	}
 	count := scalar(m[keyMaxReceiveCount])
-	n, ok := wholeNumber(count, rangeMaxReceiveCount)
+	n, ok := wholeNumber(count, RangeReceiveCount)
 	if !ok {
 		return engine.Redrive{}, badRedrive(value, "Invalid value for maxReceiveCount: "+clip(count)+", valid values are from 1 to 1000 both inclusive.")
 	}

@@ -10,33 +10,6 @@ import (
 // The rules in this file hold for every door, so that SQS can show whatever another
 // door has stored.
 
-// The limits that other doors share.
-const (
-	MaxAttributeName     = maxAttributeName
-	MaxMessageAttributes = maxMessageAttributes
-	MaxTags              = maxTags
-	MaxTotalVisibility   = maxTotalVisibility
-	MaxTraceHeader       = maxTraceHeader
-)
-
-// Range is a range of whole numbers, both ends included.
-type Range = span
-
-// The ranges that other doors share. Times are in seconds.
-var (
-	RangeBatch        = rangeMaxNumberOfMessages
-	RangeMessageBytes = rangeMaximumMessageSize
-	RangeMoveRate     = rangeMoveRate
-	RangePage         = rangeMaxResults
-	RangeReceiveCount = rangeMaxReceiveCount
-	RangeRetention    = rangeMessageRetentionPeriod
-	RangeVisibility   = rangeVisibilityTimeout
-	RangeWait         = rangeReceiveMessageWaitTimeSeconds
-)
-
-// DefaultSettings returns the settings of a queue created without attributes.
-func DefaultSettings() engine.Settings { return defaultSettings() }
-
 // ValidName reports whether a new queue of the kind may have the name.
 func ValidName(name string, kind engine.Kind) bool {
 	return checkName(&name, kind == engine.FIFO) == nil

@@ -42,7 +42,7 @@ func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *protoc
 	}
 	perSecond := 0
 	if rate := in.MaxNumberOfMessagesPerSecond; rate != nil {
-		if !rangeMoveRate.holds(int64(*rate)) {
+		if !RangeMoveRate.Holds(int64(*rate)) {
 			return Result{}, protocol.InvalidParameterValue.New(textMoveRate)
 		}
 		perSecond = int(*rate)

@@ -20,7 +20,7 @@ func traceHeader(c Caller, given map[string]protocol.MessageAttributeValue) (str
 	if v, ok := given[attrTraceHeader]; ok {
 		return *v.StringValue, nil
 	}
-	if len(c.TraceID) > maxTraceHeader || !protocol.ValidText(c.TraceID) {
+	if len(c.TraceID) > MaxTraceHeader || !protocol.ValidText(c.TraceID) {
 		return "", nil
 	}
 	return c.TraceID, nil
@@ -37,8 +37,8 @@ func systemAttributeFault(name string, v protocol.MessageAttributeValue) string 
 	if *v.DataType != typeString {
 		return fmt.Sprintf("The type of message (system) attribute '%s' is invalid. You must use only the following supported type prefixes: String.", name)
 	}
-	if len(*v.StringValue) > maxTraceHeader {
-		return fmt.Sprintf("Message (system) attribute '%s' must be at most %d bytes long.", name, maxTraceHeader)
+	if len(*v.StringValue) > MaxTraceHeader {
+		return fmt.Sprintf("Message (system) attribute '%s' must be at most %d bytes long.", name, MaxTraceHeader)
 	}
 	return ""
 }

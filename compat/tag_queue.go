@@ -25,7 +25,7 @@ func (s *Service) tagQueue(ctx context.Context, c Caller, in *protocol.TagQueueI
 			q.Tags = make(map[string]string, len(in.Tags))
 		}
 		maps.Copy(q.Tags, in.Tags)
-		if len(q.Tags) > maxTags {
+		if len(q.Tags) > MaxTags {
 			return tooManyTags(q.Name.Name)
 		}
 		return nil

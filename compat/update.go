@@ -48,7 +48,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		for _, key := range u.Untag {
 			delete(q.Tags, key)
 		}
-		if is = *q; len(q.Tags) > maxTags {
+		if is = *q; len(q.Tags) > MaxTags {
 			return tooManyTags(name.Name)
 		}
 		return q.CheckLimits(was.Tags) // the engine does not see a dry run
