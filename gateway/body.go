@@ -26,7 +26,7 @@ const (
 // Body reads the whole body. Doors must call it even for a request without one, because
 // it marks the start of the server's work. Only the first call returns the body, so
 // that it can be freed after decoding.
-func (x *Exchange) Body() ([]byte, *Refusal) {
+func (x *Exchange) Body() ([]byte, *Rejection) {
 	body, refusal := x.Peek()
 	x.body = nil
 	return body, refusal
@@ -34,7 +34,7 @@ func (x *Exchange) Body() ([]byte, *Refusal) {
 
 // Peek is like Body but leaves the body for a later call. It is meant for routing. A
 // refused request has no body.
-func (x *Exchange) Peek() ([]byte, *Refusal) {
+func (x *Exchange) Peek() ([]byte, *Rejection) {
 	if x.read || x.refusal != nil {
 		return x.body, x.refusal
 	}
@@ -51,7 +51,7 @@ func (x *Exchange) Peek() ([]byte, *Refusal) {
 
 // readBody reads the whole body. It reserves memory in growing steps ahead of each
 // read, so a peer holds at most a few times what it has sent.
-func (x *Exchange) readBody() ([]byte, *Refusal) {
+func (x *Exchange) readBody() ([]byte, *Rejection) {
 	length, limit := x.Request.ContentLength, x.s.limits.MaxBody
 	if length == 0 {
 		return nil, nil
@@ -59,15 +59,15 @@ func (x *Exchange) readBody() ([]byte, *Refusal) {
 	if length > limit {
 		return nil, tooLarge(limit)
 	}
-	// Refuse early. Reading and decoding a megabyte on every retry would take CPU from
+	// Reject early. Reading and decoding a megabyte on every retry would take CPU from
 	// other requests.
 	if isBusy := x.s.o.Busy; length > largeBody && isBusy != nil && isBusy(min(length, mostPayload)) {
 		return nil, busy
 	}
-	if !x.s.o.DoorChecksPages && x.Caller.Identity() == nil {
+	if !x.s.o.APIChecksOrigin && x.Caller.Identity() == nil {
 		// Stalled bodies must not use up all connections. A signature is no help: it cannot be
 		// verified without the body, and key ids are not secret.
-		x.GiveWay()
+		x.AllowEviction()
 		defer x.conn.stay()
 	}
 	rc := http.NewResponseController(x.w)
@@ -91,7 +91,7 @@ func (x *Exchange) isStranger() bool {
 
 // readAll reads a body of known length, or of at most limit bytes when the length is
 // negative. The buffer's memory stays reserved until the request ends.
-func (x *Exchange) readAll(length, limit int64) ([]byte, *Refusal) {
+func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 	most := length
 	if length < 0 {
 		most = limit + 1 // the extra byte detects an oversized body
@@ -190,11 +190,11 @@ func (x *Exchange) Take(size int64) bool {
 	return true
 }
 
-// HoldAnswer reserves memory for a response of the given size, beyond what Take has
+// ReserveResponse reserves memory for a response of the given size, beyond what Take has
 // reserved. Write calls it; call it earlier if the size is known before encoding. On
 // failure it undoes the request's claim. It never fails for a small response or for a
 // request that cannot be undone.
-func (x *Exchange) HoldAnswer(size int) *Refusal {
+func (x *Exchange) ReserveResponse(size int) *Rejection {
 	if x.hold(int64(size)) {
 		return nil
 	}
@@ -219,7 +219,7 @@ func (x *Exchange) hold(size int64) bool {
 }
 
 // Borrow reserves n bytes of the memory budget until Return.
-func (x *Exchange) Borrow(n int64) *Refusal {
+func (x *Exchange) Borrow(n int64) *Rejection {
 	if !x.s.memory.reserve(n) {
 		x.refusal = noMemory
 		return noMemory

@@ -1,4 +1,4 @@
-// Package gateway is the front of an HTTP port. Behind it, each API has a [Door] in its
+// Package gateway is the front of an HTTP port. Behind it, each API has a [API] in its
 // own package.
 //
 // The front handles, per port, everything that is not specific to an API: connections,

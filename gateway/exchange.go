@@ -32,7 +32,7 @@ type Exchange struct {
 	// Undo, if set, releases the request's claim when the response cannot be written.
 	// Irreversible steps, such as deleting a message, belong after Write.
 	Undo func(context.Context)
-	// State lets the door pass its own data from Serve to Refuse.
+	// State lets the door pass its own data from Serve to Reject.
 	State any
 
 	s *Server
@@ -42,7 +42,7 @@ type Exchange struct {
 	start time.Time
 	peer  peer
 	// refusal is set once the front has refused the request.
-	refusal *Refusal
+	refusal *Rejection
 	// body is what Peek has read and Body has not returned.
 	body []byte
 	// resumed is when work on the request last resumed. worked is the total working time
@@ -112,13 +112,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.refuse(refusal)
 		return
 	}
-	s.o.Door.Serve(x)
+	s.o.API.Serve(x)
 }
 
 // admit applies the cheap checks that precede any work on a request.
-func (x *Exchange) admit() *Refusal {
+func (x *Exchange) admit() *Rejection {
 	s := x.s
-	if !s.o.DoorChecksPages {
+	if !s.o.APIChecksOrigin {
 		if !x.admitOrigin() && !followsLink(x.Request) {
 			return foreignPage
 		}
@@ -139,16 +139,16 @@ func (x *Exchange) admit() *Refusal {
 	if x.isExposed() {
 		return exposed
 	}
-	if s.o.DoorChecksPages {
+	if s.o.APIChecksOrigin {
 		return nil
 	}
 	return x.checkUnlabeled() // last, because a door may overrule it
 }
 
 // refuse has the door write the refusal.
-func (x *Exchange) refuse(r *Refusal) {
+func (x *Exchange) refuse(r *Rejection) {
 	x.refusal = r
-	x.s.o.Door.Refuse(x, r)
+	x.s.o.API.Reject(x, r)
 }
 
 // Host returns the host[:port] that the caller used to reach the server.
@@ -183,11 +183,11 @@ func (x *Exchange) Unwatch() {
 	}
 }
 
-// GiveWay lets a new connection evict this request's connection as if it were idle.
-func (x *Exchange) GiveWay() { x.conn.giveWay() }
+// AllowEviction lets a new connection evict this request's connection as if it were idle.
+func (x *Exchange) AllowEviction() { x.conn.giveWay() }
 
-// Stay ends GiveWay.
-func (x *Exchange) Stay() { x.conn.stay() }
+// PreventEviction ends AllowEviction.
+func (x *Exchange) PreventEviction() { x.conn.stay() }
 
 // takeBack undoes what the request claimed, once.
 func (x *Exchange) takeBack() {

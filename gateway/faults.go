@@ -7,20 +7,20 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// FaultyDoor exposes the calls of a door to injected faults.
-type FaultyDoor struct {
-	Door
+// FaultyAPI exposes the calls of a door to injected faults.
+type FaultyAPI struct {
+	API
 	Faults *fault.Injector
 	// PartialSends is true if the API can report that a send has failed in part.
 	PartialSends bool
 }
 
 // Serve lets the door serve the request.
-func (d FaultyDoor) Serve(x *Exchange) {
+func (d FaultyAPI) Serve(x *Exchange) {
 	if d.Faults.Armed() {
 		x.Request = x.Request.WithContext(fault.WithCall(x.Request.Context(), fault.Call{Client: x, PartialSends: d.PartialSends}))
 	}
-	d.Door.Serve(x)
+	d.API.Serve(x)
 }
 
 // Injected implements [fault.Client].

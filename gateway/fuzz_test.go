@@ -59,14 +59,14 @@ type proved struct{ who *Identity }
 
 func (p *proved) Serve(x *Exchange) {
 	if _, refusal := x.Body(); refusal != nil {
-		p.Refuse(x, refusal)
+		p.Reject(x, refusal)
 		return
 	}
 	p.who = x.Caller.Identity()
-	x.Write(Answer{Status: http.StatusOK})
+	x.Write(Response{Status: http.StatusOK})
 }
 
-func (p *proved) Refuse(x *Exchange, r *Refusal) { x.Write(Answer{Status: r.Status}) }
+func (p *proved) Reject(x *Exchange, r *Rejection) { x.Write(Response{Status: r.Status}) }
 
 // No request authenticates without the secret, and no signature causes an internal
 // error.
@@ -79,7 +79,7 @@ func FuzzSignature(f *testing.F) {
 	f.Add("/a/../b", "Bearer KEY", "", "AWSAccessKeyId=KEY")
 	var door proved
 	key := sigv4.NewKey("a secret that nobody finds by chance", &Identity{Account: "000000000000", ID: "AIDA", ARN: "arn"})
-	s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1", Door: &door, Signatures: &sigv4.Verifier{
+	s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1", API: &door, Signatures: &sigv4.Verifier{
 		Services: []string{"sqs"}, IsRegion: IsRegion, Key: func(string) *sigv4.Key { return key },
 	}})
 	f.Fuzz(func(t *testing.T, target, authorization, date, body string) {

@@ -33,14 +33,14 @@ func (x *Exchange) Token() (token string, sent bool) {
 }
 
 // readToken identifies the caller by token or session, if the request has one.
-func (s *Server) readToken(x *Exchange) *Refusal {
+func (s *Server) readToken(x *Exchange) *Rejection {
 	token, sent := x.Token()
 	if !sent {
 		return s.readSession(x)
 	}
 	id, err := s.o.Tokens(token)
 	if err != nil {
-		return &Refusal{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: "The token is not accepted: " + err.Error() + "."}
+		return &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: "The token is not accepted: " + err.Error() + "."}
 	}
 	x.identify(id)
 	return nil
@@ -48,7 +48,7 @@ func (s *Server) readToken(x *Exchange) *Refusal {
 
 // RequireToken makes the owner of the request's token the caller, and counts the
 // request towards the owner's rate. A port without [Options.Tokens] lets everybody in.
-func (x *Exchange) RequireToken() *Refusal {
+func (x *Exchange) RequireToken() *Rejection {
 	if x.s.o.Tokens == nil {
 		return nil
 	}
@@ -80,7 +80,7 @@ func (x *Exchange) identify(id *Identity) {
 
 // readSignature applies the signature checks that do not need the body. The caller
 // stays anonymous until verify succeeds.
-func (s *Server) readSignature(x *Exchange) *Refusal {
+func (s *Server) readSignature(x *Exchange) *Rejection {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
 	switch {
@@ -97,7 +97,7 @@ func (s *Server) readSignature(x *Exchange) *Refusal {
 }
 
 // verify checks the signature over the body, unless that is done or there is none.
-func (x *Exchange) verify(body []byte) *Refusal {
+func (x *Exchange) verify(body []byte) *Rejection {
 	p := x.Caller.proof
 	if p == nil || p.identity != nil {
 		return nil
@@ -123,7 +123,7 @@ func (x *Exchange) verify(body []byte) *Refusal {
 
 // throttle counts a request against a key's rate. Verify the signature first: key ids
 // are not secret, so anyone could otherwise use up the rate.
-func (s *Server) throttle(key string, rate engine.Rate) *Refusal {
+func (s *Server) throttle(key string, rate engine.Rate) *Rejection {
 	if rate.PerSecond == 0 {
 		return nil
 	}
@@ -160,7 +160,7 @@ func hasDots(path string) bool {
 }
 
 // signatureFaults are the refusals of signatures.
-var signatureFaults = map[sigv4.Code]Refusal{
+var signatureFaults = map[sigv4.Code]Rejection{
 	sigv4.Incomplete:   {Reason: IncompleteSignature, Status: http.StatusBadRequest},
 	sigv4.Invalid:      {Reason: WrongSignature, Status: http.StatusForbidden},
 	sigv4.UnknownKey:   {Reason: UnknownKey, Status: http.StatusForbidden},
@@ -173,7 +173,7 @@ var signatureFaults = map[sigv4.Code]Refusal{
 const maxUnknownKey = 20
 
 // badSignature returns the refusal for a bad signature. key appears in the log.
-func badSignature(err *sigv4.Error, key string) *Refusal {
+func badSignature(err *sigv4.Error, key string) *Rejection {
 	r := signatureFaults[err.Code]
 	r.Text = err.Message
 	r.Detail = "access key " + cmp.Or(key, "unreadable") + ": " + err.Error()

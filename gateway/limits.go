@@ -22,10 +22,10 @@ type Limits struct {
 	// requests evict a connection without a verified caller, or else are refused. Any
 	// beyond those are closed immediately.
 	MaxConnections int
-	// HearNewcomers lets a new connection over MaxConnections evict any idle one, however
+	// EvictAnyIdle lets a new connection over MaxConnections evict any idle one, however
 	// briefly idle, starting with those already served. No spare connections are
 	// accepted. Use it for a port that must answer short probes under any load.
-	HearNewcomers bool
+	EvictAnyIdle bool
 	// MaxHeader bounds the request line and headers, in bytes. A GET carries
 	// its parameters there.
 	MaxHeader int

@@ -55,7 +55,7 @@ type connections struct {
 
 func newConnections(l Limits) *connections {
 	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle, all: make(map[*countedConn]struct{})}
-	if l.HearNewcomers {
+	if l.EvictAnyIdle {
 		c.spare, c.minIdle, c.answeredFirst = 0, 0, true
 	}
 	return c

@@ -17,13 +17,13 @@ func (l offered) Accept() (net.Conn, error) { return <-l, nil }
 func (l offered) Close() error              { return nil }
 func (l offered) Addr() net.Addr            { return &net.UnixAddr{} }
 
-// With HearNewcomers, a served connection is evicted before a new one, which may carry
+// With EvictAnyIdle, a served connection is evicted before a new one, which may carry
 // a health check.
 func TestAnsweredMakeRoomFirst(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const most = 32
-		conns := newConnections(Limits{MaxConnections: most, HearNewcomers: true})
+		conns := newConnections(Limits{MaxConnections: most, EvictAnyIdle: true})
 		incoming := make(offered, 1)
 		l := &limitedListener{Listener: incoming, conns: conns}
 		accept := func() (ours, theirs net.Conn) {

@@ -58,7 +58,7 @@ func FetchSite(h http.Header) string {
 // checkUnlabeled refuses a GET or HEAD that a web page may have sent without saying so.
 // Browsers send Origin with every other method, but Sec-Fetch-Site only over TLS and to
 // localhost.
-func (x *Exchange) checkUnlabeled() *Refusal {
+func (x *Exchange) checkUnlabeled() *Rejection {
 	r := x.Request
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
@@ -71,7 +71,7 @@ func (x *Exchange) checkUnlabeled() *Refusal {
 }
 
 // suspectPage returns why a GET may come from a web page, or nil if it cannot or does no harm.
-func (x *Exchange) suspectPage() *Refusal {
+func (x *Exchange) suspectPage() *Rejection {
 	r := x.Request
 	site := FetchSite(r.Header)
 	switch {

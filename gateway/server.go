@@ -20,12 +20,12 @@ import (
 // Options configure a [Server]. Door and Log are required. So are Account and Region if
 // the door uses Exchange.Caller.
 type Options struct {
-	// Door is the API that the port serves.
-	Door Door
-	// DoorChecksPages leaves the checks of Origin and Host to the door. Otherwise the
+	// API is the API that the port serves.
+	API API
+	// APIChecksOrigin leaves the checks of Origin and Host to the door. Otherwise the
 	// front refuses cross-site requests and malformed hosts. Such a door also decides
-	// itself whether a request gives way while its body arrives; see [Exchange.GiveWay].
-	DoorChecksPages bool
+	// itself whether a request gives way while its body arrives; see [Exchange.AllowEviction].
+	APIChecksOrigin bool
 	Log             *slog.Logger
 	// Audit logs changes to queues and reads of bodies, which Log's level must not hide. It
 	// defaults to Log.

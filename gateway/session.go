@@ -6,7 +6,7 @@ import (
 )
 
 // foreignSession refuses a session that is not used by the server's own page.
-var foreignSession = &Refusal{Reason: ForeignPage, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
+var foreignSession = &Rejection{Reason: ForeignPage, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
 	`Programs send "Authorization: Bearer TOKEN".`}
 
 // SessionCookie returns the cookie that carries a session, without path and age.
@@ -21,7 +21,7 @@ func (x *Exchange) SessionCookie(value string) *http.Cookie {
 
 // readSession identifies the caller by a session cookie. A cookie that is not valid
 // counts as none: its owner cannot see or remove it, and must be able to sign in again.
-func (s *Server) readSession(x *Exchange) *Refusal {
+func (s *Server) readSession(x *Exchange) *Rejection {
 	if s.o.Sessions == nil {
 		return nil
 	}

@@ -14,16 +14,16 @@ import (
 // transferRoom is the memory of one streamed body: a piece, and the store's copy of it.
 const transferRoom = 2 * engine.PieceBytes
 
-// ErrRefused is what the reader of [Exchange.Upload] fails with. [Exchange.Refusal] says why.
-var ErrRefused = errors.New("the front has refused the request")
+// ErrRejected is what the reader of [Exchange.Upload] fails with. [Exchange.Rejection] says why.
+var ErrRejected = errors.New("the front has refused the request")
 
-// Refusal returns why the front has refused the request; nil if it has not.
-func (x *Exchange) Refusal() *Refusal { return x.refusal }
+// Rejection returns why the front has refused the request; nil if it has not.
+func (x *Exchange) Rejection() *Rejection { return x.refusal }
 
 // BeginTransfer reserves the memory to stream a body of that length in either direction;
 // negative if it is unknown. It takes the place of Body, and must follow authentication:
 // nothing checks a signature over a streamed body.
-func (x *Exchange) BeginTransfer(length int64) *Refusal {
+func (x *Exchange) BeginTransfer(length int64) *Rejection {
 	room := int64(transferRoom)
 	if length >= 0 {
 		room = 2 * min(length, engine.PieceBytes)
@@ -98,7 +98,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	default:
 		x.refusal = brokenBody
 	}
-	return n, ErrRefused
+	return n, ErrRejected
 }
 
 // end returns the error for the end of the body.
@@ -107,7 +107,7 @@ func (u *upload) end() error {
 		return io.EOF
 	}
 	u.x.refusal = emptyBody
-	return ErrRefused
+	return ErrRejected
 }
 
 // Download streams a response that write produces, in writes of up to a MiB. The client has

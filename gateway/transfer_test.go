@@ -22,7 +22,7 @@ type transfers struct{}
 
 func (d transfers) Serve(x *gateway.Exchange) {
 	if refusal := x.BeginTransfer(-1); refusal != nil {
-		d.Refuse(x, refusal)
+		d.Reject(x, refusal)
 		return
 	}
 	if x.Request.Method == http.MethodGet {
@@ -37,14 +37,14 @@ func (d transfers) Serve(x *gateway.Exchange) {
 	body, done := x.Upload()
 	n, err := io.Copy(io.Discard, body)
 	if done(); err != nil {
-		d.Refuse(x, x.Refusal())
+		d.Reject(x, x.Rejection())
 		return
 	}
-	x.Write(gateway.Answer{Status: 200, Body: fmt.Append(nil, n)})
+	x.Write(gateway.Response{Status: 200, Body: fmt.Append(nil, n)})
 }
 
-func (transfers) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
-	x.Write(gateway.Answer{Status: r.Status, Body: []byte(r.Text)})
+func (transfers) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+	x.Write(gateway.Response{Status: r.Status, Body: []byte(r.Text)})
 }
 
 // withTransfers runs a server with room for two transfers. begin starts a request.
@@ -52,7 +52,7 @@ func withTransfers(t *testing.T, test func(t *testing.T, s *gateway.Server, begi
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener(t)
-		s := gateway.New(gateway.Options{Door: transfers{}, Log: slog.New(slog.DiscardHandler), Limits: gateway.Limits{MaxBody: mebibyte, MaxMemory: 8 * mebibyte}})
+		s := gateway.New(gateway.Options{API: transfers{}, Log: slog.New(slog.DiscardHandler), Limits: gateway.Limits{MaxBody: mebibyte, MaxMemory: 8 * mebibyte}})
 		go s.Serve(l)
 		defer s.Close()
 		test(t, s, func(method string) net.Conn {

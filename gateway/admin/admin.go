@@ -87,25 +87,25 @@ const MaxConnections = 32
 
 // limits are those of the admin port. A message of 1 MiB can grow to 6 MiB in JSON.
 var limits = gateway.Limits{
-	MaxBody: 7 << 20, MaxMemory: 32 << 20, MaxHeader: 16 << 10, MaxConnections: MaxConnections, HearNewcomers: true,
+	MaxBody: 7 << 20, MaxMemory: 32 << 20, MaxHeader: 16 << 10, MaxConnections: MaxConnections, EvictAnyIdle: true,
 	HeaderTimeout: 5 * time.Second, BodyTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 60 * time.Second,
 }
 
 // New returns the admin port's server, not yet listening. It points misdirected SQS
 // clients to the right port.
 func New(o Options) *gateway.Server {
-	var admin, elsewhere gateway.Door = newDoor(o), awsapi.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
+	var admin, elsewhere gateway.API = newDoor(o), awsapi.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{
-		Log: o.Log, Limits: limits, DoorChecksPages: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
+		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, TrustedProxies: o.TrustedProxies, Audit: o.Audit, Drain: o.drain,
-		Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
+		API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console ask all the time. Denials, failures, changes and reads of
 			// bodies put themselves into the log.
 			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Unlogged: true}
 			if !isBackup(x) {
-				x.GiveWay() // a body may take long to arrive, and an answer to be read
+				x.AllowEviction() // a body may take long to arrive, and an answer to be read
 			}
 			// Do this before checking Host: an SQS client has the right name but the wrong port.
 			if !isAPI(x.Request.URL.Path) && awsapi.Owns(x) {
@@ -203,10 +203,10 @@ func (d *door) Serve(x *gateway.Exchange) {
 	d.handler.ServeHTTP(d.writerFor(x), r)
 }
 
-// Refuse reports the front's refusal, with two exceptions. Health checks are served
+// Reject reports the front's refusal, with two exceptions. Health checks are served
 // even during shutdown or with a wrong token. Plaintext is accepted from this machine,
 // where nobody can eavesdrop, and for probes, which have no certificates.
-func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
 	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.Exposed || hasToken):

@@ -25,8 +25,8 @@ func (d *door) serveAPI(x *gateway.Exchange) {
 	if !r.URL.Query().Has("wait") {
 		select {
 		case d.seats <- struct{}{}:
-			x.Stay()
-			defer func() { x.GiveWay(); <-d.seats }()
+			x.PreventEviction()
+			defer func() { x.AllowEviction(); <-d.seats }()
 		default:
 		}
 	}

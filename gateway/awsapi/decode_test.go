@@ -49,7 +49,7 @@ func TestMemoryLimitOfDecoding(t *testing.T) {
 			others := int64(3*size - len(test.body))
 			s = gateway.New(gateway.Options{
 				Log: discard, Account: "000000000000", Region: "us-east-1", Limits: gateway.Limits{MaxMemory: 3*size + 1<<10},
-				Door: crowded{awsapi.New(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
+				API: crowded{awsapi.New(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 					called = true
 					if got := s.Reserved(); got != 3*size {
 						t.Errorf("%d bytes are reserved after decoding, want %d", got, 3*size)

@@ -48,8 +48,8 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	c.write(d.answer(c))
 }
 
-// Refuse writes the refusal in the request's protocol.
-func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+// Reject writes the refusal in the request's protocol.
+func (d *Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	c, ok := x.State.(*call)
 	if !ok {
 		c = begin(x)
@@ -137,7 +137,7 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 		c.Entry.Cause = errors.New(result.Warning)
 	}
 	if room := protocol.Room(c.codec, result.Output); room > 0 {
-		if refusal := c.HoldAnswer(room); refusal != nil {
+		if refusal := c.ReserveResponse(room); refusal != nil {
 			return c.fail(errorOf(refusal))
 		}
 	}
@@ -203,5 +203,5 @@ func (c *call) write(resp protocol.Response) {
 		c.SetHeader("x-amzn-query-error", resp.QueryError)
 	}
 	c.Expose("x-amzn-RequestId, x-amzn-query-error, x-amz-retry-after, Retry-After, Date")
-	c.Write(gateway.Answer{Status: resp.Status, ContentType: resp.ContentType, Body: resp.Body})
+	c.Write(gateway.Response{Status: resp.Status, ContentType: resp.ContentType, Body: resp.Body})
 }

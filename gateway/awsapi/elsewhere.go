@@ -26,5 +26,5 @@ func (e Elsewhere) Serve(x *gateway.Exchange) {
 		e.Endpoint(x.Request.Host) + " instead.")))
 }
 
-// Refuse is like Serve. The wrong port matters more than a temporary refusal.
-func (e Elsewhere) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { e.Serve(x) }
+// Reject is like Serve. The wrong port matters more than a temporary refusal.
+func (e Elsewhere) Reject(x *gateway.Exchange, _ *gateway.Rejection) { e.Serve(x) }

@@ -44,7 +44,7 @@ var signatureKinds = map[gateway.Reason]*protocol.Kind{
 
 // errorOf converts a refusal to an SQS error. Temporary ones become a 503 or a
 // throttling 403, which all SDKs retry. Permanent ones become a 4xx that none retries.
-func errorOf(r *gateway.Refusal) *protocol.Error {
+func errorOf(r *gateway.Rejection) *protocol.Error {
 	if kind := signatureKinds[r.Reason]; kind != nil {
 		return &protocol.Error{Kind: kind, Message: r.Text, Cause: errors.New(r.Detail)}
 	}

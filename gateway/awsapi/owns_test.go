@@ -14,8 +14,8 @@ import (
 // asked is a door that only records the result of Owns.
 type asked bool
 
-func (a *asked) Serve(x *gateway.Exchange)                      { *a = asked(awsapi.Owns(x)) }
-func (a *asked) Refuse(x *gateway.Exchange, _ *gateway.Refusal) { *a = asked(awsapi.Owns(x)) }
+func (a *asked) Serve(x *gateway.Exchange)                        { *a = asked(awsapi.Owns(x)) }
+func (a *asked) Reject(x *gateway.Exchange, _ *gateway.Rejection) { *a = asked(awsapi.Owns(x)) }
 
 // FuzzOwns checks that Owns accepts every request that the codecs would act on, and
 // leaves a form's body readable.
@@ -31,7 +31,7 @@ func FuzzOwns(f *testing.F) {
 		r.Method, r.URL.RawQuery = method, query
 		r.Header.Set("Content-Type", contentType)
 		var owns asked
-		gateway.New(gateway.Options{Door: &owns, Log: discard, Account: "000000000000", Region: "us-east-1"}).ServeHTTP(httptest.NewRecorder(), r)
+		gateway.New(gateway.Options{API: &owns, Log: discard, Account: "000000000000", Region: "us-east-1"}).ServeHTTP(httptest.NewRecorder(), r)
 		if method != http.MethodPost && method != http.MethodGet {
 			return // nothing is done by others
 		}

@@ -61,15 +61,15 @@ func (d *door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Refuse answers a request that the front rejected.
-func (d *door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+// Reject answers a request that the front rejected.
+func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	fail(x, r.Status, strings.ReplaceAll(http.StatusText(r.Status), " ", ""), r.Text)
 }
 
 // next waits for a batch and sends its event.
 func (d *door) next(x *gateway.Exchange) {
 	if _, refusal := x.Body(); refusal != nil {
-		d.Refuse(x, refusal)
+		d.Reject(x, refusal)
 		return
 	}
 	x.Waiting(true)
@@ -80,9 +80,9 @@ func (d *door) next(x *gateway.Exchange) {
 	}
 	x.Entry.Action = "NextInvocation"
 	body := eventsource.Append(nil, call.Queue, call.Messages)
-	// HoldAnswer cannot fail before Undo is set. The consumer's budget already limits the
+	// ReserveResponse cannot fail before Undo is set. The consumer's budget already limits the
 	// batch, and an error would make the worker exit.
-	x.HoldAnswer(len(body))
+	x.ReserveResponse(len(body))
 	x.Undo = func(context.Context) {
 		call.Answer(consumer.Result{Kind: consumer.Unreached, Text: "the worker went away before it got the batch"})
 	}
@@ -92,7 +92,7 @@ func (d *door) next(x *gateway.Exchange) {
 	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+d.name)
 	// X-Ray's libraries fail in a function that has no trace.
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
-	x.Write(gateway.Answer{Status: http.StatusOK, ContentType: jsonType, Body: body})
+	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
 
 // answer takes the result or the error of a call.
@@ -129,12 +129,12 @@ func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
 
 func accept(x *gateway.Exchange) {
 	x.Skip(maxSkipped)
-	x.Write(gateway.Answer{Status: http.StatusAccepted, ContentType: jsonType, Body: []byte(`{"status":"OK"}`)})
+	x.Write(gateway.Response{Status: http.StatusAccepted, ContentType: jsonType, Body: []byte(`{"status":"OK"}`)})
 }
 
 func fail(x *gateway.Exchange, status int, code, text string) {
 	x.Entry.Code, x.Entry.Cause = code, errors.New(text) // clients do not show the text
 	body := protocol.AppendJSONString([]byte(`{"errorMessage":`), text)
 	body = protocol.AppendJSONString(append(body, `,"errorType":`...), code)
-	x.Write(gateway.Answer{Status: status, ContentType: jsonType, Body: append(body, '}')})
+	x.Write(gateway.Response{Status: status, ContentType: jsonType, Body: append(body, '}')})
 }

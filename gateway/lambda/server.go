@@ -56,7 +56,7 @@ func New(o Options) *Server {
 	// A connection may be idle, or stream a result, for as long as a function runs.
 	timeout := MaxTimeout + consumer.ClaimMargin
 	front := gateway.New(gateway.Options{
-		Door: d, DoorChecksPages: true, Log: log, Drain: d.roster.close,
+		API: d, APIChecksOrigin: true, Log: log, Drain: d.roster.close,
 		Limits: gateway.Limits{
 			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * maxConcurrency,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,

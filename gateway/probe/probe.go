@@ -58,9 +58,9 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Refuse answers a probe that the gateway refuses. Probes work under any host name,
+// Reject answers a probe that the gateway refuses. Probes work under any host name,
 // because they change nothing and reveal no queue.
-func (d *Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+func (d *Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	if r.Precaution {
 		d.Serve(x)
 		return
@@ -106,5 +106,5 @@ func fail(x *gateway.Exchange, status int, text string) {
 
 func write(x *gateway.Exchange, status int, body string) {
 	x.SetHeader("Cache-Control", "no-store")
-	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: []byte(body + "\n")})
+	x.Write(gateway.Response{Status: status, ContentType: "application/json", Body: []byte(body + "\n")})
 }

@@ -45,8 +45,8 @@ func (d *Door) sendBytes(r *request) (any, error) {
 	defer done()
 	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
-	case errors.Is(err, gateway.ErrRefused):
-		return nil, refused(r.x.Refusal())
+	case errors.Is(err, gateway.ErrRejected):
+		return nil, refused(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
 		return nil, tooLarge(g.Queue, "The message has too many bytes with its attributes.")
 	}

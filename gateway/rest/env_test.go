@@ -74,7 +74,7 @@ func (s setup) start(t testing.TB) *env {
 	s.engine.Audit = log
 	e.engine = engine.New(store, s.engine)
 	e.door = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
-	front.Door = e.door
+	front.API = e.door
 	e.front = gateway.New(front)
 	t.Cleanup(func() {
 		e.engine.Drain()

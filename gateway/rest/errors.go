@@ -131,7 +131,7 @@ func translate(err error) *apiError {
 }
 
 // refused converts a refusal by the front to an apiError.
-func refused(r *gateway.Refusal) *apiError {
+func refused(r *gateway.Rejection) *apiError {
 	e := &apiError{status: r.Status, Message: r.Text, retryAfter: r.RetryAfter}
 	switch r.Reason {
 	case gateway.Internal:
@@ -158,7 +158,7 @@ func refused(r *gateway.Refusal) *apiError {
 }
 
 // failure returns the answer for an error, and keeps the error for the log.
-func failure(x *gateway.Exchange, err error) gateway.Answer {
+func failure(x *gateway.Exchange, err error) gateway.Response {
 	e := *translate(err)
 	e.RequestID = x.ID
 	x.Entry.Code, x.Entry.Text, x.Entry.Cause = e.Code, e.Message, e.cause

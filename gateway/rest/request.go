@@ -46,7 +46,7 @@ func (r *request) String() string {
 // read authenticates the caller, and then parses the parts common to all operations.
 func (r *request) read(to *route) error {
 	x := r.x
-	var refusal *gateway.Refusal
+	var refusal *gateway.Rejection
 	if to.brief {
 		x.Unwatch()
 	}

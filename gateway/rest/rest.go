@@ -53,13 +53,13 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Refuse says why the front refused the request.
-func (*Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) { write(x, failure(x, refused(r))) }
+// Reject says why the front refused the request.
+func (*Door) Reject(x *gateway.Exchange, r *gateway.Rejection) { write(x, failure(x, refused(r))) }
 
 // answer returns an answer without a status if the operation has written its own.
-func (d *Door) answer(x *gateway.Exchange) (none gateway.Answer, err error) {
+func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
-		return gateway.Answer{Status: http.StatusNoContent}, nil
+		return gateway.Response{Status: http.StatusNoContent}, nil
 	}
 	r := &request{x: x, ctx: x.Request.Context(), engine: d.o.Engine}
 	to, err := r.route()
@@ -76,21 +76,21 @@ func (d *Door) answer(x *gateway.Exchange) (none gateway.Answer, err error) {
 	}
 	switch out := out.(type) {
 	case nil:
-		return gateway.Answer{Status: http.StatusNoContent}, nil
+		return gateway.Response{Status: http.StatusNoContent}, nil
 	case streamed:
 		return none, nil
-	case gateway.Answer:
+	case gateway.Response:
 		return out, nil
 	}
 	body, err := json.Marshal(out)
 	return jsonAnswer(cmp.Or(to.status, http.StatusOK), body), err
 }
 
-func jsonAnswer(status int, body []byte) gateway.Answer {
-	return gateway.Answer{Status: status, ContentType: "application/json", Body: append(body, '\n')}
+func jsonAnswer(status int, body []byte) gateway.Response {
+	return gateway.Response{Status: status, ContentType: "application/json", Body: append(body, '\n')}
 }
 
-func write(x *gateway.Exchange, a gateway.Answer) {
+func write(x *gateway.Exchange, a gateway.Response) {
 	setHeaders(x)
 	x.Write(a)
 }

@@ -30,7 +30,7 @@ type route struct {
 	brief bool
 	// streams is true if serve reads the body itself.
 	streams bool
-	// serve returns a value to send as JSON, a complete [gateway.Answer], [streamed], or nil
+	// serve returns a value to send as JSON, a complete [gateway.Response], [streamed], or nil
 	// for 204.
 	serve func(*Door, *request) (any, error)
 }
@@ -87,7 +87,7 @@ var routes = []route{
 var OpenAPI string
 
 func (*Door) getOpenAPI(*request) (any, error) {
-	return gateway.Answer{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
+	return gateway.Response{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
 }
 
 // route finds the request's operation and sets its path variables.

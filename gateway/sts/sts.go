@@ -57,7 +57,7 @@ type failure struct {
 func (Door) Serve(x *gateway.Exchange) {
 	form, refusal := x.Body()
 	if refusal != nil {
-		Door{}.Refuse(x, refusal)
+		Door{}.Reject(x, refusal)
 		return
 	}
 	asked, ok := gateway.Param([]byte(x.Request.URL.RawQuery), "Action")
@@ -100,8 +100,8 @@ var codes = map[gateway.Reason]string{
 	gateway.UnknownKey: "InvalidClientTokenId", gateway.ExpiredToken: "ExpiredToken", gateway.OutdatedSignature: "InvalidSecurity",
 }
 
-// Refuse says why the front refused the request.
-func (Door) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+// Reject says why the front refused the request.
+func (Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	code := codes[r.Reason]
 	switch {
 	case code != "":
@@ -129,5 +129,5 @@ func answer(x *gateway.Exchange, status int, body any) {
 	x.Entry.Protocol = "query"
 	text, _ := xml.Marshal(body) // these types always marshal
 	x.SetHeader("x-amzn-RequestId", x.ID)
-	x.Write(gateway.Answer{Status: status, ContentType: "text/xml", Body: text})
+	x.Write(gateway.Response{Status: status, ContentType: "text/xml", Body: text})
 }

@@ -14,7 +14,7 @@ import (
 
 // door returns the front of a server that has nothing but this door.
 func door() *gateway.Server {
-	return gateway.New(gateway.Options{Door: sts.Door{}, Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1"})
+	return gateway.New(gateway.Options{API: sts.Door{}, Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1"})
 }
 
 const signature = "AWS4-HMAC-SHA256 Credential=KEY/20260101/us-east-1/sts/aws4_request, SignedHeaders=host, Signature=0"

@@ -179,7 +179,7 @@ func (a *App) open(ctx context.Context) error {
 		a.calls = requestlog.New(c.Clock)
 	}
 	a.gateway = gateway.New(gateway.Options{
-		Door: a.skipTime(a.apiDoor()), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
+		API: a.skipTime(a.apiDoor()), Log: a.log, Audit: newAudit(*c, auditWriter{a.output}), Account: c.Account, Region: c.Region,
 		Signatures: a.signatures(), PublicURL: c.PublicURL, TrustedProxies: proxies, AllowOrigins: c.AllowOrigin, Drain: a.drain, Busy: a.store.Busy,
 		Certificate: a.shown(), RequireTLS: c.RequireTLS, Calls: a.calls, Nodes: a.nodes, Tokens: a.tokens(),
 		Limits: gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
@@ -203,14 +203,14 @@ func (a *App) open(ctx context.Context) error {
 
 // apiDoor routes requests on the API port. SQS calls may use any path. So the Queues
 // API gets a request on its own paths only if it has a token or is not an SQS call.
-func (a *App) apiDoor() gateway.Door {
+func (a *App) apiDoor() gateway.API {
 	service := compat.New(a.engine)
 	o := awsapi.Options{Service: service, Like: a.config.Like, Account: a.config.Account, Region: a.config.Region, HealthURL: a.health, Keys: a.keys != nil}
 	if a.config.Dev || o.Keys {
 		o.Lister = service
 	}
 	api, native, probes := a.faulty(awsapi.New(o), true), a.faulty(a.restAPI(), false), a.probes()
-	return gateway.Choice(func(x *gateway.Exchange) gateway.Door {
+	return gateway.Choice(func(x *gateway.Exchange) gateway.API {
 		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || rest.Streams(x.Request) || !awsapi.Owns(x)) {
 			return native
 		}

@@ -36,11 +36,11 @@ func (a *App) openFaults(o *engine.Options) error {
 }
 
 // faulty exposes a door to the test bench's faults, if there is a bench.
-func (a *App) faulty(door gateway.Door, partialSends bool) gateway.Door {
+func (a *App) faulty(door gateway.API, partialSends bool) gateway.API {
 	if a.faults == nil {
 		return door
 	}
-	return gateway.FaultyDoor{Door: door, Faults: a.faults, PartialSends: partialSends}
+	return gateway.FaultyAPI{API: door, Faults: a.faults, PartialSends: partialSends}
 }
 
 // benchBanner tells the console how the test bench alters the server.

@@ -26,7 +26,7 @@ func (c Config) testClock() *clock.Clock {
 func (a *App) keepTime(ctx context.Context) error { return clock.Keep(ctx, a.store) }
 
 // skipTime starts --skip-time, and returns a door that tells it of each call.
-func (a *App) skipTime(door gateway.Door) gateway.Door {
+func (a *App) skipTime(door gateway.API) gateway.API {
 	if !a.config.SkipTime {
 		return door
 	}
@@ -42,12 +42,12 @@ func (a *App) skipTime(door gateway.Door) gateway.Door {
 }
 
 type skippingDoor struct {
-	gateway.Door
+	gateway.API
 	skipper *clock.Skipper
 }
 
 func (d skippingDoor) Serve(x *gateway.Exchange) {
 	d.skipper.BeginCall()
 	defer d.skipper.EndCall()
-	d.Door.Serve(x)
+	d.API.Serve(x)
 }

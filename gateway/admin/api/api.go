@@ -112,7 +112,7 @@ func (a *API) Serve(x *gateway.Exchange) {
 		r.fail(err)
 	case r.streaming:
 	case answer == nil:
-		x.Write(gateway.Answer{Status: http.StatusNoContent})
+		x.Write(gateway.Response{Status: http.StatusNoContent})
 	case !r.changes() && len(body) > smallAnswer && !x.Take(int64(len(body))/2):
 		r.fail(errNoMemory)
 	default:
@@ -126,7 +126,7 @@ const smallAnswer = 64 << 10
 // WriteJSON sends an answer.
 func WriteJSON(x *gateway.Exchange, status int, body []byte) {
 	Protect(x)
-	x.Write(gateway.Answer{Status: status, ContentType: "application/json", Body: append(body, '\n')})
+	x.Write(gateway.Response{Status: status, ContentType: "application/json", Body: append(body, '\n')})
 }
 
 // Protect keeps browsers from storing an answer, running it, or giving it to another site.

@@ -73,7 +73,7 @@ func NewError(status int, text string) *Error {
 }
 
 // Refused returns a refusal of the front as an error of the API.
-func Refused(r *gateway.Refusal) *Error { return NewError(r.Status, r.Text) }
+func Refused(r *gateway.Rejection) *Error { return NewError(r.Status, r.Text) }
 
 // translations lists the engine codes that a caller can act on. A row without a text
 // uses the error's own.

@@ -95,8 +95,8 @@ func (a *API) sendBytes(r *request) (any, error) {
 	defer done()
 	sent, err := g.SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
-	case errors.Is(err, gateway.ErrRefused):
-		return nil, Refused(r.x.Refusal())
+	case errors.Is(err, gateway.ErrRejected):
+		return nil, Refused(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
 		return nil, errorf(http.StatusRequestEntityTooLarge, "too_large", "The queue takes messages of %d bytes at most. Its tag %s raises that.", g.MaxSize(), engine.TagMaxSize)
 	case err != nil:

@@ -62,7 +62,7 @@ func (r *request) run() (answer any, err error) {
 func (r *request) write(answer any) error {
 	switch answer := answer.(type) {
 	case nil:
-		r.x.Write(gateway.Answer{Status: http.StatusNoContent})
+		r.x.Write(gateway.Response{Status: http.StatusNoContent})
 	case file:
 		api.Protect(r.x)
 		r.x.SetHeader("Content-Type", answer.contentType)

@@ -22,7 +22,7 @@ func (d paths) Serve(x *gateway.Exchange) {
 	w := x.Stream()
 	switch x.Request.URL.Path {
 	case "/whole":
-		x.Write(gateway.Answer{Status: http.StatusOK, Body: []byte(d.name)})
+		x.Write(gateway.Response{Status: http.StatusOK, Body: []byte(d.name)})
 	case "/stream":
 		w.WriteHeader(http.StatusAccepted)
 		for _, part := range []string{d.name, " part 2"} {
@@ -42,9 +42,9 @@ func (d paths) Serve(x *gateway.Exchange) {
 	}
 }
 
-func (d paths) Refuse(x *gateway.Exchange, r *gateway.Refusal) {
+func (d paths) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	x.Entry.Code = "refused"
-	x.Write(gateway.Answer{Status: r.Status, Body: []byte(d.name + ": " + r.Text)})
+	x.Write(gateway.Response{Status: r.Status, Body: []byte(d.name + ": " + r.Text)})
 }
 
 // Doors share a port and may stream. A panic fails one response, and aborts it if it
@@ -55,7 +55,7 @@ func TestDoors(t *testing.T) {
 		a, b := paths{"a"}, paths{"b"}
 		s := gateway.New(gateway.Options{
 			Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})), Account: "000000000000", Region: "us-east-1",
-			Door: gateway.Choice(func(x *gateway.Exchange) gateway.Door {
+			API: gateway.Choice(func(x *gateway.Exchange) gateway.API {
 				if x.Request.URL.RawQuery == "b" {
 					return b
 				}

@@ -47,8 +47,8 @@ const (
 	OutdatedSignature
 )
 
-// Refusal describes, independently of any API, why the front refused a request.
-type Refusal struct {
+// Rejection describes, independently of any API, why the front refused a request.
+type Rejection struct {
 	Reason Reason
 	// Status is the default HTTP status. An API may use its own.
 	Status int
@@ -65,35 +65,35 @@ type Refusal struct {
 
 // Refusals without a limit in their text.
 var (
-	internal    = &Refusal{Reason: Internal, Status: http.StatusInternalServerError, Text: "The server has failed."}
-	stopping    = &Refusal{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
-	cutOff      = &Refusal{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
-	full        = &Refusal{Reason: Full, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
-	noMemory    = &Refusal{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server holds too many bytes of requests and answers. Try again."}
-	busy        = &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
-	slowBody    = &Refusal{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
-	brokenBody  = &Refusal{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
-	emptyBody   = &Refusal{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
-	badHost     = &Refusal{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
-	foreignPage = &Refusal{Reason: ForeignPage, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
+	internal    = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "The server has failed."}
+	stopping    = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
+	cutOff      = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
+	full        = &Rejection{Reason: Full, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
+	noMemory    = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server holds too many bytes of requests and answers. Try again."}
+	busy        = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
+	slowBody    = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
+	brokenBody  = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
+	emptyBody   = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
+	badHost     = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
+	foreignPage = &Rejection{Reason: ForeignPage, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}
-	noToken = &Refusal{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
-	exposed = &Refusal{Reason: Exposed, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
+	noToken = &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
+	exposed = &Rejection{Reason: Exposed, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
 )
 
 // Refusals of a GET that does not say which page, if any, has sent it.
 var (
-	unlabeledPage = &Refusal{
+	unlabeledPage = &Rejection{
 		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
 		Text: "The request comes from a browser that does not say which web page sent it. " +
 			"Use localhost in the address, or call from a page that the server's --allow-origin option lists.",
 	}
-	typedChange = &Refusal{
+	typedChange = &Rejection{
 		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
 		Text: "From a browser's address bar, only Get and List actions work, because another site could redirect there. " +
 			"Use curl or an SDK.",
 	}
-	publicHost = &Refusal{
+	publicHost = &Rejection{
 		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
 		Text: "The Host is a public name, which a web page could point at this server. " +
 			"Use POST or the server's address, or give the server that name with --public-url.",
@@ -101,17 +101,17 @@ var (
 )
 
 // tooLarge refuses a body over the limit.
-func tooLarge(limit int64) *Refusal {
-	return &Refusal{Reason: TooLarge, Status: http.StatusRequestEntityTooLarge, Text: fmt.Sprintf("The request must be shorter than %d bytes.", limit+1)}
+func tooLarge(limit int64) *Rejection {
+	return &Rejection{Reason: TooLarge, Status: http.StatusRequestEntityTooLarge, Text: fmt.Sprintf("The request must be shorter than %d bytes.", limit+1)}
 }
 
 // longURL refuses a request line over the limit.
-func longURL(limit int) *Refusal {
-	return &Refusal{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
+func longURL(limit int) *Rejection {
+	return &Rejection{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
 }
 
 // overRate refuses a request over its key's rate limit.
-func overRate(key string, limit int, sharing string, wait time.Duration) *Refusal {
-	return &Refusal{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
+func overRate(key string, limit int, sharing string, wait time.Duration) *Rejection {
+	return &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
 		"The access key %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", key, limit, sharing)}
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Answer is a complete response, except for API-specific headers.
-type Answer struct {
+// Response is a complete response, except for API-specific headers.
+type Response struct {
 	Status int
 	// ContentType is empty for an answer without a body.
 	ContentType string
@@ -29,17 +29,17 @@ func (x *Exchange) SetHeader(name, value string) {
 
 // Write sends a complete response. If the client is gone, it undoes the request's
 // claim. It cannot detect a client that disconnects between this write and its own
-// read. If there is no memory for the response, it calls the door's Refuse instead.
-func (x *Exchange) Write(a Answer) {
+// read. If there is no memory for the response, it calls the door's Reject instead.
+func (x *Exchange) Write(a Response) {
 	if x.refusal == nil { // a refusal is short, and its connection may linger
-		if refusal := x.HoldAnswer(len(a.Body)); refusal != nil {
+		if refusal := x.ReserveResponse(len(a.Body)); refusal != nil {
 			x.refuse(refusal)
 			return
 		}
 	}
 	x.Waiting(true) // now waiting for the client
 	if x.isUnverified() && x.conn != nil {
-		x.GiveWay() // a client that never reads or keeps sending holds a connection too
+		x.AllowEviction() // a client that never reads or keeps sending holds a connection too
 		x.conn.servedStranger.Store(true)
 	}
 	x.status = a.Status
