@@ -1,5 +1,6 @@
-// Package eventsource writes the SQS event that a Lambda function gets, and reads the
-// batchItemFailures of its answer. Functions and push share it.
+// Package eventsource is Lambda's event source mapping for SQS. It has the settings of a
+// [Function], writes the event that the function gets, and reads the batchItemFailures of
+// its response. Push uses the same event and response.
 //
 // The event has AWS's keys in AWS's order. HTML is not escaped: each "<" would take six
 // bytes, and the largest message would no longer fit.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/lambda"
 )
 
 // Entry is a queue of a file with its full name.
@@ -128,7 +128,7 @@ func (s *Subscription) check(q *engine.Queue) error {
 	return c.Check(q)
 }
 
-func (r *reader) checkFunction(at path, f lambda.Function, taken map[string]bool) {
+func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string]bool) {
 	if err := f.Validate(); err != nil {
 		// Its errors begin with a setting as --lambda spells it.
 		flag, rest, _ := strings.Cut(err.Error(), ": ")

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"queues/compat"
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/lambda"
 )
 
 // The attributes that have keys of their own.
@@ -97,19 +97,19 @@ func unless[T comparable](usual, value T) *T {
 }
 
 // Lambdas returns the queue's functions, ordered by name.
-func (e Entry) Lambdas() (all []lambda.Function) {
+func (e Entry) Lambdas() (all []eventsource.Function) {
 	duration := func(seconds float64) time.Duration { return time.Duration(math.Round(seconds * float64(time.Second))) }
 	for _, name := range slices.Sorted(maps.Keys(e.Functions)) {
 		f := e.Functions[name]
-		l := lambda.Function{
+		l := eventsource.Function{
 			Name: name, Queue: e.Name, Listen: cmp.Or(f.Listen, "127.0.0.1:0"), BatchSize: f.BatchSize, MaxConcurrency: f.MaxConcurrency,
 			Window: duration(f.WindowSeconds), Timeout: duration(f.TimeoutSeconds), Backoff: f.Backoff, StopGroupAfter: f.StopGroupAfter,
 			Filtered: consumer.Filtered(max(0, slices.Index(filteredWords, f.Filtered))),
-			Answers:  lambda.Answers{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
+			Response: eventsource.ResponseOptions{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
 		}
 		if f.ItemFailures != nil {
-			if l.Answers.ItemFailures = lambda.ItemFailuresOff; *f.ItemFailures {
-				l.Answers.ItemFailures = lambda.ItemFailuresOn
+			if l.Response.ItemFailures = eventsource.ItemFailuresOff; *f.ItemFailures {
+				l.Response.ItemFailures = eventsource.ItemFailuresOn
 			}
 		}
 		for _, filter := range f.Filters {
@@ -121,16 +121,16 @@ func (e Entry) Lambdas() (all []lambda.Function) {
 }
 
 // FromLambda returns a function as the file writes it.
-func FromLambda(l lambda.Function) Function {
+func FromLambda(l eventsource.Function) Function {
 	f := Function{
 		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency, WindowSeconds: l.Window.Seconds(), TimeoutSeconds: l.Timeout.Seconds(),
-		Backoff: l.Backoff, StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Answers.IgnoreOrder),
+		Backoff: l.Backoff, StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Response.IgnoreOrder),
 	}
 	if l.Filtered != 0 {
 		f.Filtered = filteredWords[l.Filtered]
 	}
-	if l.Answers.ItemFailures != lambda.ItemFailuresAuto {
-		f.ItemFailures = new(l.Answers.ItemFailures == lambda.ItemFailuresOn)
+	if l.Response.ItemFailures != eventsource.ItemFailuresAuto {
+		f.ItemFailures = new(l.Response.ItemFailures == eventsource.ItemFailuresOn)
 	}
 	for _, filter := range l.Filters {
 		f.Filters = append(f.Filters, json.RawMessage(Canonical(filter)))

@@ -33,7 +33,7 @@ type door struct {
 	log     *slog.Logger
 	access  Access
 	roster  *roster
-	answers atomic.Pointer[Answers]
+	answers atomic.Pointer[eventsource.ResponseOptions]
 }
 
 // Serve answers one request of a worker.
@@ -111,7 +111,7 @@ func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
 		result.Text, result.Quoted = streamErrorText(r.Trailer), true
 	default:
-		result = d.answers.Load().resultOf(body, call.Batch, log)
+		result = d.answers.Load().Result(body, call.Batch, log)
 	}
 	late := call != nil && call.Overdue() > 0
 	if late && result.Kind == consumer.Failed {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 )
@@ -19,7 +20,7 @@ type Node struct {
 	Log       *slog.Logger
 	Access    Access
 	// Listen opens the port of a function.
-	Listen func(f Function) (net.Listener, error)
+	Listen func(f eventsource.Function) (net.Listener, error)
 }
 
 // Functions runs the functions of one node: for each a port, its workers and a consumer.
@@ -35,7 +36,7 @@ type Functions struct {
 
 // Port is a function that is being served.
 type Port struct {
-	Function
+	eventsource.Function
 	Listener net.Listener
 	server   *Server
 }
@@ -50,8 +51,8 @@ func ConsumerID(name string) string { return "function/" + name }
 // keeps its workers. The batches in flight of a removed function are redelivered. An
 // invalid list changes nothing. A function whose port cannot be opened is skipped and
 // reported.
-func (s *Functions) Apply(functions []Function) error {
-	if err := ValidateAll(functions); err != nil {
+func (s *Functions) Apply(functions []eventsource.Function) error {
+	if err := eventsource.ValidateFunctions(functions); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -62,7 +63,7 @@ func (s *Functions) Apply(functions []Function) error {
 	var errs []error
 	kept := map[string]Port{}
 	for _, p := range s.ports {
-		if slices.ContainsFunc(functions, func(f Function) bool { return f.Name == p.Name && f.Listen == p.Listen }) {
+		if slices.ContainsFunc(functions, func(f eventsource.Function) bool { return f.Name == p.Name && f.Listen == p.Listen }) {
 			kept[p.Name] = p
 			continue
 		}
@@ -77,8 +78,8 @@ func (s *Functions) Apply(functions []Function) error {
 }
 
 // put serves f on p, or on a new port if p is zero.
-func (s *Functions) put(f Function, p Port) error {
-	settings, err := f.settings()
+func (s *Functions) put(f eventsource.Function, p Port) error {
+	settings, err := f.ConsumerSettings()
 	if err == nil && p.server == nil {
 		p, err = s.open(f)
 	}
@@ -87,7 +88,7 @@ func (s *Functions) put(f Function, p Port) error {
 	}
 	if !reflect.DeepEqual(p.Function, f) {
 		p.Function = f
-		p.server.door.answers.Store(&f.Answers)
+		p.server.door.answers.Store(&f.Response)
 		s.node.Consumers.Put(consumer.Spec{
 			ID: ConsumerID(f.Name), Kind: consumer.KindFunction, Name: f.Name, Address: p.Listener.Addr().String(),
 			Queue: f.Queue, Settings: settings, Target: p.server.door.pool,
@@ -97,7 +98,7 @@ func (s *Functions) put(f Function, p Port) error {
 	return nil
 }
 
-func (s *Functions) open(f Function) (Port, error) {
+func (s *Functions) open(f eventsource.Function) (Port, error) {
 	l, err := s.node.Listen(f)
 	if err != nil {
 		return Port{}, err
@@ -122,6 +123,15 @@ func (s *Functions) Ports() []Port {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.ports)
+}
+
+// List returns the functions that are being served, without their ports.
+func (s *Functions) List() []eventsource.Function {
+	var list []eventsource.Function
+	for _, p := range s.Ports() {
+		list = append(list, p.Function)
+	}
+	return list
 }
 
 // Close closes all ports. Stop the consumers first, so that workers can still answer.

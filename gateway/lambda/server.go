@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine/consumer"
 	"queues/gateway"
 )
@@ -23,11 +24,11 @@ const (
 // Options configure a [Server]. Name, Workers and Log are required.
 type Options struct {
 	// Name is the function's name.
-	Name    string
-	Workers *consumer.Workers
-	Log     *slog.Logger
-	Access  Access
-	Answers Answers
+	Name     string
+	Workers  *consumer.Workers
+	Log      *slog.Logger
+	Access   Access
+	Response eventsource.ResponseOptions
 }
 
 // Access says who may be a worker.
@@ -52,13 +53,13 @@ type Server struct {
 func New(o Options) *Server {
 	log := o.Log.With(slog.String("function", o.Name))
 	d := &door{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
-	d.answers.Store(&o.Answers)
+	d.answers.Store(&o.Response)
 	// A connection may be idle, or stream a result, for as long as a function runs.
-	timeout := MaxTimeout + consumer.ClaimMargin
+	timeout := eventsource.MaxTimeout + consumer.ClaimMargin
 	front := gateway.New(gateway.Options{
 		API: d, APIChecksOrigin: true, Log: log, Drain: d.roster.close,
 		Limits: gateway.Limits{
-			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * maxConcurrency,
+			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * eventsource.MaxConcurrency,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,
 		},
 	})

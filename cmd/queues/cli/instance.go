@@ -45,7 +45,7 @@ func (c *Function) newInstance(ctx context.Context, j relay.Joined, credentials 
 	}
 	i := &instance{args: c.Command, env: c.environment(j, l.Addr().String(), credentials), feed: f, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
 	i.server = lambda.New(lambda.Options{
-		Name: c.Name, Workers: i.pool, Answers: j.Answers(), Log: slog.New(slog.NewTextHandler(f, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Name: c.Name, Workers: i.pool, Response: j.Answers(), Log: slog.New(slog.NewTextHandler(f, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	return i, nil
 }

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/lambda"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 )
 
 // openConsumers sets up subscriptions and functions. Nothing runs before startConsumers.
-func (a *App) openConsumers(functions []lambda.Function) (err error) {
+func (a *App) openConsumers(functions []eventsource.Function) (err error) {
 	if a.pusher, err = a.newPusher(); err != nil {
 		return err
 	}

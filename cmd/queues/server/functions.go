@@ -8,13 +8,14 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/gateway/lambda"
 )
 
 // functions reads --lambda and the flags that say who may be a worker.
-func (c Config) functions() ([]lambda.Function, lambda.Access, error) {
-	list, err := lambda.Parse(strings.Join(c.Lambda, ";"), engine.Namespace{Account: c.Account, Region: c.Region})
+func (c Config) functions() ([]eventsource.Function, lambda.Access, error) {
+	list, err := eventsource.ParseFunctions(strings.Join(c.Lambda, ";"), engine.Namespace{Account: c.Account, Region: c.Region})
 	if err != nil {
 		return nil, lambda.Access{}, fmt.Errorf("--lambda: %w", err)
 	}
@@ -28,19 +29,19 @@ func (c Config) validateFunctions() error {
 }
 
 // openFunctions opens the ports of the functions. Their workers wait until the consumers start.
-func (a *App) openFunctions(list []lambda.Function) error {
+func (a *App) openFunctions(list []eventsource.Function) error {
 	flagged, access, err := a.config.functions()
 	if err != nil {
 		return err
 	}
 	given := slices.Clone(a.config.LambdaListeners)
-	open := func(f lambda.Function) (net.Listener, error) {
+	open := func(f eventsource.Function) (net.Listener, error) {
 		var l net.Listener
 		if i := slices.IndexFunc(given, func(l net.Listener) bool { return listensAt(l, f.Listen) }); i >= 0 {
 			l = given[i]
 			given = slices.Delete(given, i, i+1)
 		}
-		if l == nil && !slices.ContainsFunc(flagged, func(g lambda.Function) bool { return g.Name == f.Name }) {
+		if l == nil && !slices.ContainsFunc(flagged, func(g eventsource.Function) bool { return g.Name == f.Name }) {
 			return listen("functions."+f.Name+".listen", f.Listen, nil)
 		}
 		return listen("--lambda", f.Listen, l)

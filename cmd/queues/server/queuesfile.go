@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"queues/compat/eventsource"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
-	"queues/gateway/lambda"
 )
 
 func (c Config) queuesFile() reconcile.Source {
@@ -16,7 +16,7 @@ func (c Config) queuesFile() reconcile.Source {
 
 // checkQueuesFile returns the functions of --lambda and --queues. They open together, so
 // that each finds the port that a restart hands over.
-func (c Config) checkQueuesFile() ([]lambda.Function, error) {
+func (c Config) checkQueuesFile() ([]eventsource.Function, error) {
 	if c.Queues == "" {
 		return c.queuesFile().Beside, nil
 	}
@@ -24,7 +24,7 @@ func (c Config) checkQueuesFile() ([]lambda.Function, error) {
 }
 
 func (a *App) files() *reconcile.Service {
-	return &reconcile.Service{Engine: a.engine, Subscriptions: a.subscriptions, Functions: a.functions.Ports}
+	return &reconcile.Service{Engine: a.engine, Subscriptions: a.subscriptions, Functions: a.functions.List}
 }
 
 // followQueuesFile comes before the ports serve, so the first request finds the queues.

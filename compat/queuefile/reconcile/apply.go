@@ -5,29 +5,28 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/gateway/admin/api"
 	"queues/protocol"
 )
 
-func (p *plan) apply(ctx context.Context) error {
+func (p *planner) apply(ctx context.Context) error {
 	if err := p.authorize(ctx); err != nil {
 		return err
 	}
 	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putRedrive, p.putSubscription, p.putRecord} {
 		for _, s := range p.steps {
 			if err := phase(ctx, s); err != nil {
-				return &api.PartlyAppliedError{Queue: p.title(s.Name), Err: err}
+				return &PartlyAppliedError{Queue: p.title(s.Name), Err: err}
 			}
 		}
 	}
 	for _, q := range p.dropped {
 		if err := p.drop(ctx, q); err != nil {
-			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+			return &PartlyAppliedError{Queue: p.title(q.Name), Err: err}
 		}
 	}
 	for _, q := range p.shared {
 		if err := p.release(ctx, q); err != nil {
-			return &api.PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+			return &PartlyAppliedError{Queue: p.title(q.Name), Err: err}
 		}
 	}
 	for _, key := range p.orphans {
@@ -39,7 +38,7 @@ func (p *plan) apply(ctx context.Context) error {
 }
 
 // authorize checks every permission before the first write.
-func (p *plan) authorize(ctx context.Context) error {
+func (p *planner) authorize(ctx context.Context) error {
 	for _, s := range p.steps {
 		u, subscribes := s.update, s.setsSubscription && s.Subscription != nil
 		configures := s.setsRedrive || s.setsSubscription || !s.creates && (len(u.Attributes) > 0 || s.record != nil)
@@ -71,19 +70,19 @@ func (p *plan) authorize(ctx context.Context) error {
 	return nil
 }
 
-func (p *plan) callerOf(s *step) compat.Caller {
+func (p *planner) callerOf(s *step) compat.Caller {
 	who := p.caller.Who
 	return compat.Caller{Account: s.Name.Account, Region: s.Name.Region, Principal: who.ID, Identity: who.Identity, Request: who.Request}
 }
 
-func (p *plan) update(ctx context.Context, s *step, u compat.Update) (err error) {
+func (p *planner) update(ctx context.Context, s *step, u compat.Update) (err error) {
 	if len(u.Attributes)+len(u.Tags)+len(u.Untag) > 0 {
 		_, _, err = compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, u)
 	}
 	return err
 }
 
-func (p *plan) putQueue(ctx context.Context, s *step) error {
+func (p *planner) putQueue(ctx context.Context, s *step) error {
 	if s.creates {
 		if s.after.Kind == engine.FIFO {
 			s.update.Attributes["FifoQueue"] = "true"
@@ -105,14 +104,14 @@ func (p *plan) putQueue(ctx context.Context, s *step) error {
 	return p.update(ctx, s, s.update)
 }
 
-func (p *plan) putRedrive(ctx context.Context, s *step) error {
+func (p *planner) putRedrive(ctx context.Context, s *step) error {
 	if !s.setsRedrive {
 		return nil
 	}
 	return p.update(ctx, s, compat.Update{Attributes: map[string]string{keyRedrive: compat.AttributesOf(s.after)[keyRedrive]}})
 }
 
-func (p *plan) putSubscription(ctx context.Context, s *step) (err error) {
+func (p *planner) putSubscription(ctx context.Context, s *step) (err error) {
 	if s.setsSubscription && s.Subscription == nil {
 		err = except(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
 	} else if s.setsSubscription {
@@ -121,7 +120,7 @@ func (p *plan) putSubscription(ctx context.Context, s *step) (err error) {
 	return err
 }
 
-func (p *plan) putRecord(ctx context.Context, s *step) error {
+func (p *planner) putRecord(ctx context.Context, s *step) error {
 	if s.record == nil {
 		return nil
 	}

@@ -11,11 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/configfile"
-	"queues/gateway/admin/api"
-	"queues/gateway/lambda"
 )
 
 // A good file that cannot be applied is retried after firstRetry, slowing down to lastRetry.
@@ -26,7 +25,7 @@ type Follower struct {
 	Service *Service
 	Source  Source
 	// SetFunctions replaces the functions of this node.
-	SetFunctions func([]lambda.Function) error
+	SetFunctions func([]eventsource.Function) error
 	Log          *slog.Logger
 
 	watcher *configfile.Watcher
@@ -103,8 +102,8 @@ func (f *Follower) apply(ctx context.Context, w *configfile.Watcher) error {
 	if !f.forced.Swap(false) && f.Trouble() == nil && reflect.DeepEqual(l, f.applied) {
 		return nil
 	}
-	caller := api.FileCaller{Who: engine.Principal{Identity: auth.Server{}}, Home: f.Source.Home, Operator: true}
-	done, err := f.Service.run(ctx, caller, api.FileRequest{Name: filepath.Base(f.Source.Path)}, l.file)
+	caller := Caller{Who: engine.Principal{Identity: auth.Server{}}, Home: f.Source.Home, Operator: true}
+	done, err := f.Service.run(ctx, caller, Request{Name: filepath.Base(f.Source.Path)}, l.file)
 	if err == nil {
 		err = f.SetFunctions(l.functions)
 	}

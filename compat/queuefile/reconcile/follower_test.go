@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/storetest"
-	"queues/gateway/lambda"
 )
 
 // The tests of plans are in gateway/admin/api, and those of a whole server in app.
@@ -40,7 +40,7 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 	f := &Follower{
 		Service:      &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
 		Source:       Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
-		SetFunctions: func([]lambda.Function) error { applies.Add(1); return nil },
+		SetFunctions: func([]eventsource.Function) error { applies.Add(1); return nil },
 		Log:          log,
 	}
 	if err := errors.Join(os.WriteFile(f.Source.Path, []byte("queues: {a.fifo: {tags: {x: y}}}"), 0o600), f.Start(t.Context())); err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // claim makes the queue's new record.
-func (p *plan) claim(ctx context.Context, s *step, want settings, left []string) {
+func (p *planner) claim(ctx context.Context, s *step, want settings, left []string) {
 	old := p.records[s.before.ID.String()]
 	r := record{Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: s.Name, Settings: settings{}, Left: left, Sharers: without(old.Sharers, p.owner)}
 	for _, key := range s.keys() {
@@ -37,7 +37,7 @@ func (p *plan) claim(ctx context.Context, s *step, want settings, left []string)
 	}
 }
 
-func (p *plan) noteLeft(name engine.QueueName, what string) {
+func (p *planner) noteLeft(name engine.QueueName, what string) {
 	until := `"queues apply --prune"`
 	if p.unnamed {
 		until = "you remove it by hand"
@@ -46,7 +46,7 @@ func (p *plan) noteLeft(name engine.QueueName, what string) {
 }
 
 // release gives up a queue that has left the file, and does not delete it.
-func (p *plan) release(ctx context.Context, q *engine.Queue) error {
+func (p *planner) release(ctx context.Context, q *engine.Queue) error {
 	if !p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) {
 		return nil
 	}

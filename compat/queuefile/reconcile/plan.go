@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -12,14 +11,13 @@ import (
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/admin/api"
 )
 
-// plan is what one file would change.
-type plan struct {
+// planner works out what one file would change.
+type planner struct {
 	*Service
-	caller  api.FileCaller
-	request api.FileRequest
+	caller  Caller
+	request Request
 	// owner and home identify the file. home is the namespace at its top.
 	owner string
 	home  engine.Namespace
@@ -34,7 +32,7 @@ type plan struct {
 	dropped, shared []*engine.Queue
 	orphans         []string
 
-	out      api.FilePlan
+	out      Plan
 	problems []string
 }
 
@@ -51,22 +49,22 @@ type step struct {
 }
 
 // title names a queue briefly.
-func (p *plan) title(name engine.QueueName) string {
+func (p *planner) title(name engine.QueueName) string {
 	if name.Namespace == p.caller.Home {
 		return name.Name
 	}
 	return compat.QueueARN(name)
 }
 
-func (p *plan) note(name engine.QueueName, format string, args ...any) {
+func (p *planner) note(name engine.QueueName, format string, args ...any) {
 	p.out.Notes = append(p.out.Notes, p.title(name)+": "+fmt.Sprintf(format, args...))
 }
 
-func (p *plan) refuse(name engine.QueueName, format string, args ...any) {
+func (p *planner) refuse(name engine.QueueName, format string, args ...any) {
 	p.problems = append(p.problems, p.title(name)+": "+fmt.Sprintf(format, args...))
 }
 
-func (p *plan) make(ctx context.Context, f *queuefile.File) (err error) {
+func (p *planner) make(ctx context.Context, f *queuefile.File) (err error) {
 	if p.records, err = p.readAll(ctx); err != nil {
 		return err
 	}
@@ -100,14 +98,14 @@ func (p *plan) make(ctx context.Context, f *queuefile.File) (err error) {
 }
 
 // reaches reports whether the caller may work in the queue's account.
-func (p *plan) reaches(name engine.QueueName) bool {
+func (p *planner) reaches(name engine.QueueName) bool {
 	return p.caller.Operator || name.Account == p.caller.Who.Account
 }
 
-func (p *plan) find(ctx context.Context, s *step) (err error) {
+func (p *planner) find(ctx context.Context, s *step) (err error) {
 	// A declared endpoint is trusted, and a plan would confirm a guessed secret.
 	if !p.reaches(s.Name) || s.Subscription != nil && !p.caller.Operator {
-		return api.NewError(http.StatusForbidden, "A file with subscriptions, or with queues of another account, needs queue:Operate.")
+		return &engine.Error{Code: engine.AccessDenied, Text: "a file with subscriptions, or with queues of another account, needs queue:Operate"}
 	}
 	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
@@ -132,7 +130,7 @@ func (s *step) keys() []string {
 	return keys
 }
 
-func (p *plan) compare(ctx context.Context, s *step) error {
+func (p *planner) compare(ctx context.Context, s *step) error {
 	sub, err := p.readableSubscription(ctx, s.before)
 	if err != nil {
 		return err
@@ -147,17 +145,17 @@ func (p *plan) compare(ctx context.Context, s *step) error {
 	if sub, err = p.subscription(ctx, s, sub == nil); err != nil {
 		return err
 	}
-	want, change := settingsOf(s.after, sub), api.FileChange{Action: "update", Queue: p.title(s.Name)}
+	want, change := settingsOf(s.after, sub), Change{Action: "update", Queue: p.title(s.Name)}
 	s.update = compat.Update{Attributes: map[string]string{}, Tags: map[string]string{}}
 	if s.creates {
 		have, change.Action = nil, "create"
 	}
 	for _, key := range keys {
 		if have[key] != want[key] {
-			change.Differences = append(change.Differences, api.Difference{Setting: key, Server: have[key], File: want[key]})
+			change.Differences = append(change.Differences, Difference{Setting: key, Server: have[key], File: want[key]})
 			s.set(key, attributes[key])
 		} else if key == keySubscription && s.setsSubscription {
-			change.Differences = append(change.Differences, api.Difference{Setting: key, Server: "a secret", File: "another secret"})
+			change.Differences = append(change.Differences, Difference{Setting: key, Server: "a secret", File: "another secret"})
 		}
 	}
 	if s.creates || change.Differences != nil {
@@ -169,7 +167,7 @@ func (p *plan) compare(ctx context.Context, s *step) error {
 
 // checkRetention refuses a retention that would delete messages at once. Somebody may have
 // raised it by hand to save them.
-func (p *plan) checkRetention(ctx context.Context, s *step) error {
+func (p *planner) checkRetention(ctx context.Context, s *step) error {
 	if s.creates || s.after.Retention >= s.before.Retention {
 		return nil
 	}
@@ -183,7 +181,7 @@ func (p *plan) checkRetention(ctx context.Context, s *step) error {
 }
 
 // left returns the settings that this file no longer declares but that are still in effect.
-func (p *plan) left(s *step, have settings) []string {
+func (p *planner) left(s *step, have settings) []string {
 	old, keys, usual := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
 	left := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
 		return old.Owner != p.owner || slices.Contains(keys, key) || have[key] == usual[key]
@@ -194,7 +192,7 @@ func (p *plan) left(s *step, have settings) []string {
 
 // project works out the queue after the step, and returns the attributes to set. A key
 // that the file does not name goes back to its default.
-func (p *plan) project(s *step, keys []string) map[string]string {
+func (p *planner) project(s *step, keys []string) map[string]string {
 	values, attributes := compat.AttributesOf(compat.DefaultQueue(s.Name)), map[string]string{}
 	values[keyPolicy], values["KmsDataKeyReusePeriodSeconds"] = string(s.Policy), "300"
 	maps.Copy(values, s.Attributes)
@@ -231,7 +229,7 @@ func (p *plan) project(s *step, keys []string) map[string]string {
 }
 
 // subscription returns the declared subscription, without secrets.
-func (p *plan) subscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
+func (p *planner) subscription(ctx context.Context, s *step, isNew bool) (sub *subscription.Subscription, err error) {
 	if s.Subscription != nil {
 		sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
 		if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {

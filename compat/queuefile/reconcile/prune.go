@@ -7,11 +7,10 @@ import (
 	"strings"
 
 	"queues/engine"
-	"queues/gateway/admin/api"
 )
 
 // findDropped finds the queues that this file declared earlier and no longer names.
-func (p *plan) findDropped(ctx context.Context) error {
+func (p *planner) findDropped(ctx context.Context) error {
 	for key, r := range p.records {
 		if s := p.named[r.Queue]; !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) || s != nil && s.before.ID.String() == key {
 			continue
@@ -34,7 +33,7 @@ func (p *plan) findDropped(ctx context.Context) error {
 }
 
 // checkDropped plans the deletions, and refuses those that would lose messages.
-func (p *plan) checkDropped(ctx context.Context) error {
+func (p *planner) checkDropped(ctx context.Context) error {
 	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.title(a.Name), p.title(b.Name)) })
 	for _, q := range p.dropped {
 		if !p.request.Prune {
@@ -48,16 +47,16 @@ func (p *plan) checkDropped(ctx context.Context) error {
 		if n > 0 && !p.request.DeleteMessages {
 			p.refuse(q.Name, "the queue still has messages (%d): empty it, or add --delete-messages", n)
 		}
-		p.out.Changes = append(p.out.Changes, api.FileChange{Action: "delete", Queue: p.title(q.Name), Messages: n})
+		p.out.Changes = append(p.out.Changes, Change{Action: "delete", Queue: p.title(q.Name), Messages: n})
 	}
 	return nil
 }
 
-func (p *plan) open(ctx context.Context, action engine.Action, q *engine.Queue) (engine.Grant, error) {
+func (p *planner) open(ctx context.Context, action engine.Action, q *engine.Queue) (engine.Grant, error) {
 	return p.Engine.OpenQueue(ctx, engine.Access{Who: p.caller.Who, Action: action}, q)
 }
 
-func (p *plan) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
+func (p *planner) counts(ctx context.Context, q *engine.Queue) (engine.Counts, error) {
 	g, err := p.open(ctx, engine.ActionInspect, q)
 	if err != nil {
 		return engine.Counts{}, err
@@ -65,13 +64,13 @@ func (p *plan) counts(ctx context.Context, q *engine.Queue) (engine.Counts, erro
 	return g.Counts(ctx)
 }
 
-func (p *plan) messages(ctx context.Context, q *engine.Queue) (int64, error) {
+func (p *planner) messages(ctx context.Context, q *engine.Queue) (int64, error) {
 	n, err := p.counts(ctx, q)
 	return n.Visible + n.InFlight + n.Delayed, err
 }
 
 // checkUnused refuses to delete the dead-letter queue of a queue that stays.
-func (p *plan) checkUnused(ctx context.Context, q *engine.Queue) error {
+func (p *planner) checkUnused(ctx context.Context, q *engine.Queue) error {
 	g, err := p.open(ctx, engine.ActionListSources, q)
 	if err != nil {
 		return err
@@ -90,7 +89,7 @@ func (p *plan) checkUnused(ctx context.Context, q *engine.Queue) error {
 
 // drop handles a queue that was removed from the file. It deletes the queue only when
 // pruning.
-func (p *plan) drop(ctx context.Context, q *engine.Queue) error {
+func (p *planner) drop(ctx context.Context, q *engine.Queue) error {
 	if !p.request.Prune {
 		return p.release(ctx, q)
 	}

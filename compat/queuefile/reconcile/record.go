@@ -13,7 +13,6 @@ import (
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/admin/api"
 )
 
 const (
@@ -101,7 +100,7 @@ func (s *Service) write(ctx context.Context, key string, value []byte) error {
 }
 
 // Declared returns what a file owns of a queue; nil if no file names it.
-func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.Queue) (*api.Declared, error) {
+func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.Queue) (*Declared, error) {
 	stored, err := s.Engine.Record(ctx, recordKind, q.ID.String())
 	r := decode(stored)
 	if r.Owner == "" || r.Dropped {
@@ -113,14 +112,14 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 			return nil, err
 		}
 	}
-	out, now := &api.Declared{Owner: r.Owner, Settings: []string{}, Differences: []api.Difference{}}, settingsOf(q, sub)
+	out, now := &Declared{Owner: r.Owner, Settings: []string{}, Differences: []Difference{}}, settingsOf(q, sub)
 	seesTags := s.Engine.May(ctx, who, engine.ActionListTags, q)
 	for _, key := range slices.Sorted(maps.Keys(r.Settings)) {
 		if !seesTags && strings.HasPrefix(key, tagPrefix) {
 			continue
 		}
 		if out.Settings = append(out.Settings, key); now[key] != r.Settings[key] {
-			out.Differences = append(out.Differences, api.Difference{Setting: key, Server: now[key], File: r.Settings[key]})
+			out.Differences = append(out.Differences, Difference{Setting: key, Server: now[key], File: r.Settings[key]})
 		}
 	}
 	return out, nil

@@ -4,27 +4,24 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"net/http"
 
 	"queues/compat"
+	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
-	"queues/gateway/admin/api"
-	"queues/gateway/lambda"
 )
 
-// Service plans, applies and exports files. It implements [api.Files].
+// Service plans, applies and exports files.
 type Service struct {
 	Engine        *engine.Engine
 	Subscriptions *subscription.Service
 	// Functions lists those of this node.
-	Functions func() []lambda.Port
+	Functions func() []eventsource.Function
 }
 
 // Apply plans a file that came over the admin API and, unless it is a dry run, applies it.
-func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileRequest) (api.FilePlan, error) {
+func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error) {
 	f, err := queuefile.ParseUntrusted(in.Name, []byte(in.Text))
 	if err == nil {
 		// A caller must not have the server's own secrets sent to an endpoint.
@@ -33,16 +30,16 @@ func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileReques
 		})
 	}
 	if err != nil {
-		return api.FilePlan{}, invalid("%v", err)
+		return Plan{}, invalid("%v", err)
 	}
 	if in.Prune && f.Owner == "" {
-		return api.FilePlan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
+		return Plan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
 			`Convert another tool's file with "queues import" first.`)
 	}
 	out, err := s.run(ctx, c, in, f)
-	running := map[string]lambda.Function{}
-	for _, p := range s.Functions() {
-		running[p.Name] = p.Function
+	running := map[string]eventsource.Function{}
+	for _, fn := range s.Functions() {
+		running[fn.Name] = fn
 	}
 	for _, fn := range functionsOf(f, c.Home) {
 		if have := running[fn.Name]; have.Queue != fn.Queue || jsonOf(queuefile.FromLambda(have)) != jsonOf(queuefile.FromLambda(fn)) {
@@ -52,11 +49,11 @@ func (s *Service) Apply(ctx context.Context, c api.FileCaller, in api.FileReques
 	return out, err
 }
 
-func (s *Service) run(ctx context.Context, c api.FileCaller, in api.FileRequest, f *queuefile.File) (api.FilePlan, error) {
-	p := &plan{
+func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.File) (Plan, error) {
+	p := &planner{
 		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name), unnamed: f.Owner == "",
 		home:  engine.Namespace{Account: cmp.Or(f.Account, c.Home.Account), Region: cmp.Or(f.Region, c.Home.Region)},
-		named: map[engine.QueueName]*step{}, out: api.FilePlan{Changes: []api.FileChange{}},
+		named: map[engine.QueueName]*step{}, out: Plan{Changes: []Change{}},
 	}
 	err := p.make(ctx, f)
 	if err == nil && !in.DryRun {
@@ -65,7 +62,7 @@ func (s *Service) run(ctx context.Context, c api.FileCaller, in api.FileRequest,
 	return p.out, err
 }
 
-func functionsOf(f *queuefile.File, home engine.Namespace) (all []lambda.Function) {
+func functionsOf(f *queuefile.File, home engine.Namespace) (all []eventsource.Function) {
 	for _, e := range f.Entries(home) {
 		all = append(all, e.Lambdas()...)
 	}
@@ -73,7 +70,7 @@ func functionsOf(f *queuefile.File, home engine.Namespace) (all []lambda.Functio
 }
 
 // Export returns a file of all queues in the namespaces. It holds no secret.
-func (s *Service) Export(ctx context.Context, c api.FileCaller, spaces []engine.Namespace) ([]byte, error) {
+func (s *Service) Export(ctx context.Context, c Caller, spaces []engine.Namespace) ([]byte, error) {
 	f := &queuefile.File{}
 	for _, space := range spaces {
 		n := queuefile.Namespace{Account: space.Account, Region: space.Region, Queues: map[string]*queuefile.Queue{}}
@@ -105,7 +102,7 @@ func (s *Service) Export(ctx context.Context, c api.FileCaller, spaces []engine.
 	return queuefile.Marshal(f)
 }
 
-func (s *Service) export(ctx context.Context, c api.FileCaller, q *engine.Queue) (*queuefile.Queue, error) {
+func (s *Service) export(ctx context.Context, c Caller, q *engine.Queue) (*queuefile.Queue, error) {
 	if err := s.allowed(ctx, engine.Access{Who: c.Who, Name: q.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return nil, err
 	}
@@ -121,9 +118,9 @@ func (s *Service) export(ctx context.Context, c api.FileCaller, q *engine.Queue)
 		out.Subscription = queuefile.FromSubscription(sub)
 	}
 	out.Functions = map[string]queuefile.Function{}
-	for _, p := range s.Functions() {
-		if p.Queue == q.Name {
-			out.Functions[p.Name] = queuefile.FromLambda(p.Function)
+	for _, fn := range s.Functions() {
+		if fn.Queue == q.Name {
+			out.Functions[fn.Name] = queuefile.FromLambda(fn)
 		}
 	}
 	return out, err
@@ -144,16 +141,4 @@ func (s *Service) allowed(ctx context.Context, a engine.Access, actions ...engin
 		}
 	}
 	return nil
-}
-
-// except returns nil for an error that has the code.
-func except(err error, code engine.Code) error {
-	if engine.HasCode(err, code) {
-		return nil
-	}
-	return err
-}
-
-func invalid(format string, args ...any) error {
-	return &api.Error{Status: http.StatusBadRequest, Code: "invalid", Text: fmt.Sprintf(format, args...)}
 }

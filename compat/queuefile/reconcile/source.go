@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
 	"queues/engine"
-	"queues/gateway/lambda"
 )
 
 // Source is the file of a server.
@@ -18,18 +18,18 @@ type Source struct {
 	// Home is the namespace of queues for which the file names none.
 	Home engine.Namespace
 	// Beside are the functions that the server has without the file.
-	Beside []lambda.Function
+	Beside []eventsource.Function
 }
 
 // loaded is a source with its secrets.
 type loaded struct {
 	file      *queuefile.File
 	notes     []queuefile.Problem
-	functions []lambda.Function
+	functions []eventsource.Function
 }
 
 // Functions checks the file, and returns all functions of the server.
-func (s Source) Functions() ([]lambda.Function, error) {
+func (s Source) Functions() ([]eventsource.Function, error) {
 	l, err := s.load(func(string) {})
 	return l.functions, err
 }
@@ -51,7 +51,7 @@ func (s Source) load(watch func(path string)) (l loaded, err error) {
 		return l, err
 	}
 	l.functions = slices.Concat(s.Beside, functionsOf(l.file, s.Home))
-	return l, lambda.ValidateAll(l.functions)
+	return l, eventsource.ValidateFunctions(l.functions)
 }
 
 // ending is how a file ends. A higher one is better proof that the file is whole.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"queues/compat"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -46,7 +47,7 @@ type Options struct {
 	Consumers     *consumer.Registry
 	Subscriptions *subscription.Service
 	// Files serves queues files. FileTrouble returns why that of this node is not applied; it may be nil.
-	Files       Files
+	Files       *reconcile.Service
 	FileTrouble func() error
 	// Encryption returns the state of this node's encryption keys. It may be nil.
 	Encryption func() encryption.Status

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/gateway/admin/api"
-	"queues/gateway/lambda"
 )
 
 func withFiles(o *api.Options) {
-	o.Files = &reconcile.Service{Engine: o.Engine, Subscriptions: o.Subscriptions, Functions: func() []lambda.Port { return nil }}
+	o.Files = &reconcile.Service{Engine: o.Engine, Subscriptions: o.Subscriptions, Functions: func() []eventsource.Function { return nil }}
 }
 
 // apply posts a file, with the flags set to true.

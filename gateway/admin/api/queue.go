@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/protocol"
@@ -15,24 +16,24 @@ import (
 // QueueDetail is all that is known of one queue.
 type QueueDetail struct {
 	Queue
-	Settings     Settings          `json:"settings"`
-	Tags         map[string]string `json:"tags"`
-	Lifted       Lifted            `json:"lifted,omitzero"`
-	EncryptedBy  string            `json:"encrypted_by,omitempty"`
-	URL          string            `json:"url"`
-	ARN          string            `json:"arn"`
-	Created      string            `json:"created"`
-	Bytes        int64             `json:"bytes"`
-	LastSend     string            `json:"last_send,omitempty"`
-	LastReceive  string            `json:"last_receive,omitempty"`
-	FirstExpires string            `json:"first_expires,omitempty"`
-	Sources      []string          `json:"sources"`
-	ArrivedHour  int64             `json:"arrived_hour"`
-	Callers      []Caller          `json:"callers"`
-	Consumers    []ConsumerDetail  `json:"consumers,omitempty"`
-	Declared     *Declared         `json:"declared,omitempty"`
-	Rev          string            `json:"rev"`
-	Can          Can               `json:"can"`
+	Settings     Settings            `json:"settings"`
+	Tags         map[string]string   `json:"tags"`
+	Lifted       Lifted              `json:"lifted,omitzero"`
+	EncryptedBy  string              `json:"encrypted_by,omitempty"`
+	URL          string              `json:"url"`
+	ARN          string              `json:"arn"`
+	Created      string              `json:"created"`
+	Bytes        int64               `json:"bytes"`
+	LastSend     string              `json:"last_send,omitempty"`
+	LastReceive  string              `json:"last_receive,omitempty"`
+	FirstExpires string              `json:"first_expires,omitempty"`
+	Sources      []string            `json:"sources"`
+	ArrivedHour  int64               `json:"arrived_hour"`
+	Callers      []Caller            `json:"callers"`
+	Consumers    []ConsumerDetail    `json:"consumers,omitempty"`
+	Declared     *reconcile.Declared `json:"declared,omitempty"`
+	Rev          string              `json:"rev"`
+	Can          Can                 `json:"can"`
 }
 
 // Caller is somebody who has used a queue through this node. The counts are messages

@@ -11,11 +11,11 @@ import (
 	"sync"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/relay"
-	"queues/gateway/lambda"
 )
 
 // maxWorkers bounds the workers of a node, and maxWorkerID the length of their ids.
@@ -79,7 +79,7 @@ func (a *API) putWorker(r *request) (any, error) {
 	if !w.temporary && a.o.Functions != nil {
 		for _, f := range a.o.Functions() {
 			if f.Name == c.Name {
-				j.SetAnswers(f.Answers)
+				j.SetAnswers(f.Response)
 			}
 		}
 	}
@@ -164,7 +164,7 @@ func (r *request) addWorker(spec consumer.Spec, pool *consumer.Workers, format s
 // workerSettings applies the worker's options to the defaults of a function or
 // subscription.
 func workerSettings(in relay.Join) (consumer.Settings, error) {
-	s, largest := lambda.DefaultSettings(), consumer.MaxBatchSize
+	s, largest := eventsource.DefaultSettings(), consumer.MaxBatchSize
 	if strings.HasSuffix(in.Name, ".fifo") {
 		largest = 10
 	}

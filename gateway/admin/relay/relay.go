@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"queues/compat/eventsource"
 	"queues/engine/consumer"
-	"queues/gateway/lambda"
 )
 
 const (
@@ -73,16 +73,16 @@ type Joined struct {
 	IgnoreOrder  bool   `json:"ignore_order,omitempty"`
 }
 
-var itemFailures = []string{lambda.ItemFailuresAuto: "auto", lambda.ItemFailuresOn: "on", lambda.ItemFailuresOff: "off"}
+var itemFailures = []string{eventsource.ItemFailuresAuto: "auto", eventsource.ItemFailuresOn: "on", eventsource.ItemFailuresOff: "off"}
 
 // SetAnswers sets how a function's results are interpreted.
-func (j *Joined) SetAnswers(a lambda.Answers) {
+func (j *Joined) SetAnswers(a eventsource.ResponseOptions) {
 	j.ItemFailures, j.IgnoreOrder = itemFailures[a.ItemFailures], a.IgnoreOrder
 }
 
 // Answers returns the value passed to SetAnswers, or the default.
-func (j *Joined) Answers() lambda.Answers {
-	return lambda.Answers{ItemFailures: lambda.ItemFailures(max(slices.Index(itemFailures, j.ItemFailures), 0)), IgnoreOrder: j.IgnoreOrder}
+func (j *Joined) Answers() eventsource.ResponseOptions {
+	return eventsource.ResponseOptions{ItemFailures: eventsource.ItemFailures(max(slices.Index(itemFailures, j.ItemFailures), 0)), IgnoreOrder: j.IgnoreOrder}
 }
 
 // Settled counts the messages of an answered batch by outcome.

@@ -1,4 +1,4 @@
-package lambda
+package eventsource
 
 import (
 	"errors"
@@ -13,9 +13,9 @@ import (
 	"queues/engine/consumer"
 )
 
-// Parse reads and validates functions, each written NAME=QUEUE@HOST:PORT[,SETTING=VALUE]…,
+// ParseFunctions reads and validates functions, each written NAME=QUEUE@HOST:PORT[,SETTING=VALUE]…,
 // with semicolons between them. A queue that is not given by its ARN is in home.
-func Parse(text string, home engine.Namespace) ([]Function, error) {
+func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
 	var functions []Function
 	for _, one := range split(text, ';') {
 		if one == "" {
@@ -39,11 +39,11 @@ func Parse(text string, home engine.Namespace) ([]Function, error) {
 		}
 		functions = append(functions, f)
 	}
-	return functions, ValidateAll(functions)
+	return functions, ValidateFunctions(functions)
 }
 
-// ValidateAll checks each function, and that no two share a name or a port.
-func ValidateAll(functions []Function) error {
+// ValidateFunctions checks each function, and that no two share a name or a port.
+func ValidateFunctions(functions []Function) error {
 	for i, f := range functions {
 		if err := f.Validate(); err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
@@ -101,10 +101,10 @@ func (f *Function) set(key, value string) (err error) {
 		f.Filtered = consumer.Filtered(n)
 	case "item-failures":
 		n, err = oneOf(value, []string{ItemFailuresAuto: "auto", ItemFailuresOn: "on", ItemFailuresOff: "off"})
-		f.Answers.ItemFailures = ItemFailures(n)
+		f.Response.ItemFailures = ItemFailures(n)
 	case "keep-order":
 		_, err = oneOf(value, []string{"on", "off"})
-		f.Answers.IgnoreOrder = value == "off"
+		f.Response.IgnoreOrder = value == "off"
 	case "backoff":
 		_, err = oneOf(value, []string{"on", "off"})
 		f.Backoff = value == "on"

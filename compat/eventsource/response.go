@@ -1,23 +1,15 @@
-package lambda
+package eventsource
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
-	"strings"
-	"unicode"
 
-	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 )
-
-const errorTypeHeader = "Lambda-Runtime-Function-Error-Type"
 
 // ItemFailures says what batchItemFailures in a result mean.
 type ItemFailures uint8
@@ -32,22 +24,22 @@ const (
 	ItemFailuresOff
 )
 
-// Answers says how the results of a function are read.
-type Answers struct {
+// ResponseOptions says how the responses of a function are read.
+type ResponseOptions struct {
 	ItemFailures ItemFailures
 	// IgnoreOrder deletes every message not listed as failed, even after a failure in its FIFO
 	// group. AWS does the same.
 	IgnoreOrder bool
 }
 
-// resultOf converts a handler's response to a result.
-func (a Answers) resultOf(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
-	failed, err := eventsource.Failures(body, b.Messages)
+// Result converts a handler's response to a result.
+func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
+	failed, err := Failures(body, b.Messages)
 	switch {
-	case a.ItemFailures == ItemFailuresOff && (err != nil || len(failed) > 0):
+	case o.ItemFailures == ItemFailuresOff && (err != nil || len(failed) > 0):
 		log.Warn("a function listed batchItemFailures, and they are deleted because of item-failures=off")
 		failed, err = nil, nil
-	case a.ItemFailures == ItemFailuresOn && len(bytes.TrimSpace(body)) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
+	case o.ItemFailures == ItemFailuresOn && len(bytes.TrimSpace(body)) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
 		err = errors.New("the answer is not a JSON object, which item-failures=on demands")
 	}
 	if err != nil {
@@ -63,7 +55,7 @@ func (a Answers) resultOf(body []byte, b consumer.Batch, log *slog.Logger) consu
 		r.Outcomes[id] = consumer.Outcome{Action: consumer.Retry}
 	}
 	behind := behindFailures(b, r.Outcomes)
-	if a.IgnoreOrder {
+	if o.IgnoreOrder {
 		for _, id := range behind {
 			r.Outcomes[id] = consumer.Outcome{Action: consumer.Ack}
 		}
@@ -87,30 +79,4 @@ func behindFailures(b consumer.Batch, failed map[engine.MessageID]consumer.Outco
 		}
 	}
 	return behind
-}
-
-// errorText puts the error of a function into one line.
-func errorText(body []byte, h http.Header) string {
-	var e struct{ ErrorType, ErrorMessage string }
-	_ = json.Unmarshal(body, &e) // it has failed, whatever the body is
-	text := cmp.Or(e.ErrorType, h.Get(errorTypeHeader), "the function failed")
-	if e.ErrorMessage != "" {
-		text += ": " + e.ErrorMessage
-	}
-	return brief(text)
-}
-
-func streamErrorText(trailer http.Header) string {
-	body, _ := base64.StdEncoding.DecodeString(trailer.Get("Lambda-Runtime-Function-Error-Body")) // else the type will do
-	return errorText(body, trailer)
-}
-
-// brief makes a worker's text short and safe for a log or a terminal.
-func brief(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, fmt.Sprintf("%.200s", text))
 }

@@ -1,11 +1,10 @@
-package lambda
+package eventsource
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"queues/compat/eventsource"
 	"queues/compat/filter"
 	"queues/engine"
 )
@@ -59,7 +58,7 @@ func (c *criteria) match(d *engine.Delivery) bool {
 	if c.wholeRecord {
 		rest := *d
 		rest.Body = ""
-		whole := filter.Decode(string(eventsource.Append(nil, &c.queue, []engine.Delivery{rest})))
+		whole := filter.Decode(string(Append(nil, &c.queue, []engine.Delivery{rest})))
 		record = whole.(map[string]any)["Records"].([]any)[0].(map[string]any)
 	}
 	record["body"] = filter.Decode(d.Body)

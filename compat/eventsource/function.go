@@ -1,4 +1,4 @@
-package lambda
+package eventsource
 
 import (
 	"cmp"
@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer"
 )
@@ -17,9 +16,10 @@ import (
 // The limits are those of AWS.
 const (
 	// MaxTimeout is the longest time that a function may have for a batch.
-	MaxTimeout     = 15 * time.Minute
+	MaxTimeout = 15 * time.Minute
+	// MaxConcurrency is the most batches that a function may have at once.
+	MaxConcurrency = 1000
 	maxWindow      = 5 * time.Minute
-	maxConcurrency = 1000
 	maxFilters     = 10
 	// plainBatch is the default size, and the largest without a window or on a FIFO queue.
 	plainBatch = 10
@@ -46,7 +46,7 @@ type Function struct {
 	Backoff bool
 	// StopGroupAfter is the number of failures of its first message that stops a FIFO group.
 	StopGroupAfter int
-	Answers        Answers
+	Response       ResponseOptions
 }
 
 // Validate returns the first error. It uses AWS's message where AWS has the same rule.
@@ -66,7 +66,7 @@ func (f Function) Validate() error {
 		{f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize, "batch-size: use 1 to 10000"},
 		{f.Window < 0 || f.Window > maxWindow, "window: use 0 to 300 seconds"},
 		{f.Timeout != 0 && f.Timeout < time.Second || f.Timeout > MaxTimeout, "timeout: use 1 to 900 seconds"},
-		{f.MaxConcurrency < 0 || f.MaxConcurrency > maxConcurrency, "max-concurrency: use 1 to 1000"},
+		{f.MaxConcurrency < 0 || f.MaxConcurrency > MaxConcurrency, "max-concurrency: use 1 to 1000"},
 		{fifo && f.Window > 0, "window: Batching window is not supported for FIFO queues"},
 		{fifo && f.BatchSize > plainBatch, "batch-size: use 1 to 10 for a FIFO queue"},
 		{f.BatchSize > plainBatch && f.Window == 0, "window: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
@@ -77,7 +77,7 @@ func (f Function) Validate() error {
 			return errors.New(rule.text)
 		}
 	}
-	_, err = f.settings()
+	_, err = f.ConsumerSettings()
 	return err
 }
 
@@ -91,14 +91,15 @@ func DefaultSettings() consumer.Settings {
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	return consumer.Settings{
-		BatchSize: plainBatch, BatchBytes: eventsource.MaxBytes, MaxBytes: eventsource.MaxBytes,
-		Size:           func(d *engine.Delivery) int { return eventsource.Size(largest, d) },
-		MaxConcurrency: maxConcurrency, FixedConcurrency: true,
+		BatchSize: plainBatch, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
+		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
+		MaxConcurrency: MaxConcurrency, FixedConcurrency: true,
 		Timeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
 	}
 }
 
-func (f Function) settings() (consumer.Settings, error) {
+// ConsumerSettings returns the settings of the function's consumer. It fails for an invalid filter.
+func (f Function) ConsumerSettings() (consumer.Settings, error) {
 	s := DefaultSettings()
 	s.BatchSize, s.MaxConcurrency = cmp.Or(f.BatchSize, s.BatchSize), cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
 	s.Window, s.Timeout = f.Window, cmp.Or(f.Timeout, s.Timeout)

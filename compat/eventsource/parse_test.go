@@ -1,8 +1,7 @@
-package lambda
+package eventsource
 
 import (
 	"log/slog"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -19,13 +18,13 @@ const everySetting = `a=q@:1,batch-size=100,window=5,filter={"body":["},;\"",1]}
 	b=arn:aws:sqs:eu-west-1:111111111111:f.fifo@[::1]:2,backoff=on,item-failures=off,keep-order=off,stop-group-after=3`
 
 func TestParse(t *testing.T) {
-	got, err := Parse(everySetting, home)
+	got, err := ParseFunctions(everySetting, home)
 	want := []Function{{
 		Name: "a", Queue: engine.QueueName{Namespace: home, Name: "q"}, Listen: ":1", BatchSize: 100, Window: 5 * time.Second,
 		Filters: []string{`{"body":["},;\"",1]}`, `{"body":[2]}`}, Timeout: 2 * time.Minute, MaxConcurrency: 1, Filtered: consumer.FilteredLeave,
 	}, {
 		Name: "b", Queue: engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: "eu-west-1"}, Name: "f.fifo"},
-		Listen: "[::1]:2", Backoff: true, Answers: Answers{ItemFailuresOff, true}, StopGroupAfter: 3,
+		Listen: "[::1]:2", Backoff: true, Response: ResponseOptions{ItemFailures: ItemFailuresOff, IgnoreOrder: true}, StopGroupAfter: 3,
 	}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Error(err, diff)
@@ -55,7 +54,7 @@ func TestParseNamesTheMistake(t *testing.T) {
 		`a=q@:1,filter={"body":"a"}`:    "Invalid filter pattern definition.",
 		`a=q@:1,filter={"type":["ok"]}`: `under "body"`,
 	} {
-		if _, err := Parse(text, home); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseFunctions(text, home); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
@@ -81,19 +80,15 @@ func TestCriteria(t *testing.T) {
 	}
 }
 
-// FuzzTexts gives the same text to all that reads one: as flag, result, error and body.
+// FuzzTexts gives the same text to all that reads one: as flag, response and body.
 func FuzzTexts(f *testing.F) {
 	f.Add(everySetting)
-	f.Add(`{"errorType":"E","errorMessage":"a\n\u001b"}`)
 	f.Add(`{"batchItemFailures":[{"itemIdentifier":"` + engine.MessageID{}.String() + `"}]}`)
 	criteria, _ := newCriteria(engine.QueueName{}, []string{`{"eventSource":["aws:sqs"]}`})
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _ = Parse(text, home)
-		if got := errorText([]byte(text), http.Header{}); got == "" || len(got) > 800 || strings.ContainsAny(got, "\n\x1b") {
-			t.Errorf("the error is %q", got)
-		}
+		_, _ = ParseFunctions(text, home)
 		b := consumer.Batch{Queue: &engine.Queue{Kind: engine.FIFO}, Messages: []engine.Delivery{{Message: engine.Message{Body: text, Group: text}}}}
-		if r := (Answers{ItemFailures: ItemFailuresOff}).resultOf([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
+		if r := (ResponseOptions{ItemFailures: ItemFailuresOff}).Result([]byte(text), b, slog.New(slog.DiscardHandler)); r.Kind != consumer.Answered || r.Outcomes != nil {
 			t.Errorf("without item failures: %+v", r)
 		}
 		if !criteria.match(&b.Messages[0]) {

@@ -1,0 +1,39 @@
+package lambda
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"unicode"
+)
+
+const errorTypeHeader = "Lambda-Runtime-Function-Error-Type"
+
+// errorText puts the error of a function into one line.
+func errorText(body []byte, h http.Header) string {
+	var e struct{ ErrorType, ErrorMessage string }
+	_ = json.Unmarshal(body, &e) // it has failed, whatever the body is
+	text := cmp.Or(e.ErrorType, h.Get(errorTypeHeader), "the function failed")
+	if e.ErrorMessage != "" {
+		text += ": " + e.ErrorMessage
+	}
+	return brief(text)
+}
+
+func streamErrorText(trailer http.Header) string {
+	body, _ := base64.StdEncoding.DecodeString(trailer.Get("Lambda-Runtime-Function-Error-Body")) // else the type will do
+	return errorText(body, trailer)
+}
+
+// brief makes a worker's text short and safe for a log or a terminal.
+func brief(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return ' '
+	}, fmt.Sprintf("%.200s", text))
+}
