@@ -8,26 +8,27 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // grantable lists the actions that a permission can name. Granting an action also
 // grants its batch form.
 var grantable = []protocol.Operation{
 	"*",
-	protocol.ChangeMessageVisibility, protocol.DeleteMessage, protocol.GetQueueAttributes, protocol.GetQueueURL,
-	protocol.ListDeadLetterSourceQueues, protocol.PurgeQueue, protocol.ReceiveMessage, protocol.SendMessage,
+	sqs.ChangeMessageVisibility, sqs.DeleteMessage, sqs.GetQueueAttributes, sqs.GetQueueURL,
+	sqs.ListDeadLetterSourceQueues, sqs.PurgeQueue, sqs.ReceiveMessage, sqs.SendMessage,
 }
 
 // ownersOnly lists the actions that cannot be granted.
 var ownersOnly = []protocol.Operation{
-	protocol.AddPermission, protocol.CancelMessageMoveTask, protocol.CreateQueue, protocol.DeleteQueue,
-	protocol.ListMessageMoveTasks, protocol.ListQueueTags, protocol.ListQueues, protocol.RemovePermission,
-	protocol.SetQueueAttributes, protocol.StartMessageMoveTask, protocol.TagQueue, protocol.UntagQueue,
+	sqs.AddPermission, sqs.CancelMessageMoveTask, sqs.CreateQueue, sqs.DeleteQueue,
+	sqs.ListMessageMoveTasks, sqs.ListQueueTags, sqs.ListQueues, sqs.RemovePermission,
+	sqs.SetQueueAttributes, sqs.StartMessageMoveTask, sqs.TagQueue, sqs.UntagQueue,
 }
 
 // addPermission adds a statement to the queue's policy, which is where
 // permissions are kept.
-func (s *Service) addPermission(ctx context.Context, c Caller, in *protocol.AddPermissionInput) (Result, *protocol.Error) {
+func (s *Service) addPermission(ctx context.Context, c Caller, in *sqs.AddPermissionInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAllow, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -42,7 +43,7 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *protocol.AddP
 }
 
 // checkPermission rejects a malformed permission.
-func checkPermission(in *protocol.AddPermissionInput) *protocol.Error {
+func checkPermission(in *sqs.AddPermissionInput) *protocol.Error {
 	const member = "ActionName"
 	if err := checkLabel(in.Label); err != nil {
 		return err
@@ -66,9 +67,9 @@ func checkPermission(in *protocol.AddPermissionInput) *protocol.Error {
 	}
 	switch actions, accounts := len(in.Actions), len(in.AWSAccountIDs); {
 	case actions > maxPolicyActions:
-		return protocol.OverLimit.New(fmt.Sprintf("%d Actions were found, maximum allowed is %d.", actions, maxPolicyActions))
+		return sqs.OverLimit.New(fmt.Sprintf("%d Actions were found, maximum allowed is %d.", actions, maxPolicyActions))
 	case accounts > maxPolicyPrincipals:
-		return protocol.OverLimit.New(fmt.Sprintf("%d Principals were found, maximum allowed is %d.", accounts, maxPolicyPrincipals))
+		return sqs.OverLimit.New(fmt.Sprintf("%d Principals were found, maximum allowed is %d.", accounts, maxPolicyPrincipals))
 	}
 	return nil
 }
@@ -86,7 +87,7 @@ func checkLabel(label *string) *protocol.Error {
 
 // permission returns the statement for a permission. Nothing in it needs escaping:
 // labels, accounts, actions and ARNs have been checked.
-func permission(queue engine.QueueName, in *protocol.AddPermissionInput) string {
+func permission(queue engine.QueueName, in *sqs.AddPermissionInput) string {
 	var principals, actions []string
 	for _, account := range in.AWSAccountIDs {
 		principals = append(principals, "arn:"+Partition(queue.Region)+":iam::"+account+":root")

@@ -7,6 +7,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // attributeReader checks the attributes of one CreateQueue or
@@ -68,9 +69,9 @@ func (r *attributeReader) checkName(name string) *protocol.Error {
 	a, ok := attributes[name]
 	switch {
 	case !ok || a.Parse == nil:
-		return protocol.InvalidAttributeName.New(unknownAttribute(name))
+		return sqs.InvalidAttributeName.New(unknownAttribute(name))
 	case a.FIFOOnly != "" && r.kind != engine.FIFO:
-		return protocol.InvalidAttributeName.New(a.FIFOOnly)
+		return sqs.InvalidAttributeName.New(a.FIFOOnly)
 	}
 	return nil
 }
@@ -82,7 +83,7 @@ const textTwoEncryptions = "You can use one type of server-side encryption (SSE)
 func checkTogether(given map[string]string) *protocol.Error {
 	managed, _ := boolean(given[attrSqsManagedSseEnabled])
 	if managed && given[attrKmsMasterKeyID] != "" {
-		return protocol.InvalidAttributeName.New(textTwoEncryptions)
+		return sqs.InvalidAttributeName.New(textTwoEncryptions)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Names of queue attributes that are also used outside the catalogue.
@@ -72,7 +73,7 @@ func unknownAttribute(name string) string { return "Unknown Attribute " + clip(n
 
 // badAttribute returns the error for an invalid attribute value.
 func badAttribute(name string) *protocol.Error {
-	return protocol.InvalidAttributeValue.New("Invalid value for the parameter " + name + ".")
+	return sqs.InvalidAttributeValue.New("Invalid value for the parameter " + name + ".")
 }
 
 // count returns a read-only attribute for one of a queue's message counts.

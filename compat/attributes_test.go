@@ -10,7 +10,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/storetest"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const ownARN = "arn:aws:sqs:us-east-1:000000000000:q"
@@ -73,7 +73,7 @@ func TestGetQueueAttributes(t *testing.T) {
 		})
 	}
 	for name, names := range map[string][]string{"Foobar": {"Foobar"}, "": {""}, "all": {"All", "all"}, "queuearn": {"queuearn", "All"}} {
-		e.refused(protocol.GetQueueAttributes, &protocol.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}, badAttrName, "Unknown Attribute "+name+".")
+		e.refused(sqs.GetQueueAttributes, &sqs.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}, badAttrName, "Unknown Attribute "+name+".")
 	}
 }
 
@@ -84,8 +84,8 @@ func TestGetQueueAttributesCounts(t *testing.T) {
 	for _, body := range []string{"a", "b", "c"} {
 		e.send(url, body)
 	}
-	e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url})
-	e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("d"), DelaySeconds: new(int32(5))})
+	e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url})
+	e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("d"), DelaySeconds: new(int32(5))})
 	e.wantCounts(url, "2 1 1")
 }
 
@@ -130,13 +130,13 @@ func runAttributeCases(t *testing.T, cases map[string]attributeCase) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			e.create("dlq")
-			in := &protocol.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.name, test.value)}
+			in := &sqs.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.name, test.value)}
 			if test.code != "" {
-				e.refused(protocol.CreateQueue, in, test.code, test.text)
-				e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("q")}, noQueue, "")
+				e.refused(sqs.CreateQueue, in, test.code, test.text)
+				e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, "")
 				return
 			}
-			url := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, in).QueueURL
+			url := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in).QueueURL
 			if got := e.attributes(url, test.name)[test.name]; got != test.want {
 				t.Errorf("%s reads back as %q, want %q", test.name, got, test.want)
 			}
@@ -148,15 +148,15 @@ func runAttributeCases(t *testing.T, cases map[string]attributeCase) {
 			url := e.create("q")
 			before := e.attributes(url, "All")
 			e.clock.Advance(5 * time.Second)
-			in := &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.name, test.value)}
+			in := &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.name, test.value)}
 			if test.code != "" {
-				e.refused(protocol.SetQueueAttributes, in, test.code, test.text)
+				e.refused(sqs.SetQueueAttributes, in, test.code, test.text)
 				if diff := cmp.Diff(before, e.attributes(url, "All")); diff != "" {
 					t.Errorf("the queue changed (-before +after):\n%s", diff)
 				}
 				return
 			}
-			if out := e.run(protocol.SetQueueAttributes, in).Output; out != nil {
+			if out := e.run(sqs.SetQueueAttributes, in).Output; out != nil {
 				t.Errorf("the output is %v, want none", out)
 			}
 			if got := e.attributes(url, test.name)[test.name]; got != test.want {
@@ -196,24 +196,24 @@ func TestSetQueueAttributes(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	for _, given := range []map[string]string{nil, {}} {
-		e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: given}, missingMember, "The request must contain the parameter Attribute.Name.")
+		e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: given}, missingMember, "The request must contain the parameter Attribute.Name.")
 	}
-	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("FifoQueue", "true")}, badAttrName, "Unknown Attribute FifoQueue.")
+	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("FifoQueue", "true")}, badAttrName, "Unknown Attribute FifoQueue.")
 
 	values := []string{"DelaySeconds", "5", "MaximumMessageSize", "2048", "MessageRetentionPeriod", "604800", "ReceiveMessageWaitTimeSeconds", "1", "VisibilityTimeout", "69"}
 	policy := []string{"Policy", goodPolicy}
 	bad := pairs(append(append([]string{}, values...), "VisibilityTimeout", "43201")...)
-	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: bad}, badAttrValue, "Invalid value for the parameter VisibilityTimeout.")
+	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: bad}, badAttrValue, "Invalid value for the parameter VisibilityTimeout.")
 	if diff := cmp.Diff(fresh(), e.attributes(url, "All")); diff != "" {
 		t.Errorf("a refused change changed something (-want +got):\n%s", diff)
 	}
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(append(values, policy...)...)})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(append(values, policy...)...)})
 	if diff := cmp.Diff(with(with(fresh(), values...), policy...), e.attributes(url, "All")); diff != "" {
 		t.Errorf("unlike the attributes wanted (-want +got):\n%s", diff)
 	}
 	// An invalid name is reported before an invalid value.
 	both := pairs("DelaySeconds", "-1", "Zzz", "1")
-	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, "Unknown Attribute Zzz.")
+	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, "Unknown Attribute Zzz.")
 }
 
 // On a standard queue a new delay is for new messages only; a new retention is
@@ -223,12 +223,12 @@ func TestSetQueueAttributesOnMessages(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q", "DelaySeconds", "10")
 	e.send(url, "m")
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "0")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "0")})
 	e.wantCounts(url, "0 0 1")
 	e.clock.Advance(10 * time.Second)
 	e.wantCounts(url, "1 0 0")
 	e.clock.Advance(60 * time.Second)
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("MessageRetentionPeriod", "60")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("MessageRetentionPeriod", "60")})
 	e.wantCounts(url, "0 0 0")
 }
 
@@ -263,7 +263,7 @@ func TestEncryptionAttributes(t *testing.T) {
 			e := newEnv(t, engine.Options{})
 			url := e.create("q", test.create...)
 			for _, set := range test.set {
-				e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(set...)})
+				e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(set...)})
 			}
 			if diff := cmp.Diff(test.want, e.attributes(url, names...)); diff != "" {
 				t.Errorf("asked for by name (-want +got):\n%s", diff)
@@ -288,9 +288,9 @@ func TestEncryptionAttributes(t *testing.T) {
 	const text = "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."
 	e := newEnv(t, engine.Options{})
 	both := pairs(key, "k", sse, "true")
-	e.refused(protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: new("q"), Attributes: both}, badAttrName, text)
+	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: both}, badAttrName, text)
 	url := e.create("q")
-	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, text)
+	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: both}, badAttrName, text)
 	if diff := cmp.Diff(pairs(sse, "true"), e.attributes(url, names...)); diff != "" {
 		t.Errorf("a refused change changed something (-want +got):\n%s", diff)
 	}

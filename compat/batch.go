@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // textBadEntryID refuses a whole batch for the id of one entry.
@@ -16,9 +17,9 @@ func checkBatch[E any](entry string, entries []E, id func(*E) *string) *protocol
 	case entries == nil:
 		return missing("Entries")
 	case len(entries) == 0:
-		return protocol.EmptyBatchRequest.New(fmt.Sprintf("There should be at least one %s in the request.", entry))
+		return sqs.EmptyBatchRequest.New(fmt.Sprintf("There should be at least one %s in the request.", entry))
 	case len(entries) > maxBatchEntries:
-		return protocol.TooManyEntriesInBatchRequest.New(fmt.Sprintf("Maximum number of entries per request are %d. You have sent %d.", maxBatchEntries, len(entries)))
+		return sqs.TooManyEntriesInBatchRequest.New(fmt.Sprintf("Maximum number of entries per request are %d. You have sent %d.", maxBatchEntries, len(entries)))
 	}
 	for i := range entries {
 		if id(&entries[i]) == nil {
@@ -27,14 +28,14 @@ func checkBatch[E any](entry string, entries []E, id func(*E) *string) *protocol
 	}
 	for i := range entries {
 		if !plainName(*id(&entries[i])) {
-			return protocol.InvalidBatchEntryID.New(textBadEntryID)
+			return sqs.InvalidBatchEntryID.New(textBadEntryID)
 		}
 	}
 	seen := make(map[string]bool, len(entries))
 	for i := range entries {
 		got := *id(&entries[i])
 		if seen[got] {
-			return protocol.BatchEntryIDsNotDistinct.New(fmt.Sprintf("Id %s repeated.", got))
+			return sqs.BatchEntryIDsNotDistinct.New(fmt.Sprintf("Id %s repeated.", got))
 		}
 		seen[got] = true
 	}
@@ -47,7 +48,7 @@ func entryMember(entry string, i int, member string) string {
 }
 
 // failedEntry returns the result for a single failed entry.
-func failedEntry(id *string, err *protocol.Error) protocol.BatchResultErrorEntry {
+func failedEntry(id *string, err *protocol.Error) sqs.BatchResultErrorEntry {
 	text := err.Message
 	if text == "" {
 		text = err.Kind.Message
@@ -57,5 +58,5 @@ func failedEntry(id *string, err *protocol.Error) protocol.BatchResultErrorEntry
 	if err.Kind == protocol.InternalFailure {
 		code = "InternalError" // AWS keeps the older name for entries
 	}
-	return protocol.BatchResultErrorEntry{ID: id, SenderFault: &sender, Code: &code, Message: optional(text)}
+	return sqs.BatchResultErrorEntry{ID: id, SenderFault: &sender, Code: &code, Message: optional(text)}
 }

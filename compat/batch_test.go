@@ -7,6 +7,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // batchForm builds requests with id-only entries for one of the three batch actions, to
@@ -18,19 +19,19 @@ type batchForm struct {
 }
 
 var batchForms = []batchForm{
-	{protocol.SendMessageBatch, "SendMessageBatchRequestEntry", func(url *string, ids []*string) any {
-		return &protocol.SendMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) protocol.SendMessageBatchRequestEntry {
-			return protocol.SendMessageBatchRequestEntry{ID: id, MessageBody: new("b")}
+	{sqs.SendMessageBatch, "SendMessageBatchRequestEntry", func(url *string, ids []*string) any {
+		return &sqs.SendMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.SendMessageBatchRequestEntry {
+			return sqs.SendMessageBatchRequestEntry{ID: id, MessageBody: new("b")}
 		})}
 	}},
-	{protocol.DeleteMessageBatch, "DeleteMessageBatchRequestEntry", func(url *string, ids []*string) any {
-		return &protocol.DeleteMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) protocol.DeleteMessageBatchRequestEntry {
-			return protocol.DeleteMessageBatchRequestEntry{ID: id, ReceiptHandle: new("garbage")}
+	{sqs.DeleteMessageBatch, "DeleteMessageBatchRequestEntry", func(url *string, ids []*string) any {
+		return &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.DeleteMessageBatchRequestEntry {
+			return sqs.DeleteMessageBatchRequestEntry{ID: id, ReceiptHandle: new("garbage")}
 		})}
 	}},
-	{protocol.ChangeMessageVisibilityBatch, "ChangeMessageVisibilityBatchRequestEntry", func(url *string, ids []*string) any {
-		return &protocol.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) protocol.ChangeMessageVisibilityBatchRequestEntry {
-			return protocol.ChangeMessageVisibilityBatchRequestEntry{ID: id, ReceiptHandle: new("garbage"), VisibilityTimeout: new(int32(0))}
+	{sqs.ChangeMessageVisibilityBatch, "ChangeMessageVisibilityBatchRequestEntry", func(url *string, ids []*string) any {
+		return &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.ChangeMessageVisibilityBatchRequestEntry {
+			return sqs.ChangeMessageVisibilityBatchRequestEntry{ID: id, ReceiptHandle: new("garbage"), VisibilityTimeout: new(int32(0))}
 		})}
 	}},
 }
@@ -100,7 +101,7 @@ func TestBatchRequests(t *testing.T) {
 // outcome is the result of a batch entry as a test compares it.
 type outcome struct{ ID, Code, Text string }
 
-func outcomes(failed []protocol.BatchResultErrorEntry) []outcome {
+func outcomes(failed []sqs.BatchResultErrorEntry) []outcome {
 	var list []outcome
 	for _, f := range failed {
 		o := outcome{*f.ID, *f.Code, *f.Message}
@@ -122,15 +123,15 @@ func TestBatchIDs(t *testing.T) {
 	for _, form := range batchForms {
 		var got []string
 		switch out := e.run(form.op, form.input(url, ids(list...))).Output.(type) {
-		case *protocol.SendMessageBatchOutput:
+		case *sqs.SendMessageBatchOutput:
 			for _, r := range out.Successful {
 				got = append(got, *r.ID)
 			}
-		case *protocol.DeleteMessageBatchOutput:
+		case *sqs.DeleteMessageBatchOutput:
 			for _, r := range out.Failed {
 				got = append(got, *r.ID)
 			}
-		case *protocol.ChangeMessageVisibilityBatchOutput:
+		case *sqs.ChangeMessageVisibilityBatchOutput:
 			for _, r := range out.Failed {
 				got = append(got, *r.ID)
 			}

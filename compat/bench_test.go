@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/store/storetest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // freeStore has one queue and discards sent messages. It delegates all other calls.
@@ -45,13 +46,13 @@ func BenchmarkSend(b *testing.B) {
 	b.Cleanup(e.Drain)
 	s := compat.New(e)
 	url, body := "http://127.0.0.1:9324/000000000000/jobs", strings.Repeat("m", 1024)
-	batch := &protocol.SendMessageBatchInput{QueueURL: &url}
+	batch := &sqs.SendMessageBatchInput{QueueURL: &url}
 	for i := range 10 {
-		batch.Entries = append(batch.Entries, protocol.SendMessageBatchRequestEntry{ID: new(strconv.Itoa(i)), MessageBody: &body})
+		batch.Entries = append(batch.Entries, sqs.SendMessageBatchRequestEntry{ID: new(strconv.Itoa(i)), MessageBody: &body})
 	}
 	for _, call := range []protocol.Call{
-		{Operation: protocol.SendMessage, Input: &protocol.SendMessageInput{QueueURL: &url, MessageBody: &body}},
-		{Operation: protocol.SendMessageBatch, Input: batch},
+		{Operation: sqs.SendMessage, Input: &sqs.SendMessageInput{QueueURL: &url, MessageBody: &body}},
+		{Operation: sqs.SendMessageBatch, Input: batch},
 	} {
 		b.Run(string(call.Operation), func(b *testing.B) {
 			b.ReportAllocs()

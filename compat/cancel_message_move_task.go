@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // textBadTask is the error text for a malformed task handle.
@@ -12,7 +13,7 @@ const textBadTask = "Value for parameter TaskHandle is invalid."
 
 // cancelMessageMoveTask stops a running task and returns the number of messages moved
 // so far. They are not moved back.
-func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *protocol.CancelMessageMoveTaskInput) (Result, *protocol.Error) {
+func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *sqs.CancelMessageMoveTaskInput) (Result, *protocol.Error) {
 	if deref(in.TaskHandle) == "" {
 		return Result{}, missing("TaskHandle")
 	}
@@ -35,5 +36,5 @@ func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *proto
 	if failure != nil {
 		return Result{}, translateMove(failure)
 	}
-	return Result{Output: &protocol.CancelMessageMoveTaskOutput{ApproximateNumberOfMessagesMoved: &t.Moved}}, nil
+	return Result{Output: &sqs.CancelMessageMoveTaskOutput{ApproximateNumberOfMessagesMoved: &t.Moved}}, nil
 }

@@ -6,10 +6,11 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // changeMessageVisibility sets a message's visibility timeout, counted from now.
-func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *protocol.ChangeMessageVisibilityInput) (Result, *protocol.Error) {
+func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *sqs.ChangeMessageVisibilityInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {
 		return Result{}, err

@@ -5,18 +5,19 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // changeEntry is the name of the entries of ChangeMessageVisibilityBatch.
 const changeEntry = "ChangeMessageVisibilityBatchRequestEntry"
 
 // changeMessageVisibilityBatch sets new timeouts and reports each result by entry id.
-func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in *protocol.ChangeMessageVisibilityBatchInput) (Result, *protocol.Error) {
+func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in *sqs.ChangeMessageVisibilityBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionChangeVisibility, in.QueueURL)
 	if err != nil {
 		return Result{}, err
 	}
-	if err := checkBatch(changeEntry, in.Entries, func(e *protocol.ChangeMessageVisibilityBatchRequestEntry) *string { return e.ID }); err != nil {
+	if err := checkBatch(changeEntry, in.Entries, func(e *sqs.ChangeMessageVisibilityBatchRequestEntry) *string { return e.ID }); err != nil {
 		return Result{}, err
 	}
 	failures := make([]*protocol.Error, len(in.Entries))
@@ -36,13 +37,13 @@ func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in
 			failures[i] = inBatch(outcomes[k])
 		}
 	}
-	out := &protocol.ChangeMessageVisibilityBatchOutput{}
+	out := &sqs.ChangeMessageVisibilityBatchOutput{}
 	for i, e := range in.Entries {
 		if failures[i] != nil {
 			out.Failed = append(out.Failed, failedEntry(e.ID, failures[i]))
 			continue
 		}
-		out.Successful = append(out.Successful, protocol.ChangeMessageVisibilityBatchResultEntry{ID: e.ID})
+		out.Successful = append(out.Successful, sqs.ChangeMessageVisibilityBatchResultEntry{ID: e.ID})
 	}
 	return Result{Output: out}, nil
 }
@@ -57,7 +58,7 @@ func inBatch(err *protocol.Error) *protocol.Error {
 	}
 	switch engine.ErrorCode(err.Cause) {
 	case engine.MessageGone, engine.StaleReceipt, engine.ExpiredReceipt:
-		gone := protocol.ReceiptHandleIsInvalid.New("Message does not exist or is not available for visibility timeout change")
+		gone := sqs.ReceiptHandleIsInvalid.New("Message does not exist or is not available for visibility timeout change")
 		gone.Cause = err.Cause
 		return gone
 	}
@@ -65,7 +66,7 @@ func inBatch(err *protocol.Error) *protocol.Error {
 }
 
 // checkChange validates entry i.
-func checkChange(i int, e protocol.ChangeMessageVisibilityBatchRequestEntry) *protocol.Error {
+func checkChange(i int, e sqs.ChangeMessageVisibilityBatchRequestEntry) *protocol.Error {
 	err := checkHandle(e.ReceiptHandle)
 	switch {
 	case err != nil && err.Kind == protocol.MissingParameter:

@@ -8,11 +8,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // createQueue creates a queue, or returns the existing one if all given attributes
 // match. Tags are not compared.
-func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.CreateQueueInput) (Result, *protocol.Error) {
+func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueueInput) (Result, *protocol.Error) {
 	fifo, _ := boolean(in.Attributes[attrFifoQueue])
 	if err := checkName(in.QueueName, fifo); err != nil {
 		return Result{}, err
@@ -57,7 +58,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *protocol.Create
 	}
 	if !res.Created {
 		if attr := edit.differs(res.Queue); attr != "" {
-			return Result{}, protocol.QueueNameExists.New("A queue already exists with the same name and a different value for attribute " + attr)
+			return Result{}, sqs.QueueNameExists.New("A queue already exists with the same name and a different value for attribute " + attr)
 		}
 	}
 	result := created(c, name)
@@ -80,7 +81,7 @@ func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.Queue
 // created returns the answer with the URL of a queue.
 func created(c Caller, name engine.QueueName) Result {
 	url := queueURL(c, name)
-	return Result{Output: &protocol.CreateQueueOutput{QueueURL: &url}}
+	return Result{Output: &sqs.CreateQueueOutput{QueueURL: &url}}
 }
 
 // differs returns the first attribute that the edit would change, or "".

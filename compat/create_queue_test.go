@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -54,16 +54,16 @@ func TestCreateQueueNames(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
-			in := &protocol.CreateQueueInput{QueueName: test.name, Attributes: test.attributes}
+			in := &sqs.CreateQueueInput{QueueName: test.name, Attributes: test.attributes}
 			if test.code == "" {
 				want := "http://localhost:9324/000000000000/" + *test.name
-				if got := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, in); *got.QueueURL != want {
+				if got := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in); *got.QueueURL != want {
 					t.Errorf("the URL is %q, want %q", *got.QueueURL, want)
 				}
 				return
 			}
-			e.refused(protocol.CreateQueue, in, test.code, test.text)
-			if got := do[*protocol.ListQueuesOutput](e, protocol.ListQueues, &protocol.ListQueuesInput{}); len(got.QueueURLs) != 0 {
+			e.refused(sqs.CreateQueue, in, test.code, test.text)
+			if got := do[*sqs.ListQueuesOutput](e, sqs.ListQueues, &sqs.ListQueuesInput{}); len(got.QueueURLs) != 0 {
 				t.Errorf("queues were made: %v", got.QueueURLs)
 			}
 		})
@@ -108,14 +108,14 @@ func TestCreateQueueAgain(t *testing.T) {
 			e.create("dlq")
 			url := e.create("q", test.first...)
 			if test.set != nil {
-				e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.set...)})
+				e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.set...)})
 			}
 			before := e.attributes(url, "All")
 			e.clock.Advance(5 * time.Second)
-			in := &protocol.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.again...)}
+			in := &sqs.CreateQueueInput{QueueName: new("q"), Attributes: pairs(test.again...)}
 			if test.code != "" {
-				e.refused(protocol.CreateQueue, in, test.code, test.text)
-			} else if got := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, in); *got.QueueURL != *url {
+				e.refused(sqs.CreateQueue, in, test.code, test.text)
+			} else if got := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in); *got.QueueURL != *url {
 				t.Errorf("the URL is %q, want %q", *got.QueueURL, *url)
 			}
 			if diff := cmp.Diff(before, e.attributes(url, "All")); diff != "" {
@@ -130,20 +130,20 @@ func TestCreateQueueAgain(t *testing.T) {
 func TestCreateQueueKeepsContents(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	in := &protocol.CreateQueueInput{QueueName: new("q"), Tags: pairs("a", "1")}
-	url := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, in).QueueURL
+	in := &sqs.CreateQueueInput{QueueName: new("q"), Tags: pairs("a", "1")}
+	url := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in).QueueURL
 	e.send(url, "held")
 	held := e.one(url)
 	e.send(url, "waiting")
-	e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("later"), DelaySeconds: new(int32(9))})
+	e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("later"), DelaySeconds: new(int32(9))})
 	in.Tags = pairs("a", "2")
-	e.run(protocol.CreateQueue, in)
+	e.run(sqs.CreateQueue, in)
 	e.wantCounts(url, "1 1 1")
-	tags := do[*protocol.ListQueueTagsOutput](e, protocol.ListQueueTags, &protocol.ListQueueTagsInput{QueueURL: url}).Tags
+	tags := do[*sqs.ListQueueTagsOutput](e, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: url}).Tags
 	if diff := cmp.Diff(pairs("a", "1"), tags); diff != "" {
 		t.Errorf("the tags changed (-want +got):\n%s", diff)
 	}
-	e.run(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle})
+	e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle})
 	e.wantCounts(url, "1 0 1")
 }
 
@@ -156,27 +156,27 @@ func TestCreateQueueAfterDeletion(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{NameCooldown: cooldown})
 			url := e.create("q", "DelaySeconds", "0", "VisibilityTimeout", "7")
-			e.run(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("a", "1")})
+			e.run(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("a", "1")})
 			e.send(url, "old")
 			old := e.one(url)
-			e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: url})
-			e.refused(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b")}, noQueue, noQueueText)
-			in := &protocol.CreateQueueInput{QueueName: new("q")}
+			e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: url})
+			e.refused(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")}, noQueue, noQueueText)
+			in := &sqs.CreateQueueInput{QueueName: new("q")}
 			if cooldown > 0 {
 				const text = "You must wait 60 seconds after deleting a queue before you can create another with the same name."
 				e.clock.Advance(cooldown - time.Millisecond)
-				e.refused(protocol.CreateQueue, in, "AWS.SimpleQueueService.QueueDeletedRecently", text)
+				e.refused(sqs.CreateQueue, in, "AWS.SimpleQueueService.QueueDeletedRecently", text)
 				e.clock.Advance(time.Millisecond)
 			}
-			e.run(protocol.CreateQueue, in)
+			e.run(sqs.CreateQueue, in)
 			e.wantCounts(url, "0 0 0")
 			if got := e.attributes(url, "VisibilityTimeout")["VisibilityTimeout"]; got != "30" {
 				t.Errorf("the new queue's VisibilityTimeout is %s, want 30", got)
 			}
-			if got := do[*protocol.ListQueueTagsOutput](e, protocol.ListQueueTags, &protocol.ListQueueTagsInput{QueueURL: url}).Tags; len(got) != 0 {
+			if got := do[*sqs.ListQueueTagsOutput](e, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: url}).Tags; len(got) != 0 {
 				t.Errorf("the new queue has tags: %v", got)
 			}
-			e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: old.ReceiptHandle}, "ReceiptHandleIsInvalid", "")
+			e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: old.ReceiptHandle}, "ReceiptHandleIsInvalid", "")
 		})
 	}
 }
@@ -186,20 +186,20 @@ func TestGetQueueURL(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	const text = "Value for parameter QueueName is invalid. Reason: Must specify a queue name."
-	e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{}, badValue, text)
-	e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("")}, badValue, text)
+	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{}, badValue, text)
+	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("")}, badValue, text)
 	for _, name := range []string{"none", "a b", "a/b", "a.b", strings.Repeat("a", 1<<20), "\x00"} {
-		e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: &name}, noQueue, noQueueText)
+		e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: &name}, noQueue, noQueueText)
 	}
-	e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("owner")}, noQueue, noQueueText)
+	e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("owner")}, noQueue, noQueueText)
 	for _, owner := range []*string{nil, new(""), new("000000000000")} {
-		in := &protocol.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: owner}
-		if got := do[*protocol.GetQueueURLOutput](e, protocol.GetQueueURL, in); *got.QueueURL != *url {
+		in := &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: owner}
+		if got := do[*sqs.GetQueueURLOutput](e, sqs.GetQueueURL, in); *got.QueueURL != *url {
 			t.Errorf("the URL is %q, want %q", *got.QueueURL, *url)
 		}
 	}
 	e.caller.BaseURL = "http://mq.internal:18080"
-	if got := do[*protocol.GetQueueURLOutput](e, protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("q")}); *got.QueueURL != "http://mq.internal:18080/000000000000/q" {
+	if got := do[*sqs.GetQueueURLOutput](e, sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}); *got.QueueURL != "http://mq.internal:18080/000000000000/q" {
 		t.Errorf("the URL under another host is %q", *got.QueueURL)
 	}
 }

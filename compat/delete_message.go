@@ -6,10 +6,11 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // deleteMessage acknowledges one message.
-func (s *Service) deleteMessage(ctx context.Context, c Caller, in *protocol.DeleteMessageInput) (Result, *protocol.Error) {
+func (s *Service) deleteMessage(ctx context.Context, c Caller, in *sqs.DeleteMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAcknowledge, in.QueueURL)
 	if err != nil {
 		return Result{}, err

@@ -5,18 +5,19 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // deleteEntry is the name of the entries of DeleteMessageBatch.
 const deleteEntry = "DeleteMessageBatchRequestEntry"
 
 // deleteMessageBatch acknowledges messages and reports each by its id.
-func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *protocol.DeleteMessageBatchInput) (Result, *protocol.Error) {
+func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *sqs.DeleteMessageBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionAcknowledge, in.QueueURL)
 	if err != nil {
 		return Result{}, err
 	}
-	if err := checkBatch(deleteEntry, in.Entries, func(e *protocol.DeleteMessageBatchRequestEntry) *string { return e.ID }); err != nil {
+	if err := checkBatch(deleteEntry, in.Entries, func(e *sqs.DeleteMessageBatchRequestEntry) *string { return e.ID }); err != nil {
 		return Result{}, err
 	}
 	failures := make([]*protocol.Error, len(in.Entries))
@@ -36,13 +37,13 @@ func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *protocol
 			failures[i] = outcomes[k]
 		}
 	}
-	out := &protocol.DeleteMessageBatchOutput{}
+	out := &sqs.DeleteMessageBatchOutput{}
 	for i, e := range in.Entries {
 		if failures[i] != nil {
 			out.Failed = append(out.Failed, failedEntry(e.ID, failures[i]))
 			continue
 		}
-		out.Successful = append(out.Successful, protocol.DeleteMessageBatchResultEntry{ID: e.ID})
+		out.Successful = append(out.Successful, sqs.DeleteMessageBatchResultEntry{ID: e.ID})
 	}
 	return Result{Output: out}, nil
 }

@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // deleteQueue deletes a queue, even if it holds messages or serves as a dead-letter
 // queue.
-func (s *Service) deleteQueue(ctx context.Context, c Caller, in *protocol.DeleteQueueInput) (Result, *protocol.Error) {
+func (s *Service) deleteQueue(ctx context.Context, c Caller, in *sqs.DeleteQueueInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDelete, in.QueueURL)
 	if err != nil {
 		return Result{}, err

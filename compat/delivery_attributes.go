@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // deliveryAttributes holds a getter for each system attribute of a received message. A
@@ -56,8 +56,8 @@ func systemAttributes(q *engine.Queue, d *engine.Delivery, asked selection) map[
 
 // attributeValue returns the wire form of a message attribute. The base type selects
 // the string or the binary field.
-func attributeValue(a engine.Attribute) protocol.MessageAttributeValue {
-	v := protocol.MessageAttributeValue{DataType: &a.Type}
+func attributeValue(a engine.Attribute) sqs.MessageAttributeValue {
+	v := sqs.MessageAttributeValue{DataType: &a.Type}
 	if base, _, _ := strings.Cut(a.Type, "."); base == typeBinary {
 		v.BinaryValue = a.Value
 	} else {

@@ -6,6 +6,7 @@ import (
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // textNoAccess does not reveal whether the queue exists.
@@ -27,7 +28,7 @@ func denied(d *auth.DeniedError, a about) *protocol.Error {
 	case d.Who.Kind == policy.Anonymous:
 		e.Message = "Access to the resource " + a.URL + " is denied."
 	case d.Permission == policy.GetQueueURL && d.Foreign:
-		e.Kind, e.Message = protocol.QueueDoesNotExist, textNoAccess
+		e.Kind, e.Message = sqs.QueueDoesNotExist, textNoAccess
 	default:
 		action := strings.ToLower(d.Permission.String())
 		e.Message = "User: " + d.Who.ARN + " is not authorized to perform: " + action + " on resource: " + d.Resource + " " +

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // askedStore counts the calls of Namespaces.
@@ -28,7 +29,7 @@ func TestHintOfAnotherRegion(t *testing.T) {
 	e.service = newService(t, store, e.clock, engine.NewWakeups(e.clock), engine.Options{})
 	create := func(account, region, name string) {
 		e.caller.Account, e.caller.Region = account, region
-		do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: &name})
+		do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: &name})
 	}
 	create("000000000000", "us-east-1", "jobs")
 	for _, region := range []string{"a", "b", "c", "d"} {
@@ -43,10 +44,10 @@ func TestHintOfAnotherRegion(t *testing.T) {
 		input any
 		hint  string
 	}{
-		"URL":     {protocol.SendMessage, &protocol.SendMessageInput{QueueURL: new(missing + "jobs"), MessageBody: new("m")}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
-		"Name":    {protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("jobs")}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
-		"ARN":     {protocol.StartMessageMoveTask, &protocol.StartMessageMoveTaskInput{SourceARN: &arn}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
-		"Nowhere": {protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("none")}, ""},
+		"URL":     {sqs.SendMessage, &sqs.SendMessageInput{QueueURL: new(missing + "jobs"), MessageBody: new("m")}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
+		"Name":    {sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("jobs")}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
+		"ARN":     {sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &arn}, "a queue of that name is in region us-east-1 of account 000000000000" + advice},
+		"Nowhere": {sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("none")}, ""},
 	} {
 		store.asked = 0
 		_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: test.op, Input: test.input})
@@ -57,7 +58,7 @@ func TestHintOfAnotherRegion(t *testing.T) {
 			t.Errorf("%s: the hint is %q, want %q", name, got, test.hint)
 		}
 	}
-	_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: protocol.GetQueueURL, Input: &protocol.GetQueueURLInput{QueueName: new("common")}})
+	_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: sqs.GetQueueURL, Input: &sqs.GetQueueURLInput{QueueName: new("common")}})
 	if got := err.Hint(); len(got) > 400 || got[len(got)-len(", and elsewhere"+advice):] != ", and elsewhere"+advice {
 		t.Errorf("the hint of a name that is everywhere is %q", got)
 	}

@@ -14,6 +14,7 @@ import (
 	"queues/engine"
 	"queues/engine/store/storetest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // env is a service over an engine over a store in memory, with a clock that the
@@ -130,7 +131,7 @@ func faultOf(err *protocol.Error, wanted string) fault {
 // create makes a queue with attributes, given as name-value pairs, and returns its URL.
 func (e *env) create(name string, attributes ...string) *string {
 	e.t.Helper()
-	return do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: &name, Attributes: pairs(attributes...)}).QueueURL
+	return do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: &name, Attributes: pairs(attributes...)}).QueueURL
 }
 
 // pairs returns a map from name-value pairs, or nil if there is none.
@@ -146,24 +147,24 @@ func pairs(list ...string) map[string]string {
 }
 
 // send sends a message with a body.
-func (e *env) send(url *string, body string) *protocol.SendMessageOutput {
+func (e *env) send(url *string, body string) *sqs.SendMessageOutput {
 	e.t.Helper()
-	return do[*protocol.SendMessageOutput](e, protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: &body})
+	return do[*sqs.SendMessageOutput](e, sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: &body})
 }
 
 // receive makes one receive of up to 10 messages.
-func (e *env) receive(url *string) []protocol.Message {
+func (e *env) receive(url *string) []sqs.Message {
 	e.t.Helper()
-	return e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10))})
+	return e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10))})
 }
 
-func (e *env) receiveAs(in *protocol.ReceiveMessageInput) []protocol.Message {
+func (e *env) receiveAs(in *sqs.ReceiveMessageInput) []sqs.Message {
 	e.t.Helper()
-	return do[*protocol.ReceiveMessageOutput](e, protocol.ReceiveMessage, in).Messages
+	return do[*sqs.ReceiveMessageOutput](e, sqs.ReceiveMessage, in).Messages
 }
 
 // one receives exactly one message.
-func (e *env) one(url *string) protocol.Message {
+func (e *env) one(url *string) sqs.Message {
 	e.t.Helper()
 	got := e.receive(url)
 	if len(got) != 1 {
@@ -175,7 +176,7 @@ func (e *env) one(url *string) protocol.Message {
 // attributes returns the named attributes of a queue.
 func (e *env) attributes(url *string, names ...string) map[string]string {
 	e.t.Helper()
-	return do[*protocol.GetQueueAttributesOutput](e, protocol.GetQueueAttributes, &protocol.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}).Attributes
+	return do[*sqs.GetQueueAttributesOutput](e, sqs.GetQueueAttributes, &sqs.GetQueueAttributesInput{QueueURL: url, AttributeNames: names}).Attributes
 }
 
 // wantCounts checks how many messages are visible, in flight and delayed.
@@ -189,7 +190,7 @@ func (e *env) wantCounts(url *string, want string) {
 }
 
 // bodies returns the bodies of messages, separated by spaces.
-func bodies(messages []protocol.Message) string {
+func bodies(messages []sqs.Message) string {
 	var list []string
 	for _, m := range messages {
 		list = append(list, *m.Body)

@@ -8,6 +8,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // about holds the request values that error texts quote.
@@ -37,20 +38,20 @@ func text(s string) func(about) string { return func(about) string { return s } 
 // translations has a row for each code that a caller can act on. Other codes are
 // internal errors.
 var translations = map[engine.Code]translation{
-	engine.QueueNotFound:        {protocol.QueueDoesNotExist, nil},
-	engine.QueueDeletedRecently: {protocol.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},
-	engine.TooManyQueues:        {protocol.OverLimit, text("The server has as many queues as it may have. Delete queues that are not used, or raise its limit.")},
-	engine.QueueFull: {protocol.OverLimit, func(a about) string {
+	engine.QueueNotFound:        {sqs.QueueDoesNotExist, nil},
+	engine.QueueDeletedRecently: {sqs.QueueDeletedRecently, text("You must wait 60 seconds after deleting a queue before you can create another with the same name.")},
+	engine.TooManyQueues:        {sqs.OverLimit, text("The server has as many queues as it may have. Delete queues that are not used, or raise its limit.")},
+	engine.QueueFull: {sqs.OverLimit, func(a about) string {
 		return fmt.Sprintf("The queue %s would hold more bytes than it may. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes.", a.Queue)
 	}},
-	engine.AccountFull: {protocol.OverLimit, text("The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes.")},
-	engine.PurgeInProgress: {protocol.PurgeQueueInProgress, func(a about) string {
+	engine.AccountFull: {sqs.OverLimit, text("The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes.")},
+	engine.PurgeInProgress: {sqs.PurgeQueueInProgress, func(a about) string {
 		return fmt.Sprintf("Only one PurgeQueue operation on %s is allowed every 60 seconds.", a.Queue)
 	}},
-	engine.UnknownReceipt: {protocol.ReceiptHandleIsInvalid, func(a about) string {
+	engine.UnknownReceipt: {sqs.ReceiptHandleIsInvalid, func(a about) string {
 		return `The input receipt handle "` + clip(a.Handle) + `" is not a valid receipt handle.`
 	}},
-	engine.InvalidReceipt: {protocol.ReceiptHandleIsInvalid, func(a about) string {
+	engine.InvalidReceipt: {sqs.ReceiptHandleIsInvalid, func(a about) string {
 		return `The receipt handle "` + clip(a.Handle) + `" is not valid for this queue.`
 	}},
 	engine.MessageGone:    {protocol.InvalidParameterValue, notAvailable},
@@ -59,20 +60,20 @@ var translations = map[engine.Code]translation{
 	engine.VisibilityLimit: {protocol.InvalidParameterValue, func(a about) string {
 		return badValue(a.Timeout, "VisibilityTimeout", "Total VisibilityTimeout for the message is beyond the limit [43200 seconds]")
 	}},
-	engine.InFlightLimit:     {protocol.OverLimit, text("Too many messages have been received without being deleted.\nPlease delete your received messages or let them timeout before receiving more.")},
-	engine.AccessDenied:      {protocol.QueueDoesNotExist, text(textNoAccess)},
+	engine.InFlightLimit:     {sqs.OverLimit, text("Too many messages have been received without being deleted.\nPlease delete your received messages or let them timeout before receiving more.")},
+	engine.AccessDenied:      {sqs.QueueDoesNotExist, text(textNoAccess)},
 	engine.NoTarget:          {protocol.InvalidParameterValue, badTarget(textNoTarget)},
 	engine.TargetOfOtherKind: {protocol.InvalidParameterValue, badTarget("Dead-letter queue must be same type of queue as the source..")},
 	engine.TargetRefuses:     {protocol.InvalidParameterValue, badTarget("The redrive allow policy of the dead-letter target does not permit this source queue.")},
 	engine.MoveInProgress:    {protocol.InvalidParameterValue, text("There is already a task running. Only one active task is allowed for a source queue arn at a given time.")},
-	engine.MoveNotFound:      {protocol.ResourceNotFound, text("Task does not exist.")},
+	engine.MoveNotFound:      {sqs.ResourceNotFound, text("Task does not exist.")},
 	engine.MoveEnded:         {protocol.InvalidParameterValue, text("Only active tasks can be cancelled.")},
-	engine.KeyDisabled:       {protocol.KmsDisabled, nil},
-	engine.KeyNotFound:       {protocol.KmsNotFound, nil},
-	engine.KeyInvalid:        {protocol.KmsInvalidState, nil},
-	engine.KeyDenied:         {protocol.KmsAccessDenied, nil},
-	engine.Overloaded:        {protocol.RequestThrottled, text("The server has too much work waiting. Wait a short while and then retry the operation.")},
-	engine.Throttled:         {protocol.RequestThrottled, text("The queue is over its limit of requests a second. Wait a short while and then retry the operation.")},
+	engine.KeyDisabled:       {sqs.KmsDisabled, nil},
+	engine.KeyNotFound:       {sqs.KmsNotFound, nil},
+	engine.KeyInvalid:        {sqs.KmsInvalidState, nil},
+	engine.KeyDenied:         {sqs.KmsAccessDenied, nil},
+	engine.Overloaded:        {sqs.RequestThrottled, text("The server has too much work waiting. Wait a short while and then retry the operation.")},
+	engine.Throttled:         {sqs.RequestThrottled, text("The queue is over its limit of requests a second. Wait a short while and then retry the operation.")},
 	engine.Unavailable:       {protocol.ServiceUnavailable, text("The server cannot do this at the moment. Retry later.")},
 	engine.OutcomeUnknown:    {protocol.ServiceUnavailable, text("The server cannot tell whether this was done. Retry later.")},
 	engine.Closed:            {protocol.ServiceUnavailable, text("The server is shutting down.")},

@@ -9,6 +9,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Every engine code has a wire form, and internal errors do not leak their text.
@@ -20,20 +21,20 @@ func TestTranslate(t *testing.T) {
 		text string
 	}{
 		engine.Internal:             {protocol.InternalFailure, ""},
-		engine.QueueNotFound:        {protocol.QueueDoesNotExist, ""},
-		engine.TooManyQueues:        {protocol.OverLimit, "The server has as many queues as it may have. Delete queues that are not used, or raise its limit."},
-		engine.QueueFull:            {protocol.OverLimit, "The queue q would hold more bytes than it may. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes."},
-		engine.AccountFull:          {protocol.OverLimit, "The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes."},
-		engine.QueueDeletedRecently: {protocol.QueueDeletedRecently, "You must wait 60 seconds after deleting a queue before you can create another with the same name."},
-		engine.PurgeInProgress:      {protocol.PurgeQueueInProgress, "Only one PurgeQueue operation on q is allowed every 60 seconds."},
-		engine.UnknownReceipt:       {protocol.ReceiptHandleIsInvalid, `The input receipt handle "h" is not a valid receipt handle.`},
-		engine.InvalidReceipt:       {protocol.ReceiptHandleIsInvalid, `The receipt handle "h" is not valid for this queue.`},
+		engine.QueueNotFound:        {sqs.QueueDoesNotExist, ""},
+		engine.TooManyQueues:        {sqs.OverLimit, "The server has as many queues as it may have. Delete queues that are not used, or raise its limit."},
+		engine.QueueFull:            {sqs.OverLimit, "The queue q would hold more bytes than it may. Receive and delete its messages, purge it, or raise the server's --max-queue-bytes."},
+		engine.AccountFull:          {sqs.OverLimit, "The queues of this account would hold more bytes than they may. Receive and delete their messages, purge one, or raise the server's --max-account-bytes."},
+		engine.QueueDeletedRecently: {sqs.QueueDeletedRecently, "You must wait 60 seconds after deleting a queue before you can create another with the same name."},
+		engine.PurgeInProgress:      {sqs.PurgeQueueInProgress, "Only one PurgeQueue operation on q is allowed every 60 seconds."},
+		engine.UnknownReceipt:       {sqs.ReceiptHandleIsInvalid, `The input receipt handle "h" is not a valid receipt handle.`},
+		engine.InvalidReceipt:       {sqs.ReceiptHandleIsInvalid, `The receipt handle "h" is not valid for this queue.`},
 		engine.MessageGone:          {protocol.InvalidParameterValue, "Value h for parameter ReceiptHandle is invalid. Reason: Message does not exist or is not available for visibility timeout change."},
 		engine.StaleReceipt:         {protocol.InvalidParameterValue, "Value h for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired."},
 		engine.ExpiredReceipt:       {protocol.InvalidParameterValue, "Value h for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired."},
 		engine.VisibilityLimit:      {protocol.InvalidParameterValue, "Value 7 for parameter VisibilityTimeout is invalid. Reason: Total VisibilityTimeout for the message is beyond the limit [43200 seconds]"},
-		engine.InFlightLimit:        {protocol.OverLimit, "Too many messages have been received without being deleted.\nPlease delete your received messages or let them timeout before receiving more."},
-		engine.AccessDenied:         {protocol.QueueDoesNotExist, "The specified queue does not exist or you do not have access to it."},
+		engine.InFlightLimit:        {sqs.OverLimit, "Too many messages have been received without being deleted.\nPlease delete your received messages or let them timeout before receiving more."},
+		engine.AccessDenied:         {sqs.QueueDoesNotExist, "The specified queue does not exist or you do not have access to it."},
 		engine.NoGroup:              {protocol.InternalFailure, ""}, // checked before, in AWS's order
 		engine.InvalidGroup:         {protocol.InternalFailure, ""},
 		engine.NoDedup:              {protocol.InternalFailure, ""},
@@ -45,13 +46,13 @@ func TestTranslate(t *testing.T) {
 		engine.TargetOfOtherKind:    {protocol.InvalidParameterValue, "Value {} for parameter RedrivePolicy is invalid. Reason: Dead-letter queue must be same type of queue as the source.."},
 		engine.TargetRefuses:        {protocol.InvalidParameterValue, "Value {} for parameter RedrivePolicy is invalid. Reason: The redrive allow policy of the dead-letter target does not permit this source queue."},
 		engine.MoveInProgress:       {protocol.InvalidParameterValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time."},
-		engine.MoveNotFound:         {protocol.ResourceNotFound, "Task does not exist."},
+		engine.MoveNotFound:         {sqs.ResourceNotFound, "Task does not exist."},
 		engine.MoveEnded:            {protocol.InvalidParameterValue, "Only active tasks can be cancelled."},
 		engine.RecordChanged:        {protocol.InternalFailure, ""},
 		engine.MessageInFlight:      {protocol.InternalFailure, ""},
 		engine.MessageNotInFlight:   {protocol.InternalFailure, ""},
-		engine.Overloaded:           {protocol.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
-		engine.Throttled:            {protocol.RequestThrottled, "The queue is over its limit of requests a second. Wait a short while and then retry the operation."},
+		engine.Overloaded:           {sqs.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
+		engine.Throttled:            {sqs.RequestThrottled, "The queue is over its limit of requests a second. Wait a short while and then retry the operation."},
 		engine.Unavailable:          {protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},
 		engine.OutcomeUnknown:       {protocol.ServiceUnavailable, "The server cannot tell whether this was done. Retry later."},
 		engine.Closed:               {protocol.ServiceUnavailable, "The server is shutting down."},

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // A FIFO queue has four more attributes. The engine keeps using the deduplication scope
@@ -37,7 +38,7 @@ func parseFIFOQueue(_ *attributeReader, value string) (setting, *protocol.Error)
 	case !ok:
 		return nil, badAttribute(attrFifoQueue)
 	case !fifo:
-		return nil, protocol.InvalidAttributeValue.New(textKindIsFixed)
+		return nil, sqs.InvalidAttributeValue.New(textKindIsFixed)
 	}
 	return func(*engine.Settings) {}, nil
 }
@@ -87,7 +88,7 @@ func fifoExtra(name, otherwise string) func(*engine.Queue, engine.Counts) (strin
 // the resulting settings, so it catches a change to either attribute.
 func checkThroughput(s *engine.Settings) *protocol.Error {
 	if s.Extra[attrFifoThroughputLimit] == limitGroup && s.Extra[attrDeduplicationScope] != scopeGroup {
-		return protocol.InvalidAttributeValue.New(textThroughputScope)
+		return sqs.InvalidAttributeValue.New(textThroughputScope)
 	}
 	return nil
 }

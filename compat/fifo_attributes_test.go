@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const textThroughput = "Invalid value for the parameter FifoThroughputLimit. Reason: To set FifoThroughputLimit to perMessageGroupId, the DeduplicationScope must be messageGroup."
@@ -60,9 +60,9 @@ func TestCreateFIFOQueue(t *testing.T) {
 				}
 				return
 			}
-			in := &protocol.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.attributes, "FifoQueue", "true")...)}
-			e.refused(protocol.CreateQueue, in, test.code, test.text)
-			e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("x.fifo")}, noQueue, "")
+			in := &sqs.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.attributes, "FifoQueue", "true")...)}
+			e.refused(sqs.CreateQueue, in, test.code, test.text)
+			e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("x.fifo")}, noQueue, "")
 		})
 	}
 }
@@ -106,15 +106,15 @@ func TestSetFIFOQueueAttributes(t *testing.T) {
 			e := newEnv(t, engine.Options{})
 			url := e.createFIFO("x", test.first...)
 			before := e.attributes(url, "All")
-			in := &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.set...)}
+			in := &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs(test.set...)}
 			if test.code != "" {
-				e.refused(protocol.SetQueueAttributes, in, test.code, test.text)
+				e.refused(sqs.SetQueueAttributes, in, test.code, test.text)
 				if diff := cmp.Diff(before, e.attributes(url, "All")); diff != "" {
 					t.Errorf("the queue changed (-before +after):\n%s", diff)
 				}
 				return
 			}
-			e.run(protocol.SetQueueAttributes, in)
+			e.run(sqs.SetQueueAttributes, in)
 			if diff := cmp.Diff(test.want, e.fifoAttributes(url)); diff != "" {
 				t.Errorf("unlike the attributes wanted (-want +got):\n%s", diff)
 			}
@@ -144,15 +144,15 @@ func TestCreateFIFOQueueAgain(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.createFIFO("x", test.first...)
-			in := &protocol.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.again, "FifoQueue", "true")...)}
+			in := &sqs.CreateQueueInput{QueueName: new("x.fifo"), Attributes: pairs(append(test.again, "FifoQueue", "true")...)}
 			if test.code != "" {
-				e.refused(protocol.CreateQueue, in, test.code, test.text)
-			} else if got := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, in); *got.QueueURL != *url {
+				e.refused(sqs.CreateQueue, in, test.code, test.text)
+			} else if got := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, in); *got.QueueURL != *url {
 				t.Errorf("the URL is %q, want %q", *got.QueueURL, *url)
 			}
 		})
 	}
 	e := newEnv(t, engine.Options{})
 	e.createFIFO("x")
-	e.refused(protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: new("x.fifo")}, badValue, textName)
+	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("x.fifo")}, badValue, textName)
 }

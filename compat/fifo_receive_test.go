@@ -10,7 +10,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/storetest"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // handleExpired returns the text of a handle whose timeout is over.
@@ -26,7 +26,7 @@ func TestFIFOSystemAttributes(t *testing.T) {
 	sent := e.put(url, "same", "g", "")
 	at := strconv.FormatInt(storetest.Epoch.UnixMilli(), 10)
 	for n := 1; n <= 2; n++ {
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MessageSystemAttributeNames: []string{"All"}})
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MessageSystemAttributeNames: []string{"All"}})
 		want := pairs(
 			"ApproximateFirstReceiveTimestamp", at, "ApproximateReceiveCount", strconv.Itoa(n), "MessageGroupId", "g",
 			"MessageDeduplicationId", "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5",
@@ -47,7 +47,7 @@ func TestReceiveRequestAttemptID(t *testing.T) {
 	for _, body := range []string{"1", "2", "3"} {
 		e.put(url, body, "g", body)
 	}
-	in := &protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(2)), ReceiveRequestAttemptID: new("try-1"), AttributeNames: []string{"ApproximateReceiveCount"}}
+	in := &sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(2)), ReceiveRequestAttemptID: new("try-1"), AttributeNames: []string{"ApproximateReceiveCount"}}
 	first := e.receiveAs(in)
 	e.clock.Advance(20 * time.Second)
 	if diff := cmp.Diff(first, e.receiveAs(in)); diff != "" {
@@ -73,12 +73,12 @@ func TestReceiveRequestAttemptIDFaults(t *testing.T) {
 	url := e.createFIFO("q")
 	e.put(url, "b", "g", "d")
 	for _, id := range []string{"", "a b", "ä", "\x01", strings.Repeat("x", 129)} {
-		in := &protocol.ReceiveMessageInput{QueueURL: url, ReceiveRequestAttemptID: &id}
-		e.refused(protocol.ReceiveMessage, in, badValue, badID("ReceiveRequestAttemptId", id))
+		in := &sqs.ReceiveMessageInput{QueueURL: url, ReceiveRequestAttemptID: &id}
+		e.refused(sqs.ReceiveMessage, in, badValue, badID("ReceiveRequestAttemptId", id))
 	}
 	e.wantCounts(url, "1 0 0")
 	longest := strings.Repeat("!", 128)
-	if got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, ReceiveRequestAttemptID: &longest}); len(got) != 1 {
+	if got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, ReceiveRequestAttemptID: &longest}); len(got) != 1 {
 		t.Errorf("received %d with the longest id", len(got))
 	}
 }
@@ -95,8 +95,8 @@ func TestFIFOInFlightLimit(t *testing.T) {
 	if bodies(held) != "a b" {
 		t.Fatalf("received %q, want as many as the limit leaves room for", bodies(held))
 	}
-	res := e.run(protocol.ReceiveMessage, &protocol.ReceiveMessageInput{QueueURL: url})
-	if out := res.Output.(*protocol.ReceiveMessageOutput); out.Messages != nil || res.Undo != nil {
+	res := e.run(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url})
+	if out := res.Output.(*sqs.ReceiveMessageOutput); out.Messages != nil || res.Undo != nil {
 		t.Errorf("at the limit: %+v", out)
 	}
 	e.delete(url, held[0].ReceiptHandle)
@@ -135,9 +135,9 @@ func TestFIFOHandles(t *testing.T) {
 				e.put(url, "b", "g", "d")
 				h := e.one(url).ReceiptHandle
 				test.before(e, url, h)
-				op, in, want := protocol.DeleteMessage, any(&protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}), test.delete
+				op, in, want := sqs.DeleteMessage, any(&sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}), test.delete
 				if change {
-					op, in, want = protocol.ChangeMessageVisibility, &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(60))}, test.change
+					op, in, want = sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(60))}, test.change
 				}
 				switch want {
 				case ok:
@@ -162,14 +162,14 @@ func TestFIFOZeroTimeout(t *testing.T) {
 	url := e.createFIFO("q", "VisibilityTimeout", "0")
 	e.put(url, "b", "g", "d")
 	h := e.one(url).ReceiptHandle
-	e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}, badValue, handleExpired(h))
-	out := do[*protocol.DeleteMessageBatchOutput](e, protocol.DeleteMessageBatch, &protocol.DeleteMessageBatchInput{
-		QueueURL: url, Entries: []protocol.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}},
+	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}, badValue, handleExpired(h))
+	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{
+		QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}},
 	})
 	if diff := cmp.Diff([]outcome{{"a", badValue, handleExpired(h)}}, outcomes(out.Failed)); diff != "" {
 		t.Errorf("failed entries (-want +got):\n%s", diff)
 	}
-	held := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: new(int32(30))})
+	held := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: new(int32(30))})
 	e.delete(url, held[0].ReceiptHandle)
 	e.wantCounts(url, "0 0 0")
 }

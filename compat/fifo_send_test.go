@@ -8,25 +8,25 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const notThisKind = "The request include parameter that is not valid for this queue type"
 
 // fifoSend returns a message for a FIFO queue: its body, group and deduplication id.
-func fifoSend(body, group, dedup string) protocol.SendMessageInput {
-	return protocol.SendMessageInput{MessageBody: &body, MessageGroupID: &group, MessageDeduplicationID: &dedup}
+func fifoSend(body, group, dedup string) sqs.SendMessageInput {
+	return sqs.SendMessageInput{MessageBody: &body, MessageGroupID: &group, MessageDeduplicationID: &dedup}
 }
 
 // put sends a message to a FIFO queue. An empty deduplication id is left out.
-func (e *env) put(url *string, body, group, dedup string) *protocol.SendMessageOutput {
+func (e *env) put(url *string, body, group, dedup string) *sqs.SendMessageOutput {
 	e.t.Helper()
 	in := fifoSend(body, group, dedup)
 	in.QueueURL = url
 	if dedup == "" {
 		in.MessageDeduplicationID = nil
 	}
-	return do[*protocol.SendMessageOutput](e, protocol.SendMessage, &in)
+	return do[*sqs.SendMessageOutput](e, sqs.SendMessage, &in)
 }
 
 // badID returns the error text for an invalid id.
@@ -40,11 +40,11 @@ func badIDInBatch(member string) string {
 
 // fifoFaults are messages that a FIFO queue refuses, singly and in a batch.
 func fifoFaults() map[string]struct {
-	in              protocol.SendMessageInput
+	in              sqs.SendMessageInput
 	code, text      string
 	batchCode, more string // of the batch, where they differ
 } {
-	type in = protocol.SendMessageInput
+	type in = sqs.SendMessageInput
 	const group, dedup = "MessageGroupId", "MessageDeduplicationId"
 	const noDedup = "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided explicitly"
 	const noGroup = "The request must contain the parameter MessageGroupId."
@@ -59,7 +59,7 @@ func fifoFaults() map[string]struct {
 	nameless := fifoSend("b", "g", "d")
 	nameless.MessageAttributes = attrs{"": text("x")}
 	return map[string]struct {
-		in              protocol.SendMessageInput
+		in              sqs.SendMessageInput
 		code, text      string
 		batchCode, more string
 	}{
@@ -97,14 +97,14 @@ func TestFIFOSendFaults(t *testing.T) {
 			url := e.createFIFO("q", "MaximumMessageSize", "1024")
 			in := test.in
 			in.QueueURL = url
-			e.refused(protocol.SendMessage, &in, test.code, test.text)
+			e.refused(sqs.SendMessage, &in, test.code, test.text)
 			if test.batchCode == "" {
 				test.batchCode = test.code
 			}
 			if test.more == "" {
 				test.more = test.text
 			}
-			e.refused(protocol.SendMessageBatch, &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{
+			e.refused(sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
 				batchEntry("a", fifoSend("good", "g", "1")), batchEntry("b", test.in), batchEntry("c", fifoSend("good", "g", "2")),
 			}}, test.batchCode, test.more)
 			e.wantCounts(url, "0 0 0")
@@ -124,7 +124,7 @@ func TestFIFOIDs(t *testing.T) {
 		e := newEnv(t, engine.Options{})
 		url := e.createFIFO("q")
 		e.put(url, "b", id, id)
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, AttributeNames: []string{"MessageGroupId", "MessageDeduplicationId"}})
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, AttributeNames: []string{"MessageGroupId", "MessageDeduplicationId"}})
 		if diff := cmp.Diff(pairs("MessageGroupId", id, "MessageDeduplicationId", id), got[0].Attributes); diff != "" {
 			t.Errorf("%s: attributes (-want +got):\n%s", name, diff)
 		}
@@ -185,7 +185,7 @@ func TestDeduplicationScopeStays(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.createFIFO("q")
 	e.put(url, "A", "g1", "d")
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DeduplicationScope", "messageGroup")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DeduplicationScope", "messageGroup")})
 	if got := e.attributes(url, "DeduplicationScope")["DeduplicationScope"]; got != "messageGroup" {
 		t.Errorf("the scope shown is %s", got)
 	}
@@ -198,7 +198,7 @@ func TestContentBasedDeduplicationLater(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.createFIFO("q")
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("ContentBasedDeduplication", "true")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("ContentBasedDeduplication", "true")})
 	e.put(url, "same", "g", "")
 	e.put(url, "same", "g", "")
 	e.wantCounts(url, "1 0 0")
@@ -212,7 +212,7 @@ func TestFIFOSendMessageBatch(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.createFIFO("q")
-	out := do[*protocol.SendMessageBatchOutput](e, protocol.SendMessageBatch, &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{
+	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
 		batchEntry("a", fifoSend("1", "g", "d1")), batchEntry("b", fifoSend("2", "g", "d2")), batchEntry("c", fifoSend("3", "g", "d1")), batchEntry("d", fifoSend("4", "g", "d4")),
 	}})
 	if len(out.Failed) != 0 || len(out.Successful) != 4 {
@@ -237,9 +237,9 @@ func TestFIFODelay(t *testing.T) {
 	url := e.createFIFO("q", "DelaySeconds", "10")
 	in := fifoSend("b", "g", "d")
 	in.QueueURL, in.DelaySeconds = url, new(int32(0))
-	e.run(protocol.SendMessage, &in)
+	e.run(sqs.SendMessage, &in)
 	e.wantCounts(url, "0 0 1")
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "0")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "0")})
 	e.wantCounts(url, "1 0 0")
 	if got := bodies(e.receive(url)); got != "b" {
 		t.Errorf("received %q", got)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 var fuzzCaller = Caller{Account: "000000000000", Region: "us-east-1", BaseURL: "http://localhost:9324"}
@@ -93,7 +93,7 @@ func FuzzPolicy(f *testing.F) {
 // Only tokens made for this listing are accepted, and they survive a round trip.
 func FuzzNextToken(f *testing.F) {
 	n := engine.Namespace{Account: fuzzCaller.Account, Region: fuzzCaller.Region}
-	of := func(prefix string) listing { return listing{protocol.ListQueues, n, prefix} }
+	of := func(prefix string) listing { return listing{sqs.ListQueues, n, prefix} }
 	f.Add("", "a", of("").token("a"))
 	f.Add("pre", "prefix.fifo", "AAAA")
 	f.Add(strings.Repeat("p", 80), strings.Repeat("q", 80), "=")
@@ -117,7 +117,7 @@ func FuzzNextToken(f *testing.F) {
 			t.Errorf("the token opens in another region, as %q", after)
 		}
 		other = of(prefix)
-		other.operation = protocol.ListDeadLetterSourceQueues
+		other.operation = sqs.ListDeadLetterSourceQueues
 		if after, err := other.open(&made); err == nil {
 			t.Errorf("the token opens for another action, as %q", after)
 		}

@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // getQueueAttributes returns the requested attributes that have a value. A request
 // without names gets none.
-func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *protocol.GetQueueAttributesInput) (Result, *protocol.Error) {
+func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *sqs.GetQueueAttributesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionInspect, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -23,7 +24,7 @@ func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *protocol
 				asked[name] = a
 			}
 		case !ok:
-			return Result{}, protocol.InvalidAttributeName.New(unknownAttribute(name))
+			return Result{}, sqs.InvalidAttributeName.New(unknownAttribute(name))
 		default:
 			asked[name] = a
 		}
@@ -40,7 +41,7 @@ func (s *Service) getQueueAttributes(ctx context.Context, c Caller, in *protocol
 		counts = n
 		break
 	}
-	out := &protocol.GetQueueAttributesOutput{}
+	out := &sqs.GetQueueAttributesOutput{}
 	for name, a := range asked {
 		value, ok := a.Get(q.Queue, counts)
 		if !ok {

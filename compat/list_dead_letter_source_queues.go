@@ -5,12 +5,13 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // listDeadLetterSourceQueues returns the URLs of the queues whose redrive policy names
 // the queue, in the order of their names. Only a request that sets MaxResults gets a
 // token for the rest.
-func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *protocol.ListDeadLetterSourceQueuesInput) (Result, *protocol.Error) {
+func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *sqs.ListDeadLetterSourceQueuesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionListSources, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -19,7 +20,7 @@ func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *
 	if err != nil {
 		return Result{}, err
 	}
-	pages := listing{protocol.ListDeadLetterSourceQueues, q.Name.Namespace, q.Name.Name}
+	pages := listing{sqs.ListDeadLetterSourceQueues, q.Name.Namespace, q.Name.Name}
 	after, err := pages.open(in.NextToken)
 	if err != nil {
 		return Result{}, err
@@ -28,7 +29,7 @@ func (s *Service) listDeadLetterSourceQueues(ctx context.Context, c Caller, in *
 	if failure != nil {
 		return Result{}, translate(failure, about{Queue: q.Name.Name})
 	}
-	out := &protocol.ListDeadLetterSourceQueuesOutput{}
+	out := &sqs.ListDeadLetterSourceQueuesOutput{}
 	out.QueueURLs, out.NextToken = pages.page(c, res, paged)
 	return Result{Output: out}, nil
 }

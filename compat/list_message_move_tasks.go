@@ -5,13 +5,14 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // textMoveResults is the error text for an invalid MaxResults.
 const textMoveResults = "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10."
 
 // listMessageMoveTasks shows the newest tasks of a source, newest first.
-func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protocol.ListMessageMoveTasksInput) (Result, *protocol.Error) {
+func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.ListMessageMoveTasksInput) (Result, *protocol.Error) {
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)
 	}
@@ -30,7 +31,7 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protoc
 	if failure != nil {
 		return Result{}, translateMove(failure)
 	}
-	out := &protocol.ListMessageMoveTasksOutput{}
+	out := &sqs.ListMessageMoveTasksOutput{}
 	for _, t := range tasks {
 		out.Results = append(out.Results, moveTaskEntry(t))
 	}
@@ -39,9 +40,9 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *protoc
 
 // moveTaskEntry returns the wire form of a task. Options not given at its start are
 // omitted, and only a running task has a handle.
-func moveTaskEntry(t engine.MoveTask) protocol.ListMessageMoveTasksResultEntry {
+func moveTaskEntry(t engine.MoveTask) sqs.ListMessageMoveTasksResultEntry {
 	status, source, started := moveStatuses[t.Status], queueARN(t.Source), t.Started.UnixMilli()
-	e := protocol.ListMessageMoveTasksResultEntry{
+	e := sqs.ListMessageMoveTasksResultEntry{
 		Status:                            &status,
 		SourceARN:                         &source,
 		ApproximateNumberOfMessagesMoved:  &t.Moved,

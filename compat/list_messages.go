@@ -7,6 +7,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Limits of a listing. It is not paginated and tests count its messages, so a larger queue
@@ -42,7 +43,7 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result
 	if err != nil {
 		return Result{}, err
 	}
-	out := &protocol.ReceiveMessageOutput{}
+	out := &sqs.ReceiveMessageOutput{}
 	blocked := map[string]bool{}
 	for i := range all {
 		m := &all[i]
@@ -80,11 +81,11 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 		}
 		all = append(all, page.Messages...)
 		if len(all) > maxListedMessages || size > maxListedBytes {
-			return nil, protocol.OverLimit.New(fmt.Sprintf(
+			return nil, sqs.OverLimit.New(fmt.Sprintf(
 				"The queue is too large to list: it has more than %d messages or %d MiB. Use the console or the admin API.", maxListedMessages, maxListedBytes>>20))
 		}
 		if c.Receiver != nil && !c.Receiver.Take(int64(size-before+listedOverhead*len(page.Messages))) {
-			return nil, protocol.RequestThrottled.New("The server has no memory for this listing now. Try again.")
+			return nil, sqs.RequestThrottled.New("The server has no memory for this listing now. Try again.")
 		}
 		if p.After = page.Next; p.After == 0 {
 			return all, nil
@@ -92,7 +93,7 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 	}
 }
 
-func (l Listing) message(q *engine.Queue, m *engine.Peeked) protocol.Message {
+func (l Listing) message(q *engine.Queue, m *engine.Peeked) sqs.Message {
 	out := received(q, &engine.Delivery{
 		Message: m.Message, Handle: listedHandle, Sequence: m.Sequence,
 		Sent: m.Sent, FirstReceived: m.FirstReceived, Receives: m.Receives, Source: m.Source,

@@ -5,13 +5,14 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // listQueueTags shows all tags of a queue.
-func (s *Service) listQueueTags(ctx context.Context, c Caller, in *protocol.ListQueueTagsInput) (Result, *protocol.Error) {
+func (s *Service) listQueueTags(ctx context.Context, c Caller, in *sqs.ListQueueTagsInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionListTags, in.QueueURL)
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Output: &protocol.ListQueueTagsOutput{Tags: q.Tags}}, nil
+	return Result{Output: &sqs.ListQueueTagsOutput{Tags: q.Tags}}, nil
 }

@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // listQueues returns the URLs of the caller's queues in the order of their names. Only
 // a request that sets MaxResults gets a token for the rest.
-func (s *Service) listQueues(ctx context.Context, c Caller, in *protocol.ListQueuesInput) (Result, *protocol.Error) {
+func (s *Service) listQueues(ctx context.Context, c Caller, in *sqs.ListQueuesInput) (Result, *protocol.Error) {
 	limit, paged, err := pageSize(in.MaxResults)
 	if err != nil {
 		return Result{}, err
@@ -19,7 +20,7 @@ func (s *Service) listQueues(ctx context.Context, c Caller, in *protocol.ListQue
 		Prefix:    deref(in.QueueNamePrefix),
 		Limit:     limit,
 	}
-	pages := listing{protocol.ListQueues, p.Namespace, p.Prefix}
+	pages := listing{sqs.ListQueues, p.Namespace, p.Prefix}
 	if p.After, err = pages.open(in.NextToken); err != nil {
 		return Result{}, err
 	}
@@ -27,7 +28,7 @@ func (s *Service) listQueues(ctx context.Context, c Caller, in *protocol.ListQue
 	if failure != nil {
 		return Result{}, translate(failure, about{URL: c.BaseURL + "/"})
 	}
-	out := &protocol.ListQueuesOutput{}
+	out := &sqs.ListQueuesOutput{}
 	out.QueueURLs, out.NextToken = pages.page(c, res, paged)
 	return Result{Output: out}, nil
 }

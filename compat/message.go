@@ -6,14 +6,15 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // outgoing is the message in a SendMessage request or a SendMessageBatch entry.
 type outgoing struct {
 	Body             *string
 	DelaySeconds     *int32
-	Attributes       map[string]protocol.MessageAttributeValue
-	SystemAttributes map[string]protocol.MessageAttributeValue
+	Attributes       map[string]sqs.MessageAttributeValue
+	SystemAttributes map[string]sqs.MessageAttributeValue
 	DedupID          *string
 	GroupID          *string
 }
@@ -53,7 +54,7 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 	case deref(m.Body) == "":
 		return none, missing(w.Body)
 	case !protocol.ValidText(*m.Body):
-		return none, protocol.InvalidMessageContents.New(textBadBody)
+		return none, sqs.InvalidMessageContents.New(textBadBody)
 	}
 	if err := checkIDs(q, m, w); err != nil {
 		return none, err
@@ -123,8 +124,8 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 
 // digests returns the MD5 digests of the message's parts, nil for absent parts.
 func (m outgoing) digests() (body, attributes, system *string) {
-	sum := protocol.MD5OfBody(*m.Body)
-	return &sum, optional(protocol.MD5OfAttributes(m.Attributes)), optional(protocol.MD5OfAttributes(m.SystemAttributes))
+	sum := sqs.MD5OfBody(*m.Body)
+	return &sum, optional(sqs.MD5OfAttributes(m.Attributes)), optional(sqs.MD5OfAttributes(m.SystemAttributes))
 }
 
 // optional returns a pointer to s, or nil if s is empty.

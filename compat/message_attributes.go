@@ -9,6 +9,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // The base types of message attributes. A label may follow after a dot.
@@ -20,11 +21,11 @@ const (
 
 // checkMessageAttributes validates attributes and returns them sorted by name. op
 // appears in the error for list values.
-func checkMessageAttributes(given map[string]protocol.MessageAttributeValue, op protocol.Operation) ([]engine.Attribute, *protocol.Error) {
+func checkMessageAttributes(given map[string]sqs.MessageAttributeValue, op protocol.Operation) ([]engine.Attribute, *protocol.Error) {
 	names := sortedNames(given)
 	for _, name := range names {
 		if v := given[name]; len(v.StringListValues) > 0 || len(v.BinaryListValues) > 0 {
-			return nil, protocol.UnsupportedOperation.New("Message attribute list values in " + string(op) + " operation are not supported.")
+			return nil, sqs.UnsupportedOperation.New("Message attribute list values in " + string(op) + " operation are not supported.")
 		}
 	}
 	if len(given) > MaxMessageAttributes {
@@ -47,7 +48,7 @@ func checkMessageAttributes(given map[string]protocol.MessageAttributeValue, op 
 
 // sortedNames returns the sorted attribute names. Most messages have none, and the
 // early return saves six of a send's sixteen allocations (BenchmarkSend).
-func sortedNames(given map[string]protocol.MessageAttributeValue) []string {
+func sortedNames(given map[string]sqs.MessageAttributeValue) []string {
 	if len(given) == 0 {
 		return nil
 	}
@@ -84,7 +85,7 @@ func notInAttributeNames(r rune) bool {
 
 // attributeValueFault returns the error text for an invalid type or value, or "". The
 // kind is "message (user)" or "message (system)".
-func attributeValueFault(kind, name string, v protocol.MessageAttributeValue) string {
+func attributeValueFault(kind, name string, v sqs.MessageAttributeValue) string {
 	name = clip(name)
 	dataType := deref(v.DataType)
 	base, _, _ := strings.Cut(dataType, ".")
@@ -116,7 +117,7 @@ func attributeValueFault(kind, name string, v protocol.MessageAttributeValue) st
 }
 
 // attributeBytes returns the value of an attribute that passed the checks.
-func attributeBytes(v protocol.MessageAttributeValue) []byte {
+func attributeBytes(v sqs.MessageAttributeValue) []byte {
 	if len(v.BinaryValue) > 0 {
 		return v.BinaryValue
 	}
@@ -125,7 +126,7 @@ func attributeBytes(v protocol.MessageAttributeValue) []byte {
 
 // messageSize returns the bytes that an unvalidated message counts against the batch
 // limit: its body and its attributes' names, types and values.
-func messageSize(body *string, given map[string]protocol.MessageAttributeValue) int {
+func messageSize(body *string, given map[string]sqs.MessageAttributeValue) int {
 	n := len(deref(body))
 	for name, v := range given {
 		n += len(name) + len(deref(v.DataType)) + len(deref(v.StringValue)) + len(v.BinaryValue)

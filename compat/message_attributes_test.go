@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // attributeFaults returns messages with invalid attributes.
@@ -23,7 +23,7 @@ func attributeFaults() map[string]sendFault {
 	)
 	faults := map[string]sendFault{}
 	add := func(name string, a attrs, text string) {
-		faults[name] = sendFault{in: protocol.SendMessageInput{MessageBody: new("b"), MessageAttributes: a}, code: badValue, text: text}
+		faults[name] = sendFault{in: sqs.SendMessageInput{MessageBody: new("b"), MessageAttributes: a}, code: badValue, text: text}
 	}
 	eleven := attrs{}
 	for i := range 11 {
@@ -54,26 +54,26 @@ func attributeFaults() map[string]sendFault {
 		add(name, attrs{test.name: text("x")}, test.text)
 	}
 	for name, test := range map[string]struct {
-		value protocol.MessageAttributeValue
+		value sqs.MessageAttributeValue
 		text  string
 	}{
-		"EmptyObject":   {protocol.MessageAttributeValue{}, "The message (user) attribute 'n' must contain a non-empty message attribute value."},
-		"NoType":        {protocol.MessageAttributeValue{StringValue: new("x")}, "The message (user) attribute 'n' must contain a non-empty message attribute type."},
-		"EmptyType":     {protocol.MessageAttributeValue{DataType: new(""), StringValue: new("x")}, "The message (user) attribute 'n' must contain a non-empty message attribute type."},
-		"OtherType":     {protocol.MessageAttributeValue{DataType: new("Boolean"), StringValue: new("x")}, prefixes},
-		"LowerCaseType": {protocol.MessageAttributeValue{DataType: new("string"), StringValue: new("x")}, prefixes},
-		"LongerWord":    {protocol.MessageAttributeValue{DataType: new("Strings"), StringValue: new("x")}, prefixes},
-		"ControlInType": {protocol.MessageAttributeValue{DataType: new("String.\x01"), StringValue: new("x")}, prefixes},
-		"LongType":      {protocol.MessageAttributeValue{DataType: new("Number." + strings.Repeat("x", 256)), StringValue: new("1")}, "Message (user) attribute type must be shorter than 256 bytes."},
+		"EmptyObject":   {sqs.MessageAttributeValue{}, "The message (user) attribute 'n' must contain a non-empty message attribute value."},
+		"NoType":        {sqs.MessageAttributeValue{StringValue: new("x")}, "The message (user) attribute 'n' must contain a non-empty message attribute type."},
+		"EmptyType":     {sqs.MessageAttributeValue{DataType: new(""), StringValue: new("x")}, "The message (user) attribute 'n' must contain a non-empty message attribute type."},
+		"OtherType":     {sqs.MessageAttributeValue{DataType: new("Boolean"), StringValue: new("x")}, prefixes},
+		"LowerCaseType": {sqs.MessageAttributeValue{DataType: new("string"), StringValue: new("x")}, prefixes},
+		"LongerWord":    {sqs.MessageAttributeValue{DataType: new("Strings"), StringValue: new("x")}, prefixes},
+		"ControlInType": {sqs.MessageAttributeValue{DataType: new("String.\x01"), StringValue: new("x")}, prefixes},
+		"LongType":      {sqs.MessageAttributeValue{DataType: new("Number." + strings.Repeat("x", 256)), StringValue: new("1")}, "Message (user) attribute type must be shorter than 256 bytes."},
 		"EmptyText":     {text(""), fmt.Sprintf(empty, "String")},
-		"NoText":        {protocol.MessageAttributeValue{DataType: new("String")}, fmt.Sprintf(empty, "String")},
+		"NoText":        {sqs.MessageAttributeValue{DataType: new("String")}, fmt.Sprintf(empty, "String")},
 		"EmptyNumber":   {number(""), fmt.Sprintf(empty, "Number")},
-		"EmptyBinary":   {protocol.MessageAttributeValue{DataType: new("Binary"), BinaryValue: []byte{}}, fmt.Sprintf(empty, "Binary")},
-		"EmptyLabelled": {protocol.MessageAttributeValue{DataType: new("String.x"), StringValue: new("")}, fmt.Sprintf(empty, "String.x")},
-		"TwoValues":     {protocol.MessageAttributeValue{DataType: new("String"), StringValue: new("x"), BinaryValue: []byte("x")}, "Message (user) attribute 'n' must have a single value."},
-		"TextAsBinary":  {protocol.MessageAttributeValue{DataType: new("String"), BinaryValue: []byte("x")}, "Message (user) attribute 'n' with type 'String' must use field 'String'."},
-		"NumAsBinary":   {protocol.MessageAttributeValue{DataType: new("Number"), BinaryValue: []byte("1")}, "Message (user) attribute 'n' with type 'Number' must use field 'String'."},
-		"BinaryAsText":  {protocol.MessageAttributeValue{DataType: new("Binary"), StringValue: new("x")}, "Message (user) attribute 'n' with type 'Binary' must use field 'Binary'."},
+		"EmptyBinary":   {sqs.MessageAttributeValue{DataType: new("Binary"), BinaryValue: []byte{}}, fmt.Sprintf(empty, "Binary")},
+		"EmptyLabelled": {sqs.MessageAttributeValue{DataType: new("String.x"), StringValue: new("")}, fmt.Sprintf(empty, "String.x")},
+		"TwoValues":     {sqs.MessageAttributeValue{DataType: new("String"), StringValue: new("x"), BinaryValue: []byte("x")}, "Message (user) attribute 'n' must have a single value."},
+		"TextAsBinary":  {sqs.MessageAttributeValue{DataType: new("String"), BinaryValue: []byte("x")}, "Message (user) attribute 'n' with type 'String' must use field 'String'."},
+		"NumAsBinary":   {sqs.MessageAttributeValue{DataType: new("Number"), BinaryValue: []byte("1")}, "Message (user) attribute 'n' with type 'Number' must use field 'String'."},
+		"BinaryAsText":  {sqs.MessageAttributeValue{DataType: new("Binary"), StringValue: new("x")}, "Message (user) attribute 'n' with type 'Binary' must use field 'Binary'."},
 		"BadCharacters": {text("\b\v"), "Message (user) attribute 'n' contains invalid characters. Valid unicode characters are #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to #xFFFD | #x10000 to #x10FFFF"},
 	} {
 		add(name, attrs{"n": test.value}, test.text)
@@ -86,13 +86,13 @@ func attributeFaults() map[string]sendFault {
 	} {
 		add("Number"+name, attrs{"n": number(value)}, notANum)
 	}
-	for name, value := range map[string]protocol.MessageAttributeValue{
+	for name, value := range map[string]sqs.MessageAttributeValue{
 		"TextList":   {DataType: new("String"), StringListValues: []string{"x"}},
 		"BinaryList": {DataType: new("Binary"), BinaryListValues: [][]byte{{1}}},
 		"ListBeside": {DataType: new("String"), StringValue: new("x"), StringListValues: []string{"x"}},
 	} {
 		faults[name] = sendFault{
-			in:        protocol.SendMessageInput{MessageBody: new("b"), MessageAttributes: attrs{"n": value, "": text("x")}},
+			in:        sqs.SendMessageInput{MessageBody: new("b"), MessageAttributes: attrs{"n": value, "": text("x")}},
 			code:      "AWS.SimpleQueueService.UnsupportedOperation",
 			text:      "Message attribute list values in SendMessage operation are not supported.",
 			batchText: "Message attribute list values in SendMessageBatch operation are not supported.",
@@ -106,7 +106,7 @@ func TestMessageAttributesRoundTrip(t *testing.T) {
 	t.Parallel()
 	ten := attrs{}
 	for i := range 10 {
-		ten[fmt.Sprintf("A.b-c_%d", i)] = []protocol.MessageAttributeValue{text("x"), number("1"), binary("\x00\xff")}[i%3]
+		ten[fmt.Sprintf("A.b-c_%d", i)] = []sqs.MessageAttributeValue{text("x"), number("1"), binary("\x00\xff")}[i%3]
 	}
 	tests := map[string]attrs{
 		"Ten":         ten,
@@ -129,8 +129,8 @@ func TestMessageAttributesRoundTrip(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q")
-			out := do[*protocol.SendMessageOutput](e, protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageAttributes: sent})
-			got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MessageAttributeNames: []string{"All"}})[0]
+			out := do[*sqs.SendMessageOutput](e, sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageAttributes: sent})
+			got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MessageAttributeNames: []string{"All"}})[0]
 			want := attrs{}
 			for name, v := range sent {
 				v.StringListValues = nil
@@ -142,7 +142,7 @@ func TestMessageAttributesRoundTrip(t *testing.T) {
 			if diff := cmp.Diff(want, got.MessageAttributes); diff != "" {
 				t.Errorf("the attributes changed (-sent +received):\n%s", diff)
 			}
-			if digest := protocol.MD5OfAttributes(sent); *out.MD5OfMessageAttributes != digest || *got.MD5OfMessageAttributes != digest {
+			if digest := sqs.MD5OfAttributes(sent); *out.MD5OfMessageAttributes != digest || *got.MD5OfMessageAttributes != digest {
 				t.Errorf("digests %s on send and %s on receive, want %s", *out.MD5OfMessageAttributes, *got.MD5OfMessageAttributes, digest)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // The members of move tasks that name queues.
@@ -30,7 +31,7 @@ var moveStatuses = map[engine.MoveStatus]string{
 // moveFailures maps failure reasons to their wire names.
 var moveFailures = map[engine.MoveFailure]string{
 	engine.NoFailure:     "",
-	engine.TargetGone:    protocol.QueueDoesNotExist.QueryCode,
+	engine.TargetGone:    sqs.QueueDoesNotExist.QueryCode,
 	engine.SourceUnknown: "CouldNotDetermineMessageSource",
 	engine.TooLarge:      protocol.InvalidParameterValue.QueryCode, // as a send of that message gets
 }
@@ -56,7 +57,7 @@ func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, t
 		return q, nil
 	}
 	failure := translate(err, about{Queue: name.Name, URL: queueURL(c, name)})
-	if failure.Kind == protocol.QueueDoesNotExist {
+	if failure.Kind == sqs.QueueDoesNotExist {
 		return engine.Grant{}, unknown()
 	}
 	return engine.Grant{}, failure
@@ -64,7 +65,7 @@ func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, t
 
 // noResource returns the error for an ARN that matches no queue.
 func noResource(member string) *protocol.Error {
-	return protocol.ResourceNotFound.New(fmt.Sprintf("The resource that you specified for the %s parameter doesn't exist.", member))
+	return sqs.ResourceNotFound.New(fmt.Sprintf("The resource that you specified for the %s parameter doesn't exist.", member))
 }
 
 // translateMove is translate for calls about a source queue's tasks, whose

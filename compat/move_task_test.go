@@ -12,7 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/storetest"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -30,16 +30,16 @@ func handleOf(task, source string) string {
 }
 
 // tasks lists a source's tasks, at most n.
-func (e *env) tasks(source string, n int32) []protocol.ListMessageMoveTasksResultEntry {
+func (e *env) tasks(source string, n int32) []sqs.ListMessageMoveTasksResultEntry {
 	e.t.Helper()
-	in := &protocol.ListMessageMoveTasksInput{SourceARN: &source, MaxResults: &n}
-	return do[*protocol.ListMessageMoveTasksOutput](e, protocol.ListMessageMoveTasks, in).Results
+	in := &sqs.ListMessageMoveTasksInput{SourceARN: &source, MaxResults: &n}
+	return do[*sqs.ListMessageMoveTasksOutput](e, sqs.ListMessageMoveTasks, in).Results
 }
 
 // startMove starts a task and returns its handle.
-func (e *env) startMove(in *protocol.StartMessageMoveTaskInput) *string {
+func (e *env) startMove(in *sqs.StartMessageMoveTaskInput) *string {
 	e.t.Helper()
-	return do[*protocol.StartMessageMoveTaskOutput](e, protocol.StartMessageMoveTask, in).TaskHandle
+	return do[*sqs.StartMessageMoveTaskOutput](e, sqs.StartMessageMoveTask, in).TaskHandle
 }
 
 // move runs the background work of move tasks that is due now.
@@ -74,7 +74,7 @@ func deadLetters(e *env, messages int) (dlq, q, p *string) {
 
 func TestStartMessageMoveTaskFaults(t *testing.T) {
 	t.Parallel()
-	type in = protocol.StartMessageMoveTaskInput
+	type in = sqs.StartMessageMoveTaskInput
 	const rate = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must enter a number that's between 1 and 500."
 	dlq := new(arnOf("dlq"))
 	tests := map[string]struct {
@@ -106,7 +106,7 @@ func TestStartMessageMoveTaskFaults(t *testing.T) {
 			url, _, _ := deadLetters(e, 1)
 			e.create("plain")
 			e.createFIFO("f")
-			e.refused(protocol.StartMessageMoveTask, &test.in, test.code, test.text)
+			e.refused(sqs.StartMessageMoveTask, &test.in, test.code, test.text)
 			e.move()
 			e.wantCounts(url, "2 0 0")
 			if got := e.tasks(*dlq, 10); len(got) != 0 {
@@ -123,32 +123,32 @@ func TestMoveTaskHome(t *testing.T) {
 	dlq, q, p := deadLetters(e, 2)
 	source := arnOf("dlq")
 	e.clock.Advance(time.Hour)
-	handle := e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source})
+	handle := e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source})
 	var content map[string]string
 	raw, err := base64.StdEncoding.DecodeString(*handle)
 	if err != nil || json.Unmarshal(raw, &content) != nil || len(content) != 2 || len(content["taskId"]) != 36 || content["sourceArn"] != source {
 		t.Fatalf("the handle holds %q", raw)
 	}
 	started := storetest.Epoch.Add(time.Hour).UnixMilli()
-	want := []protocol.ListMessageMoveTasksResultEntry{{
+	want := []sqs.ListMessageMoveTasksResultEntry{{
 		TaskHandle: handle, Status: new("RUNNING"), SourceARN: &source, StartedTimestamp: &started,
 		ApproximateNumberOfMessagesMoved: new(int64(0)), ApproximateNumberOfMessagesToMove: new(int64(4)),
 	}}
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task running (-want +got):\n%s", diff)
 	}
-	e.refused(protocol.StartMessageMoveTask, &protocol.StartMessageMoveTaskInput{SourceARN: &source}, badValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
+	e.refused(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, badValue, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
 
 	e.move()
 	want[0].TaskHandle, want[0].Status, want[0].ApproximateNumberOfMessagesMoved = nil, new("COMPLETED"), new(int64(4))
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task done (-want +got):\n%s", diff)
 	}
-	e.refused(protocol.CancelMessageMoveTask, &protocol.CancelMessageMoveTaskInput{TaskHandle: handle}, badValue, "Only active tasks can be cancelled.")
+	e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, badValue, "Only active tasks can be cancelled.")
 	e.wantCounts(dlq, "0 0 0")
 	e.wantCounts(q, "2 0 0")
 	e.wantCounts(p, "2 0 0")
-	got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: q, AttributeNames: []string{"ApproximateReceiveCount", "DeadLetterQueueSourceArn", "SentTimestamp"}})
+	got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: q, AttributeNames: []string{"ApproximateReceiveCount", "DeadLetterQueueSourceArn", "SentTimestamp"}})
 	if diff := cmp.Diff(pairs("ApproximateReceiveCount", "1", "SentTimestamp", fmt.Sprint(started)), got[0].Attributes); diff != "" || *got[0].Body != "q0" {
 		t.Errorf("%q, attributes (-want +got):\n%s", *got[0].Body, diff)
 	}
@@ -162,7 +162,7 @@ func TestMoveTaskCancelled(t *testing.T) {
 	dlq, _, _ := deadLetters(e, 3)
 	target := e.create("target")
 	source, to := arnOf("dlq"), arnOf("target")
-	handle := e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source, DestinationARN: &to, MaxNumberOfMessagesPerSecond: new(int32(1))})
+	handle := e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source, DestinationARN: &to, MaxNumberOfMessagesPerSecond: new(int32(1))})
 	e.move()
 	running := e.tasks(source, 1)[0]
 	moved := *running.ApproximateNumberOfMessagesMoved
@@ -176,12 +176,12 @@ func TestMoveTaskCancelled(t *testing.T) {
 		t.Fatal(err)
 	}
 	own := handleOf(parts["taskId"], source)
-	out := do[*protocol.CancelMessageMoveTaskOutput](e, protocol.CancelMessageMoveTask, &protocol.CancelMessageMoveTaskInput{TaskHandle: &own})
+	out := do[*sqs.CancelMessageMoveTaskOutput](e, sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: &own})
 	if *out.ApproximateNumberOfMessagesMoved != moved {
 		t.Errorf("cancelled after %d, want %d", *out.ApproximateNumberOfMessagesMoved, moved)
 	}
 	e.move()
-	want := []protocol.ListMessageMoveTasksResultEntry{{
+	want := []sqs.ListMessageMoveTasksResultEntry{{
 		Status: new("CANCELLED"), SourceARN: &source, DestinationARN: &to, MaxNumberOfMessagesPerSecond: new(int32(1)),
 		ApproximateNumberOfMessagesMoved: running.ApproximateNumberOfMessagesMoved, ApproximateNumberOfMessagesToMove: new(int64(6)), StartedTimestamp: running.StartedTimestamp,
 	}}
@@ -202,10 +202,10 @@ func TestMoveTaskFails(t *testing.T) {
 		left   string
 	}{
 		"TargetGone": {new(arnOf("target")), func(e *env, _ *string) {
-			e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: new("target")})
+			e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: new("target")})
 		}, "AWS.SimpleQueueService.NonExistentQueue", 0, "2 0 0"},
 		"OriginGone": {nil, func(e *env, _ *string) {
-			e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: new("p")})
+			e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: new("p")})
 		}, "AWS.SimpleQueueService.NonExistentQueue", 1, "1 0 0"},
 	}
 	for name, test := range tests {
@@ -215,11 +215,11 @@ func TestMoveTaskFails(t *testing.T) {
 			dlq, _, _ := deadLetters(e, 1)
 			e.create("target")
 			source := arnOf("dlq")
-			e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source, DestinationARN: test.target})
+			e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source, DestinationARN: test.target})
 			test.before(e, dlq)
 			e.move()
 			task := e.tasks(source, 1)[0]
-			want := protocol.ListMessageMoveTasksResultEntry{
+			want := sqs.ListMessageMoveTasksResultEntry{
 				Status: new("FAILED"), FailureReason: &test.reason, SourceARN: &source, DestinationARN: test.target,
 				ApproximateNumberOfMessagesMoved: &test.moved, ApproximateNumberOfMessagesToMove: new(int64(2)), StartedTimestamp: task.StartedTimestamp,
 			}
@@ -234,7 +234,7 @@ func TestMoveTaskFails(t *testing.T) {
 	dlq, _, _ := deadLetters(e, 0)
 	e.send(dlq, "straight")
 	source := arnOf("dlq")
-	e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source})
+	e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source})
 	e.move()
 	if task := e.tasks(source, 1)[0]; *task.Status != "FAILED" || task.FailureReason == nil || *task.FailureReason != "CouldNotDetermineMessageSource" {
 		t.Errorf("the task is %+v", task)
@@ -271,17 +271,17 @@ func TestCancelMessageMoveTaskFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := *e
 			e.t = t
-			e.refused(protocol.CancelMessageMoveTask, &protocol.CancelMessageMoveTaskInput{TaskHandle: &test.handle}, test.code, test.text)
+			e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: &test.handle}, test.code, test.text)
 		})
 	}
 	for _, handle := range []*string{nil, new("")} {
-		e.refused(protocol.CancelMessageMoveTask, &protocol.CancelMessageMoveTaskInput{TaskHandle: handle}, missingMember, "The request must contain the parameter TaskHandle.")
+		e.refused(sqs.CancelMessageMoveTask, &sqs.CancelMessageMoveTaskInput{TaskHandle: handle}, missingMember, "The request must contain the parameter TaskHandle.")
 	}
 }
 
 func TestListMessageMoveTasks(t *testing.T) {
 	t.Parallel()
-	type in = protocol.ListMessageMoveTasksInput
+	type in = sqs.ListMessageMoveTasksInput
 	e := newStoredEnv(t, engine.Options{})
 	deadLetters(e, 0)
 	source := arnOf("dlq")
@@ -290,7 +290,7 @@ func TestListMessageMoveTasks(t *testing.T) {
 	}
 	for range 12 {
 		e.clock.Advance(time.Second)
-		e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source})
+		e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source})
 		e.move()
 	}
 	got := e.tasks(source, 10)
@@ -302,16 +302,16 @@ func TestListMessageMoveTasks(t *testing.T) {
 			t.Errorf("task %d is %s and started at %d, want COMPLETED and %d", i, *task.Status, *task.StartedTimestamp, want)
 		}
 	}
-	newest := do[*protocol.ListMessageMoveTasksOutput](e, protocol.ListMessageMoveTasks, &in{SourceARN: &source}).Results
+	newest := do[*sqs.ListMessageMoveTasksOutput](e, sqs.ListMessageMoveTasks, &in{SourceARN: &source}).Results
 	if diff := cmp.Diff(got[:1], newest); diff != "" {
 		t.Errorf("without a number (-want +got):\n%s", diff)
 	}
 	for _, n := range []int32{0, -1, 11} {
-		e.refused(protocol.ListMessageMoveTasks, &in{SourceARN: &source, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10.")
+		e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: &source, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: You must enter a number that's between 1 and 10.")
 	}
-	e.refused(protocol.ListMessageMoveTasks, &in{}, missingMember, "The request must contain the parameter SourceArn.")
-	e.refused(protocol.ListMessageMoveTasks, &in{SourceARN: new("dlq")}, badValue, fmt.Sprintf(textFormat, "SourceArn"))
-	e.refused(protocol.ListMessageMoveTasks, &in{SourceARN: new(arnOf("none"))}, noResource, noSource)
+	e.refused(sqs.ListMessageMoveTasks, &in{}, missingMember, "The request must contain the parameter SourceArn.")
+	e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: new("dlq")}, badValue, fmt.Sprintf(textFormat, "SourceArn"))
+	e.refused(sqs.ListMessageMoveTasks, &in{SourceARN: new(arnOf("none"))}, noResource, noSource)
 	e.create("plain")
 	if got := e.tasks(arnOf("plain"), 10); got != nil {
 		t.Errorf("a queue without tasks: %+v", got)
@@ -329,10 +329,10 @@ func TestMoveTasksOfOtherAccounts(t *testing.T) {
 			e.caller.Account = "111111111111"
 			source := arnOf("dlq")
 			if separate {
-				e.refused(protocol.StartMessageMoveTask, &protocol.StartMessageMoveTaskInput{SourceARN: &source}, noResource, noSource)
+				e.refused(sqs.StartMessageMoveTask, &sqs.StartMessageMoveTaskInput{SourceARN: &source}, noResource, noSource)
 				return
 			}
-			e.startMove(&protocol.StartMessageMoveTaskInput{SourceARN: &source})
+			e.startMove(&sqs.StartMessageMoveTaskInput{SourceARN: &source})
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // operation performs one action on its decoded input.
@@ -23,27 +24,27 @@ func on[I any](method func(*Service, context.Context, Caller, *I) (Result, *prot
 
 // operations is every action of the API, in alphabetical order.
 var operations = map[protocol.Operation]operation{
-	protocol.AddPermission:                on((*Service).addPermission),
-	protocol.CancelMessageMoveTask:        on((*Service).cancelMessageMoveTask),
-	protocol.ChangeMessageVisibility:      on((*Service).changeMessageVisibility),
-	protocol.ChangeMessageVisibilityBatch: on((*Service).changeMessageVisibilityBatch),
-	protocol.CreateQueue:                  on((*Service).createQueue),
-	protocol.DeleteMessage:                on((*Service).deleteMessage),
-	protocol.DeleteMessageBatch:           on((*Service).deleteMessageBatch),
-	protocol.DeleteQueue:                  on((*Service).deleteQueue),
-	protocol.GetQueueAttributes:           on((*Service).getQueueAttributes),
-	protocol.GetQueueURL:                  on((*Service).getQueueURL),
-	protocol.ListDeadLetterSourceQueues:   on((*Service).listDeadLetterSourceQueues),
-	protocol.ListMessageMoveTasks:         on((*Service).listMessageMoveTasks),
-	protocol.ListQueueTags:                on((*Service).listQueueTags),
-	protocol.ListQueues:                   on((*Service).listQueues),
-	protocol.PurgeQueue:                   on((*Service).purgeQueue),
-	protocol.ReceiveMessage:               on((*Service).receiveMessage),
-	protocol.RemovePermission:             on((*Service).removePermission),
-	protocol.SendMessage:                  on((*Service).sendMessage),
-	protocol.SendMessageBatch:             on((*Service).sendMessageBatch),
-	protocol.SetQueueAttributes:           on((*Service).setQueueAttributes),
-	protocol.StartMessageMoveTask:         on((*Service).startMessageMoveTask),
-	protocol.TagQueue:                     on((*Service).tagQueue),
-	protocol.UntagQueue:                   on((*Service).untagQueue),
+	sqs.AddPermission:                on((*Service).addPermission),
+	sqs.CancelMessageMoveTask:        on((*Service).cancelMessageMoveTask),
+	sqs.ChangeMessageVisibility:      on((*Service).changeMessageVisibility),
+	sqs.ChangeMessageVisibilityBatch: on((*Service).changeMessageVisibilityBatch),
+	sqs.CreateQueue:                  on((*Service).createQueue),
+	sqs.DeleteMessage:                on((*Service).deleteMessage),
+	sqs.DeleteMessageBatch:           on((*Service).deleteMessageBatch),
+	sqs.DeleteQueue:                  on((*Service).deleteQueue),
+	sqs.GetQueueAttributes:           on((*Service).getQueueAttributes),
+	sqs.GetQueueURL:                  on((*Service).getQueueURL),
+	sqs.ListDeadLetterSourceQueues:   on((*Service).listDeadLetterSourceQueues),
+	sqs.ListMessageMoveTasks:         on((*Service).listMessageMoveTasks),
+	sqs.ListQueueTags:                on((*Service).listQueueTags),
+	sqs.ListQueues:                   on((*Service).listQueues),
+	sqs.PurgeQueue:                   on((*Service).purgeQueue),
+	sqs.ReceiveMessage:               on((*Service).receiveMessage),
+	sqs.RemovePermission:             on((*Service).removePermission),
+	sqs.SendMessage:                  on((*Service).sendMessage),
+	sqs.SendMessageBatch:             on((*Service).sendMessageBatch),
+	sqs.SetQueueAttributes:           on((*Service).setQueueAttributes),
+	sqs.StartMessageMoveTask:         on((*Service).startMessageMoveTask),
+	sqs.TagQueue:                     on((*Service).tagQueue),
+	sqs.UntagQueue:                   on((*Service).untagQueue),
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // allow grants actions to accounts, each a list separated by spaces.
-func (e *env) allow(url *string, label, accounts, actions string) *protocol.AddPermissionInput {
-	return &protocol.AddPermissionInput{QueueURL: url, Label: &label, AWSAccountIDs: strings.Fields(accounts), Actions: strings.Fields(actions)}
+func (e *env) allow(url *string, label, accounts, actions string) *sqs.AddPermissionInput {
+	return &sqs.AddPermissionInput{QueueURL: url, Label: &label, AWSAccountIDs: strings.Fields(accounts), Actions: strings.Fields(actions)}
 }
 
 // policyOf returns the policy of the queue named q with these statements.
@@ -42,37 +42,37 @@ func TestPermissions(t *testing.T) {
 			t.Errorf("the policy (-want +got):\n%s", diff)
 		}
 	}
-	remove := func(label string) *protocol.RemovePermissionInput {
-		return &protocol.RemovePermissionInput{QueueURL: url, Label: &label}
+	remove := func(label string) *sqs.RemovePermissionInput {
+		return &sqs.RemovePermissionInput{QueueURL: url, Label: &label}
 	}
-	if out := e.run(protocol.AddPermission, e.allow(url, "crossaccountpermission", "111111111111", "ReceiveMessage")).Output; out != nil {
+	if out := e.run(sqs.AddPermission, e.allow(url, "crossaccountpermission", "111111111111", "ReceiveMessage")).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
 	a := grant("crossaccountpermission", one, `"SQS:ReceiveMessage"`)
 	want(policyOf(a))
-	e.run(protocol.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"))
+	e.run(sqs.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"))
 	b := grant("b", two, `["SQS:SendMessage","SQS:DeleteMessage"]`)
 	want(policyOf(a, b))
-	e.run(protocol.AddPermission, e.allow(url, "c", "000000000000", "*"))
+	e.run(sqs.AddPermission, e.allow(url, "c", "000000000000", "*"))
 	c := grant("c", `"arn:aws:iam::000000000000:root"`, `"SQS:*"`)
 	want(policyOf(a, b, c))
 
 	exists := "Value b for parameter Label is invalid. Reason: Already exists."
-	e.refused(protocol.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"), badValue, exists)
-	e.refused(protocol.AddPermission, e.allow(url, "b", "333333333333", "SendMessage"), badValue, exists)
-	e.refused(protocol.RemovePermission, remove("x"), badValue, "Value x for parameter Label is invalid. Reason: can't find label on existing policy.")
+	e.refused(sqs.AddPermission, e.allow(url, "b", "111111111111 222222222222", "SendMessage DeleteMessage"), badValue, exists)
+	e.refused(sqs.AddPermission, e.allow(url, "b", "333333333333", "SendMessage"), badValue, exists)
+	e.refused(sqs.RemovePermission, remove("x"), badValue, "Value x for parameter Label is invalid. Reason: can't find label on existing policy.")
 	want(policyOf(a, b, c))
 
-	if out := e.run(protocol.RemovePermission, remove("b")).Output; out != nil {
+	if out := e.run(sqs.RemovePermission, remove("b")).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
 	want(policyOf(a, c))
-	e.run(protocol.RemovePermission, remove("c"))
-	e.run(protocol.RemovePermission, remove("crossaccountpermission"))
+	e.run(sqs.RemovePermission, remove("c"))
+	e.run(sqs.RemovePermission, remove("crossaccountpermission"))
 	if _, ok := e.attributes(url, "All")["Policy"]; ok {
 		t.Error("a policy without statements is shown")
 	}
-	e.refused(protocol.RemovePermission, remove("b"), badValue, "Value b for parameter Label is invalid. Reason: can't find label.")
+	e.refused(sqs.RemovePermission, remove("b"), badValue, "Value b for parameter Label is invalid. Reason: can't find label.")
 }
 
 func TestAddPermissionFaults(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAddPermissionFaults(t *testing.T) {
 	for i := range 51 {
 		many = append(many, fmt.Sprintf("%012d", i))
 	}
-	type in = protocol.AddPermissionInput
+	type in = sqs.AddPermissionInput
 	send := []string{"SendMessage"}
 	them := []string{"111111111111"}
 	long := strings.Repeat("l", 81)
@@ -124,7 +124,7 @@ func TestAddPermissionFaults(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
-			e.refused(protocol.AddPermission, &test.in, test.code, test.text)
+			e.refused(sqs.AddPermission, &test.in, test.code, test.text)
 			if got := e.attributes(test.in.QueueURL, "Policy"); len(got) != 0 {
 				t.Errorf("there is a policy: %v", got)
 			}
@@ -133,9 +133,9 @@ func TestAddPermissionFaults(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	for _, label := range []*string{nil, new("")} {
-		e.refused(protocol.RemovePermission, &protocol.RemovePermissionInput{QueueURL: url, Label: label}, missingMember, fmt.Sprintf(missing, "Label"))
+		e.refused(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: label}, missingMember, fmt.Sprintf(missing, "Label"))
 	}
-	e.run(protocol.AddPermission, &in{QueueURL: url, Label: new(long[1:]), AWSAccountIDs: many[:50], Actions: strings.Fields("ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues PurgeQueue ReceiveMessage")})
+	e.run(sqs.AddPermission, &in{QueueURL: url, Label: new(long[1:]), AWSAccountIDs: many[:50], Actions: strings.Fields("ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues PurgeQueue ReceiveMessage")})
 }
 
 // A policy that somebody set is extended and left as it is otherwise.
@@ -155,11 +155,11 @@ func TestPermissionsBesideAPolicy(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q", "Policy", test.policy)
-			e.run(protocol.AddPermission, e.allow(url, "l", "111111111111", "SendMessage"))
+			e.run(sqs.AddPermission, e.allow(url, "l", "111111111111", "SendMessage"))
 			if got := e.attributes(url, "Policy")["Policy"]; got != test.added {
 				t.Errorf("with a permission more the policy is\n%s\nwant\n%s", got, test.added)
 			}
-			e.run(protocol.RemovePermission, &protocol.RemovePermissionInput{QueueURL: url, Label: new("l")})
+			e.run(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: new("l")})
 			if got := e.attributes(url, "Policy")["Policy"]; got != test.removed {
 				t.Errorf("without it the policy is\n%s\nwant\n%s", got, test.removed)
 			}
@@ -167,8 +167,8 @@ func TestPermissionsBesideAPolicy(t *testing.T) {
 	}
 	e := newEnv(t, engine.Options{})
 	url := e.create("q", "Policy", `{"Statement":[`+named+`]}`)
-	e.refused(protocol.AddPermission, e.allow(url, "named", "111111111111", "SendMessage"), badValue, "Value named for parameter Label is invalid. Reason: Already exists.")
-	e.run(protocol.RemovePermission, &protocol.RemovePermissionInput{QueueURL: url, Label: new("named")})
+	e.refused(sqs.AddPermission, e.allow(url, "named", "111111111111", "SendMessage"), badValue, "Value named for parameter Label is invalid. Reason: Already exists.")
+	e.run(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: new("named")})
 	if got := e.attributes(url, "Policy"); len(got) != 0 {
 		t.Errorf("the policy is %v, want none", got)
 	}
@@ -179,15 +179,15 @@ func TestPermissionLimits(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
 	for i := range 20 {
-		e.run(protocol.AddPermission, e.allow(url, fmt.Sprint(i), "111111111111", "SendMessage"))
+		e.run(sqs.AddPermission, e.allow(url, fmt.Sprint(i), "111111111111", "SendMessage"))
 	}
-	e.refused(protocol.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"), "OverLimit", "21 Statements were found, maximum allowed is 20.")
-	e.run(protocol.RemovePermission, &protocol.RemovePermissionInput{QueueURL: url, Label: new("7")})
-	e.run(protocol.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"))
+	e.refused(sqs.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"), "OverLimit", "21 Statements were found, maximum allowed is 20.")
+	e.run(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: new("7")})
+	e.run(sqs.AddPermission, e.allow(url, "20", "111111111111", "SendMessage"))
 
 	long := e.create("long", "Policy", `{"Statement":{"Sid":"`+strings.Repeat("s", 8000)+`","Effect":"Allow","Principal":"*","Action":"*"}}`)
 	before := e.attributes(long, "Policy")
-	e.refused(protocol.AddPermission, e.allow(long, "l", "111111111111", "SendMessage"), "OverLimit", "")
+	e.refused(sqs.AddPermission, e.allow(long, "l", "111111111111", "SendMessage"), "OverLimit", "")
 	if diff := cmp.Diff(before, e.attributes(long, "Policy")); diff != "" {
 		t.Errorf("the policy changed (-before +after):\n%s", diff)
 	}

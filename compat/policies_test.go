@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -102,9 +102,9 @@ func TestPolicyLimits(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			attributes := pairs("Policy", test.value)
-			e.refused(protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: new("q"), Attributes: attributes}, badValue, test.text)
+			e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Attributes: attributes}, badValue, test.text)
 			url := e.create("q", "Policy", goodPolicy)
-			e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: attributes}, "OverLimit", test.text)
+			e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: attributes}, "OverLimit", test.text)
 			if got := e.attributes(url, "Policy")["Policy"]; got != goodPolicy {
 				t.Errorf("the policy is now %q", got)
 			}
@@ -182,11 +182,11 @@ func TestRedrivePolicyTargetDeleted(t *testing.T) {
 	dlq := e.create("dlq")
 	policy := redrive("arn:aws:sqs:us-east-1:000000000000:dlq", "3")
 	url := e.create("q", "RedrivePolicy", policy)
-	e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: dlq})
+	e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: dlq})
 	if got := e.attributes(url, "All")["RedrivePolicy"]; got != policy {
 		t.Errorf("the policy is %q, want %q", got, policy)
 	}
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("RedrivePolicy", "")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("RedrivePolicy", "")})
 	if got, ok := e.attributes(url, "All")["RedrivePolicy"]; ok {
 		t.Errorf("the removed policy reads back as %q", got)
 	}
@@ -253,12 +253,12 @@ func TestRedriveAllowed(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			e.create("dlq", "RedriveAllowPolicy", test.allow)
-			in := &protocol.CreateQueueInput{QueueName: new("q"), Attributes: pairs("RedrivePolicy", redrive(dlq, "3"))}
+			in := &sqs.CreateQueueInput{QueueName: new("q"), Attributes: pairs("RedrivePolicy", redrive(dlq, "3"))}
 			if test.allowed {
-				e.run(protocol.CreateQueue, in)
+				e.run(sqs.CreateQueue, in)
 				return
 			}
-			e.refused(protocol.CreateQueue, in, badValue, "")
+			e.refused(sqs.CreateQueue, in, badValue, "")
 		})
 	}
 }
@@ -270,7 +270,7 @@ func TestRedriveDeniedLater(t *testing.T) {
 	dlq := e.create("dlq")
 	policy := redrive("arn:aws:sqs:us-east-1:000000000000:dlq", "3")
 	url := e.create("q", "RedrivePolicy", policy)
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: dlq, Attributes: pairs("RedriveAllowPolicy", `{"redrivePermission":"denyAll"}`)})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: dlq, Attributes: pairs("RedriveAllowPolicy", `{"redrivePermission":"denyAll"}`)})
 	if diff := cmp.Diff(pairs("RedrivePolicy", policy), e.attributes(url, "RedrivePolicy")); diff != "" {
 		t.Errorf("unlike the policy wanted (-want +got):\n%s", diff)
 	}

@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth/policy"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const textPolicyTooLarge = "Submitted policy is over max allowed size."
@@ -21,7 +22,7 @@ func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
 	if value == "" {
 		return setExtra(attrPolicy, ""), nil
 	}
-	overLimit := protocol.OverLimit
+	overLimit := sqs.OverLimit
 	if r.creating { // CreateQueue has no such error
 		overLimit = protocol.InvalidParameterValue
 	}

@@ -8,6 +8,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // policyDocument is a queue's policy split into statements, so that adding or removing
@@ -31,7 +32,7 @@ func changePolicy(ctx context.Context, q engine.Grant, change func(*policyDocume
 		}
 		text := p.render()
 		if len(text) > maxPolicy {
-			return protocol.OverLimit.New(textPolicyTooLarge)
+			return sqs.OverLimit.New(textPolicyTooLarge)
 		}
 		setExtra(attrPolicy, text)(&q.Settings)
 		return nil
@@ -81,7 +82,7 @@ func (p *policyDocument) add(label, statement string) *protocol.Error {
 	}
 	p.statements = append(p.statements, json.RawMessage(statement))
 	if n := len(p.statements); n > maxPolicyStatements {
-		return protocol.OverLimit.New(fmt.Sprintf("%d Statements were found, maximum allowed is %d.", n, maxPolicyStatements))
+		return sqs.OverLimit.New(fmt.Sprintf("%d Statements were found, maximum allowed is %d.", n, maxPolicyStatements))
 	}
 	return nil
 }

@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // purgeQueue removes every message sent before it: visible, in flight and
 // delayed.
-func (s *Service) purgeQueue(ctx context.Context, c Caller, in *protocol.PurgeQueueInput) (Result, *protocol.Error) {
+func (s *Service) purgeQueue(ctx context.Context, c Caller, in *sqs.PurgeQueueInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionPurge, in.QueueURL)
 	if err != nil {
 		return Result{}, err

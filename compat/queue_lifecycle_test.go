@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestDeleteQueue(t *testing.T) {
@@ -14,13 +14,13 @@ func TestDeleteQueue(t *testing.T) {
 	url := e.create("q")
 	e.send(url, "b")
 	held := e.one(url)
-	if out := e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: url}).Output; out != nil {
+	if out := e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: url}).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
 	for op, in := range queueInputs(url) {
 		e.refused(op, in, noQueue, noQueueText)
 	}
-	e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle}, noQueue, noQueueText)
+	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle}, noQueue, noQueueText)
 }
 
 // A purge deletes visible, in-flight and delayed messages, but none sent after it.
@@ -31,8 +31,8 @@ func TestPurgeQueue(t *testing.T) {
 	e.send(url, "held")
 	held := e.one(url)
 	e.send(url, "visible")
-	e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("delayed"), DelaySeconds: new(int32(5))})
-	if out := e.run(protocol.PurgeQueue, &protocol.PurgeQueueInput{QueueURL: url}).Output; out != nil {
+	e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("delayed"), DelaySeconds: new(int32(5))})
+	if out := e.run(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
 	e.wantCounts(url, "0 0 0")
@@ -41,9 +41,9 @@ func TestPurgeQueue(t *testing.T) {
 	if got := bodies(e.receive(url)); got != "after" {
 		t.Errorf("received %q, want only what was sent after the purge", got)
 	}
-	e.run(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle})
-	in := &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle, VisibilityTimeout: new(int32(5))}
-	e.refused(protocol.ChangeMessageVisibility, in, badValue, gone(*held.ReceiptHandle))
+	e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle})
+	in := &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: held.ReceiptHandle, VisibilityTimeout: new(int32(5))}
+	e.refused(sqs.ChangeMessageVisibility, in, badValue, gone(*held.ReceiptHandle))
 	e.wantCounts(url, "0 1 0")
 }
 
@@ -51,19 +51,19 @@ func TestPurgeQueueCooldown(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{PurgeCooldown: time.Minute})
 	url, other := e.create("q"), e.create("other")
-	in := &protocol.PurgeQueueInput{QueueURL: url}
-	e.run(protocol.PurgeQueue, in)
+	in := &sqs.PurgeQueueInput{QueueURL: url}
+	e.run(sqs.PurgeQueue, in)
 	e.send(url, "kept")
 	e.clock.Advance(time.Minute - time.Millisecond)
-	e.refused(protocol.PurgeQueue, in, "AWS.SimpleQueueService.PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
+	e.refused(sqs.PurgeQueue, in, "AWS.SimpleQueueService.PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
 	e.wantCounts(url, "1 0 0")
-	e.run(protocol.PurgeQueue, &protocol.PurgeQueueInput{QueueURL: other})
+	e.run(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: other})
 	e.clock.Advance(time.Millisecond)
-	e.run(protocol.PurgeQueue, in)
+	e.run(sqs.PurgeQueue, in)
 	e.wantCounts(url, "0 0 0")
 
 	free := newEnv(t, engine.Options{})
 	in.QueueURL = free.create("q")
-	free.run(protocol.PurgeQueue, in)
-	free.run(protocol.PurgeQueue, in)
+	free.run(sqs.PurgeQueue, in)
+	free.run(sqs.PurgeQueue, in)
 }

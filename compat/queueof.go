@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // QueueOf returns a call's queue for the log: the URL or name as given, or the last
@@ -11,11 +12,11 @@ import (
 func QueueOf(call protocol.Call) string {
 	var arn string
 	switch in := call.Input.(type) {
-	case *protocol.StartMessageMoveTaskInput:
+	case *sqs.StartMessageMoveTaskInput:
 		arn = deref(in.SourceARN)
-	case *protocol.ListMessageMoveTasksInput:
+	case *sqs.ListMessageMoveTasksInput:
 		arn = deref(in.SourceARN)
-	case *protocol.CancelMessageMoveTaskInput:
+	case *sqs.CancelMessageMoveTaskInput:
 		_, arn, _ = readTaskHandle(deref(in.TaskHandle))
 	default:
 		return call.Queue()

@@ -5,6 +5,7 @@ import (
 
 	"queues/compat"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestQueueOf(t *testing.T) {
@@ -14,9 +15,9 @@ func TestQueueOf(t *testing.T) {
 		input any
 		want  string
 	}{
-		"StartMove": {&protocol.StartMessageMoveTaskInput{SourceARN: new(arn)}, "q"},
-		"ListMoves": {&protocol.ListMessageMoveTasksInput{SourceARN: new(arn)}, "q"},
-		"NoARN":     {&protocol.ListMessageMoveTasksInput{}, ""},
+		"StartMove": {&sqs.StartMessageMoveTaskInput{SourceARN: new(arn)}, "q"},
+		"ListMoves": {&sqs.ListMessageMoveTasksInput{SourceARN: new(arn)}, "q"},
+		"NoARN":     {&sqs.ListMessageMoveTasksInput{}, ""},
 	} {
 		if got := compat.QueueOf(protocol.Call{Input: tc.input}); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)

@@ -7,11 +7,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // receiveMessage claims messages, optionally waiting for the first. Absent members
 // default to the queue's settings; an explicit zero does not.
-func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.ReceiveMessageInput) (Result, *protocol.Error) {
+func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionReceive, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -28,16 +29,16 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *protocol.Rec
 		return Result{}, translate(failure, about{Queue: q.Name.Name})
 	}
 	if len(res.Messages) == 0 {
-		return Result{Output: &protocol.ReceiveMessageOutput{}}, nil
+		return Result{Output: &sqs.ReceiveMessageOutput{}}, nil
 	}
 	return answerReceive(q, in, res.Messages), nil
 }
 
 // answerReceive is a function of its own to keep the stack of a waiting receive small.
-func answerReceive(q engine.Grant, in *protocol.ReceiveMessageInput, messages []engine.Delivery) Result {
+func answerReceive(q engine.Grant, in *sqs.ReceiveMessageInput, messages []engine.Delivery) Result {
 	system := selectNames(slices.Concat(in.AttributeNames, in.MessageSystemAttributeNames))
 	user := selectNames(in.MessageAttributeNames)
-	out := &protocol.ReceiveMessageOutput{Messages: make([]protocol.Message, len(messages))}
+	out := &sqs.ReceiveMessageOutput{Messages: make([]sqs.Message, len(messages))}
 	for i := range messages {
 		out.Messages[i] = received(q.Queue, &messages[i], system, user)
 	}
@@ -48,7 +49,7 @@ func answerReceive(q engine.Grant, in *protocol.ReceiveMessageInput, messages []
 }
 
 // readReceive validates the members of a receive, and puts those that are given into p.
-func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *protocol.ReceiveMessageInput) *protocol.Error {
+func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *sqs.ReceiveMessageInput) *protocol.Error {
 	if n := in.MaxNumberOfMessages; n != nil {
 		if !RangeBatch.Holds(int64(*n)) {
 			return invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")
@@ -80,9 +81,9 @@ func readReceive(p *engine.ReceiveParams, q *engine.Queue, in *protocol.ReceiveM
 }
 
 // received returns the wire form of one delivery.
-func received(q *engine.Queue, d *engine.Delivery, system, user selection) protocol.Message {
-	id, sum := d.ID.String(), protocol.MD5OfBody(d.Body)
-	m := protocol.Message{
+func received(q *engine.Queue, d *engine.Delivery, system, user selection) sqs.Message {
+	id, sum := d.ID.String(), sqs.MD5OfBody(d.Body)
+	m := sqs.Message{
 		MessageID:     &id,
 		ReceiptHandle: &d.Handle,
 		MD5OfBody:     &sum,
@@ -94,10 +95,10 @@ func received(q *engine.Queue, d *engine.Delivery, system, user selection) proto
 			continue
 		}
 		if m.MessageAttributes == nil {
-			m.MessageAttributes = make(map[string]protocol.MessageAttributeValue, len(d.Attributes))
+			m.MessageAttributes = make(map[string]sqs.MessageAttributeValue, len(d.Attributes))
 		}
 		m.MessageAttributes[a.Name] = attributeValue(a)
 	}
-	m.MD5OfMessageAttributes = optional(protocol.MD5OfAttributes(m.MessageAttributes))
+	m.MD5OfMessageAttributes = optional(sqs.MD5OfAttributes(m.MessageAttributes))
 	return m
 }

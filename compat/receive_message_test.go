@@ -11,12 +11,12 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/storetest"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestReceiveMessageFaults(t *testing.T) {
 	t.Parallel()
-	type in = protocol.ReceiveMessageInput
+	type in = sqs.ReceiveMessageInput
 	tests := map[string]struct {
 		in   in
 		text string
@@ -48,7 +48,7 @@ func TestReceiveMessageFaults(t *testing.T) {
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
 			e.send(test.in.QueueURL, "b")
-			e.refused(protocol.ReceiveMessage, &test.in, badValue, test.text)
+			e.refused(sqs.ReceiveMessage, &test.in, badValue, test.text)
 			e.wantCounts(test.in.QueueURL, "1 0 0")
 		})
 	}
@@ -61,10 +61,10 @@ func TestReceiveMessageMax(t *testing.T) {
 	for i := range 14 {
 		e.send(url, fmt.Sprint(i))
 	}
-	if got := bodies(e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url})); got != "0" {
+	if got := bodies(e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url})); got != "0" {
 		t.Errorf("without a number: %q, want one message", got)
 	}
-	if got := bodies(e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(2))})); got != "1 2" {
+	if got := bodies(e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(2))})); got != "1 2" {
 		t.Errorf("two: %q", got)
 	}
 	if got := bodies(e.receive(url)); got != "3 4 5 6 7 8 9 10 11 12" {
@@ -73,8 +73,8 @@ func TestReceiveMessageMax(t *testing.T) {
 	if got := bodies(e.receive(url)); got != "13" {
 		t.Errorf("the rest: %q", got)
 	}
-	res := e.run(protocol.ReceiveMessage, &protocol.ReceiveMessageInput{QueueURL: url})
-	if out := res.Output.(*protocol.ReceiveMessageOutput); out.Messages != nil || res.Undo != nil {
+	res := e.run(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url})
+	if out := res.Output.(*sqs.ReceiveMessageOutput); out.Messages != nil || res.Undo != nil {
 		t.Errorf("nothing to receive: %+v with Undo %t, want no list and no Undo", out, res.Undo != nil)
 	}
 }
@@ -103,7 +103,7 @@ func TestReceiveMessageTimeouts(t *testing.T) {
 			}
 			url := e.create("q", given...)
 			e.send(url, "b")
-			e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: test.timeout})
+			e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: test.timeout})
 			if test.hidden > 0 {
 				e.clock.Advance(test.hidden - time.Millisecond)
 				e.wantCounts(url, "0 1 0")
@@ -121,7 +121,7 @@ func TestReceiveMessageZeroTimeout(t *testing.T) {
 	e.send(url, "b")
 	handles := map[string]bool{}
 	for i := range 5 {
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"ApproximateReceiveCount"}})
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"ApproximateReceiveCount"}})
 		if len(got) != 1 || got[0].Attributes["ApproximateReceiveCount"] != strconv.Itoa(i+1) {
 			t.Fatalf("receive %d gave %d messages, the first with %v", i+1, len(got), got[0].Attributes)
 		}
@@ -138,8 +138,8 @@ func TestReceiveMessageSystemAttributes(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q", "VisibilityTimeout", "0")
 	plain := e.create("plain", "VisibilityTimeout", "0")
-	in := &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageGroupID: new("tenant"), MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)}}
-	e.run(protocol.SendMessage, in)
+	in := &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageGroupID: new("tenant"), MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)}}
+	e.run(sqs.SendMessage, in)
 	e.send(plain, "b")
 	sent := strconv.FormatInt(storetest.Epoch.UnixMilli(), 10)
 	e.clock.Advance(1500 * time.Millisecond)
@@ -172,12 +172,12 @@ func TestReceiveMessageSystemAttributes(t *testing.T) {
 		{"Count", nil, []string{"ApproximateReceiveCount"}, func(n int) map[string]string { return pairs("ApproximateReceiveCount", strconv.Itoa(n)) }},
 	}
 	for i, test := range tests {
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, AttributeNames: test.old, MessageSystemAttributeNames: test.new})
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, AttributeNames: test.old, MessageSystemAttributeNames: test.new})
 		if diff := cmp.Diff(test.want(i+2), got[0].Attributes); diff != "" {
 			t.Errorf("%s: system attributes (-want +got):\n%s", test.name, diff)
 		}
 	}
-	got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: plain, AttributeNames: []string{"All"}})
+	got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: plain, AttributeNames: []string{"All"}})
 	if diff := cmp.Diff(with(common, "ApproximateReceiveCount", "2"), got[0].Attributes); diff != "" {
 		t.Errorf("a plain message's system attributes (-want +got):\n%s", diff)
 	}
@@ -197,7 +197,7 @@ func TestReceiveMessageAttributeNames(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.create("q", "VisibilityTimeout", "0")
 	sent := attrs{"Help.Me": text("Me"), "Hello": text("There"), "General": text("Kenobi")}
-	e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageAttributes: sent})
+	e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageAttributes: sent})
 	const every = "4c360f3fdafd970e05fae2f149d997f5"
 	many := make([]string, 20_000)
 	for i := range many {
@@ -226,7 +226,7 @@ func TestReceiveMessageAttributeNames(t *testing.T) {
 		"ManyFilters": {append(many, "Gen.*"), "General", ""},
 	}
 	for name, test := range tests {
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MessageAttributeNames: test.names})[0]
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MessageAttributeNames: test.names})[0]
 		want := attrs{}
 		for _, name := range strings.Fields(test.want) {
 			want[name] = sent[name]
@@ -259,10 +259,10 @@ func TestReceiveMessageInFlightLimit(t *testing.T) {
 	if bodies(held) != "a b" {
 		t.Fatalf("received %q, want as many as the limit leaves room for", bodies(held))
 	}
-	in := &protocol.ReceiveMessageInput{QueueURL: url}
-	e.refused(protocol.ReceiveMessage, in, "OverLimit", text)
+	in := &sqs.ReceiveMessageInput{QueueURL: url}
+	e.refused(sqs.ReceiveMessage, in, "OverLimit", text)
 	e.wantCounts(url, "1 2 0")
-	e.run(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: held[0].ReceiptHandle})
+	e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: held[0].ReceiptHandle})
 	if got := bodies(e.receive(url)); got != "c" {
 		t.Errorf("after a delete: %q", got)
 	}
@@ -275,11 +275,11 @@ func TestReceiveMessageUndo(t *testing.T) {
 	url := e.create("q")
 	e.send(url, "a")
 	e.send(url, "b")
-	res := e.run(protocol.ReceiveMessage, &protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10))})
+	res := e.run(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10))})
 	e.wantCounts(url, "0 2 0")
 	res.Undo(t.Context())
 	e.wantCounts(url, "2 0 0")
-	got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"ApproximateReceiveCount"}})
+	got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"ApproximateReceiveCount"}})
 	if bodies(got) != "a b" || got[0].Attributes["ApproximateReceiveCount"] != "1" {
 		t.Errorf("received %q, the first for the %sth time", bodies(got), got[0].Attributes["ApproximateReceiveCount"])
 	}

@@ -10,6 +10,7 @@ import (
 	"queues/engine/store/sqlite"
 	"queues/engine/store/storetest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // inBubble runs a test over each store, with a service whose clock is the
@@ -56,7 +57,7 @@ func after(d time.Duration, f func()) (wait func()) {
 }
 
 // took returns how long a receive takes in the bubble.
-func (e *env) took(in *protocol.ReceiveMessageInput) (messages []protocol.Message, seconds float64) {
+func (e *env) took(in *sqs.ReceiveMessageInput) (messages []sqs.Message, seconds float64) {
 	e.t.Helper()
 	start := time.Now()
 	messages = e.receiveAs(in)
@@ -79,7 +80,7 @@ func TestReceiveWait(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, engine.Options{}, func(t *testing.T, e *env) {
 				url := e.create("q", "ReceiveMessageWaitTimeSeconds", test.queue)
-				got, seconds := e.took(&protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: test.wait})
+				got, seconds := e.took(&sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: test.wait})
 				if len(got) != 0 || seconds != test.want {
 					t.Errorf("%d messages after %v s, want none after %v s", len(got), seconds, test.want)
 				}
@@ -98,11 +99,11 @@ func TestReceiveWaitEnds(t *testing.T) {
 		"Send":  {nil, func(e *env, url *string) { e.send(url, "b") }, 2},
 		"There": {func(e *env, url *string) { e.send(url, "b") }, nil, 0},
 		"Delay": {func(e *env, url *string) {
-			e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b"), DelaySeconds: new(int32(5))})
+			e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), DelaySeconds: new(int32(5))})
 		}, nil, 5},
 		"Timeout": {func(e *env, url *string) {
 			e.send(url, "b")
-			e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: new(int32(7))})
+			e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, VisibilityTimeout: new(int32(7))})
 		}, nil, 7},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -114,7 +115,7 @@ func TestReceiveWaitEnds(t *testing.T) {
 				if test.during != nil {
 					defer after(2*time.Second, func() { test.during(e, url) })()
 				}
-				got, seconds := e.took(&protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))})
+				got, seconds := e.took(&sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))})
 				if bodies(got) != "b" || seconds != test.want {
 					t.Errorf("received %q after %v s, want b after %v s", bodies(got), seconds, test.want)
 				}
@@ -129,7 +130,7 @@ func TestReceiveWaitFreed(t *testing.T) {
 		e.send(url, "b")
 		held := e.one(url)
 		defer after(2*time.Second, func() { e.hide(url, held.ReceiptHandle, 0) })()
-		got, seconds := e.took(&protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))})
+		got, seconds := e.took(&sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))})
 		if bodies(got) != "b" || seconds != 2 {
 			t.Errorf("received %q after %v s, want b after 2 s", bodies(got), seconds)
 		}
@@ -142,12 +143,12 @@ func TestReceiveWaitQueueDeleted(t *testing.T) {
 	inBubble(t, engine.Options{}, func(t *testing.T, e *env) {
 		url := e.create("q")
 		replaced := after(2*time.Second, func() {
-			e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: url})
+			e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: url})
 			e.create("q")
 			e.send(url, "fresh")
 		})
 		start := time.Now()
-		e.refused(protocol.ReceiveMessage, &protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}, noQueue, noQueueText)
+		e.refused(sqs.ReceiveMessage, &sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}, noQueue, noQueueText)
 		if passed := time.Since(start); passed != 2*time.Second {
 			t.Errorf("the wait ended after %v, want 2 s", passed)
 		}
@@ -162,8 +163,8 @@ func TestReceiveWaitCallerGone(t *testing.T) {
 		url := e.create("q")
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		in := &protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}
-		if _, err := e.service.Do(ctx, e.caller, protocol.Call{Operation: protocol.ReceiveMessage, Input: in}); err == nil || err.Kind != protocol.ServiceUnavailable {
+		in := &sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(20))}
+		if _, err := e.service.Do(ctx, e.caller, protocol.Call{Operation: sqs.ReceiveMessage, Input: in}); err == nil || err.Kind != protocol.ServiceUnavailable {
 			t.Errorf("the error is %v, want ServiceUnavailable", err)
 		}
 		e.send(url, "b")
@@ -178,7 +179,7 @@ func TestReceiveWaitInFlightLimit(t *testing.T) {
 		e.send(url, "a")
 		held := e.one(url)
 		e.send(url, "b")
-		in := &protocol.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(5))}
+		in := &sqs.ReceiveMessageInput{QueueURL: url, WaitTimeSeconds: new(int32(5))}
 		if got, seconds := e.took(in); len(got) != 0 || seconds != 5 {
 			t.Errorf("%d messages after %v s, want none after 5 s", len(got), seconds)
 		}

@@ -3,6 +3,7 @@ package compat
 import (
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Error texts for invalid redrive allow policies.
@@ -29,7 +30,7 @@ func parseRedriveAllowPolicy(_ *attributeReader, value string) (setting, *protoc
 	p, ok := readRedriveAllow(value)
 	switch {
 	case !ok:
-		return nil, protocol.InvalidAttributeValue.New(textAllowFormat)
+		return nil, sqs.InvalidAttributeValue.New(textAllowFormat)
 	case p.Who != engine.AllowListed && len(p.Sources) > 0:
 		return nil, invalid(value, attrRedriveAllowPolicy, textAllowNotByARN)
 	case p.Who == engine.AllowListed && len(p.Sources) == 0:

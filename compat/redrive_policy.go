@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // The two keys of a redrive policy.
@@ -44,7 +45,7 @@ func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) 
 	var m map[string]json.RawMessage
 	document, ok := compactJSON(value, maxRedrivePolicyBytes)
 	if !ok || json.Unmarshal(document, &m) != nil || m == nil {
-		return engine.Redrive{}, protocol.InvalidAttributeValue.New(textNotAMap)
+		return engine.Redrive{}, sqs.InvalidAttributeValue.New(textNotAMap)
 	}
 	for _, key := range []string{keyMaxReceiveCount, keyDeadLetterARN} {
 		if raw := string(m[key]); raw == "" || raw == "null" {

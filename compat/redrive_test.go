@@ -11,7 +11,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/storetest"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // arnOf returns the resource name of a queue in the caller's namespace.
@@ -27,7 +27,7 @@ func TestRedriveMoves(t *testing.T) {
 			e := newStoredEnv(t, engine.Options{})
 			dlq := e.create("dlq", "DelaySeconds", "900")
 			url := e.create("q", "VisibilityTimeout", "0", "RedrivePolicy", redrive(arnOf("dlq"), strconv.Itoa(times)))
-			sent := do[*protocol.SendMessageOutput](e, protocol.SendMessage, &protocol.SendMessageInput{
+			sent := do[*sqs.SendMessageOutput](e, sqs.SendMessage, &sqs.SendMessageInput{
 				QueueURL: url, MessageBody: new("b"), MessageAttributes: attrs{"color": text("blue")}, MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
 			})
 			e.clock.Advance(time.Second)
@@ -41,7 +41,7 @@ func TestRedriveMoves(t *testing.T) {
 			e.wantCounts(url, "0 0 0")
 			e.wantCounts(dlq, "1 0 0")
 			e.clock.Advance(time.Second)
-			got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: dlq, AttributeNames: []string{"All"}, MessageAttributeNames: []string{"All"}})[0]
+			got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: dlq, AttributeNames: []string{"All"}, MessageAttributeNames: []string{"All"}})[0]
 			at := storetest.Epoch.UnixMilli()
 			want := pairs(
 				"ApproximateReceiveCount", strconv.Itoa(times+1), "ApproximateFirstReceiveTimestamp", strconv.FormatInt(at+1000, 10),
@@ -65,7 +65,7 @@ func TestRedriveTargetGoneAndBack(t *testing.T) {
 	dlq := e.create("dlq")
 	url := e.create("q", "VisibilityTimeout", "0", "RedrivePolicy", redrive(arnOf("dlq"), "1"))
 	e.send(url, "b")
-	e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: dlq})
+	e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: dlq})
 	for range 4 {
 		e.one(url)
 	}
@@ -89,11 +89,11 @@ func TestRedriveFIFO(t *testing.T) {
 	if got := e.receive(url); len(got) != 0 {
 		t.Fatalf("received %q", bodies(got))
 	}
-	got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: dlq, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"All"}})
+	got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: dlq, MaxNumberOfMessages: new(int32(10)), AttributeNames: []string{"All"}})
 	if len(got) != 2 {
 		t.Fatalf("received %d, want 2", len(got))
 	}
-	for i, sent := range []*protocol.SendMessageOutput{first, second} {
+	for i, sent := range []*sqs.SendMessageOutput{first, second} {
 		want := pairs(
 			"ApproximateReceiveCount", "2", "ApproximateFirstReceiveTimestamp", strconv.FormatInt(storetest.Epoch.UnixMilli(), 10),
 			"SentTimestamp", strconv.FormatInt(storetest.Epoch.Add(time.Hour).UnixMilli(), 10), "SenderId", "AIDATESTUSER", "MessageGroupId", "g",
@@ -119,21 +119,21 @@ func TestRedriveOtherKind(t *testing.T) {
 	e.createFIFO("fifo")
 	const reason = "Dead-letter queue must be same type of queue as the source.."
 	policy := redrive(arnOf("fifo.fifo"), "3")
-	e.refused(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("RedrivePolicy", policy)}, badValue, "Value "+policy+" for parameter RedrivePolicy is invalid. Reason: "+reason)
+	e.refused(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("RedrivePolicy", policy)}, badValue, "Value "+policy+" for parameter RedrivePolicy is invalid. Reason: "+reason)
 	policy = redrive(arnOf("standard"), "3")
-	in := &protocol.CreateQueueInput{QueueName: new("other.fifo"), Attributes: pairs("FifoQueue", "true", "RedrivePolicy", policy)}
-	e.refused(protocol.CreateQueue, in, badValue, "Value "+policy+" for parameter RedrivePolicy is invalid. Reason: "+reason)
+	in := &sqs.CreateQueueInput{QueueName: new("other.fifo"), Attributes: pairs("FifoQueue", "true", "RedrivePolicy", policy)}
+	e.refused(sqs.CreateQueue, in, badValue, "Value "+policy+" for parameter RedrivePolicy is invalid. Reason: "+reason)
 }
 
 // sources lists the sources of a dead-letter queue.
-func (e *env) sources(in *protocol.ListDeadLetterSourceQueuesInput) *protocol.ListDeadLetterSourceQueuesOutput {
+func (e *env) sources(in *sqs.ListDeadLetterSourceQueuesInput) *sqs.ListDeadLetterSourceQueuesOutput {
 	e.t.Helper()
-	return do[*protocol.ListDeadLetterSourceQueuesOutput](e, protocol.ListDeadLetterSourceQueues, in)
+	return do[*sqs.ListDeadLetterSourceQueuesOutput](e, sqs.ListDeadLetterSourceQueues, in)
 }
 
 func TestListDeadLetterSourceQueues(t *testing.T) {
 	t.Parallel()
-	type in = protocol.ListDeadLetterSourceQueuesInput
+	type in = sqs.ListDeadLetterSourceQueuesInput
 	e := newStoredEnv(t, engine.Options{})
 	dlq, other := e.create("dlq"), e.create("other")
 	if out := e.sources(&in{QueueURL: dlq}); out.QueueURLs != nil || out.NextToken != nil {
@@ -144,9 +144,9 @@ func TestListDeadLetterSourceQueues(t *testing.T) {
 		e.create(fmt.Sprintf("q-%d", i), "RedrivePolicy", policy)
 	}
 	e.create("elsewhere", "RedrivePolicy", redrive(arnOf("other"), "3"))
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: dlq, Attributes: pairs("RedrivePolicy", policy)})
-	e.run(protocol.SetQueueAttributes, &protocol.SetQueueAttributesInput{QueueURL: new("q-3"), Attributes: pairs("RedrivePolicy", "")})
-	e.run(protocol.DeleteQueue, &protocol.DeleteQueueInput{QueueURL: new("q-4")})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: dlq, Attributes: pairs("RedrivePolicy", policy)})
+	e.run(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: new("q-3"), Attributes: pairs("RedrivePolicy", "")})
+	e.run(sqs.DeleteQueue, &sqs.DeleteQueueInput{QueueURL: new("q-4")})
 	for name, max := range map[string]*int32{"Absent": nil, "Zero": new(int32(0)), "Exact": new(int32(4)), "Most": new(int32(1000))} {
 		if out := e.sources(&in{QueueURL: dlq, MaxResults: max}); names(out.QueueURLs) != "dlq q-0 q-1 q-2" || out.NextToken != nil {
 			t.Errorf("%s: %q with token %v", name, names(out.QueueURLs), out.NextToken)
@@ -161,12 +161,12 @@ func TestListDeadLetterSourceQueues(t *testing.T) {
 	}
 
 	const bad = "Invalid or expired next token."
-	e.refused(protocol.ListDeadLetterSourceQueues, &in{QueueURL: other, NextToken: first.NextToken}, badValue, "Invalid NextToken value. If you are passing in NextToken, you must not change the other request parameters.")
-	e.refused(protocol.ListQueues, &protocol.ListQueuesInput{QueueNamePrefix: new("dlq"), NextToken: first.NextToken}, badValue, bad)
+	e.refused(sqs.ListDeadLetterSourceQueues, &in{QueueURL: other, NextToken: first.NextToken}, badValue, "Invalid NextToken value. If you are passing in NextToken, you must not change the other request parameters.")
+	e.refused(sqs.ListQueues, &sqs.ListQueuesInput{QueueNamePrefix: new("dlq"), NextToken: first.NextToken}, badValue, bad)
 	for _, token := range []string{"x", *first.NextToken + "A", strings.Repeat("A", 1<<20)} {
-		e.refused(protocol.ListDeadLetterSourceQueues, &in{QueueURL: dlq, NextToken: &token}, badValue, bad)
+		e.refused(sqs.ListDeadLetterSourceQueues, &in{QueueURL: dlq, NextToken: &token}, badValue, bad)
 	}
 	for _, n := range []int32{-1, 1001} {
-		e.refused(protocol.ListDeadLetterSourceQueues, &in{QueueURL: dlq, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer between 1 and 1000.")
+		e.refused(sqs.ListDeadLetterSourceQueues, &in{QueueURL: dlq, MaxResults: &n}, badValue, "Value for parameter MaxResults is invalid. Reason: MaxResults must be an integer between 1 and 1000.")
 	}
 }

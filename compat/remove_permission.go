@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // removePermission removes the policy statement with the label, even if AddPermission
 // did not add it.
-func (s *Service) removePermission(ctx context.Context, c Caller, in *protocol.RemovePermissionInput) (Result, *protocol.Error) {
+func (s *Service) removePermission(ctx context.Context, c Caller, in *sqs.RemovePermissionInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionDisallow, in.QueueURL)
 	if err != nil {
 		return Result{}, err

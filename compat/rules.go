@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // The rules in this file hold for every door, so that SQS can show whatever another
@@ -19,8 +20,8 @@ func ValidName(name string, kind engine.Kind) bool {
 func CheckTags(tags map[string]string) *protocol.Error { return checkTags(tags) }
 
 // CheckAttributes checks the attributes of a message and returns them ordered by name.
-func CheckAttributes(given map[string]protocol.MessageAttributeValue) ([]engine.Attribute, *protocol.Error) {
-	return checkMessageAttributes(given, protocol.SendMessage)
+func CheckAttributes(given map[string]sqs.MessageAttributeValue) ([]engine.Attribute, *protocol.Error) {
+	return checkMessageAttributes(given, sqs.SendMessage)
 }
 
 // HighThroughput reports whether a FIFO queue is set to count its throughput by group.

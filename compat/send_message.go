@@ -5,11 +5,12 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // singleWords are the texts of SendMessage.
 var singleWords = sendWords{
-	Operation: protocol.SendMessage,
+	Operation: sqs.SendMessage,
 	Body:      "MessageBody",
 	BadID: func(value, member string) *protocol.Error {
 		return invalid(value, member, member+textBadID+".")
@@ -22,7 +23,7 @@ var singleWords = sendWords{
 
 // sendMessage stores one message. A FIFO duplicate gets the original's id and sequence
 // number, but its own digests.
-func (s *Service) sendMessage(ctx context.Context, c Caller, in *protocol.SendMessageInput) (Result, *protocol.Error) {
+func (s *Service) sendMessage(ctx context.Context, c Caller, in *sqs.SendMessageInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -37,7 +38,7 @@ func (s *Service) sendMessage(ctx context.Context, c Caller, in *protocol.SendMe
 		return Result{}, translate(failure, about{Queue: q.Name.Name})
 	}
 	id := sent[0].ID.String()
-	out := &protocol.SendMessageOutput{MessageID: &id, SequenceNumber: sequenceNumber(q.Queue, sent[0].Sequence)}
+	out := &sqs.SendMessageOutput{MessageID: &id, SequenceNumber: sequenceNumber(q.Queue, sent[0].Sequence)}
 	out.MD5OfMessageBody, out.MD5OfMessageAttributes, out.MD5OfMessageSystemAttributes = m.digests()
 	return Result{Output: out}, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // sendEntry is the name of the entries of SendMessageBatch.
@@ -14,7 +15,7 @@ const sendEntry = "SendMessageBatchRequestEntry"
 // batchWords returns the texts for entry i.
 func batchWords(i int) sendWords {
 	return sendWords{
-		Operation: protocol.SendMessageBatch,
+		Operation: sqs.SendMessageBatch,
 		Body:      entryMember(sendEntry, i, "MessageBody"),
 		BadID: func(_, member string) *protocol.Error {
 			return protocol.InvalidParameterValue.New(member + textBadID)
@@ -26,7 +27,7 @@ func batchWords(i int) sendWords {
 	}
 }
 
-func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *protocol.SendMessageBatchInput) (Result, *protocol.Error) {
+func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *sqs.SendMessageBatchInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionSend, in.QueueURL)
 	if err != nil {
 		return Result{}, err
@@ -39,11 +40,11 @@ func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *protocol.S
 }
 
 // NewMessage applies the rules of SendMessage to a message that another door stores.
-func NewMessage(c Caller, q *engine.Queue, e protocol.SendMessageBatchRequestEntry) (engine.NewMessage, *protocol.Error) {
+func NewMessage(c Caller, q *engine.Queue, e sqs.SendMessageBatchRequestEntry) (engine.NewMessage, *protocol.Error) {
 	return newMessage(c, q, outgoingOf(e), singleWords)
 }
 
-func outgoingOf(e protocol.SendMessageBatchRequestEntry) outgoing {
+func outgoingOf(e sqs.SendMessageBatchRequestEntry) outgoing {
 	return outgoing{e.MessageBody, e.DelaySeconds, e.MessageAttributes, e.MessageSystemAttributes, e.MessageDeduplicationID, e.MessageGroupID}
 }
 
@@ -51,9 +52,9 @@ func outgoingOf(e protocol.SendMessageBatchRequestEntry) outgoing {
 // ones. On a FIFO queue, whose order a missing entry would break, one bad entry
 // fails them all. It also returns the engine's result for each successful entry.
 func SendBatch(
-	ctx context.Context, c Caller, q engine.Grant, entries []protocol.SendMessageBatchRequestEntry,
-) (*protocol.SendMessageBatchOutput, []engine.Sent, *protocol.Error) {
-	if err := checkBatch(sendEntry, entries, func(e *protocol.SendMessageBatchRequestEntry) *string { return e.ID }); err != nil {
+	ctx context.Context, c Caller, q engine.Grant, entries []sqs.SendMessageBatchRequestEntry,
+) (*sqs.SendMessageBatchOutput, []engine.Sent, *protocol.Error) {
+	if err := checkBatch(sendEntry, entries, func(e *sqs.SendMessageBatchRequestEntry) *string { return e.ID }); err != nil {
 		return nil, nil, err
 	}
 	size := 0
@@ -61,9 +62,9 @@ func SendBatch(
 		size += messageSize(e.MessageBody, e.MessageAttributes)
 	}
 	if most := max(maxBatchBytes, q.MaxSize()); int64(size) > most {
-		return nil, nil, protocol.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", most, size))
+		return nil, nil, sqs.BatchRequestTooLong.New(fmt.Sprintf("Batch requests cannot be longer than %d bytes. You have sent %d bytes.", most, size))
 	}
-	out := &protocol.SendMessageBatchOutput{}
+	out := &sqs.SendMessageBatchOutput{}
 	messages := make([]engine.NewMessage, 0, len(entries))
 	for i, e := range entries {
 		m := outgoingOf(e)
@@ -76,7 +77,7 @@ func SendBatch(
 			continue
 		}
 		messages = append(messages, msg)
-		result := protocol.SendMessageBatchResultEntry{ID: e.ID}
+		result := sqs.SendMessageBatchResultEntry{ID: e.ID}
 		result.MD5OfMessageBody, result.MD5OfMessageAttributes, result.MD5OfMessageSystemAttributes = m.digests()
 		out.Successful = append(out.Successful, result)
 	}

@@ -7,12 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // batchEntry returns an entry of a batch with the contents of a single send.
-func batchEntry(id string, in protocol.SendMessageInput) protocol.SendMessageBatchRequestEntry {
-	return protocol.SendMessageBatchRequestEntry{
+func batchEntry(id string, in sqs.SendMessageInput) sqs.SendMessageBatchRequestEntry {
+	return sqs.SendMessageBatchRequestEntry{
 		ID: &id, MessageBody: in.MessageBody, DelaySeconds: in.DelaySeconds, MessageAttributes: in.MessageAttributes,
 		MessageSystemAttributes: in.MessageSystemAttributes, MessageDeduplicationID: in.MessageDeduplicationID, MessageGroupID: in.MessageGroupID,
 	}
@@ -22,19 +22,19 @@ func TestSendMessageBatch(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
-	in := &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{
-		batchEntry("one", protocol.SendMessageInput{MessageBody: new("hello")}),
-		batchEntry("two", protocol.SendMessageInput{
+	in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
+		batchEntry("one", sqs.SendMessageInput{MessageBody: new("hello")}),
+		batchEntry("two", sqs.SendMessageInput{
 			MessageBody: new("a1"), MessageAttributes: attrs{"timestamp": number("1493147359900")},
 			MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)}, MessageGroupID: new("g"),
 		}),
 	}}
-	out := do[*protocol.SendMessageBatchOutput](e, protocol.SendMessageBatch, in)
+	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 	got := e.receive(url)
 	if bodies(got) != "hello a1" {
 		t.Fatalf("received %q, want the entries in their order", bodies(got))
 	}
-	want := &protocol.SendMessageBatchOutput{Successful: []protocol.SendMessageBatchResultEntry{
+	want := &sqs.SendMessageBatchOutput{Successful: []sqs.SendMessageBatchResultEntry{
 		{ID: new("one"), MessageID: got[0].MessageID, MD5OfMessageBody: new("5d41402abc4b2a76b9719d911017c592")},
 		{
 			ID: new("two"), MessageID: got[1].MessageID, MD5OfMessageBody: new("8a8bb7cd343aa2ad99b7d762030857a2"),
@@ -49,16 +49,16 @@ func TestSendMessageBatch(t *testing.T) {
 // A bad entry fails by itself; the good ones around it are stored.
 func TestSendMessageBatchFaults(t *testing.T) {
 	t.Parallel()
-	good := protocol.SendMessageInput{MessageBody: new("good")}
+	good := sqs.SendMessageInput{MessageBody: new("good")}
 	for name, test := range sendFaults() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q")
-			in := &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{
+			in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
 				batchEntry("a", good), batchEntry("b", test.in), batchEntry("c", good),
 			}}
-			out := do[*protocol.SendMessageBatchOutput](e, protocol.SendMessageBatch, in)
+			out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 			wanted := test.text
 			if test.batchText != "" {
 				wanted = test.batchText
@@ -78,8 +78,8 @@ func TestSendMessageBatchAllFail(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
-	in := &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{batchEntry("a", protocol.SendMessageInput{})}}
-	out := do[*protocol.SendMessageBatchOutput](e, protocol.SendMessageBatch, in)
+	in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{batchEntry("a", sqs.SendMessageInput{})}}
+	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 	if out.Successful != nil || len(out.Failed) != 1 {
 		t.Errorf("the answer is %+v, want one failure and no list of successes", out)
 	}
@@ -114,15 +114,15 @@ func TestSendMessageBatchSize(t *testing.T) {
 				given = []string{"MaximumMessageSize", test.limit}
 			}
 			url := e.create("q", given...)
-			in := &protocol.SendMessageBatchInput{QueueURL: url}
+			in := &sqs.SendMessageBatchInput{QueueURL: url}
 			for i, size := range test.sizes {
-				in.Entries = append(in.Entries, batchEntry(string(rune('a'+i)), protocol.SendMessageInput{
+				in.Entries = append(in.Entries, batchEntry(string(rune('a'+i)), sqs.SendMessageInput{
 					MessageBody: new(strings.Repeat("x", size)), MessageAttributes: test.attributes,
 				}))
 			}
 			if test.code != "" {
-				e.refused(protocol.SendMessageBatch, in, test.code, test.text)
-			} else if diff := cmp.Diff(test.failed, outcomes(do[*protocol.SendMessageBatchOutput](e, protocol.SendMessageBatch, in).Failed)); diff != "" {
+				e.refused(sqs.SendMessageBatch, in, test.code, test.text)
+			} else if diff := cmp.Diff(test.failed, outcomes(do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in).Failed)); diff != "" {
 				t.Errorf("failed entries (-want +got):\n%s", diff)
 			}
 			e.wantCounts(url, test.counts)

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -19,20 +19,20 @@ const (
 )
 
 // text, number and binary are message attributes.
-func text(value string) protocol.MessageAttributeValue {
-	return protocol.MessageAttributeValue{DataType: new("String"), StringValue: &value}
+func text(value string) sqs.MessageAttributeValue {
+	return sqs.MessageAttributeValue{DataType: new("String"), StringValue: &value}
 }
 
-func number(value string) protocol.MessageAttributeValue {
-	return protocol.MessageAttributeValue{DataType: new("Number"), StringValue: &value}
+func number(value string) sqs.MessageAttributeValue {
+	return sqs.MessageAttributeValue{DataType: new("Number"), StringValue: &value}
 }
 
-func binary(value string) protocol.MessageAttributeValue {
-	return protocol.MessageAttributeValue{DataType: new("Binary"), BinaryValue: []byte(value)}
+func binary(value string) sqs.MessageAttributeValue {
+	return sqs.MessageAttributeValue{DataType: new("Binary"), BinaryValue: []byte(value)}
 }
 
 // attrs is a shorter name for a set of message attributes.
-type attrs = map[string]protocol.MessageAttributeValue
+type attrs = map[string]sqs.MessageAttributeValue
 
 func TestSendMessage(t *testing.T) {
 	t.Parallel()
@@ -41,28 +41,28 @@ func TestSendMessage(t *testing.T) {
 	timestamp := attrs{"timestamp": number("1493147359900")}
 	trace := attrs{"AWSTraceHeader": text(traceHeader)}
 	tests := map[string]struct {
-		in                    protocol.SendMessageInput
+		in                    sqs.SendMessageInput
 		body, attrs, sysattrs string
 	}{
-		"Body":     {protocol.SendMessageInput{MessageBody: new("hello")}, "5d41402abc4b2a76b9719d911017c592", "", ""},
-		"Umlauts":  {protocol.SendMessageInput{MessageBody: new("Zażółć")}, "f1607cd9abc293d131af748f41dc9556", "", ""},
-		"EmptyMap": {protocol.SendMessageInput{MessageBody: new("hello"), MessageAttributes: attrs{}}, "5d41402abc4b2a76b9719d911017c592", "", ""},
+		"Body":     {sqs.SendMessageInput{MessageBody: new("hello")}, "5d41402abc4b2a76b9719d911017c592", "", ""},
+		"Umlauts":  {sqs.SendMessageInput{MessageBody: new("Zażółć")}, "f1607cd9abc293d131af748f41dc9556", "", ""},
+		"EmptyMap": {sqs.SendMessageInput{MessageBody: new("hello"), MessageAttributes: attrs{}}, "5d41402abc4b2a76b9719d911017c592", "", ""},
 		"Both": {
-			protocol.SendMessageInput{MessageBody: new("a1"), MessageAttributes: timestamp, MessageSystemAttributes: trace},
+			sqs.SendMessageInput{MessageBody: new("a1"), MessageAttributes: timestamp, MessageSystemAttributes: trace},
 			"8a8bb7cd343aa2ad99b7d762030857a2", "235c5c510d26fb653d073faed50ae77c", "5ae4d5d7636402d80f4eb6d213245a88",
 		},
 		"Mixed": {
-			protocol.SendMessageInput{MessageBody: new("a1"), MessageAttributes: attrs{"color": text("blue"), "count": number("3"), "blob": binary("\x01\x02\x03")}},
+			sqs.SendMessageInput{MessageBody: new("a1"), MessageAttributes: attrs{"color": text("blue"), "count": number("3"), "blob": binary("\x01\x02\x03")}},
 			"8a8bb7cd343aa2ad99b7d762030857a2", "d838729972a4b70e2d2acd9d59ac847c", "",
 		},
 	}
 	for name, test := range tests {
 		test.in.QueueURL = url
-		out := do[*protocol.SendMessageOutput](e, protocol.SendMessage, &test.in)
+		out := do[*sqs.SendMessageOutput](e, sqs.SendMessage, &test.in)
 		if len(*out.MessageID) != 36 || out.SequenceNumber != nil {
 			t.Errorf("%s: id %q and number %v, want a UUID and none", name, *out.MessageID, out.SequenceNumber)
 		}
-		want := &protocol.SendMessageOutput{MessageID: out.MessageID, MD5OfMessageBody: &test.body}
+		want := &sqs.SendMessageOutput{MessageID: out.MessageID, MD5OfMessageBody: &test.body}
 		if test.attrs != "" {
 			want.MD5OfMessageAttributes = &test.attrs
 		}
@@ -82,7 +82,7 @@ func TestSendMessage(t *testing.T) {
 // sendFault is a bad message and the error that a single send gives; an entry
 // of a batch may word it otherwise.
 type sendFault struct {
-	in         protocol.SendMessageInput
+	in         sqs.SendMessageInput
 	code, text string
 	// batchText is the text in a batch, if it differs.
 	batchText string
@@ -92,20 +92,20 @@ func sendFaults() map[string]sendFault {
 	body := new("b")
 	group := func(g string) sendFault {
 		const reason = "MessageGroupId can only include alphanumeric and punctuation characters. 1 to 128 in length"
-		return sendFault{protocol.SendMessageInput{MessageBody: body, MessageGroupID: &g}, badValue, "Value " + g + " for parameter MessageGroupId is invalid. Reason: " + reason + ".", reason}
+		return sendFault{sqs.SendMessageInput{MessageBody: body, MessageGroupID: &g}, badValue, "Value " + g + " for parameter MessageGroupId is invalid. Reason: " + reason + ".", reason}
 	}
 	dedup := func(d string) sendFault {
 		const reason = "The request include parameter that is not valid for this queue type"
-		return sendFault{protocol.SendMessageInput{MessageBody: body, MessageDeduplicationID: &d}, badValue, "Value " + d + " for parameter MessageDeduplicationId is invalid. Reason: " + reason + ".", reason}
+		return sendFault{sqs.SendMessageInput{MessageBody: body, MessageDeduplicationID: &d}, badValue, "Value " + d + " for parameter MessageDeduplicationId is invalid. Reason: " + reason + ".", reason}
 	}
 	delay := func(n int32) sendFault {
-		return sendFault{in: protocol.SendMessageInput{MessageBody: body, DelaySeconds: &n}, code: badValue, text: fmt.Sprintf("Value %d for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900.", n)}
+		return sendFault{in: sqs.SendMessageInput{MessageBody: body, DelaySeconds: &n}, code: badValue, text: fmt.Sprintf("Value %d for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900.", n)}
 	}
 	contents := func(b string) sendFault {
-		return sendFault{in: protocol.SendMessageInput{MessageBody: &b}, code: badContents, text: textContents}
+		return sendFault{in: sqs.SendMessageInput{MessageBody: &b}, code: badContents, text: textContents}
 	}
 	system := func(a attrs, text string) sendFault {
-		return sendFault{in: protocol.SendMessageInput{MessageBody: body, MessageSystemAttributes: a}, code: badValue, text: text}
+		return sendFault{in: sqs.SendMessageInput{MessageBody: body, MessageSystemAttributes: a}, code: badValue, text: text}
 	}
 	missing := sendFault{code: missingMember, text: "The request must contain the parameter MessageBody.", batchText: "The request must contain the parameter SendMessageBatchRequestEntry.2.MessageBody."}
 	emptyBody := missing
@@ -123,10 +123,10 @@ func sendFaults() map[string]sendFault {
 		"TraceNothing":         system(attrs{"AWSTraceHeader": {}}, "The message (system) attribute 'AWSTraceHeader' must contain a non-empty message attribute value."),
 		"TraceLong":            system(attrs{"AWSTraceHeader": text(strings.Repeat("t", 1025))}, "Message (system) attribute 'AWSTraceHeader' must be at most 1024 bytes long."),
 		// The order of checks.
-		"BodyFirst":      {protocol.SendMessageInput{MessageDeduplicationID: new("d"), DelaySeconds: new(int32(-1))}, missingMember, missing.text, missing.batchText},
-		"GroupThenDedup": {protocol.SendMessageInput{MessageBody: body, MessageGroupID: new(""), MessageDeduplicationID: new("d")}, badValue, group("").text, group("").batchText},
-		"DedupThenDelay": {protocol.SendMessageInput{MessageBody: body, DelaySeconds: new(int32(-1)), MessageDeduplicationID: new("d")}, badValue, dedup("d").text, dedup("d").batchText},
-		"DelayThenAttrs": {protocol.SendMessageInput{MessageBody: body, DelaySeconds: new(int32(-1)), MessageAttributes: attrs{"": text("x")}}, badValue, delay(-1).text, ""},
+		"BodyFirst":      {sqs.SendMessageInput{MessageDeduplicationID: new("d"), DelaySeconds: new(int32(-1))}, missingMember, missing.text, missing.batchText},
+		"GroupThenDedup": {sqs.SendMessageInput{MessageBody: body, MessageGroupID: new(""), MessageDeduplicationID: new("d")}, badValue, group("").text, group("").batchText},
+		"DedupThenDelay": {sqs.SendMessageInput{MessageBody: body, DelaySeconds: new(int32(-1)), MessageDeduplicationID: new("d")}, badValue, dedup("d").text, dedup("d").batchText},
+		"DelayThenAttrs": {sqs.SendMessageInput{MessageBody: body, DelaySeconds: new(int32(-1)), MessageAttributes: attrs{"": text("x")}}, badValue, delay(-1).text, ""},
 	}
 	for name, f := range attributeFaults() {
 		faults["Attribute"+name] = f
@@ -141,7 +141,7 @@ func TestSendMessageFaults(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			test.in.QueueURL = e.create("q")
-			e.refused(protocol.SendMessage, &test.in, test.code, test.text)
+			e.refused(sqs.SendMessage, &test.in, test.code, test.text)
 			e.wantCounts(test.in.QueueURL, "0 0 0")
 		})
 	}
@@ -156,7 +156,7 @@ func TestSendMessageBodies(t *testing.T) {
 	} {
 		e.send(url, body)
 		got := e.one(url)
-		if *got.Body != body || *got.MD5OfBody != protocol.MD5OfBody(body) {
+		if *got.Body != body || *got.MD5OfBody != sqs.MD5OfBody(body) {
 			t.Errorf("sent %q, received %q", body, *got.Body)
 		}
 	}
@@ -166,7 +166,7 @@ func TestSendMessageBodies(t *testing.T) {
 func TestSendMessageSizeComesFirst(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
-	e.refused(protocol.SendMessage, &protocol.SendMessageInput{
+	e.refused(sqs.SendMessage, &sqs.SendMessageInput{
 		QueueURL: e.create("q", "MaximumMessageSize", "1024"), MessageBody: new(strings.Repeat("a", 1025)),
 		MessageSystemAttributes: attrs{"AWSTraceHeader": text("")},
 	}, badValue, "One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.")
@@ -205,16 +205,16 @@ func TestSendMessageSize(t *testing.T) {
 				limit, given = test.limit, []string{"MaximumMessageSize", test.limit}
 			}
 			url := e.create("q", given...)
-			in := &protocol.SendMessageInput{
+			in := &sqs.SendMessageInput{
 				QueueURL: url, MessageBody: &test.body, MessageAttributes: test.attrs, MessageGroupID: new("group"),
 				MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
 			}
 			if !test.ok {
-				e.refused(protocol.SendMessage, in, badValue, fmt.Sprintf(tooLong, limit))
+				e.refused(sqs.SendMessage, in, badValue, fmt.Sprintf(tooLong, limit))
 				e.wantCounts(url, "0 0 0")
 				return
 			}
-			e.run(protocol.SendMessage, in)
+			e.run(sqs.SendMessage, in)
 			e.wantCounts(url, "1 0 0")
 		})
 	}
@@ -239,7 +239,7 @@ func TestSendMessageDelay(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q", "DelaySeconds", test.queue)
-			e.run(protocol.SendMessage, &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b"), DelaySeconds: test.delay})
+			e.run(sqs.SendMessage, &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), DelaySeconds: test.delay})
 			if test.after > 0 {
 				e.clock.Advance(test.after - time.Millisecond)
 				e.wantCounts(url, "0 0 1")
@@ -264,15 +264,15 @@ func TestSendMessageTrace(t *testing.T) {
 		"TooLong":   {strings.Repeat("t", 1025), "", ""},
 	} {
 		e.caller.TraceID = test.request
-		in := &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b")}
+		in := &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")}
 		if test.attribute != "" {
 			in.MessageSystemAttributes = attrs{"AWSTraceHeader": text(test.attribute)}
 		}
-		out := do[*protocol.SendMessageOutput](e, protocol.SendMessage, in)
+		out := do[*sqs.SendMessageOutput](e, sqs.SendMessage, in)
 		if (out.MD5OfMessageSystemAttributes != nil) != (test.attribute != "") {
 			t.Errorf("%s: the digest of system attributes is %v", name, out.MD5OfMessageSystemAttributes)
 		}
-		got := e.receiveAs(&protocol.ReceiveMessageInput{QueueURL: url, MessageSystemAttributeNames: []string{"AWSTraceHeader"}})
+		got := e.receiveAs(&sqs.ReceiveMessageInput{QueueURL: url, MessageSystemAttributeNames: []string{"AWSTraceHeader"}})
 		var want map[string]string
 		if test.want != "" {
 			want = pairs("AWSTraceHeader", test.want)

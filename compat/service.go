@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Service answers decoded calls. It is safe for concurrent use.
@@ -36,7 +37,7 @@ func (s *Service) open(ctx context.Context, c Caller, action engine.Action, url 
 func (s *Service) openWith(ctx context.Context, c Caller, a engine.Access, url *string) (engine.Grant, *protocol.Error) {
 	var ok bool
 	if a.Name, ok = parseQueueURL(c, deref(url)); !ok {
-		return engine.Grant{}, protocol.QueueDoesNotExist.New("")
+		return engine.Grant{}, sqs.QueueDoesNotExist.New("")
 	}
 	return s.openName(ctx, c, a)
 }
@@ -44,13 +45,13 @@ func (s *Service) openWith(ctx context.Context, c Caller, a engine.Access, url *
 // openName opens the queue that has the name.
 func (s *Service) openName(ctx context.Context, c Caller, a engine.Access) (engine.Grant, *protocol.Error) {
 	if !possibleName(a.Name.Name) {
-		return engine.Grant{}, protocol.QueueDoesNotExist.New("")
+		return engine.Grant{}, sqs.QueueDoesNotExist.New("")
 	}
 	a.Who = c.principal()
 	q, err := s.engine.OpenWith(ctx, a)
 	if err != nil {
 		failure := translate(err, about{Queue: a.Name.Name, URL: queueURL(c, a.Name)})
-		if failure.Kind == protocol.QueueDoesNotExist {
+		if failure.Kind == sqs.QueueDoesNotExist {
 			failure.Hint = s.elsewhere(a.Name.Name)
 		}
 		return engine.Grant{}, failure

@@ -8,29 +8,30 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // queueInputs has an input for each operation that names a queue by its URL,
 // with nothing else in it.
 func queueInputs(url *string) map[protocol.Operation]any {
 	return map[protocol.Operation]any{
-		protocol.AddPermission:                &protocol.AddPermissionInput{QueueURL: url},
-		protocol.ChangeMessageVisibility:      &protocol.ChangeMessageVisibilityInput{QueueURL: url},
-		protocol.ChangeMessageVisibilityBatch: &protocol.ChangeMessageVisibilityBatchInput{QueueURL: url},
-		protocol.DeleteMessage:                &protocol.DeleteMessageInput{QueueURL: url},
-		protocol.DeleteMessageBatch:           &protocol.DeleteMessageBatchInput{QueueURL: url},
-		protocol.DeleteQueue:                  &protocol.DeleteQueueInput{QueueURL: url},
-		protocol.GetQueueAttributes:           &protocol.GetQueueAttributesInput{QueueURL: url},
-		protocol.ListDeadLetterSourceQueues:   &protocol.ListDeadLetterSourceQueuesInput{QueueURL: url},
-		protocol.ListQueueTags:                &protocol.ListQueueTagsInput{QueueURL: url},
-		protocol.PurgeQueue:                   &protocol.PurgeQueueInput{QueueURL: url},
-		protocol.ReceiveMessage:               &protocol.ReceiveMessageInput{QueueURL: url},
-		protocol.RemovePermission:             &protocol.RemovePermissionInput{QueueURL: url},
-		protocol.SendMessage:                  &protocol.SendMessageInput{QueueURL: url},
-		protocol.SendMessageBatch:             &protocol.SendMessageBatchInput{QueueURL: url},
-		protocol.SetQueueAttributes:           &protocol.SetQueueAttributesInput{QueueURL: url},
-		protocol.TagQueue:                     &protocol.TagQueueInput{QueueURL: url},
-		protocol.UntagQueue:                   &protocol.UntagQueueInput{QueueURL: url},
+		sqs.AddPermission:                &sqs.AddPermissionInput{QueueURL: url},
+		sqs.ChangeMessageVisibility:      &sqs.ChangeMessageVisibilityInput{QueueURL: url},
+		sqs.ChangeMessageVisibilityBatch: &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url},
+		sqs.DeleteMessage:                &sqs.DeleteMessageInput{QueueURL: url},
+		sqs.DeleteMessageBatch:           &sqs.DeleteMessageBatchInput{QueueURL: url},
+		sqs.DeleteQueue:                  &sqs.DeleteQueueInput{QueueURL: url},
+		sqs.GetQueueAttributes:           &sqs.GetQueueAttributesInput{QueueURL: url},
+		sqs.ListDeadLetterSourceQueues:   &sqs.ListDeadLetterSourceQueuesInput{QueueURL: url},
+		sqs.ListQueueTags:                &sqs.ListQueueTagsInput{QueueURL: url},
+		sqs.PurgeQueue:                   &sqs.PurgeQueueInput{QueueURL: url},
+		sqs.ReceiveMessage:               &sqs.ReceiveMessageInput{QueueURL: url},
+		sqs.RemovePermission:             &sqs.RemovePermissionInput{QueueURL: url},
+		sqs.SendMessage:                  &sqs.SendMessageInput{QueueURL: url},
+		sqs.SendMessageBatch:             &sqs.SendMessageBatchInput{QueueURL: url},
+		sqs.SetQueueAttributes:           &sqs.SetQueueAttributesInput{QueueURL: url},
+		sqs.TagQueue:                     &sqs.TagQueueInput{QueueURL: url},
+		sqs.UntagQueue:                   &sqs.UntagQueueInput{QueueURL: url},
 	}
 }
 
@@ -103,21 +104,21 @@ func TestNamespaces(t *testing.T) {
 			e := newEnv(t, separated(separate))
 			url := e.create("q")
 			e.caller.Region = "eu-west-1"
-			e.refused(protocol.PurgeQueue, &protocol.PurgeQueueInput{QueueURL: url}, noQueue, noQueueText)
-			e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("q")}, noQueue, noQueueText)
+			e.refused(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, noQueueText)
+			e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("q")}, noQueue, noQueueText)
 			e.caller = home
 			e.caller.Account = "111111111111"
-			owner := &protocol.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("000000000000")}
-			none := &protocol.PurgeQueueInput{QueueURL: new("/000000000000/none")}
+			owner := &sqs.GetQueueURLInput{QueueName: new("q"), QueueOwnerAWSAccountID: new("000000000000")}
+			none := &sqs.PurgeQueueInput{QueueURL: new("/000000000000/none")}
 			if separate {
 				const text = "The specified queue does not exist or you do not have access to it."
-				e.refused(protocol.PurgeQueue, &protocol.PurgeQueueInput{QueueURL: url}, noQueue, text)
-				e.refused(protocol.PurgeQueue, none, noQueue, text)
-				e.refused(protocol.GetQueueURL, owner, noQueue, text)
+				e.refused(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: url}, noQueue, text)
+				e.refused(sqs.PurgeQueue, none, noQueue, text)
+				e.refused(sqs.GetQueueURL, owner, noQueue, text)
 				return
 			}
-			e.refused(protocol.PurgeQueue, none, noQueue, noQueueText)
-			if got := do[*protocol.GetQueueURLOutput](e, protocol.GetQueueURL, owner); *got.QueueURL != *url {
+			e.refused(sqs.PurgeQueue, none, noQueue, noQueueText)
+			if got := do[*sqs.GetQueueURLOutput](e, sqs.GetQueueURL, owner); *got.QueueURL != *url {
 				t.Errorf("the URL of another account's queue is %q, want %q", *got.QueueURL, *url)
 			}
 		})
@@ -128,8 +129,8 @@ func TestImpossibleCalls(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	e.refused("MakeCoffee", nil, "InvalidAction", "The action MakeCoffee is not valid for this endpoint.")
-	for name, in := range map[string]any{"Nil": nil, "TypedNil": (*protocol.PurgeQueueInput)(nil), "OtherType": &protocol.DeleteQueueInput{}} {
-		_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: protocol.PurgeQueue, Input: in})
+	for name, in := range map[string]any{"Nil": nil, "TypedNil": (*sqs.PurgeQueueInput)(nil), "OtherType": &sqs.DeleteQueueInput{}} {
+		_, err := e.service.Do(t.Context(), e.caller, protocol.Call{Operation: sqs.PurgeQueue, Input: in})
 		if err == nil || err.Kind != protocol.InternalFailure || err.Cause == nil || err.Message != "" {
 			t.Errorf("%s: %+v, want InternalFailure with a cause and without a text of its own", name, err)
 		}
@@ -144,7 +145,7 @@ func TestEndedContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := e.service.Do(ctx, e.caller, protocol.Call{
-		Operation: protocol.SendMessage, Input: &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b")},
+		Operation: sqs.SendMessage, Input: &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")},
 	})
 	if err == nil || err.Kind != protocol.ServiceUnavailable || !errors.Is(err, context.Canceled) {
 		t.Errorf("%+v, want ServiceUnavailable caused by context.Canceled", err)

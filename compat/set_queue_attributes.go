@@ -5,10 +5,11 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // setQueueAttributes changes all the attributes given, or none.
-func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *protocol.SetQueueAttributesInput) (Result, *protocol.Error) {
+func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQueueAttributesInput) (Result, *protocol.Error) {
 	q, err := s.open(ctx, c, engine.ActionConfigure, in.QueueURL)
 	if err != nil {
 		return Result{}, err

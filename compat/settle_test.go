@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const noHandle = "ReceiptHandleIsInvalid"
@@ -29,15 +29,15 @@ func gone(h string) string {
 
 func (e *env) delete(url *string, handle *string) {
 	e.t.Helper()
-	if out := e.run(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: handle}).Output; out != nil {
+	if out := e.run(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: handle}).Output; out != nil {
 		e.t.Errorf("the output is %v, want none", out)
 	}
 }
 
 func (e *env) hide(url *string, handle *string, seconds int32) {
 	e.t.Helper()
-	in := &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: &seconds}
-	if out := e.run(protocol.ChangeMessageVisibility, in).Output; out != nil {
+	in := &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: &seconds}
+	if out := e.run(sqs.ChangeMessageVisibility, in).Output; out != nil {
 		e.t.Errorf("the output is %v, want none", out)
 	}
 }
@@ -71,12 +71,12 @@ func TestDeleteMessageFaults(t *testing.T) {
 	e.send(url, "b")
 	held := e.one(url)
 	for _, test := range handleFaults() {
-		e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: test.handle}, test.code, test.text)
+		e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: test.handle}, test.code, test.text)
 	}
 	h := *held.ReceiptHandle
-	e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: other, ReceiptHandle: &h}, noHandle, foreignHandle(h))
+	e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: other, ReceiptHandle: &h}, noHandle, foreignHandle(h))
 	for _, bad := range []string{h + "A", h[:len(h)-1], strings.ToUpper(h), " " + h} {
-		e.refused(protocol.DeleteMessage, &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: &bad}, noHandle, badHandle(bad))
+		e.refused(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: &bad}, noHandle, badHandle(bad))
 	}
 	e.wantCounts(url, "0 1 0")
 	e.delete(url, held.ReceiptHandle)
@@ -121,20 +121,20 @@ func TestDeleteMessageBatch(t *testing.T) {
 		e.send(url, fmt.Sprint(i))
 	}
 	held := e.receive(url)
-	entry := func(id string, handle *string) protocol.DeleteMessageBatchRequestEntry {
-		return protocol.DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: handle}
+	entry := func(id string, handle *string) sqs.DeleteMessageBatchRequestEntry {
+		return sqs.DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: handle}
 	}
 	// Two entries with the same id delete nothing at all.
-	e.refused(protocol.DeleteMessageBatch, &protocol.DeleteMessageBatchInput{QueueURL: url, Entries: []protocol.DeleteMessageBatchRequestEntry{
+	e.refused(sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
 		entry("x", held[0].ReceiptHandle), entry("x", held[1].ReceiptHandle),
 	}}, "AWS.SimpleQueueService.BatchEntryIdsNotDistinct", "Id x repeated.")
 	e.wantCounts(url, "0 3 0")
 
 	long := strings.Repeat("A", 1025)
-	out := do[*protocol.DeleteMessageBatchOutput](e, protocol.DeleteMessageBatch, &protocol.DeleteMessageBatchInput{QueueURL: url, Entries: []protocol.DeleteMessageBatchRequestEntry{
+	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
 		entry("a", new("garbage")), entry("b", held[0].ReceiptHandle), entry("c", nil), entry("d", held[2].ReceiptHandle), entry("e", new(" ")), entry("f", &long), entry("g", held[0].ReceiptHandle),
 	}})
-	want := &protocol.DeleteMessageBatchOutput{Successful: []protocol.DeleteMessageBatchResultEntry{{ID: new("b")}, {ID: new("d")}, {ID: new("g")}}, Failed: out.Failed}
+	want := &sqs.DeleteMessageBatchOutput{Successful: []sqs.DeleteMessageBatchResultEntry{{ID: new("b")}, {ID: new("d")}, {ID: new("g")}}, Failed: out.Failed}
 	if diff := cmp.Diff(want, out); diff != "" {
 		t.Errorf("unlike the answer wanted (-want +got):\n%s", diff)
 	}
@@ -145,7 +145,7 @@ func TestDeleteMessageBatch(t *testing.T) {
 	}
 	e.wantCounts(url, "0 1 0")
 
-	all := do[*protocol.DeleteMessageBatchOutput](e, protocol.DeleteMessageBatch, &protocol.DeleteMessageBatchInput{QueueURL: url, Entries: []protocol.DeleteMessageBatchRequestEntry{entry("a", held[1].ReceiptHandle)}})
+	all := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{entry("a", held[1].ReceiptHandle)}})
 	if all.Failed != nil || len(all.Successful) != 1 {
 		t.Errorf("the answer is %+v, want one success and no list of failures", all)
 	}
@@ -160,7 +160,7 @@ func TestChangeMessageVisibilityFaults(t *testing.T) {
 	h := e.one(url).ReceiptHandle
 	refused := func(handle *string, timeout *int32, code, text string) {
 		t.Helper()
-		e.refused(protocol.ChangeMessageVisibility, &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: timeout}, code, text)
+		e.refused(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: handle, VisibilityTimeout: timeout}, code, text)
 	}
 	for _, test := range handleFaults() {
 		refused(test.handle, new(int32(0)), test.code, test.text)
@@ -175,8 +175,8 @@ func TestChangeMessageVisibilityFaults(t *testing.T) {
 		refused(h, &n, badValue, text)
 		refused(new("garbage"), &n, badValue, text)
 	}
-	in := &protocol.ChangeMessageVisibilityInput{QueueURL: other, ReceiptHandle: h, VisibilityTimeout: new(int32(0))}
-	e.refused(protocol.ChangeMessageVisibility, in, noHandle, foreignHandle(*h))
+	in := &sqs.ChangeMessageVisibilityInput{QueueURL: other, ReceiptHandle: h, VisibilityTimeout: new(int32(0))}
+	e.refused(sqs.ChangeMessageVisibility, in, noHandle, foreignHandle(*h))
 	e.wantCounts(url, "0 1 0")
 	e.delete(url, h)
 	refused(h, new(int32(0)), badValue, gone(*h))
@@ -224,9 +224,9 @@ func TestChangeMessageVisibilityTotal(t *testing.T) {
 	h := e.one(url).ReceiptHandle
 	e.clock.Advance(2 * time.Second)
 	for _, n := range []int32{43200, 43199} {
-		e.refused(protocol.ChangeMessageVisibility, &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: &n}, badValue, total(int(n)))
+		e.refused(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: &n}, badValue, total(int(n)))
 	}
-	out := do[*protocol.ChangeMessageVisibilityBatchOutput](e, protocol.ChangeMessageVisibilityBatch, &protocol.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []protocol.ChangeMessageVisibilityBatchRequestEntry{
+	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
 		{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(43200))},
 	}})
 	if diff := cmp.Diff([]outcome{{"a", badValue, total(43200)}}, outcomes(out.Failed)); diff != "" {
@@ -250,11 +250,11 @@ func TestChangeMessageVisibilityBatch(t *testing.T) {
 	}
 	held := e.receive(url)
 	e.delete(url, held[2].ReceiptHandle)
-	entry := func(id string, handle *string, timeout *int32) protocol.ChangeMessageVisibilityBatchRequestEntry {
-		return protocol.ChangeMessageVisibilityBatchRequestEntry{ID: &id, ReceiptHandle: handle, VisibilityTimeout: timeout}
+	entry := func(id string, handle *string, timeout *int32) sqs.ChangeMessageVisibilityBatchRequestEntry {
+		return sqs.ChangeMessageVisibilityBatchRequestEntry{ID: &id, ReceiptHandle: handle, VisibilityTimeout: timeout}
 	}
 	zero := new(int32(0))
-	out := do[*protocol.ChangeMessageVisibilityBatchOutput](e, protocol.ChangeMessageVisibilityBatch, &protocol.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []protocol.ChangeMessageVisibilityBatchRequestEntry{
+	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
 		entry("a", new("garbage"), zero), entry("b", held[0].ReceiptHandle, zero), entry("c", nil, zero), entry("d", held[1].ReceiptHandle, nil),
 		entry("e", held[1].ReceiptHandle, new(int32(43201))), entry("f", held[2].ReceiptHandle, zero), entry("g", held[1].ReceiptHandle, new(int32(60))),
 		entry("h", held[1].ReceiptHandle, new(int32(-1))),
@@ -271,7 +271,7 @@ func TestChangeMessageVisibilityBatch(t *testing.T) {
 	if diff := cmp.Diff(failed, outcomes(out.Failed)); diff != "" {
 		t.Errorf("failed entries (-want +got):\n%s", diff)
 	}
-	want := []protocol.ChangeMessageVisibilityBatchResultEntry{{ID: new("b")}, {ID: new("g")}}
+	want := []sqs.ChangeMessageVisibilityBatchResultEntry{{ID: new("b")}, {ID: new("g")}}
 	if diff := cmp.Diff(want, out.Successful); diff != "" {
 		t.Errorf("successful entries (-want +got):\n%s", diff)
 	}

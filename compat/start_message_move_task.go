@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Error texts of StartMessageMoveTask.
@@ -17,7 +18,7 @@ const (
 
 // startMessageMoveTask starts moving the messages of a dead-letter queue to
 // another queue, or each to the queue that it came from.
-func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *protocol.StartMessageMoveTaskInput) (Result, *protocol.Error) {
+func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *sqs.StartMessageMoveTaskInput) (Result, *protocol.Error) {
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)
 	}
@@ -52,7 +53,7 @@ func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *protoc
 		return Result{}, translateMove(failure)
 	}
 	handle := taskHandle(task)
-	return Result{Output: &protocol.StartMessageMoveTaskOutput{TaskHandle: &handle}}, nil
+	return Result{Output: &sqs.StartMessageMoveTaskOutput{TaskHandle: &handle}}, nil
 }
 
 // moveTarget opens a task's destination, which must be another queue of the same kind.

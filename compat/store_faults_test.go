@@ -10,6 +10,7 @@ import (
 	"queues/engine"
 	"queues/engine/store/storetest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // brokenStore can be set to fail every call for a queue's data. Queue lookups still
@@ -122,33 +123,33 @@ func TestStoreFaults(t *testing.T) {
 	e.send(url, "b")
 	h := e.one(url).ReceiptHandle
 	calls := map[protocol.Operation]any{
-		protocol.AddPermission: &protocol.AddPermissionInput{
+		sqs.AddPermission: &sqs.AddPermissionInput{
 			QueueURL: url, Label: new("l"), AWSAccountIDs: []string{"111111111111"}, Actions: []string{"SendMessage"},
 		},
-		protocol.CancelMessageMoveTask:   &protocol.CancelMessageMoveTaskInput{TaskHandle: new(handleOf("7f0c5a2e-0d5b-4b58-9d5e-4f7b8a0b3c11", ownARN))},
-		protocol.ChangeMessageVisibility: &protocol.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
-		protocol.ChangeMessageVisibilityBatch: &protocol.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []protocol.ChangeMessageVisibilityBatchRequestEntry{
+		sqs.CancelMessageMoveTask:   &sqs.CancelMessageMoveTaskInput{TaskHandle: new(handleOf("7f0c5a2e-0d5b-4b58-9d5e-4f7b8a0b3c11", ownARN))},
+		sqs.ChangeMessageVisibility: &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
+		sqs.ChangeMessageVisibilityBatch: &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
 			{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
 		}},
-		protocol.CreateQueue:                &protocol.CreateQueueInput{QueueName: new("new")},
-		protocol.DeleteMessage:              &protocol.DeleteMessageInput{QueueURL: url, ReceiptHandle: h},
-		protocol.DeleteMessageBatch:         &protocol.DeleteMessageBatchInput{QueueURL: url, Entries: []protocol.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}}},
-		protocol.DeleteQueue:                &protocol.DeleteQueueInput{QueueURL: url},
-		protocol.GetQueueAttributes:         &protocol.GetQueueAttributesInput{QueueURL: url, AttributeNames: []string{"All"}},
-		protocol.ListDeadLetterSourceQueues: &protocol.ListDeadLetterSourceQueuesInput{QueueURL: url},
-		protocol.ListMessageMoveTasks:       &protocol.ListMessageMoveTasksInput{SourceARN: new(ownARN)},
-		protocol.ListQueues:                 &protocol.ListQueuesInput{},
-		protocol.PurgeQueue:                 &protocol.PurgeQueueInput{QueueURL: url},
-		protocol.ReceiveMessage:             &protocol.ReceiveMessageInput{QueueURL: url},
-		protocol.RemovePermission:           &protocol.RemovePermissionInput{QueueURL: url, Label: new("l")},
-		protocol.SendMessage:                &protocol.SendMessageInput{QueueURL: url, MessageBody: new("b")},
-		protocol.SendMessageBatch: &protocol.SendMessageBatchInput{QueueURL: url, Entries: []protocol.SendMessageBatchRequestEntry{
+		sqs.CreateQueue:                &sqs.CreateQueueInput{QueueName: new("new")},
+		sqs.DeleteMessage:              &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h},
+		sqs.DeleteMessageBatch:         &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}}},
+		sqs.DeleteQueue:                &sqs.DeleteQueueInput{QueueURL: url},
+		sqs.GetQueueAttributes:         &sqs.GetQueueAttributesInput{QueueURL: url, AttributeNames: []string{"All"}},
+		sqs.ListDeadLetterSourceQueues: &sqs.ListDeadLetterSourceQueuesInput{QueueURL: url},
+		sqs.ListMessageMoveTasks:       &sqs.ListMessageMoveTasksInput{SourceARN: new(ownARN)},
+		sqs.ListQueues:                 &sqs.ListQueuesInput{},
+		sqs.PurgeQueue:                 &sqs.PurgeQueueInput{QueueURL: url},
+		sqs.ReceiveMessage:             &sqs.ReceiveMessageInput{QueueURL: url},
+		sqs.RemovePermission:           &sqs.RemovePermissionInput{QueueURL: url, Label: new("l")},
+		sqs.SendMessage:                &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")},
+		sqs.SendMessageBatch: &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
 			{ID: new("a"), MessageBody: new("b")},
 		}},
-		protocol.SetQueueAttributes:   &protocol.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "1")},
-		protocol.StartMessageMoveTask: &protocol.StartMessageMoveTaskInput{SourceARN: new(ownARN)},
-		protocol.TagQueue:             &protocol.TagQueueInput{QueueURL: url, Tags: pairs("a", "1")},
-		protocol.UntagQueue:           &protocol.UntagQueueInput{QueueURL: url, TagKeys: []string{"a"}},
+		sqs.SetQueueAttributes:   &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "1")},
+		sqs.StartMessageMoveTask: &sqs.StartMessageMoveTaskInput{SourceARN: new(ownARN)},
+		sqs.TagQueue:             &sqs.TagQueueInput{QueueURL: url, Tags: pairs("a", "1")},
+		sqs.UntagQueue:           &sqs.UntagQueueInput{QueueURL: url, TagKeys: []string{"a"}},
 	}
 	for _, test := range []struct {
 		fault error
@@ -157,9 +158,9 @@ func TestStoreFaults(t *testing.T) {
 	}{
 		{errors.New("disk I/O error at /secret"), protocol.InternalFailure, ""},
 		{&engine.Error{Code: engine.Unavailable, Text: "no space on /secret"}, protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},
-		{&engine.Error{Code: engine.Overloaded, Text: "queue of 4096 full"}, protocol.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
+		{&engine.Error{Code: engine.Overloaded, Text: "queue of 4096 full"}, sqs.RequestThrottled, "The server has too much work waiting. Wait a short while and then retry the operation."},
 		// The queue went away after it was found.
-		{&engine.Error{Code: engine.QueueNotFound, Text: "gone"}, protocol.QueueDoesNotExist, ""},
+		{&engine.Error{Code: engine.QueueNotFound, Text: "gone"}, sqs.QueueDoesNotExist, ""},
 	} {
 		for op, in := range calls {
 			store.err = test.fault
@@ -170,8 +171,8 @@ func TestStoreFaults(t *testing.T) {
 				continue
 			}
 			want, text := test.want, test.text
-			if want == protocol.QueueDoesNotExist && strings.Contains(string(op), "MoveTask") {
-				want, text = protocol.ResourceNotFound, noSource
+			if want == sqs.QueueDoesNotExist && strings.Contains(string(op), "MoveTask") {
+				want, text = sqs.ResourceNotFound, noSource
 			}
 			// An error with its own wire text needs no cause.
 			if err.Kind != want || err.Message != text || want == test.want && !errors.Is(err, test.fault) {

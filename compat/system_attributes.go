@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // attrTraceHeader is the one system attribute that a sender may give.
@@ -11,7 +12,7 @@ const attrTraceHeader = "AWSTraceHeader"
 
 // traceHeader validates a sender's system attributes and returns the message's trace
 // header. It falls back to the request's header, if any.
-func traceHeader(c Caller, given map[string]protocol.MessageAttributeValue) (string, *protocol.Error) {
+func traceHeader(c Caller, given map[string]sqs.MessageAttributeValue) (string, *protocol.Error) {
 	for _, name := range sortedNames(given) {
 		if text := systemAttributeFault(name, given[name]); text != "" {
 			return "", protocol.InvalidParameterValue.New(text)
@@ -27,7 +28,7 @@ func traceHeader(c Caller, given map[string]protocol.MessageAttributeValue) (str
 }
 
 // systemAttributeFault returns the error text for an invalid system attribute, or "".
-func systemAttributeFault(name string, v protocol.MessageAttributeValue) string {
+func systemAttributeFault(name string, v sqs.MessageAttributeValue) string {
 	if name != attrTraceHeader {
 		return fmt.Sprintf("Message system attribute name '%s' is invalid.", clip(name))
 	}

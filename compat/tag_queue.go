@@ -6,10 +6,11 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // tagQueue adds tags, overwriting those with the same keys.
-func (s *Service) tagQueue(ctx context.Context, c Caller, in *protocol.TagQueueInput) (Result, *protocol.Error) {
+func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput) (Result, *protocol.Error) {
 	q, err := s.openWith(ctx, c, engine.Access{Action: engine.ActionTag, Tags: in.Tags}, in.QueueURL)
 	if err != nil {
 		return Result{}, err

@@ -9,12 +9,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func (e *env) tags(url *string) map[string]string {
 	e.t.Helper()
-	return do[*protocol.ListQueueTagsOutput](e, protocol.ListQueueTags, &protocol.ListQueueTagsInput{QueueURL: url}).Tags
+	return do[*sqs.ListQueueTagsOutput](e, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: url}).Tags
 }
 
 func TestTags(t *testing.T) {
@@ -26,14 +26,14 @@ func TestTags(t *testing.T) {
 	}
 	modified := e.attributes(url, "LastModifiedTimestamp")
 	e.clock.Advance(time.Hour)
-	if out := e.run(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("a", "1", "A", "2", "empty", "")}).Output; out != nil {
+	if out := e.run(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("a", "1", "A", "2", "empty", "")}).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
-	e.run(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("a", "3", "b", "4")})
+	e.run(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("a", "3", "b", "4")})
 	if diff := cmp.Diff(pairs("a", "3", "A", "2", "empty", "", "b", "4"), e.tags(url)); diff != "" {
 		t.Errorf("after two calls (-want +got):\n%s", diff)
 	}
-	if out := e.run(protocol.UntagQueue, &protocol.UntagQueueInput{QueueURL: url, TagKeys: []string{"a", "none", "empty", "a"}}).Output; out != nil {
+	if out := e.run(sqs.UntagQueue, &sqs.UntagQueueInput{QueueURL: url, TagKeys: []string{"a", "none", "empty", "a"}}).Output; out != nil {
 		t.Errorf("the output is %v, want none", out)
 	}
 	if diff := cmp.Diff(pairs("A", "2", "b", "4"), e.tags(url)); diff != "" {
@@ -43,10 +43,10 @@ func TestTags(t *testing.T) {
 		t.Errorf("tags changed the time of the last change (-want +got):\n%s", diff)
 	}
 	for _, tags := range []map[string]string{nil, {}} {
-		e.refused(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: tags}, missingMember, "The request must contain the parameter Tags.")
+		e.refused(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: tags}, missingMember, "The request must contain the parameter Tags.")
 	}
 	for _, keys := range [][]string{nil, {}} {
-		e.refused(protocol.UntagQueue, &protocol.UntagQueueInput{QueueURL: url, TagKeys: keys}, missingMember, "The request must contain the parameter TagKeys.")
+		e.refused(sqs.UntagQueue, &sqs.UntagQueueInput{QueueURL: url, TagKeys: keys}, missingMember, "The request must contain the parameter TagKeys.")
 	}
 }
 
@@ -81,23 +81,23 @@ func TestTagForms(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q")
-			e.run(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("kept", "1")})
-			in := &protocol.TagQueueInput{QueueURL: url, Tags: pairs(test.key, test.value, "good", "1")}
-			create := &protocol.CreateQueueInput{QueueName: new("new"), Tags: in.Tags}
+			e.run(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("kept", "1")})
+			in := &sqs.TagQueueInput{QueueURL: url, Tags: pairs(test.key, test.value, "good", "1")}
+			create := &sqs.CreateQueueInput{QueueName: new("new"), Tags: in.Tags}
 			if test.text != "" {
-				e.refused(protocol.TagQueue, in, badValue, test.text)
+				e.refused(sqs.TagQueue, in, badValue, test.text)
 				if diff := cmp.Diff(pairs("kept", "1"), e.tags(url)); diff != "" {
 					t.Errorf("the tags changed (-want +got):\n%s", diff)
 				}
-				e.refused(protocol.CreateQueue, create, badValue, test.text)
-				e.refused(protocol.GetQueueURL, &protocol.GetQueueURLInput{QueueName: new("new")}, noQueue, "")
+				e.refused(sqs.CreateQueue, create, badValue, test.text)
+				e.refused(sqs.GetQueueURL, &sqs.GetQueueURLInput{QueueName: new("new")}, noQueue, "")
 				return
 			}
-			e.run(protocol.TagQueue, in)
+			e.run(sqs.TagQueue, in)
 			if diff := cmp.Diff(pairs(test.key, test.value, "good", "1", "kept", "1"), e.tags(url)); diff != "" {
 				t.Errorf("unlike the tags wanted (-want +got):\n%s", diff)
 			}
-			made := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, create).QueueURL
+			made := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, create).QueueURL
 			if diff := cmp.Diff(pairs(test.key, test.value, "good", "1"), e.tags(made)); diff != "" {
 				t.Errorf("the tags of a new queue (-want +got):\n%s", diff)
 			}
@@ -112,16 +112,16 @@ func TestTagLimit(t *testing.T) {
 	for i := range 50 {
 		tags[fmt.Sprint("k", i)] = "v"
 	}
-	url := do[*protocol.CreateQueueOutput](e, protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: new("q"), Tags: tags}).QueueURL
+	url := do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Tags: tags}).QueueURL
 	const text = "Too many tags added for queue q."
-	e.refused(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed", "more", "v")}, badValue, text)
+	e.refused(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed", "more", "v")}, badValue, text)
 	if diff := cmp.Diff(tags, e.tags(url)); diff != "" {
 		t.Errorf("the tags changed (-want +got):\n%s", diff)
 	}
-	e.run(protocol.TagQueue, &protocol.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed")})
+	e.run(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: url, Tags: pairs("k0", "changed")})
 	more := map[string]string{"more": "v"}
 	for k, v := range tags {
 		more[k] = v
 	}
-	e.refused(protocol.CreateQueue, &protocol.CreateQueueInput{QueueName: new("q"), Tags: more}, badValue, text)
+	e.refused(sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: new("q"), Tags: more}, badValue, text)
 }

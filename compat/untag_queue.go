@@ -5,10 +5,11 @@ import (
 
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // untagQueue removes tags by their keys; keys that are not there are ignored.
-func (s *Service) untagQueue(ctx context.Context, c Caller, in *protocol.UntagQueueInput) (Result, *protocol.Error) {
+func (s *Service) untagQueue(ctx context.Context, c Caller, in *sqs.UntagQueueInput) (Result, *protocol.Error) {
 	q, err := s.openWith(ctx, c, engine.Access{Action: engine.ActionUntag, TagKeys: in.TagKeys}, in.QueueURL)
 	if err != nil {
 		return Result{}, err

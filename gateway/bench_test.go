@@ -14,6 +14,7 @@ import (
 	"queues/compat"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // benchRequest returns a SendMessage of 1 KB as the SDKs send it.
@@ -30,7 +31,7 @@ func benchRequest() string {
 // a constant, all over real connections, client included.
 func BenchmarkSend(b *testing.B) {
 	id, md5 := "00000000-0000-0000-0000-000000000000", "00000000000000000000000000000000"
-	out := &protocol.SendMessageOutput{MessageID: &id, MD5OfMessageBody: &md5}
+	out := &sqs.SendMessageOutput{MessageID: &id, MD5OfMessageBody: &md5}
 	gateway := func(log slog.Handler) func() server {
 		o := gatewaytest.Options{
 			Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {

@@ -18,6 +18,7 @@ import (
 	"queues/gateway/awsapi"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // pipeListener provides in-memory connections, which work with fake time.
@@ -94,7 +95,7 @@ func sleeper(d time.Duration) awsapi.Service {
 	return gatewaytest.Service(func(ctx context.Context, _ compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
 		select {
 		case <-time.After(d):
-			return compat.Result{Output: &protocol.ReceiveMessageOutput{}}, nil
+			return compat.Result{Output: &sqs.ReceiveMessageOutput{}}, nil
 		case <-ctx.Done():
 			return compat.Result{}, protocol.InternalFailure.New("")
 		}
@@ -162,7 +163,7 @@ func TestSlowReader(t *testing.T) {
 	var undone atomic.Bool
 	inBubble(t, gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 		return compat.Result{
-			Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &body}}},
+			Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}},
 			Undo:   func(context.Context) { undone.Store(true) },
 		}, nil
 	}), func(t *testing.T, l *pipeListener) {

@@ -11,6 +11,7 @@ import (
 	"queues/compat"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Account and region come from whatever a client has to say about itself; what
@@ -22,7 +23,7 @@ func TestCaller(t *testing.T) {
 	b := gatewaytest.Start(t, gatewaytest.Options{Service: gatewaytest.Service(func(_ context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 		mu.Lock()
 		defer mu.Unlock()
-		callers[*call.Input.(*protocol.DeleteQueueInput).QueueURL] = c
+		callers[*call.Input.(*sqs.DeleteQueueInput).QueueURL] = c
 		return compat.Result{}, nil
 	})})
 	const sigV4 = "AWS4-HMAC-SHA256 Credential="

@@ -21,6 +21,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // An answer has its protocol's type, a request id that body and header agree
@@ -213,7 +214,7 @@ func TestPanicTakesBack(t *testing.T) {
 	undone := make(chan struct{})
 	b := gatewaytest.Start(t, gatewaytest.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 		// An output of the wrong type makes the codec panic.
-		return compat.Result{Output: &protocol.GetQueueURLOutput{}, Undo: func(context.Context) { close(undone) }}, nil
+		return compat.Result{Output: &sqs.GetQueueURLOutput{}, Undo: func(context.Context) { close(undone) }}, nil
 	})})
 	if a := b.Do(t, b.JSON(t, "ReceiveMessage", `{"QueueUrl":"q"}`)); a.StatusCode != 500 {
 		t.Errorf("status %d, want 500", a.StatusCode)
@@ -229,7 +230,7 @@ func TestPanicTakesBack(t *testing.T) {
 func TestLog(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{Service: gatewaytest.Service(func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-		if call.Operation == protocol.PurgeQueue {
+		if call.Operation == sqs.PurgeQueue {
 			err := protocol.InternalFailure.New("")
 			err.Cause = errors.New("disk on fire")
 			return compat.Result{}, err

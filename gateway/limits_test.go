@@ -15,6 +15,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const jsonHead = "POST / HTTP/1.1\nHost: h:1\nContent-Type: application/x-amz-json-1.0\nX-Amz-Target: AmazonSQS."
@@ -126,7 +127,7 @@ func TestMemoryLimit(t *testing.T) {
 	b := gatewaytest.Start(t, gatewaytest.Options{
 		Limits: gateway.Limits{MaxBody: 80, MaxMemory: 100},
 		Service: gatewaytest.Service(func(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-			if call.Operation == protocol.DeleteQueue {
+			if call.Operation == sqs.DeleteQueue {
 				close(entered)
 				<-leave
 			}
@@ -239,7 +240,7 @@ func TestMemoryLimitOfAnswers(t *testing.T) {
 		Limits: gateway.Limits{MaxMemory: 90 << 10},
 		Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 			return compat.Result{
-				Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &body}}},
+				Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}},
 				Undo:   func(context.Context) { close(undone) },
 			}, nil
 		}),
@@ -270,7 +271,7 @@ func TestMemoryLimitOfMessages(t *testing.T) {
 			if !c.Receiver.Take(int64(len(body))) || c.Receiver.Take(int64(len(body))) {
 				t.Error("there was room for none of it, or for it twice")
 			}
-			return compat.Result{Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &body}}}}, nil
+			return compat.Result{Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}}}, nil
 		}),
 	})
 	for range 3 {
@@ -289,7 +290,7 @@ func TestConnectionLimit(t *testing.T) {
 	b := gatewaytest.Start(t, gatewaytest.Options{
 		Limits: gateway.Limits{MaxConnections: 2},
 		Service: gatewaytest.Service(func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-			if call.Operation == protocol.DeleteQueue {
+			if call.Operation == sqs.DeleteQueue {
 				<-leave
 			}
 			return compat.Result{}, nil

@@ -20,6 +20,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // logged is a server in a bubble with its log.
@@ -94,19 +95,19 @@ func pause(ctx context.Context, d time.Duration) {
 // receives wait.
 func answers(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 	switch in := call.Input.(type) {
-	case *protocol.SendMessageInput:
+	case *sqs.SendMessageInput:
 		took, _ := time.ParseDuration(*in.MessageBody)
 		pause(ctx, took)
-	case *protocol.ReceiveMessageInput:
+	case *sqs.ReceiveMessageInput:
 		c.Receiver.Waiting(true)
 		pause(ctx, 20*time.Second)
 		c.Receiver.Waiting(false)
 		pause(ctx, 3*time.Millisecond)
-	case *protocol.GetQueueURLInput:
-		err := protocol.QueueDoesNotExist.New("")
+	case *sqs.GetQueueURLInput:
+		err := sqs.QueueDoesNotExist.New("")
 		err.Hint = func() string { return "look elsewhere" }
 		return compat.Result{}, err
-	case *protocol.CreateQueueInput:
+	case *sqs.CreateQueueInput:
 		return compat.Result{Created: *in.QueueName == "new"}, nil
 	}
 	return compat.Result{}, nil
@@ -255,7 +256,7 @@ func TestErrorsOfManyQueues(t *testing.T) {
 	t.Parallel()
 	looked := 0
 	withLog(t, slog.LevelInfo, func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
-		err := protocol.QueueDoesNotExist.New("")
+		err := sqs.QueueDoesNotExist.New("")
 		err.Hint = func() string { looked++; return "" }
 		return compat.Result{}, err
 	}, func(s *logged) {
@@ -357,7 +358,7 @@ func TestChangesHaveLines(t *testing.T) {
 func TestRefusedChanges(t *testing.T) {
 	t.Parallel()
 	refuse := func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
-		return compat.Result{}, protocol.QueueDoesNotExist.New("")
+		return compat.Result{}, sqs.QueueDoesNotExist.New("")
 	}
 	withLog(t, slog.LevelInfo, refuse, func(s *logged) {
 		for range 5 {
@@ -377,8 +378,8 @@ func TestStuck(t *testing.T) {
 	var slowly atomic.Bool
 	body := strings.Repeat("m", 1<<20)
 	withLog(t, slog.LevelError, func(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-		if call.Operation == protocol.ReceiveMessage && !slowly.Load() {
-			return compat.Result{Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &body}}}}, nil
+		if call.Operation == sqs.ReceiveMessage && !slowly.Load() {
+			return compat.Result{Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}}}, nil
 		}
 		return answers(ctx, c, call)
 	}, func(s *logged) {
@@ -428,7 +429,7 @@ func TestStuck(t *testing.T) {
 // Refusals of one client have a line each when their causes differ by more than numbers.
 func TestDifferentRefusalsHaveLines(t *testing.T) {
 	refuse := func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-		return compat.Result{}, &protocol.Error{Kind: protocol.InvalidSignature, Cause: errors.New(*call.Input.(*protocol.SendMessageInput).MessageBody)}
+		return compat.Result{}, &protocol.Error{Kind: protocol.InvalidSignature, Cause: errors.New(*call.Input.(*sqs.SendMessageInput).MessageBody)}
 	}
 	withLog(t, slog.LevelInfo, refuse, func(s *logged) {
 		for _, cause := range []string{"key AKIA2: no match", "key AKIA3: no match", "key AKIA3: expired (20260101T000000Z)", "key AKIA3: expired (20260101T000001Z)"} {

@@ -9,6 +9,7 @@ import (
 	"queues/compat"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Temporary errors carry a randomized retry delay. Permanent ones carry none.
@@ -19,8 +20,8 @@ func TestRetryAfter(t *testing.T) {
 		least, most int // milliseconds
 	}{
 		"Unavailable": {protocol.ServiceUnavailable.New(""), 1000, 5000},
-		"Throttled":   {protocol.RequestThrottled.New(""), 100, 1000},
-		"Sender":      {protocol.QueueDoesNotExist.New(""), 0, 0},
+		"Throttled":   {sqs.RequestThrottled.New(""), 100, 1000},
+		"Sender":      {sqs.QueueDoesNotExist.New(""), 0, 0},
 		"Failure":     {protocol.InternalFailure.New(""), 0, 0},
 		"Success":     {nil, 0, 0},
 	} {

@@ -15,6 +15,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // receiver is a service whose receive claims one message on command, and reports when
@@ -49,7 +50,7 @@ func (s *receiver) Do(ctx context.Context, _ compat.Caller, _ protocol.Call) (co
 		}
 	}
 	return compat.Result{
-		Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &s.body}}},
+		Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &s.body}}},
 		Undo:   func(ctx context.Context) { s.undone <- ctx.Err() },
 	}, nil
 }
@@ -178,7 +179,7 @@ func TestClientGoneThisMoment(t *testing.T) {
 			runtime.Gosched()
 		}
 		return compat.Result{
-			Output: &protocol.ReceiveMessageOutput{Messages: []protocol.Message{{Body: &s.body}}},
+			Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &s.body}}},
 			Undo:   func(ctx context.Context) { s.undone <- ctx.Err() },
 		}, nil
 	})})

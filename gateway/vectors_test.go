@@ -20,6 +20,7 @@ import (
 	"queues/gateway/gatewaytest"
 	"queues/gateway/sigv4"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // signedAt is when the vectors were signed.
@@ -72,7 +73,7 @@ func knowingVectors(rate engine.Rate) gatewaytest.Options {
 			if c.Identity == nil {
 				return compat.Result{}, protocol.AccessDenied.New("")
 			}
-			return compat.Result{}, protocol.QueueDoesNotExist.New("")
+			return compat.Result{}, sqs.QueueDoesNotExist.New("")
 		}),
 	}
 }
@@ -104,7 +105,7 @@ func (v vector) send(t *testing.T, l *pipeListener, c change) http.Header {
 	if v.Name == "GetEmptyValue" && (want == "ok" || want == "AccessDenied") {
 		want = "InvalidParameterValue" // past the signature, its empty number is refused
 	} else if want == "ok" {
-		want = protocol.QueueDoesNotExist.QueryCode
+		want = sqs.QueueDoesNotExist.QueryCode
 	}
 	if a := gatewaytest.ReadAnswer(t, resp); a.Header.Get("x-amzn-query-error") != want+";Sender" && !strings.Contains(a.Text, "<Code>"+want+"</Code>") {
 		t.Errorf("%s, %s: got %s, want %s", v.Name, c.Name, a.Text, want)

@@ -15,6 +15,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -36,10 +37,10 @@ func newBlocker() *blocker {
 func (s *blocker) Do(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 	s.contexts <- ctx
 	<-s.goOn
-	if call.Operation == protocol.ReceiveMessage {
-		return compat.Result{Output: &protocol.ReceiveMessageOutput{}}, nil
+	if call.Operation == sqs.ReceiveMessage {
+		return compat.Result{Output: &sqs.ReceiveMessageOutput{}}, nil
 	}
-	return compat.Result{Output: &protocol.SendMessageOutput{}}, nil
+	return compat.Result{Output: &sqs.SendMessageOutput{}}, nil
 }
 
 // A disconnect cancels a possible receive but not a short request, regardless of the

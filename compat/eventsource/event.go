@@ -9,6 +9,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // MaxBytes bounds the sum of [Size] over a batch, so that its event stays within
@@ -29,7 +30,7 @@ func Append(b []byte, q *engine.Queue, batch []engine.Delivery) []byte {
 		b = member(b, `,"body":`, d.Body)
 		b = appendSystemAttributes(b, q, d)
 		b = appendAttributes(b, d.Attributes)
-		b = member(b, `,"md5OfBody":`, protocol.MD5OfBody(d.Body))
+		b = member(b, `,"md5OfBody":`, sqs.MD5OfBody(d.Body))
 		b = member(b, `,"eventSource":"aws:sqs","eventSourceARN":`, arn)
 		b = member(b, `,"awsRegion":`, q.Name.Region)
 		b = append(b, '}')
@@ -78,13 +79,13 @@ func appendAttributes(b []byte, attributes []engine.Attribute) []byte {
 	if len(attributes) == 0 {
 		return append(b, '}')
 	}
-	digested := make(map[string]protocol.MessageAttributeValue, len(attributes))
+	digested := make(map[string]sqs.MessageAttributeValue, len(attributes))
 	for i, a := range attributes {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = protocol.AppendJSONString(b, a.Name)
-		value := protocol.MessageAttributeValue{DataType: &a.Type}
+		value := sqs.MessageAttributeValue{DataType: &a.Type}
 		if strings.HasPrefix(a.Type, "Binary") {
 			value.BinaryValue = a.Value
 			b = member(b, `:{"binaryValue":`, base64.StdEncoding.EncodeToString(a.Value))
@@ -95,7 +96,7 @@ func appendAttributes(b []byte, attributes []engine.Attribute) []byte {
 		b = append(member(b, `,"stringListValues":[],"binaryListValues":[],"dataType":`, a.Type), '}')
 		digested[a.Name] = value
 	}
-	return member(b, `},"md5OfMessageAttributes":`, protocol.MD5OfAttributes(digested))
+	return member(b, `},"md5OfMessageAttributes":`, sqs.MD5OfAttributes(digested))
 }
 
 func member(b []byte, before, value string) []byte {

@@ -10,6 +10,7 @@ import (
 	"queues/compat"
 	"queues/gateway"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Service executes decoded calls. [compat.Service] implements it. Do must return soon
@@ -189,7 +190,7 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
-	case protocol.RequestThrottled, protocol.Throttling, protocol.KmsThrottled:
+	case sqs.RequestThrottled, protocol.Throttling, sqs.KmsThrottled:
 		c.RetryAfter(gateway.Busy, err.RetryAfter) // their status does not mark them as temporary
 	}
 	return c.codec.EncodeError(err, c.ID)

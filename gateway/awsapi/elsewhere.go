@@ -2,7 +2,7 @@ package awsapi
 
 import (
 	"queues/gateway"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // maxSkipped limits the body bytes discarded before responding. It exceeds the longest
@@ -22,7 +22,7 @@ type Elsewhere struct {
 func (e Elsewhere) Serve(x *gateway.Exchange) {
 	x.Skip(maxSkipped)
 	c := begin(x)
-	c.write(c.fail(protocol.InvalidAddress.New("This is the " + e.Port + " of the server, which does not speak SQS. Use the endpoint " +
+	c.write(c.fail(sqs.InvalidAddress.New("This is the " + e.Port + " of the server, which does not speak SQS. Use the endpoint " +
 		e.Endpoint(x.Request.Host) + " instead.")))
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"queues/gateway"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // errMethod refuses methods other than GET and POST.
@@ -39,7 +40,7 @@ var signatureKinds = map[gateway.Reason]*protocol.Kind{
 	gateway.WrongSignature:      protocol.InvalidSignature,
 	gateway.UnknownKey:          protocol.UnrecognizedClient,
 	gateway.ExpiredToken:        protocol.ExpiredToken,
-	gateway.OutdatedSignature:   protocol.InvalidSecurity,
+	gateway.OutdatedSignature:   sqs.InvalidSecurity,
 }
 
 // errorOf converts a refusal to an SQS error. Temporary ones become a 503 or a
@@ -61,9 +62,9 @@ func errorOf(r *gateway.Rejection) *protocol.Error {
 	case gateway.BrokenBody:
 		return refusal(protocol.Serialization, r.Text)
 	case gateway.Exposed:
-		return refusal(protocol.InvalidSecurity, r.Text)
+		return refusal(sqs.InvalidSecurity, r.Text)
 	case gateway.Busy:
-		e := refusal(protocol.RequestThrottled, r.Text)
+		e := refusal(sqs.RequestThrottled, r.Text)
 		e.RetryAfter = r.RetryAfter
 		return e
 	default:

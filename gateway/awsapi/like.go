@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"queues/compat"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Like names a server whose way of finding queues the door follows. Empty is AWS's way:
@@ -29,7 +29,7 @@ func (d *Door) place(c *call) compat.Caller {
 		if !d.o.Keys {
 			caller.Account = d.o.Account
 		}
-		if op := c.decoded.Operation; op == protocol.CreateQueue || op == protocol.GetQueueURL || op == protocol.ListQueues {
+		if op := c.decoded.Operation; op == sqs.CreateQueue || op == sqs.GetQueueURL || op == sqs.ListQueues {
 			// A list repeats the path for each queue.
 			if path := c.Request.URL.EscapedPath(); len(path) <= maxContextPath {
 				caller.BaseURL += strings.TrimRight(path, "/")

@@ -7,6 +7,7 @@ import (
 	"queues/compat"
 	"queues/gateway"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // listingPath is where LocalStack lists the messages of a queue without receiving them.
@@ -51,7 +52,7 @@ func (d *Door) list(c *call) protocol.Response {
 		return c.fail(errNoListing)
 	case err != nil:
 		return c.fail(err)
-	case c.decoded.Operation != protocol.ReceiveMessage:
+	case c.decoded.Operation != sqs.ReceiveMessage:
 		return c.fail(errOnlyReceive)
 	}
 	if _, sent := c.Token(); sent {

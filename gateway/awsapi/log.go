@@ -7,13 +7,14 @@ import (
 	"queues/compat"
 	"queues/gateway/requestlog"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // changes lists the actions that are always logged. CreateQueue is logged if it created
 // a queue.
 var changes = map[protocol.Operation]bool{
-	protocol.DeleteQueue: true, protocol.PurgeQueue: true, protocol.StartMessageMoveTask: true, protocol.CancelMessageMoveTask: true,
-	protocol.SetQueueAttributes: true, protocol.TagQueue: true, protocol.UntagQueue: true, protocol.AddPermission: true, protocol.RemovePermission: true,
+	sqs.DeleteQueue: true, sqs.PurgeQueue: true, sqs.StartMessageMoveTask: true, sqs.CancelMessageMoveTask: true,
+	sqs.SetQueueAttributes: true, sqs.TagQueue: true, sqs.UntagQueue: true, sqs.AddPermission: true, sqs.RemovePermission: true,
 }
 
 // queueName is a call that names its queue for the log.
@@ -29,13 +30,13 @@ func (c *queueName) String() string {
 // failedEntries describes the entries that failed in the output of a batch, or nil if
 // there is none. Clients often overlook them, since the status is 200.
 func failedEntries(output any) *requestlog.Failure {
-	var failed []protocol.BatchResultErrorEntry
+	var failed []sqs.BatchResultErrorEntry
 	switch out := output.(type) {
-	case *protocol.SendMessageBatchOutput:
+	case *sqs.SendMessageBatchOutput:
 		failed = out.Failed
-	case *protocol.DeleteMessageBatchOutput:
+	case *sqs.DeleteMessageBatchOutput:
 		failed = out.Failed
-	case *protocol.ChangeMessageVisibilityBatchOutput:
+	case *sqs.ChangeMessageVisibilityBatchOutput:
 		failed = out.Failed
 	}
 	if len(failed) == 0 {

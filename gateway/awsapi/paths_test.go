@@ -9,6 +9,7 @@ import (
 	"queues/compat"
 	"queues/gateway/gatewaytest"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Every path gets to the door as it was sent, and none is redirected.
@@ -30,7 +31,7 @@ func TestPaths(t *testing.T) {
 			t.Parallel()
 			var path string
 			b := gatewaytest.Start(t, gatewaytest.Options{Service: gatewaytest.Service(func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-				if in := call.Input.(*protocol.DeleteQueueInput); in.QueueURL != nil {
+				if in := call.Input.(*sqs.DeleteQueueInput); in.QueueURL != nil {
 					path = *in.QueueURL
 				}
 				return compat.Result{}, nil

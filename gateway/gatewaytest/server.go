@@ -22,6 +22,7 @@ import (
 	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Patience is the timeout for expected events. It allows for a heavily loaded machine.
@@ -38,9 +39,9 @@ func (f Service) Do(ctx context.Context, c compat.Caller, call protocol.Call) (c
 // Echo answers GetQueueUrl with the caller's queue URL, and all else with
 // nothing.
 func Echo(_ context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-	if in, ok := call.Input.(*protocol.GetQueueURLInput); ok && in.QueueName != nil {
+	if in, ok := call.Input.(*sqs.GetQueueURLInput); ok && in.QueueName != nil {
 		url := c.BaseURL + "/" + c.Account + "/" + *in.QueueName
-		return compat.Result{Output: &protocol.GetQueueURLOutput{QueueURL: &url}}, nil
+		return compat.Result{Output: &sqs.GetQueueURLOutput{QueueURL: &url}}, nil
 	}
 	return compat.Result{}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"queues/gateway/gatewaytest"
 	"queues/gateway/requestlog"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestReceivesTellWhoHeldAMessage(t *testing.T) {
@@ -60,7 +61,7 @@ func TestAnUndoneReceiveIsForgotten(t *testing.T) {
 	e.do("shop", "SendMessage", "q", body)
 	caller := compat.Caller{Account: home.Account, Region: home.Region, Request: &observed{trace: e.Begin(requestlog.Who{})}}
 	res, err := compat.New(e.engine).Do(t.Context(), caller, protocol.Call{
-		Operation: protocol.ReceiveMessage, Input: &protocol.ReceiveMessageInput{QueueURL: new("/000000000000/q")},
+		Operation: sqs.ReceiveMessage, Input: &sqs.ReceiveMessageInput{QueueURL: new("/000000000000/q")},
 	})
 	if err != nil {
 		t.Fatal(err)

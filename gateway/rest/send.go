@@ -11,6 +11,7 @@ import (
 	"queues/engine"
 	"queues/gateway/internal/wire"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 type newMessage struct {
@@ -122,12 +123,12 @@ func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
 			return nil, invalid("attributeTypes names %.80q, which is not an attribute.", name)
 		}
 	}
-	typed := make(map[string]protocol.MessageAttributeValue, len(m.Attributes))
+	typed := make(map[string]sqs.MessageAttributeValue, len(m.Attributes))
 	for name, text := range m.Attributes {
 		if len(name) > compat.MaxAttributeName {
 			return nil, errorf(http.StatusRequestEntityTooLarge, "attribute_name_too_long", "The name of an attribute has %d bytes at most.", compat.MaxAttributeName)
 		}
-		value := protocol.MessageAttributeValue{DataType: new(cmp.Or(m.AttributeTypes[name], wire.PlainType))}
+		value := sqs.MessageAttributeValue{DataType: new(cmp.Or(m.AttributeTypes[name], wire.PlainType))}
 		if !wire.IsBinary(*value.DataType) {
 			value.StringValue = &text
 		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(text); err != nil {

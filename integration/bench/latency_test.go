@@ -12,6 +12,7 @@ import (
 
 	"queues/cmd/queues/loadgen"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // checkLatencies checks that each action is in the table of latencies, measured
@@ -36,7 +37,7 @@ func checkLatencies(t *testing.T, b *bench, report []byte) {
 	}
 	for _, op := range protocol.Operations() {
 		want := 1
-		if op == protocol.ReceiveMessage {
+		if op == sqs.ReceiveMessage {
 			want = 2 // of one message and of ten
 		}
 		if found[string(op)] != want {

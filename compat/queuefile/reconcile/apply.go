@@ -6,6 +6,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func (p *planner) apply(ctx context.Context) error {
@@ -87,9 +88,9 @@ func (p *planner) putQueue(ctx context.Context, s *step) error {
 		if s.after.Kind == engine.FIFO {
 			s.update.Attributes["FifoQueue"] = "true"
 		}
-		in := &protocol.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
-		made, refused := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: protocol.CreateQueue, Input: in})
-		if refused != nil && refused.Kind != protocol.QueueNameExists {
+		in := &sqs.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
+		made, refused := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
+		if refused != nil && refused.Kind != sqs.QueueNameExists {
 			return refused
 		}
 		q, err := p.Engine.LookupName(ctx, s.Name)

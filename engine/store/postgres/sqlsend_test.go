@@ -19,6 +19,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // sendCase is a message for both SendMessage and the SQL function.
@@ -84,12 +85,12 @@ func sendCasesOfContent() (all []sendCase) {
 
 // sendMessage returns why SendMessage refuses the case, if it does.
 func (c sendCase) sendMessage(b *backstage, service *compat.Service, q *entry) error {
-	in := &protocol.SendMessageInput{
+	in := &sqs.SendMessageInput{
 		QueueURL: new("http://localhost/000000000000/" + q.Name.Name), MessageBody: &c.body,
 		MessageGroupID: c.group, MessageDeduplicationID: c.dedup, DelaySeconds: c.delay,
 	}
 	if c.trace != nil {
-		in.MessageSystemAttributes = map[string]protocol.MessageAttributeValue{"AWSTraceHeader": {DataType: new("String"), StringValue: c.trace}}
+		in.MessageSystemAttributes = map[string]sqs.MessageAttributeValue{"AWSTraceHeader": {DataType: new("String"), StringValue: c.trace}}
 	}
 	if c.attributes != nil {
 		if err := json.Unmarshal([]byte(*c.attributes), &in.MessageAttributes); err != nil {
@@ -97,7 +98,7 @@ func (c sendCase) sendMessage(b *backstage, service *compat.Service, q *entry) e
 		}
 	}
 	caller := compat.Caller{Account: q.Name.Account, Region: q.Name.Region, Principal: b.sql.Config().User, BaseURL: "http://localhost"}
-	if _, err := service.Do(b.t.Context(), caller, protocol.Call{Operation: protocol.SendMessage, Input: in}); err != nil {
+	if _, err := service.Do(b.t.Context(), caller, protocol.Call{Operation: sqs.SendMessage, Input: in}); err != nil {
 		return err
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"queues/engine/auth"
 	"queues/gateway"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // Error is the one form of all errors of the API.
@@ -134,7 +135,7 @@ func Translate(err error) *Error {
 		}
 	}
 	if e, ok := errors.AsType[*protocol.Error](err); ok && e.Kind.Status < http.StatusInternalServerError {
-		if e.Kind == protocol.QueueDoesNotExist {
+		if e.Kind == sqs.QueueDoesNotExist {
 			return new(translations[engine.QueueNotFound])
 		}
 		return NewError(e.Kind.Status, cmp.Or(e.Message, e.Kind.Message))

@@ -5,7 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // messageDetail is one message with all that is known of it.
@@ -49,7 +49,7 @@ func (a *API) getMessage(r *request) (any, error) {
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
 	if d.Start, d.Body = r.startOfLarge(g, m), m.Body; m.Large == nil && !m.Redacted && m.KeyError == nil {
-		d.MD5 = protocol.MD5OfBody(m.Body)
+		d.MD5 = sqs.MD5OfBody(m.Body)
 	}
 	d.Why, err = r.whyNot(g, m, known[m.Receives].Who, d.MaxReceives)
 	return d, err

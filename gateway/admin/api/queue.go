@@ -11,6 +11,7 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // QueueDetail is all that is known of one queue.
@@ -144,9 +145,9 @@ func (a *API) createQueue(r *request) (any, error) {
 	if strings.HasSuffix(in.Name, ".fifo") {
 		attributes["FifoQueue"] = "true"
 	}
-	input := &protocol.CreateQueueInput{QueueName: &in.Name, Attributes: attributes, Tags: in.Tags}
-	res, refused := a.sqs.Do(r.ctx, r.caller(), protocol.Call{Operation: protocol.CreateQueue, Input: input})
-	if refused != nil && refused.Kind != protocol.QueueNameExists {
+	input := &sqs.CreateQueueInput{QueueName: &in.Name, Attributes: attributes, Tags: in.Tags}
+	res, refused := a.sqs.Do(r.ctx, r.caller(), protocol.Call{Operation: sqs.CreateQueue, Input: input})
+	if refused != nil && refused.Kind != sqs.QueueNameExists {
 		return nil, refused
 	}
 	if !res.Created {

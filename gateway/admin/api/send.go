@@ -8,7 +8,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
-	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // newMessage is a message to send.
@@ -32,16 +32,16 @@ func resultOf(s engine.Sent) sendResult {
 }
 
 // entry returns the message as entry i of a SendMessageBatch.
-func (m newMessage) entry(i int) (e protocol.SendMessageBatchRequestEntry, err error) {
-	e = protocol.SendMessageBatchRequestEntry{
+func (m newMessage) entry(i int) (e sqs.SendMessageBatchRequestEntry, err error) {
+	e = sqs.SendMessageBatchRequestEntry{
 		ID: new(strconv.Itoa(i)), MessageBody: m.Body, DelaySeconds: m.Delay, MessageGroupID: m.Group, MessageDeduplicationID: m.Dedup,
-		MessageAttributes: make(map[string]protocol.MessageAttributeValue),
+		MessageAttributes: make(map[string]sqs.MessageAttributeValue),
 	}
 	for _, a := range m.Attributes {
 		if _, twice := e.MessageAttributes[a.Name]; twice {
 			return e, invalid("The attribute %.80q is given twice.", a.Name)
 		}
-		value := protocol.MessageAttributeValue{DataType: &a.Type}
+		value := sqs.MessageAttributeValue{DataType: &a.Type}
 		if !strings.HasPrefix(a.Type, "Binary") {
 			value.StringValue = &a.Value
 		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(a.Value); err != nil {
@@ -63,7 +63,7 @@ func (a *API) sendMessages(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	entries := make([]protocol.SendMessageBatchRequestEntry, len(in.Messages))
+	entries := make([]sqs.SendMessageBatchRequestEntry, len(in.Messages))
 	for i, m := range in.Messages {
 		if entries[i], err = m.entry(i); err != nil {
 			return nil, err
@@ -76,7 +76,7 @@ func (a *API) sendMessages(r *request) (any, error) {
 	r.audit("%d sent", len(sent))
 	results := make([]sendResult, len(entries))
 	for i, e := range entries {
-		if j := slices.IndexFunc(out.Failed, func(f protocol.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
+		if j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
 			results[i].Error = invalid("%s", sentence(*out.Failed[j].Message))
 		} else {
 			results[i], sent = resultOf(sent[0]), sent[1:]
