@@ -27,7 +27,7 @@ func (d *difference) concerns(action, protocol string) bool {
 }
 
 var (
-	diffFile = regexp.MustCompile("^`diff_([0-9]{2})_[a-z0-9_]+_test\\.go`$")
+	diffTest = regexp.MustCompile("^`TestDiff([0-9]{2})`$")
 	only     = regexp.MustCompile(`^(.*) \((JSON|Query)\)$`)
 )
 
@@ -61,11 +61,11 @@ func parseDifference(line string) (difference, error) {
 	for i := range cells {
 		cells[i] = strings.TrimSpace(cells[i])
 	}
-	file := diffFile.FindStringSubmatch(cells[2])
-	if file == nil {
+	test := diffTest.FindStringSubmatch(cells[2])
+	if test == nil {
 		return difference{}, fmt.Errorf("a row names no test: %s", line)
 	}
-	d := difference{number: file[1], text: cells[0]}
+	d := difference{number: test[1], text: cells[0]}
 	actions := cells[1]
 	if m := only.FindStringSubmatch(actions); m != nil {
 		actions, d.protocol = m[1], m[2]

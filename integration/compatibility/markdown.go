@@ -11,7 +11,7 @@ import (
 const head = `# Compatibility
 
 What this server does as Amazon SQS does, counted by the tests that show it. ` + "`make compatibility`" + ` runs them and writes this file; it is not
-edited by hand. A *fact* is one documented or recorded behaviour of SQS; its test is in ` + "`integration/facts_*_test.go`" + ` under the name of its action.
+edited by hand. A *fact* is one documented or recorded behaviour of SQS; its test is in ` + "`integration/sqs_*_test.go`" + ` under the name of its action.
 
 `
 
@@ -86,7 +86,7 @@ func (r *report) writeCases(b *bytes.Buffer) {
 func (r *report) writeDemands(b *bytes.Buffer) {
 	if len(r.demands) > 0 {
 		fmt.Fprintf(b, "## Demands\n\n%d demands that clients make of a server on the wire, such as a digest with every message, each have a test that passes\n"+
-			"(`integration/demands_*_test.go`).\n\n", len(r.demands))
+			"(`integration/catalog_client_demands_test.go`).\n\n", len(r.demands))
 	}
 }
 

@@ -34,8 +34,8 @@ const aRun = `{"Action":"start","Package":"p"}
 `
 
 const someDifferences = "# Title\n\n| Difference | Actions | Test in `integration/` |\n|---|---|---|\n" +
-	"| Policies rest | SendMessage, DeleteMessage | `diff_02_policy_test.go` |\n" +
-	"| Versions are ignored | every action (Query) | `diff_14_versions_test.go` |\n"
+	"| Policies rest | SendMessage, DeleteMessage | `TestDiff02` |\n" +
+	"| Versions are ignored | every action (Query) | `TestDiff14` |\n"
 
 const someClients = `{"clients":[
  {"name":"boto","version":"1.2|3","protocol":"Query","outcome":"passed","steps":[{"name":"a","outcome":"passed"},{"name":"b","outcome":"skipped","reason":"no words"}]},
@@ -185,11 +185,11 @@ func TestFailures(t *testing.T) {
 		"FailedInTheEnd":      {strings.Replace(aRun, `{"Action":"pass","Package":"p"}`, `{"Action":"output","Package":"p","Output":"goroutines left"}`+"\n"+`{"Action":"fail","Package":"p"}`, 1), someDifferences, "", "goroutines left"},
 		"ReportOfNoNumber":    {aRun + `{"Action":"pass","Test":"TestReports/Kind01/name/Bubble/JSON"}`, someDifferences, "", "names no report"},
 		"ReportOfNoKind":      {aRun + `{"Action":"pass","Test":"TestReports/B001Name/Bubble/JSON"}`, someDifferences, "", "names no report"},
-		"DifferenceUntested":  {aRun, someDifferences + "| More | every action | `diff_15_more_test.go` |\n", "", "difference 15 has no test that passes"},
+		"DifferenceUntested":  {aRun, someDifferences + "| More | every action | `TestDiff15` |\n", "", "difference 15 has no test that passes"},
 		"DifferenceUnlisted":  {aRun, strings.Join(strings.SplitAfter(someDifferences, "\n")[:5], ""), "", "TestDiff14 is about no row"},
-		"DifferenceOfTwo":     {aRun, someDifferences + "| More | `diff_15_more_test.go` |\n", "", "a row has 2 cells"},
+		"DifferenceOfTwo":     {aRun, someDifferences + "| More | `TestDiff15` |\n", "", "a row has 2 cells"},
 		"DifferenceOfNoFile":  {aRun, someDifferences + "| More | every action | nothing |\n", "", "a row names no test"},
-		"DifferenceOfNothing": {aRun, someDifferences + "| More | | `diff_15_more_test.go` |\n", "", "a row names no actions"},
+		"DifferenceOfNothing": {aRun, someDifferences + "| More | | `TestDiff15` |\n", "", "a row names no actions"},
 		"FailedClient":        {aRun, someDifferences, strings.Replace(someClients, `"Query","outcome":"passed"`, `"Query","outcome":"failed","reason":"lost a message"`, 1), "client boto: failed: lost a message"},
 		"NoClients":           {aRun, someDifferences, `{"clients":[]}`, "holds no clients"},
 	} {

@@ -1,0 +1,34 @@
+package integration
+
+import (
+	"fmt"
+	"testing"
+)
+
+// demand is one thing that clients in use need of a server, with the clients
+// that break without it. Demands are ordered by the number of such clients.
+type demand struct {
+	number int
+	name   string
+	// clients are some that need it, in words.
+	clients string
+	// run checks it. It is called for each protocol at each place.
+	run func(t *testing.T, e *env)
+}
+
+// Each demand has its shortest check here. The facts of its subject go deeper, and
+// integration/clients runs the clients themselves.
+func TestDemands(t *testing.T) {
+	t.Parallel()
+	demands := append(demandsOfRequests, demandsOfAnswers...)
+	seen := map[int]bool{}
+	for _, d := range demands {
+		seen[d.number] = true
+		t.Run(fmt.Sprintf("Demand%02d%s", d.number, d.name), func(t *testing.T) { forEach(t, d.run) })
+	}
+	for n := 1; n <= 21; n++ {
+		if !seen[n] || len(demands) != 21 {
+			t.Errorf("demand %d of 21 is not there once", n)
+		}
+	}
+}

@@ -1,0 +1,153 @@
+package integration
+
+import (
+	"context"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/server"
+)
+
+// apiAddr is the address that a server in a bubble reports.
+var apiAddr = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 9324}
+
+// pipeListener is a listener whose connections are pipes in memory, so that
+// waiting on them counts as waiting in a bubble.
+type pipeListener struct {
+	conns chan net.Conn
+	done  chan struct{}
+	once  sync.Once
+}
+
+func newPipeListener() *pipeListener {
+	return &pipeListener{conns: make(chan net.Conn), done: make(chan struct{})}
+}
+
+// Accept returns the server's end of the next connection.
+func (l *pipeListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.done:
+		return nil, net.ErrClosed
+	}
+}
+
+// Close ends Accept.
+func (l *pipeListener) Close() error {
+	l.once.Do(func() { close(l.done) })
+	return nil
+}
+
+// Addr is a TCP address, as that of a real listener.
+func (l *pipeListener) Addr() net.Addr { return apiAddr }
+
+// dial returns the client's end of a new connection.
+func (l *pipeListener) dial(ctx context.Context, _, _ string) (net.Conn, error) {
+	client, testServer := net.Pipe()
+	select {
+	case l.conns <- testServer:
+		return client, nil
+	case <-l.done:
+		return nil, net.ErrClosed
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// vanishing returns the client's end of a connection to a host that can vanish,
+// as by a power cut: it sends nothing more, not even a close, and only a write
+// reveals that it is gone.
+func (l *pipeListener) vanishing() (c net.Conn, vanish func()) {
+	client, testServer := net.Pipe()
+	s := &unreachable{Conn: testServer}
+	l.conns <- s
+	return client, func() { s.gone.Store(true) }
+}
+
+// unreachable is the server's end of a connection to a host that can vanish.
+type unreachable struct {
+	net.Conn
+	gone atomic.Bool
+}
+
+// Write fails once the host is gone.
+func (c *unreachable) Write(p []byte) (int, error) {
+	if c.gone.Load() {
+		return 0, syscall.EHOSTUNREACH
+	}
+	return c.Conn.Write(p)
+}
+
+// startInProcess runs a server inside the test's bubble until the test ends. It
+// keeps the promises of production, except that it does not wait for the disk.
+func startInProcess(t *testing.T) *testServer {
+	t.Helper()
+	s, _ := startInProcessWith(t, server.Config{Data: emptyData(t)})
+	return s
+}
+
+// runApp runs a server in this process until stop, or until the test ends.
+func runApp(t *testing.T, c server.Config) (stop func()) {
+	t.Helper()
+	a, err := server.New(overStore(t, c))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
+	ended := make(chan error, 1)
+	go func() { ended <- a.Run(ctx) }()
+	stop = sync.OnceFunc(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Errorf("the server ended with: %v", err)
+		}
+	})
+	t.Cleanup(stop)
+	return stop
+}
+
+// startInProcessWith is startInProcess with settings of its own, for a server
+// that can be stopped before the test ends.
+func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func()) {
+	t.Helper()
+	l := newPipeListener()
+	c.Sync, c.Listener, c.Admin = "normal", l, "off"
+	stop = runApp(t, c)
+	return &testServer{
+		url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.dial, vanishing: l.vanishing, data: c.Data, bubble: true,
+	}, stop
+}
+
+var makeEmptyData sync.Once
+
+// emptyData returns a data folder without queues. Call it at the start of a bubble.
+// With -short the folder is a copy, since creating the schema is most of a server's start.
+func emptyData(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	// The copy stores the time of its first caller, and every later server would go on from it.
+	inBubble := time.Now().UTC().Year() == 2000
+	if !testing.Short() || *storeURL != "" || !inBubble {
+		return dir
+	}
+	original := filepath.Join(binaryDir, "empty")
+	makeEmptyData.Do(func() {
+		_, stop := startInProcessWith(t, server.Config{Data: original})
+		stop()
+	})
+	data, err := os.ReadFile(filepath.Join(original, "queues.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "queues.db"), data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}

@@ -1,0 +1,157 @@
+package integration
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/xml"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// Prefixes of error types in JSON.
+const (
+	sqsShape   = "com.amazonaws.sqs#"
+	coralShape = "com.amazon.coral.service#"
+)
+
+// noQueue is the code for a queue that is not there.
+const noQueue = "AWS.SimpleQueueService.NonExistentQueue"
+
+// wantMessage checks the whole of an error's message.
+func (r *reply) wantMessage(t *testing.T, text string) *reply {
+	t.Helper()
+	if r.Message != text {
+		t.Errorf("the message is %q, want %q", r.Message, text)
+	}
+	return r
+}
+
+// wantShape checks the type of an error that came in JSON.
+func (r *reply) wantShape(t *testing.T, shape string) *reply {
+	t.Helper()
+	if r.Header.Get("Content-Type") == "application/x-amz-json-1.0" && r.Shape != shape {
+		t.Errorf("the type is %q, want %q", r.Shape, shape)
+	}
+	return r
+}
+
+// wantStatus checks the HTTP status.
+func (r *reply) wantStatus(t *testing.T, status int) *reply {
+	t.Helper()
+	if r.Status != status {
+		t.Errorf("status %d, want %d (%s)", r.Status, status, r.Body)
+	}
+	return r
+}
+
+// attributes reads the answer of GetQueueAttributes.
+func (r *reply) attributes(t *testing.T) attrs {
+	t.Helper()
+	r.wantOK(t)
+	var j struct{ Attributes attrs }
+	if !strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {
+		if err := json.Unmarshal([]byte(r.Body), &j); err != nil {
+			t.Fatalf("%v\n%s", err, r.Body)
+		}
+		return j.Attributes
+	}
+	var x struct {
+		Attributes []struct{ Name, Value string } `xml:"GetQueueAttributesResult>Attribute"`
+	}
+	if err := xml.Unmarshal([]byte(r.Body), &x); err != nil {
+		t.Fatalf("%v\n%s", err, r.Body)
+	}
+	j.Attributes = attrs{}
+	for _, a := range x.Attributes {
+		j.Attributes[a.Name] = a.Value
+	}
+	return j.Attributes
+}
+
+// wantAnswer checks the whole form of an answer.
+func (r *reply) wantAnswer(t *testing.T, e *env, action, jsonBody, xmlResult string) {
+	t.Helper()
+	id := r.Header.Get("X-Amzn-Requestid")
+	want, contentType := jsonBody, "application/x-amz-json-1.0"
+	if e.wire.query {
+		contentType = "text/xml"
+		want = `<?xml version="1.0"?><` + action + `Response xmlns="http://queue.amazonaws.com/doc/2012-11-05/">` + xmlResult +
+			`<ResponseMetadata><RequestId>` + id + `</RequestId></ResponseMetadata></` + action + `Response>`
+	}
+	if !r.isBody(want) || r.Header.Get("Content-Type") != contentType {
+		t.Errorf("%s: %s\n%s, want\n%s", action, r.Header.Get("Content-Type"), r.Body, want)
+	}
+	if len(id) != 36 || r.Header.Get("Date") == "" || r.Header.Get("Content-Length") == "" || r.Header.Get("X-Amzn-Query-Error") != "" {
+		t.Errorf("%s: header %v", action, r.Header)
+	}
+}
+
+// isBody reports whether an answer is a body, whatever the order of its keys,
+// without white space that nobody asked for.
+func (r *reply) isBody(want string) bool {
+	if r.Body == want {
+		return true
+	}
+	var compact bytes.Buffer
+	return strings.HasPrefix(want, "{") && sameValue(r.Body, want) && json.Compact(&compact, []byte(r.Body)) == nil && compact.String() == r.Body
+}
+
+// wantExactly checks an error whole: status, code and message.
+func (r *reply) wantExactly(t *testing.T, status int, code, text string) {
+	t.Helper()
+	if r.Status != status || r.Code != code || r.Message != text {
+		t.Errorf("answer is %d %s %q\nwant      %d %s %q", r.Status, r.Code, r.Message, status, code, text)
+	}
+}
+
+// wantVoid checks the answer of an action that answers nothing: no body at all
+// on JSON, metadata alone on Query.
+func (r *reply) wantVoid(t *testing.T, action string) {
+	t.Helper()
+	r.wantOK(t)
+	if strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {
+		if !strings.HasPrefix(r.Body, `<?xml version="1.0"?><`+action+`Response xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><ResponseMetadata><RequestId>`) {
+			t.Errorf("the body is %s", r.Body)
+		}
+		return
+	}
+	if r.Body != "" || r.Header.Get("Content-Length") != "0" || r.Header.Get("Content-Type") != "application/x-amz-json-1.0" {
+		t.Errorf("the body is %q with %v", r.Body, r.Header)
+	}
+}
+
+// wantForm checks that an error has the form of its protocol.
+func (r *reply) wantForm(t *testing.T, w wire) {
+	t.Helper()
+	id := r.Header.Get("X-Amzn-Requestid")
+	if len(id) != 36 || r.Header.Get("Date") == "" {
+		t.Errorf("request id %q and date %q", id, r.Header.Get("Date"))
+	}
+	if w.query {
+		if ct := r.Header.Get("Content-Type"); !strings.HasPrefix(ct, "text/xml") {
+			t.Errorf("content type %q", ct)
+		}
+		for _, part := range []string{
+			`<ErrorResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><Error><Type>Sender</Type><Code>`,
+			`</Message><Detail/></Error><RequestId>` + id + `</RequestId></ErrorResponse>`,
+		} {
+			if !strings.Contains(r.Body, part) {
+				t.Errorf("%q is not in %s", part, r.Body)
+			}
+		}
+		return
+	}
+	if ct := r.Header.Get("Content-Type"); ct != "application/x-amz-json-1.0" {
+		t.Errorf("content type %q", ct)
+	}
+	if got := r.Header.Get("X-Amzn-Query-Error"); !strings.HasSuffix(got, ";Sender") {
+		t.Errorf("x-amzn-query-error is %q", got)
+	}
+	if strings.Contains(r.Message, "engine") || strings.Contains(r.Message, "sqlite") || strings.Contains(r.Message, ".go:") {
+		t.Errorf("the text speaks of the inside: %q", r.Message)
+	}
+	if r.Status == http.StatusInternalServerError {
+		t.Error("a caller's mistake is a 500")
+	}
+}

@@ -1,0 +1,195 @@
+package integration
+
+import (
+	"errors"
+	"net/http"
+	"path/filepath"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	"github.com/aws/smithy-go"
+	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/server"
+	"queues/engine/store/encryption"
+)
+
+func TestFactsOfEncryption(t *testing.T) {
+	const key, period, sse = "KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds", "SqsManagedSseEnabled"
+	// after is the fact of what a change makes of a queue created in some way.
+	after := func(name string, first, second, want attrs) fact {
+		return fact{"SetQueueAttributes", name, "", func(t *testing.T, e *env) {
+			url := e.create(t, first)
+			e.setAttributes(t, url, second)
+			got := e.attributes(t, url, key, period, sse)
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("attributes (-want +got):\n%s", diff)
+			}
+		}}
+	}
+	runFacts(t, append(
+		flat(
+			keptBoth("AKeyTurnsManagedSseOff", false, attrs{key: "testKeyId"}, attrs{key: "testKeyId", period: "300", sse: "false"}),
+			keptBoth("AKeyAndItsPeriod", false, attrs{key: "k", period: "6000"}, attrs{key: "k", period: "6000", sse: "false"}),
+			keptBoth("AKeyWithManagedSseOff", false, attrs{key: "k", sse: "false"}, nil),
+			keptBoth("APeriodWithoutAKeyIsNotShown", false, attrs{period: "60"}, attrs{period: "", sse: "true"}),
+			keptBoth("KeyARN", false, attrs{key: "arn:aws:kms:us-east-1:111111111111:key/x"}, nil),
+			deniedBoth("AKeyWithManagedSseOn", false, attrs{key: "k", sse: "true"}, badName, "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."),
+		),
+		after("TheKeyRemovedLeavesManagedSseOff", attrs{key: "k", period: "6000"}, attrs{key: "", period: "300"}, attrs{sse: "false"}),
+		after("ManagedSseOnRemovesTheKey", attrs{key: "k"}, attrs{sse: "true"}, attrs{sse: "true"}),
+		after("APeriodGivenBeforeItsKey", attrs{period: "60"}, attrs{key: "k"}, attrs{key: "k", period: "60", sse: "false"}),
+		after("ManagedSseOn", attrs{sse: "false"}, attrs{sse: "true"}, attrs{sse: "true"}),
+	))
+}
+
+// keyedRig is a server with a key file. It runs in real time, since it watches that file.
+type keyedRig struct {
+	*env
+	t      *testing.T
+	config server.Config
+	stop   func()
+}
+
+// encryptionKeys makes a key file with the server's key, "own", and "theirs" of another account.
+func encryptionKeys(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "encryption.yaml")
+	if err := errors.Join(
+		encryption.AddKey(path, encryption.NewKey{Name: "own", Aliases: []string{"alias/mine"}}),
+		encryption.AddKey(path, encryption.NewKey{Name: "theirs", Account: "999999999999"}),
+	); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func enableOwn(t *testing.T, c server.Config, enabled bool) {
+	t.Helper()
+	if err := encryption.SetEnabled(c.EncryptionKeys, "own", enabled); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func withEncryption(t *testing.T, body func(t *testing.T, r *keyedRig)) {
+	t.Parallel()
+	for _, w := range wires {
+		t.Run(w.name, func(t *testing.T) {
+			t.Parallel()
+			r := &keyedRig{env: &env{wire: w}, t: t, config: server.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
+			r.restartAfter(nil)
+			body(t, r)
+		})
+	}
+}
+
+// restartAfter makes sure that a change of the key file is in effect.
+func (r *keyedRig) restartAfter(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.stop()
+	s, stop := startInProcessWith(r.t, r.config)
+	r.env, r.stop = s.client(r.t, r.wire, homeAccount, "us-east-1"), stop
+}
+
+// wantKMS checks the error of both kinds of sends, and of a receive if that is to fail too.
+func (r *keyedRig) wantKMS(url string, shape error, code string, receives bool) {
+	t := r.t
+	t.Helper()
+	_, single := r.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: new("refused")})
+	_, batch := r.sqs.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+		QueueUrl: &url, Entries: []types.SendMessageBatchRequestEntry{{Id: new("a"), MessageBody: new("refused")}},
+	})
+	failures := []error{single, batch}
+	if receives {
+		_, err := r.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &url})
+		failures = append(failures, err)
+	}
+	for i, err := range failures {
+		if got, _ := errors.AsType[smithy.APIError](err); reflect.TypeOf(got) != reflect.TypeOf(shape) {
+			t.Errorf("call %d: got %T %v, want %T", i, got, err, shape)
+		}
+	}
+	r.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "refused"}).wantCode(t, code).wantStatus(t, 400).wantText(t, "encryption key")
+}
+
+func TestKMSErrors(t *testing.T) {
+	withEncryption(t, func(t *testing.T, r *keyedRig) {
+		keys := r.config.EncryptionKeys
+		r.wantKMS(r.create(t, attrs{"KmsMasterKeyId": "nobody"}), &types.KmsNotFound{}, "KMS.NotFoundException", false)
+		r.wantKMS(r.create(t, attrs{"KmsMasterKeyId": "theirs"}), &types.KmsAccessDenied{}, "KMS.AccessDeniedException", false)
+		url := r.create(t, attrs{"KmsMasterKeyId": "arn:aws:kms:us-east-1:000000000000:alias/mine"})
+		r.send(t, url, "kept")
+
+		r.config.EncryptionKeys = filepath.Join(t.TempDir(), "other.yaml")
+		r.restartAfter(encryption.AddKey(r.config.EncryptionKeys, encryption.NewKey{}))
+		r.wantKMS(url, &types.KmsNotFound{}, "KMS.NotFoundException", true)
+
+		r.config.EncryptionKeys = encryptionKeys(t)
+		r.restartAfter(nil)
+		r.wantKMS(url, &types.KmsInvalidState{}, "KMS.InvalidStateException", true)
+
+		r.config.EncryptionKeys = keys
+		r.restartAfter(encryption.SetEnabled(keys, "own", false))
+		r.wantKMS(url, &types.KmsDisabled{}, "KMS.DisabledException", true)
+		r.wantCounts(t, url, counts{"1", "0", "0"})
+
+		enableOwn(t, r.config, true)
+		if m := r.receiveOne(t, url, waitFor(20)); *m.Body != "kept" || receiveCount(m) != "1" {
+			t.Errorf("got %q after %s receives, want the first of the kept message", *m.Body, receiveCount(m))
+		}
+	})
+}
+
+// A push subscription waits quietly for a key, and goes on when that is back.
+func TestPushWaitsForItsKey(t *testing.T) {
+	t.Parallel()
+	l := newPipeListener()
+	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: server.Config{Data: t.TempDir(), PushDial: l.dial, EncryptionKeys: encryptionKeys(t)}}
+	endpoint := &http.Server{Handler: r}
+	go endpoint.Serve(l)
+	t.Cleanup(func() { endpoint.Close() })
+	r.start()
+	q := r.client.create(t, args{"name": "jobs", "encryptionKey": "own"})
+	r.client.send(t, q, `{"body":"sealed"}`)
+	r.client.call(t, "PATCH", q.path, args{"encryptionKey": nil}).want(t, 200, new(any))
+	r.client.send(t, q, `{"body":"readable"}`)
+	r.stop()
+	enableOwn(t, r.config, false)
+	r.start()
+	r.client.call(t, "POST", q.path+"/subscription", args{"endpoint": "http://worker.test/jobs", "batchTimeoutSeconds": 0}).want(t, 201, new(any))
+	r.want("readable:1").reply <- func(http.ResponseWriter) {}
+	enableOwn(t, r.config, true)
+	r.want("sealed:1").reply <- func(http.ResponseWriter) {}
+}
+
+// DIFFERENCES 3: without a key file, encryption settings are stored and shown. Nothing
+// could refuse, so a key that does not exist works.
+func TestDiff03EncryptionKeysAreNotUsed(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, attrs{"KmsMasterKeyId": "arn:aws:kms:us-east-1:000000000000:key/nobody"})
+		e.send(t, url, "b")
+		wantBodies(t, e.receive(t, url), "b")
+	})
+}
+
+// DIFFERENCES 4: the key file stands in for KMS. An ARN's region and account do not count,
+// and a disabled key stops at once, whatever the reuse period.
+func TestDiff04KeysComeFromAFile(t *testing.T) {
+	withEncryption(t, func(t *testing.T, r *keyedRig) {
+		url := r.create(t, attrs{"KmsMasterKeyId": "arn:aws:kms:eu-west-1:111111111111:key/own", "KmsDataKeyReusePeriodSeconds": "86400"})
+		r.send(t, url, "b")
+		enableOwn(t, r.config, false)
+		// A receive takes no time, so this ends as soon as the server has seen the change.
+		got, end := &reply{}, time.Now().Add(time.Minute)
+		for got.Code == "" && time.Now().Before(end) {
+			got = r.call(t, "ReceiveMessage", args{"QueueUrl": url, "VisibilityTimeout": 0})
+		}
+		got.wantCode(t, "KMS.DisabledException")
+	})
+}

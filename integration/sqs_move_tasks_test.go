@@ -1,0 +1,333 @@
+package integration
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+)
+
+func TestFactsOfMoveTasks(t *testing.T) {
+	const start = "StartMessageMoveTask"
+	runFacts(t, []fact{
+		{start, "BackToEachSource", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
+			source := e.arn(t, dlq)
+			e.move(t, args{"SourceArn": source})
+			wantTask(t, e.over(t, source), task{Status: "COMPLETED", ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4)})
+			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+			wantTaken(t, e.pull(t, a, all), "a1 a2")
+			wantTaken(t, e.pull(t, b, all), "b1 b2")
+		}},
+		{start, "ToTheDestination", "", func(t *testing.T, e *env) {
+			dlq, target := e.create(t, nil), e.create(t, nil)
+			e.deadLettered(t, dlq, "1", "2")
+			e.send(t, dlq, "straight")
+			source, to := e.arn(t, dlq), e.arn(t, target)
+			e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 500})
+			wantTask(t, e.over(t, source), task{Status: "COMPLETED", DestinationArn: to, MaxNumberOfMessagesPerSecond: 500, ApproximateNumberOfMessagesMoved: new(3), ApproximateNumberOfMessagesToMove: new(3)})
+			wantTaken(t, e.pull(t, target, all), "1 2 straight")
+		}},
+		{start, "MovedMessagesAreNew", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			url := e.create(t, attrs{"VisibilityTimeout": "0", "MessageRetentionPeriod": "3600", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
+			e.send(t, url, "b")
+			was := e.pullOne(t, url, all)
+			e.pull(t, url, all)
+			time.Sleep(time.Hour)
+			began := time.Now()
+			e.move(t, args{"SourceArn": e.arn(t, dlq)})
+			e.over(t, e.arn(t, dlq))
+			m := e.pullOne(t, url, all)
+			if m.MessageId == was.MessageId || m.Attributes["SentTimestamp"] < fmt.Sprint(began.UnixMilli()) || m.Attributes["ApproximateReceiveCount"] != "1" {
+				t.Errorf("it was %v and came back as %v", was, m)
+			}
+			wantNames(t, m.Attributes, "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "SenderId", "SentTimestamp")
+		}},
+		{start, "FullRetentionAgain", "", func(t *testing.T, e *env) {
+			dlq, target := e.create(t, nil), e.create(t, attrs{"MessageRetentionPeriod": "3600"})
+			e.deadLettered(t, dlq, "b")
+			time.Sleep(2 * time.Hour)
+			e.move(t, args{"SourceArn": e.arn(t, dlq), "DestinationArn": e.arn(t, target)})
+			e.over(t, e.arn(t, dlq))
+			time.Sleep(59 * time.Minute)
+			e.wantCounts(t, target, counts{"1", "0", "0"})
+			time.Sleep(time.Minute)
+			e.wantCounts(t, target, counts{"0", "0", "0"})
+		}},
+		{start, "OldestFirst", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			url := e.deadLettered(t, dlq, "1", "2", "3", "4", "5")
+			e.move(t, args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1})
+			time.Sleep(1500 * time.Millisecond)
+			e.send(t, url, "new")
+			e.over(t, e.arn(t, dlq))
+			got := bodiesOf(e.pull(t, url, all))
+			if got != "1 2 new 3 4 5" && got != "1 new 2 3 4 5" {
+				t.Errorf("received [%s]", got)
+			}
+		}},
+		{start, "OnlyVisibleMessagesAreMoved", "", func(t *testing.T, e *env) {
+			dlq, target := e.create(t, nil), e.create(t, nil)
+			e.deadLettered(t, dlq, "held", "visible")
+			e.send(t, dlq, "delayed", delayed(900))
+			e.pull(t, dlq, most(1, 600))
+			e.move(t, args{"SourceArn": e.arn(t, dlq), "DestinationArn": e.arn(t, target)})
+			got := e.over(t, e.arn(t, dlq))
+			if got.Status != "COMPLETED" || *got.ApproximateNumberOfMessagesToMove != 1 || *got.ApproximateNumberOfMessagesMoved != 1 {
+				t.Errorf("the task is %+v", got)
+			}
+			wantTaken(t, e.pull(t, target, all), "visible")
+			e.wantCounts(t, dlq, counts{"0", "1", "1"})
+		}},
+		{start, "TheRateIsKept", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			e.deadLettered(t, dlq, "1", "2", "3", "4")
+			began := time.Now()
+			e.move(t, args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1})
+			got := e.over(t, e.arn(t, dlq))
+			if took := time.Since(began); took < 3*time.Second || took > 5*time.Second {
+				t.Errorf("four messages at one a second took %v", took)
+			}
+			wantTask(t, got, task{Status: "COMPLETED", MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4)})
+			e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		}},
+		{start, "WithoutASourceItFails", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			e.deadLettered(t, dlq)
+			e.send(t, dlq, "straight")
+			e.move(t, args{"SourceArn": e.arn(t, dlq)})
+			if got := e.over(t, e.arn(t, dlq)); got.Status != "FAILED" || got.FailureReason != "CouldNotDetermineMessageSource" || got.TaskHandle != "" {
+				t.Errorf("the task is %+v", got)
+			}
+			wantTaken(t, e.pull(t, dlq, all), "straight")
+		}},
+		{start, "ADeletedDestinationFailsIt", "", func(t *testing.T, e *env) {
+			dlq, target := e.create(t, nil), e.create(t, nil)
+			e.deadLettered(t, dlq, "1", "2", "3", "4")
+			source, to := e.arn(t, dlq), e.arn(t, target)
+			e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 1})
+			time.Sleep(1500 * time.Millisecond)
+			began := time.Now()
+			e.deleteQueue(t, target)
+			got := e.over(t, source)
+			if d := time.Since(began); d > 30*time.Second {
+				t.Errorf("it failed after %v", d)
+			}
+			moved := *got.ApproximateNumberOfMessagesMoved
+			wantTask(t, got, task{Status: "FAILED", FailureReason: "AWS.SimpleQueueService.NonExistentQueue", DestinationArn: to, MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: &moved, ApproximateNumberOfMessagesToMove: new(4)})
+			if n := len(e.pull(t, dlq, all)); n != 4-moved || n == 0 {
+				t.Errorf("%d are left after %d moved", n, moved)
+			}
+		}},
+		{start, "FIFOQueuesKeepTheirOrder", "", func(t *testing.T, e *env) {
+			url, dlq := e.fifoDeadLetters(t, 1)
+			e.put(t, url, "g-1", "g-2", "g-3")
+			e.pull(t, url, all)
+			e.pull(t, url, all)
+			e.move(t, args{"SourceArn": e.arn(t, dlq)})
+			if got := e.over(t, e.arn(t, dlq)); got.Status != "COMPLETED" {
+				t.Errorf("the task is %+v", got)
+			}
+			got := e.pull(t, url, all)
+			wantTaken(t, got, "g-1 g-2 g-3")
+			if got[0].Attributes["MessageGroupId"] != "g" {
+				t.Errorf("it came with %v", got[0].Attributes)
+			}
+		}},
+		{start, "FIFOGroupsAcrossARate", "", func(t *testing.T, e *env) {
+			url, dlq := e.fifoDeadLetters(t, 1)
+			e.put(t, url, "g-1", "h-1", "g-2", "h-2")
+			for range 6 {
+				e.pull(t, url, all)
+			}
+			e.setAttributes(t, url, attrs{"RedrivePolicy": redriveTo(e.arn(t, dlq), 100), "VisibilityTimeout": "60"})
+			e.move(t, args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1})
+			var got []string
+			for len(got) < 4 {
+				ms := e.pull(t, url, args{"WaitTimeSeconds": 20})
+				if len(ms) == 0 {
+					t.Fatalf("received %v and then nothing", got)
+				}
+				got = append(got, ms[0].Body)
+				e.remove(t, url, ms[0].ReceiptHandle).wantOK(t)
+			}
+			if slices.Index(got, "g-1") > slices.Index(got, "g-2") || slices.Index(got, "h-1") > slices.Index(got, "h-2") {
+				t.Errorf("received %v", got)
+			}
+		}},
+		{start, "ALockedGroupTakesWhatIsMoved", "", func(t *testing.T, e *env) {
+			url, dlq := e.fifoDeadLetters(t, 1)
+			e.put(t, url, "g-1")
+			e.pull(t, url, all)
+			e.pull(t, url, all)
+			e.put(t, url, "g-2")
+			held := e.pullOne(t, url, most(1, 3600))
+			e.move(t, args{"SourceArn": e.arn(t, dlq)})
+			if got := e.over(t, e.arn(t, dlq)); got.Status != "COMPLETED" {
+				t.Errorf("the task is %+v", got)
+			}
+			wantTaken(t, e.pull(t, url, all), "")
+			e.remove(t, url, held.ReceiptHandle).wantOK(t)
+			wantTaken(t, e.pull(t, url, all), "g-1")
+		}},
+		{start, "OneTaskForEachSource", "", func(t *testing.T, e *env) {
+			dlq, other := e.create(t, nil), e.create(t, nil)
+			e.deadLettered(t, dlq, "1", "2", "3", "4")
+			e.deadLettered(t, other, "1")
+			source := args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1}
+			e.move(t, source)
+			e.call(t, start, source).wantExactly(t, 400, "InvalidParameterValue", "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
+			e.move(t, args{"SourceArn": e.arn(t, other)})
+			e.over(t, e.arn(t, dlq))
+			e.move(t, source)
+		}},
+		{start, "TheHandleHoldsTwoMembers", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			e.deadLettered(t, dlq, "1")
+			handle := e.move(t, args{"SourceArn": e.arn(t, dlq)})
+			raw, err := base64.StdEncoding.DecodeString(handle)
+			var parts map[string]string
+			if err != nil || json.Unmarshal(raw, &parts) != nil || len(parts) != 2 || parts["sourceArn"] != e.arn(t, dlq) || len(parts["taskId"]) != 36 {
+				t.Errorf("the handle holds %q, %v", raw, err)
+			}
+		}},
+		{"ListMessageMoveTasks", "ARunningTask", "", func(t *testing.T, e *env) {
+			dlq, target := e.create(t, nil), e.create(t, nil)
+			e.deadLettered(t, dlq, "1", "2", "3", "4")
+			source, to := e.arn(t, dlq), e.arn(t, target)
+			began := time.Now().UnixMilli()
+			handle := e.move(t, args{"SourceArn": source, "DestinationArn": to, "MaxNumberOfMessagesPerSecond": 1})
+			time.Sleep(500 * time.Millisecond)
+			wantTask(t, e.tasks(t, args{"SourceArn": source})[0], task{
+				TaskHandle: handle, Status: "RUNNING", SourceArn: source, DestinationArn: to, MaxNumberOfMessagesPerSecond: 1,
+				ApproximateNumberOfMessagesMoved: new(1), ApproximateNumberOfMessagesToMove: new(4), StartedTimestamp: began,
+			})
+		}},
+		{"CancelMessageMoveTask", "TheRestStays", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			url := e.deadLettered(t, dlq, "1", "2", "3", "4", "5", "6", "7", "8", "9", "10")
+			source := e.arn(t, dlq)
+			handle := e.move(t, args{"SourceArn": source, "DestinationArn": e.arn(t, url), "MaxNumberOfMessagesPerSecond": 1})
+			time.Sleep(2500 * time.Millisecond)
+			r := e.call(t, "CancelMessageMoveTask", args{"TaskHandle": handle}).wantOK(t)
+			if want := `{"ApproximateNumberOfMessagesMoved":3}`; !e.wire.query && r.Body != want {
+				t.Errorf("the answer is %s, want %s", r.Body, want)
+			}
+			got := e.over(t, source)
+			moved := *got.ApproximateNumberOfMessagesMoved
+			wantTask(t, got, task{Status: "CANCELLED", DestinationArn: e.arn(t, url), MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: &moved, ApproximateNumberOfMessagesToMove: new(10)})
+			e.wantCounts(t, url, counts{fmt.Sprint(moved), "0", "0"})
+			e.wantCounts(t, dlq, counts{fmt.Sprint(10 - moved), "0", "0"})
+			if n := len(e.pull(t, dlq, all)); n != 10-moved || moved < 3 || moved > 8 {
+				t.Errorf("%d can be received after %d moved", n, moved)
+			}
+			e.call(t, "CancelMessageMoveTask", args{"TaskHandle": handle}).wantExactly(t, 400, "InvalidParameterValue", "Only active tasks can be cancelled.")
+		}},
+	})
+}
+
+// Each message goes back to where it came from, as a new message.
+func TestMoveTaskBackToTheSources(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		dlq := e.create(t, nil)
+		a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
+		source := e.arn(t, dlq)
+		if tasks := e.moveTasks(t, source); len(tasks) != 0 {
+			t.Errorf("tasks before any: %v", tasks)
+		}
+		handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
+		var parts map[string]string
+		if raw, err := base64.StdEncoding.DecodeString(handle); err != nil || json.Unmarshal(raw, &parts) != nil || len(parts) != 2 || parts["sourceArn"] != source {
+			t.Errorf("the handle holds %q", raw)
+		}
+		task := e.ended(t, source)
+		if *task.Status != "COMPLETED" || task.ApproximateNumberOfMessagesMoved != 4 || aws.ToInt64(task.ApproximateNumberOfMessagesToMove) != 4 ||
+			task.TaskHandle != nil || task.DestinationArn != nil || task.MaxNumberOfMessagesPerSecond != nil || task.FailureReason != nil || *task.SourceArn != source {
+			t.Errorf("the task is %+v", task)
+		}
+		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		for url, want := range map[string]string{a: "a1 a2", b: "b1 b2"} {
+			got := e.receive(t, url)
+			wantList(t, bodies(got), want)
+			for _, m := range got {
+				if _, ok := m.Attributes["DeadLetterQueueSourceArn"]; ok || receiveCount(m) != "1" {
+					t.Errorf("%s came back with %v", *m.Body, m.Attributes)
+				}
+			}
+		}
+	})
+}
+
+// The errors of move tasks, as the SDK knows them.
+func TestMoveTaskErrors(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		source := e.arn(t, e.create(t, nil))
+		_, err := e.sqs.ListMessageMoveTasks(t.Context(), &sqs.ListMessageMoveTasksInput{SourceArn: aws.String(source + "-none")})
+		if _, ok := errors.AsType[*types.ResourceNotFoundException](err); !ok {
+			t.Errorf("an unknown source: %v", err)
+		}
+		if r := e.call(t, "StartMessageMoveTask", args{"SourceArn": source + "-none"}); r.Status != 404 || r.Code != "ResourceNotFoundException" {
+			t.Errorf("an unknown source: %d %s", r.Status, r.Code)
+		}
+		e.call(t, "StartMessageMoveTask", args{"SourceArn": source}).wantCode(t, "InvalidParameterValue").wantText(t, "Source queue must be configured as a Dead Letter Queue.")
+		e.call(t, "CancelMessageMoveTask", args{"TaskHandle": "foobared"}).wantCode(t, "InvalidParameterValue").wantText(t, "Value for parameter TaskHandle is invalid.")
+		for text, arn := range map[string]string{"Task does not exist.": source, "SourceArn": source + "-none"} {
+			handle := base64.StdEncoding.EncodeToString([]byte(`{"taskId":"10f57157-fb1b-4ac1-8b09-6d8e43fa5a7e","sourceArn":"` + arn + `"}`))
+			if r := e.call(t, "CancelMessageMoveTask", args{"TaskHandle": handle}).wantText(t, text); r.Status != 404 || r.Code != "ResourceNotFoundException" {
+				t.Errorf("%s: %d %s", text, r.Status, r.Code)
+			}
+		}
+	})
+}
+
+// A task takes nothing from behind a message that a consumer of the dead-letter
+// queue holds, so that a group is in order wherever its messages go.
+func TestMoveTaskKeepsGroupsInOrder(t *testing.T) {
+	forEachInBubble(t, func(t *testing.T, e *env) {
+		dlq, target := e.createFIFO(t, nil), e.createFIFO(t, nil)
+		source, destination := e.arn(t, dlq), e.arn(t, target)
+		e.createFIFO(t, attrs{"RedrivePolicy": redriveTo(source, 1)})
+		e.put(t, dlq, "a-1", "a-2", "b-1", "b-2")
+		move := func(want int64, rate int32) {
+			t.Helper()
+			in := &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: &destination}
+			if rate > 0 {
+				in.MaxNumberOfMessagesPerSecond = &rate
+			}
+			e.startMove(t, in)
+			if task := e.ended(t, source); *task.Status != "COMPLETED" || task.ApproximateNumberOfMessagesMoved != want {
+				t.Errorf("the task is %s and has moved %d, want %d", *task.Status, task.ApproximateNumberOfMessagesMoved, want)
+			}
+		}
+		held := e.receiveOne(t, dlq, upTo(1))
+		move(2, 0)
+		e.wantCounts(t, dlq, counts{"1", "1", "0"})
+		wantList(t, e.peek(t, target, 10), "b-1 b-2")
+		e.changeVisibility(t, dlq, held, 0)
+		move(2, 0)
+		e.wantCounts(t, dlq, counts{"0", "0", "0"})
+		wantList(t, e.peek(t, target, 10), "b-1 b-2 a-1 a-2")
+
+		// A group that is freed while a task runs moves whole.
+		e.call(t, "PurgeQueue", args{"QueueUrl": target})
+		e.put(t, dlq, "c-1", "c-2", "d-1", "d-2", "d-3")
+		e.receiveOne(t, dlq, upTo(1), hideFor(1))
+		move(5, 1)
+		var c []string
+		for _, body := range e.peek(t, target, 10) {
+			if body[0] == 'c' {
+				c = append(c, body)
+			}
+		}
+		wantList(t, c, "c-1 c-2")
+	})
+}

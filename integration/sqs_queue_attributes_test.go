@@ -1,0 +1,190 @@
+package integration
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// standardAttributes is what All gives for a fresh standard queue.
+var standardAttributes = []string{
+	"ApproximateNumberOfMessages", "ApproximateNumberOfMessagesDelayed", "ApproximateNumberOfMessagesNotVisible",
+	"CreatedTimestamp", "DelaySeconds", "LastModifiedTimestamp", "MaximumMessageSize", "MessageRetentionPeriod",
+	"QueueArn", "ReceiveMessageWaitTimeSeconds", "SqsManagedSseEnabled", "VisibilityTimeout",
+}
+
+// badValue is the text about a bad value of a queue attribute.
+func badValue(name string) string { return "Invalid value for the parameter " + name + "." }
+
+// deniedBoth are the facts that attributes are refused, when a queue is created
+// and when they are set. The queue is a FIFO queue if they are to be FIFO's.
+func deniedBoth(name string, fifo bool, given attrs, code, text string) []fact {
+	created, set := attrs{}, "q"
+	queue := "new"
+	if fifo {
+		created["FifoQueue"], set, queue = "true", "q.fifo", "new.fifo"
+	}
+	for k, v := range given {
+		created[k] = v
+	}
+	return []fact{
+		refused("CreateQueue", name, args{"QueueName": queue, "Attributes": created}, code, text),
+		refused("SetQueueAttributes", name, args{"QueueUrl": set, "Attributes": given}, code, text),
+	}
+}
+
+// keptBoth are the facts that attributes read back as wanted, from a queue
+// created with them and from one that they were set on. An empty value wanted
+// means that the attribute is not there.
+func keptBoth(name string, fifo bool, given, want attrs) []fact {
+	if want == nil {
+		want = given
+	}
+	check := func(t *testing.T, e *env, url string) {
+		t.Helper()
+		known := strings.NewReplacer("%ARN", "arn:aws:sqs:us-east-1:"+e.account+":q")
+		all := e.attributes(t, url, "All")
+		for k, v := range want {
+			if got := all[k]; !sameValue(got, known.Replace(v)) {
+				t.Errorf("%s is %q, want %q", k, got, known.Replace(v))
+			}
+		}
+	}
+	return []fact{
+		{"CreateQueue", name, "", func(t *testing.T, e *env) {
+			given := e.world(t, "CreateQueue", args{"a": given})["a"].(attrs)
+			queue := "new"
+			if fifo {
+				queue, given["FifoQueue"] = "new.fifo", "true"
+			}
+			url := e.createNamed(t, queue, given)
+			check(t, e, url)
+			if again := e.createNamed(t, queue, given); again != url {
+				t.Errorf("created again it is %s, it was %s", again, url)
+			}
+		}},
+		{"SetQueueAttributes", name, "", func(t *testing.T, e *env) {
+			given := e.world(t, "SetQueueAttributes", args{"a": given})["a"].(attrs)
+			url := "q"
+			if fifo {
+				url = "q.fifo"
+			}
+			e.setAttributes(t, url, given)
+			check(t, e, url)
+		}},
+	}
+}
+
+// flat joins lists of facts.
+func flat(lists ...[]fact) (all []fact) {
+	for _, l := range lists {
+		all = append(all, l...)
+	}
+	return all
+}
+
+func TestFactsOfIntegerAttributes(t *testing.T) {
+	var facts []fact
+	for name, r := range map[string]struct{ least, most, below, above string }{
+		"DelaySeconds":                  {"0", "900", "-1", "901"},
+		"MaximumMessageSize":            {"1024", "1048576", "1023", "1048577"},
+		"MessageRetentionPeriod":        {"60", "1209600", "59", "1209601"},
+		"ReceiveMessageWaitTimeSeconds": {"0", "20", "-1", "21"},
+		"VisibilityTimeout":             {"0", "43200", "-1", "43201"},
+		"KmsDataKeyReusePeriodSeconds":  {"60", "86400", "59", "86401"},
+	} {
+		given := func(v string) attrs {
+			a := attrs{name: v}
+			if strings.HasPrefix(name, "Kms") {
+				a["KmsMasterKeyId"] = "k"
+			}
+			return a
+		}
+		facts = append(facts, flat(
+			keptBoth(name+"AtLeast", false, given(r.least), nil), keptBoth(name+"AtMost", false, given(r.most), nil),
+			deniedBoth(name+"TooSmall", false, given(r.below), badAttr, badValue(name)), deniedBoth(name+"TooLarge", false, given(r.above), badAttr, badValue(name)),
+			deniedBoth(name+"Empty", false, given(""), badAttr, badValue(name)), deniedBoth(name+"InLetters", false, given("abc"), badAttr, badValue(name)),
+		)...)
+	}
+	for name, v := range map[string]string{
+		"BlankBefore": " 5", "BlankAfter": "5 ", "Decimal": "5.0", "Exponent": "1e3", "Blank": " ", "BeyondInt64": "92233720368547758070", "Hexadecimal": "0x5", "OtherDigits": "٣",
+	} {
+		facts = append(facts, deniedBoth("VisibilityTimeout"+name, false, attrs{"VisibilityTimeout": v}, badAttr, badValue("VisibilityTimeout"))...)
+	}
+	facts = append(facts, keptBoth("LeadingZerosGoAway", false, attrs{"DelaySeconds": "007"}, attrs{"DelaySeconds": "7"})...)
+	facts = append(facts, keptBoth("SeveralAtOnce", false, attrs{"VisibilityTimeout": "69", "DelaySeconds": "5", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800", "MaximumMessageSize": "2048"}, nil)...)
+	runFacts(t, facts)
+}
+
+func TestFactsOfAttributeNames(t *testing.T) {
+	const scopeText = "You can specify the DeduplicationScope only when FifoQueue is set to true."
+	const limitText = "You can specify the FifoThroughputLimit only when FifoQueue is set to true."
+	var facts []fact
+	for name, v := range map[string]string{
+		"Bogus": "1", "delayseconds": "1", "QueueArn": "arn:aws:sqs:us-east-1:000000000000:x", "CreatedTimestamp": "1", "LastModifiedTimestamp": "1",
+		"ApproximateNumberOfMessages": "0", "ApproximateNumberOfMessagesDelayed": "0", "ApproximateNumberOfMessagesNotVisible": "0",
+		"ContentBasedDeduplication": "false",
+	} {
+		facts = append(facts, deniedBoth("NotToBeSet"+name, false, attrs{name: v}, badName, "Unknown Attribute "+name+".")...)
+	}
+	all := deniedBoth("NotToBeSetAll", false, attrs{"All": "1"}, badName, anyText)
+	runFacts(t, flat(
+		facts, all,
+		deniedBoth("FIFOQueueFalseOnAStandardName", false, attrs{"FifoQueue": "false"}, badName, "Unknown Attribute FifoQueue."),
+		deniedBoth("DeduplicationScopeOnAStandardQueue", false, attrs{"DeduplicationScope": "queue"}, badName, scopeText),
+		deniedBoth("FifoThroughputLimitOnAStandardQueue", false, attrs{"FifoThroughputLimit": "perQueue"}, badName, limitText),
+	))
+}
+
+// fresh is the fact of all that a fresh queue has.
+func fresh(name, queue string, want attrs) fact {
+	return fact{"GetQueueAttributes", name, "", func(t *testing.T, e *env) {
+		e.world(t, "GetQueueAttributes", args{})
+		got := e.attributes(t, queue, "All")
+		all := attrs{
+			"ApproximateNumberOfMessages": "0", "ApproximateNumberOfMessagesDelayed": "0", "ApproximateNumberOfMessagesNotVisible": "0",
+			"CreatedTimestamp": "946684800", "LastModifiedTimestamp": "946684800", "QueueArn": "arn:aws:sqs:us-east-1:" + e.account + ":" + queue,
+			"DelaySeconds": "0", "MaximumMessageSize": "1048576", "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0",
+			"SqsManagedSseEnabled": "true", "VisibilityTimeout": "30",
+		}
+		for k, v := range want {
+			all[k] = v
+		}
+		if diff := cmp.Diff(all, got); diff != "" {
+			t.Errorf("attributes (-want +got):\n%s", diff)
+		}
+	}}
+}
+
+func TestFactsOfAttributeDefaults(t *testing.T) {
+	runFacts(t, []fact{
+		fresh("AllOfAFreshStandardQueue", "q", nil),
+		fresh("AllOfAFreshFIFOQueue", "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}),
+	})
+}
+
+func TestFactsOfBooleansAndChoices(t *testing.T) {
+	const limit = "FifoThroughputLimit"
+	const both = "Invalid value for the parameter FifoThroughputLimit. Reason: To set FifoThroughputLimit to perMessageGroupId, the DeduplicationScope must be messageGroup."
+	high := attrs{"DeduplicationScope": "messageGroup", limit: "perMessageGroupId"}
+	facts := flat(
+		keptBoth("SqsManagedSseEnabledFalse", false, attrs{"SqsManagedSseEnabled": "false"}, nil),
+		keptBoth("SqsManagedSseEnabledInCapitals", false, attrs{"SqsManagedSseEnabled": "False"}, attrs{"SqsManagedSseEnabled": "false"}),
+		keptBoth("ContentBasedDeduplicationInCapitals", true, attrs{"ContentBasedDeduplication": "True"}, attrs{"ContentBasedDeduplication": "true"}),
+		deniedBoth("SqsManagedSseEnabledOther", false, attrs{"SqsManagedSseEnabled": "yes"}, badAttr, badValue("SqsManagedSseEnabled")),
+		deniedBoth("SqsManagedSseEnabledEmpty", false, attrs{"SqsManagedSseEnabled": ""}, badAttr, badValue("SqsManagedSseEnabled")),
+		deniedBoth("ContentBasedDeduplicationOther", true, attrs{"ContentBasedDeduplication": "maybe"}, badAttr, badValue("ContentBasedDeduplication")),
+		deniedBoth("DeduplicationScopeOther", true, attrs{"DeduplicationScope": "group"}, badAttr, badValue("DeduplicationScope")),
+		deniedBoth("FifoThroughputLimitOther", true, attrs{limit: "perGroup"}, badAttr, badValue(limit)),
+		deniedBoth("LimitPerGroupWithoutTheScope", true, attrs{limit: "perMessageGroupId"}, badAttr, both),
+		deniedBoth("LimitPerGroupWithTheScopeQueue", true, attrs{limit: "perMessageGroupId", "DeduplicationScope": "queue"}, badAttr, both),
+		keptBoth("HighThroughput", true, high, nil),
+		keptBoth("ScopeMessageGroupWithLimitPerQueue", true, attrs{"DeduplicationScope": "messageGroup", limit: "perQueue"}, nil),
+	)
+	runFacts(t, append(facts, fact{"SetQueueAttributes", "ScopeBackToQueueUnderHighThroughput", "", func(t *testing.T, e *env) {
+		url := e.createFIFO(t, high)
+		e.call(t, "SetQueueAttributes", args{"QueueUrl": url, "Attributes": attrs{"DeduplicationScope": "queue"}}).wantRefusal(t, e, badAttr, both)
+		e.setAttributes(t, url, attrs{"DeduplicationScope": "queue", limit: "perQueue"})
+	}}))
+}

@@ -1,0 +1,286 @@
+package integration
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+)
+
+func TestFactsOfQueueURLs(t *testing.T) {
+	// reaches is the fact that a QueueUrl names "q".
+	reaches := func(name, form string) fact {
+		return fact{anyAction, "QueueURL" + name, "", func(t *testing.T, e *env) {
+			e.world(t, "SendMessage", args{})
+			given := strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form)
+			e.send(t, given, "b")
+			e.wantCounts(t, given, counts{"1", "0", "0"})
+			e.delete(t, "q", e.receiveOne(t, given))
+		}}
+	}
+	// path is the fact that requests to a path are about "q".
+	path := func(name, form string) fact {
+		return fact{anyAction, "Path" + name, "", func(t *testing.T, e *env) {
+			e.world(t, "SendMessage", args{})
+			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"]}`
+			if e.wire.query {
+				header, body = formHeader, "Action=GetQueueAttributes&AttributeName.1=QueueArn"
+			}
+			r := e.post(t, strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form), header, body).wantOK(t)
+			if arn := "arn:aws:sqs:us-east-1:" + e.account + ":q" + e.closing(); !strings.Contains(r.Body, arn) {
+				t.Errorf("%q is not in %s", arn, r.Body)
+			}
+		}}
+	}
+	// nowhere is the fact that requests to a path are about no queue.
+	nowhere := func(name, path string) fact {
+		return fact{anyAction, "PathOfNoQueue" + name, "", func(t *testing.T, e *env) {
+			header, body := jsonHeader("SendMessage"), `{"MessageBody":"b"}`
+			if e.wire.query {
+				header, body = formHeader, "Action=SendMessage&MessageBody=b"
+			}
+			e.post(t, strings.Replace(path, "ACCOUNT", e.account, 1), header, body).wantRefusal(t, e, noQueue, "")
+		}}
+	}
+	facts := []fact{
+		reaches("BareName", "q"), reaches("SlashName", "/q"), reaches("AccountAndName", "ACCOUNT/q"), reaches("Path", "/ACCOUNT/q"),
+		reaches("TrailingSlash", "http://HOST/ACCOUNT/q/"), reaches("HostWithoutPort", "http://localhost/ACCOUNT/q"),
+		reaches("OtherPort", "http://other:1/ACCOUNT/q"), reaches("OtherScheme", "https://HOST/ACCOUNT/q"),
+		reaches("OfAWS", "https://sqs.us-east-1.amazonaws.com/ACCOUNT/q"), reaches("OfAWSInAnotherRegion", "https://sqs.eu-west-1.amazonaws.com/ACCOUNT/q"),
+		reaches("LegacyOfAWS", "https://queue.amazonaws.com/ACCOUNT/q"), reaches("LegacyOfAWSWithARegion", "https://us-east-1.queue.amazonaws.com/ACCOUNT/q"),
+		reaches("OfOtherServers", "http://sqs.us-east-1.localhost.localstack.cloud:4566/queue/us-east-1/ACCOUNT/q"),
+		reaches("WithoutAccount", "http://HOST/q"), reaches("UnderQueue", "http://HOST/queue/q"), reaches("DoubleSlash", "http://HOST//ACCOUNT/q"),
+		path("OfTheQueue", "/ACCOUNT/q"), path("WithTrailingSlash", "/ACCOUNT/q/"), path("WithDoubleSlash", "//ACCOUNT/q"),
+		path("OfAWholeURL", "/http://HOST/ACCOUNT/q"), path("OfTheNameAlone", "/q"), path("UnderQueue", "/queue/q"),
+		nowhere("Unknown", "/ACCOUNT/nowhere"), nowhere("UnknownName", "/nowhere"), nowhere("TooManyParts", "/a/b/c/d/nowhere"),
+		nowhere("Dots", "/.."), nowhere("EncodedDots", "/%2e%2e/%2f"), nowhere("VeryLong", "/"+strings.Repeat("x", 3000)),
+	}
+	for _, action := range []string{"GetQueueUrl", "CreateQueue", "ListQueues"} {
+		facts = append(facts, fact{action, "URLsCarryTheCallersHost", "", func(t *testing.T, e *env) {
+			e.createNamed(t, "q", nil)
+			port := e.host[strings.LastIndexByte(e.host, ':')+1:]
+			for given, host := range map[string]string{
+				"mq.internal:18080": "mq.internal:18080", "127.0.0.1:52478": "127.0.0.1:52478", "[::1]:9324": "[::1]:9324",
+				"mq.internal": "mq.internal:" + port, "127.0.0.1": "127.0.0.1:" + port, "[::1]": "[::1]:" + port, "queues": "queues:" + port,
+			} {
+				h, body := jsonHeader(action), `{"QueueName":"q","QueueNamePrefix":"q"}`
+				if e.wire.query {
+					h, body = formHeader.Clone(), "QueueName=q&QueueNamePrefix=q&Action="+action
+				}
+				h.Set("Host", given)
+				if r, want := e.post(t, "/", h, body).wantOK(t), "http://"+host+"/"+e.account+"/q"+e.closing(); !strings.Contains(r.Body, want) {
+					t.Errorf("by way of %s: %q is not in %s", given, want, r.Body)
+				}
+			}
+		}})
+	}
+	facts = append(facts, fact{anyAction, "ABareNameReachesNoOtherAccount", "", func(t *testing.T, e *env) {
+		e.world(t, "SendMessage", args{})
+		newEnv(t, e.testServer, e.wire).call(t, "SendMessage", args{"QueueUrl": "q", "MessageBody": "b"}).wantRefusal(t, e, noQueue, "")
+	}})
+	runFacts(t, facts)
+}
+
+// needsQueue are the actions that name a queue by its URL, with arguments that
+// want nothing else.
+var needsQueue = map[string]args{
+	"AddPermission":                permission(nil),
+	"ChangeMessageVisibility":      {"ReceiptHandle": "h", "VisibilityTimeout": 1},
+	"ChangeMessageVisibilityBatch": {"Entries": list{args{"Id": "a", "ReceiptHandle": "h", "VisibilityTimeout": 1}}},
+	"DeleteMessage":                {"ReceiptHandle": "h"},
+	"DeleteMessageBatch":           {"Entries": list{args{"Id": "a", "ReceiptHandle": "h"}}},
+	"DeleteQueue":                  {},
+	"GetQueueAttributes":           {"AttributeNames": list{"All"}},
+	"ListDeadLetterSourceQueues":   {},
+	"ListQueueTags":                {},
+	"PurgeQueue":                   {},
+	"ReceiveMessage":               {"WaitTimeSeconds": 20},
+	"RemovePermission":             {"Label": "l"},
+	"SendMessage":                  {"MessageBody": "b"},
+	"SendMessageBatch":             {"Entries": list{args{"Id": "a", "MessageBody": "b"}}},
+	"SetQueueAttributes":           {"Attributes": attrs{"DelaySeconds": "1"}},
+	"TagQueue":                     {"Tags": attrs{"k": "v"}},
+	"UntagQueue":                   {"TagKeys": list{"k"}},
+}
+
+// What every action does about its queue, before anything else.
+func TestFactsOfTheQueueOfARequest(t *testing.T) {
+	var facts []fact
+	for action, rest := range needsQueue {
+		at := func(url any) args {
+			in := args{"QueueUrl": url}
+			for k, v := range rest {
+				in[k] = v
+			}
+			return in
+		}
+		facts = append(
+			facts,
+			refused(action, "AnUnknownQueue", at("http://%HOST/%ACCOUNT/nowhere"), noQueue, ""),
+			refused(action, "WithoutAQueueURL", at(nil), noQueue, ""),
+			refused(action, "AnEmptyQueueURL", at(""), noQueue, ""),
+			refused(action, "AURLOfNoQueue", at("http://%HOST"), noQueue, ""),
+			refused(action, "TheQueueBeforeOtherMembers", args{"QueueUrl": "nowhere"}, noQueue, ""),
+			refused(action, "TypesBeforeTheQueue", args{"QueueUrl": list{"nowhere"}}, malformed, anyText).only(onlyJSON),
+			fact{action, "OfADeletedQueue", "", func(t *testing.T, e *env) {
+				url := e.create(t, nil)
+				e.deleteQueue(t, url)
+				e.call(t, action, at(url)).wantRefusal(t, e, noQueue, "")
+			}},
+		)
+	}
+	runFacts(t, facts)
+}
+
+var reportsOfURLs = []report{
+	{3, "B021", "UrlsOfTheCallersHost", func(t *testing.T, e *env) {
+		for _, host := range []string{"mq.internal:18080", "10.1.2.3:99", "queues:80"} {
+			want := "http://" + host + "/" + e.account + "/q"
+			for _, r := range []*reply{
+				e.hosted(t, host, "CreateQueue", `{"QueueName":"q"}`, "QueueName=q"),
+				e.hosted(t, host, "GetQueueUrl", `{"QueueName":"q"}`, "QueueName=q"),
+				e.hosted(t, host, "ListQueues", `{}`, ""),
+			} {
+				if b := r.wantOK(t).Body; !strings.Contains(b, `"`+want+`"`) && !strings.Contains(b, ">"+want+"<") {
+					t.Errorf("under %s: %s", host, b)
+				}
+			}
+			e.send(t, want, host)
+		}
+		wantBodies(t, e.receive(t, e.createNamed(t, "q", nil)), "mq.internal:18080", "10.1.2.3:99", "queues:80")
+	}, nil},
+	{3, "B023", "UrlsOfNobodyElsesDomain", func(t *testing.T, e *env) {
+		for _, region := range []string{"us-east-1", "eu-central-1", "cn-north-1"} {
+			c := e.client(t, e.wire, e.account, region)
+			u := c.create(t, nil)
+			c.withDeadLetters(t, u, 1)
+			name := u[strings.LastIndex(u, "/")+1:]
+			for _, r := range []*reply{
+				c.call(t, "GetQueueUrl", args{"QueueName": name}), c.call(t, "ListQueues", args{}), c.call(t, "ListDeadLetterSourceQueues", args{"QueueUrl": u}),
+			} {
+				if b := r.wantOK(t).Body; strings.Contains(b, "amazonaws.com/1") || !strings.Contains(b, e.url+"/"+e.account+"/queue-") {
+					t.Errorf("%s", b)
+				}
+			}
+			if !strings.HasPrefix(u, e.url+"/") {
+				t.Errorf("URL %s", u)
+			}
+		}
+	}, nil},
+	{3, "B024", "UrlsOfAnyHost", func(t *testing.T, e *env) {
+		e.createNamed(t, "q", nil)
+		for _, base := range []string{"http://localhost", "https://sqs.us-east-1.amazonaws.com", "http://other:1"} {
+			e.call(t, "SendMessage", args{"QueueUrl": base + "/" + e.account + "/q", "MessageBody": base}).wantOK(t)
+		}
+		wantBodies(t, e.receive(t, "q"), "http://localhost", "https://sqs.us-east-1.amazonaws.com", "http://other:1")
+	}, nil},
+	{3, "B025", "PostsToTheQueuesPath", func(t *testing.T, e *env) {
+		u := e.createNamed(t, "q", nil)
+		for _, form := range []string{"Action=ReceiveMessage&MaxNumberOfMessages=5&Version=2012-11-05", "Action=ReceiveMessage&QueueUrl="} {
+			e.send(t, u, "b")
+			if n := len(e.post(t, "/"+e.account+"/q", formHeader, form).messages(t)); n != 1 {
+				t.Errorf("%s: received %d", form, n)
+			}
+		}
+	}, nil},
+	{3, "B027", "BareNameAsUrl", func(t *testing.T, e *env) {
+		u := e.createNamed(t, "TestQueue", nil)
+		e.send(t, "TestQueue", "b")
+		e.wantCounts(t, "TestQueue", counts{"1", "0", "0"})
+		wantBodies(t, e.receive(t, "TestQueue"), "b")
+		e.wantCounts(t, u, counts{"0", "1", "0"})
+		e.purge(t, "TestQueue")
+		e.wantCounts(t, u, counts{"0", "0", "0"})
+	}, nil},
+	{3, "B029", "DotInTheNameOfAFIFOQueue", func(t *testing.T, e *env) {
+		u := e.createNamed(t, "status.fifo", attrs{"FifoQueue": "true"})
+		if want := e.url + "/" + e.account + "/status.fifo"; u != want {
+			t.Errorf("URL %s, want %s", u, want)
+		}
+		if got, want := e.arn(t, u), "arn:aws:sqs:us-east-1:"+e.account+":status.fifo"; got != want {
+			t.Errorf("ARN %s, want %s", got, want)
+		}
+		r := e.call(t, "GetQueueUrl", args{"QueueName": "status.fifo"}).wantOK(t)
+		if !strings.Contains(r.Body, u+`"`) && !strings.Contains(r.Body, u+"<") {
+			t.Errorf("%s", r.Body)
+		}
+		e.put(t, u, "g-1")
+		wantBodies(t, e.receive(t, u), "g-1")
+	}, nil},
+	{3, "B030", "ParameterBeforePath", func(t *testing.T, e *env) {
+		e.createNamed(t, "a", nil)
+		b := e.createNamed(t, "b", nil)
+		path := "/" + e.account + "/a"
+		ask := "Action=GetQueueAttributes&AttributeName.1=QueueArn&QueueUrl=" + url.QueryEscape(b)
+		for _, r := range []*reply{e.get(t, path+"?"+ask, nil), e.post(t, path, formHeader, ask)} {
+			if got := r.attributes(t)["QueueArn"]; !strings.HasSuffix(got, ":b") {
+				t.Errorf("answer of another queue: %s", got)
+			}
+		}
+	}, nil},
+	{3, "B031", "PathsWithoutAccount", func(t *testing.T, e *env) {
+		u := e.createNamed(t, "demo-queue", nil)
+		for _, path := range []string{"/demo-queue", "/queue/demo-queue"} {
+			e.post(t, path, formHeader, "Action=SendMessage&MessageBody="+path).wantOK(t)
+		}
+		e.post(t, "/000000000000/does-not-exist", formHeader, "Action=SendMessage&MessageBody=b").wantStatus(t, 400).wantCode(t, noQueue)
+		wantBodies(t, e.receive(t, u), "/demo-queue", "/queue/demo-queue")
+	}, nil},
+	{3, "B032", "UrlWithoutAQueue", func(t *testing.T, e *env) {
+		r := e.post(t, "/", jsonHeader("PurgeQueue"), `{"QueueUrl":"http://x/"}`).wantStatus(t, 400).wantCode(t, noQueue).wantShape(t, sqsShape+"QueueDoesNotExist")
+		r.wantForm(t, wireJSON)
+		e.call(t, "PurgeQueue", args{"QueueUrl": "http://x/"}).wantStatus(t, 400).wantCode(t, noQueue)
+	}, nil},
+}
+
+// An invalid Host is not repeated in any URL.
+func TestOddHostsAreNotRepeated(t *testing.T) {
+	forServers(t, func(t *testing.T, s *testServer) {
+		e := newEnv(t, s, wireJSON)
+		e.createNamed(t, "q", nil)
+		for _, host := range []string{"a<b>", "evil.com/x", "a b", `a"b`, "user@host", "h:1:2", "h:port"} {
+			r := s.raw(t, "POST / HTTP/1.1\r\nHost: "+host+"\r\nContent-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.ListQueues\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}")
+			if r.StatusCode == http.StatusOK {
+				t.Errorf("host %q: %d, want a refusal", host, r.StatusCode)
+			}
+			if r.StatusCode >= 500 {
+				t.Errorf("host %q: %d", host, r.StatusCode)
+			}
+		}
+	})
+}
+
+// The account in a URL decides, whoever calls: without credentials everybody
+// may use every queue.
+func TestQueueURLOfAnotherAccount(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		issued := e.create(t, nil)
+		stranger := newEnv(t, e.testServer, e.wire)
+		stranger.send(t, issued, "b")
+		wantBodies(t, e.receive(t, issued), "b")
+		name := issued[strings.LastIndexByte(issued, '/')+1:]
+		_, err := stranger.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &name, MessageBody: aws.String("b")})
+		if !typed[*types.QueueDoesNotExist](err) {
+			t.Errorf("a bare name reached another account's queue: %v", err)
+		}
+	})
+}
+
+// DIFFERENCES 13: a queue's URL does not name its region, so queues of one name
+// in two regions have the same URL; the region of the request tells them apart.
+func TestDiff13URLsDoNotNameTheRegion(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		name := freshName()
+		here := e.createNamed(t, name, nil)
+		abroad := e.client(t, e.wire, e.account, "eu-west-1")
+		if there := abroad.createNamed(t, name, nil); there != here {
+			t.Errorf("the URLs are %s and %s", here, there)
+		}
+		e.send(t, here, "b")
+		abroad.wantNothing(t, here)
+	})
+}

@@ -1,0 +1,198 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The semantics of receives are elsewhere; this is what a request may say.
+func TestFactsOfReceiveMessage(t *testing.T) {
+	const action = "ReceiveMessage"
+	const most, wait, hidden = " for parameter MaxNumberOfMessages is invalid. Reason: Must be between 1 and 10, if provided.",
+		" for parameter WaitTimeSeconds is invalid. Reason: Must be >= 0 and <= 20, if provided.",
+		" for parameter VisibilityTimeout is invalid. Reason: Must be >= 0 and <= 43200, if provided."
+	// received is the fact of how many of eleven messages one call gives.
+	received := func(name string, in args, want int) fact {
+		return fact{action, name, "", func(t *testing.T, e *env) {
+			in := e.world(t, action, in)
+			e.sendBatch(t, "q", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10")
+			e.send(t, "q", "11")
+			if n := len(e.call(t, action, in).messages(t)); n != want {
+				t.Errorf("received %d, want %d", n, want)
+			}
+		}}
+	}
+	// plain is the fact that a message comes without any attribute.
+	plain := func(name string, in args) fact {
+		return fact{action, name, "", func(t *testing.T, e *env) {
+			in := e.world(t, action, in)
+			sent := e.send(t, "q", "b")
+			r := e.call(t, action, in)
+			m := r.messages(t)[0]
+			r.wantAnswer(t, e, action,
+				`{"Messages":[{"MessageId":"`+*sent.MessageId+`","ReceiptHandle":"`+m.ReceiptHandle+`","MD5OfBody":"92eb5ffee6ae2fec3ad71c777531578f","Body":"b"}]}`,
+				"<ReceiveMessageResult><Message><MessageId>"+*sent.MessageId+"</MessageId><ReceiptHandle>"+m.ReceiptHandle+"</ReceiptHandle><MD5OfBody>92eb5ffee6ae2fec3ad71c777531578f</MD5OfBody><Body>b</Body></Message></ReceiveMessageResult>")
+		}}
+	}
+	runFacts(t, []fact{
+		answers(action, "AnEmptyQueue", args{}, "{}", "<ReceiveMessageResult/>"),
+		plain("WithoutNamesNoAttributes", args{}),
+		plain("UnknownSystemAttributesAreIgnored", args{"MessageSystemAttributeNames": list{"not-a-real-name"}}),
+		plain("UnknownNamesInTheOlderListAreIgnored", args{"AttributeNames": list{"not-a-real-name", "Policy"}}),
+		plain("UnknownMessageAttributesAreIgnored", args{"MessageAttributeNames": list{"AWS.", "..x", "nothing"}}),
+		plain("SystemAttributesThatTheMessageHasNot", args{"MessageSystemAttributeNames": list{"SequenceNumber", "DeadLetterQueueSourceArn", "MessageGroupId"}}),
+		received("OneUnlessToldOtherwise", args{}, 1),
+		received("TenAtMost", args{"MaxNumberOfMessages": 10}, 10),
+		refused(action, "NoMessages", args{"MaxNumberOfMessages": 0}, badParam, "Value 0"+most),
+		refused(action, "MinusOneMessage", args{"MaxNumberOfMessages": -1}, badParam, "Value -1"+most),
+		refused(action, "ElevenMessages", args{"MaxNumberOfMessages": 11}, badParam, "Value 11"+most),
+		refused(action, "AWaitOf21", args{"WaitTimeSeconds": 21}, badParam, "Value 21"+wait),
+		refused(action, "ANegativeWait", args{"WaitTimeSeconds": -1}, badParam, "Value -1"+wait),
+		refused(action, "ATimeoutOf43201", args{"VisibilityTimeout": 43201}, badParam, "Value 43201"+hidden),
+		refused(action, "ANegativeTimeout", args{"VisibilityTimeout": -1}, badParam, "Value -1"+hidden),
+		accepted(action, "ATimeoutOf43200", args{"VisibilityTimeout": 43200}),
+		accepted(action, "ATimeoutOfZero", args{"VisibilityTimeout": 0}),
+		accepted(action, "AWaitOf20", args{"WaitTimeSeconds": 20}),
+		{action, "AnAttemptIdOnAStandardQueueIsIgnored", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.sendBatch(t, url, "1", "2")
+			for range 2 {
+				e.pullOne(t, url, args{"ReceiveRequestAttemptId": "a"})
+			}
+			wantTaken(t, e.pull(t, url, args{"ReceiveRequestAttemptId": "no id at all"}), "")
+		}},
+		accepted(action, "FIFOAnAttemptId", args{"QueueUrl": "q.fifo", "ReceiveRequestAttemptId": "aZ0!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"}),
+		refused(action, "FIFOAnAttemptIdWithABlank", args{"QueueUrl": "q.fifo", "ReceiveRequestAttemptId": "a b"}, badParam, anyText),
+		refused(action, "FIFOAnAttemptIdOf129", args{"QueueUrl": "q.fifo", "ReceiveRequestAttemptId": strings.Repeat("a", 129)}, badParam, anyText),
+	})
+}
+
+func TestFactsOfReceive(t *testing.T) {
+	runFacts(t, []fact{
+		{"ReceiveMessage", "NeverMoreThanAsked", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.flood(t, url, "g", 30)
+			for n := 1; n <= 7; n++ {
+				if got := e.pull(t, url, args{"MaxNumberOfMessages": n}); len(got) != n {
+					t.Errorf("asked for %d, got %d", n, len(got))
+				}
+			}
+		}},
+		{"ReceiveMessage", "InTheOrderOfTheSends", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			var want []string
+			for i := range 100 {
+				e.send(t, url, fmt.Sprint(i))
+				want = append(want, fmt.Sprint(i))
+			}
+			var got []string
+			for range 10 {
+				got = append(got, strings.Fields(bodiesOf(e.pull(t, url, all)))...)
+			}
+			wantList(t, got, strings.Join(want, " "))
+		}},
+		{"ReceiveMessage", "BackAtItsPlaceAfterTheTimeout", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "1")
+			e.pull(t, url, args{"VisibilityTimeout": 1})
+			e.send(t, url, "2")
+			time.Sleep(time.Second)
+			wantTaken(t, e.pull(t, url, all), "1 2")
+		}},
+		{"ReceiveMessage", "DelayOfTheMessageElseOfTheQueue", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"DelaySeconds": "5"})
+			for body, delay := range map[string]any{"own": 2, "none": 0, "queue's": nil} {
+				e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": body, "DelaySeconds": delay}).wantOK(t)
+			}
+			wantTaken(t, e.pull(t, url, all), "none")
+			time.Sleep(2 * time.Second)
+			wantTaken(t, e.pull(t, url, all), "own")
+			time.Sleep(3 * time.Second)
+			wantTaken(t, e.pull(t, url, all), "queue's")
+		}},
+		{"ReceiveMessage", "ExpiredMessagesAreGone", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
+			e.send(t, url, "waiting")
+			held := e.pullOne(t, url, args{"VisibilityTimeout": 600})
+			e.send(t, url, "visible")
+			e.send(t, url, "delayed", delayed(90))
+			time.Sleep(61 * time.Second)
+			e.wantCounts(t, url, counts{"0", "0", "0"})
+			wantTaken(t, e.pull(t, url, all), "")
+			e.call(t, "DeleteMessage", args{"QueueUrl": url, "ReceiptHandle": held.ReceiptHandle}).wantVoid(t, "DeleteMessage")
+		}},
+		{"ReceiveMessage", "TheRetentionCountsFromTheSend", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
+			e.send(t, url, "b")
+			time.Sleep(59 * time.Second)
+			wantTaken(t, e.pull(t, url, args{"VisibilityTimeout": 0}), "b")
+			time.Sleep(time.Second)
+			wantTaken(t, e.pull(t, url, nil), "")
+		}},
+		{"ReceiveMessage", "AHandleForEachReceive", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
+			e.send(t, url, "b")
+			seen := map[string]string{}
+			for i := range 5 {
+				m := e.pullOne(t, url, all)
+				if was, ok := seen[m.ReceiptHandle]; ok || m.Attributes["ApproximateReceiveCount"] != fmt.Sprint(i+1) || len(m.ReceiptHandle) > 1024 || len(m.MessageId) > 100 {
+					t.Errorf("receive %d is %+v, seen %q", i, m, was)
+				}
+				seen[m.ReceiptHandle] = m.MessageId
+			}
+		}},
+		{"ReceiveMessage", "TheCountRisesWithTheReceiveNotTheTimeout", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "1"})
+			e.send(t, url, "b")
+			e.pull(t, url, nil)
+			time.Sleep(10 * time.Second)
+			if m := e.pullOne(t, url, all); m.Attributes["ApproximateReceiveCount"] != "2" {
+				t.Errorf("it came with %v", m.Attributes)
+			}
+		}},
+		{"GetQueueAttributes", "CountersFollowTheStates", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"DelaySeconds": "1", "VisibilityTimeout": "1"})
+			e.send(t, url, "b")
+			e.wantCounts(t, url, counts{"0", "0", "1"})
+			time.Sleep(time.Second)
+			e.wantCounts(t, url, counts{"1", "0", "0"})
+			m := e.receiveOne(t, url)
+			e.wantCounts(t, url, counts{"0", "1", "0"})
+			time.Sleep(time.Second)
+			e.wantCounts(t, url, counts{"1", "0", "0"})
+			e.delete(t, url, m)
+			e.wantCounts(t, url, counts{"0", "0", "0"})
+		}},
+		{"GetQueueAttributes", "MessagesOfALockedGroupCountAsVisible", "", func(t *testing.T, e *env) {
+			url := e.createFIFO(t, nil)
+			e.put(t, url, "g-1", "g-2", "g-3")
+			wantTaken(t, e.pull(t, url, nil), "g-1")
+			e.wantCounts(t, url, counts{"2", "1", "0"})
+			wantTaken(t, e.pull(t, url, all), "")
+		}},
+	})
+}
+
+// DIFFERENCES 8: a standard queue returns messages in the order they were sent,
+// a short poll finds whatever is there, and nothing comes twice without a
+// timeout. AWS promises none of that.
+func TestDiff08StandardQueuesAreStricterThanPromised(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		var want []string
+		for i := range 10 {
+			var batch []string
+			for j := range 10 {
+				batch = append(batch, fmt.Sprint(i*10+j))
+			}
+			e.sendBatch(t, url, batch...)
+			want = append(want, batch...)
+		}
+		for i := range 10 {
+			wantBodies(t, e.receive(t, url), want[i*10:i*10+10]...)
+		}
+		e.wantNothing(t, url)
+	})
+}

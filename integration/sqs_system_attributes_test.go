@@ -1,0 +1,246 @@
+package integration
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+)
+
+func TestFactsOfMessageSystemAttributes(t *testing.T) {
+	const action = "SendMessage"
+	system := func(name string, a args) args {
+		return args{"MessageBody": "b", "MessageSystemAttributes": map[string]args{name: a}}
+	}
+	runFacts(t, []fact{
+		refused(action, "SystemAttributeOfAnotherName", system("SenderId", value("String", "x")), badParam, "Message system attribute name 'SenderId' is invalid."),
+		refused(action, "SystemAttributeOfAnotherType", system("AWSTraceHeader", value("Number", "1")), badParam, anyText),
+		refused(action, "SystemAttributeWithoutAValue", system("AWSTraceHeader", value("String", "")), badParam, "Message (system) attribute 'AWSTraceHeader' must contain a non-empty value of type 'String'."),
+		accepted(action, "SystemAttributeIsAnyText", system("AWSTraceHeader", value("String", "no trace at all"))),
+		{action, "SystemAttributesAreNotPartOfTheSize", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
+			in := system("AWSTraceHeader", value("String", trace))
+			in["QueueUrl"], in["MessageBody"] = url, strings.Repeat("x", 1024)
+			e.call(t, action, in).wantOK(t)
+		}},
+		{"ReceiveMessage", "TheTraceComesBack", "", func(t *testing.T, e *env) {
+			e.call(t, action, e.world(t, action, system("AWSTraceHeader", value("String", trace)))).wantOK(t)
+			if got := e.receiveOne(t, "q"); got.Attributes["AWSTraceHeader"] != trace || got.MD5OfMessageAttributes != nil {
+				t.Errorf("received %v, digest %v", got.Attributes, got.MD5OfMessageAttributes)
+			}
+		}},
+	})
+}
+
+// labelled sends a message that has something for every system attribute but
+// those of FIFO queues and dead letters, to a standard queue with a label.
+func (e *env) labelled(t *testing.T, url string) {
+	t.Helper()
+	e.call(t, "SendMessage", args{
+		"QueueUrl": url, "MessageBody": "b", "MessageGroupId": "g",
+		"MessageSystemAttributes": map[string]args{"AWSTraceHeader": {"DataType": "String", "StringValue": trace}},
+	}).wantOK(t)
+}
+
+func TestFactsOfSystemAttributes(t *testing.T) {
+	standard := []string{"ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "SenderId", "SentTimestamp"}
+	runFacts(t, []fact{
+		{"ReceiveMessage", "AllOfAStandardQueue", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			wantNames(t, e.pullOne(t, url, all).Attributes, standard...)
+		}},
+		{"ReceiveMessage", "AllOfEverythingSent", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.labelled(t, url)
+			m := e.pullOne(t, url, all)
+			wantNames(t, m.Attributes, "AWSTraceHeader", "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "MessageGroupId", "SenderId", "SentTimestamp")
+			if m.Attributes["AWSTraceHeader"] != trace || m.Attributes["MessageGroupId"] != "g" {
+				t.Errorf("they are %v", m.Attributes)
+			}
+		}},
+		{"ReceiveMessage", "AllOfAFIFOQueue", "", func(t *testing.T, e *env) {
+			url := e.createFIFO(t, nil)
+			sent := e.send(t, url, "b", inGroup("g"), as("d"))
+			for _, count := range []string{"1", "2", "3"} {
+				m := e.pullOne(t, url, args{"AttributeNames": list{"All"}, "VisibilityTimeout": 0})
+				wantNames(t, m.Attributes, "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "MessageDeduplicationId", "MessageGroupId", "SenderId", "SentTimestamp", "SequenceNumber")
+				if m.Attributes["SequenceNumber"] != *sent.SequenceNumber || m.Attributes["ApproximateReceiveCount"] != count || m.Attributes["MessageDeduplicationId"] != "d" {
+					t.Errorf("they are %v", m.Attributes)
+				}
+			}
+		}},
+		{"ReceiveMessage", "TimesInMilliseconds", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			sent := time.Now()
+			e.send(t, url, "b")
+			time.Sleep(1234 * time.Millisecond)
+			first := time.Now()
+			for range 2 {
+				m := e.pullOne(t, url, args{"MessageSystemAttributeNames": list{"All"}, "VisibilityTimeout": 0})
+				if m.Attributes["SentTimestamp"] != fmt.Sprint(sent.UnixMilli()) || m.Attributes["ApproximateFirstReceiveTimestamp"] != fmt.Sprint(first.UnixMilli()) {
+					t.Errorf("they are %v, want %d and %d", m.Attributes, sent.UnixMilli(), first.UnixMilli())
+				}
+				time.Sleep(time.Second)
+			}
+		}},
+		{"ReceiveMessage", "TheSenderHasAUserId", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			// Each access key is a user, and the same one every time.
+			other := e.client(t, e.wire, "AKIAIOSFODNN7EXAMPLE", e.region)
+			other.send(t, url, "of another")
+			e.send(t, url, "again")
+			got := e.pull(t, url, all)
+			a, b, c := got[0].Attributes["SenderId"], got[1].Attributes["SenderId"], got[2].Attributes["SenderId"]
+			if !regexp.MustCompile(`^AIDA[A-Z0-9]{17}$`).MatchString(a) || a != c || a == b {
+				t.Errorf("the senders are %q, %q and %q", a, b, c)
+			}
+		}},
+		{"ReceiveMessage", "NotAskedNotReturned", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.labelled(t, url)
+			if m := e.pullOne(t, url, nil); m.Attributes != nil || m.MessageAttributes != nil {
+				t.Errorf("it came with %v", m)
+			}
+		}},
+		{"ReceiveMessage", "EachByItsName", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
+			e.labelled(t, url)
+			for _, member := range []string{"AttributeNames", "MessageSystemAttributeNames"} {
+				for _, name := range append([]string{"AWSTraceHeader", "MessageGroupId"}, standard...) {
+					wantNames(t, e.pullOne(t, url, args{member: list{name}}).Attributes, name)
+				}
+			}
+		}},
+		{"ReceiveMessage", "EachByItsNameOfAFIFOQueue", "", func(t *testing.T, e *env) {
+			url := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
+			e.put(t, url, "g-1")
+			for name, want := range map[string]string{"SequenceNumber": "", "MessageGroupId": "g", "MessageDeduplicationId": "g-1"} {
+				m := e.pullOne(t, url, args{"MessageSystemAttributeNames": list{name}})
+				wantNames(t, m.Attributes, name)
+				if want != "" && m.Attributes[name] != want {
+					t.Errorf("they are %v", m.Attributes)
+				}
+			}
+		}},
+		{"ReceiveMessage", "WhatDoesNotApplyIsLeftOut", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
+			e.send(t, url, "b")
+			for _, name := range []string{"SequenceNumber", "DeadLetterQueueSourceArn", "MessageDeduplicationId", "MessageGroupId", "AWSTraceHeader"} {
+				r := e.call(t, "ReceiveMessage", args{"QueueUrl": url, "MessageSystemAttributeNames": list{name}}).wantOK(t)
+				if strings.Contains(r.Body, "Attribute") {
+					t.Errorf("%s: the body is %s", name, r.Body)
+				}
+			}
+		}},
+		{"ReceiveMessage", "NamesOfQueueAttributesHaveNoEffect", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
+			e.send(t, url, "b")
+			for _, name := range []string{"Policy", "VisibilityTimeout", "QueueArn", "SqsManagedSseEnabled"} {
+				if m := e.pullOne(t, url, args{"AttributeNames": list{name}}); m.Attributes != nil {
+					t.Errorf("%s gives %v", name, m.Attributes)
+				}
+			}
+		}},
+		{"ReceiveMessage", "BothListsAreTheirUnion", onlyJSON, func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "0"})
+			e.send(t, url, "b")
+			wantNames(t, e.pullOne(t, url, args{"AttributeNames": list{"SenderId"}, "MessageSystemAttributeNames": list{"SentTimestamp"}}).Attributes, "SenderId", "SentTimestamp")
+			for _, in := range []args{{"AttributeNames": list{"SenderId"}, "MessageSystemAttributeNames": list{"All"}}, {"AttributeNames": list{"All"}, "MessageSystemAttributeNames": list{"SenderId"}}} {
+				wantNames(t, e.pullOne(t, url, in).Attributes, standard...)
+			}
+		}},
+	})
+}
+
+const trace = "Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1"
+
+func TestTraceHeaderHasADigestOfItsOwn(t *testing.T) {
+	const systemDigest, userDigest = "5ae4d5d7636402d80f4eb6d213245a88", "235c5c510d26fb653d073faed50ae77c"
+	user := map[string]messageAttribute{"timestamp": text("Number", "1493147359900")}
+	system := map[string]types.MessageSystemAttributeValue{"AWSTraceHeader": {DataType: aws.String("String"), StringValue: aws.String(trace)}}
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		sent := e.send(t, url, "with", func(in *sqs.SendMessageInput) {
+			in.MessageAttributes, in.MessageSystemAttributes = user, system
+		})
+		if got := aws.ToString(sent.MD5OfMessageSystemAttributes); got != systemDigest {
+			t.Errorf("the system digest is %q, want %q", got, systemDigest)
+		}
+		if got := aws.ToString(sent.MD5OfMessageAttributes); got != userDigest {
+			t.Errorf("the user digest is %q, want %q", got, userDigest)
+		}
+		m := e.receiveOne(t, url)
+		if m.Attributes["AWSTraceHeader"] != trace || aws.ToString(m.MD5OfMessageAttributes) != userDigest {
+			t.Errorf("received %v with user digest %q", m.Attributes, aws.ToString(m.MD5OfMessageAttributes))
+		}
+		batch, err := e.sqs.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &url, Entries: []types.SendMessageBatchRequestEntry{
+			{Id: aws.String("a"), MessageBody: aws.String("a"), MessageAttributes: user, MessageSystemAttributes: system},
+			{Id: aws.String("b"), MessageBody: aws.String("b"), MessageAttributes: user},
+		}})
+		if err != nil || len(batch.Successful) != 2 {
+			t.Fatalf("batch: %v, %v", batch, err)
+		}
+		if got := aws.ToString(batch.Successful[0].MD5OfMessageSystemAttributes); got != systemDigest {
+			t.Errorf("in a batch the system digest is %q, want %q", got, systemDigest)
+		}
+		if got := batch.Successful[1].MD5OfMessageSystemAttributes; got != nil {
+			t.Errorf("a system digest of nothing: %q", *got)
+		}
+	})
+}
+
+func TestOtherSystemAttributesAreRefused(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		for name, system := range map[string]map[string]args{
+			"UnknownName": {"SenderId": {"DataType": "String", "StringValue": "x"}},
+			"OtherType":   {"AWSTraceHeader": {"DataType": "Number", "StringValue": "1"}},
+		} {
+			t.Log(name)
+			e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageSystemAttributes": system}).
+				wantCode(t, "InvalidParameterValue")
+		}
+		e.wantCounts(t, url, counts{"0", "0", "0"})
+	})
+}
+
+func TestTimestampsAndCountsOfMessages(t *testing.T) {
+	forEachInBubble(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		e.send(t, url, "b")
+		time.Sleep(2 * time.Second)
+		for i, want := range []string{"1", "2", "3"} {
+			m := e.receiveOne(t, url, hideFor(5))
+			a := m.Attributes
+			if a["SentTimestamp"] != "946684800000" || a["ApproximateFirstReceiveTimestamp"] != "946684802000" || a["ApproximateReceiveCount"] != want {
+				t.Errorf("receive %d: %v", i+1, a)
+			}
+			time.Sleep(5 * time.Second)
+		}
+	})
+}
+
+// DIFFERENCES 22: a trace header is text and is not parsed.
+func TestDiff22AnyTraceHeader(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		for _, trace := range []string{"no trace", "Root=1", strings.Repeat("t", 1024)} {
+			e.call(t, "SendMessage", args{
+				"QueueUrl": url, "MessageBody": "b",
+				"MessageSystemAttributes": map[string]args{"AWSTraceHeader": {"DataType": "String", "StringValue": trace}},
+			}).wantOK(t)
+			m := e.receiveOne(t, url)
+			if got := m.Attributes["AWSTraceHeader"]; got != trace {
+				t.Errorf("the trace header is %q, want %q", got, trace)
+			}
+			e.delete(t, url, m)
+		}
+	})
+}

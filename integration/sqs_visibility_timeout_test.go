@@ -1,0 +1,288 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The words that changes of visibility and deletes are refused in.
+const (
+	goneText    = "Message does not exist or is not available for visibility timeout change."
+	expiredText = "The receipt handle has expired."
+	totalText   = "Total VisibilityTimeout for the message is beyond the limit [43200 seconds]"
+)
+
+// wantHandleRefused checks that a handle is refused with a reason.
+func (r *reply) wantHandleRefused(t *testing.T, handle, reason string) {
+	t.Helper()
+	r.wantExactly(t, 400, "InvalidParameterValue", "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: "+reason)
+}
+
+func TestFactsOfVisibility(t *testing.T) {
+	const change = "ChangeMessageVisibility"
+	runFacts(t, []fact{
+		{change, "HandleTooLong", "", func(t *testing.T, e *env) {
+			r := e.call(t, change, args{"QueueUrl": e.create(t, nil), "ReceiptHandle": strings.Repeat("A", 1025), "VisibilityTimeout": 1})
+			if r.Status != 404 || r.Code != "ReceiptHandleIsInvalid" {
+				t.Errorf("%d %s", r.Status, r.Code)
+			}
+		}},
+		{change, "FreedByZeroItsHandleStillDeletes", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			handle := e.hold(t, url, 100)
+			e.change(t, url, handle, 0).wantOK(t)
+			e.wantCounts(t, url, counts{"1", "0", "0"})
+			// Its handle still deletes it.
+			e.remove(t, url, handle).wantOK(t)
+			e.wantCounts(t, url, counts{"0", "0", "0"})
+		}},
+		{change, "ReceivedForTwelveHours", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			e.hold(t, url, 43200)
+			time.Sleep(43199 * time.Second)
+			e.wantNothing(t, url)
+			time.Sleep(time.Second)
+			e.receiveOne(t, url)
+		}},
+		{change, "RecordedOlderHandleFreesANewerReceive", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			first := e.hold(t, url, 0)
+			e.hold(t, url, 3)
+			e.wantNothing(t, url)
+			e.change(t, url, first, 0).wantOK(t)
+			e.receiveOne(t, url)
+		}},
+		{change, "Expired", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
+			e.send(t, url, "b")
+			handle := e.hold(t, url, 90)
+			time.Sleep(61 * time.Second)
+			e.change(t, url, handle, 1).wantHandleRefused(t, handle, goneText)
+		}},
+		{change, "DeadLettered", "", func(t *testing.T, e *env) {
+			dlq := e.create(t, nil)
+			url := e.withDeadLetters(t, dlq, 1)
+			e.send(t, url, "b")
+			handle := e.hold(t, url, 0)
+			e.wantNothing(t, url)
+			e.change(t, url, handle, 1).wantHandleRefused(t, handle, goneText)
+			e.remove(t, url, handle).wantVoid(t, "DeleteMessage")
+			e.wantCounts(t, dlq, counts{"1", "0", "0"})
+		}},
+		{change, "OlderHandleOnAFIFOQueue", "", func(t *testing.T, e *env) {
+			url := e.createFIFO(t, nil)
+			e.put(t, url, "g-1")
+			first := e.hold(t, url, 0)
+			second := e.hold(t, url, 30)
+			e.change(t, url, first, 0).wantCode(t, "InvalidParameterValue")
+			e.wantNothing(t, url)
+			e.change(t, url, second, 0).wantOK(t)
+			e.receiveOne(t, url)
+		}},
+		{"ReceiveMessage", "TimeoutOfTheQueue", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "2"})
+			e.send(t, url, "b")
+			e.receiveOne(t, url)
+			e.wantCounts(t, url, counts{"0", "1", "0"})
+			time.Sleep(1999 * time.Millisecond)
+			e.wantNothing(t, url)
+			time.Sleep(time.Millisecond)
+			e.receiveOne(t, url)
+		}},
+		{"ReceiveMessage", "TimeoutOfTheRequestFirst", "", func(t *testing.T, e *env) {
+			url := e.create(t, attrs{"VisibilityTimeout": "100"})
+			e.send(t, url, "b")
+			e.hold(t, url, 5)
+			time.Sleep(4999 * time.Millisecond)
+			e.wantNothing(t, url)
+			time.Sleep(time.Millisecond)
+			e.receiveOne(t, url)
+			// Only for that receive.
+			time.Sleep(99 * time.Second)
+			e.wantNothing(t, url)
+			time.Sleep(time.Second)
+			e.receiveOne(t, url)
+		}},
+		{"ReceiveMessage", "NoTimeoutLeavesItVisible", "", func(t *testing.T, e *env) {
+			url := e.create(t, nil)
+			e.send(t, url, "b")
+			first := e.pullOne(t, url, args{"VisibilityTimeout": 0})
+			e.wantCounts(t, url, counts{"1", "0", "0"})
+			again := e.pullOne(t, url, args{"VisibilityTimeout": 0, "AttributeNames": list{"All"}})
+			if again.ReceiptHandle == first.ReceiptHandle || again.MessageId != first.MessageId || again.Attributes["ApproximateReceiveCount"] != "2" {
+				t.Errorf("first %+v, then %+v", first, again)
+			}
+		}},
+	})
+}
+
+var reportsOfVisibility = []report{
+	{13, "B114", "HeartbeatsCountFromTheCall", func(t *testing.T, e *env) {
+		u := e.create(t, nil)
+		e.send(t, u, "b")
+		m := e.receiveOne(t, u, hideFor(2))
+		start := time.Now()
+		other := e.poll(t, u, waitFor(20))
+		for range 8 {
+			time.Sleep(time.Second)
+			e.changeVisibility(t, u, m, 2)
+			e.wantNothing(t, u)
+		}
+		got := <-other
+		e.took(t, start, 10*time.Second)
+		wantBodies(t, got.messages, "b")
+	}, nil},
+	{13, "B115", "ChangeWithAnExpiredHandle", func(t *testing.T, e *env) {
+		u := e.create(t, nil)
+		e.send(t, u, "b")
+		m := e.receiveOne(t, u, hideFor(1))
+		time.Sleep(2 * time.Second)
+		e.call(t, "ChangeMessageVisibility", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": 30}).wantOK(t)
+		start := time.Now()
+		e.wantNothing(t, u)
+		time.Sleep(15 * time.Second)
+		e.receiveOne(t, u, waitFor(20))
+		e.took(t, start, 30*time.Second)
+	}, nil},
+	{13, "B117", "TwelveHoursInAll", func(t *testing.T, e *env) {
+		u := e.create(t, nil)
+		e.send(t, u, "b")
+		m := e.receiveOne(t, u)
+		time.Sleep(2 * time.Second)
+		change := func(seconds int) *reply {
+			t.Helper()
+			return e.call(t, "ChangeMessageVisibility", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": seconds})
+		}
+		change(43200).wantStatus(t, 400).wantCode(t, "InvalidParameterValue").
+			wantMessage(t, "Value 43200 for parameter VisibilityTimeout is invalid. Reason: Total VisibilityTimeout for the message is beyond the limit [43200 seconds]")
+		change(43190).wantOK(t)
+		change(43201).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
+		time.Sleep(43189 * time.Second)
+		e.wantNothing(t, u)
+		time.Sleep(time.Second)
+		e.receiveOne(t, u)
+	}, nil},
+	{13, "B118", "LateDelete", func(t *testing.T, e *env) {
+		u, fifo := e.create(t, nil), e.createFIFO(t, nil)
+		e.send(t, u, "b")
+		e.put(t, fifo, "g-1")
+		m, f := e.receiveOne(t, u, hideFor(1)), e.receiveOne(t, fifo, hideFor(1))
+		time.Sleep(2 * time.Second)
+		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
+		e.wantCounts(t, u, counts{"0", "0", "0"})
+		e.call(t, "DeleteMessage", args{"QueueUrl": fifo, "ReceiptHandle": *f.ReceiptHandle}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue").
+			wantShape(t, coralShape+"InvalidParameterValueException").
+			wantMessage(t, "Value "+*f.ReceiptHandle+" for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.")
+		e.wantCounts(t, fifo, counts{"1", "0", "0"})
+		e.delete(t, fifo, e.receiveOne(t, fifo))
+	}, nil},
+	{13, "B120", "ReleaseThenDelete", func(t *testing.T, e *env) {
+		u := e.create(t, nil)
+		e.send(t, u, "b")
+		m := e.receiveOne(t, u)
+		e.changeVisibility(t, u, m, 0)
+		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
+		e.wantCounts(t, u, counts{"0", "0", "0"})
+	}, nil},
+	{13, "B122", "DeleteThreeTimes", func(t *testing.T, e *env) {
+		u := e.create(t, nil)
+		e.send(t, u, "b")
+		m := e.receiveOne(t, u)
+		for range 3 {
+			e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
+		}
+		e.call(t, "ChangeMessageVisibility", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": 1}).wantStatus(t, 400).
+			wantCode(t, "InvalidParameterValue").wantShape(t, coralShape+"InvalidParameterValueException").
+			wantMessage(t, "Value "+*m.ReceiptHandle+" for parameter ReceiptHandle is invalid. Reason: Message does not exist or is not available for visibility timeout change.")
+	}, nil},
+	{13, "B124", "NoTimeout", func(t *testing.T, e *env) {
+		u := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
+		e.put(t, u, "g-1")
+		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u).ReceiptHandle}).wantStatus(t, 400).
+			wantCode(t, "InvalidParameterValue").wantText(t, "Reason: The receipt handle has expired.")
+		e.wantCounts(t, u, counts{"1", "0", "0"})
+		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *e.receiveOne(t, u, hideFor(30)).ReceiptHandle}).wantOK(t)
+		e.wantCounts(t, u, counts{"0", "0", "0"})
+	}, nil},
+	{13, "B125", "OnceInAnAnswer", func(t *testing.T, e *env) {
+		for _, want := range []int{1, 3} {
+			u := e.create(t, attrs{"VisibilityTimeout": "0"})
+			for i := range want {
+				e.send(t, u, fmt.Sprint(i))
+			}
+			for round := range 20 {
+				seen := map[string]bool{}
+				ms := e.receive(t, u)
+				for _, m := range ms {
+					seen[*m.MessageId] = true
+					if got := receiveCount(m); got != fmt.Sprint(round+1) {
+						t.Errorf("round %d: receive count %s", round, got)
+					}
+				}
+				if len(ms) != want || len(seen) != want {
+					t.Errorf("%d messages, %d different, want %d", len(ms), len(seen), want)
+				}
+			}
+			e.wantCounts(t, u, counts{fmt.Sprint(want), "0", "0"})
+			if n := len(e.call(t, "ReceiveMessage", args{"QueueUrl": u, "MaxNumberOfMessages": 10, "VisibilityTimeout": 0}).messages(t)); n != want {
+				t.Errorf("%d messages by the request's own timeout", n)
+			}
+		}
+	}, nil},
+}
+
+func TestExpiredTimeoutsGiveMessagesBackOldestFirst(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		for deadline := time.Now().Add(patience); ; {
+			url := e.create(t, attrs{"VisibilityTimeout": "1"})
+			e.sendBatch(t, url, "1", "2", "3")
+			start := time.Now()
+			wantBodies(t, e.receive(t, url), "1", "2", "3")
+			e.send(t, url, "4")
+			got := e.receive(t, url, hideFor(600))
+			if time.Since(start) >= time.Second && time.Now().Before(deadline) {
+				continue // they may have been back by then
+			}
+			// "4" was there at once; the others come back in the order they were sent.
+			for len(got) < 4 && time.Now().Before(deadline) {
+				got = append(got, e.receive(t, url, waitFor(5), hideFor(600))...)
+			}
+			wantBodies(t, got, "4", "1", "2", "3")
+			return
+		}
+	})
+}
+
+// With timeout 0 a message appears once in an answer, however many are asked
+// for.
+func TestNoMessageStandsTwiceInAnAnswer(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, attrs{"VisibilityTimeout": "0"})
+		e.send(t, url, "only")
+		for range 20 {
+			wantBodies(t, e.receive(t, url), "only")
+		}
+		e.wantCounts(t, url, counts{"1", "0", "0"})
+		if m := e.receiveOne(t, url); receiveCount(m) != "21" {
+			t.Errorf("receive count %s, want 21", receiveCount(m))
+		}
+	})
+}
+
+func TestVisibilityZeroGivesAMessageBack(t *testing.T) {
+	forEach(t, func(t *testing.T, e *env) {
+		url := e.create(t, nil)
+		e.send(t, url, "b")
+		m := e.receiveOne(t, url)
+		e.changeVisibility(t, url, m, 0)
+		e.wantCounts(t, url, counts{"1", "0", "0"})
+		e.delete(t, url, m)
+		e.wantCounts(t, url, counts{"0", "0", "0"})
+		e.wantNothing(t, url)
+	})
+}
