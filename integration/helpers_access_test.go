@@ -25,7 +25,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/gateway/gatewaytest"
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // The accounts of guarded servers.

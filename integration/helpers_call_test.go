@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // args are the members of a request as the JSON protocol names them. The SDK

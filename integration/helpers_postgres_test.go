@@ -15,7 +15,7 @@ import (
 	"queues/cmd/queues/server"
 	"queues/engine"
 	"queues/engine/store/postgres/pgtest"
-	"queues/integration/dealer"
+	"queues/integration/internal/balancer"
 )
 
 // With -store each data folder of a test stands for a schema, and -target-url is two
@@ -88,7 +88,7 @@ func overStore(t *testing.T, c server.Config) server.Config {
 // runOverStore runs the tests beside two nodes, and drops all schemas afterwards.
 func runOverStore(m *testing.M) (code int, err error) {
 	defer func() { err = errors.Join(err, dropSchemas(context.Background())) }()
-	d, err := dealer.New()
+	d, err := balancer.New()
 	if err != nil {
 		return 1, err
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // stormWorker is one client of the storm.

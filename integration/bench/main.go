@@ -16,7 +16,7 @@ import (
 	"strings"
 	"syscall"
 
-	"queues/integration/results"
+	"queues/integration/internal/results"
 )
 
 func main() {

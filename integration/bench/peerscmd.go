@@ -11,7 +11,7 @@ import (
 	"os"
 	"time"
 
-	"queues/integration/results"
+	"queues/integration/internal/results"
 )
 
 // comparePeers runs the "peers" command: it puts our server and the available

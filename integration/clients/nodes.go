@@ -7,15 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 
-	"queues/integration/dealer"
+	"queues/integration/internal/balancer"
 )
 
 // nodes serve one client: a server over a folder, or two over a database that take its
 // requests in turns.
 type nodes struct {
-	url     string
-	servers []*server
-	dealer  *dealer.Dealer
+	url      string
+	servers  []*server
+	balancer *balancer.Balancer
 }
 
 // startNodes starts them with their data below dir, or in a new schema. The keys file
@@ -28,11 +28,11 @@ func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, err
 		}
 		return &nodes{url: s.url, servers: []*server{s}}, nil
 	}
-	d, err := dealer.New()
+	d, err := balancer.New()
 	if err != nil {
 		return nil, err
 	}
-	n, schema := &nodes{url: d.URL(), dealer: d}, "client_"+strings.ToLower(rand.Text())
+	n, schema := &nodes{url: d.URL(), balancer: d}, "client_"+strings.ToLower(rand.Text())
 	for _, address := range d.Nodes() {
 		s, err := startServer(ctx, p.server, keys, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
 		if err != nil {
@@ -44,8 +44,8 @@ func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, err
 }
 
 func (n *nodes) stop() (err error) {
-	if n.dealer != nil {
-		err = n.dealer.Close()
+	if n.balancer != nil {
+		err = n.balancer.Close()
 	}
 	for _, s := range n.servers {
 		err = errors.Join(err, s.stop())

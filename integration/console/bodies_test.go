@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 func TestBodyOfOneMiB(t *testing.T) {

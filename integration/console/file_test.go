@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 func TestFileMarksItsSettings(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/integration/console/world"
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 const anyPort = "127.0.0.1:0"

@@ -9,7 +9,7 @@ import (
 	"github.com/go-rod/rod/lib/input"
 
 	"queues/integration/console/world"
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 func TestSettingsHaveUnits(t *testing.T) {

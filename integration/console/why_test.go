@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"queues/integration/console/world"
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // Each reason is brought about, and read. TestScale has the in-flight limit, which takes

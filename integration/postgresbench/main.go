@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"queues/engine/store/postgres/pgtest"
-	"queues/integration/results"
+	"queues/integration/internal/results"
 )
 
 // settings size a run.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"queues/integration/results"
+	"queues/integration/internal/results"
 )
 
 // Exit codes.

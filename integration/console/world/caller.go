@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strconv"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // ErrRefused is returned for an answer that is not a success.

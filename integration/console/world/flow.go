@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // flow is a queue with the programs that send to it and receive from it. Its functions

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/server"
-	"queues/integration/request"
+	"queues/integration/internal/request"
 )
 
 // liveStep is how often callers act in the present, and in the minutes before it.

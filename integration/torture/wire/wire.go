@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/integration/request"
+	"queues/integration/internal/request"
 	"queues/integration/torture/history"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"queues/integration/results"
+	"queues/integration/internal/results"
 )
 
 func TestSaveReplacesOnlyItsOwnSection(t *testing.T) {

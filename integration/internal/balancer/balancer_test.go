@@ -1,6 +1,6 @@
 //go:build linux
 
-package dealer
+package balancer
 
 import (
 	"io"

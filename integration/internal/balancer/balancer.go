@@ -1,8 +1,8 @@
-// Package dealer is a worst-case load balancer for nodes that share a store: it
+// Package balancer is a worst-case load balancer for nodes that share a store: it
 // sends each request to a different node than the one before, even on one
 // connection. It changes no byte, so malformed requests and hang-ups reach the
 // nodes as they are.
-package dealer
+package balancer
 
 import (
 	"context"
@@ -16,25 +16,25 @@ import (
 
 var requestLine = regexp.MustCompile(`^(GET|POST) /`)
 
-// Dealer listens on loopback.
-type Dealer struct {
+// Balancer listens on loopback.
+type Balancer struct {
 	listener net.Listener
 	nodes    []string
 	stop     context.CancelFunc
 	running  sync.WaitGroup
 }
 
-// New deals requests out to two nodes, which the caller starts at [Dealer.Nodes].
-func New() (*Dealer, error) {
+// New spreads requests over two nodes, which the caller starts at [Balancer.Nodes].
+func New() (*Balancer, error) {
 	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	// The nodes have the dealer's port, since a Host without a port gets the node's in queue URLs.
+	// The nodes have the balancer's port, since a Host without a port gets the node's in queue URLs.
 	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 	nodes := []string{"127.0.0.2:" + port, "127.0.0.3:" + port}
 	ctx, stop := context.WithCancel(context.Background())
-	d := &Dealer{listener: l, nodes: nodes, stop: stop}
+	d := &Balancer{listener: l, nodes: nodes, stop: stop}
 	d.running.Go(func() {
 		for n := 0; ; n++ {
 			client, err := l.Accept()
@@ -48,13 +48,13 @@ func New() (*Dealer, error) {
 }
 
 // Nodes returns the addresses at which the nodes must listen.
-func (d *Dealer) Nodes() []string { return d.nodes }
+func (d *Balancer) Nodes() []string { return d.nodes }
 
 // URL is the endpoint for clients.
-func (d *Dealer) URL() string { return "http://" + d.listener.Addr().String() }
+func (d *Balancer) URL() string { return "http://" + d.listener.Addr().String() }
 
 // Close ends all connections.
-func (d *Dealer) Close() error {
+func (d *Balancer) Close() error {
 	defer d.running.Wait()
 	d.stop()
 	return d.listener.Close()
@@ -74,7 +74,7 @@ func (c *caller) Write(p []byte) (int, error) {
 
 // deal serves a caller until it hangs up. A failure ends the connection, which the
 // caller notices.
-func (d *Dealer) deal(ctx context.Context, c *caller, turn int) {
+func (d *Balancer) deal(ctx context.Context, c *caller, turn int) {
 	ctx, hangUp := context.WithCancel(ctx)
 	defer hangUp()
 	context.AfterFunc(ctx, func() { _ = c.conn.Close() })
@@ -97,7 +97,7 @@ func (d *Dealer) deal(ctx context.Context, c *caller, turn int) {
 }
 
 // connect opens a connection to a node, whose answers and whose end go to the caller.
-func (d *Dealer) connect(ctx context.Context, c *caller, turn int) (net.Conn, error) {
+func (d *Balancer) connect(ctx context.Context, c *caller, turn int) (net.Conn, error) {
 	node, err := (&net.Dialer{}).DialContext(ctx, "tcp", d.nodes[turn])
 	if err != nil {
 		return nil, err
