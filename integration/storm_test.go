@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
 )
 
@@ -82,7 +83,7 @@ func TestStormOfAllActions(t *testing.T) { //nolint:paralleltest // it looks for
 		t.Errorf("the server complains:\n%s", text)
 	}
 	var out bytes.Buffer
-	if code := server.Execute(t.Context(), checkArgs(data), &out, &out); code != 0 {
+	if code := cli.Execute(t.Context(), checkArgs(data), &out, &out); code != 0 {
 		t.Errorf("the data is not whole: %s", out.String())
 	}
 }

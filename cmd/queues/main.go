@@ -7,14 +7,14 @@ import (
 	"os/signal"
 	"time"
 
-	"queues/cmd/queues/server"
+	"queues/cmd/queues/cli"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), server.StopSignals(os.Args[1:])...)
+	ctx, stop := signal.NotifyContext(context.Background(), cli.StopSignals(os.Args[1:])...)
 	// The first signal stops the server gracefully, and a later one kills it. Signals
 	// within a second count as one, because they often go to both a process and its
 	// group.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	os.Exit(server.Execute(ctx, os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(cli.Execute(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -22,7 +22,7 @@ func (k kept[T]) MarshalJSON() ([]byte, error) { return k.raw, nil }
 
 // The types below follow gateway/admin/api/openapi.yaml.
 
-type server struct {
+type serverInfo struct {
 	Endpoint, Region, Account string
 	Now                       time.Time
 	Trouble                   sentence

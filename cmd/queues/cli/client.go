@@ -171,7 +171,7 @@ func (c *client) useAccount(ctx context.Context, account string) (err error) {
 	if account == "" {
 		return nil
 	}
-	var s server
+	var s serverInfo
 	if c.space == "" {
 		err = c.get(ctx, "/server", nil, &s)
 	}
@@ -201,15 +201,15 @@ func (c *client) advice(ctx context.Context, err error) string {
 
 // describe returns what the server says of itself, or the zero value. It serves texts
 // that are only shorter without it.
-func (c *client) describe(ctx context.Context) server {
-	var s server
+func (c *client) describe(ctx context.Context) serverInfo {
+	var s serverInfo
 	_ = c.get(ctx, "/server", nil, &s)
 	return s
 }
 
 // elsewhere names a few other regions and accounts that have queues, or empty if there
 // is none.
-func (s *server) elsewhere() string {
+func (s *serverInfo) elsewhere() string {
 	var others []string
 	for _, n := range s.Namespaces {
 		switch {

@@ -109,7 +109,7 @@ type Consumers struct {
 }
 
 func (c *Consumers) run(ctx context.Context, s *session) error {
-	var at server
+	var at serverInfo
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ type submission struct {
 
 func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server answers.
-	var at server
+	var at serverInfo
 	unreached := s.get(ctx, "/server", nil, &at)
 	f, err := c.read(s, at, how.confined)
 	if err != nil {
@@ -118,7 +118,7 @@ func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (cha
 }
 
 // read returns the file with the values of its secrets.
-func (c *FileFlags) read(s *session, at server, confined bool) (*queuefile.File, error) {
+func (c *FileFlags) read(s *session, at serverInfo, confined bool) (*queuefile.File, error) {
 	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
 	for _, note := range notes { // they may explain the error
 		s.talk.say(warn, "%s", note.String())

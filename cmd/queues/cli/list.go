@@ -115,7 +115,7 @@ func (l *queueList) heading() string {
 
 // firstSteps says where the queues are, or how to make one.
 func (s *session) firstSteps(ctx context.Context) error {
-	var at server
+	var at serverInfo
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}

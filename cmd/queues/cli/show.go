@@ -33,7 +33,7 @@ type Show struct {
 }
 
 func (c *Show) run(ctx context.Context, s *session) error {
-	var at server
+	var at serverInfo
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}

@@ -18,12 +18,6 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// keyInEnvironment reports whether the environment has an access key.
-func keyInEnvironment() bool {
-	o := keyring.Options{Getenv: os.Getenv}
-	return o.Any()
-}
-
 // guarded reports whether access keys are configured, so that callers must
 // authenticate.
 func (c *Config) guarded() bool { return c.Keys != "" || c.KeyInEnvironment }

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -126,9 +124,6 @@ func TestReloadAtHangup(t *testing.T) {
 			}
 		})
 	}
-	if signals := StopSignals([]string{"backup", "file"}); !slices.Contains(signals, os.Signal(syscall.SIGTERM)) {
-		t.Errorf("a backup ends by %v", signals)
-	}
 }
 
 // An operator's token opens the admin port under any host name.
@@ -186,60 +181,10 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// The decision is explained from files, and with the policy of a running server.
-func TestExplainPolicy(t *testing.T) {
-	t.Parallel()
-	c := onFreePorts(t)
-	r := run(t, c)
-	r.want(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"Policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Closed\",\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\"}]}"}}`, 200, "jobs")
-	keys, _, _ := keysFor(t)
-	open := filepath.Join(t.TempDir(), "open.json")
-	if err := os.WriteFile(open, []byte(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:SendMessage","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	explain := func(args ...string) []string {
-		return append([]string{"policy", "explain", "--keys", keys, "--admin", r.AdminAddr()}, args...)
-	}
-	for _, test := range []struct {
-		args []string
-		want string
-	}{
-		{explain("other", "SendMessage", "jobs"), `(?s)^denied: sqs:SendMessage on arn:aws:sqs:us-east-1:000000000000:jobs: the queue's policy denies it\n.*of the queue +1 "Closed" +deny +applies\n$`},
-		{explain("root", "sqs:ReceiveMessage", "jobs"), `^allowed: .*the root user may do everything`},
-		{explain("anonymous", "SendMessage", "000000000000/jobs", "--policy", open), `(?s)^denied: .*does not hold: IpAddress aws:SourceIp\n$`},
-		{explain("anonymous", "SendMessage", "000000000000/jobs", "--policy", open, "--with", "aws:sourceip=10.1.1.1"), `^allowed: `},
-		{explain("operator", "queue:Operate"), `^allowed: queue:Operate on arn:aws:sqs:::: `},
-		{explain("arn:aws:iam::111122223333:user/x", "PurgeQueue", "arn:aws:sqs:us-east-1:000000000000:jobs"), `^denied: `},
-	} {
-		code, stdout, stderr := execute(t, test.args...)
-		if code != exitOK || !regexp.MustCompile(test.want).MatchString(stdout) {
-			t.Errorf("%v: exit %d\n%s%s", test.args[6:], code, stdout, stderr)
-		}
-	}
-	wantExit(t, exitFailed, `there is no action "Dance"`, explain("root", "Dance", "jobs")...)
-	wantExit(t, exitFailed, `has no principal "who"`, explain("who", "SendMessage", "jobs")...)
-	wantExit(t, exitFailed, "has that name", explain("root", "SendMessage", "none")...)
-	wantExit(t, exitFailed, "name the queue", explain("root", "SendMessage")...)
-	wantExit(t, exitFailed, "give the queue's URL or ARN", explain("anonymous", "SendMessage", "jobs")...)
-}
-
-// A key in the environment guards the server as a file does, also where others can
-// reach it.
+// A key in the environment guards the server as a file does.
 func TestKeyInEnvironment(t *testing.T) {
-	for _, command := range []string{"serve", "dev"} {
-		if _, err := parse([]string{command, "--listen=:9324"}, io.Discard, io.Discard); err == nil {
-			t.Errorf("%s: everybody may reach a server without keys", command)
-		}
-	}
 	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIAENVIRONMENT")
 	t.Setenv("QUEUES_SECRET_ACCESS_KEY", "a-secret-of-the-environment")
-	var warnings strings.Builder
-	for _, command := range []string{"serve", "dev"} {
-		c, err := parse([]string{command, "--listen=:9324"}, io.Discard, &warnings)
-		if s, ok := c.(serveCommand); err != nil || !ok || !s.KeyInEnvironment || warnings.String() != "" {
-			t.Fatalf("%s: %+v, %v, %s", command, c, err, &warnings)
-		}
-	}
 	c := onFreePorts(t)
 	c.KeyInEnvironment = true
 	r := run(t, c)

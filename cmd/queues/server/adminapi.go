@@ -39,7 +39,7 @@ func (a *App) consoleURL() string {
 	if a.adminListener == nil {
 		return ""
 	}
-	address := reachable(a.AdminAddr(), "localhost")
+	address := Reachable(a.AdminAddr(), "localhost")
 	url := a.urlOf(address)
 	// The certificate's name would not reach a loopback port, which needs no TLS anyway.
 	if at, err := netip.ParseAddrPort(a.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != a.scheme()+address {

@@ -25,9 +25,6 @@ func newLog(c Config, to io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
-// commandLog returns the logger for commands other than the server.
-func commandLog(to io.Writer) *slog.Logger { return newLog(Config{LogLevel: "info"}, to) }
-
 // newAudit returns the audit logger, which ignores the configured level.
 func newAudit(c Config, to io.Writer) *slog.Logger {
 	c.LogLevel = "info"
@@ -76,7 +73,7 @@ func (a *App) announce() {
 		kept = ", removed at the end"
 	}
 	promise := fmt.Sprintf("sync=%s: %s%s", c.Sync, promises[c.Sync], kept)
-	if c.Database.given() {
+	if c.Database.Given() {
 		promise = "committed before every answer"
 	}
 	fmt.Fprintf(&b, "  data    %s (%s)\n", a.place(), promise)

@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -205,7 +204,7 @@ func TestReachable(t *testing.T) {
 		{"0.0.0.0:1", "<script>", "localhost:1"},
 		{"0.0.0.0:1", "", "localhost:1"},
 	} {
-		if got := reachable(test.address, test.known); got != test.want {
+		if got := Reachable(test.address, test.known); got != test.want {
 			t.Errorf("%s for %q: got %s, want %s", test.address, test.known, got, test.want)
 		}
 	}
@@ -297,28 +296,6 @@ func TestFatal(t *testing.T) {
 	err := r.wait(t)
 	if err == nil || !regexp.MustCompile(`the store has failed .* start again`).MatchString(err.Error()) {
 		t.Errorf("Run: %v, want advice", err)
-	}
-}
-
-// The program ends with a code that says how it went.
-func TestExecute(t *testing.T) {
-	t.Parallel()
-	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer taken.Close()
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	var stdout, stderr output
-	if code := Execute(ctx, []string{"dev", "--listen=127.0.0.1:0", "--admin=off"}, &stdout, &stderr); code != exitOK {
-		t.Errorf("stopped at once: code %d, want 0: %s", code, &stderr)
-	}
-	if code := Execute(ctx, []string{"dev", "--listen=" + taken.Addr().String(), "--admin=off"}, &stdout, &stderr); code != exitFailed {
-		t.Errorf("busy port: code %d, want %d", code, exitFailed)
-	}
-	if !strings.Contains(stderr.String(), "queues: --listen: the address "+taken.Addr().String()+" is in use") {
-		t.Errorf("busy port: %s", &stderr)
 	}
 }
 

@@ -137,7 +137,7 @@ func (c Config) withDefaults() Config {
 	}
 	set(&c.Cooldowns, "on")
 	set(&c.APILimits, "on")
-	if c.Database.given() {
+	if c.Database.Given() {
 		return c
 	}
 	if c.Clock == nil {

@@ -23,8 +23,8 @@ type Database struct {
 	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues)."`
 }
 
-// errNoCopies is the answer to a backup or a restore of a database.
-var errNoCopies = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
+// ErrNoCopies is the answer to a backup or a restore of a database.
+var ErrNoCopies = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
 	"for that database, and run \"queues renew\" after a restore", errors.ErrUnsupported)
 
 var (
@@ -33,16 +33,18 @@ var (
 	passwordParameter = regexp.MustCompile(`(?i)(^|[?&=\s])(ssl)?password\s*=`)
 )
 
-func (d Database) given() bool { return d.Store != "" }
+// Given reports whether a database is named.
+func (d Database) Given() bool { return d.Store != "" }
 
 func (d Database) schema() string { return cmp.Or(d.StoreSchema, postgres.DefaultSchema) }
 
-func (d Database) options(log *slog.Logger) postgres.Options {
+// Options returns the options that open the database.
+func (d Database) Options(log *slog.Logger) postgres.Options {
 	return postgres.Options{URL: d.Store, Schema: d.schema(), Log: log}
 }
 
-// validate checks the URL that came with a flag. Its errors do not quote it.
-func (d Database) validate(flag string) error {
+// Check checks the URL that came with a flag. Its errors do not quote it.
+func (d Database) Check(flag string) error {
 	if _, err := d.parse(); err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
@@ -50,7 +52,7 @@ func (d Database) validate(flag string) error {
 }
 
 func (d Database) parse() (*pgconn.Config, error) {
-	if !isDatabaseURL(d.Store) {
+	if !IsDatabaseURL(d.Store) {
 		return nil, errors.New("name the database like postgres://USER@HOST:5432/DATABASE")
 	}
 	unreadable := errors.New("the URL cannot be read: write it like postgres://USER@HOST:5432/DATABASE?sslmode=verify-full, " +
@@ -86,13 +88,12 @@ func (d Database) String() string {
 	return fmt.Sprintf("postgres://%s@%s/%s, schema %s", config.User, strings.Join(slices.Compact(hosts), ","), config.Database, d.schema())
 }
 
-func isDatabaseURL(text string) bool {
+// IsDatabaseURL reports whether text looks like the URL of a PostgreSQL database.
+func IsDatabaseURL(text string) bool {
 	return strings.HasPrefix(text, "postgres://") || strings.HasPrefix(text, "postgresql://")
 }
 
-// refusePasswords refuses a command line with a database's password in it.
-func refusePasswords(args []string) error {
-	return require(!slices.ContainsFunc(args, passwordOfUser.MatchString) && !slices.ContainsFunc(args, passwordParameter.MatchString),
-		"every user of this machine can read a password on the command line: put it into ~/.pgpass or the file that PGPASSFILE names, "+
-			"or into PGPASSWORD, or put the whole URL into QUEUES_STORE")
+// HasPassword reports whether text holds the password of a database.
+func HasPassword(text string) bool {
+	return passwordOfUser.MatchString(text) || passwordParameter.MatchString(text)
 }

@@ -9,7 +9,7 @@ import (
 // isFirstTime reports whether "queues dev" starts without earlier data. It must be
 // called before the store opens.
 func (c *Config) isFirstTime() bool {
-	if !c.Dev || c.Database.given() {
+	if !c.Dev || c.Database.Given() {
 		return false
 	}
 	entries, _ := os.ReadDir(c.Data) // the store reports a folder that it cannot read

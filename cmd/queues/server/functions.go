@@ -83,10 +83,10 @@ func (a *App) describeFunctions(b *strings.Builder) {
 	for _, p := range a.functions.Ports() {
 		address := p.Listener.Addr().String()
 		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
-		local := reachable(address, "127.0.0.1")
+		local := Reachable(address, "127.0.0.1")
 		network, inside := "--network host", local
 		if net.ParseIP(host).IsUnspecified() && len(a.config.LambdaFrom) > 0 {
-			network, inside = "--add-host host.docker.internal:host-gateway", reachable(address, "host.docker.internal")
+			network, inside = "--add-host host.docker.internal:host-gateway", Reachable(address, "host.docker.internal")
 		}
 		fmt.Fprintf(b, "  lambda  %s consumes the queue %s in %s. Start as many copies as you like:\n", p.Name, p.Queue.Name, p.Queue.Region)
 		fmt.Fprintf(b, "            AWS_LAMBDA_RUNTIME_API=%s ./bootstrap\n", local)

@@ -5,20 +5,12 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 )
 
-// StopSignals returns the signals that stop the program when run with args. SIGHUP
-// normally means a closed terminal, but a server without one reloads its files instead.
-func StopSignals(args []string) []os.Signal {
-	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	ignored := signal.Ignored(syscall.SIGHUP) // as under nohup
-	if serves := len(args) > 0 && slices.Contains([]string{"serve", "dev"}, args[0]); !ignored && (!serves || hasTerminal()) {
-		signals = append(signals, syscall.SIGHUP)
-	}
-	return signals
-}
+// ReloadsOnSIGHUP reports whether [Serve] takes SIGHUP as a request to reload its files.
+// It does under nohup and without a terminal. Otherwise SIGHUP means a closed terminal.
+func ReloadsOnSIGHUP() bool { return signal.Ignored(syscall.SIGHUP) || !hasTerminal() }
 
 // hasTerminal reports whether a terminal controls the process.
 func hasTerminal() bool {
@@ -33,7 +25,7 @@ func hasTerminal() bool {
 // reloadOnHangup reloads the server's files on each SIGHUP until stop is called. It
 // does nothing if SIGHUP is a stop signal.
 func (a *App) reloadOnHangup() (stop func()) {
-	if slices.Contains(StopSignals([]string{"serve"}), os.Signal(syscall.SIGHUP)) {
+	if !ReloadsOnSIGHUP() {
 		return func() {}
 	}
 	hangups, done := make(chan os.Signal, 1), make(chan struct{})

@@ -145,3 +145,31 @@ func (r *running) want(t *testing.T, action, body string, status int, text strin
 		t.Fatalf("%s %s: got %d %s, want %d and %q", action, body, gotStatus, got, status, text)
 	}
 }
+
+// Execute is cli.Execute, with which tests make keys and inspect a server. Package cli
+// imports this one, so TestMain sets it from outside.
+var Execute func(ctx context.Context, args []string, stdout, stderr io.Writer) int
+
+// The program's exit codes.
+const (
+	exitOK     = 0
+	exitFailed = 1
+	exitUnseen = 3
+)
+
+// execute runs the program as a command line would, and returns its exit code and what
+// it wrote.
+func execute(t *testing.T, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	code = Execute(t.Context(), args, &out, &errs)
+	return code, out.String(), errs.String()
+}
+
+// wantExit runs the program and checks its exit code and output.
+func wantExit(t *testing.T, want int, text string, args ...string) {
+	t.Helper()
+	if code, stdout, stderr := execute(t, args...); code != want || !strings.Contains(stdout+stderr, text) {
+		t.Errorf("%v: exit %d, want %d and %q:\n%s%s", args, code, want, text, stdout, stderr)
+	}
+}

@@ -31,6 +31,12 @@ func (c *Config) likeDefaults() {
 	}
 }
 
+// ListenAddress returns [Config.Listen] with its default host and port filled in.
+func (c Config) ListenAddress() string {
+	c.likeDefaults()
+	return c.Listen
+}
+
 func (c Config) validateLike() error {
 	return require(c.Like == "" || c.Like == awsapi.LocalStack || c.Like == awsapi.ElasticMQ, "--like: %q is not known: use localstack or elasticmq", c.Like)
 }

@@ -67,6 +67,13 @@ func writerOf(w io.Writer) *logWriter {
 	return &logWriter{to: w, dropped: droppedLine(Config{LogFormat: "text"})}
 }
 
+// BufferLog wraps w so that writes to it never block or fail, as the server does with
+// [Config.Output]. flush writes what is left, and waits at most a second.
+func BufferLog(w io.Writer) (buffered io.Writer, flush func()) {
+	o := writerOf(w)
+	return o, o.close
+}
+
 // setFormat sets the format of the dropped-lines warning.
 func (o *logWriter) setFormat(c Config) {
 	o.mu.Lock()

@@ -31,6 +31,12 @@ var here = sync.OnceValue(func() machine {
 	return m
 })
 
+// DefaultMaxMemory returns the default of [Config.MaxMemory] on this machine.
+func DefaultMaxMemory() Size { return here().budget() }
+
+// DefaultMaxConnections returns the default of [Config.MaxConnections] on this machine.
+func DefaultMaxConnections() int { return here().connections() }
+
 const (
 	// mostBudget and mostConnections are the defaults on a large machine.
 	mostBudget      = 512 << 20

@@ -1,10 +1,13 @@
-package server
+package server_test
 
 import (
 	"os"
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"queues/cmd/queues/cli"
+	"queues/cmd/queues/server"
 )
 
 // net/http waits half a second when it closes a connection, to deliver the last
@@ -15,5 +18,6 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(name)
 	}
 	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	server.Execute = cli.Execute
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

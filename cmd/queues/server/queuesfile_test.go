@@ -111,21 +111,6 @@ func TestQueuesFileRunsConsumers(t *testing.T) {
 	wantExit(t, 0, taken.Addr().String(), "export", "--admin", r.AdminAddr())
 }
 
-func TestPlanApplyExport(t *testing.T) {
-	t.Parallel()
-	r := run(t, onFreePorts(t))
-	admin, file := "--admin="+r.AdminAddr(), "../../../compat/queuefile/testdata/full.yaml"
-	wantExit(t, 1, "create orders\n  DelaySeconds: 1\n", "plan", file, admin, "--table", "--check")
-	wantExit(t, 0, "Changed 4 queues", "apply", file, admin, "--table")
-	r.want(t, "SetQueueAttributes", `{"QueueUrl":"orders","Attributes":{"DelaySeconds":"7"}}`, 200, "")
-	wantExit(t, 0, "DelaySeconds is 7, but shop says 1.", "show", "orders", admin, "--table")
-	wantExit(t, 0, "update orders\n  DelaySeconds: 7 -> 1\n", "plan", file, admin, "--table")
-	_, exported, _ := execute(t, "export", "--all", admin)
-	wantExit(t, 0, `{"changes":[]`, "plan", withQueuesFile(t, exported).Queues, admin, "--check")
-	wantExit(t, 0, "delete orders-dead", "apply", withQueuesFile(t, "{owner: shop, queues: {}}").Queues, admin, "--prune", "--table")
-	r.want(t, "GetQueueUrl", `{"QueueName":"orders"}`, 400, "")
-}
-
 // startOnRing starts servers at once, with a file whose redrives form cycles.
 func startOnRing(t *testing.T, nodes ...Config) {
 	const size = 10
@@ -173,27 +158,4 @@ func TestQueuesFileStopsOnlyAFirstStart(t *testing.T) {
 	r.want(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
 	r.waitOutput(t, "create b")
 	r.wantFileFailing(t, 0)
-}
-
-func TestSkippedQueueIsNotPruned(t *testing.T) {
-	t.Parallel()
-	r, script := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "init.sh")
-	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name a\n"))
-	wantExit(t, 0, "create", "apply", script, "--admin", r.AdminAddr())
-	allDone(t, saveText(script, "awslocal sqs create-queue --queue-name $(./name)\n"))
-	wantExit(t, 1, "queues import", "apply", script, "--prune", "--admin", r.AdminAddr())
-	r.want(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
-}
-
-func TestQueuesFileLiftsLimits(t *testing.T) {
-	t.Parallel()
-	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
-	file := func(delay, most string) string {
-		return withQueuesFile(t, `{queues: {a: {attributes: {DelaySeconds: `+delay+`}, tags: {"queues:max-delay": `+most+`}}}}`).Queues
-	}
-	wantExit(t, 1, "1:56: The tag queues:max-delay must be", "plan", file("3600", "long"), admin)
-	wantExit(t, 1, "delay of 3601 seconds needs", "plan", file("3601", "1h"), admin)
-	wantExit(t, 0, "Changed 1 queue", "apply", file("3600", "1h"), admin, "--table")
-	wantExit(t, 0, "Changed 1 queue", "apply", file("7200", "2h"), admin, "--table")
-	wantExit(t, 0, "Changed 1 queue", "apply", file("900", "15m"), admin, "--table")
 }

@@ -12,7 +12,7 @@ func (a *App) endpoint(host string) string {
 	if a.config.PublicURL != "" {
 		return strings.TrimSuffix(a.config.PublicURL, "/")
 	}
-	return a.urlOf(reachable(a.Addr(), host))
+	return a.urlOf(Reachable(a.Addr(), host))
 }
 
 // urlOf returns the URL of an address, under a name that the certificate is valid for.
@@ -29,12 +29,12 @@ func (a *App) health(host string) string {
 	if a.adminListener == nil {
 		return ""
 	}
-	return "http://" + reachable(a.AdminAddr(), host) + "/health/ready"
+	return "http://" + Reachable(a.AdminAddr(), host) + "/health/ready"
 }
 
-// reachable returns a listener's address in a form that a client can dial. It replaces
+// Reachable returns a listener's address in a form that a client can dial. It replaces
 // a wildcard host with the host of known, which may include a port.
-func reachable(address, known string) string {
+func Reachable(address, known string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return address

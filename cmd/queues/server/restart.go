@@ -9,7 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
-	"slices"
+	"strings"
 	"syscall"
 
 	"queues/cmd/queues/internal/activation"
@@ -32,9 +32,9 @@ func (c *Config) take(ports activation.Ports) error {
 	return nil
 }
 
-// dryRun performs the startup steps that are safe beside a running server. The command
+// DryRun performs the startup steps that are safe beside a running server. The command
 // line is already validated.
-func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
+func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	if err := c.adoptFiles(); err != nil {
 		return err
 	}
@@ -48,8 +48,8 @@ func (c Config) dryRun(ctx context.Context, stdout io.Writer) error {
 	if c.Queues != "" {
 		checked = "the queues file, " + checked
 	}
-	if c.Database.given() {
-		if err := postgres.Probe(ctx, c.Database.options(a.log)); err != nil {
+	if c.Database.Given() {
+		if err := postgres.Probe(ctx, c.Database.Options(a.log)); err != nil {
 			return fmt.Errorf("%s: %w", c.Database, err)
 		}
 		checked = "the database, " + checked
@@ -92,11 +92,13 @@ func (a *App) runUntilReplaced(ctx context.Context) error {
 	case ctx.Err() != nil: // a stop overrides the restart
 		return errors.Join(err, next.Close())
 	case err != nil:
-		complain(a.output, err)
+		for line := range strings.SplitSeq(err.Error(), "\n") {
+			_, _ = fmt.Fprintln(a.output, "queues:", line) // the log writer never fails
+		}
 	}
 	// A signal would kill the new program before it installs its handlers.
 	signal.Ignore(syscall.SIGUSR2)
-	if !slices.Contains(StopSignals([]string{"serve"}), os.Signal(syscall.SIGHUP)) {
+	if ReloadsOnSIGHUP() {
 		signal.Ignore(syscall.SIGHUP)
 	}
 	a.output.close()

@@ -15,9 +15,9 @@ import (
 	"queues/gateway/admin"
 )
 
-// expiryGrace suspends expiry after a start that finds the stored time far behind, in
+// ExpiryGrace suspends expiry after a start that finds the stored time far behind, in
 // case the system clock is wrong.
-const expiryGrace = 10 * time.Minute
+const ExpiryGrace = 10 * time.Minute
 
 // databaseWait is how long startup waits for a database that may be starting or failing
 // over.
@@ -33,13 +33,13 @@ type store interface {
 
 // validateStore checks the storage flags.
 func (c Config) validateStore() error {
-	if !c.Database.given() {
+	if !c.Database.Given() {
 		return errors.Join(
 			require(has(syncModes, c.Sync), "--sync: %q is not a mode: use full, normal or off", c.Sync),
-			require(!isDatabaseURL(c.Data), "--data: that is a database, not a folder: name it with --store"),
+			require(!IsDatabaseURL(c.Data), "--data: that is a database, not a folder: name it with --store"),
 			require(c.Database.StoreSchema == "", "--store-schema: there is no database: name one with --store"))
 	}
-	return errors.Join(c.Database.validate("--store"),
+	return errors.Join(c.Database.Check("--store"),
 		require(c.Data == "", "--data: with --store all data is in the database: leave out --data and QUEUES_DATA; \"queues move\" takes a folder there"),
 		require(c.Sync == "", "--sync: with --store the database controls durability, through synchronous_commit and its standbys: leave out --sync and QUEUES_SYNC"))
 }
@@ -47,7 +47,7 @@ func (c Config) validateStore() error {
 // openStore opens the store and returns the Wakeups that it reports commits to.
 // Afterwards the configuration holds the store's clock.
 func (a *App) openStore(ctx context.Context) (*engine.Wakeups, error) {
-	if !a.config.Database.given() {
+	if !a.config.Database.Given() {
 		wakeups := engine.NewWakeups(a.config.Clock)
 		return wakeups, a.openFolder(wakeups.Report)
 	}
@@ -75,7 +75,7 @@ func (a *App) openFolder(report engine.ReportFunc) error {
 	}
 	s, err := sqlite.Open(context.Background(), sqlite.Options{
 		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: a.onCommit(), Log: a.log, OnFatal: a.onFatal,
-		Sync: syncModes[c.Sync], ExpiryGrace: expiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
+		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
 	})
 	if err != nil {
 		return err
@@ -85,8 +85,8 @@ func (a *App) openFolder(report engine.ReportFunc) error {
 }
 
 func (a *App) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*postgres.Store, error) {
-	o := a.config.Database.options(a.log)
-	o.Clock, o.NoListen, o.ExpiryGrace = a.config.Clock, a.config.NoListen, expiryGrace
+	o := a.config.Database.Options(a.log)
+	o.Clock, o.NoListen, o.ExpiryGrace = a.config.Clock, a.config.NoListen, ExpiryGrace
 	o.Wakeups, o.Version = wakeups, Version()
 	o.Report, o.OnCommit, o.OnFatal = wakeups.Report, a.onCommit(), a.onFatal
 	o.CacheBytes = 2 * here().pages() // what SQLite would have
@@ -130,7 +130,7 @@ func (a *App) drain() {
 func (a *App) backup(ctx context.Context) (admin.Copy, error) {
 	embedded, ok := a.store.(*sqlite.Store)
 	if !ok {
-		return admin.Copy{}, errNoCopies
+		return admin.Copy{}, ErrNoCopies
 	}
 	c, err := embedded.Backup(ctx)
 	if err != nil {
@@ -141,7 +141,7 @@ func (a *App) backup(ctx context.Context) (admin.Copy, error) {
 
 // place describes the data's location for display.
 func (a *App) place() string {
-	if a.config.Database.given() {
+	if a.config.Database.Given() {
 		return a.config.Database.String()
 	}
 	if path, err := filepath.Abs(a.config.Data); err == nil {

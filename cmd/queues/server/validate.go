@@ -153,3 +153,16 @@ func require(ok bool, format string, args ...any) error {
 	}
 	return fmt.Errorf(format, args...)
 }
+
+// RejectZeros rejects explicit zeros on the command line. In a Config built by a
+// program, zero means the default.
+func (c Config) RejectZeros() error {
+	return errors.Join(
+		require(c.MaxBody != 0, "--max-body: 0: leave it out for the default, or use at least 1MiB"),
+		require(c.MaxMemory != 0, "--max-memory: 0: leave it out for the default, or use at least %s", leastAllowed()),
+		require(c.MaxConnections != 0, "--max-connections: 0: use at least 1"),
+		require(c.MaxWaiting != 0, "--max-waiting: 0: use at least 1"),
+		require(c.MetricsQueues != 0, "--metrics-queues: 0: use at least 1"),
+		require(c.MaxQueues != 0, "--max-queues: 0: use at least 1"),
+	)
+}

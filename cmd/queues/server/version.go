@@ -2,23 +2,14 @@ package server
 
 import (
 	_ "embed"
-	"fmt"
-	"runtime"
 	"runtime/debug"
 	"strings"
-
-	"queues/engine/store/sqlite"
 )
 
 // versionFile has the version of the next release, or of this one.
 //
 //go:embed VERSION
 var versionFile string
-
-// versionLine identifies the build, for bug reports.
-func versionLine() string {
-	return fmt.Sprintf("queues %s, schema %d, %s %s/%s", Version(), sqlite.SchemaVersion(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-}
 
 // Version returns the version and the commit that the program was built from, as
 // "v1.2.3 (0123456789ab)".

@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// A token leaves this machine only over TLS.
+func TestTokenInTheClear(t *testing.T) {
+	t.Setenv(tokenVariable, "token")
+	for address, refused := range map[string]bool{
+		"192.0.2.1:9325": true, "queues.invalid:9325": true, "localhost.queues.invalid:9325": true,
+		"127.0.0.1:1": false, "localhost:1": false, "[::1]:1": false, ":1": false,
+	} {
+		_, err := askAdmin(t.Context(), address, http.MethodPost, "/backup", "made none")
+		if err == nil || strings.Contains(err.Error(), "could read the token") != refused {
+			t.Errorf("%s: %v, want a refusal for the token: %v", address, err, refused)
+		}
+	}
+}
+
+func TestExitCodesOfRemoteCommands(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
+	admin := "--admin=" + r.AdminAddr()
+	wantExit(t, 0, `"name":"jobs"`, "ls", admin)
+	wantExit(t, 1, "queue_not_found", "show", "other", admin)
+	wantExit(t, 2, "--confirm jobs", "purge", "jobs", admin)
+}
+
+func TestRedriveRefusesAnEmptyFilter(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--find", "--from"} {
+		wantExit(t, 2, flag+" is empty", "redrive", "dead", "--yes", flag, "")
+	}
+}

@@ -1,0 +1,183 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/backup"
+	"queues/cmd/queues/server"
+	"queues/engine/store/sqlite"
+	"queues/gateway/admin"
+)
+
+// backupStall is how long a transfer may stall.
+const backupStall = time.Minute
+
+// backupCommand copies the data of a running server.
+type backupCommand struct {
+	Admin   string         `env:"QUEUES_ADMIN" default:"127.0.0.1:9325" placeholder:"HOST:PORT" help:"Admin port of the server, with https:// before it if that is on another machine and speaks TLS (${default})."`
+	To      string         `arg:"" name:"file" help:"File, folder, or - for standard output. A name that ends in a slash creates the folder. Nothing is overwritten."`
+	Keep    *int           `placeholder:"N" help:"Prove the copy by a test restore, add it to the folder, and keep the newest N there."`
+	Every   *time.Duration `placeholder:"TIME" help:"Keep running, and take a proven copy at this interval, such as 1h. Needs --keep."`
+	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics here: the time of the last proven copy, and failures."`
+	// Store exists only to be refused with advice.
+	Store string `hidden:""`
+}
+
+// Help appears below the usage.
+func (backupCommand) Help() string { return tokenHelp }
+
+func (c backupCommand) validate() error {
+	if c.Store != "" || server.IsDatabaseURL(c.To) {
+		return server.ErrNoCopies
+	}
+	if c.Admin == off {
+		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
+	}
+	_, err := Dial(c.Admin, "")
+	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"),
+		require(c.Keep == nil || *c.Keep > 0, "--keep: use at least 1"),
+		require(c.Keep == nil || c.To != standardStream, "--keep needs a folder, not standard output"),
+		require(c.Every == nil || *c.Every >= time.Second, "--every: use at least 1s"),
+		require(c.Every == nil || c.Keep != nil, "--every needs --keep, the number of copies to keep"),
+		require(c.Metrics == "" || c.Every != nil, "--metrics needs --every"))
+}
+
+func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	switch {
+	case c.Keep != nil:
+		return c.series(ctx, stdout, stderr)
+	case c.To == standardStream:
+		return c.pipe(ctx, stdout, stderr)
+	}
+	return c.single(ctx, stdout, stderr)
+}
+
+// single writes one copy to a file. It does not prove it, so it can also rescue damaged data.
+func (c backupCommand) single(ctx context.Context, stdout, stderr io.Writer) (err error) {
+	if strings.HasSuffix(c.To, string(filepath.Separator)) {
+		made, e := makeFolder(c.To)
+		if e != nil {
+			return e
+		}
+		defer func() {
+			if err != nil && made {
+				err = errors.Join(err, os.Remove(c.To)) // it is empty
+			}
+		}()
+	}
+	path, err := c.destination(time.Now())
+	if err != nil {
+		return err
+	}
+	begun := time.Now()
+	size, err := c.fetch(ctx, path, stderr)
+	if err != nil {
+		return err
+	}
+	took := time.Since(begun)
+	_, err = fmt.Fprintf(stdout, "%s: %s in %s, %s/s\n", path, megabytes(size), took.Round(time.Millisecond), megabytes(rate(size, took)))
+	return err
+}
+
+// makeFolder creates a private folder unless it exists.
+func makeFolder(path string) (made bool, err error) {
+	err = os.Mkdir(path, 0o700)
+	if info, e := os.Stat(path); err != nil && e == nil && info.IsDir() {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("the folder %s cannot be made: check its parent folder: %w", path, err)
+	}
+	return true, nil
+}
+
+// destination returns the file to make.
+func (c backupCommand) destination(now time.Time) (string, error) {
+	path := c.To
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() {
+		path = filepath.Join(path, "queues-"+now.UTC().Format("20060102T150405.000Z")+".db")
+		_, err = os.Lstat(path)
+	}
+	switch {
+	case err == nil:
+		return "", fmt.Errorf("%s exists already and is not overwritten: give another name", path)
+	case !errors.Is(err, fs.ErrNotExist):
+		return "", fmt.Errorf("%s cannot be made: %w", path, err)
+	}
+	return path, nil
+}
+
+// fetch downloads a copy into a file. The name appears once the copy is complete and on disk.
+func (c backupCommand) fetch(ctx context.Context, path string, stderr io.Writer) (size int64, err error) {
+	file, err := os.CreateTemp(filepath.Dir(path), sqlite.PartialCopy)
+	if err != nil {
+		return 0, fmt.Errorf("%s cannot be made: check that this user may write there: %w", path, err)
+	}
+	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
+	defer func() { _ = file.Close() }()
+	if size, _, err = c.download(ctx, file, stderr); err != nil {
+		return 0, err
+	}
+	if err := file.Sync(); err != nil {
+		return 0, err
+	}
+	return size, backup.Place(file.Name(), path)
+}
+
+// download writes a copy to w, and returns its size and SHA-256. It holds back the last
+// byte until the hash matches. So a failed download is always too short to restore, even
+// if a pipeline ignores the exit status.
+func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size int64, sum string, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to make a copy\n", c.Admin)
+	resp, err := askAdmin(ctx, c.Admin, http.MethodPost, admin.BackupPath, "made no backup")
+	if err != nil {
+		return 0, "", err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if size, err = strconv.ParseInt(resp.Header.Get(admin.BackupSize), 10, 64); err != nil {
+		return 0, "", fmt.Errorf("%s does not answer like this version's admin port", c.Admin)
+	}
+	stall := time.AfterFunc(backupStall, func() {
+		cancel(fmt.Errorf("the transfer from %s stalled for %s", c.Admin, backupStall))
+	})
+	defer stall.Stop()
+	if c.To == standardStream {
+		w = interruptibleWriter{ctx, w}
+	}
+	hash, shown := sha256.New(), newProgress(stderr, size)
+	defer shown.clear()
+	body := io.TeeReader(resp.Body, io.MultiWriter(hash, shown, alive(func() { stall.Reset(backupStall) })))
+	var last []byte
+	if _, err = io.Copy(w, io.LimitReader(body, size-1)); err == nil {
+		last, err = io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
+	}
+	if err != nil {
+		return 0, "", fmt.Errorf("the backup was cut off after %s of %s: %w", megabytes(shown.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
+	}
+	if sum = hex.EncodeToString(hash.Sum(nil)); shown.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
+		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", shown.done, size)
+	}
+	_, err = w.Write(last)
+	return size, sum, err
+}
+
+// alive is a writer that calls itself at each write.
+type alive func()
+
+func (a alive) Write(b []byte) (int, error) { a(); return len(b), nil }

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+)
+
+// standardStream is the file name that means standard input or output.
+const standardStream = "-"
+
+// pipe writes a copy to stdout.
+func (c backupCommand) pipe(ctx context.Context, stdout, stderr io.Writer) error {
+	if isTerminal(stdout) {
+		return errors.New("standard output is a terminal or device: pipe the copy into a program, or name a file")
+	}
+	size, sum, err := c.download(ctx, stdout, stderr)
+	if err == nil {
+		_, _ = fmt.Fprintf(stderr, "wrote %s with SHA-256 %s\n", megabytes(size), sum)
+	}
+	return err
+}
+
+// interruptibleWriter fails when ctx ends, even while a full pipe blocks the write.
+// After that, neither it nor the buffer may be used again.
+type interruptibleWriter struct {
+	ctx context.Context
+	to  io.Writer
+}
+
+func (w interruptibleWriter) Write(b []byte) (int, error) {
+	done := make(chan error, 1)
+	go func() {
+		_, err := w.to.Write(b)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		if err != nil {
+			return 0, err
+		}
+		return len(b), nil
+	case <-w.ctx.Done():
+		return 0, context.Cause(w.ctx)
+	}
+}
+
+// interruptibleStdin returns standard input. Reads fail when ctx ends, even while they block.
+func interruptibleStdin(ctx context.Context) io.ReadCloser {
+	r, w := io.Pipe()
+	go func() {
+		defer context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })()
+		_, err := io.Copy(w, os.Stdin)
+		w.CloseWithError(err)
+	}()
+	return r
+}

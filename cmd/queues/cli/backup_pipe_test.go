@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/gateway/admin"
+)
+
+// Not parallel: it replaces standard input.
+func TestBackupThroughAPipe(t *testing.T) {
+	c := onFreePorts(t)
+	r := run(t, c)
+	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
+	code, stream, said := execute(t, "backup", "--admin", r.AdminAddr(), "-")
+	if code != 0 || !strings.Contains(said, fmt.Sprintf("%x", sha256.Sum256([]byte(stream)))) {
+		t.Fatalf("exit %d: %s", code, said)
+	}
+	defer func(stdin *os.File) { os.Stdin = stdin }(os.Stdin)
+	c.Data = filepath.Join(t.TempDir(), "restored")
+	restore := func(input string, code int, text string) {
+		t.Helper()
+		in, out, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer in.Close()
+		go func() { out.WriteString(input); out.Close() }()
+		os.Stdin = in
+		wantExit(t, code, text, "restore", "-", "--data", c.Data)
+	}
+	for _, n := range []int{0, 1, 99, 4096, len(stream) - 4096, len(stream) - 1} {
+		restore(stream[:n], 1, "")
+		if _, err := os.Stat(c.Data); !os.IsNotExist(err) {
+			t.Fatalf("%d bytes left a folder: %v", n, err)
+		}
+	}
+	restore(stream, 0, "start the server")
+	run(t, c).want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `"Body":"kept"`)
+}
+
+func TestBackupNeverCompletesAnAlteredStream(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(admin.BackupSize, "100")
+		w.Header().Set("Trailer", admin.BackupSHA256)
+		w.Write(make([]byte, 100))
+		w.Header().Set(admin.BackupSHA256, strings.Repeat("0", 64))
+	}))
+	defer s.Close()
+	if code, stream, said := execute(t, "backup", "--admin", s.Listener.Addr().String(), "-"); code != 1 || len(stream) >= 100 {
+		t.Errorf("exit %d after %d bytes: %s", code, len(stream), said)
+	}
+}
+
+func TestBackupStopsWhileItsReaderIsStuck(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	ctx, cancel := context.WithCancel(t.Context())
+	in, out := io.Pipe()
+	defer in.Close()
+	go func() { in.Read(make([]byte, 1)); cancel() }()
+	if code := Execute(ctx, []string{"backup", "--admin", r.AdminAddr(), "-"}, out, io.Discard); code != 1 {
+		t.Errorf("exit %d", code)
+	}
+}
+
+func TestBackupSeries(t *testing.T) {
+	t.Parallel()
+	r, dir := run(t, onFreePorts(t)), filepath.Join(t.TempDir(), "new")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	in, out := io.Pipe()
+	code := -1
+	go func() {
+		defer out.Close()
+		code = Execute(ctx, []string{"backup", "--admin", r.AdminAddr(), "--every=1h", "--keep=1", "--metrics=127.0.0.1:0", dir}, out, out)
+	}()
+	var scrape []byte
+	for lines := bufio.NewScanner(in); lines.Scan(); {
+		if url, ok := strings.CutPrefix(lines.Text(), "metrics "); ok {
+			resp, err := http.Get(url)
+			if err != nil {
+				t.Fatal(err)
+			}
+			scrape, _ = io.ReadAll(resp.Body)
+			resp.Body.Close()
+		} else if !strings.Contains(lines.Text(), "are scheduled") {
+			cancel() // the first attempt has ended
+		}
+	}
+	if code != 0 || !strings.Contains(string(scrape), "interval_seconds 3600") {
+		t.Errorf("exit %d, metrics %q", code, scrape)
+	}
+	wantExit(t, 0, "-000002-", "backup", "--admin", r.AdminAddr(), "--keep=1", dir)
+	if copies, _ := filepath.Glob(dir + "/*.db"); len(copies) != 1 {
+		t.Errorf("got %q, want one copy", copies)
+	}
+	wantExit(t, 2, "needs --keep", "backup", "--every=1h", dir)
+	wantExit(t, 2, "at least 1", "backup", "--keep=0", dir)
+	wantExit(t, 2, "at least 1s", "backup", "--keep=1", "--every=0", dir)
+	wantExit(t, 2, "needs --every", "backup", "--metrics=:1", dir)
+	wantExit(t, 2, "needs a folder", "backup", "--keep=1", "-")
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"queues/cmd/queues/server"
+)
+
+// Help and version go to standard output and succeed.
+func TestHelpAndVersion(t *testing.T) {
+	t.Parallel()
+	for want, args := range map[string][]string{
+		"serve":         {"--help"},
+		"QUEUES_LISTEN": {"serve", "--help"},
+		"queues " + server.Version() + ", schema ": {"version"},
+		", " + runtime.Version():                   {"--version"},
+	} {
+		var stdout, stderr bytes.Buffer
+		if code := Execute(context.Background(), args, &stdout, &stderr); code != exitOK || !strings.Contains(stdout.String(), want) {
+			t.Errorf("%v: code %d, %q %q; want 0 and %q", args, code, &stdout, &stderr, want)
+		}
+	}
+	var stdout, stderr bytes.Buffer
+	if code := Execute(context.Background(), nil, &stdout, &stderr); code != exitUsage {
+		t.Errorf("without a command: code %d, want %d", code, exitUsage)
+	}
+}
+
+// The usage hint appears only if the command is missing or follows the flags.
+func TestNoCommand(t *testing.T) {
+	t.Parallel()
+	const hint = `: write "queues serve" or "queues dev" and then the flags`
+	for name, test := range map[string]struct {
+		args []string
+		want string
+	}{
+		"Nothing":     {nil, `queues: expected one of "serve", "dev", "ls", "show", "tail", ...` + hint + "\n"},
+		"Other":       {[]string{"run"}, "queues: unexpected argument run" + hint + "\n"},
+		"FlagsBefore": {[]string{"--log-level=debug", "serve"}, "queues: unknown flag --log-level" + hint + "\n"},
+		"FlagsAfter":  {[]string{"serve", "--frobnicate"}, "queues: unknown flag --frobnicate\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var stdout, stderr bytes.Buffer
+			if code := Execute(context.Background(), test.args, &stdout, &stderr); code != exitUsage || stderr.String() != test.want {
+				t.Errorf("code %d, %q; want %d, %q", code, &stderr, exitUsage, test.want)
+			}
+		})
+	}
+}
+
+// The program ends with a code that says how it went.
+func TestExecute(t *testing.T) {
+	t.Parallel()
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	var stdout, stderr output
+	if code := Execute(ctx, []string{"dev", "--listen=127.0.0.1:0", "--admin=off"}, &stdout, &stderr); code != exitOK {
+		t.Errorf("stopped at once: code %d, want 0: %s", code, &stderr)
+	}
+	if code := Execute(ctx, []string{"dev", "--listen=" + taken.Addr().String(), "--admin=off"}, &stdout, &stderr); code != exitFailed {
+		t.Errorf("busy port: code %d, want %d", code, exitFailed)
+	}
+	if !strings.Contains(stderr.String(), "queues: --listen: the address "+taken.Addr().String()+" is in use") {
+		t.Errorf("busy port: %s", &stderr)
+	}
+}
+
+func TestStopSignals(t *testing.T) {
+	t.Parallel()
+	if signals := StopSignals([]string{"backup", "file"}); !slices.Contains(signals, os.Signal(syscall.SIGTERM)) {
+		t.Errorf("a backup ends by %v", signals)
+	}
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"context"
+	"strings"
+	"testing"
+)
+
+// nowhere is a database at a port on which nothing listens.
+const nowhere = "postgres://me@127.0.0.1:1/db"
+
+func TestRefusalsAroundADatabase(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"serve --store=URL --data=d":        "leave out --data",
+		"dev --store=URL --sync=off":        "leave out --sync",
+		"serve --store=./data":              "postgres://USER@HOST",
+		"serve --store=URL?sslmode=perhaps": "sslmode",
+		"serve --store-schema=other":        "name one with --store",
+		"serve --data=URL":                  "name it with --store",
+		"check URL":                         "name it with --store",
+		"check":                             "--store",
+		"migrate":                           "--store",
+		"renew":                             "--store",
+		"backup --store=URL copy.db":        "pg_dump",
+		"restore --store=URL copy.db":       "queues renew",
+	} {
+		wantExit(t, exitUsage, want, strings.Fields(strings.ReplaceAll(line, "URL", nowhere))...)
+	}
+}
+
+// withPasswords are ways to write a password, right and wrong.
+var withPasswords = []string{
+	"postgres://me:hunter2@127.0.0.1:1/db",
+	"postgresql://:hunter2@127.0.0.1:1,127.0.0.1:2/db",
+	"postgres://me:hunter2@127.0.0.1:1/db?sslmode=perhaps",
+	"postgres://me:hunter2@127.0.0.1:port/db",
+	"postgres://localhost:1/hunter2@127.0.0.1:1/db",
+	"postgres://me:a@hunter2@127.0.0.1:1/db",
+	"postgres://me:hunter2#@127.0.0.1:1/db",
+	"postgres://me:%hunter2@127.0.0.1:1/db",
+	"postgres://me:a hunter2@127.0.0.1:1/db",
+	nowhere + "?password=hunter2",
+	nowhere + "?password=%hunter2",
+	nowhere + "?sslmode=perhaps&sslpassword=hunter2",
+	"host=127.0.0.1 password=hunter2",
+}
+
+func TestPasswordOnTheCommandLine(t *testing.T) {
+	t.Parallel()
+	for _, store := range withPasswords {
+		for _, args := range [][]string{{"serve", "--store", store}, {"migrate", "--store=" + store}, {"serve", store}, {"check", store}} {
+			if code, _, said := execute(t, args...); code != exitUsage || !strings.Contains(said, "PGPASSFILE") || strings.Contains(said, "hunter2") {
+				t.Errorf("%q: exit status %d and %q, want a refusal without the password", args, code, said)
+			}
+		}
+	}
+}
+
+func TestPasswordInTheEnvironmentIsNotPrinted(t *testing.T) {
+	for _, store := range withPasswords {
+		t.Setenv("QUEUES_STORE", store)
+		for _, line := range []string{"serve --dry-run", "serve --help", "migrate", "renew", "check", "restore copy.db"} {
+			if _, out, said := execute(t, strings.Fields(line)...); out+said == "" || strings.Contains(out+said, "hunter2") {
+				t.Errorf("%s with %s says %q", line, store, out+said)
+			}
+		}
+	}
+}
+
+func TestDatabaseIsAway(t *testing.T) {
+	t.Parallel()
+	wantExit(t, exitUnseen, "could not be checked", "check", "--store", nowhere)
+	wantExit(t, exitFailed, "refused", "serve", "--dry-run", "--store", nowhere)
+
+	ctx, stop := context.WithCancel(t.Context())
+	r, code := &running{output: &output{}}, make(chan int, 1)
+	go func() {
+		code <- Execute(ctx, []string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--store", nowhere}, r.output, r.output)
+	}()
+	r.waitOutput(t, "waiting for the database")
+	stop()
+	if got := <-code; got != exitFailed {
+		t.Errorf("a start that was given up ends with %d", got)
+	}
+}

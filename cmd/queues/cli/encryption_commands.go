@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"queues/engine"
+	"queues/engine/store/encryption"
+)
+
+// encryptionCommand is "queues encryption".
+type encryptionCommand struct {
+	New     newEncryptionKey     `cmd:"" help:"Create the key file with the server's own key, or add a key to it."`
+	List    listEncryptionKeys   `cmd:"" help:"List the keys, without their material."`
+	Rotate  rotateEncryptionKey  `cmd:"" help:"Give a key a new version, for new messages. Old messages stay readable."`
+	Disable disableEncryptionKey `cmd:"" help:"Disable a key. Its messages stay, but nobody can read them."`
+	Enable  enableEncryptionKey  `cmd:"" help:"Enable a key that was disabled."`
+}
+
+// Help appears below the usage.
+func (encryptionCommand) Help() string {
+	return "A running server notices changes of the file by itself. Give every node the same file. " +
+		"Without it the messages are lost: keep a copy, apart from the backups. See \"queues guide encryption\"."
+}
+
+// encryptionFile is the flag that all encryption subcommands share.
+type encryptionFile struct {
+	File string `name:"encryption-keys" env:"QUEUES_ENCRYPTION_KEYS" default:"encryption.yaml" placeholder:"FILE" help:"File of the encryption keys (./${default})."`
+}
+
+type newEncryptionKey struct {
+	encryptionFile
+	Name    string   `arg:"" optional:"" help:"Name of the key, which queues give as KmsMasterKeyId. Leave it out for only the server's own key."`
+	Alias   []string `placeholder:"alias/NAME" help:"Other names of the key."`
+	Account string   `placeholder:"DIGITS" help:"The only account whose queues may use the key (all)."`
+}
+
+func (c newEncryptionKey) key() encryption.NewKey {
+	return encryption.NewKey{Name: c.Name, Aliases: c.Alias, Account: c.Account}
+}
+
+func (c newEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
+	_, before := os.Stat(c.File)
+	switch err := encryption.AddKey(c.File, c.key()); {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%s cannot be created: make its folder first: %w", c.File, err)
+	case err != nil:
+		return err
+	case before != nil: // whoever forgot the flag, or lost the file, must not take this for the server's
+		tell(stderr, []string{c.File + " is a new file: it cannot decrypt messages that were encrypted with another"})
+	}
+	tell(stderr, []string{fmt.Sprintf("%s now has the key %s: keep a copy of the file, apart from the backups", c.File, cmp.Or(c.Name, encryption.ServerName))})
+	return nil
+}
+
+type listEncryptionKeys struct{ encryptionFile }
+
+func (c listEncryptionKeys) run(_ context.Context, stdout, stderr io.Writer) error {
+	file, warnings, err := encryption.ReadFile(c.File)
+	if err != nil {
+		return err
+	}
+	tell(stderr, warnings)
+	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "NAME\tALIASES\tACCOUNT\tVERSIONS\tNEWEST\tSTATE") // Flush has the error
+	for _, k := range file.Keys {
+		var versions []string
+		for _, v := range k.Versions {
+			versions = append(versions, strconv.Itoa(v.Number))
+		}
+		state := "disabled"
+		if k.Enabled {
+			state = "enabled"
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", k.Name, cmp.Or(strings.Join(k.Aliases, ","), "-"), cmp.Or(k.Account, "all"),
+			strings.Join(versions, ","), cmp.Or(k.Newest().Created, "-"), state)
+	}
+	return table.Flush()
+}
+
+type rotateEncryptionKey struct {
+	encryptionFile
+	Name string `arg:"" optional:"" help:"Name or alias of the key (the server's own)."`
+}
+
+func (c rotateEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
+	if err := encryption.Rotate(c.File, cmp.Or(c.Name, engine.ServerKey)); err != nil {
+		return err
+	}
+	tell(stderr, []string{"the key has a new version: copy " + c.File + " again; \"queues rewrap\" says when older versions can go"})
+	return nil
+}
+
+// encryptionKeyName is the argument of the subcommands that change a key's state.
+type encryptionKeyName struct {
+	Name string `arg:"" help:"Name or alias of the key."`
+}
+
+type disableEncryptionKey struct {
+	encryptionFile
+	encryptionKeyName
+}
+
+func (c disableEncryptionKey) run(context.Context, io.Writer, io.Writer) error {
+	return encryption.SetEnabled(c.File, c.Name, false)
+}
+
+type enableEncryptionKey struct {
+	encryptionFile
+	encryptionKeyName
+}
+
+func (c enableEncryptionKey) run(context.Context, io.Writer, io.Writer) error {
+	return encryption.SetEnabled(c.File, c.Name, true)
+}

@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"queues/engine/auth/keyring"
+)
+
+// kubernetes matches the variables that Kubernetes injects for a service named "queues"
+// or "queues-*".
+var kubernetes = regexp.MustCompile(`^QUEUES_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?)$`)
+
+// variables returns the names of all settings in the environment.
+func variables(parser *kong.Kong) []string {
+	var names []string
+	for _, command := range parser.Model.Leaves(true) {
+		for _, flag := range command.Flags {
+			names = append(names, flag.Envs...)
+		}
+	}
+	return names
+}
+
+// dropEmpty unsets empty variables so that their defaults apply. Compose files often
+// pass an unset variable as empty.
+func dropEmpty(names []string) error {
+	var errs []error
+	for _, name := range names {
+		if value, ok := os.LookupEnv(name); ok && value == "" {
+			errs = append(errs, os.Unsetenv(name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// warnOfUnknown warns about unknown QUEUES_ variables, which are probably typos.
+func warnOfUnknown(known []string, w io.Writer) {
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		ours := strings.HasPrefix(name, "QUEUES_") && !strings.HasPrefix(name, "QUEUES_TEST_")
+		if ours && !slices.Contains(known, name) && !kubernetes.MatchString(name) {
+			// There is nowhere to report a write error.
+			_, _ = fmt.Fprintf(w, "queues: %s is not a setting and is ignored: \"queues serve --help\" lists them\n", name)
+		}
+	}
+}
+
+// keyInEnvironment reports whether the environment has an access key.
+func keyInEnvironment() bool {
+	o := keyring.Options{Getenv: os.Getenv}
+	return o.Any()
+}

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"queues/cmd/queues/guide"
+)
+
+type guideCommand struct {
+	Name string `arg:"" optional:"" help:"The guide to print. Leave it out to list the guides."`
+}
+
+func (c guideCommand) validate() error {
+	_, found := guide.Text(c.Name)
+	return require(found || c.Name == "", "there is no guide %q: \"queues guide\" lists them", c.Name)
+}
+
+func (c guideCommand) run(_ context.Context, stdout, _ io.Writer) error {
+	text, found := guide.Text(c.Name)
+	if !found {
+		index, err := guide.Index()
+		if err == nil {
+			_, err = fmt.Fprintf(stdout, "To read a guide: queues guide NAME | less\n\n%s", index)
+		}
+		return err
+	}
+	_, err := fmt.Fprintln(stdout, text)
+	if err == nil && c.Name == "flags" {
+		// The parser prints the list, so it cannot go stale.
+		_, err = parse([]string{"serve", "--help"}, stdout, io.Discard)
+	}
+	return err
+}

@@ -1,0 +1,218 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+const (
+	importSamples  = "../../../compat/queuefile/importer/testdata/"
+	sampleTemplate = importSamples + "cloudformation/stack.yaml"
+)
+
+func TestImportRefuses(t *testing.T) {
+	for want, args := range map[string][]string{
+		"wrong.conf:3: unknown key": {importSamples + "elasticmq/wrong.conf"},
+		"--strict":                  {sampleTemplate, "--strict"},
+		`no parameter "Stag"`:       {sampleTemplate, "--parameter", "Stag=live"},
+		"AllowedValues":             {sampleTemplate, "--parameter", "Stage=life"},
+		"no queue found":            {t.TempDir()},
+		"not a regular file":        {os.DevNull},
+	} {
+		code, stdout, stderr := execute(t, append([]string{"import"}, args...)...)
+		if code != exitFailed || stdout != "" || !strings.Contains(stderr, want) {
+			t.Errorf("%v: exit %d, output %q, errors %q, want %q", args, code, stdout, stderr, want)
+		}
+	}
+}
+
+// useAWSProfile makes "work" the only profile, and points it at an endpoint.
+func useAWSProfile(t *testing.T, endpoint string) {
+	t.Helper()
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+			os.Unsetenv(name)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "config")
+	os.WriteFile(path, []byte("[profile work]\nregion=us-east-1\naws_access_key_id=a\naws_secret_access_key=b\nendpoint_url="+endpoint), 0o600)
+	t.Setenv("AWS_CONFIG_FILE", path)
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
+}
+
+func TestImportedQueuesReturnFromExportAWS(t *testing.T) {
+	succeed := func(args ...string) (stdout, stderr string) {
+		t.Helper()
+		code, stdout, stderr := execute(t, args...)
+		if code != exitOK {
+			t.Fatalf("%v: exit %d: %s", args, code, stderr)
+		}
+		return stdout, stderr
+	}
+	imported, _ := succeed("import", sampleTemplate, "--parameter", "Stage=live", "--region", "us-east-1", "--account", "000000000000")
+	c := onFreePorts(t)
+	c.Queues = filepath.Join(t.TempDir(), "queues.yaml")
+	os.WriteFile(c.Queues, []byte(imported), 0o600)
+	r := run(t, c)
+	useAWSProfile(t, "http://"+r.Addr())
+	export := func(prefix string) (string, string) {
+		return succeed("export", "--aws", "--profile", "work", "--prefix", prefix)
+	}
+
+	exported, _ := export("")
+	if diff := cmp.Diff(imported, exported); diff != "" {
+		t.Error(diff)
+	}
+	if got, _ := export("carts-live"); strings.Contains(got, "Audit") || !strings.Contains(got, "Dead:\n") {
+		t.Errorf("a prefix must yield its queues and their dead-letter queues:\n%s", got)
+	}
+	r.want(t, "DeleteQueue", `{"QueueUrl":"http://localhost/000000000000/Dead"}`, http.StatusOK, "")
+	if got, notes := export("carts"); !strings.Contains(got, "Dead: {}") || !strings.Contains(notes, "Dead no longer exists") {
+		t.Errorf("after deleting the dead-letter queue:\n%s%s", got, notes)
+	}
+	const overOnePage = 101
+	for i := range overOnePage {
+		r.want(t, "CreateQueue", fmt.Sprintf(`{"QueueName":"page-%d"}`, i), http.StatusOK, "")
+	}
+	if got, _ := export("page"); strings.Count(got, "page-") != overOnePage {
+		t.Errorf("exported %d queues of %d", strings.Count(got, "page-"), overOnePage)
+	}
+}
+
+func TestExportAWSWritesNothingWhenAQueueIsDenied(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Amz-Target") == "AmazonSQS.ListQueues" {
+			io.WriteString(w, `{"QueueUrls":["https://sqs/1/private"]}`)
+			return
+		}
+		http.Error(w, `{"__type":"AccessDenied"}`, http.StatusForbidden)
+	}))
+	defer server.Close()
+	useAWSProfile(t, server.URL)
+	code, stdout, stderr := execute(t, "export", "--aws", "--profile", "work")
+	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "queue private") || !strings.Contains(stderr, "AccessDenied") {
+		t.Errorf("exit %d, output %q, errors %q", code, stdout, stderr)
+	}
+}
+
+// A stranger's file cannot make import or plan print the environment or other files.
+func TestStrangersFilesShowNoSecrets(t *testing.T) {
+	const secret = "hunter2"
+	t.Setenv("SHOP_PASSWORD", secret)
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	const create = "awslocal sqs create-queue --queue-name "
+	for name, test := range map[string]struct{ file, text string }{
+		"Variable": {file: "init.sh", text: create + "q$SHOP_PASSWORD"},
+		"Parent":   {file: "init.sh", text: create + "q$(cat ../password)"},
+		"Absolute": {file: "init.sh", text: create + "q$(cat HOME/password)"},
+		"Hidden":   {file: "init.sh", text: create + "q$(cat .password)"},
+		"Link":     {file: "init.sh", text: create + "q$(cat link)"},
+		"Mount":    {file: "compose.yaml", text: "services:\n  a:\n    volumes: ['../private:/etc/localstack/init/ready.d']"},
+		"Include":  {file: "a.conf", text: `include "../private.conf"`},
+		"HOCON":    {file: "a.conf", text: "queues { q { tags { a = ${SHOP_PASSWORD} } } }"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			home := t.TempDir()
+			path := filepath.Join(home, "download", test.file)
+			for file, text := range map[string]string{
+				"password":              secret,
+				"private/a.sh":          create + secret,
+				"private.conf":          "queues { " + secret + " {} }",
+				"download/.password":    secret,
+				"download/" + test.file: strings.ReplaceAll(test.text, "HOME", home) + "\n",
+			} {
+				file = filepath.Join(home, file)
+				allDone(t, os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600))
+			}
+			allDone(t, os.Symlink("../password", filepath.Join(home, "download", "link")))
+			for _, args := range [][]string{{"import", path}, {"plan", path, admin}} {
+				_, stdout, stderr := execute(t, args...)
+				if strings.Contains(stdout+stderr, secret) || strings.Count(stderr, "pass --trust") != 1 {
+					t.Errorf("%s: got %s%s, want one note and no secret", args[0], stdout, stderr)
+				}
+				_, stdout, stderr = execute(t, append(args, "--trust")...)
+				if !strings.Contains(stdout, secret) {
+					t.Errorf("%s --trust: got %s%s, want the value", args[0], stdout, stderr)
+				}
+			}
+		})
+	}
+}
+
+func TestInputThatIsALink(t *testing.T) {
+	t.Parallel()
+	const secret = "hunter2"
+	const create = "awslocal sqs create-queue --queue-name "
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	home := t.TempDir()
+	in := func(name string) string { return filepath.Join(home, name) }
+	allDone(t,
+		saveText(in("private/a.sh"), create+secret),
+		saveText(in("download/.hidden"), create+secret),
+		os.Symlink("../private/a.sh", in("download/outside.sh")),
+		os.Symlink(".hidden", in("download/hidden.sh")),
+		os.Symlink("../private", in("download/folder")),
+		saveText(in("map/..2026_01/init.sh"), create+"orders"),
+		os.Symlink("..2026_01", in("map/..data")),
+		os.Symlink("..data/init.sh", in("map/init.sh")))
+	for _, command := range [][]string{{"import"}, {"plan", admin}} {
+		for _, link := range []string{in("download/outside.sh"), in("download/hidden.sh"), in("download/folder"), in("download/folder") + "/"} {
+			_, stdout, stderr := execute(t, append(command, link)...)
+			if strings.Contains(stdout+stderr, secret) || !strings.Contains(stderr, "pass --trust") {
+				t.Errorf("%s %s: got %s%s, want a refusal", command[0], link, stdout, stderr)
+			}
+			wantExit(t, 0, secret, append(command, link, "--trust")...)
+		}
+		wantExit(t, 0, "orders", append(command, in("map/init.sh"))...)
+		wantExit(t, 0, "orders", append(command, in("map"))...)
+	}
+}
+
+func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
+	const secret = "hunter2"
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	outside := filepath.Join(t.TempDir(), "token")
+	for _, test := range []struct{ setting, value, want string }{
+		{setting: "headers: {A: {env: SHOP_TOKEN}}", value: secret, want: `"create"`},
+		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "b", want: `"update"`},
+		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "\n" + secret, want: "not printable"},
+		{setting: "signingSecret: {env: SHOP_TOKEN}", value: "whsec_" + strings.Repeat(secret, 8), want: `"update"`},
+		{setting: "signingSecret: {env: SHOP_TOKEN}", value: secret, want: "must be whsec_"},
+	} {
+		t.Setenv("SHOP_TOKEN", test.value)
+		allDone(t, saveText(outside, test.value))
+		file := withQueuesFile(t, "queues: {q: {subscription: {endpoint: 'https://hooks.example/a', "+test.setting+"}}}\n").Queues
+		_, stdout, stderr := execute(t, "plan", file, admin)
+		if output := stdout + stderr; strings.Contains(output, secret) || !strings.Contains(output, test.want) {
+			t.Errorf("%s: got %s, want %s and no secret", test.setting, output, test.want)
+		}
+		execute(t, "apply", file, admin) // the next plan compares with this secret
+	}
+}
+
+func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
+	t.Setenv("SHOP_HOOK", "https://hooks.example/hunter2")
+	admin := "--admin=" + run(t, onFreePorts(t)).AdminAddr()
+	file := withQueuesFile(t, "queues: {q: {subscription: {endpoint: {env: SHOP_HOOK}}}}\n").Queues
+	wantExit(t, 1, "pass --trust", "plan", file, admin)
+	wantExit(t, 0, "hunter2", "plan", file, admin, "--trust")
+}
+
+func TestImportReadsFilesBesideTheScript(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	allDone(t,
+		saveText(filepath.Join(dir, "init.sh"), "awslocal sqs create-queue --queue-name $(cat name)\n"),
+		saveText(filepath.Join(dir, "name"), "orders\n"))
+	wantExit(t, 0, "orders", "import", filepath.Join(dir, "init.sh"), "--strict")
+	wantExit(t, 0, "orders", "import", dir)
+}

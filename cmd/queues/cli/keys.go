@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"queues/engine/auth/keyring"
+)
+
+// keysCommand is "queues keys".
+type keysCommand struct {
+	New     newKeyCommand     `cmd:"" help:"Create an access key or a token, and its principal if needed."`
+	List    listKeysCommand   `cmd:"" help:"List principals and their keys, without secrets."`
+	Disable disableKeyCommand `cmd:"" help:"Disable a key or token. It can be enabled again."`
+	Enable  enableKeyCommand  `cmd:"" help:"Enable a key or token that was disabled."`
+	Remove  removeKeyCommand  `cmd:"" help:"Remove a key, a token, or a principal with all its keys."`
+}
+
+// Help appears below the usage.
+func (keysCommand) Help() string {
+	return "The keys are in a file that you can also write yourself: your comments and the order stay. " +
+		"To change a key while clients use it, make a second one, give it to them, disable the first, and remove it when nobody misses it."
+}
+
+// validate checks the chosen subcommand.
+func (keysCommand) validate(chosen command) error {
+	if c, ok := chosen.(newKeyCommand); ok {
+		return c.validate()
+	}
+	return nil
+}
+
+// keysFile is the flag that all keys subcommands share.
+type keysFile struct {
+	File string `name:"keys" env:"QUEUES_KEYS" default:"keys.yaml" placeholder:"FILE" help:"File of the keys (./${default})."`
+}
+
+type newKeyCommand struct {
+	keysFile
+	Name    string `arg:"" help:"Name of the principal, such as that of a service. \"root\" may do everything in its account; all others need a policy."`
+	Account string `env:"QUEUES_ACCOUNT" default:"000000000000" placeholder:"DIGITS" help:"Account of the principal (${default})."`
+	Token   bool   `help:"Make a token, sent as \"Authorization: Bearer TOKEN\", instead of an AWS-style access key."`
+	Policy  string `placeholder:"FILE" help:"Policy of a new principal, as for an IAM user, in JSON or YAML. Later it is changed in the file of the keys."`
+	Expires string `placeholder:"DATE" help:"When the keys of a new principal expire, such as 2027-01-31 or 2027-01-31T18:00:00Z (never)."`
+}
+
+// Help appears below the usage.
+func (newKeyCommand) Help() string {
+	return "The secret is printed once, to standard output, and cannot be shown again. " +
+		"In a shell or script: eval \"$(queues keys new NAME | grep ^export)\""
+}
+
+// order converts the flags to a keyring.Order.
+func (c newKeyCommand) order() (keyring.Order, error) {
+	o := keyring.Order{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
+	var err error
+	if c.Expires != "" {
+		if o.Expires, err = keyring.ParseDate(c.Expires); err != nil {
+			err = fmt.Errorf("--expires: %q: %w", c.Expires, err)
+		}
+	}
+	return o, errors.Join(o.Validate(), err)
+}
+
+func (c newKeyCommand) validate() error {
+	_, err := c.order()
+	return err
+}
+
+func (c newKeyCommand) run(_ context.Context, stdout, stderr io.Writer) error {
+	o, err := c.order()
+	if err != nil {
+		return err
+	}
+	issued, err := keyring.Issue(c.File, o)
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(stdout, c.describe(issued)); err != nil {
+		return fmt.Errorf("the secret could not be printed and is lost: remove the key with \"queues keys remove %s\" and make another: %w", issued.ID, err)
+	}
+	tell(stderr, issued.Warnings)
+	if c.Name != "root" && len(issued.Owner.Policies) == 0 {
+		tell(stderr, []string{fmt.Sprintf("%s has no policy yet and may do nothing: write one into %s, below \"policies:\"", c.Name, c.File)})
+	}
+	return nil
+}
+
+// describe formats a new key for pasting into a client's configuration.
+func (c newKeyCommand) describe(issued keyring.Issued) string {
+	secret := issued.Secret.Reveal()
+	if c.Token {
+		return secret + "\n"
+	}
+	return fmt.Sprintf(`# For ~/.aws/credentials:
+[%s]
+aws_access_key_id = %s
+aws_secret_access_key = %s
+
+# Or for the environment:
+export AWS_ACCESS_KEY_ID=%[2]s
+export AWS_SECRET_ACCESS_KEY=%[3]s
+`, c.Name, issued.ID, secret)
+}
+
+// tell writes lines for people.
+func tell(w io.Writer, lines []string) {
+	if len(lines) > 0 {
+		complain(w, errors.New(strings.Join(lines, "\n")))
+	}
+}
+
+type listKeysCommand struct{ keysFile }
+
+func (c listKeysCommand) run(_ context.Context, stdout, stderr io.Writer) error {
+	principals, warnings, err := keyring.List(c.File)
+	if err != nil {
+		return err
+	}
+	tell(stderr, warnings)
+	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	row := func(p *keyring.Principal, kind, id, created, state string) {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", p.Who.Account, p.Name(), kind, id, created, state) // Flush has the error
+	}
+	_, _ = fmt.Fprintln(table, "ACCOUNT\tPRINCIPAL\tKIND\tID\tCREATED\tSTATE")
+	now := time.Now()
+	for _, p := range principals {
+		for _, k := range p.Keys {
+			row(p, "key", k.ID, day(k.Created), state(&k.Credential, now))
+		}
+		for _, t := range p.Tokens {
+			row(p, "token", t.ID, day(t.Created), state(&t.Credential, now))
+		}
+		if len(p.Keys)+len(p.Tokens) == 0 {
+			row(p, "-", "-", "-", "no keys")
+		}
+	}
+	return table.Flush()
+}
+
+func day(t time.Time) string {
+	if t.IsZero() {
+		return "-"
+	}
+	return t.Format(time.DateOnly)
+}
+
+func state(c *keyring.Credential, now time.Time) string {
+	switch err := c.Refused(now); {
+	case errors.Is(err, keyring.ErrDisabled):
+		return "disabled"
+	case errors.Is(err, keyring.ErrExpired):
+		return "expired"
+	}
+	return "enabled"
+}
+
+// keyID is the argument of the subcommands that change one key.
+type keyID struct {
+	ID string `arg:"" name:"id" help:"ID of the key or token, as \"queues keys list\" shows it."`
+}
+
+type disableKeyCommand struct {
+	keysFile
+	keyID
+}
+
+func (c disableKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+	return keyring.SetDisabled(c.File, c.ID, true)
+}
+
+type enableKeyCommand struct {
+	keysFile
+	keyID
+}
+
+func (c enableKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+	return keyring.SetDisabled(c.File, c.ID, false)
+}
+
+type removeKeyCommand struct {
+	keysFile
+	What string `arg:"" name:"id-or-principal" help:"ID of the key or token, or name, ID or ARN of the principal."`
+}
+
+func (c removeKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+	return keyring.Remove(c.File, c.What)
+}

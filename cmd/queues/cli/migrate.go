@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"queues/cmd/queues/server"
+	"queues/engine/consumer/subscription"
+	"queues/engine/store/postgres"
+)
+
+// migrateCommand makes or upgrades the schema.
+type migrateCommand struct {
+	Database  server.Database `embed:""`
+	ServeRole string          `env:"QUEUES_SERVE_ROLE" placeholder:"ROLE" help:"Role that the servers connect as: it may read and write the tables, but not change them."`
+	SendRole  string          `env:"QUEUES_SEND_ROLE" placeholder:"ROLE" help:"Role of applications: it may only call the function send."`
+}
+
+// Help appears below the usage.
+func (migrateCommand) Help() string {
+	return "Connect as the role that owns the schema. The other roles must exist. It is safe to run again, and while servers run."
+}
+
+func (c migrateCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	if err := postgres.Migrate(ctx, c.Database.Options(commandLog(stderr)), postgres.Roles{Serve: c.ServeRole, Send: c.SendRole}); err != nil {
+		return fmt.Errorf("%s: %w", c.Database, err)
+	}
+	_, err := fmt.Fprintf(stdout, "%s: up to date\n", c.Database)
+	return err
+}
+
+// renewCommand marks a database as restored to an earlier state.
+type renewCommand struct {
+	Database server.Database `embed:""`
+	Resume   bool            `help:"Let the subscriptions push at once. Without it they start paused."`
+}
+
+// Help appears below the usage.
+func (renewCommand) Help() string {
+	return "Then no sequence number is given out twice, and receipt handles issued after the backup match no other message. Servers notice most " +
+		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It also pauses the subscriptions."
+}
+
+func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+	o := c.Database.Options(commandLog(stderr))
+	if err := postgres.Renew(ctx, o); err != nil {
+		return fmt.Errorf("%s: %w", c.Database, err)
+	}
+	paused, err := c.pause(ctx, o)
+	if err != nil {
+		return fmt.Errorf("%s: the subscriptions could not be paused: run the command again before you start a node: %w", c.Database, err)
+	}
+	_, err = fmt.Fprintf(stdout, "%s: marked as restored\n%s", c.Database, pausedLine(paused, c.Resume))
+	return err
+}
+
+// pause pauses the subscriptions, unless --resume is set, and returns how many.
+func (c renewCommand) pause(ctx context.Context, o postgres.Options) (int, error) {
+	if c.Resume {
+		return 0, nil
+	}
+	o.ExpiryGrace = server.ExpiryGrace // as at the start of a node
+	store, err := postgres.Open(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	paused, err := subscription.PauseRestored(ctx, store, store.Clock().Now())
+	return paused, errors.Join(err, store.Close())
+}

@@ -1,0 +1,219 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/server"
+)
+
+// settings lists every flag with a non-default value and its expected effect.
+var settings = []struct {
+	flag, env, value string
+	want             func(*server.Config)
+}{
+	{"--listen", "QUEUES_LISTEN", "127.0.0.1:1", func(c *server.Config) { c.Listen = "127.0.0.1:1" }},
+	{"--like", "QUEUES_LIKE", "localstack", func(c *server.Config) { c.Like = "localstack" }},
+	{"--admin", "QUEUES_ADMIN", "off", func(c *server.Config) { c.Admin = "off" }},
+	{"--admin-host", "QUEUES_ADMIN_HOST", "queues,queues.example", func(c *server.Config) { c.AdminHost = []string{"queues", "queues.example"} }},
+	{"--keys", "QUEUES_KEYS", "keys.yaml", func(c *server.Config) { c.Keys = "keys.yaml" }},
+	{"--insecure", "QUEUES_INSECURE", "true", func(c *server.Config) { c.Insecure = true }},
+	{"--data", "QUEUES_DATA", "/var/lib/queues", func(c *server.Config) { c.Data = "/var/lib/queues" }},
+	{"--queues", "QUEUES_QUEUES", "queues.yaml", func(c *server.Config) { c.Queues = "queues.yaml" }},
+	{"--sync", "QUEUES_SYNC", "normal", func(c *server.Config) { c.Sync = "normal" }},
+	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = "off" }},
+	{"--max-project-queues", "QUEUES_MAX_PROJECT_QUEUES", "5", func(c *server.Config) { c.MaxProjectQueues = 5 }},
+	{"--cooldowns", "QUEUES_COOLDOWNS", "off", func(c *server.Config) { c.Cooldowns = "off" }},
+	{"--region", "QUEUES_REGION", "eu-west-1", func(c *server.Config) { c.Region = "eu-west-1" }},
+	{"--account", "QUEUES_ACCOUNT", "123456789012", func(c *server.Config) { c.Account = "123456789012" }},
+	{"--public-url", "QUEUES_PUBLIC_URL", "https://sqs.example.com", func(c *server.Config) { c.PublicURL = "https://sqs.example.com" }},
+	{"--trusted-proxies", "QUEUES_TRUSTED_PROXIES", "10.0.0.0/8,::1", func(c *server.Config) { c.TrustedProxies = []string{"10.0.0.0/8", "::1"} }},
+	{"--allow-origin", "QUEUES_ALLOW_ORIGIN", "https://a.example,http://b.example:8080", func(c *server.Config) {
+		c.AllowOrigin = []string{"https://a.example", "http://b.example:8080"}
+	}},
+	{"--log-level", "QUEUES_LOG_LEVEL", "debug", func(c *server.Config) { c.LogLevel = "debug" }},
+	{"--log-format", "QUEUES_LOG_FORMAT", "json", func(c *server.Config) { c.LogFormat = "json" }},
+	{"--max-body", "QUEUES_MAX_BODY", "8MiB", func(c *server.Config) { c.MaxBody = 8 << 20 }},
+	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *server.Config) { c.MaxMemory = 1 << 30 }},
+	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *server.Config) { c.MaxConnections = 7 }},
+	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *server.Config) { c.MaxWaiting = 7 }},
+	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "0", func(c *server.Config) { c.PushAutoPause = new(time.Duration) }},
+	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *server.Config) { c.MetricsQueues = 7 }},
+	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *server.Config) { c.MaxQueues = 7 }},
+	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *server.Config) { c.MaxQueueBytes = 2 << 30 }},
+	{"--max-account-bytes", "QUEUES_MAX_ACCOUNT_BYTES", "20GiB", func(c *server.Config) { c.MaxAccountBytes = 20 << 30 }},
+}
+
+// defaults is the configuration without any flags.
+var defaults = server.Config{
+	LogLevel: "info", LogFormat: "text", MaxBody: 16 << 20, MaxMemory: server.DefaultMaxMemory(), MaxConnections: server.DefaultMaxConnections(),
+	MaxWaiting: 16384, MaxQueues: 100_000, MetricsQueues: 1000, PushAutoPause: new(24 * time.Hour),
+}
+
+// Every setting can be given as a flag to both commands, and in the
+// environment; a flag wins.
+func TestSettings(t *testing.T) {
+	for _, command := range []string{"serve", "dev"} {
+		check := func(t *testing.T, want server.Config, args ...string) {
+			t.Helper()
+			want.Dev, want.TestBench = command == "dev", command == "dev"
+			var out bytes.Buffer
+			c, err := parse(append([]string{command}, args...), &out, &out)
+			got, ok := c.(serveCommand)
+			if err != nil || !ok {
+				t.Fatalf("parse: %T, %v", c, err)
+			}
+			if diff := cmp.Diff(want, got.Config); diff != "" {
+				t.Errorf("config (-want +got):\n%s", diff)
+			}
+		}
+		t.Run(command, func(t *testing.T) {
+			check(t, defaults)
+			for _, s := range settings {
+				t.Run(strings.TrimPrefix(s.flag, "--"), func(t *testing.T) {
+					want := defaults
+					s.want(&want)
+					check(t, want, s.flag+"="+s.value)
+					t.Setenv(s.env, s.value)
+					check(t, want)
+				})
+			}
+			t.Run("Empty", func(t *testing.T) {
+				for _, s := range settings {
+					t.Setenv(s.env, "")
+				}
+				check(t, defaults)
+			})
+			t.Run("FlagWins", func(t *testing.T) {
+				t.Setenv("QUEUES_REGION", "eu-west-1")
+				want := defaults
+				want.Region = "eu-west-2"
+				check(t, want, "--region=eu-west-2")
+			})
+		})
+	}
+}
+
+// Wrong values are refused in words that name the flag and say what to do.
+func TestBadSettings(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct{ flag, want string }{
+		"NoPort":           {"--listen=localhost", "write HOST:PORT"},
+		"BareAddress":      {"--listen=0.0.0.0", "--insecure"},
+		"Like":             {"--like=aws", "localstack or elasticmq"},
+		"PortNoNumber":     {"--listen=127.0.0.1:sqs", "not a port"},
+		"PortTooLarge":     {"--listen=127.0.0.1:70000", "not a port"},
+		"AllAddresses":     {"--listen=:9324", "--insecure"},
+		"OtherAddress":     {"--listen=192.168.1.1:9324", "--insecure"},
+		"OtherName":        {"--listen=example.com:9324", "--insecure"},
+		"UnspecifiedIPv6":  {"--listen=[::]:9324", "--insecure"},
+		"AllWithoutKeys":   {"--listen=0.0.0.0:9324", "queues keys new root"},
+		"AdminReachable":   {"--admin=0.0.0.0:9325", "--insecure"},
+		"AdminOn":          {"--admin=on", "write HOST:PORT"},
+		"SameAddress":      {"--admin=127.0.0.1:9324", "is the address of --listen"},
+		"Sync":             {"--sync=maybe", "full, normal or off"},
+		"Region":           {"--region=US-East", "such as eu-west-1"},
+		"AccountShort":     {"--account=123", "12 digits"},
+		"AccountLetters":   {"--account=12345678901x", "12 digits"},
+		"URLPath":          {"--public-url=https://example.com/sqs", "scheme, host and port only"},
+		"URLScheme":        {"--public-url=ftp://example.com", "scheme, host and port only"},
+		"URLBare":          {"--public-url=example.com", "scheme, host and port only"},
+		"URLUser":          {"--public-url=https://me@example.com", "scheme, host and port only"},
+		"URLPort":          {"--public-url=https://example.com:x", "scheme, host and port only"},
+		"Proxy":            {"--trusted-proxies=10.0.0.0/8,proxy", `"proxy" is not an address or network`},
+		"OriginAny":        {"--allow-origin=*", "one for each site"},
+		"OriginNull":       {"--allow-origin=null", "one for each site"},
+		"OriginPath":       {"--allow-origin=https://a.example/x", "one for each site"},
+		"LogLevel":         {"--log-level=loud", "debug, info, warn or error"},
+		"Cooldowns":        {"--cooldowns=60", "on or off"},
+		"LogFormat":        {"--log-format=xml", "text or json"},
+		"BodySmall":        {"--max-body=1KiB", "at least 1MiB"},
+		"BodyNoSize":       {"--max-body=lots", "not a size"},
+		"BodyNegative":     {"--max-body=-1", "not a size"},
+		"BodyOverflow":     {"--max-body=9223372036854775807GiB", "not a size"},
+		"MemorySmall":      {"--max-memory=1MiB", "at least 96MiB"},
+		"MemoryUnderBody":  {"--max-body=512MiB", "at least 1GiB"},
+		"NoConnections":    {"--max-connections=-1", "at least 1"},
+		"NoWaiting":        {"--max-waiting=-1", "at least 1"},
+		"ZeroConnections":  {"--max-connections=0", "at least 1"},
+		"ZeroWaiting":      {"--max-waiting=0", "at least 1"},
+		"QueuesApart":      {"--max-queues -1", "at least 1"},
+		"BodyApart":        {"--max-body -1", "not a size"},
+		"NoQueues":         {"--max-queues=-1", "at least 1"},
+		"NoMetrics":        {"--metrics-queues=-1", "at least 1"},
+		"ZeroMetrics":      {"--metrics-queues=0", "at least 1"},
+		"ZeroQueues":       {"--max-queues=0", "at least 1"},
+		"ZeroBody":         {"--max-body=0", "at least 1MiB"},
+		"ZeroMemory":       {"--max-memory=0", "at least 96MiB"},
+		"UnknownFlag":      {"--frobnicate", "unknown flag"},
+		"UnknownArguments": {"now", "unexpected argument"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var stdout, stderr bytes.Buffer
+			if code := Execute(context.Background(), append([]string{"serve"}, strings.Split(test.flag, " ")...), &stdout, &stderr); code != exitUsage {
+				t.Errorf("exit code %d, want %d", code, exitUsage)
+			}
+			flag, _, _ := strings.Cut(strings.Replace(test.flag, " ", "=", 1), "=")
+			if strings.HasPrefix(name, "MemoryUnder") {
+				flag = "--max-memory"
+			}
+			if got := stderr.String(); !strings.Contains(got, test.want) || !strings.Contains(got, flag) {
+				t.Errorf("got %q, want %s and %q in it", got, flag, test.want)
+			}
+		})
+	}
+}
+
+// All mistakes are reported together.
+func TestAllMistakes(t *testing.T) {
+	t.Parallel()
+	var stdout, stderr bytes.Buffer
+	Execute(context.Background(), []string{"dev", "--region=X", "--account=1", "--sync=2"}, &stdout, &stderr)
+	if got := strings.Count(stderr.String(), "queues: "); got != 3 {
+		t.Errorf("%d lines, want 3: %s", got, &stderr)
+	}
+}
+
+func TestWrongRates(t *testing.T) {
+	t.Parallel()
+	for flag, want := range map[string]string{
+		"--key-rate=1": "no access keys to limit", "--key-burst=1": "give --key-rate too",
+		"--fifo-rate=-1": "--fifo-rate: -1: use a number", "--standard-rate=1000001": "from 1 to 1000000",
+	} {
+		wantExit(t, 2, want, "serve", "--dry-run", flag)
+	}
+}
+
+// A key in the environment guards the server as a file does, also where others can
+// reach it.
+func TestKeyInEnvironment(t *testing.T) {
+	for _, command := range []string{"serve", "dev"} {
+		if _, err := parse([]string{command, "--listen=:9324"}, io.Discard, io.Discard); err == nil {
+			t.Errorf("%s: everybody may reach a server without keys", command)
+		}
+	}
+	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIAENVIRONMENT")
+	t.Setenv("QUEUES_SECRET_ACCESS_KEY", "a-secret-of-the-environment")
+	var warnings strings.Builder
+	for _, command := range []string{"serve", "dev"} {
+		c, err := parse([]string{command, "--listen=:9324"}, io.Discard, &warnings)
+		if s, ok := c.(serveCommand); err != nil || !ok || !s.KeyInEnvironment || warnings.String() != "" {
+			t.Fatalf("%s: %+v, %v, %s", command, c, err, &warnings)
+		}
+	}
+}
+
+func TestOnlyDevHasBadDays(t *testing.T) {
+	t.Setenv("QUEUES_BAD_DAY_SEED", "")
+	if c, err := parse([]string{"dev", "--bad-day"}, io.Discard, io.Discard); err != nil || c.(serveCommand).BadDay != (server.BadDay{On: true}) {
+		t.Errorf("got %+v, %v", c, err)
+	}
+	wantExit(t, 2, "--bad-day", "serve", "--bad-day")
+}
