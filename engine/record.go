@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Record is something small that a feature keeps in the store.
+// Record is something small that a feature keeps in the store. [Records] gives it a type.
 type Record struct {
 	// Kind is the feature's own, Key unique within it. Both are printable ASCII, at
 	// most 128 characters each.
@@ -51,42 +51,35 @@ type LeaseParams struct {
 	For time.Duration
 }
 
-// Records returns one page of a feature's records; see [Store].
-func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, error) {
-	return e.store.Records(ctx, p)
-}
-
-// AllRecords returns all records of a kind, ordered by key.
-func (e *Engine) AllRecords(ctx context.Context, kind string) ([]Record, error) {
-	return AllRecords(ctx, e.store, kind)
-}
-
-// RecordStore is the part of a [Store] that keeps records.
+// RecordStore is the part of a [Store] that keeps records. An [Engine] is one too.
 type RecordStore interface {
+	Record(ctx context.Context, kind, key string) (Record, error)
 	Records(ctx context.Context, p ListRecordsParams) ([]Record, error)
 	PutRecord(ctx context.Context, r Record) (Record, error)
 }
 
-// AllRecords is [Engine.AllRecords] for a store that no engine uses.
-func AllRecords(ctx context.Context, store RecordStore, kind string) (all []Record, err error) {
-	for p := (ListRecordsParams{Kind: kind, Limit: 500}); ; p.After = all[len(all)-1].Key {
+// AllRecords returns all records of a kind, ordered by key.
+func AllRecords(ctx context.Context, store RecordStore, kind string) ([]Record, error) {
+	var all []Record
+	p := ListRecordsParams{Kind: kind, Limit: 500}
+	for {
 		page, err := store.Records(ctx, p)
-		if all = append(all, page...); err != nil || len(page) < p.Limit {
+		all = append(all, page...)
+		if err != nil || len(page) < p.Limit {
 			return all, err
 		}
+		p.After = page[len(page)-1].Key
 	}
 }
 
-// Record returns one record, with version zero if it does not exist. All keys of
-// the kind must have the same length, as queue ids do.
+// Record returns one of a feature's records; see [Store].
 func (e *Engine) Record(ctx context.Context, kind, key string) (Record, error) {
-	last := len(key) - 1
-	previous := key[:last] + string(key[last]-1)
-	page, err := e.Records(ctx, ListRecordsParams{Kind: kind, After: previous, Limit: 1})
-	if err != nil || len(page) == 0 || page[0].Key != key {
-		return Record{Kind: kind, Key: key}, err
-	}
-	return page[0], nil
+	return e.store.Record(ctx, kind, key)
+}
+
+// Records returns one page of a feature's records; see [Store].
+func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, error) {
+	return e.store.Records(ctx, p)
 }
 
 // PutRecord stores or removes a feature's record; see [Store].

@@ -222,9 +222,11 @@ type Store interface {
 	// any time: it skips work that another node is doing.
 	Sweep(ctx context.Context) (SweepResult, error)
 
-	// Records returns one page of the records of a kind, ordered by key. Like
-	// PutRecord and Lease it serves features built on queues, so that they need no
-	// tables of their own.
+	// Record returns one record. An absent one has its kind and key, version zero and
+	// no value. Records and leases serve features built on queues, so that they need
+	// no tables of their own.
+	Record(ctx context.Context, kind, key string) (Record, error)
+	// Records returns one page of the records of a kind, ordered by key.
 	Records(ctx context.Context, p ListRecordsParams) ([]Record, error)
 	// PutRecord stores a record in place of the one that has its kind and key, and
 	// returns it with its new version. It returns RecordChanged, and changes

@@ -78,7 +78,7 @@ func New(e *engine.Engine, o Options) *Registry {
 // Start loads the stored states and starts the consumers, including those added earlier. It
 // may be called again only after it has failed.
 func (r *Registry) Start(ctx context.Context) error {
-	changed := r.engine.News(engine.RecordsOf(RecordKind))
+	changed := stateRecords.Watch(r.engine)
 	if err := r.Refresh(ctx); err != nil {
 		return err
 	}

@@ -65,32 +65,17 @@ func PausedRecord(id string, earlier []byte) engine.Record {
 // for how many. One that is paused for another reason keeps that. Running nodes follow.
 // Subscriptions that are made before [Registry.ResumeRestored] start in the same state.
 func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, now time.Time) (paused int, err error) {
-	records, err := engine.AllRecords(ctx, store, RecordKind)
-	if err != nil {
-		return 0, err
-	}
-	byID := map[string]engine.Record{}
-	for _, rec := range records {
-		byID[rec.Key] = rec
-	}
 	for _, id := range append([]string{restorePauseKey}, ids...) {
-		old := byID[id]
-		var s stored
-		// A state that cannot be read counts as paused.
-		unreadable := old.Version != 0 && s.parse(old.Value) != nil
-		if unreadable || s.State == Paused && s.Reason != ReasonRestored {
-			continue
-		}
-		s.health = health{State: Paused, Reason: ReasonRestored, Since: now}
-		value, err := json.Marshal(s)
+		s, err := stateRecords.Update(ctx, store, id, func(s stored) (*stored, error) {
+			if s.State != Paused || s.Reason == ReasonRestored {
+				s.health = health{State: Paused, Reason: ReasonRestored, Since: now}
+			}
+			return &s, nil
+		})
 		if err != nil {
 			return paused, err
 		}
-		_, err = store.PutRecord(ctx, engine.Record{Kind: RecordKind, Key: id, Version: old.Version, Value: value})
-		if err != nil {
-			return paused, err
-		}
-		if id != restorePauseKey {
+		if s.Reason == ReasonRestored && id != restorePauseKey {
 			paused++
 		}
 	}

@@ -37,6 +37,15 @@ type stored struct {
 	version int64
 }
 
+// stateRecords are the stored states, by consumer id.
+var stateRecords = engine.Records[stored]{
+	Kind: RecordKind,
+	Decode: func(rec engine.Record) stored {
+		s, _ := decodeState(rec) // the registry logs the error, once for each version
+		return s
+	},
+}
+
 func (s *stored) parse(value []byte) error {
 	if err := json.Unmarshal(value, s); err != nil {
 		return err
@@ -48,15 +57,17 @@ func (s *stored) parse(value []byte) error {
 	return err
 }
 
-func (r *Registry) decode(rec engine.Record) stored {
-	var s stored
-	if err := s.parse(rec.Value); err != nil {
-		// Assume that it was paused. Resume writes a valid record.
-		r.options.Log.Error("the state of a consumer cannot be read", slog.String("consumer", rec.Key), slog.Any("error", err))
+// decodeState returns a paused state beside an error. Resume then writes a valid record.
+func decodeState(rec engine.Record) (s stored, err error) {
+	if rec.Version == 0 {
+		return stored{}, nil
+	}
+	err = s.parse(rec.Value)
+	if err != nil {
 		s = stored{health: health{State: Paused, Reason: ReasonManual, LastError: "the stored state cannot be read"}}
 	}
 	s.version = rec.Version
-	return s
+	return s, err
 }
 
 func (r *Registry) withRecordLock(ctx context.Context, f func() error) error {
@@ -75,7 +86,7 @@ func (r *Registry) Refresh(ctx context.Context) error {
 }
 
 func (r *Registry) load(ctx context.Context) error {
-	records, err := r.engine.AllRecords(ctx, RecordKind)
+	records, err := engine.AllRecords(ctx, r.engine, RecordKind)
 	if err != nil {
 		return err
 	}
@@ -83,7 +94,10 @@ func (r *Registry) load(ctx context.Context) error {
 	for _, rec := range records {
 		s := r.states[rec.Key] // writers hold recordLock
 		if s.version != rec.Version {
-			s = r.decode(rec)
+			s, err = decodeState(rec)
+			if err != nil {
+				r.options.Log.Error("the state of a consumer cannot be read", slog.String("consumer", rec.Key), slog.Any("error", err))
+			}
 		}
 		states[rec.Key] = s
 	}
@@ -103,7 +117,8 @@ func (r *Registry) load(ctx context.Context) error {
 func (r *Registry) follow(changed <-chan struct{}) {
 	ctx, clock := r.claiming.ctx, r.engine.Clock()
 	for retry := (time.Time{}); await(ctx, clock, retry, changed, nil); {
-		changed, retry = r.engine.News(engine.RecordsOf(RecordKind)), time.Time{}
+		changed = stateRecords.Watch(r.engine)
+		retry = time.Time{}
 		if err := r.Refresh(ctx); err != nil {
 			r.options.Log.Debug("the states of the consumers could not be read", slog.Any("error", err))
 			retry = clock.Now().Add(storeRetry)
@@ -112,7 +127,8 @@ func (r *Registry) follow(changed <-chan struct{}) {
 }
 
 // rewrite replaces a record with the result of change; nil deletes it. It calls change
-// again after a conflict with another node.
+// again after a conflict with another node. Unlike [engine.Records.Update] it starts from
+// the cached state, and keeps the cache current.
 func (r *Registry) rewrite(ctx context.Context, id string, change func(stored) (*stored, error)) error {
 	return r.withRecordLock(ctx, func() error {
 		for {

@@ -36,6 +36,21 @@ type record struct {
 
 	key     string
 	version int64
+	// unreadable says why the record is no task.
+	unreadable error
+}
+
+// taskRecords are the stored tasks. An unreadable record counts as a failed task of no
+// namespace: nobody sees it, and it stays until its key is needed.
+var taskRecords = engine.Records[record]{
+	Kind: recordKind,
+	Decode: func(stored engine.Record) record {
+		r, err := decodeRecord(stored)
+		if err != nil {
+			return record{Task: Task{State: Failed}, key: stored.Key, version: stored.Version, unreadable: err}
+		}
+		return r
+	},
 }
 
 func encode(v any) []byte {
@@ -54,20 +69,18 @@ func decodeRecord(stored engine.Record) (record, error) {
 	return r, nil
 }
 
-// load returns all tasks, the oldest first. An unreadable record counts as a failed task
-// of no namespace: nobody sees it, and it stays until its key is needed.
+// load returns all tasks, the oldest first.
 func (s *Service) load(ctx context.Context) ([]record, error) {
-	page, err := s.engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: maxTasks})
+	all, err := taskRecords.List(ctx, s.engine)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]record, len(page))
-	for i, stored := range page {
-		if all[i], err = decodeRecord(stored); err != nil {
-			all[i] = record{Task: Task{State: Failed}, key: stored.Key, version: stored.Version}
-			if logged, _ := s.unreadable.Swap(stored.Key, stored.Version); logged != stored.Version {
-				s.log.Warn("a task cannot be read and is skipped; its remaining messages stay where they are", slog.Any("error", err))
-			}
+	for _, r := range all {
+		if r.unreadable == nil {
+			continue
+		}
+		if logged, _ := s.unreadable.Swap(r.key, r.version); logged != r.version {
+			s.log.Warn("a task cannot be read and is skipped; its remaining messages stay where they are", slog.Any("error", r.unreadable))
 		}
 	}
 	slices.SortStableFunc(all, func(a, b record) int { return a.Started.Compare(b.Started) })
@@ -124,9 +137,9 @@ func (s *Service) insert(ctx context.Context, r *record) error {
 		}
 		ended := slices.IndexFunc(all, func(other record) bool { return other.State != Running })
 		switch {
-		case running >= maxRunning, len(all) == maxTasks && ended < 0:
+		case running >= maxRunning, len(all) >= maxTasks && ended < 0:
 			return ErrTooManyTasks
-		case len(all) == maxTasks:
+		case len(all) >= maxTasks:
 			r.key, r.version = all[ended].key, all[ended].version
 		default:
 			r.key, r.version = freeKey(all), 0

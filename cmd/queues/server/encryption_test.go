@@ -219,7 +219,7 @@ func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
 	r := run(t, c)
 	r.subscribe(t, endpoint.URL)
 	stored := func() []engine.Record {
-		records, _ := r.engine.AllRecords(t.Context(), "subscription")
+		records, _ := engine.AllRecords(t.Context(), r.engine, "subscription")
 		return records
 	}
 	version := stored()[0].Version

@@ -125,5 +125,5 @@ func (p *planner) putRecord(ctx context.Context, s *step) error {
 	if s.record == nil {
 		return nil
 	}
-	return p.write(ctx, s.after.ID.String(), []byte(jsonOf(s.record)))
+	return p.write(ctx, s.after.ID.String(), s.record)
 }

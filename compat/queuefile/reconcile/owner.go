@@ -59,7 +59,7 @@ func (p *planner) release(ctx context.Context, q *engine.Queue) error {
 	default:
 		r.Dropped = true
 	}
-	return p.write(ctx, q.ID.String(), []byte(jsonOf(r)))
+	return p.write(ctx, q.ID.String(), &r)
 }
 
 // owners returns those of the files that name the queue.

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -66,43 +65,41 @@ type record struct {
 	// queue. Pruning removes them.
 	Left    []string `json:"left,omitempty"`
 	Dropped bool     `json:"dropped,omitempty"`
+
+	key string
 }
 
-// decode treats an unreadable record as absent, so it causes no pruning.
-func decode(stored engine.Record) (r record) {
-	if json.Unmarshal(stored.Value, &r) != nil {
-		return record{}
-	}
-	return r
+// declarations are the records, by queue id. An unreadable one counts as absent, so it
+// causes no pruning.
+var declarations = engine.Records[record]{
+	Kind: recordKind,
+	Decode: func(stored engine.Record) record {
+		r := record{key: stored.Key}
+		if json.Unmarshal(stored.Value, &r) != nil {
+			return record{key: stored.Key}
+		}
+		return r
+	},
 }
 
 func (s *Service) readAll(ctx context.Context) (map[string]record, error) {
-	stored, err := s.Engine.AllRecords(ctx, recordKind)
+	stored, err := declarations.List(ctx, s.Engine)
 	all := map[string]record{}
 	for _, r := range stored {
-		all[r.Key] = decode(r)
+		all[r.key] = r
 	}
 	return all, err
 }
 
 // write stores a record, or removes it for nil. The last writer wins.
-func (s *Service) write(ctx context.Context, key string, value []byte) error {
-	for {
-		r, err := s.Engine.Record(ctx, recordKind, key)
-		if err != nil || bytes.Equal(r.Value, value) {
-			return err
-		}
-		r.Value = value
-		if _, err := s.Engine.PutRecord(ctx, r); !engine.HasCode(err, engine.RecordChanged) {
-			return err
-		}
-	}
+func (s *Service) write(ctx context.Context, key string, r *record) error {
+	_, err := declarations.Update(ctx, s.Engine, key, func(record) (*record, error) { return r, nil })
+	return err
 }
 
 // Declared returns what a file owns of a queue; nil if no file names it.
 func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.Queue) (*Declared, error) {
-	stored, err := s.Engine.Record(ctx, recordKind, q.ID.String())
-	r := decode(stored)
+	r, err := declarations.Get(ctx, s.Engine, q.ID.String())
 	if r.Owner == "" || r.Dropped {
 		return nil, err
 	}

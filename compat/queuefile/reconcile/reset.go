@@ -10,8 +10,7 @@ import (
 // Covers reports whether the file declares a queue, and whether applying the file undoes
 // every change to its settings.
 func (f *Follower) Covers(ctx context.Context, q *engine.Queue) (declared, wholly bool, err error) {
-	stored, err := f.Service.Engine.Record(ctx, recordKind, q.ID.String())
-	r := decode(stored)
+	r, err := declarations.Get(ctx, f.Service.Engine, q.ID.String())
 	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
 		return false, false, err
 	}

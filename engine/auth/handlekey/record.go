@@ -1,7 +1,6 @@
 package handlekey
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"slices"
@@ -33,54 +32,64 @@ type rotation func([]key) bool
 func always([]key) bool { return true }
 func never([]key) bool  { return false }
 
+// record is the stored list of keys, the oldest first.
+type record struct {
+	// keys is nil if the record is absent or damaged.
+	keys   []key
+	exists bool
+}
+
+var records = engine.Records[record]{
+	Kind: recordKind,
+	Decode: func(stored engine.Record) record {
+		r := record{exists: stored.Version != 0}
+		if json.Unmarshal(stored.Value, &r.keys) != nil {
+			r.keys = nil
+		}
+		return r
+	},
+	Encode: func(r record) ([]byte, error) { return json.Marshal(r.keys) },
+}
+
 // reconcile brings the record up to date with this node's keys and material, and returns the
 // keys, the oldest first. It also returns them if only storing them fails. The caller holds mu.
-func (s *Service) reconcile(ctx context.Context, rotate rotation) ([]key, error) {
-	for {
-		r, err := s.engine.Record(ctx, recordKind, recordKey)
+func (s *Service) reconcile(ctx context.Context, rotate rotation) (keys []key, err error) {
+	_, err = records.Update(ctx, s.engine, recordKey, func(old record) (*record, error) {
+		keys, err = s.updated(ctx, old, rotate)
+		return &record{keys: keys}, err
+	})
+	return keys, err
+}
+
+// updated returns the keys that the record should have.
+func (s *Service) updated(ctx context.Context, old record, rotate rotation) (keys []key, err error) {
+	m := s.o.Material()
+	keys = s.merge(old.keys, m)
+	first := !old.exists && len(keys) == 0
+	if first {
+		keys, err = s.inherited(ctx)
 		if err != nil {
 			return nil, err
 		}
-		m := s.o.Material()
-		keys := s.merge(r, m)
-		first := r.Version == 0 && len(keys) == 0
-		if first {
-			keys, err = s.inherited(ctx)
-			if err != nil {
-				return nil, err
-			}
-		}
-		if first || rotate(keys) {
-			keys = s.rotated(keys, m)
-		} else if !slices.ContainsFunc(keys, key.current) {
-			// The others stay: another node may sign with them, or the right file may come back.
-			s.o.Log.Warn("this node's keys unwrap no secret of the receipt handles, so it makes one; handles of the others do not work here")
-			keys = s.extended(keys, newKey(m))
-		}
-		for i := range keys {
-			if keys[i].secret != nil && keys[i].ID != storeSecretID {
-				keys[i].wrap(m)
-			}
-		}
-		value := must(json.Marshal(keys))
-		if bytes.Equal(value, r.Value) {
-			return keys, nil
-		}
-		r.Value = value
-		_, err = s.engine.PutRecord(ctx, r)
-		if !engine.HasCode(err, engine.RecordChanged) {
-			return keys, err
+	}
+	if first || rotate(keys) {
+		keys = s.rotated(keys, m)
+	} else if !slices.ContainsFunc(keys, key.current) {
+		// The others stay: another node may sign with them, or the right file may come back.
+		s.o.Log.Warn("this node's keys unwrap no secret of the receipt handles, so it makes one; handles of the others do not work here")
+		keys = s.extended(keys, newKey(m))
+	}
+	for i := range keys {
+		if keys[i].secret != nil && keys[i].ID != storeSecretID {
+			keys[i].wrap(m)
 		}
 	}
+	return keys, nil
 }
 
 // merge returns the record's keys with the secrets that this node has or can unwrap. It
 // adds what a failover or a snapshot has taken from the record.
-func (s *Service) merge(r engine.Record, m Material) []key {
-	var keys []key
-	if json.Unmarshal(r.Value, &keys) != nil {
-		keys = nil // absent or damaged
-	}
+func (s *Service) merge(keys []key, m Material) []key {
 	now := s.engine.Clock().Now()
 	for _, known := range s.keys {
 		i := slices.IndexFunc(keys, func(k key) bool { return k.ID == known.ID })

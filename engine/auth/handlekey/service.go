@@ -118,7 +118,7 @@ func (s *Service) use(keys []key) {
 // news returns what announces a change: of the record or the material, or a database that
 // comes back and may have lost commits.
 func (s *Service) news() [2]<-chan struct{} {
-	return [2]<-chan struct{}{s.engine.News(News()), s.engine.News(engine.Vacancies)}
+	return [2]<-chan struct{}{records.Watch(s.engine), s.engine.News(engine.Vacancies)}
 }
 
 // follow keeps the keys up to date. err is the result of the last attempt.

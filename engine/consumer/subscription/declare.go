@@ -22,12 +22,11 @@ func (s *Service) Declare(ctx context.Context, q *engine.Queue, c Change) (View,
 // Preview returns what Declare would store, without secrets, and whether that is a
 // change. The queue need not exist.
 func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after *Subscription, differs bool, err error) {
-	r, err := s.engine.Record(ctx, recordKind, q.ID.String())
+	old, err := subscriptions.Get(ctx, s.engine, q.ID.String())
 	if err != nil {
 		return nil, false, err
 	}
-	old := decode(r, q)
-	sub, err := s.declared(old, c)
+	sub, err := s.declared(old.of(q), c)
 	old.Trusted = true // Trusted is not a setting, so ignore it
 	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
 }
@@ -35,15 +34,14 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 // Stored returns a queue's subscription without secrets; nil if it has none. It returns
 // InvalidSubscription for one that this node cannot read.
 func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, error) {
-	r, err := s.engine.Record(ctx, recordKind, q.ID.String())
-	if err != nil || r.Version == 0 {
+	e, err := subscriptions.Get(ctx, s.engine, q.ID.String())
+	if err != nil || e.version == 0 {
 		return nil, err
 	}
-	e := decode(r, q)
 	if err := e.usable(); err != nil {
 		return nil, err
 	}
-	return e.redacted(), nil
+	return e.of(q).redacted(), nil
 }
 
 // Check reports whether the change makes a valid new subscription of the queue.

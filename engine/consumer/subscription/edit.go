@@ -3,7 +3,6 @@ package subscription
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"maps"
 	"slices"
@@ -71,15 +70,17 @@ func (s *Service) RotateSecret(ctx context.Context, who engine.Principal, name e
 
 // Delete removes a subscription. Batches in flight are still settled.
 func (s *Service) Delete(ctx context.Context, who engine.Principal, name engine.QueueName) error {
-	for {
-		e, err := s.find(ctx, who, name, engine.ActionConfigure)
-		if err == nil {
-			_, err = s.put(ctx, e.Queue, e.version, nil)
-		}
-		if !engine.HasCode(err, engine.RecordChanged) {
-			return err
-		}
+	found, err := s.find(ctx, who, name, engine.ActionConfigure)
+	if err != nil {
+		return err
 	}
+	_, err = s.update(ctx, found.queue, func(e entry) (*entry, error) {
+		if e.version == 0 {
+			return nil, errNotFound()
+		}
+		return nil, nil
+	})
+	return err
 }
 
 func (s *Service) fresh() Subscription {
@@ -123,54 +124,43 @@ func (s *Service) edit(ctx context.Context, who engine.Principal, name engine.Qu
 	return s.store(ctx, q, change)
 }
 
-// store applies change to the stored subscription, and retries after a conflict.
+// store applies change to the stored subscription, and logs what it has changed.
 func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry) (Subscription, error)) (View, error) {
-	for {
-		r, err := s.engine.Record(ctx, recordKind, q.ID.String())
+	var old entry
+	stored, err := s.update(ctx, q, func(e entry) (*entry, error) {
+		old = e
+		sub, err := change(e)
 		if err != nil {
-			return View{}, err
+			return nil, err
 		}
-		old := decode(r, q)
-		before := old.encode() // not the record's value, whose fields encryption reorders
-		sub, err := change(old)
-		if err != nil {
-			return View{}, err
-		}
-		if !bytes.Equal(sub.encode(), before) {
+		if !bytes.Equal(sub.encode(), old.encode()) {
 			sub.Modified = s.engine.Clock().Now()
-			if r, err = s.put(ctx, q.ID, r.Version, sub.encode()); engine.HasCode(err, engine.RecordChanged) {
-				continue
-			} else if err != nil {
-				return View{}, err
-			}
-			if old.version != 0 {
-				s.engine.LogChanges(ctx, q.Name, old.settingTexts(), sub.settingTexts())
-			}
 		}
-		v := s.view(s.withQueue(ctx, decode(r, q), q))
-		if !slices.Contains(old.Secrets, sub.Secrets[0]) {
-			v.SigningSecret = sub.Secrets[0].Value
-		}
-		return v, nil
+		return &entry{Subscription: sub}, nil
+	})
+	if err != nil {
+		return View{}, err
 	}
+	if old.version != 0 && old.version != stored.version {
+		s.engine.LogChanges(ctx, q.Name, old.settingTexts(), stored.settingTexts())
+	}
+	v := s.view(s.withQueue(ctx, stored, q))
+	if !slices.Contains(old.Secrets, stored.Secrets[0]) {
+		v.SigningSecret = stored.Secrets[0].Value
+	}
+	return v, nil
 }
 
-func (s Subscription) encode() []byte {
-	s.NoRetryDelay = s.hasZeroRetryDelay()
-	value, _ := json.Marshal(s) // texts, numbers and the clock's times always encode
-	return value
-}
-
-// put stores or removes a record, and applies it to this node before returning.
-func (s *Service) put(ctx context.Context, queue engine.QueueID, version int64, value []byte) (engine.Record, error) {
+// update changes or removes a queue's record, and applies it to this node before returning.
+func (s *Service) update(ctx context.Context, q *engine.Queue, change func(entry) (*entry, error)) (entry, error) {
 	ctx, cancel := engine.SeeThrough(ctx)
 	defer cancel()
-	r, err := s.engine.PutRecord(ctx, engine.Record{Kind: recordKind, Key: queue.String(), Version: version, Value: value})
+	stored, err := subscriptions.Update(ctx, s.engine, q.ID.String(), func(e entry) (*entry, error) { return change(e.of(q)) })
 	if err != nil {
-		return r, err
+		return entry{}, err
 	}
-	if _, err := s.refresh(ctx, queue); err != nil {
+	if _, err := s.refresh(ctx, q.ID); err != nil {
 		s.o.Log.LogAttrs(ctx, slog.LevelDebug, "a stored subscription takes effect later", slog.Any("error", err))
 	}
-	return r, nil
+	return stored.of(q), nil
 }

@@ -82,9 +82,25 @@ func (n *node) stop() {
 	synctest.Wait()
 }
 
+// read counts a read of records, and fails it while the store is away.
+func (n *node) read(kind string) error {
+	n.reads.Add(1)
+	if n.away.Load() && kind == recordKind {
+		return &engine.Error{Code: engine.Unavailable}
+	}
+	return nil
+}
+
+func (n *node) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	if err := n.read(kind); err != nil {
+		return engine.Record{}, err
+	}
+	return n.Store.Record(ctx, kind, key)
+}
+
 func (n *node) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
-	if n.reads.Add(1); n.away.Load() && p.Kind == recordKind {
-		return nil, &engine.Error{Code: engine.Unavailable}
+	if err := n.read(p.Kind); err != nil {
+		return nil, err
 	}
 	return n.Store.Records(ctx, p)
 }
@@ -221,7 +237,7 @@ func (n *node) push() Subscription {
 
 func (n *node) records(kind string) []engine.Record {
 	synctest.Wait()
-	all, err := n.service.engine.AllRecords(n.ctx, kind)
+	all, err := engine.AllRecords(n.ctx, n.engine, kind)
 	n.check(err)
 	return all
 }

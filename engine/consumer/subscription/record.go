@@ -31,9 +31,16 @@ type entry struct {
 	noDeadLetters bool
 }
 
+// subscriptions are the stored subscriptions, by queue id.
+var subscriptions = engine.Records[entry]{
+	Kind:   recordKind,
+	Decode: decode,
+	Encode: func(e entry) ([]byte, error) { return e.encode(), nil },
+}
+
 // decode refuses unknown fields: one may say which messages must not be delivered.
-func decode(r engine.Record, q *engine.Queue) entry {
-	e := entry{Subscription: Default(), version: r.Version, queue: q}
+func decode(r engine.Record) entry {
+	e := entry{Subscription: Default(), version: r.Version}
 	if r.Version != 0 {
 		d := json.NewDecoder(bytes.NewReader(r.Value))
 		d.DisallowUnknownFields()
@@ -46,7 +53,20 @@ func decode(r engine.Record, q *engine.Queue) entry {
 		e.RetryDelaySeconds = nil
 	}
 	e.NoRetryDelay = false
-	e.Queue, e.QueueName = q.ID, q.Name
+	return e
+}
+
+func (s Subscription) encode() []byte {
+	s.NoRetryDelay = s.hasZeroRetryDelay()
+	value, _ := json.Marshal(s) // texts, numbers and the clock's times always encode
+	return value
+}
+
+// of returns the entry with its queue, which the record names only by its key.
+func (e entry) of(q *engine.Queue) entry {
+	e.queue = q
+	e.Queue = q.ID
+	e.QueueName = q.Name
 	return e
 }
 

@@ -46,7 +46,7 @@ func Disarm(records []engine.Record) (safe []engine.Record) {
 		if r.Kind != recordKind || err != nil {
 			continue
 		}
-		if e := decode(r, &engine.Queue{ID: engine.QueueID(id)}); e.usable() == nil {
+		if e := decode(r).of(&engine.Queue{ID: engine.QueueID(id)}); e.usable() == nil {
 			e.Endpoint, e.Headers, e.Secrets, e.Trusted = e.address(), nil, []Secret{NewSecret()}, false
 			r.Key, r.Value = id.String(), e.encode()
 			safe = append(safe, r, consumer.PausedRecord(e.consumerID(), states[e.consumerID()]))

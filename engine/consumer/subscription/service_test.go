@@ -171,7 +171,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(storedForm))
 	f.Add([]byte(`{"format":"sqsd","headers":{"A":"(hidden)"},"maxRetries":null}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		read := func(value []byte) entry { return decode(engine.Record{Version: 1, Value: value}, &engine.Queue{}) }
+		read := func(value []byte) entry { return decode(engine.Record{Version: 1, Value: value}).of(&engine.Queue{}) }
 		s, c := read(data).Subscription, Change{}
 		if s.Slug == "" && json.Unmarshal(data, &c) == nil {
 			s = c.appliedTo(read([]byte(storedForm)).Subscription)

@@ -44,7 +44,8 @@ func (s *Service) Close() {
 func (s *Service) supervise(first chan<- struct{}) {
 	defer s.engine.Clock().End()
 	for retry := firstRetry; ; {
-		records, queues := s.engine.News(engine.RecordsOf(recordKind)), s.engine.News(engine.QueueChanges)
+		records := subscriptions.Watch(s.engine)
+		queues := s.engine.News(engine.QueueChanges)
 		count, err := s.pass(s.life)
 		if first != nil {
 			close(first)
@@ -93,11 +94,11 @@ func (s *Service) pass(ctx context.Context) (count int, err error) {
 		return 0, err
 	}
 	defer func() { <-s.turn }()
-	states, err := s.engine.AllRecords(ctx, consumer.RecordKind) // first: a state is always younger than its subscription
+	states, err := engine.AllRecords(ctx, s.engine, consumer.RecordKind) // first: a state is always younger than its subscription
 	if err != nil {
 		return 0, err
 	}
-	stored, err := s.engine.AllRecords(ctx, recordKind)
+	stored, err := engine.AllRecords(ctx, s.engine, recordKind) // follow decodes only what has changed
 	if err != nil {
 		return 0, err
 	}
@@ -162,7 +163,7 @@ func (s *Service) follow(ctx context.Context, queue engine.QueueID, r engine.Rec
 	}
 	e := s.known[queue]
 	if e.version != r.Version || e.sealed { // its key may be back
-		e = decode(r, q)
+		e = decode(r).of(q)
 	}
 	return s.replace(ctx, queue, s.withQueue(ctx, e, q))
 }

@@ -164,7 +164,7 @@ func TestStoreAwayAtTheStart(t *testing.T) {
 
 func TestManyAndIdle(t *testing.T) {
 	onNode(t, func(n *node) {
-		const pageSize = 500 // as in Engine.AllRecords
+		const pageSize = 500 // as in engine.AllRecords
 		for i := range pageSize + 1 {
 			n.createQueue(fmt.Sprint(i))
 			n.must(n.service.Create(n.ctx, user, named(fmt.Sprint(i)), n.change(public)))

@@ -101,6 +101,13 @@ func (s *Store) sealRecord(ctx context.Context, p *engine.EditParams) error {
 	return err
 }
 
+// Record opens what PutRecord has sealed.
+func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	r, err := s.Store.Record(ctx, kind, key)
+	s.ring.Load().openRecord(&r)
+	return r, err
+}
+
 // Records opens what PutRecord has sealed.
 func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	page, err := s.Store.Records(ctx, p)

@@ -23,26 +23,24 @@ func (s *Store) inTurn(ctx context.Context, steps ...func(context.Context) error
 	return nil
 }
 
-// stored returns all records of a kind as the store has them.
-func (s *Store) stored(ctx context.Context, kind string) ([]engine.Record, error) {
-	var all []engine.Record
-	p := engine.ListRecordsParams{Kind: kind, Limit: 500}
-	for {
-		page, err := s.Store.Records(ctx, p)
-		all = append(all, page...)
-		if err != nil || len(page) < p.Limit {
-			return all, err
+// dataKeys are the wrapped data keys. A record that names none reads as nil.
+var dataKeys = engine.Records[*wrapped]{
+	Kind: recordKind,
+	Decode: func(r engine.Record) *wrapped {
+		if w, ok := readRecord(r); ok {
+			return &w
 		}
-		p.After = page[len(page)-1].Key
-	}
+		return nil
+	},
 }
 
 // read returns the store's data keys.
-func (s *Store) read(ctx context.Context) (all []wrapped, _ error) {
-	records, err := s.stored(ctx, recordKind)
-	for _, r := range records {
-		if w, ok := readRecord(r); ok {
-			all = append(all, w)
+func (s *Store) read(ctx context.Context) ([]wrapped, error) {
+	stored, err := dataKeys.List(ctx, s.Store)
+	var all []wrapped
+	for _, w := range stored {
+		if w != nil {
+			all = append(all, *w)
 		}
 	}
 	return all, err

@@ -73,7 +73,7 @@ func (s *Store) giveUpCommon(ctx context.Context) error {
 	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {
 		return nil
 	}
-	subscriptions, err := s.stored(ctx, subscriptionKind)
+	subscriptions, err := engine.AllRecords(ctx, s.Store, subscriptionKind)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (s *Store) sealSubscriptions(ctx context.Context) error {
 	if common == nil {
 		return nil
 	}
-	records, err := s.stored(ctx, subscriptionKind)
+	records, err := engine.AllRecords(ctx, s.Store, subscriptionKind)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	getRecordSQL   = `select version, value from record where kind = $1 and key = $2`
 	listRecordsSQL = `select key, version, value from record where kind = $1 and key > $2 order by key limit $3`
 
 	// Each of these returns the new version, or no row on a version mismatch.
@@ -25,6 +26,18 @@ const (
 		set holder = $2, until = excluded.until where lease.holder = $2 or lease.until <= excluded.until - $4`
 	returnLeaseSQL = `delete from lease where name = $1 and holder = $2`
 )
+
+// Record returns one record, with version zero if it is absent.
+func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	return ask(ctx, s, func(ctx context.Context, c *conn) (engine.Record, error) {
+		r := engine.Record{Kind: kind, Key: key}
+		err := c.QueryRow(ctx, getRecordSQL, []byte(kind), []byte(key)).Scan(&r.Version, &r.Value)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return r, nil
+		}
+		return r, err
+	})
+}
 
 // Records returns one page of the records of a kind.
 func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {

@@ -47,6 +47,7 @@ func TestPlans(t *testing.T) {
 		"FindMove":      {findMoveSQL, "(id=?)"},
 		"NextMove":      {nextMoveSQL, "moves_active (due>?)"},
 		"RemoveMoves":   {removeMovesSQL, "moves_source (source=?)"},
+		"GetRecord":     {getRecordSQL, "(kind=? AND key=?)"},
 		"ListRecords":   {listRecordsSQL, "(kind=? AND key>?)"},
 		"ListQueues":    {listQueuesSQL, "(account=? AND region=? AND name>? AND name<?)"},
 	})

@@ -47,7 +47,8 @@ type reader struct {
 	view              viewStatements
 	list, sources     *sqlitedb.Stmt
 	moveSource, moves *sqlitedb.Stmt
-	records, piece    *sqlitedb.Stmt
+	record, records   *sqlitedb.Stmt
+	piece             *sqlitedb.Stmt
 
 	stats, queueStats, minutes *sqlitedb.Stmt
 }
@@ -81,6 +82,7 @@ func openReader(path string, o *Options) (*reader, error) {
 		{&r.moveSource, "read.move_source", moveSourceSQL},
 		{&r.moves, "read.moves", listMovesSQL},
 		{&r.piece, "read.piece", readPieceSQL},
+		{&r.record, "read.record", getRecordSQL},
 		{&r.records, "read.records", listRecordsSQL},
 	})
 	return r, nil

@@ -11,8 +11,28 @@ const (
 	recordVersionSQL = `SELECT version FROM records WHERE kind = ? AND key = ?`
 	putRecordSQL     = `REPLACE INTO records (kind, key, version, value) VALUES (?, ?, ?, ?)`
 	removeRecordSQL  = `DELETE FROM records WHERE kind = ? AND key = ?`
+	getRecordSQL     = `SELECT key, version, value FROM records WHERE kind = ? AND key = ?`
 	listRecordsSQL   = `SELECT key, version, value FROM records WHERE kind = ? AND key > ? ORDER BY key LIMIT ?`
 )
+
+// Record returns one record, with version zero if it is absent.
+func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	if err := s.enter(ctx); err != nil {
+		return engine.Record{}, err
+	}
+	defer s.calls.Done()
+	found := engine.Record{Kind: kind, Key: key}
+	err := s.readers.with(func(rd *reader) error {
+		return rd.record.Run(func(r sqlitedb.Row) error {
+			found = scanRecord(kind, r)
+			return nil
+		}, kind, key)
+	})
+	if err != nil {
+		return engine.Record{}, unavailable(err)
+	}
+	return found, nil
+}
 
 // Records returns one page of the records of a kind.
 func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
@@ -33,7 +53,7 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 	return page, nil
 }
 
-// scanRecord reads a row of listRecordsSQL.
+// scanRecord reads a row of getRecordSQL or listRecordsSQL.
 func scanRecord(kind string, r sqlitedb.Row) engine.Record {
 	return engine.Record{Kind: kind, Key: r.Text(0), Version: r.Int(1), Value: append([]byte{}, r.Blob(2)...)}
 }

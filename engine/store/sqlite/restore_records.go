@@ -29,6 +29,15 @@ func (o *Options) onRestore(ctx context.Context, c *sqlitedb.Conn) error {
 // copyRecords are the records of a copy. Nobody else writes them, so it checks no versions.
 type copyRecords struct{ conn *sqlitedb.Conn }
 
+func (s copyRecords) Record(_ context.Context, kind, key string) (engine.Record, error) {
+	found := engine.Record{Kind: kind, Key: key}
+	err := s.conn.Query(getRecordSQL, func(r sqlitedb.Row) error {
+		found = scanRecord(kind, r)
+		return nil
+	}, kind, key)
+	return found, err
+}
+
 func (s copyRecords) Records(_ context.Context, p engine.ListRecordsParams) (page []engine.Record, err error) {
 	err = s.conn.Query(listRecordsSQL, func(r sqlitedb.Row) error {
 		page = append(page, scanRecord(p.Kind, r))

@@ -17,6 +17,17 @@ type modelLease struct {
 	until  time.Time
 }
 
+// Record returns one record, with version zero if it is absent.
+func (m *Model) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	if _, err := m.begin(ctx); err != nil {
+		return engine.Record{}, err
+	}
+	r := m.world.records[recordName{kind, key}]
+	return engine.Record{Kind: kind, Key: key, Version: r.Version, Value: bytes.Clone(r.Value)}, nil
+}
+
 // Records returns one page of the records of a kind.
 func (m *Model) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	m.world.mu.Lock()

@@ -138,6 +138,10 @@ func (n *nodes) ListMoves(ctx context.Context, p engine.ListMovesParams) ([]engi
 	return n.next().ListMoves(ctx, p)
 }
 
+func (n *nodes) Record(ctx context.Context, kind, key string) (engine.Record, error) {
+	return n.next().Record(ctx, kind, key)
+}
+
 func (n *nodes) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	return n.next().Records(ctx, p)
 }

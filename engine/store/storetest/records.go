@@ -16,6 +16,7 @@ import (
 func recordTests() []test {
 	return []test{
 		{"Change", testRecordChange},
+		{"Get", testRecordGet},
 		{"StaleVersion", testRecordStale},
 		{"VersionsNeverComeBack", testRecordVersions},
 		{"Pages", testRecordPages},
@@ -71,6 +72,30 @@ func testRecordChange(t testing.TB, e *env) {
 		t.Errorf("the record that was removed has the version %d", gone.Version)
 	}
 	e.wantRecords("a")
+}
+
+// testRecordGet finds a record by its exact kind and key, among keys of any length.
+func testRecordGet(t testing.TB, e *env) {
+	gone := e.put(record("a", "gone", "v"))
+	gone.Value = nil
+	all := []engine.Record{
+		e.put(gone),
+		e.put(record("a", "j~", "before")),
+		e.put(record("a", "k", "one")),
+		e.put(record("a", "kk", "")),
+		e.put(record("b", "k", "of another kind")),
+		{Kind: "a", Key: "j"},
+		{Kind: "c", Key: "k"},
+	}
+	for _, want := range all {
+		got, err := e.store.Record(t.Context(), want.Kind, want.Key)
+		if err != nil {
+			t.Fatalf("Record: %v", err)
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("record %s/%s (-want +got):\n%s", want.Kind, want.Key, diff)
+		}
+	}
 }
 
 func testRecordStale(_ testing.TB, e *env) {

@@ -1,0 +1,100 @@
+package engine
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+)
+
+// Records reads and writes the records of one kind as values of type T. It has no state,
+// so a feature declares it once, as a package variable.
+type Records[T any] struct {
+	Kind string
+	// Decode returns a record's value. It also decides what an absent record (version zero)
+	// and a damaged one mean, so that one bad record does not hide the others.
+	Decode func(Record) T
+	// Encode returns the stored form of a value. Nil means [json.Marshal].
+	Encode func(T) ([]byte, error)
+}
+
+// Get returns the value of one record.
+func (r Records[T]) Get(ctx context.Context, store RecordStore, key string) (T, error) {
+	record, err := store.Record(ctx, r.Kind, key)
+	if err != nil {
+		var none T
+		return none, err
+	}
+	return r.Decode(record), nil
+}
+
+// List returns the values of all records, ordered by key.
+func (r Records[T]) List(ctx context.Context, store RecordStore) ([]T, error) {
+	records, err := AllRecords(ctx, store, r.Kind)
+	if err != nil {
+		return nil, err
+	}
+	values := make([]T, len(records))
+	for i, record := range records {
+		values[i] = r.Decode(record)
+	}
+	return values, nil
+}
+
+// Update replaces a record's value with the result of change, or removes the record if that
+// is nil. It returns the value that is stored afterwards. It writes nothing if change fails
+// or changes nothing, and calls change again if another writer was faster.
+func (r Records[T]) Update(ctx context.Context, store RecordStore, key string, change func(T) (*T, error)) (T, error) {
+	var none T
+	for {
+		record, err := store.Record(ctx, r.Kind, key)
+		if err != nil {
+			return none, err
+		}
+		value, differs, err := r.apply(record, change)
+		if err != nil {
+			return none, err
+		}
+		if !differs {
+			return r.Decode(record), nil
+		}
+		record.Value = value
+		record, err = store.PutRecord(ctx, record)
+		if err == nil {
+			return r.Decode(record), nil
+		}
+		if !HasCode(err, RecordChanged) {
+			return none, err
+		}
+	}
+}
+
+// apply returns the stored form of a changed record, and whether it needs a write.
+func (r Records[T]) apply(record Record, change func(T) (*T, error)) (value []byte, differs bool, err error) {
+	old := r.Decode(record)
+	// Not the record's own bytes: encryption reorders their fields.
+	before, err := r.encode(old)
+	if err != nil {
+		return nil, false, err
+	}
+	changed, err := change(old)
+	if err != nil {
+		return nil, false, err
+	}
+	exists := record.Version != 0
+	if changed == nil {
+		return nil, exists, nil
+	}
+	value, err = r.encode(*changed)
+	return value, !exists || !bytes.Equal(value, before), err
+}
+
+func (r Records[T]) encode(value T) ([]byte, error) {
+	if r.Encode == nil {
+		return json.Marshal(value)
+	}
+	return r.Encode(value)
+}
+
+// Watch returns a channel that is closed at the next change of a record, on any node.
+// Call it before reading the records. Spurious wake-ups are possible.
+func (r Records[T]) Watch(e *Engine) <-chan struct{} { return e.News(RecordsOf(r.Kind)) }
