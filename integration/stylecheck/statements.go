@@ -1,0 +1,145 @@
+package main
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"slices"
+)
+
+// checkHeaders reports statements that hide in the header of an if or a switch.
+func checkHeaders(files []source, report reporter) {
+	for _, file := range files {
+		for node := range ast.Preorder(file.File) {
+			if h := headerOf(node); h.hidesStatement() {
+				report(h.statement.Pos(), "move this statement to a line of its own: a header may only assign what its condition tests first")
+			}
+		}
+	}
+}
+
+// checkTuples reports assignments and declarations with several values on the right.
+func checkTuples(files []source, report reporter) {
+	for _, file := range files {
+		ast.PreorderStack(file.File, nil, func(node ast.Node, parents []ast.Node) bool {
+			if len(parents) > 0 && isNeedlessTuple(node, parents[len(parents)-1]) {
+				report(node.Pos(), "assign each value on a line of its own")
+			}
+			return true
+		})
+	}
+}
+
+// header is the start of an if or a switch.
+type header struct {
+	// statement stands before the semicolon. It is nil if there is none.
+	statement ast.Stmt
+	// conditions holds the condition of an if, the tag of a switch, or else its cases.
+	conditions []ast.Node
+}
+
+// headerOf returns the zero header for a node that has none.
+func headerOf(node ast.Node) header {
+	switch node := node.(type) {
+	case *ast.IfStmt:
+		return header{statement: node.Init, conditions: []ast.Node{node.Cond}}
+	case *ast.TypeSwitchStmt:
+		return header{statement: node.Init, conditions: []ast.Node{node.Assign}}
+	case *ast.SwitchStmt:
+		if node.Tag != nil {
+			return header{statement: node.Init, conditions: []ast.Node{node.Tag}}
+		}
+		h := header{statement: node.Init}
+		for _, clause := range node.Body.List {
+			for _, condition := range clause.(*ast.CaseClause).List {
+				h.conditions = append(h.conditions, condition)
+			}
+		}
+		return h
+	}
+	return header{}
+}
+
+// hidesStatement reports whether the header does anything but assign what it tests first.
+func (h header) hidesStatement() bool {
+	if h.statement == nil {
+		return false
+	}
+	assignment, ok := h.statement.(*ast.AssignStmt)
+	plain := ok && (assignment.Tok == token.ASSIGN || assignment.Tok == token.DEFINE)
+	if !plain || len(h.conditions) == 0 {
+		return true
+	}
+	first := firstOperand(h.conditions[0])
+	return !slices.ContainsFunc(assignment.Lhs, func(target ast.Expr) bool { return mentions(first, target) })
+}
+
+// testsAll reports whether the conditions name every target.
+func (h header) testsAll(targets []ast.Expr) bool {
+	for _, target := range targets {
+		if !slices.ContainsFunc(h.conditions, func(condition ast.Node) bool { return mentions(condition, target) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// firstOperand returns what stands before a condition's first && or ||.
+func firstOperand(condition ast.Node) ast.Node {
+	for {
+		binary, ok := condition.(*ast.BinaryExpr)
+		if !ok || binary.Op != token.LAND && binary.Op != token.LOR {
+			return condition
+		}
+		condition = binary.X
+	}
+}
+
+// isNeedlessTuple reports whether node assigns several values that could stand on lines of
+// their own.
+func isNeedlessTuple(node, parent ast.Node) bool {
+	if declaration, ok := node.(*ast.ValueSpec); ok {
+		return len(declaration.Values) > 1
+	}
+	assignment, ok := node.(*ast.AssignStmt)
+	if !ok || len(assignment.Rhs) == 1 {
+		return false
+	}
+	if _, inClause := parent.(*ast.ForStmt); inClause {
+		return false
+	}
+	if h := headerOf(parent); h.statement == assignment {
+		return !h.testsAll(assignment.Lhs)
+	}
+	return !isSwap(assignment)
+}
+
+// isSwap reports whether a later value needs the old value of an earlier target.
+func isSwap(assignment *ast.AssignStmt) bool {
+	for i, target := range assignment.Lhs {
+		for _, value := range assignment.Rhs[i+1:] {
+			if mentions(value, target) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mentions reports whether a part of node is spelled like target.
+func mentions(node ast.Node, target ast.Expr) bool {
+	spelling := types.ExprString(target)
+	found := false
+	ast.PreorderStack(node, nil, func(part ast.Node, parents []ast.Node) bool {
+		if len(parents) > 0 {
+			if selector, ok := parents[len(parents)-1].(*ast.SelectorExpr); ok && selector.Sel == part {
+				return false // the field of x.err is not the variable err
+			}
+		}
+		if expr, ok := part.(ast.Expr); ok && types.ExprString(expr) == spelling {
+			found = true
+		}
+		return !found
+	})
+	return found && spelling != "_"
+}
