@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"queues/gateway/admin/apitypes"
 )
 
 func TestAdviceNamesTheCommand(t *testing.T) {
@@ -16,8 +18,11 @@ func TestAdviceNamesTheCommand(t *testing.T) {
 		{"paused", 0, `"queues resume jobs worker" starts`},
 		{"failing", 0, `"queues test jobs worker"`},
 	} {
-		view := consumerView{Queue: "jobs", Name: "worker", State: c.state, Stopped: make([]struct{ Group, Head string }, c.stopped)}
-		if got := view.advice(); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		view := apitypes.ConsumerDetail{
+			Consumer:      apitypes.Consumer{Queue: "jobs", Name: "worker", State: c.state},
+			StoppedGroups: make([]apitypes.StoppedGroup, c.stopped),
+		}
+		if got := consumerAdvice(&view); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s with %d stopped groups: got %q, want %q", c.state, c.stopped, got, c.want)
 		}
 	}

@@ -6,22 +6,24 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"queues/gateway/admin/apitypes"
 )
 
-// text returns as much of the body as the server gave, or what a reader without
+// bodyText returns as much of the body as the server gave, or what a reader without
 // queue:Peek may know of it.
-func (m *message) text() string {
+func bodyText(m *apitypes.Message) string {
 	if m.Unreadable != "" {
 		return "(cannot be decrypted)"
 	}
 	return cmp.Or(m.Body, m.Start, "("+strings.Join(append([]string{count(m.Size, "byte", "bytes")}, m.Fields...), ", ")+")")
 }
 
-// parts returns a JSON object as "name value" for each field, with numbers as they were
+// bodyParts returns a JSON object as "name value" for each field, with numbers as they were
 // sent. It returns nil for other bodies, and for one that is cut.
-func (m *message) parts() (parts []string) {
+func bodyParts(m *apitypes.Message) (parts []string) {
 	var compact bytes.Buffer
-	if json.Compact(&compact, []byte(m.text())) != nil || compact.Bytes()[0] != '{' {
+	if json.Compact(&compact, []byte(bodyText(m))) != nil || compact.Bytes()[0] != '{' {
 		return nil
 	}
 	d := json.NewDecoder(&compact)
@@ -37,21 +39,21 @@ func (m *message) parts() (parts []string) {
 	return parts
 }
 
-// line formats the body for a list, omitting the common parts.
-func (m *message) line(common []string) string {
-	own := slices.DeleteFunc(m.parts(), func(part string) bool { return slices.Contains(common, part) })
-	return cmp.Or(strings.Join(own, "  "), m.text())
+// bodyLine formats the body for a list, omitting the common parts.
+func bodyLine(m *apitypes.Message, common []string) string {
+	own := slices.DeleteFunc(bodyParts(m), func(part string) bool { return slices.Contains(common, part) })
+	return cmp.Or(strings.Join(own, "  "), bodyText(m))
 }
 
 // commonParts returns the parts that all bodies share. Omitting them leaves a narrow
 // terminal more room for the differences.
-func commonParts(list []kept[message]) []string {
+func commonParts(list []kept[apitypes.Message]) []string {
 	if len(list) < 2 {
 		return nil
 	}
-	common := list[0].v.parts()
+	common := bodyParts(&list[0].v)
 	for _, m := range list[1:] {
-		parts := m.v.parts()
+		parts := bodyParts(&m.v)
 		common = slices.DeleteFunc(common, func(part string) bool { return !slices.Contains(parts, part) })
 	}
 	return common

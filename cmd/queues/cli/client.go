@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"queues/gateway/admin/apitypes"
 )
 
 const (
@@ -171,7 +173,7 @@ func (c *client) useAccount(ctx context.Context, account string) (err error) {
 	if account == "" {
 		return nil
 	}
-	var s serverInfo
+	var s apitypes.Server
 	if c.space == "" {
 		err = c.get(ctx, "/server", nil, &s)
 	}
@@ -194,22 +196,22 @@ func (c *client) advice(ctx context.Context, err error) string {
 		return "--update changes it."
 	case e.Code == "queue_not_found":
 		s := c.describe(ctx)
-		return `"queues ls" lists the queues. ` + s.elsewhere()
+		return `"queues ls" lists the queues. ` + otherNamespaces(s)
 	}
 	return ""
 }
 
 // describe returns what the server says of itself, or the zero value. It serves texts
 // that are only shorter without it.
-func (c *client) describe(ctx context.Context) serverInfo {
-	var s serverInfo
+func (c *client) describe(ctx context.Context) apitypes.Server {
+	var s apitypes.Server
 	_ = c.get(ctx, "/server", nil, &s)
 	return s
 }
 
-// elsewhere names a few other regions and accounts that have queues, or empty if there
+// otherNamespaces names a few other regions and accounts that have queues, or empty if there
 // is none.
-func (s *serverInfo) elsewhere() string {
+func otherNamespaces(s apitypes.Server) string {
 	var others []string
 	for _, n := range s.Namespaces {
 		switch {

@@ -12,46 +12,15 @@ import (
 	"time"
 
 	"queues/engine/consumer"
+	"queues/gateway/admin/apitypes"
 )
 
-// consumerView is a consumer as the API shows it.
-type consumerView struct {
-	Queue, Name, Kind, Target, State, Reason string
-	Since                                    time.Time
-	Elsewhere                                bool
-	Workers, Busy, Waiting                   int64
-	Totals                                   struct {
-		Batches, Acked, Retried, Filtered int64
-		Failed                            int64 `json:"failed_batches"`
-		Dead                              int64 `json:"dead_lettered"`
-	}
-	LastError   string    `json:"last_error"`
-	LastErrorAt time.Time `json:"last_error_at"`
-	Notice      sentence
-
-	// Lists omit the following fields.
-	Settings struct {
-		Format      string
-		Timeout     int64
-		Size        int64 `json:"batch_size"`
-		Window      int64 `json:"batch_window"`
-		Concurrency int64 `json:"max_concurrency"`
-		RetryDelay  int64 `json:"retry_delay"`
-		Backoff     bool
-		MaxDelay    int64 `json:"max_retry_delay"`
-	}
-	Connected            []struct{ Client, Address string }
-	Deliveries           []delivery
-	Stopped              []struct{ Group, Head string } `json:"stopped_groups"`
-	Warning, Run, Secret string
-}
-
-func (c *consumerView) path() string {
+func consumerPath(c *apitypes.Consumer) string {
 	return queuePath(c.Queue) + "/consumers/" + url.PathEscape(c.Name)
 }
 
-// title names a consumer in a sentence.
-func (c *consumerView) title() string {
+// titleOf names a consumer in a sentence.
+func titleOf(c *apitypes.Consumer) string {
 	switch consumer.Kind(c.Kind) {
 	case consumer.KindSubscription:
 		return "the subscription to " + c.Target
@@ -69,11 +38,11 @@ func stateWords(state, reason string) string {
 }
 
 // listConsumers returns the consumers whose row contains find.
-func (s *session) listConsumers(ctx context.Context, find string) (all []kept[consumerView], err error) {
+func (s *session) listConsumers(ctx context.Context, find string) (all []kept[apitypes.Consumer], err error) {
 	for after := ""; ; {
 		var page struct {
-			Consumers []kept[consumerView]
-			Next      string
+			apitypes.ConsumerList
+			Consumers []kept[apitypes.Consumer] `json:"consumers"`
 		}
 		err := s.get(ctx, "/consumers", url.Values{"find": {find}, "after": {after}, "limit": {strconv.Itoa(maxPage)}}, &page)
 		if all, after = append(all, page.Consumers...), page.Next; err != nil || after == "" {
@@ -83,20 +52,24 @@ func (s *session) listConsumers(ctx context.Context, find string) (all []kept[co
 }
 
 // findConsumers returns the consumers of a queue, or else the function with that name.
-func (s *session) findConsumers(ctx context.Context, name, which string) ([]consumerView, error) {
+func (s *session) findConsumers(ctx context.Context, name, which string) ([]apitypes.Consumer, error) {
 	if which != "" {
-		return []consumerView{{Queue: name, Name: which}}, nil
+		return []apitypes.Consumer{{Queue: name, Name: which}}, nil
 	}
-	var q queue
+	var q apitypes.QueueDetail
 	err := s.get(ctx, queuePath(name), nil, &q)
 	if len(q.Consumers) > 0 || isTemporary(err) {
-		return q.Consumers, err
+		var found []apitypes.Consumer
+		for _, c := range q.Consumers {
+			found = append(found, c.Consumer)
+		}
+		return found, err
 	}
 	all, _ := s.listConsumers(ctx, name) // the queue's error says more
-	if i := slices.IndexFunc(all, func(c kept[consumerView]) bool {
+	if i := slices.IndexFunc(all, func(c kept[apitypes.Consumer]) bool {
 		return c.v.Name == name && c.v.Kind != string(consumer.KindSubscription)
 	}); i >= 0 {
-		return []consumerView{all[i].v}, nil
+		return []apitypes.Consumer{all[i].v}, nil
 	}
 	return nil, cmp.Or(err, errors.New(name+" has no subscription or function"))
 }
@@ -109,17 +82,17 @@ type Consumers struct {
 }
 
 func (c *Consumers) run(ctx context.Context, s *session) error {
-	var at serverInfo
+	var at apitypes.Server
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
-	if s.now = func() time.Time { return at.Now }; c.Name == "" {
+	if s.now = func() time.Time { return at.Now.Time }; c.Name == "" {
 		return s.printConsumers(ctx)
 	}
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
 	for i := range found {
-		var detail kept[consumerView]
-		if err := s.get(ctx, found[i].path(), nil, &detail); err != nil {
+		var detail kept[apitypes.ConsumerDetail]
+		if err := s.get(ctx, consumerPath(&found[i]), nil, &detail); err != nil {
 			return err
 		}
 		if s.json {
@@ -145,7 +118,7 @@ func (s *session) printConsumers(ctx context.Context) error {
 		if c := &k.v; s.json {
 			s.out.object(k)
 		} else {
-			rows = append(rows, row{note: s.local(c.Notice), cells: []string{
+			rows = append(rows, row{note: s.notice(c.Notice), cells: []string{
 				c.Queue, c.Name, stateWords(c.State, c.Reason), number(c.Waiting), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
 			}})
 		}
@@ -168,62 +141,66 @@ func (s *session) printConsumers(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) printConsumer(c *consumerView) {
-	s.out.say(strong, "%s: %s", c.Queue, c.title())
-	for _, warning := range []string{s.local(c.Notice), c.Warning} {
+func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
+	s.out.say(strong, "%s: %s", c.Queue, titleOf(&c.Consumer))
+	for _, warning := range []string{s.notice(c.Notice), c.Warning} {
 		if warning != "" {
 			s.out.say(warn, "! %s", warning)
 		}
 	}
 	state, set, sum := stateWords(c.State, c.Reason), &c.Settings, &c.Totals
 	if !c.Since.IsZero() && c.State != string(consumer.Standby) {
-		state += " since " + s.clock(c.Since)
+		state += " since " + s.clock(c.Since.Time)
 	}
 	rows := []row{
 		cells("State", state),
-		cells("Format", set.Format),
-		cells("Settings", fmt.Sprintf("up to %s, window %s, timeout %s, %s at once", messages(set.Size), period(set.Window), period(set.Timeout), number(set.Concurrency))),
-		cells("Retry delay", c.retryDelay()),
-		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.Failed))),
+		cells("Format", valueOf(set.Format)),
+		cells("Settings", fmt.Sprintf("up to %s, window %s, timeout %s, %s at once",
+			messages(valueOf(set.BatchSize)), period(valueOf(set.BatchWindow)), period(valueOf(set.Timeout)), number(valueOf(set.MaxConcurrency)))),
+		cells("Retry delay", retryDelayText(set)),
+		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
 		cells("Messages", fmt.Sprintf("%s waiting, %s done, %s retried, %s dead-lettered, %s filtered",
-			number(c.Waiting), number(sum.Acked), number(sum.Retried), number(sum.Dead), number(sum.Filtered))),
-		cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt)+" "+c.LastError)),
+			number(c.Waiting), number(sum.Acked), number(sum.Retried), number(sum.DeadLettered), number(sum.Filtered))),
+		cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt.Time)+" "+c.LastError)),
 		cells("Run with", c.Run),
 	}
 	for _, w := range c.Connected {
 		rows = append(rows, cells("Worker", w.Client+" at "+w.Address))
 	}
-	for _, g := range c.Stopped {
+	for _, g := range c.StoppedGroups {
 		rows = append(rows, cells("Stopped group", fmt.Sprintf(`%s, behind "queues show %s %s"`, g.Group, c.Queue, g.Head)))
 	}
 	s.out.gap()
 	s.out.facts(rows...)
-	if advice := c.advice(); advice != "" {
+	if advice := consumerAdvice(c); advice != "" {
 		s.out.gap()
 		s.out.say(plain, "%s", advice)
 	}
 }
 
-// retryDelay says how long a failed message waits.
-func (c *consumerView) retryDelay() string {
+// retryDelayText says how long a failed message waits.
+func retryDelayText(set *apitypes.ConsumerSettings) string {
 	const defaultLimit = 60 // seconds
-	switch set := &c.Settings; {
-	case set.RetryDelay == defaultDelay && set.Backoff:
-		return "default: 1 s, doubling up to " + period(set.MaxDelay)
-	case set.RetryDelay == defaultDelay:
-		return "default: 1 s, doubling up to " + period(min(defaultLimit, set.MaxDelay))
-	case set.Backoff && set.RetryDelay > 0:
-		return period(set.RetryDelay) + ", doubling up to " + period(set.MaxDelay)
+	delay := valueOf(set.RetryDelay)
+	maxDelay := valueOf(set.MaxRetryDelay)
+	backoff := valueOf(set.Backoff)
+	switch {
+	case delay == defaultDelay && backoff:
+		return "default: 1 s, doubling up to " + period(maxDelay)
+	case delay == defaultDelay:
+		return "default: 1 s, doubling up to " + period(min(defaultLimit, maxDelay))
+	case backoff && delay > 0:
+		return period(delay) + ", doubling up to " + period(maxDelay)
 	default:
-		return period(set.RetryDelay)
+		return period(delay)
 	}
 }
 
-// advice names the command that helps a consumer in trouble.
-func (c *consumerView) advice() string {
+// consumerAdvice names the command that helps a consumer in trouble.
+func consumerAdvice(c *apitypes.ConsumerDetail) string {
 	resume := fmt.Sprintf(`"queues resume %s %s"`, c.Queue, c.Name)
 	switch {
-	case len(c.Stopped) > 0:
+	case len(c.StoppedGroups) > 0:
 		return resume + " retries the stopped groups. Or delete their first messages in the console."
 	case c.Reason == consumer.ReasonUnreadable:
 		return "" // its warning says what helps
@@ -235,9 +212,10 @@ func (c *consumerView) advice() string {
 	return ""
 }
 
-func (s *session) printDeliveries(c *consumerView) {
+func (s *session) printDeliveries(c *apitypes.ConsumerDetail) {
 	var rows []row
-	for _, d := range c.Deliveries {
+	for _, past := range c.Deliveries {
+		d := deliveryOf(past)
 		rows = append(rows, cells(s.clock(d.At), number(d.Messages), d.answer(), number(d.TookMS)+" ms", d.effect()))
 	}
 	s.out.gap()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine/consumer"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/relay"
 )
 
@@ -27,7 +28,7 @@ type feed struct {
 	queueMissing bool
 }
 
-// delivery is one batch and its result.
+// delivery is a line of the feed: one batch and its result.
 type delivery struct {
 	ID       string    `json:"id"`
 	At       time.Time `json:"at"`
@@ -44,6 +45,14 @@ type delivery struct {
 	Bodies      []string `json:"bodies,omitempty"`
 	// exhausted counts the messages that failed on their last receive.
 	exhausted int64
+}
+
+// deliveryOf converts a delivery that the server has made.
+func deliveryOf(d apitypes.Delivery) delivery {
+	return delivery{
+		ID: d.ID, At: d.At.Time, Messages: int64(d.Messages), Result: d.Result, Status: d.Status, TookMS: d.TookMS, Text: d.Text, Test: d.Test,
+		Settled: relay.Settled{Acked: d.Acked, Retried: d.Retried, DeadLettered: d.DeadLettered, Deferred: d.Deferred},
+	}
 }
 
 func lineOf(b consumer.Batch, r consumer.Result, maxReceives int) delivery {

@@ -12,7 +12,9 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
+	"queues/compat/queuefile/reconcile"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 // FileFlags are those of plan and apply.
@@ -33,25 +35,8 @@ type Plan struct {
 // Apply is "queues apply".
 type Apply struct{ FileFlags }
 
-type (
-	filePlan struct {
-		Changes []struct {
-			Action, Queue string
-			Differences   []difference
-			Messages      int64
-		}
-		Notes []string
-	}
-	difference struct{ Setting, Server, File string }
-	declared   struct {
-		Owner       string
-		Settings    []string
-		Differences []difference
-	}
-)
-
-// creates reports whether the plan has a new queue.
-func (p *filePlan) creates() bool {
+// createsQueue reports whether the plan has a new queue.
+func createsQueue(p reconcile.Plan) bool {
 	for _, c := range p.Changes {
 		if c.Action == "create" {
 			return true
@@ -82,7 +67,7 @@ type submission struct {
 
 func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server answers.
-	var at serverInfo
+	var at apitypes.Server
 	unreached := s.get(ctx, "/server", nil, &at)
 	f, err := c.read(s, at, how.confined)
 	if err != nil {
@@ -95,9 +80,9 @@ func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	if unreached != nil {
 		return 0, unreached
 	}
-	var plan kept[filePlan]
-	err = s.post(ctx, "/file", map[string]any{
-		"name": filepath.Base(c.File), "text": string(text), "dry_run": how.dryRun, "prune": c.Prune, "delete_messages": c.DeleteMessages,
+	var plan kept[reconcile.Plan]
+	err = s.post(ctx, "/file", reconcile.Request{
+		Name: filepath.Base(c.File), Text: string(text), DryRun: how.dryRun, Prune: c.Prune, DeleteMessages: c.DeleteMessages,
 	}, &plan)
 	switch refused, ok := errors.AsType[*refusedError](err); {
 	case ok && strings.Contains(refused.Text, "\n"):
@@ -109,16 +94,16 @@ func (c *FileFlags) submit(ctx context.Context, s *session, how submission) (cha
 	default:
 		s.printFilePlan(plan.v, how.dryRun)
 	}
-	if plan.v.creates() { // they may be twins of queues that the user has in mind
+	if createsQueue(plan.v) { // they may be twins of queues that the user has in mind
 		at.Account = cmp.Or(f.Account, at.Account)
 		at.Region = cmp.Or(f.Region, at.Region)
-		s.talk.say(warn, "%s", at.elsewhere())
+		s.talk.say(warn, "%s", otherNamespaces(at))
 	}
 	return len(plan.v.Changes), nil
 }
 
 // read returns the file with the values of its secrets.
-func (c *FileFlags) read(s *session, at serverInfo, confined bool) (*queuefile.File, error) {
+func (c *FileFlags) read(s *session, at apitypes.Server, confined bool) (*queuefile.File, error) {
 	f, notes, err := importer.Load(c.File, importer.Options{Account: at.Account, Region: at.Region, Confined: confined})
 	for _, note := range notes { // they may explain the error
 		s.talk.say(warn, "%s", note.String())
@@ -158,7 +143,7 @@ func (s *session) listProblems(lines string) error {
 	return errors.New("nothing was changed")
 }
 
-func (s *session) printFilePlan(p filePlan, dryRun bool) {
+func (s *session) printFilePlan(p reconcile.Plan, dryRun bool) {
 	for _, c := range p.Changes {
 		if c.Action == "delete" {
 			s.out.say(dead, "delete %s, with %s", c.Queue, messages(c.Messages))

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"queues/gateway/admin/apitypes"
 )
 
 const (
@@ -26,16 +28,10 @@ type List struct {
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum queues to list, 0 for all (40 in a table on a terminal, else all)."`
 }
 
+// queueList keeps the JSON of each queue.
 type queueList struct {
-	Queues  []kept[queue]
-	Total   int64
-	Next    string
-	Now     time.Time
-	Trouble sentence
-	Summary struct {
-		All     int64
-		NeedYou int64 `json:"need_you"`
-	}
+	apitypes.QueueList
+	Queues []kept[apitypes.Queue] `json:"queues"`
 }
 
 func (c *List) run(ctx context.Context, s *session) error {
@@ -49,8 +45,8 @@ func (c *List) run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
-	s.now = func() time.Time { return list.Now }
-	s.talk.say(dead, "%s", s.local(list.Trouble))
+	s.now = func() time.Time { return list.Now.Time }
+	s.talk.say(dead, "%s", s.notice(list.Trouble))
 	if s.json {
 		for _, q := range list.Queues {
 			s.out.object(q)
@@ -67,11 +63,11 @@ func (c *List) run(ctx context.Context, s *session) error {
 	}
 	var rows []row
 	for _, q := range list.Queues {
-		rows = append(rows, row{append([]string{q.v.Name}, s.flow(&q.v)...), s.local(q.v.Notice)})
+		rows = append(rows, row{append([]string{q.v.Name}, s.flow(&q.v)...), s.notice(q.v.Notice)})
 	}
 	s.out.gap()
 	s.out.table(append([]column{{head: "Queue"}}, flowColumns...), rows)
-	if more := list.Total - int64(len(rows)); more > 0 {
+	if more := list.Total - len(rows); more > 0 {
 		s.out.say(soft, "%s more: --limit 0 lists all.", number(more))
 	}
 	return nil
@@ -81,7 +77,7 @@ func (c *List) run(ctx context.Context, s *session) error {
 func (c *List) fetch(ctx context.Context, s *session, limit int) (queueList, error) {
 	defer s.talk.endProgress()
 	query := url.Values{"find": {c.Find}, "show": {strings.ReplaceAll(c.Only, "-", "_")}, "order": {c.Order}}
-	var all []kept[queue]
+	var all []kept[apitypes.Queue]
 	seen := make(map[string]bool)
 	for {
 		var page queueList
@@ -98,7 +94,7 @@ func (c *List) fetch(ctx context.Context, s *session, limit int) (queueList, err
 			return page, nil
 		}
 		query.Set("after", page.Next)
-		s.talk.progress(int64(len(all)), page.Total, "%s of %s queues", number(int64(len(all))), number(page.Total))
+		s.talk.progress(int64(len(all)), int64(page.Total), "%s of %s queues", number(len(all)), number(page.Total))
 	}
 }
 
@@ -115,11 +111,11 @@ func (l *queueList) heading() string {
 
 // firstSteps says where the queues are, or how to make one.
 func (s *session) firstSteps(ctx context.Context) error {
-	var at serverInfo
+	var at apitypes.Server
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
-	s.out.say(plain, "%s", at.elsewhere())
+	s.out.say(plain, "%s", otherNamespaces(at))
 	s.out.facts(cells("Create one:", "aws --endpoint-url "+at.Endpoint+" --region "+at.Region+" sqs create-queue --queue-name jobs"))
 	return nil
 }
@@ -137,10 +133,10 @@ var flowColumns = []column{
 }
 
 // flow returns the cells of flowColumns.
-func (w words) flow(q *queue) []string {
+func (w words) flow(q *apitypes.Queue) []string {
 	died := number(q.DiedHour)
-	if q.DeadLetters.Queue == "" && q.DiedHour == 0 {
+	if q.DeadLetters == nil && q.DiedHour == 0 {
 		died = none
 	}
-	return []string{number(q.Sent), number(q.Delayed), number(q.Waiting), w.age(q.Oldest), q.Pace.Text, number(q.InFlight), number(q.Deleted), died}
+	return []string{number(q.Sent), number(q.Delayed), number(q.Waiting), w.age(q.Oldest.Time), q.Pace.Text, number(q.InFlight), number(q.Deleted), died}
 }

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // maxIndented limits which JSON is indented, by its length times its bracket count. A
@@ -19,7 +21,7 @@ func (c *Show) showMessage(ctx context.Context, s *session) error {
 	id := c.ID
 	if _, err := strconv.ParseUint(id, 10, 64); err != nil {
 		// The search also finds messages that only quote the id.
-		found, _, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *message) bool { return strings.EqualFold(m.MessageID, id) })
+		found, _, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *apitypes.Message) bool { return strings.EqualFold(m.MessageID, id) })
 		if err != nil {
 			return err
 		}
@@ -28,7 +30,7 @@ func (c *Show) showMessage(ctx context.Context, s *session) error {
 		}
 		id = found[0].v.ID
 	}
-	var m kept[message]
+	var m kept[apitypes.MessageDetail]
 	if err := s.get(ctx, queuePath(c.Name)+"/messages/"+id, nil, &m); err != nil {
 		return err
 	}
@@ -40,10 +42,10 @@ func (c *Show) showMessage(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (s *session) printMessage(m *message) {
-	s.out.say(strong, "%s", s.local(m.Why))
+func (s *session) printMessage(m *apitypes.MessageDetail) {
+	s.out.say(strong, "%s", s.local(m.Why.Text))
 	s.out.gap()
-	body := m.text()
+	body := bodyText(&m.Message)
 	var indented bytes.Buffer
 	if strings.Count(body, "[")+strings.Count(body, "{") <= maxIndented/len(body) && json.Indent(&indented, []byte(body), "", "  ") == nil {
 		body = indented.String()
@@ -70,12 +72,12 @@ func (s *session) printMessage(m *message) {
 	s.out.gap()
 	var rows []row
 	for _, e := range m.Events {
-		rows = append(rows, cells(s.clock(e.At), e.text()))
+		rows = append(rows, cells(s.clock(e.At.Time), eventText(e)))
 	}
 	s.out.table([]column{{right: true}, {}}, rows)
 }
 
-func (e *event) text() string {
+func eventText(e apitypes.Event) string {
 	switch e.What {
 	case "sent":
 		return "It was sent."

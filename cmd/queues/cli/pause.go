@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"queues/engine/consumer"
+	"queues/gateway/admin/apitypes"
 )
 
 // Chosen names one consumer.
@@ -45,7 +46,7 @@ func (c *Chosen) post(ctx context.Context, s *session, verb string, answer any) 
 		}
 		return usage("%s has several consumers: add one of %s", c.Name, strings.Join(names, ", "))
 	}
-	return s.send(ctx, http.MethodPost, found[0].path()+"/"+verb, struct{}{}, answer)
+	return s.send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, answer)
 }
 
 // done prints the server's answer to a change, or the formatted message.
@@ -58,11 +59,11 @@ func (s *session) done(answer any, format string, args ...any) {
 }
 
 func (c *Pause) run(ctx context.Context, s *session) error {
-	var got kept[consumerView]
+	var got kept[apitypes.ConsumerDetail]
 	if err := c.post(ctx, s, "pause", &got); err != nil {
 		return err
 	}
-	s.done(got, "Paused %s. Messages wait in %s until they expire.", got.v.title(), got.v.Queue)
+	s.done(got, "Paused %s. Messages wait in %s until they expire.", titleOf(&got.v.Consumer), got.v.Queue)
 	return nil
 }
 
@@ -74,17 +75,17 @@ func (c *Resume) run(ctx context.Context, s *session) error {
 	if c.Restored {
 		return resumeRestored(ctx, s)
 	}
-	var got kept[consumerView]
+	var got kept[apitypes.ConsumerDetail]
 	chosen := Chosen{Name: c.Name, Consumer: c.Consumer}
 	if err := chosen.post(ctx, s, "resume", &got); err != nil {
 		return err
 	}
-	s.done(got, "Resumed %s.", got.v.title())
+	s.done(got, "Resumed %s.", titleOf(&got.v.Consumer))
 	return nil
 }
 
 func resumeRestored(ctx context.Context, s *session) error {
-	var got kept[struct{ Resumed, Left int64 }]
+	var got kept[apitypes.ResumedSubscriptions]
 	if err := s.send(ctx, http.MethodPost, "/consumers/resume-restored", struct{}{}, &got); err != nil {
 		return err
 	}
@@ -96,11 +97,11 @@ func resumeRestored(ctx context.Context, s *session) error {
 }
 
 func (c *Test) run(ctx context.Context, s *session) error {
-	var got kept[delivery]
+	var got kept[apitypes.Delivery]
 	if err := c.post(ctx, s, "test", &got); err != nil {
 		return err
 	}
-	d := &got.v
+	d := deliveryOf(got.v)
 	s.done(got, "A made-up message → %s in %s ms.", d.answer(), number(d.TookMS))
 	if d.Result != string(consumer.Answered) || d.Retried+d.DeadLettered > 0 {
 		return errors.New("the test failed: " + cmp.Or(d.Text, "the message was not acknowledged"))

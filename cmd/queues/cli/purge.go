@@ -12,6 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // Purge is "queues purge".
@@ -33,13 +35,13 @@ type purged struct {
 }
 
 func (c *Purge) run(ctx context.Context, s *session) error {
-	var q queue
+	var q apitypes.QueueDetail
 	if err := s.get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
 	s.story().say(plain, "A purge of %s deletes %s for good: %s delayed, %s waiting, %s in flight.",
-		q.Name, messages(q.messages()), number(q.Delayed), number(q.Waiting), number(q.InFlight))
-	result := &purged{Queue: q.Name, Messages: q.messages()}
+		q.Name, messages(q.Messages()), number(q.Delayed), number(q.Waiting), number(q.InFlight))
+	result := &purged{Queue: q.Name, Messages: q.Messages()}
 	if s.json {
 		defer s.out.object(result)
 	}
@@ -66,7 +68,7 @@ func (c *Purge) run(ctx context.Context, s *session) error {
 }
 
 // confirm asks for what the flags leave open, and returns nil if the purge is wanted.
-func (c *Purge) confirm(s *session, q *queue) (err error) {
+func (c *Purge) confirm(s *session, q *apitypes.QueueDetail) (err error) {
 	switch {
 	case !q.Can.Purge: // before anybody types a name or waits for a file
 		return &refusedError{"forbidden", "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", http.StatusForbidden}
@@ -75,7 +77,7 @@ func (c *Purge) confirm(s *session, q *queue) (err error) {
 	case c.Confirm != "" || !s.interactive:
 		return usage("nothing was purged: to do it, give --confirm %s", quote(c.Name))
 	}
-	if c.Save == "" && q.Can.Bodies && q.messages() > 0 {
+	if c.Save == "" && q.Can.Bodies && q.Messages() > 0 {
 		answer, err := s.choose("Save them to a file first (Y/n)?")
 		if err != nil {
 			return err
@@ -94,7 +96,7 @@ func (c *Purge) confirm(s *session, q *queue) (err error) {
 }
 
 // save exports a queue into a new file and syncs it. It leaves no part of a file behind.
-func (s *session) save(ctx context.Context, q *queue, path string) (saved int64, err error) {
+func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved int64, err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return 0, err
@@ -114,7 +116,7 @@ func (s *session) save(ctx context.Context, q *queue, path string) (saved int64,
 	return saved, errors.Join(file.Sync(), folder.Sync(), folder.Close())
 }
 
-func (s *session) export(ctx context.Context, q *queue, to io.Writer) (lines int64, err error) {
+func (s *session) export(ctx context.Context, q *apitypes.QueueDetail, to io.Writer) (lines int64, err error) {
 	defer s.talk.endProgress()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -129,7 +131,7 @@ func (s *session) export(ctx context.Context, q *queue, to io.Writer) (lines int
 	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
 		stall.Reset(callTimeout)
 		lines, whole = lines+int64(bytes.Count(part, []byte("\n"))), bytes.HasSuffix(part, []byte("\n"))
-		s.talk.progress(lines, q.messages(), "%s of %s saved.", number(lines), number(q.messages()))
+		s.talk.progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 		return to.Write(part)
 	}), body)
 	if err == nil && !whole { // a proxy can hide that the server cut the connection

@@ -5,10 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // Redrive is "queues redrive".
@@ -44,38 +47,24 @@ func (c *Redrive) Validate(line *kong.Context) error {
 	return nil
 }
 
-// order is the request of a resend.
-type order struct {
-	Filter
-	IDs    []string          `json:"ids,omitempty"`
-	All    bool              `json:"all,omitempty"`
-	To     string            `json:"to,omitempty"`
-	Set    map[string]string `json:"set,omitempty"`
-	Rate   uint              `json:"rate,omitempty"`
-	DryRun bool              `json:"dry_run,omitempty"`
-	First  bool              `json:"first,omitempty"`
-	After  string            `json:"after,omitempty"`
-	Until  string            `json:"until,omitempty"`
-	Expect int64             `json:"expect,omitempty"`
-}
-
 // resend is a redrive in progress. Its exported fields are the JSON output.
 type resend struct {
 	*session
 	path  string
-	order order
+	order apitypes.ResendRequest
 
-	Plan  kept[plan]  `json:"plan"`
-	Tried *kept[task] `json:"tried,omitempty"`
-	Task  *kept[task] `json:"task,omitempty"`
-	Moved int64       `json:"moved"`
+	Plan  kept[apitypes.Plan]  `json:"plan"`
+	Tried *kept[apitypes.Task] `json:"tried,omitempty"`
+	Task  *kept[apitypes.Task] `json:"task,omitempty"`
+	Moved int64                `json:"moved"`
 }
 
 func (c *Redrive) run(ctx context.Context, s *session) error {
-	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: order{Filter: c.Filter, IDs: c.IDs, To: c.To, Rate: c.Rate}}
+	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: apitypes.ResendRequest{To: c.To, Rate: int(min(c.Rate, math.MaxInt32))}}
+	r.order.Selection = apitypes.Selection{IDs: c.IDs, Find: c.Find, From: c.From, Where: c.Where}
 	r.order.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0
 	if path, value, ok := strings.Cut(c.Set, "="); ok {
-		r.order.Set = map[string]string{"path": path, "value": value}
+		r.order.Set = &apitypes.SetField{Path: path, Value: &value}
 	} else if c.Set != "" {
 		return usage("--set: %q: write PATH=VALUE, such as provider=acme", c.Set)
 	}
@@ -134,7 +123,8 @@ func (r *resend) dryRun(ctx context.Context) error {
 			return err
 		}
 		if p.Next == "" {
-			r.order.Until, r.order.Expect = p.Until, p.Count
+			r.order.Until = new(p.Until)
+			r.order.Expect = p.Count
 			return nil
 		}
 		r.looking(p.Scanned, p.Of, p.Matched)
@@ -146,8 +136,8 @@ func (r *resend) printPlan(name string) {
 	out.say(strong, "%s of %s in %s would be resent", number(p.Count), messages(p.Of), name)
 	for _, t := range p.Targets {
 		out.say(plain, "%s to %s.", count(t.Count, "goes", "go"), t.Queue)
-		if t.Notice.Text != "" {
-			out.say(warn, "  ! %s", r.local(t.Notice))
+		if t.Notice != nil {
+			out.say(warn, "  ! %s", r.notice(t.Notice))
 		}
 	}
 	if p.Example != nil {
@@ -159,7 +149,7 @@ func (r *resend) printPlan(name string) {
 	r.warnOfSkipped(p.Skipped)
 }
 
-func (r *resend) printLeftOut(all []leftOut) {
+func (r *resend) printLeftOut(all []apitypes.LeftOut) {
 	for _, l := range all {
 		r.story().say(warn, "%s left out: %s.", count(l.Count, "is", "are"), l.Text)
 	}

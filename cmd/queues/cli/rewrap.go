@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"queues/engine/store/encryption"
 )
 
 // Rewrap is "queues rewrap".
@@ -16,24 +18,15 @@ func (*Rewrap) Help() string {
 	return "Run it after \"queues encryption rotate\", once every node has the new key file. It changes no message, and is safe to interrupt and to repeat."
 }
 
-type rewrapped struct {
-	Keys []struct {
-		Name              string
-		Newest, Rewrapped int64
-		Unneeded          []int
-	}
-	Problems []string
-}
-
 func (*Rewrap) run(ctx context.Context, s *session) error {
-	var got kept[rewrapped]
+	var got kept[encryption.Rewrapped]
 	if err := s.send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
 		return err
 	}
 	if s.json {
 		s.out.object(got)
 	} else {
-		got.v.print(s)
+		s.printRewrapped(got.v)
 	}
 	if len(got.v.Problems) > 0 {
 		return errors.New("some data keys were not rewrapped: " + escape(strings.Join(got.v.Problems, " ")))
@@ -41,7 +34,7 @@ func (*Rewrap) run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (r *rewrapped) print(s *session) {
+func (s *session) printRewrapped(r encryption.Rewrapped) {
 	removable := false
 	for _, k := range r.Keys {
 		s.out.say(plain, "%s: the newest version is %s. Data keys rewrapped: %s.", k.Name, number(k.Newest), number(k.Rewrapped))

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // RotateHandles is "queues rotate-handles".
@@ -15,12 +17,8 @@ func (*RotateHandles) Help() string {
 		"It needs queue:Operate, and a server with --keys or --encryption-keys."
 }
 
-type rotatedHandles struct {
-	OldHandlesEnd time.Time `json:"old_handles_end"`
-}
-
 func (*RotateHandles) run(ctx context.Context, s *session) error {
-	var got kept[rotatedHandles]
+	var got kept[apitypes.RotatedHandles]
 	if err := s.send(ctx, http.MethodPost, "/rotate-handles", struct{}{}, &got); err != nil {
 		return err
 	}

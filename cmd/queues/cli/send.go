@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // The limits of SendMessageBatch.
@@ -28,26 +30,15 @@ type Send struct {
 	Lines     bool              `xor:"dedup,binary" help:"Send each line of standard input as a message, and skip empty ones."`
 	Binary    bool              `xor:"binary" help:"Allow a body that is not text. One over 1 MiB may always be."`
 	Attribute map[string]string `short:"a" mapsep:"none" placeholder:"NAME=VALUE" help:"A message attribute of type String. Can be repeated."`
-	Delay     *int              `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
+	Delay     *int32            `placeholder:"SECONDS" help:"Delay the message (the queue's delay)."`
 	Group     string            `placeholder:"ID" help:"Message group. FIFO queues need one."`
 	Dedup     string            `xor:"dedup" placeholder:"ID" help:"Deduplication id. FIFO queues need one, unless they deduplicate by content."`
 }
 
 type newMessage struct {
-	Body       string      `json:"body"`
-	Attributes []attribute `json:"attributes,omitempty"`
-	Delay      *int        `json:"delay,omitempty"`
-	Group      string      `json:"group,omitempty"`
-	Dedup      string      `json:"dedup,omitempty"`
+	apitypes.NewMessage
 	// line is its place in the input.
 	line int
-}
-
-type sendResult struct {
-	ID        string
-	MessageID string `json:"message_id"`
-	Duplicate bool
-	Error     *refusedError
 }
 
 // sender gathers messages into batches.
@@ -126,9 +117,16 @@ func (s *sender) sendLines(ctx context.Context) error {
 
 // add appends a message to the batch, flushing first if it does not fit.
 func (s *sender) add(ctx context.Context, body []byte, line int) error {
-	m, size := newMessage{Body: string(body), Delay: s.Delay, Group: s.Group, Dedup: s.Dedup, line: line}, len(body)
+	m := newMessage{NewMessage: apitypes.NewMessage{Body: new(string(body)), Delay: s.Delay}, line: line}
+	if s.Group != "" {
+		m.Group = &s.Group
+	}
+	if s.Dedup != "" {
+		m.Dedup = &s.Dedup
+	}
+	size := len(body)
 	for _, name := range slices.Sorted(maps.Keys(s.Attribute)) {
-		a := attribute{name, "String", s.Attribute[name]}
+		a := apitypes.Attribute{Name: name, Type: "String", Value: s.Attribute[name]}
 		m.Attributes, size = append(m.Attributes, a), size+len(a.Name+a.Type+a.Value)
 	}
 	switch {
@@ -150,7 +148,7 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 	if len(s.batch) == 0 {
 		return nil
 	}
-	var answer struct{ Results []kept[sendResult] }
+	var answer struct{ Results []kept[apitypes.SendResult] }
 	if err := s.post(ctx, queuePath(s.Name)+"/messages", map[string]any{"messages": s.batch}, &answer); err != nil {
 		return err
 	}
@@ -161,14 +159,14 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 		s.done = s.batch[i].line
 		s.report(r)
 		if r.v.Error != nil && refused == nil {
-			refused = r.v.Error
+			refused = &refusedError{Code: r.v.Error.Code, Text: r.v.Error.Text}
 		}
 	}
 	s.batch, s.bytes = s.batch[:0], 0
 	return refused
 }
 
-func (s *sender) report(r kept[sendResult]) {
+func (s *sender) report(r kept[apitypes.SendResult]) {
 	if s.json {
 		s.out.object(r)
 	}

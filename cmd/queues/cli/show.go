@@ -8,13 +8,15 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // Filter chooses messages.
 type Filter struct {
-	Find  string   `json:"find,omitempty" placeholder:"TEXT" help:"Only messages with this in their body, attributes or ids."`
-	Where []string `json:"where,omitempty" sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, or attribute:NAME=VALUE. Can be repeated."`
-	From  []string `json:"from,omitempty" placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
+	Find  string   `placeholder:"TEXT" help:"Only messages with this in their body, attributes or ids."`
+	Where []string `sep:"none" placeholder:"PATH=VALUE" help:"Only messages whose JSON has this field, or attribute:NAME=VALUE. Can be repeated."`
+	From  []string `placeholder:"QUEUE" help:"Only dead letters that came from this queue."`
 }
 
 func (f *Filter) query() url.Values {
@@ -33,27 +35,27 @@ type Show struct {
 }
 
 func (c *Show) run(ctx context.Context, s *session) error {
-	var at serverInfo
+	var at apitypes.Server
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err
 	}
-	s.now = func() time.Time { return at.Now }
-	s.talk.say(dead, "%s", s.local(at.Trouble))
+	s.now = func() time.Time { return at.Now.Time }
+	s.talk.say(dead, "%s", s.notice(at.Trouble))
 	if c.ID != "" {
 		return c.showMessage(ctx, s)
 	}
 	var view struct {
-		Queue    kept[queue]     `json:"queue"`
-		Shared   *kept[shared]   `json:"shared,omitempty"`
-		Messages []kept[message] `json:"messages"`
-		Skipped  int64           `json:"skipped,omitempty"`
+		Queue    kept[apitypes.QueueDetail] `json:"queue"`
+		Shared   *kept[apitypes.Shared]     `json:"shared,omitempty"`
+		Messages []kept[apitypes.Message]   `json:"messages"`
+		Skipped  int64                      `json:"skipped,omitempty"`
 	}
 	if err := s.get(ctx, queuePath(c.Name), nil, &view.Queue); err != nil {
 		return err
 	}
 	q, query := &view.Queue.v, c.query()
 	query.Set("state", strings.ReplaceAll(c.State, "-", "_"))
-	if q.IsDead && q.Can.Bodies {
+	if q.IsDeadLetterQueue && q.Can.Bodies {
 		if err := s.get(ctx, queuePath(c.Name)+"/shared", query, &view.Shared); err != nil {
 			return err
 		}
@@ -62,7 +64,7 @@ func (c *Show) run(ctx context.Context, s *session) error {
 		query.Set("order", "newest")
 	}
 	var err error
-	if view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*message) bool { return true }); err != nil {
+	if view.Messages, view.Skipped, err = s.search(ctx, c.Name, query, int(c.Limit), func(*apitypes.Message) bool { return true }); err != nil {
 		return err
 	}
 	defer s.warnOfSkipped(view.Skipped)
@@ -83,20 +85,19 @@ func (c *Show) run(ctx context.Context, s *session) error {
 
 // search pages through the server's results until it has limit messages. It also returns
 // how many bodies the server could not search.
-func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*message) bool) (found []kept[message], skipped int64, err error) {
+func (s *session) search(ctx context.Context, name string, query url.Values, limit int, wanted func(*apitypes.Message) bool) (found []kept[apitypes.Message], skipped int64, err error) {
 	defer s.talk.endProgress()
-	found = []kept[message]{}
+	found = []kept[apitypes.Message]{}
 	for scanned := int64(0); len(found) < limit; {
 		var step struct {
-			Messages             []kept[message]
-			Scanned, Skipped, Of int64
-			Next                 string
+			apitypes.MessageList
+			Messages []kept[apitypes.Message] `json:"messages"`
 		}
 		query.Set("limit", strconv.Itoa(min(limit-len(found), maxPage)))
 		if err := s.get(ctx, queuePath(name)+"/messages", query, &step); err != nil {
 			return nil, 0, err
 		}
-		skipped += step.Skipped
+		skipped += int64(step.Skipped)
 		for _, m := range step.Messages {
 			if wanted(&m.v) {
 				found = append(found, m)
@@ -106,7 +107,7 @@ func (s *session) search(ctx context.Context, name string, query url.Values, lim
 			break
 		}
 		query.Set("after", step.Next)
-		scanned += step.Scanned
+		scanned += int64(step.Scanned)
 		s.looking(scanned, step.Of, int64(len(found)))
 	}
 	return found, skipped, nil
@@ -123,20 +124,21 @@ func (s *session) looking(done, of, found int64) {
 	s.talk.progress(done, of, "Looking through %s. %s done, %s found.", messages(of), number(done), number(found))
 }
 
-func (s *session) printQueue(q *queue) {
+func (s *session) printQueue(q *apitypes.QueueDetail) {
 	s.out.say(strong, "%s", q.Name)
-	if q.Notice.Text != "" {
-		s.out.say(warn, "! %s", s.local(q.Notice))
+	if q.Notice != nil {
+		s.out.say(warn, "! %s", s.notice(q.Notice))
 	}
-	for _, d := range q.Declared.Differences {
-		s.out.say(warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), q.Declared.Owner, cmp.Or(d.File, "none"))
+	declared := valueOf(q.Declared)
+	for _, d := range declared.Differences {
+		s.out.say(warn, "! %s is %s, but %s says %s.", d.Setting, cmp.Or(d.Server, "not set"), declared.Owner, cmp.Or(d.File, "none"))
 	}
 	if q.OnHold {
 		s.out.say(plain, "It is on hold: receives get nothing.")
 	}
 	s.out.gap()
-	s.out.table(flowColumns, []row{{cells: s.flow(q)}})
-	to := q.DeadLetters
+	s.out.table(flowColumns, []row{{cells: s.flow(&q.Queue)}})
+	to := valueOf(q.DeadLetters)
 	if q.Returned > 0 {
 		s.out.say(warn, "%s a minute came back.", number(q.Returned))
 	}
@@ -151,25 +153,26 @@ func (s *session) printQueue(q *queue) {
 	}
 	var consumers []string
 	for _, c := range q.Consumers {
-		consumers = append(consumers, c.title()+", "+stateWords(c.State, c.Reason))
+		consumers = append(consumers, titleOf(&c.Consumer)+", "+stateWords(c.State, c.Reason))
 	}
 	s.out.gap()
 	s.out.facts(
 		cells("URL", q.URL),
-		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s", period(q.Settings.Visibility), period(q.Settings.Retention), period(q.Settings.Delay))),
+		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s",
+			period(valueOf(q.Settings.VisibilityTimeout)), period(valueOf(q.Settings.Retention)), period(valueOf(q.Settings.Delay)))),
 		cells("Encrypted by", q.EncryptedBy),
-		cells("Declared in", strings.TrimSuffix(q.Declared.Owner+": "+strings.Join(q.Declared.Settings, ", "), ": ")),
+		cells("Declared in", strings.TrimSuffix(declared.Owner+": "+strings.Join(declared.Settings, ", "), ": ")),
 		cells("Consumed by", strings.Join(consumers, "; ")),
 		cells("Dead letters to", target),
 		cells("Dead letters from", strings.Join(q.Sources, ", ")),
-		cells("First expires", s.clock(q.FirstExpires)),
+		cells("First expires", s.clock(q.FirstExpires.Time)),
 	)
 }
 
-func (s *session) printCallers(q *queue) {
+func (s *session) printCallers(q *apitypes.QueueDetail) {
 	var rows []row
 	for _, c := range q.Callers {
-		rows = append(rows, cells(cmp.Or(c.Name, none), c.Address, number(c.Sends), number(c.Receives), number(c.Deletes), s.clock(c.Last)))
+		rows = append(rows, cells(cmp.Or(c.Name, none), c.Address, number(c.Sends), number(c.Receives), number(c.Deletes), s.clock(c.Last.Time)))
 	}
 	if rows != nil {
 		s.out.gap()
@@ -185,7 +188,7 @@ func (s *session) printCallers(q *queue) {
 }
 
 // printShared writes what dead letters have in common as the flags that choose them.
-func (s *session) printShared(all *shared) {
+func (s *session) printShared(all *apitypes.Shared) {
 	var rows []row
 	for _, f := range all.Fields {
 		for _, v := range f.Values[:min(len(f.Values), 2)] {
@@ -202,15 +205,15 @@ func (s *session) printShared(all *shared) {
 	}
 }
 
-func (s *session) printMessages(q *queue, list []kept[message]) {
+func (s *session) printMessages(q *apitypes.QueueDetail, list []kept[apitypes.Message]) {
 	s.out.gap()
 	var rows []row
 	common := commonParts(list)
 	for _, m := range list {
-		rows = append(rows, cells(m.v.ID, s.clock(m.v.Sent), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), m.v.line(common)))
+		rows = append(rows, cells(m.v.ID, s.clock(m.v.Sent.Time), strings.ReplaceAll(m.v.State, "_", " "), number(m.v.Receives), bodyLine(&m.v, common)))
 	}
 	switch {
-	case rows == nil && q.messages() == 0:
+	case rows == nil && q.Messages() == 0:
 		s.out.say(plain, `No messages. "queues tail %s" shows them as they are sent.`, q.Name)
 	case rows == nil:
 		s.out.say(plain, "No message matches.")
@@ -219,7 +222,7 @@ func (s *session) printMessages(q *queue, list []kept[message]) {
 			s.out.say(soft, "All %d below have %s", len(rows), strings.Join(common, ", "))
 		}
 		s.out.table([]column{{head: "ID"}, {head: "Sent", spare: 1}, {head: "State"}, {head: "Receives", right: true, spare: 2}, {head: "Body", text: true}}, rows)
-		s.out.say(soft, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.messages(), int64(len(rows)))), q.Name)
+		s.out.say(soft, `%s of %s. "queues show %s ID" opens one.`, number(int64(len(rows))), messages(max(q.Messages(), int64(len(rows)))), q.Name)
 		if !q.Can.Bodies {
 			s.out.say(soft, "Bodies need queue:Peek.")
 		}

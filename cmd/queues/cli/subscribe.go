@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"net/http"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // Subscribe is "queues subscribe". Its JSON is the API's request.
@@ -52,7 +54,7 @@ func (c *Subscribe) run(ctx context.Context, s *session) (err error) {
 	if c.Headers, err = headersOf(c.Header); err != nil {
 		return err
 	}
-	var got kept[consumerView]
+	var got kept[apitypes.ConsumerDetail]
 	// Ctrl-C waits for the answer: it has the only copy of the secret.
 	if err = s.send(context.WithoutCancel(ctx), method, path, c, &got); err == nil && c.NewSecret {
 		err = s.post(ctx, path+"/rotate-secret", struct{}{}, &got)
@@ -60,7 +62,7 @@ func (c *Subscribe) run(ctx context.Context, s *session) (err error) {
 	if err != nil {
 		return err
 	}
-	s.done(got, `%s %s. "queues test %s" tries it.`, verb, got.v.title(), c.Name)
+	s.done(got, `%s %s. "queues test %s" tries it.`, verb, titleOf(&got.v.Consumer), c.Name)
 	s.talk.say(warn, "%s", got.v.Warning)
 	if got.v.Secret != "" && !s.json {
 		s.out.say(plain, "Its signing secret is shown only now: %s", got.v.Secret)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/url"
 	"strconv"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // Tail is "queues tail".
@@ -21,12 +23,10 @@ func (*Tail) Help() string {
 		"Of several nodes it shows only the one that --admin names."
 }
 
+// tailPage keeps the JSON of each message.
 type tailPage struct {
-	Messages []kept[message]
-	Missed   int64
-	Gap      bool
-	Next     string
-	Others   int `json:"other_nodes"`
+	apitypes.TailPage
+	Messages []kept[apitypes.TailMessage] `json:"messages"`
 }
 
 func (c *Tail) run(ctx context.Context, s *session) error {
@@ -37,12 +37,12 @@ func (c *Tail) run(ctx context.Context, s *session) error {
 	}
 	s.talk.say(soft, "Watching what is sent to %s. Ctrl-C stops.", c.Name)
 	for seen, warned := uint(0), false; s.out.err == nil; {
-		if page.Others > 0 && !warned {
+		if page.OtherNodes > 0 && !warned {
 			warned = true
-			s.talk.say(warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.Others+1)
+			s.talk.say(warn, "This is one of %d nodes. What is sent through another is not shown: watch each with its own --admin.", page.OtherNodes+1)
 		}
 		query := url.Values{"after": {page.Next}, "wait": {"25"}, "full": {strconv.FormatBool(full)}}
-		if page.Others > 0 {
+		if page.OtherNodes > 0 {
 			// A balancer may pass the calls round, and each node ends its watch after a minute without one.
 			query.Set("wait", "3")
 		}
@@ -53,7 +53,7 @@ func (c *Tail) run(ctx context.Context, s *session) error {
 			return err
 		}
 		switch {
-		case page.Gap && page.Others > 0:
+		case page.Gap && page.OtherNodes > 0:
 			s.talk.say(warn, "The watch has reached another node, or one that restarted. What was sent through it until now is not shown.")
 		case page.Gap:
 			s.talk.say(warn, "The watch was interrupted. What was sent meanwhile is not shown.")
@@ -71,12 +71,12 @@ func (c *Tail) run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (s *session) printSent(m kept[message], full bool) {
+func (s *session) printSent(m kept[apitypes.TailMessage], full bool) {
 	if s.json {
 		s.out.object(m)
 		return
 	}
-	head, body := escape(s.clock(m.v.Sent)+"  "+m.v.ID+"  "), escape(m.v.text())
+	head, body := escape(s.clock(m.v.Sent.Time)+"  "+m.v.ID+"  "), escape(bodyText(&m.v.Message))
 	if m.v.Group != "" {
 		head += escape(m.v.Group) + "  "
 	}
@@ -84,7 +84,7 @@ func (s *session) printSent(m kept[message], full bool) {
 		body += "…"
 	}
 	if !full {
-		body = clip(escape(m.v.line(nil)), max(s.out.width-columns(head), leastText))
+		body = clip(escape(bodyLine(&m.v.Message, nil)), max(s.out.width-columns(head), leastText))
 	}
 	s.out.write(s.out.paint(soft, head) + body + "\n")
 }

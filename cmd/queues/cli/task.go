@@ -8,6 +8,9 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
 )
 
 const (
@@ -18,20 +21,26 @@ const (
 )
 
 // outcomes say what has become of a message that was tried.
-var outcomes = map[string]string{
+var outcomes = map[triage.Outcome]string{
 	"waiting": "waits", "in_flight": "is in flight", "came_back": "came back: its receiver did not delete it",
 	"died_again": "became a dead letter again", "unknown": "is gone, and may have been purged, moved or expired",
 }
 
+// resendPlan keeps the JSON of a plan's task.
+type resendPlan struct {
+	apitypes.Plan
+	Task *kept[apitypes.Task] `json:"task"`
+}
+
 // start sends the order.
-func (r *resend) start(ctx context.Context, first bool) (done plan, err error) {
+func (r *resend) start(ctx context.Context, first bool) (done resendPlan, err error) {
 	r.order.First = first
 	err = r.post(ctx, r.path, r.order, &done)
 	return done, err
 }
 
 // follow polls a task while goOn returns true.
-func (r *resend) follow(ctx context.Context, t *kept[task], goOn func() bool) error {
+func (r *resend) follow(ctx context.Context, t *kept[apitypes.Task], goOn func() bool) error {
 	defer r.talk.endProgress()
 	for goOn() {
 		if !pause(ctx, followEvery) {
@@ -77,12 +86,12 @@ func (r *resend) resendAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := &task{State: "done", Moved: done.Count, LeftOut: done.LeftOut}
+	t := &apitypes.Task{State: "done", Moved: done.Count, LeftOut: done.LeftOut}
 	if r.Task = done.Task; r.Task != nil {
 		t = &r.Task.v
 		r.story().say(soft, "Resending %s. Ctrl-C stops.", number(t.Of))
 		err = r.follow(ctx, r.Task, func() bool {
-			r.talk.progress(t.Moved, t.Of, "%s", t.progress())
+			r.talk.progress(t.Moved, t.Of, "%s", progressOf(t))
 			return t.State == "running"
 		})
 		if err != nil && ctx.Err() != nil {
@@ -115,7 +124,7 @@ func (r *resend) stop(ctx context.Context) error {
 	return err
 }
 
-func (t *task) progress() string {
+func progressOf(t *apitypes.Task) string {
 	text := number(t.Moved) + " of " + number(t.Of) + " moved"
 	if t.Text != "" {
 		return text + ". " + t.Text

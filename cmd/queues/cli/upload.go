@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+
+	"queues/gateway/admin/apitypes"
 )
 
 // upload is the body of a request that is not JSON.
@@ -31,14 +33,14 @@ func (u *upload) prepare(r *http.Request) {
 func (s *sender) stream(ctx context.Context, in io.Reader, length int64) error {
 	query := url.Values{"group": {s.Group}, "dedup": {s.Dedup}}
 	if s.Delay != nil {
-		query.Set("delay", strconv.Itoa(*s.Delay))
+		query.Set("delay", strconv.Itoa(int(*s.Delay)))
 	}
 	answer, err := s.open(ctx, http.MethodPost, queuePath(s.Name)+"/messages.bytes", query, &upload{in, length, s.Attribute})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = answer.Close() }()
-	var result kept[sendResult]
+	var result kept[apitypes.SendResult]
 	if err := json.NewDecoder(io.LimitReader(answer, maxAnswer)).Decode(&result); err != nil {
 		return fmt.Errorf("%w at %s any more: %w", errNoAnswer, s.address, err)
 	}

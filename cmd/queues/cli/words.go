@@ -6,26 +6,32 @@ import (
 	"time"
 
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 )
 
 // none marks a value that does not apply, as opposed to zero.
 const none = "–"
 
-func number(n int64) string { return diagnose.Number(n) }
+// integer is a count or a number of seconds in a response.
+type integer interface{ int | int64 | uint64 }
+
+func number[N integer](n N) string { return diagnose.Number(int64(n)) }
 
 // count formats n with a singular or plural noun.
-func count(n int64, one, several string) string {
+func count[N integer](n N, one, several string) string {
 	if n == 1 {
 		return "1 " + one
 	}
 	return number(n) + " " + several
 }
 
-func messages(n int64) string { return count(n, "message", "messages") }
+func messages[N integer](n N) string { return count(n, "message", "messages") }
 
 func seconds(n int64) string { return diagnose.Age(time.Duration(n) * time.Second) }
 
-func period(seconds int64) string { return diagnose.Period(time.Duration(seconds) * time.Second) }
+func period[N integer](seconds N) string {
+	return diagnose.Period(time.Duration(seconds) * time.Second)
+}
 
 // words write times for the user.
 type words struct {
@@ -54,13 +60,29 @@ func (w words) age(t time.Time) string {
 var timeInText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
 // local returns a sentence of the server with local times.
-func (w words) local(s sentence) string {
-	return timeInText.ReplaceAllStringFunc(s.Text, func(text string) string {
+func (w words) local(sentence string) string {
+	return timeInText.ReplaceAllStringFunc(sentence, func(text string) string {
 		if t, err := time.Parse(time.RFC3339, text); err == nil {
 			return w.clock(t)
 		}
 		return text
 	})
+}
+
+// notice returns the text of a notice with local times, or "" for nil.
+func (w words) notice(n *apitypes.Notice) string {
+	if n == nil {
+		return ""
+	}
+	return w.local(n.Text)
+}
+
+// valueOf returns an optional field of a response, or zero if it is absent.
+func valueOf[T any](field *T) (value T) {
+	if field != nil {
+		value = *field
+	}
+	return value
 }
 
 var plainWord = regexp.MustCompile(`^[\w=:.,/@+-]+$`)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/engine/consumer"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/relay"
 )
 
@@ -100,7 +101,7 @@ func (w *worker) createQueue(ctx context.Context) error {
 	}
 	at := w.api.describe(ctx)
 	w.feed.say(plain, "Created the queue %s in %s.", w.wish.Name, at.Region)
-	w.feed.say(warn, "%s", at.elsewhere())
+	w.feed.say(warn, "%s", otherNamespaces(at))
 	return nil
 }
 
@@ -135,7 +136,7 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 // waitingText says where the queue is missing, and where else it may be.
 func (w *worker) waitingText(ctx context.Context) string {
 	at := w.api.describe(ctx)
-	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.wish.Name, at.Region, at.elsewhere())
+	text := fmt.Sprintf("There is no queue %s in %s. Waiting for it; --create makes one with default settings. %s", w.wish.Name, at.Region, otherNamespaces(at))
 	return strings.TrimSpace(text)
 }
 
@@ -247,7 +248,7 @@ func (w *worker) leave(ctx context.Context) {
 
 // greet prints the queue that the command consumes, and its other consumers.
 func (w *worker) greet(ctx context.Context, doing string) {
-	var q queue
+	var q apitypes.QueueDetail
 	waiting := ""
 	if w.api.get(ctx, queuePath(w.joined.Queue), nil, &q) == nil { // without it the greeting is only shorter
 		waiting = number(q.Waiting) + " waiting, "
@@ -259,7 +260,7 @@ func (w *worker) greet(ctx context.Context, doing string) {
 	}
 	for _, c := range q.Consumers {
 		if c.Name != w.joined.Consumer && c.State != string(consumer.Paused) {
-			w.feed.say(warn, "It shares the messages with %s.", c.title())
+			w.feed.say(warn, "It shares the messages with %s.", titleOf(&c.Consumer))
 		}
 	}
 }

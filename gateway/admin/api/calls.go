@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/requestlog"
 )
 
@@ -18,44 +19,6 @@ const (
 	// maxPlaces limits the namespaces searched for a missing queue.
 	maxPlaces = 100
 )
-
-type callRow struct {
-	ID       string  `json:"id"`
-	At       string  `json:"at"`
-	Action   string  `json:"action"`
-	Queue    string  `json:"queue,omitempty"`
-	Region   string  `json:"region"`
-	Account  string  `json:"account"`
-	Status   int     `json:"status"`
-	Code     string  `json:"code,omitempty"`
-	Text     string  `json:"text,omitempty"`
-	Hint     string  `json:"hint,omitempty"`
-	MS       float64 `json:"ms"`
-	Waited   float64 `json:"waited,omitempty"`
-	Messages int     `json:"messages"`
-	Caller   string  `json:"caller"`
-	Address  string  `json:"address"`
-	Client   string  `json:"client,omitempty"`
-	Folded   int     `json:"folded,omitempty"`
-	Since    string  `json:"since,omitempty"`
-
-	Injected string `json:"injected,omitempty"`
-}
-
-type callList struct {
-	Calls   []callRow `json:"calls"`
-	Rate    int64     `json:"rate"`
-	Errors  int64     `json:"errors"`
-	Slow    int       `json:"slow"`
-	P50     float64   `json:"p50"`
-	P99     float64   `json:"p99"`
-	History struct {
-		Calls  [requestlog.Seconds]int64 `json:"calls"`
-		Errors [requestlog.Seconds]int64 `json:"errors"`
-	} `json:"history"`
-	Next string `json:"next"`
-	Can  Can    `json:"can"`
-}
 
 // listCalls shows the calls of all accounts and regions, since a client in the wrong one
 // is what people look for. So it is for operators only.
@@ -75,8 +38,8 @@ func (a *API) listCalls(r *request) (any, error) {
 	if len(recent) > 0 {
 		latest = recent[0].Rev
 	}
-	list := callList{Calls: []callRow{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.can()}
-	list.sum(recent, a.o.Calls.History(now), now)
+	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.can()}
+	summarizeCalls(&list, recent, a.o.Calls.History(now), now)
 
 	known := map[string][]engine.Namespace{}
 	places := func(name string) []engine.Namespace {
@@ -126,9 +89,9 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 	return rev, cmp.Or(r.reidentify(), r.operate())
 }
 
-// sum computes the last minute's figures. Counts cover all calls, and durations only
+// summarizeCalls computes the last minute's figures. Counts cover all calls, and durations only
 // the retained ones.
-func (l *callList) sum(recent []requestlog.Call, history [requestlog.Seconds]requestlog.Second, now time.Time) {
+func summarizeCalls(l *apitypes.CallList, recent []requestlog.Call, history [requestlog.Seconds]requestlog.Second, now time.Time) {
 	for i, s := range history {
 		l.History.Calls[i], l.History.Errors[i] = s.Calls, s.Errors
 		if i >= requestlog.Seconds-60 {
@@ -158,9 +121,9 @@ func callMentions(c *requestlog.Call, text string) bool {
 		c.Injected != nil && has("injected "+c.Injected.String())
 }
 
-func callRowOf(c *requestlog.Call, places func(string) []engine.Namespace) callRow {
+func callRowOf(c *requestlog.Call, places func(string) []engine.Namespace) apitypes.Call {
 	space := cmp.Or(c.Queue.Namespace, c.Who.Namespace)
-	row := callRow{
+	row := apitypes.Call{
 		ID: strconv.FormatUint(c.ID, 10), At: stamp(c.At), Action: c.Action, Queue: c.Queue.Name, Region: space.Region, Account: space.Account,
 		Status: c.Status, Text: c.Answer(), Hint: c.Advice(places), Messages: c.Messages,
 		MS: milliseconds(c.Took), Waited: float64(c.Waited.Milliseconds()) / 1000,

@@ -8,38 +8,24 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
 )
 
-// Changes holds the data common to all pages, and the changed part of one page.
-type Changes struct {
-	Rev     string  `json:"rev"`
-	Now     string  `json:"now"`
-	Can     Can     `json:"can"`
-	Summary Summary `json:"summary"`
-	Trouble *Notice `json:"trouble,omitempty"`
-
-	Names       []string        `json:"names,omitzero"`
-	Total       *int            `json:"total,omitempty"`
-	Next        string          `json:"next,omitempty"`
-	Queues      []Queue         `json:"queues,omitzero"`
-	Queue       *QueueDetail    `json:"queue,omitempty"`
-	Gone        bool            `json:"gone,omitempty"`
-	DeadLetters *DeadLetterList `json:"dead_letters,omitempty"`
-	Wiring      *Wiring         `json:"wiring,omitempty"`
-	Consumers   *ConsumerList   `json:"consumers,omitempty"`
-
+// renderedPage is a page with what identifies its content.
+type renderedPage struct {
+	apitypes.Changes
 	rev revision
 	// commits changes with every commit to the page's queue: its messages may have changed
-	// though its figures have not.
+	// though its statistics have not.
 	commits uint64
 }
 
 // page fills in its own part. A plain GET draws a page once; getChanges draws it until
 // it differs from what the client has.
-type page func(*scene, *Changes)
+type page func(*scene, *renderedPage)
 
-func (s *scene) draw(p page) *Changes {
-	c := &Changes{Summary: s.summary(), Trouble: s.trouble(), Can: s.can()}
+func (s *scene) draw(p page) *renderedPage {
+	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), Trouble: s.trouble(), Can: s.can()}}
 	p(s, c)
 	for i := range c.Queues {
 		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
@@ -61,7 +47,7 @@ func (s *scene) draw(p page) *Changes {
 }
 
 // drawOnce calls open, which validates the request, and draws the resulting page.
-func (r *request) drawOnce(open func() (page, error)) (*Changes, error) {
+func (r *request) drawOnce(open func() (page, error)) (*renderedPage, error) {
 	p, err := open()
 	if err != nil {
 		return nil, err
@@ -95,7 +81,7 @@ func (r *request) followedPage() (page, error) {
 	case view == "consumers":
 		return r.consumersPage()
 	}
-	return func(*scene, *Changes) {}, nil
+	return func(*scene, *renderedPage) {}, nil
 }
 
 const (
@@ -118,7 +104,7 @@ func (a *API) getChanges(r *request) (any, error) {
 		return nil, err
 	}
 	if c.rev.whole == since.whole {
-		return Changes{Rev: since.String(), Now: stamp(a.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, Trouble: c.Trouble}, nil
+		return apitypes.Changes{Rev: since.String(), Now: stamp(a.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, Trouble: c.Trouble}, nil
 	}
 	changed := c.Queues[:0]
 	for i, row := range c.Queues {
@@ -127,15 +113,15 @@ func (a *API) getChanges(r *request) (any, error) {
 		}
 	}
 	c.Queues = changed
-	return c, nil
+	return c.Changes, nil
 }
 
 // follow returns the page when it differs from a revision, or when the wait ends.
-func (r *request) follow(p page, since revision, wait time.Duration) (*Changes, error) {
+func (r *request) follow(p page, since revision, wait time.Duration) (*renderedPage, error) {
 	clock := r.api.engine.Clock()
 	end, begun := clock.Now().Add(wait), time.Now()
 	next := earliest(since.at, clock.Now()).Add(changeInterval)
-	var c *Changes
+	var c *renderedPage
 	var drawn uint64
 	for woken := false; ; {
 		var maxAge time.Duration

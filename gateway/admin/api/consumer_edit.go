@@ -10,6 +10,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
 )
 
 // managing lists the permissions needed to control and view a consumer. They cover reading
@@ -36,7 +37,7 @@ func (r *request) needs(actions ...engine.Action) error {
 }
 
 // findConsumer returns the consumer in the path, in its survey form and its API form.
-func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d ConsumerDetail, err error) {
+func (r *request) findConsumer(actions ...engine.Action) (c monitor.Consumer, d apitypes.ConsumerDetail, err error) {
 	if err := r.needs(actions...); err != nil {
 		return c, d, err
 	}
@@ -66,7 +67,7 @@ func (a *API) getConsumer(r *request) (any, error) {
 }
 
 // changedConsumer is [request.changedQueue] for a consumer.
-func (r *request) changedConsumer() (ConsumerDetail, error) {
+func (r *request) changedConsumer() (apitypes.ConsumerDetail, error) {
 	_, d, err := r.findConsumer()
 	if err != nil {
 		err = errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
@@ -110,7 +111,7 @@ func (a *API) resumeRestored(r *request) (any, error) {
 	}
 	resumed, left, err := a.o.Consumers.ResumeRestored(r.ctx)
 	r.audit("%d subscriptions", resumed)
-	return map[string]int{"resumed": resumed, "left": left}, err
+	return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, err
 }
 
 func (a *API) testConsumer(r *request) (any, error) {
@@ -139,11 +140,11 @@ func (r *request) subscribe(
 	if err := r.needs(managing[:]...); err != nil {
 		return nil, err
 	}
-	var in ConsumerSettings
+	var in apitypes.ConsumerSettings
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return r.changedSubscription(save(r.ctx, r.who, r.queue(), in.change()))
+	return r.changedSubscription(save(r.ctx, r.who, r.queue(), subscriptionChange(in)))
 }
 
 func (a *API) rotateSecret(r *request) (any, error) {
@@ -168,7 +169,7 @@ func (r *request) changedSubscription(v subscription.View, err error) (any, erro
 	return d, err
 }
 
-func (s ConsumerSettings) change() subscription.Change {
+func subscriptionChange(s apitypes.ConsumerSettings) subscription.Change {
 	return subscription.Change{
 		Endpoint: s.Endpoint, Format: (*subscription.Format)(s.Format), Headers: s.Headers, BatchSize: s.BatchSize, BatchTimeoutSeconds: s.BatchWindow,
 		MaxConcurrency: s.MaxConcurrency, RequestTimeoutSeconds: s.Timeout, MaxRetryDelaySeconds: s.MaxRetryDelay,

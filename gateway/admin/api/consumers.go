@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
 )
 
 func (a *API) listConsumers(r *request) (any, error) {
@@ -50,8 +51,8 @@ func (s *scene) consumers() (all []placedConsumer) {
 
 func (r *request) consumersPage() (page, error) {
 	p, err := r.pager()
-	return func(s *scene, changes *Changes) {
-		list := &ConsumerList{Consumers: []Consumer{}}
+	return func(s *scene, changes *renderedPage) {
+		list := &apitypes.ConsumerList{Consumers: []apitypes.Consumer{}}
 		var queues []*monitor.Queue
 		var last place
 		for _, at := range s.consumers() {
@@ -78,12 +79,15 @@ func (r *request) consumersPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) Consumer {
-	row := Consumer{
+func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consumer {
+	row := apitypes.Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
 		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
 		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Waiting: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
-		Totals:      ConsumerTotals{c.Batches(), c.Batches() - c.Totals.Batches[consumer.Answered], outcomesOf(c.Totals.Tally), c.Totals.Filtered},
+		Totals: apitypes.ConsumerTotals{
+			Batches: c.Batches(), FailedBatches: c.Batches() - c.Totals.Batches[consumer.Answered],
+			Outcomes: outcomesOf(c.Totals.Tally), Filtered: c.Totals.Filtered,
+		},
 		LastErrorAt: stamp(c.LastErrorAt), Notice: s.linked(q, c.Notice),
 	}
 	if c.LastError != "" && s.seesErrors(q) {
@@ -98,10 +102,10 @@ func (s *scene) seesErrors(q *monitor.Queue) bool {
 	return s.api.engine.May(s.ctx, s.who, engine.ActionPeek, q.Queue) || s.api.engine.May(s.ctx, s.who, engine.ActionReceive, q.Queue)
 }
 
-func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) ConsumerDetail {
-	d := ConsumerDetail{
+func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) apitypes.ConsumerDetail {
+	d := apitypes.ConsumerDetail{
 		Consumer: s.consumerRow(q, c), Settings: consumerSettingsOf(c.Settings, q.Queue),
-		Connected: []ConsumerWorker{}, Deliveries: []Delivery{}, StoppedGroups: []StoppedGroup{},
+		Connected: []apitypes.ConsumerWorker{}, Deliveries: []apitypes.Delivery{}, StoppedGroups: []apitypes.StoppedGroup{},
 		CanManage: !slices.ContainsFunc(managing[:], func(a engine.Action) bool { return !s.api.engine.May(s.ctx, s.who, a, q.Queue) }),
 	}
 	seesErrors := s.seesErrors(q)
@@ -112,12 +116,12 @@ func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) ConsumerDet
 		d.Deliveries = append(d.Deliveries, deliveryOf(record))
 	}
 	for _, g := range c.StoppedGroups {
-		d.StoppedGroups = append(d.StoppedGroups, StoppedGroup{g.Group, formatSequence(g.Sequence), stamp(g.Since)})
+		d.StoppedGroups = append(d.StoppedGroups, apitypes.StoppedGroup{Group: g.Group, Head: formatSequence(g.Sequence), Since: stamp(g.Since)})
 	}
 	if pool := c.Pool(); pool != nil {
 		workers := pool.List()
 		for _, w := range workers[:min(len(workers), maxNamed)] {
-			d.Connected = append(d.Connected, ConsumerWorker{w.Client, w.Address, w.Busy, stamp(w.Since)})
+			d.Connected = append(d.Connected, apitypes.ConsumerWorker{Client: w.Client, Address: w.Address, Busy: w.Busy, Since: stamp(w.Since)})
 		}
 	}
 	if c.Kind == consumer.KindFunction {
@@ -144,7 +148,7 @@ func runLine(name, address, knownAs string) string {
 	return "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=" + net.JoinHostPort(host, port) + " IMAGE"
 }
 
-func consumerSettingsOf(s consumer.Settings, q *engine.Queue) ConsumerSettings {
+func consumerSettingsOf(s consumer.Settings, q *engine.Queue) apitypes.ConsumerSettings {
 	retryDelay := -1
 	switch {
 	case s.RetryAfterVisibility:
@@ -152,17 +156,20 @@ func consumerSettingsOf(s consumer.Settings, q *engine.Queue) ConsumerSettings {
 	case s.RetryDelay != nil:
 		retryDelay = int(s.RetryDelay.Seconds())
 	}
-	return ConsumerSettings{
+	return apitypes.ConsumerSettings{
 		BatchSize: &s.BatchSize, BatchWindow: new(int(s.Window.Seconds())), MaxConcurrency: &s.MaxConcurrency, Timeout: new(int(s.Timeout.Seconds())),
 		MaxRetries: cmp.Or(s.MaxRetries, new(-1)), RetryDelay: &retryDelay, Backoff: &s.Backoff,
 		MaxRetryDelay: new(int(s.MaxRetryDelay.Seconds())), StopGroup: new(s.Exhausted == consumer.ExhaustedStopGroup),
 	}
 }
 
-func outcomesOf(t consumer.Tally) Outcomes {
-	return Outcomes{t.Acked, t.Retried, t.DeadLettered, t.Deferred}
+func outcomesOf(t consumer.Tally) apitypes.Outcomes {
+	return apitypes.Outcomes{Acked: t.Acked, Retried: t.Retried, DeadLettered: t.DeadLettered, Deferred: t.Deferred}
 }
 
-func deliveryOf(r consumer.Record) Delivery {
-	return Delivery{r.BatchID, stamp(r.At), r.Messages, string(r.Kind), r.Status, r.Duration.Milliseconds(), r.Text, r.Test, outcomesOf(r.Tally)}
+func deliveryOf(r consumer.Record) apitypes.Delivery {
+	return apitypes.Delivery{
+		ID: r.BatchID, At: stamp(r.At), Messages: r.Messages, Result: string(r.Kind), Status: r.Status,
+		TookMS: r.Duration.Milliseconds(), Text: r.Text, Test: r.Test, Outcomes: outcomesOf(r.Tally),
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -18,7 +19,7 @@ func TestDecodingIsStrictAndBounded(t *testing.T) {
 	t.Parallel()
 	for _, body := range append([]string{`{"any":[` + strings.Repeat("0,", jsonapi.MaxValues) + `0]}`}, wrongBodies...) {
 		var into struct {
-			NewQueue
+			apitypes.NewQueue
 			Any any
 		}
 		if err := decodeJSON([]byte(body), &into); err == nil || Translate(err).Code != "invalid" {
@@ -33,7 +34,7 @@ func FuzzDecodeJSON(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		var got, want NewQueue
+		var got, want apitypes.NewQueue
 		if err := decodeJSON(body, &got); err != nil {
 			if e := Translate(err); e.Status != 400 || len(e.Text) > 1000 {
 				t.Errorf("got %d: %s", e.Status, e.Text)

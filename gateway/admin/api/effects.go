@@ -8,21 +8,15 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 )
 
-// Effect is one thing that an update changes. Warning means that messages can be lost.
-type Effect struct {
-	Field   string `json:"field"`
-	Text    string `json:"text"`
-	Warning bool   `json:"warning,omitempty"`
-}
-
 // settingEffects describes the effects of new settings on a queue with these counts.
-func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) []Effect {
-	effects := []Effect{}
+func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) []apitypes.Effect {
+	effects := []apitypes.Effect{}
 	add := func(changes bool, field, format string, args ...any) {
 		if changes {
-			effects = append(effects, Effect{Field: field, Text: fmt.Sprintf(format, args...)})
+			effects = append(effects, apitypes.Effect{Field: field, Text: fmt.Sprintf(format, args...)})
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {
@@ -59,13 +53,13 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 
 // tagEffects does not compare with the queue's tags: the caller may not be allowed to
 // read them.
-func tagEffects(tags map[string]*string) (effects []Effect) {
+func tagEffects(tags map[string]*string) (effects []apitypes.Effect) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		what := "set"
 		if tags[key] == nil {
 			what = "removed"
 		}
-		effects = append(effects, Effect{Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
+		effects = append(effects, apitypes.Effect{Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
 	}
 	return effects
 }

@@ -1,9 +1,12 @@
 package api
 
-import "queues/engine/monitor/diagnose"
+import (
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
+)
 
 // keyNotice says that this node lacks the key of its encrypted store, or is nil.
-func (a *API) keyNotice() *Notice {
+func (a *API) keyNotice() *apitypes.Notice {
 	if a.o.Encryption == nil {
 		return nil
 	}
@@ -11,7 +14,7 @@ func (a *API) keyNotice() *Notice {
 	if missing == nil {
 		return nil
 	}
-	return &Notice{Code: diagnose.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
+	return &apitypes.Notice{Code: diagnose.KeyUnavailable, Text: "Sends and subscriptions that need the encryption key fail. " + missing.Error()}
 }
 
 func (a *API) rewrap(r *request) (any, error) {

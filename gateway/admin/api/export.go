@@ -12,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/triage/search"
+	"queues/gateway/admin/apitypes"
 )
 
 const (
@@ -27,14 +28,6 @@ const (
 const cutOff = "\n\"THIS EXPORT WAS CUT OFF: MESSAGES ARE MISSING"
 
 const csvHead = "id,message_id,state,sent,arrived,receives,size,source,group,dedup,sender,trace,attributes,body\r\n"
-
-// exported is a line of an export.
-type exported struct {
-	messageRow
-	Dedup  string `json:"dedup,omitempty"`
-	Sender string `json:"sender,omitempty"`
-	Trace  string `json:"trace,omitempty"`
-}
 
 func (a *API) exportMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()
@@ -128,7 +121,7 @@ func (e *export) add(m *engine.Peeked) bool {
 }
 
 func (e *export) addLine(m *engine.Peeked) {
-	row := exported{rowOf(m), m.Dedup, m.Sender, m.Trace}
+	row := apitypes.ExportedMessage{Message: rowOf(m), Dedup: m.Dedup, Sender: m.Sender, Trace: m.Trace}
 	row.Start, row.Body, row.Attributes = "", m.Body, attributesOf(m.Attributes)
 	e.line(&e.part, &row)
 	e.count++
@@ -146,7 +139,7 @@ func (e *export) flush() error {
 	return http.NewResponseController(e.w).Flush()
 }
 
-func jsonLine(b *bytes.Buffer, m *exported) { plainJSON(b, m) }
+func jsonLine(b *bytes.Buffer, m *apitypes.ExportedMessage) { plainJSON(b, m) }
 
 // plainJSON writes a line in which grep finds <, > and &.
 func plainJSON(memory io.Writer, v any) {
@@ -157,7 +150,7 @@ func plainJSON(memory io.Writer, v any) {
 
 // csvLine quotes every cell, which encoding/csv cannot: some spreadsheets also split at
 // a semicolon or a tab. An apostrophe keeps a cell from being run as a formula.
-func csvLine(b *bytes.Buffer, m *exported) {
+func csvLine(b *bytes.Buffer, m *apitypes.ExportedMessage) {
 	if m.Unreadable != "" {
 		m.State = "unreadable" // else it would pass for an empty message
 	}
@@ -166,7 +159,7 @@ func csvLine(b *bytes.Buffer, m *exported) {
 		plainJSON(&attributes, m.Attributes)
 	}
 	for i, cell := range []string{
-		m.ID, m.MessageID, m.State, m.Sent, m.Arrived, strconv.Itoa(m.Receives), strconv.Itoa(m.Size),
+		m.ID, m.MessageID, m.State, m.Sent.String(), m.Arrived.String(), strconv.Itoa(m.Receives), strconv.Itoa(m.Size),
 		m.Source, m.Group, m.Dedup, m.Sender, m.Trace, strings.TrimSpace(attributes.String()), m.Body,
 	} {
 		if i > 0 {

@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 // exportFormat is how an export writes a message.
 type exportFormat struct {
-	line func(*bytes.Buffer, *exported)
+	line func(*bytes.Buffer, *apitypes.ExportedMessage)
 	// A large body goes where a line without a body ends with end. It stands between
 	// beforeText or beforeBinary, and after.
 	end, beforeText, beforeBinary, after string

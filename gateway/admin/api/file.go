@@ -8,6 +8,7 @@ import (
 
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 // withFile runs work for one request at a time, since a parsed file takes much memory.
@@ -83,7 +84,7 @@ func fileError(err error) error {
 }
 
 // fileNotice tells operators that this node's file is not applied.
-func (r *request) fileNotice() *Notice {
+func (r *request) fileNotice() *apitypes.Notice {
 	if r.api.o.FileTrouble == nil || !r.operator {
 		return nil
 	}
@@ -95,5 +96,5 @@ func (r *request) fileNotice() *Notice {
 	if more {
 		first += " (the log has more)"
 	}
-	return &Notice{Code: "queues_file", Text: "The queues file is not applied. " + first}
+	return &apitypes.Notice{Code: "queues_file", Text: "The queues file is not applied. " + first}
 }

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/triage/search"
+	"queues/gateway/admin/apitypes"
 )
 
 // The bounds of a filter, which is applied to every message of a queue.
@@ -14,28 +15,17 @@ const (
 	maxConditions = 100
 )
 
-// selection chooses messages, in a query or a body.
-type selection struct {
-	IDs   []string `json:"ids"`
-	Find  string   `json:"find"`
-	State string   `json:"state"`
-	From  []string `json:"from"`
-	Where []string `json:"where"`
-	// Except narrows a selection. By itself it selects nothing.
-	Except []string `json:"except"`
-}
-
-func (s *selection) empty() bool {
+func selectsNothing(s *apitypes.Selection) bool {
 	return len(s.IDs)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where) == 0
 }
 
 // filter returns the filter in the query.
 func (r *request) filter() (search.Filter, error) {
 	q := r.query
-	return (&selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]}).filter()
+	return filterOf(&apitypes.Selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]})
 }
 
-func (s *selection) filter() (search.Filter, error) {
+func filterOf(s *apitypes.Selection) (search.Filter, error) {
 	state := slices.Index(stateNames, s.State)
 	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
 	switch {

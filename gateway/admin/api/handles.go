@@ -1,10 +1,6 @@
 package api
 
-// RotatedHandles is the answer to a rotation of the secret of receipt handles.
-type RotatedHandles struct {
-	// OldHandlesEnd is when the last handle of an earlier secret stops working.
-	OldHandlesEnd string `json:"old_handles_end"`
-}
+import "queues/gateway/admin/apitypes"
 
 func (a *API) rotateHandles(r *request) (any, error) {
 	if err := r.operate(); err != nil {
@@ -17,5 +13,5 @@ func (a *API) rotateHandles(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return RotatedHandles{OldHandlesEnd: stamp(end)}, nil
+	return apitypes.RotatedHandles{OldHandlesEnd: stamp(end)}, nil
 }

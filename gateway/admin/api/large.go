@@ -16,20 +16,14 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/admin/apitypes"
 )
 
-// largeBody describes a body that is kept in pieces. Only a download or an export has it.
-type largeBody struct {
-	Size   int64  `json:"size"`
-	SHA256 string `json:"sha256,omitempty"`
-	Text   bool   `json:"text"`
-}
-
-func largeBodyOf(b *engine.LargeBody) *largeBody {
+func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
 	if b == nil {
 		return nil
 	}
-	return &largeBody{b.Bytes, hex.EncodeToString([]byte(b.Digest)), b.Text}
+	return &apitypes.LargeBody{Size: b.Bytes, SHA256: hex.EncodeToString([]byte(b.Digest)), Text: b.Text}
 }
 
 // startOfLarge returns the start of a large text. It reads one piece.
@@ -108,7 +102,7 @@ func (a *API) sendBytes(r *request) (any, error) {
 
 // streamedMessage reads and checks all of a message but its body.
 func (r *request) streamedMessage(q *engine.Queue) (none engine.NewMessage, err error) {
-	in := newMessage{Body: new("-")} // SQS's rules want one
+	in := apitypes.NewMessage{Body: new("-")} // SQS's rules want one
 	for name, field := range map[string]**string{"group": &in.Group, "dedup": &in.Dedup} {
 		if r.query.Has(name) {
 			*field = new(r.query.Get(name))
@@ -123,9 +117,9 @@ func (r *request) streamedMessage(q *engine.Queue) (none engine.NewMessage, err 
 		err = invalid("The header Queues-Attributes must be a JSON object of strings.")
 	}
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		in.Attributes = append(in.Attributes, attribute{name, "String", attributes[name]})
+		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: "String", Value: attributes[name]})
 	}
-	entry, entryErr := in.entry(0)
+	entry, entryErr := batchEntry(in, 0)
 	if err := cmp.Or(err, entryErr); err != nil {
 		return none, err
 	}

@@ -5,33 +5,9 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 	"queues/protocol/sqs"
 )
-
-// messageDetail is one message with all that is known of it.
-type messageDetail struct {
-	messageRow
-	Sequence      string      `json:"sequence"`
-	MaxReceives   int         `json:"max_receives,omitempty"`
-	Attributes    []attribute `json:"attributes"`
-	Sender        string      `json:"sender,omitempty"`
-	Dedup         string      `json:"dedup,omitempty"`
-	Trace         string      `json:"trace,omitempty"`
-	MD5           string      `json:"md5,omitempty"`
-	FirstReceived string      `json:"first_received,omitempty"`
-	LastReceived  string      `json:"last_received,omitempty"`
-	Expires       string      `json:"expires"`
-	Why           whyNot      `json:"why"`
-	Events        []event     `json:"events"`
-	Can           Can         `json:"can"`
-}
-
-type whyNot struct {
-	Code    diagnose.Reason `json:"code"`
-	Text    string          `json:"text"`
-	Until   string          `json:"until,omitempty"`
-	Message string          `json:"message,omitempty"`
-}
 
 func (a *API) getMessage(r *request) (any, error) {
 	g, err := r.openToLook(r.queue())
@@ -43,8 +19,8 @@ func (a *API) getMessage(r *request) (any, error) {
 		return nil, err
 	}
 	known, expires := r.knownReceives(g, m), m.Sent.Add(g.Retention)
-	d := messageDetail{
-		messageRow: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: r.receiveLimit(g), Attributes: attributesOf(m.Attributes),
+	d := apitypes.MessageDetail{
+		Message: rowOf(m), Sequence: formatSequence(m.Sequence), MaxReceives: r.receiveLimit(g), Attributes: attributesOf(m.Attributes),
 		Sender: m.Sender, Dedup: m.Dedup, Trace: m.Trace, FirstReceived: stamp(m.FirstReceived), LastReceived: stamp(m.LastReceived),
 		Expires: stamp(expires), Events: timeLine(m, g.Kind, r.senderName(g, m.Sender), known, expires), Can: r.can(g.Queue),
 	}
@@ -115,16 +91,16 @@ func (r *request) receiveLimit(g engine.Grant) int {
 }
 
 // whyNot returns the one reason why a message is not delivered now.
-func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxReceives int) (whyNot, error) {
+func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxReceives int) (apitypes.WhyNot, error) {
 	e := r.api.engine
 	standing, err := g.Standing(r.ctx, m.Sequence)
 	if err != nil {
-		return whyNot{}, err
+		return apitypes.WhyNot{}, err
 	}
 	// Anyone who may see the message may learn why it waits.
 	view, err := r.api.o.Survey.Look(r.ctx)
 	if err != nil {
-		return whyNot{}, err
+		return apitypes.WhyNot{}, err
 	}
 	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, OnHold: g.OnHold, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.o.Calls.LastAsked(g.ID)}
 	if s := view.Find(g.Name); s != nil {
@@ -145,7 +121,7 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 		facts.Target = g.Redrive.Target.Name
 	}
 	found := diagnose.WhyNot(q, facts, e.Clock().Now())
-	why := whyNot{Code: found.Reason, Text: found.Text, Until: stamp(found.Until)}
+	why := apitypes.WhyNot{Code: found.Reason, Text: found.Text, Until: stamp(found.Until)}
 	if found.Reason == diagnose.BehindGroup {
 		why.Message = formatSequence(standing.WaitsFor)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 func (a *API) deleteMessage(r *request) (any, error) {
@@ -53,8 +54,8 @@ func (a *API) resendMessage(r *request) (any, error) {
 		return nil, err
 	}
 	var in struct {
-		To      string     `json:"to"`
-		Message newMessage `json:"message"`
+		To      string              `json:"to"`
+		Message apitypes.NewMessage `json:"message"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -72,7 +73,7 @@ func (a *API) resendMessage(r *request) (any, error) {
 	if to.Kind == engine.FIFO {
 		in.Message.Dedup = new("new") // SQS's rules want one, and the store makes its own
 	}
-	entry, err := in.Message.entry(0)
+	entry, err := batchEntry(in.Message, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (a *API) resendMessage(r *request) (any, error) {
 	sent, err := r.editOne(g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
 	return struct {
 		Queue string `json:"queue"`
-		sendResult
+		apitypes.SendResult
 	}{name.Name, resultOf(sent)}, err
 }
 

@@ -8,33 +8,24 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/requestlog"
 )
 
 // maxShownReceives limits a message's timeline to its latest receives.
 const maxShownReceives = 50
 
-// event is a point on a message's time line.
-type event struct {
-	At    string  `json:"at,omitempty"`
-	What  string  `json:"what"`
-	Who   string  `json:"who,omitempty"`
-	Held  float64 `json:"held,omitempty"`
-	Count int     `json:"count,omitempty"`
-	Ended string  `json:"ended,omitempty"`
-}
-
 // knownReceives returns a message's receives by their number. The store knows when the
 // first and the last were. The rest is from this node's memory.
-func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event {
-	known := make(map[int]event)
+func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]apitypes.Event {
+	known := make(map[int]apitypes.Event)
 	if m.Receives == 0 {
 		return known
 	}
 	if m.ReceivesHere > 0 {
-		known[m.Receives] = event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
+		known[m.Receives] = apitypes.Event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
 	}
-	known[1] = event{At: stamp(m.FirstReceived), What: "received", Count: 1}
+	known[1] = apitypes.Event{At: stamp(m.FirstReceived), What: "received", Count: 1}
 	// Name another queue's receivers only if the caller may look at that queue.
 	mayName := map[engine.QueueID]bool{g.ID: true}
 	if m.Source.Name != "" {
@@ -46,7 +37,7 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]event 
 		if c.Number > m.Receives || c.Number <= m.Receives-maxShownReceives {
 			continue
 		}
-		e := event{At: stamp(c.At), What: "received", Count: c.Number}
+		e := apitypes.Event{At: stamp(c.At), What: "received", Count: c.Number}
 		if mayName[c.Queue] {
 			e.Who = receiverName(c.Who)
 		}
@@ -85,11 +76,11 @@ func receiverName(who requestlog.Who) string {
 
 // timeLine returns a message's past and future events. Unknown receives are counted,
 // not guessed at.
-func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]event, expires time.Time) []event {
-	events, told := []event{{At: stamp(m.Sent), What: "sent", Who: sender}}, 0
+func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
+	events, told := []apitypes.Event{{At: stamp(m.Sent), What: "sent", Who: sender}}, 0
 	skipTo := func(number int) {
 		if number > told {
-			events, told = append(events, event{What: "not_kept", Count: number - told}), number
+			events, told = append(events, apitypes.Event{What: "not_kept", Count: number - told}), number
 		}
 	}
 	tellUpTo := func(last int) {
@@ -103,20 +94,20 @@ func timeLine(m *engine.Peeked, kind engine.Kind, sender string, known map[int]e
 	}
 	if m.Source.Name != "" {
 		if kind == engine.FIFO {
-			events[0].At = "" // the move reset its send time
+			events[0].At = apitypes.Time{} // the move reset its send time
 		}
 		tellUpTo(m.Receives - m.ReceivesHere)
-		events = append(events, event{At: stamp(m.Arrived), What: "died"})
+		events = append(events, apitypes.Event{At: stamp(m.Arrived), What: "died"})
 	}
 	tellUpTo(m.Receives)
 	switch {
 	case !m.Until.Before(expires):
 	case m.State == engine.StateDelayed:
-		events = append(events, event{At: stamp(m.Until), What: "due"})
+		events = append(events, apitypes.Event{At: stamp(m.Until), What: "due"})
 	case m.State == engine.StateInFlight:
-		events = append(events, event{At: stamp(m.Until), What: "comes_back"})
+		events = append(events, apitypes.Event{At: stamp(m.Until), What: "comes_back"})
 	case m.ReceivesHere > 0 && known[m.Receives].Ended == "":
-		events = append(events, event{What: "came_back"})
+		events = append(events, apitypes.Event{What: "came_back"})
 	}
-	return append(events, event{At: stamp(expires), What: "expires"})
+	return append(events, apitypes.Event{At: stamp(expires), What: "expires"})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 // startBytes is how much of a body a list shows.
@@ -13,30 +14,9 @@ const startBytes = 1 << 10
 
 var stateNames = []string{engine.StateVisible: "waiting", engine.StateInFlight: "in_flight", engine.StateDelayed: "delayed"}
 
-// messageRow is a message in a list.
-type messageRow struct {
-	ID         string      `json:"id"`
-	MessageID  string      `json:"message_id"`
-	State      string      `json:"state"`
-	Sent       string      `json:"sent"`
-	Arrived    string      `json:"arrived,omitempty"`
-	Until      string      `json:"until,omitempty"`
-	Receives   int         `json:"receives"`
-	Size       int         `json:"size"`
-	Group      string      `json:"group,omitempty"`
-	Source     string      `json:"source,omitempty"`
-	Start      string      `json:"start,omitempty"`
-	Fields     []string    `json:"fields,omitempty"`
-	Body       string      `json:"body,omitempty"`
-	Large      *largeBody  `json:"large_body,omitempty"`
-	Attributes []attribute `json:"attributes,omitempty"`
-	// Unreadable says why the message cannot be decrypted.
-	Unreadable string `json:"unreadable,omitempty"`
-}
-
 // rowOf returns a row without Body and Attributes.
-func rowOf(m *engine.Peeked) messageRow {
-	row := messageRow{
+func rowOf(m *engine.Peeked) apitypes.Message {
+	row := apitypes.Message{
 		ID: formatSequence(m.Sequence), MessageID: m.ID.String(), State: stateNames[m.State], Sent: stamp(m.Sent), Until: stamp(m.Until),
 		Receives: m.Receives, Size: m.Bytes, Group: m.Group, Source: m.Source.Name, Fields: m.Fields, Large: largeBodyOf(m.Large),
 		// A copy, or each row would keep its whole body in memory.
@@ -51,16 +31,10 @@ func rowOf(m *engine.Peeked) messageRow {
 	return row
 }
 
-type attribute struct {
-	Name  string `json:"name"`
-	Type  string `json:"type"`
-	Value string `json:"value,omitempty"`
-}
-
-func attributesOf(all []engine.Attribute) []attribute {
-	list := make([]attribute, len(all))
+func attributesOf(all []engine.Attribute) []apitypes.Attribute {
+	list := make([]apitypes.Attribute, len(all))
 	for i, a := range all {
-		if list[i] = (attribute{a.Name, a.Type, string(a.Value)}); strings.HasPrefix(a.Type, "Binary") {
+		if list[i] = (apitypes.Attribute{Name: a.Name, Type: a.Type, Value: string(a.Value)}); strings.HasPrefix(a.Type, "Binary") {
 			list[i].Value = base64.StdEncoding.EncodeToString(a.Value)
 		}
 	}

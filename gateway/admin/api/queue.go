@@ -7,56 +7,19 @@ import (
 	"strings"
 
 	"queues/compat"
-	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
-// QueueDetail is all that is known of one queue.
-type QueueDetail struct {
-	Queue
-	Settings     Settings            `json:"settings"`
-	Tags         map[string]string   `json:"tags"`
-	Lifted       Lifted              `json:"lifted,omitzero"`
-	EncryptedBy  string              `json:"encrypted_by,omitempty"`
-	URL          string              `json:"url"`
-	ARN          string              `json:"arn"`
-	Created      string              `json:"created"`
-	Bytes        int64               `json:"bytes"`
-	LastSend     string              `json:"last_send,omitempty"`
-	LastReceive  string              `json:"last_receive,omitempty"`
-	FirstExpires string              `json:"first_expires,omitempty"`
-	Sources      []string            `json:"sources"`
-	ArrivedHour  int64               `json:"arrived_hour"`
-	Callers      []Caller            `json:"callers"`
-	Consumers    []ConsumerDetail    `json:"consumers,omitempty"`
-	Declared     *reconcile.Declared `json:"declared,omitempty"`
-	Rev          string              `json:"rev"`
-	Can          Can                 `json:"can"`
-}
-
-// Caller is somebody who has used a queue through this node. The counts are messages
-// in the last minute.
-type Caller struct {
-	Name        string `json:"name"`
-	Address     string `json:"address"`
-	Client      string `json:"client"`
-	Sends       int64  `json:"sends"`
-	Receives    int64  `json:"receives"`
-	Deletes     int64  `json:"deletes"`
-	Last        string `json:"last"`
-	LastSend    string `json:"last_send,omitempty"`
-	LastReceive string `json:"last_receive,omitempty"`
-}
-
-func (s *scene) detail(q *monitor.Queue) *QueueDetail {
-	d := &QueueDetail{
+func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
+	d := &apitypes.QueueDetail{
 		Queue: s.row(q), Settings: settingsOf(q.Queue), Lifted: liftedOf(q.Queue), Tags: map[string]string{},
 		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), Created: stamp(q.Queue.Created), Bytes: q.Bytes,
 		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
-		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []Caller{}, Can: s.can(q.Queue),
+		Sources: s.sources(q), ArrivedHour: q.ArrivedHour, Callers: []apitypes.Caller{}, Can: s.can(q.Queue),
 	}
 	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
@@ -75,8 +38,9 @@ func (s *scene) detail(q *monitor.Queue) *QueueDetail {
 		h.Dead = s.series(target, monitor.Waiting)
 	}
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
-		d.Callers = append(d.Callers, Caller{
-			c.Name, c.Address, c.Client, c.Minute.Sends, c.Minute.Receives, c.Minute.Deletes, stamp(c.Last), stamp(c.LastSend), stamp(c.LastReceive),
+		d.Callers = append(d.Callers, apitypes.Caller{
+			Name: c.Name, Address: c.Address, Client: c.Client, Sends: c.Minute.Sends, Receives: c.Minute.Receives, Deletes: c.Minute.Deletes,
+			Last: stamp(c.Last), LastSend: stamp(c.LastSend), LastReceive: stamp(c.LastReceive),
 		})
 	}
 	for _, c := range q.Consumers {
@@ -90,7 +54,7 @@ func (r *request) queuePage() (page, error) {
 	if _, err := r.open(engine.ActionInspect); err != nil && engine.ErrorCode(err) != engine.QueueNotFound {
 		return nil, err
 	}
-	return func(s *scene, c *Changes) {
+	return func(s *scene, c *renderedPage) {
 		q := s.view.Find(r.queue())
 		if c.Gone = !s.sees(q); !c.Gone {
 			c.Queue = s.detail(q)
@@ -100,7 +64,7 @@ func (r *request) queuePage() (page, error) {
 }
 
 // queueDetail returns the queue in the path as it is now.
-func (r *request) queueDetail() (*QueueDetail, error) {
+func (r *request) queueDetail() (*apitypes.QueueDetail, error) {
 	c, err := r.drawOnce(r.queuePage)
 	if err != nil {
 		return nil, err
@@ -115,30 +79,23 @@ func (a *API) getQueue(r *request) (any, error) { return r.queueDetail() }
 
 // changedQueue returns the queue after a change. Its error must not read as a refusal,
 // neither to the caller nor in the audit log.
-func (r *request) changedQueue() (*QueueDetail, error) {
+func (r *request) changedQueue() (*apitypes.QueueDetail, error) {
 	s, err := r.scene(0)
 	if err == nil {
 		if q := s.view.Find(r.queue()); q != nil {
-			return s.draw(func(s *scene, c *Changes) { c.Queue = s.detail(q) }).Queue, nil
+			return s.draw(func(s *scene, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
 		}
 	}
 	return nil, errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
 }
 
-// NewQueue asks for a queue. A name that ends in .fifo makes a FIFO queue.
-type NewQueue struct {
-	Name     string            `json:"name"`
-	Settings Settings          `json:"settings,omitzero"`
-	Tags     map[string]string `json:"tags,omitempty"`
-}
-
 func (a *API) createQueue(r *request) (any, error) {
-	var in NewQueue
+	var in apitypes.NewQueue
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	r.vars["name"], r.status = in.Name, http.StatusCreated
-	attributes, err := in.Settings.attributes(r.space, nil)
+	attributes, err := sqsAttributes(in.Settings, r.space, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -9,30 +9,8 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 )
-
-// QueueList is a page of queues.
-type QueueList struct {
-	Queues  []Queue `json:"queues"`
-	Total   int     `json:"total"`
-	Next    string  `json:"next,omitempty"`
-	Summary Summary `json:"summary"`
-	Trouble *Notice `json:"trouble,omitempty"`
-	Rev     string  `json:"rev"`
-	Now     string  `json:"now"`
-	Can     Can     `json:"can"`
-}
-
-// Summary counts the queues of a namespace, and their dead letters.
-type Summary struct {
-	All         int   `json:"all"`
-	Main        int   `json:"main"`
-	NeedYou     int   `json:"need_you"`
-	FIFO        int   `json:"fifo"`
-	OnHold      int   `json:"on_hold"`
-	Idle        int   `json:"idle"`
-	DeadLetters int64 `json:"dead_letters"`
-}
 
 // showNames are the values of the parameter show, and shownBy reports which of them
 // select a queue.
@@ -43,7 +21,7 @@ func shownBy(q *monitor.Queue) [len(showNames)]bool {
 	return [...]bool{true, main, q.Notice != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.OnHold, main && q.Pace.State == diagnose.Idle}
 }
 
-func (s *scene) summary() Summary {
+func (s *scene) summary() apitypes.Summary {
 	var n [len(showNames)]int
 	var dead int64
 	for _, q := range s.queues() {
@@ -56,7 +34,7 @@ func (s *scene) summary() Summary {
 			dead += q.Messages()
 		}
 	}
-	return Summary{n[0], n[1], n[2], n[3], n[4], n[5], dead}
+	return apitypes.Summary{All: n[0], Main: n[1], NeedYou: n[2], FIFO: n[3], OnHold: n[4], Idle: n[5], DeadLetters: dead}
 }
 
 // orderKeys returns a queue's sort keys. Its name breaks ties.
@@ -83,14 +61,16 @@ func (a *API) listQueues(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return QueueList{c.Queues, *c.Total, c.Next, c.Summary, c.Trouble, c.Rev, c.Now, c.Can}, nil
+	return apitypes.QueueList{
+		Queues: c.Queues, Total: *c.Total, Next: c.Next, Summary: c.Summary, Trouble: c.Trouble, Rev: c.Rev, Now: c.Now, Can: c.Can,
+	}, nil
 }
 
 func (r *request) queuesPage() (page, error) {
 	empty, badPage := r.pager()
 	show, badShow := r.choice("show", showNames[:]...)
 	order, badOrder := r.choice("order", "worst", "name", "waiting", "oldest", "sent")
-	return func(s *scene, c *Changes) {
+	return func(s *scene, c *renderedPage) {
 		p, tab := empty, slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
 			if shownBy(q)[tab] {
@@ -99,7 +79,7 @@ func (r *request) queuesPage() (page, error) {
 			}
 		}
 		queues, next := p.page()
-		c.Total, c.Next, c.Can, c.Names, c.Queues = &p.total, next, s.canAny(queues), make([]string, len(queues)), make([]Queue, len(queues))
+		c.Total, c.Next, c.Can, c.Names, c.Queues = &p.total, next, s.canAny(queues), make([]string, len(queues)), make([]apitypes.Queue, len(queues))
 		for i, q := range queues {
 			c.Names[i], c.Queues[i] = q.Queue.Name.Name, s.row(q)
 		}

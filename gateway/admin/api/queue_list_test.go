@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/gateway/admin/api"
+	"queues/gateway/admin/apitypes"
 )
 
 func TestQueuesAreOrderedAndFiltered(t *testing.T) {
@@ -58,7 +58,7 @@ func TestPagesHaveEachQueueOnce(t *testing.T) {
 	}
 	var got []string
 	for pages, after := 1, ""; ; pages++ {
-		var list api.QueueList
+		var list apitypes.QueueList
 		e.get("/api/queues?limit=7&after="+after).has("queues.#", 7, "total", 43-pages).into(&list)
 		for _, q := range list.Queues {
 			got = append(got, q.Name)
@@ -105,7 +105,7 @@ func TestEachFaultIsMendedByItsFix(t *testing.T) {
 	e.create("a.fifo", redrive("dlq.fifo", 3))
 	e.send("busy", "m")
 	e.must(e.open("gone.fifo", engine.ActionDelete).Delete(t.Context()))
-	var w api.Wiring
+	var w apitypes.Wiring
 	e.get("/api/wiring").has("queues.*.name", "[emails loop returns.fifo sms busy a.fifo]", "queues.2.target.missing", true,
 		"faults.*.code", "[short_retention redrive_loop target_missing]", "faults.*.queue", "[short loop returns.fifo]",
 		"faults.2.text", "returns.fifo sends its dead letters to gone.fifo, which does not exist. They stay in returns.fifo until it does.").into(&w)

@@ -13,6 +13,7 @@ import (
 
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/admin/apitypes"
 )
 
 // request is one call of the API.
@@ -177,10 +178,5 @@ func (r *request) beginFile(contentType, filename string) {
 	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
 }
 
-// stamp formats a time for an answer. The zero time is empty.
-func stamp(t time.Time) string {
-	if t.IsZero() {
-		return ""
-	}
-	return t.UTC().Format("2006-01-02T15:04:05.000Z")
-}
+// stamp converts a time for a response.
+func stamp(t time.Time) apitypes.Time { return apitypes.Time{Time: t} }

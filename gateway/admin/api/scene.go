@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 )
 
 // scene is the survey's view as one caller may see it.
@@ -64,7 +65,7 @@ func (s *scene) sources(q *monitor.Queue) []string {
 }
 
 // canAny returns what the caller may do with any queue, or with one of a page.
-func (s *scene) canAny(page []*monitor.Queue) Can {
+func (s *scene) canAny(page []*monitor.Queue) apitypes.Can {
 	queues := []*engine.Queue{{Name: s.named("*")}}
 	for _, q := range page {
 		queues = append(queues, q.Queue)
@@ -72,20 +73,10 @@ func (s *scene) canAny(page []*monitor.Queue) Can {
 	return s.can(queues...)
 }
 
-// Notice describes a problem that needs attention.
-type Notice struct {
-	Code  diagnose.Code `json:"code"`
-	Text  string        `json:"text"`
-	Since string        `json:"since,omitempty"`
-	Link  string        `json:"link,omitempty"`
-	// Dismissible is true if dismissNotice takes its code.
-	Dismissible bool `json:"dismissible,omitempty"`
-}
-
 // noticeOf returns a queue's notice with a link to the cause, or nil.
-func (s *scene) noticeOf(q *monitor.Queue) *Notice { return s.linked(q, q.Notice) }
+func (s *scene) noticeOf(q *monitor.Queue) *apitypes.Notice { return s.linked(q, q.Notice) }
 
-func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *Notice {
+func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
 	if n == nil {
 		return nil
 	}
@@ -101,11 +92,11 @@ func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *Notice {
 			link = "/q/" + target.Queue.Name.Name
 		}
 	}
-	return &Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Dismissible: n.Code.Dismissible()}
+	return &apitypes.Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Dismissible: n.Code.Dismissible()}
 }
 
 // trouble returns the notice shown on every page, or nil.
-func (r *request) trouble() *Notice {
+func (r *request) trouble() *apitypes.Notice {
 	var n *diagnose.Notice
 	status := r.api.o.Store()
 	switch full, h := errors.Is(status.Trouble, engine.ErrDiskFull), status.Holdup; {
@@ -118,14 +109,14 @@ func (r *request) trouble() *Notice {
 	default:
 		return cmp.Or(r.api.keyNotice(), r.fileNotice(), r.api.benchNotice())
 	}
-	return &Notice{Code: n.Code, Text: n.Text}
+	return &apitypes.Notice{Code: n.Code, Text: n.Text}
 }
 
 // benchNotice keeps readers from taking a test's faults or clock for real ones.
-func (a *API) benchNotice() *Notice {
+func (a *API) benchNotice() *apitypes.Notice {
 	if a.o.Bench != nil {
 		if text := a.o.Bench(); text != "" {
-			return &Notice{Code: "test_bench", Text: "The test bench is active. " + text}
+			return &apitypes.Notice{Code: "test_bench", Text: "The test bench is active. " + text}
 		}
 	}
 	return nil

@@ -7,16 +7,8 @@ import (
 
 	"queues/engine"
 	"queues/engine/triage/search"
+	"queues/gateway/admin/apitypes"
 )
-
-type messageList struct {
-	Messages []messageRow `json:"messages"`
-	Scanned  int          `json:"scanned"`
-	Skipped  int          `json:"skipped,omitempty"`
-	Of       int64        `json:"of"`
-	Next     string       `json:"next,omitempty"`
-	Can      Can          `json:"can"`
-}
 
 func (a *API) listMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()
@@ -41,7 +33,7 @@ func (a *API) listMessages(r *request) (any, error) {
 		}
 		after = max(after, before)
 	}
-	list := messageList{Messages: []messageRow{}, Can: r.can(g.Queue)}
+	list := apitypes.MessageList{Messages: []apitypes.Message{}, Can: r.can(g.Queue)}
 	q := search.Query{Filter: filter, Newest: order == "newest", After: after, BodyBytes: startBytes, Want: limit}
 	progress, err := a.o.Triage.Searcher().Step(r.ctx, g, q, func(m *engine.Peeked) bool {
 		list.Messages = append(list.Messages, rowOf(m))
@@ -68,27 +60,6 @@ func (r *request) messagesIn(g engine.Grant) (int64, error) {
 	return res.Queues[0].Messages(), nil
 }
 
-type (
-	sharedAnswer struct {
-		Fields  []sharedField `json:"fields"`
-		Sampled int           `json:"sampled"`
-		Recent  int           `json:"recent"`
-		Since   string        `json:"since,omitempty"`
-		Of      int64         `json:"of"`
-		Can     Can           `json:"can"`
-	}
-	sharedField struct {
-		Kind   string        `json:"kind"`
-		Path   string        `json:"path"`
-		Values []sharedValue `json:"values"`
-	}
-	sharedValue struct {
-		Value  string `json:"value"`
-		Count  int    `json:"count"`
-		Recent int    `json:"recent"`
-	}
-)
-
 var sharedKinds = []string{search.KindBody: "body", search.KindAttribute: "attribute", search.KindSource: "source"}
 
 func (a *API) getShared(r *request) (any, error) {
@@ -105,11 +76,11 @@ func (a *API) getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := sharedAnswer{Fields: []sharedField{}, Sampled: shared.Sampled, Recent: shared.Recent, Since: stamp(shared.Since), Can: r.can(g.Queue)}
+	answer := apitypes.Shared{Fields: []apitypes.SharedField{}, Sampled: shared.Sampled, Recent: shared.Recent, Since: stamp(shared.Since), Can: r.can(g.Queue)}
 	for _, f := range shared.Fields {
-		field := sharedField{Kind: sharedKinds[f.Kind], Path: f.Path}
+		field := apitypes.SharedField{Kind: sharedKinds[f.Kind], Path: f.Path}
 		for _, v := range f.Values {
-			field.Values = append(field.Values, sharedValue{v.Value, v.Count, v.Recent})
+			field.Values = append(field.Values, apitypes.SharedValue{Value: v.Value, Count: v.Count, Recent: v.Recent})
 		}
 		answer.Fields = append(answer.Fields, field)
 	}

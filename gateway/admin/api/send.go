@@ -8,31 +8,16 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 	"queues/protocol/sqs"
 )
 
-// newMessage is a message to send.
-type newMessage struct {
-	Body       *string     `json:"body"`
-	Attributes []attribute `json:"attributes"`
-	Delay      *int32      `json:"delay"`
-	Group      *string     `json:"group"`
-	Dedup      *string     `json:"dedup"`
+func resultOf(s engine.Sent) apitypes.SendResult {
+	return apitypes.SendResult{ID: formatSequence(s.Sequence), MessageID: s.ID.String(), Duplicate: s.Duplicate}
 }
 
-type sendResult struct {
-	ID        string `json:"id,omitempty"`
-	MessageID string `json:"message_id,omitempty"`
-	Duplicate bool   `json:"duplicate,omitempty"`
-	Error     *Error `json:"error,omitempty"`
-}
-
-func resultOf(s engine.Sent) sendResult {
-	return sendResult{ID: formatSequence(s.Sequence), MessageID: s.ID.String(), Duplicate: s.Duplicate}
-}
-
-// entry returns the message as entry i of a SendMessageBatch.
-func (m newMessage) entry(i int) (e sqs.SendMessageBatchRequestEntry, err error) {
+// batchEntry returns the message as entry i of a SendMessageBatch.
+func batchEntry(m apitypes.NewMessage, i int) (e sqs.SendMessageBatchRequestEntry, err error) {
 	e = sqs.SendMessageBatchRequestEntry{
 		ID: new(strconv.Itoa(i)), MessageBody: m.Body, DelaySeconds: m.Delay, MessageGroupID: m.Group, MessageDeduplicationID: m.Dedup,
 		MessageAttributes: make(map[string]sqs.MessageAttributeValue),
@@ -57,15 +42,13 @@ func (a *API) sendMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var in struct {
-		Messages []newMessage `json:"messages"`
-	}
+	var in apitypes.SendRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	entries := make([]sqs.SendMessageBatchRequestEntry, len(in.Messages))
 	for i, m := range in.Messages {
-		if entries[i], err = m.entry(i); err != nil {
+		if entries[i], err = batchEntry(m, i); err != nil {
 			return nil, err
 		}
 	}
@@ -74,10 +57,10 @@ func (a *API) sendMessages(r *request) (any, error) {
 		return nil, failure
 	}
 	r.audit("%d sent", len(sent))
-	results := make([]sendResult, len(entries))
+	results := make([]apitypes.SendResult, len(entries))
 	for i, e := range entries {
 		if j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
-			results[i].Error = invalid("%s", sentence(*out.Failed[j].Message))
+			results[i].Error = &apitypes.Error{Code: "invalid", Text: sentence(*out.Failed[j].Message)}
 		} else {
 			results[i], sent = resultOf(sent[0]), sent[1:]
 		}

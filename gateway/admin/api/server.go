@@ -1,25 +1,6 @@
 package api
 
-// Server describes the server and the caller.
-type Server struct {
-	Version    string      `json:"version"`
-	Now        string      `json:"now"`
-	Endpoint   string      `json:"endpoint"`
-	Region     string      `json:"region"`
-	Account    string      `json:"account"`
-	Namespaces []Namespace `json:"namespaces"`
-	Keys       bool        `json:"keys"`
-	Who        string      `json:"who,omitempty"`
-	Can        Can         `json:"can"`
-	Trouble    *Notice     `json:"trouble,omitempty"`
-}
-
-// Namespace is a region and an account, with the number of their queues.
-type Namespace struct {
-	Region  string `json:"region"`
-	Account string `json:"account"`
-	Queues  int    `json:"queues"`
-}
+import "queues/gateway/admin/apitypes"
 
 const maxNamespaces = 1000
 
@@ -28,9 +9,9 @@ func (a *API) getServer(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := Server{
+	out := apitypes.Server{
 		Version: a.o.Version, Now: stamp(s.view.Now), Endpoint: a.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: []Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: r.trouble(),
+		Namespaces: []apitypes.Namespace{{Region: r.space.Region, Account: r.space.Account}}, Keys: a.engine.Guarded(), Can: r.can(), Trouble: r.trouble(),
 	}
 	if id := r.x.Caller.Identity(); id != nil {
 		out.Who = id.ARN
@@ -41,7 +22,7 @@ func (a *API) getServer(r *request) (any, error) {
 		case space == r.space:
 			out.Namespaces[0].Queues = n
 		case len(out.Namespaces) <= maxNamespaces:
-			out.Namespaces = append(out.Namespaces, Namespace{space.Region, space.Account, n})
+			out.Namespaces = append(out.Namespaces, apitypes.Namespace{Region: space.Region, Account: space.Account, Queues: n})
 		}
 	}
 	return out, nil

@@ -9,25 +9,13 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
-
-// Settings holds a queue's settings, with durations in seconds. In a request, nil means
-// unchanged.
-type Settings struct {
-	VisibilityTimeout *int    `json:"visibility_timeout,omitempty"`
-	Retention         *int    `json:"retention,omitempty"`
-	Delay             *int    `json:"delay,omitempty"`
-	ReceiveWait       *int    `json:"receive_wait,omitempty"`
-	MaxMessageBytes   *int    `json:"max_message_bytes,omitempty"`
-	ContentDedup      *bool   `json:"content_dedup,omitempty"`
-	DeadLetterQueue   *string `json:"dead_letter_queue,omitempty"`
-	MaxReceives       *int    `json:"max_receives,omitempty"`
-}
 
 func inSeconds(d time.Duration) *int { return new(int(d / time.Second)) }
 
-func settingsOf(q *engine.Queue) Settings {
-	s := Settings{
+func settingsOf(q *engine.Queue) apitypes.Settings {
+	s := apitypes.Settings{
 		VisibilityTimeout: inSeconds(q.VisibilityTimeout), Retention: inSeconds(q.Retention), Delay: inSeconds(q.Delay),
 		ReceiveWait: inSeconds(q.ReceiveWait), MaxMessageBytes: &q.MaxMessageBytes,
 	}
@@ -40,14 +28,7 @@ func settingsOf(q *engine.Queue) Settings {
 	return s
 }
 
-// Lifted holds the limits that a queue's tags have changed, in seconds and bytes.
-type Lifted struct {
-	MaxDelay    int   `json:"max_delay,omitempty"`
-	MaxSize     int64 `json:"max_size,omitempty"`
-	DedupWindow int   `json:"dedup_window,omitempty"`
-}
-
-func liftedOf(q *engine.Queue) (l Lifted) {
+func liftedOf(q *engine.Queue) (l apitypes.Lifted) {
 	if q.MaxDelay() != engine.DefaultMaxDelay {
 		l.MaxDelay = *inSeconds(q.MaxDelay())
 	}
@@ -60,9 +41,9 @@ func liftedOf(q *engine.Queue) (l Lifted) {
 	return l
 }
 
-// attributes returns the settings as SQS's attributes. Half a redrive policy is
+// sqsAttributes returns the settings as SQS's attributes. Half a redrive policy is
 // completed from the present one.
-func (s Settings) attributes(space engine.Namespace, present *engine.Redrive) (map[string]string, error) {
+func sqsAttributes(s apitypes.Settings, space engine.Namespace, present *engine.Redrive) (map[string]string, error) {
 	all := map[string]string{}
 	for name, value := range map[string]*int{
 		"VisibilityTimeout": s.VisibilityTimeout, "MessageRetentionPeriod": s.Retention, "DelaySeconds": s.Delay,
@@ -96,31 +77,17 @@ func (s Settings) attributes(space engine.Namespace, present *engine.Redrive) (m
 	return all, err
 }
 
-// QueueUpdate changes a queue. A nil tag is removed.
-type QueueUpdate struct {
-	Settings Settings           `json:"settings,omitzero"`
-	Tags     map[string]*string `json:"tags,omitempty"`
-	OnHold   *bool              `json:"on_hold,omitempty"`
-	DryRun   bool               `json:"dry_run,omitempty"`
-}
-
-// QueueUpdated says what an update has changed, or would change.
-type QueueUpdated struct {
-	Queue   *QueueDetail `json:"queue"`
-	Effects []Effect     `json:"effects"`
-}
-
 func (a *API) updateQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
 	}
-	var in QueueUpdate
+	var in apitypes.QueueUpdate
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 	u := compat.Update{OnHold: in.OnHold, DryRun: in.DryRun, Tags: map[string]string{}}
-	if u.Attributes, err = in.Settings.attributes(r.space, g.Redrive); err != nil {
+	if u.Attributes, err = sqsAttributes(in.Settings, r.space, g.Redrive); err != nil {
 		return nil, err
 	}
 	for key, value := range in.Tags {
@@ -138,7 +105,7 @@ func (a *API) updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := QueueUpdated{Effects: append(settingEffects(before, after, stats.Counts, a.engine.Clock().Now()), tagEffects(in.Tags)...)}
+	out := apitypes.QueueUpdated{Effects: append(settingEffects(before, after, stats.Counts, a.engine.Clock().Now()), tagEffects(in.Tags)...)}
 	if in.DryRun {
 		r.dryRun()
 		out.Queue, err = r.queueDetail()

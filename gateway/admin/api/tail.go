@@ -5,22 +5,8 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
-
-// tailPage has the sends since a cursor.
-type tailPage struct {
-	Messages   []tailRow `json:"messages"`
-	Missed     uint64    `json:"missed"`
-	Gap        bool      `json:"gap,omitempty"`
-	OtherNodes int       `json:"other_nodes,omitempty"`
-	Next       string    `json:"next"`
-	Can        Can       `json:"can"`
-}
-
-type tailRow struct {
-	messageRow
-	Cut bool `json:"cut,omitempty"`
-}
 
 func (a *API) tailMessages(r *request) (any, error) {
 	wait, waitErr := r.wait()
@@ -49,11 +35,11 @@ func (a *API) tailMessages(r *request) (any, error) {
 		}
 	}
 	// An interrupted wait returns no messages and the same cursor.
-	page := tailPage{Messages: make([]tailRow, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
+	page := apitypes.TailPage{Messages: make([]apitypes.TailMessage, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.can(g.Queue)}
 	page.OtherNodes = a.engine.Nodes() - 1
 	for i := range res.Messages {
 		m, row := &res.Messages[i], &page.Messages[i]
-		if row.messageRow = rowOf(m); full {
+		if row.Message = rowOf(m); full {
 			row.Body, row.Attributes, row.Cut = strings.ToValidUTF8(m.Body, ""), attributesOf(m.Attributes), !m.Redacted && len(m.Body) < m.BodyBytes
 		}
 	}

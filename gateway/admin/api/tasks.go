@@ -8,33 +8,11 @@ import (
 
 	"queues/engine/monitor"
 	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
 )
 
-type (
-	taskAnswer struct {
-		ID      string         `json:"id"`
-		Kind    triage.Kind    `json:"kind"`
-		From    string         `json:"from"`
-		To      string         `json:"to,omitempty"`
-		Targets []string       `json:"targets,omitempty"`
-		Moved   int64          `json:"moved"`
-		Of      int64          `json:"of"`
-		Rate    int            `json:"rate,omitempty"`
-		Left    int64          `json:"left,omitempty"`
-		State   triage.State   `json:"state"`
-		Started string         `json:"started"`
-		Text    string         `json:"text,omitempty"`
-		Outcome triage.Outcome `json:"outcome,omitempty"`
-		LeftOut []leftOut      `json:"left_out,omitempty"`
-	}
-	taskList struct {
-		Tasks []taskAnswer `json:"tasks"`
-		Can   Can          `json:"can"`
-	}
-)
-
-func (a *API) taskOf(t *triage.Task) taskAnswer {
-	answer := taskAnswer{
+func (a *API) taskOf(t *triage.Task) apitypes.Task {
+	answer := apitypes.Task{
 		ID: t.ID, Kind: t.Kind, From: t.Queue.Name, To: t.To.Name, Moved: t.Moved, Of: t.Of, Rate: t.Rate,
 		Left:  int64(math.Ceil(t.Left(a.engine.Clock().Now()).Seconds())),
 		State: t.State, Started: stamp(t.Started), Text: t.Failure, Outcome: t.Outcome, LeftOut: leftOutOf(t.LeftOut),
@@ -61,7 +39,7 @@ func (a *API) listTasks(r *request) (any, error) {
 		return nil, err
 	}
 	tasks, err := a.o.Triage.Tasks(r.ctx, r.who, r.space, sources)
-	list := taskList{Tasks: []taskAnswer{}, Can: r.can()}
+	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.can()}
 	for i := range tasks {
 		t := a.taskOf(&tasks[i])
 		movesBack := t.Kind == triage.Move && t.To == "" && t.From == own

@@ -7,36 +7,14 @@ import (
 	"net/http"
 
 	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
 )
 
 // maxRate is more messages than a store moves in a second.
 const maxRate = 1_000_000
 
-type (
-	deleteRequest struct {
-		selection
-		All      bool    `json:"all"`
-		InFlight bool    `json:"in_flight"`
-		DryRun   bool    `json:"dry_run"`
-		After    string  `json:"after"`
-		Until    *string `json:"until"`
-		Expect   int64   `json:"expect"`
-		Confirm  string  `json:"confirm"`
-	}
-	resendRequest struct {
-		deleteRequest
-		To  string `json:"to"`
-		Set *struct {
-			Path  string  `json:"path"`
-			Value *string `json:"value"`
-		} `json:"set"`
-		Rate  int  `json:"rate"`
-		First bool `json:"first"`
-	}
-)
-
 func (a *API) deleteMessages(r *request) (any, error) {
-	var in deleteRequest
+	var in apitypes.DeleteRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
@@ -44,7 +22,7 @@ func (a *API) deleteMessages(r *request) (any, error) {
 }
 
 func (a *API) resendMessages(r *request) (any, error) {
-	var in resendRequest
+	var in apitypes.ResendRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
@@ -61,14 +39,14 @@ func (a *API) resendMessages(r *request) (any, error) {
 		}
 		o.Set = &triage.Set{Path: in.Set.Path, Value: *in.Set.Value}
 	}
-	return a.carryOut(r, &in.deleteRequest, o)
+	return a.carryOut(r, &in.DeleteRequest, o)
 }
 
-// approval validates the fields that delete and resend share, except the filter.
-func (in *deleteRequest) approval() (triage.Approval, error) {
+// approvalOf validates the fields that delete and resend share, except the filter.
+func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 	ok := triage.Approval{Count: in.Expect, Name: in.Confirm}
 	switch {
-	case in.empty() && !in.All:
+	case selectsNothing(&in.Selection) && !in.All:
 		return ok, invalid("Choose messages by ids, find, state, from or where, or set all.")
 	case in.After != "" && !in.DryRun:
 		return ok, invalid("The field after continues a dry run. Confirm one with until.")
@@ -83,12 +61,12 @@ func (in *deleteRequest) approval() (triage.Approval, error) {
 }
 
 // carryOut completes an order and runs it, dry or for real.
-func (a *API) carryOut(r *request, in *deleteRequest, o triage.Order) (any, error) {
+func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Order) (any, error) {
 	if in.DryRun {
 		r.dryRun()
 	}
-	filter, errFilter := in.filter()
-	ok, errApproval := in.approval()
+	filter, errFilter := filterOf(&in.Selection)
+	ok, errApproval := approvalOf(in)
 	if err := errors.Join(errFilter, errApproval); err != nil {
 		return nil, err
 	}
@@ -107,15 +85,20 @@ func (a *API) carryOut(r *request, in *deleteRequest, o triage.Order) (any, erro
 		if err != nil {
 			return nil, r.triageError(err)
 		}
-		answer := planOf(&plan, of, r.can(g.Queue))
+		s, err := r.scene(0)
+		if err != nil {
+			return nil, err
+		}
+		answer := planOf(&plan, of, r.can(g.Queue), s.noticeOfNamed)
 		answer.Next = plan.Next()
-		return answer, r.addNotices(answer.Targets)
+		return answer, nil
 	}
 	plan, task, err := a.o.Triage.Do(r.ctx, r.who, o, ok)
 	if err != nil {
 		return nil, r.triageError(err)
 	}
-	answer, what := planOf(&plan, of, r.can(g.Queue)), fmt.Sprintf("%d messages", plan.Count)
+	answer := planOf(&plan, of, r.can(g.Queue), noNotice)
+	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
 		answer.Task, what = new(a.taskOf(task)), fmt.Sprintf("task %s for %d messages", task.ID, task.Of)
 	}

@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/gateway"
+	"queues/gateway/admin/apitypes"
 )
 
 // nameless is the sender, and the name in the log, of a caller without a token.
@@ -91,22 +92,9 @@ func (r *request) caller() compat.Caller {
 	}
 }
 
-// Can tells a client what to offer. The engine still decides each call.
-type Can struct {
-	Bodies    bool   `json:"bodies"`
-	Edit      bool   `json:"edit"`
-	Send      bool   `json:"send"`
-	Create    bool   `json:"create"`
-	Configure bool   `json:"configure"`
-	Purge     bool   `json:"purge"`
-	Delete    bool   `json:"delete"`
-	Operate   bool   `json:"operate"`
-	Hint      string `json:"hint,omitempty"`
-}
-
 // can returns what the caller may do with at least one of the queues or, if none is
 // given, with a queue of any name.
-func (r *request) can(queues ...*engine.Queue) Can {
+func (r *request) can(queues ...*engine.Queue) apitypes.Can {
 	if len(queues) == 0 {
 		queues = []*engine.Queue{{Name: r.named("*")}}
 	}
@@ -118,7 +106,7 @@ func (r *request) can(queues ...*engine.Queue) Can {
 		}
 		return ok
 	}
-	c := Can{
+	c := apitypes.Can{
 		Bodies: may(engine.ActionPeek, "queue:Peek"), Edit: may(engine.ActionEdit, "queue:Edit"),
 		Send: may(engine.ActionSend, "sqs:SendMessage"), Create: may(engine.ActionCreate, "sqs:CreateQueue"),
 		Configure: may(engine.ActionConfigure, "sqs:SetQueueAttributes"), Purge: may(engine.ActionPurge, "sqs:PurgeQueue"),

@@ -7,49 +7,8 @@ import (
 	"time"
 
 	"queues/engine/monitor"
+	"queues/gateway/admin/apitypes"
 )
-
-// Wiring is a page of queues with their senders, receivers and dead-letter queues.
-type Wiring struct {
-	Queues []Wire  `json:"queues"`
-	Faults []Fault `json:"faults"`
-	Total  int     `json:"total"`
-	Next   string  `json:"next,omitempty"`
-	Rev    string  `json:"rev"`
-	Can    Can     `json:"can"`
-}
-
-// Wire is one queue of the wiring.
-type Wire struct {
-	Name        string   `json:"name"`
-	OnHold      bool     `json:"on_hold"`
-	Waiting     int64    `json:"waiting"`
-	Sent        int64    `json:"sent"`
-	Received    int64    `json:"received"`
-	Died        int64    `json:"died"`
-	DiedHour    int64    `json:"died_hour"`
-	LastReceive string   `json:"last_receive,omitempty"`
-	Senders     []string `json:"senders"`
-	Receivers   []string `json:"receivers"`
-	Target      *Target  `json:"target,omitempty"`
-	Notice      *Notice  `json:"notice,omitempty"`
-}
-
-// Fault is a mistake in the wiring.
-type Fault struct {
-	Code  monitor.FaultCode `json:"code"`
-	Queue string            `json:"queue"`
-	Text  string            `json:"text"`
-	Fix   Fix               `json:"fix"`
-}
-
-// Fix is the request that fixes a fault.
-type Fix struct {
-	Label  string       `json:"label"`
-	Queue  string       `json:"queue"`
-	Create *NewQueue    `json:"create,omitempty"`
-	Update *QueueUpdate `json:"update,omitempty"`
-}
 
 func (a *API) getWiring(r *request) (any, error) {
 	c, err := r.drawOnce(r.wiringPage)
@@ -61,8 +20,8 @@ func (a *API) getWiring(r *request) (any, error) {
 
 func (r *request) wiringPage() (page, error) {
 	empty, err := r.pager()
-	return func(s *scene, c *Changes) {
-		p, w := empty, &Wiring{Queues: []Wire{}, Faults: []Fault{}}
+	return func(s *scene, c *renderedPage) {
+		p, w := empty, &apitypes.Wiring{Queues: []apitypes.Wire{}, Faults: []apitypes.Fault{}}
 		told := map[[2]string]bool{} // one fix of a target serves all its sources
 		for _, q := range s.queues() {
 			if len(q.Sources) > 0 && q.Queue.Redrive == nil {
@@ -89,20 +48,20 @@ func (r *request) wiringPage() (page, error) {
 	}, cmp.Or(r.mayList(), err)
 }
 
-func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) Fault {
-	f, target, longest := Fault{Code: code}, q.Queue.Redrive.Target.Name, Settings{Retention: inSeconds(monitor.LongestRetention)}
+func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
+	f, target, longest := apitypes.Fault{Code: code}, q.Queue.Redrive.Target.Name, apitypes.Settings{Retention: inSeconds(monitor.LongestRetention)}
 	switch f.Queue, f.Text = s.view.Explain(q, code); code {
 	case monitor.TargetMissing:
-		f.Fix = Fix{Label: "Make " + target, Queue: target, Create: &NewQueue{Name: target, Settings: longest}}
+		f.Fix = apitypes.Fix{Label: "Make " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
 	case monitor.RedriveLoop:
-		f.Fix = Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &QueueUpdate{Settings: Settings{DeadLetterQueue: new("")}}}
+		f.Fix = apitypes.Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &apitypes.QueueUpdate{Settings: apitypes.Settings{DeadLetterQueue: new("")}}}
 	case monitor.ShortRetention:
-		f.Fix = Fix{Label: "Keep for 14 days", Queue: target, Update: &QueueUpdate{Settings: longest}}
+		f.Fix = apitypes.Fix{Label: "Keep for 14 days", Queue: target, Update: &apitypes.QueueUpdate{Settings: longest}}
 	}
 	return f
 }
 
-func (s *scene) wire(q *monitor.Queue) Wire {
+func (s *scene) wire(q *monitor.Queue) apitypes.Wire {
 	sends, receives, from := map[string]int64{}, map[string]int64{}, s.view.Now.Add(-time.Hour)
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		name := cmp.Or(c.Name, c.Address)
@@ -116,7 +75,7 @@ func (s *scene) wire(q *monitor.Queue) Wire {
 	for _, c := range q.Consumers {
 		receives[c.Label()] += c.Totals.Acked + c.Totals.Retried
 	}
-	return Wire{
+	return apitypes.Wire{
 		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Waiting: q.Counts.Visible,
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadHour, LastReceive: stamp(q.LastReceive),
 		Senders: busiestFirst(sends), Receivers: busiestFirst(receives), Target: s.target(q), Notice: s.noticeOf(q),

@@ -1,4 +1,4 @@
-package api
+package apitypes
 
 // Consumer is a subscription, a function, or a command that listens for a while.
 type Consumer struct {
@@ -10,7 +10,7 @@ type Consumer struct {
 	Target string `json:"target,omitempty"`
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`
-	Since  string `json:"since,omitempty"`
+	Since  Time   `json:"since,omitzero"`
 	// Elsewhere is true if another node runs it. Workers, totals and deliveries are then
 	// only what this node saw.
 	Elsewhere   bool           `json:"elsewhere,omitempty"`
@@ -18,10 +18,10 @@ type Consumer struct {
 	Busy        int            `json:"busy"`
 	Concurrency int            `json:"concurrency"`
 	Waiting     int64          `json:"waiting"`
-	Oldest      string         `json:"oldest,omitempty"`
+	Oldest      Time           `json:"oldest,omitzero"`
 	Totals      ConsumerTotals `json:"totals"`
 	LastError   string         `json:"last_error,omitempty"`
-	LastErrorAt string         `json:"last_error_at,omitempty"`
+	LastErrorAt Time           `json:"last_error_at,omitzero"`
 	Notice      *Notice        `json:"notice,omitempty"`
 }
 
@@ -84,13 +84,13 @@ type ConsumerWorker struct {
 	Client  string `json:"client"`
 	Address string `json:"address"`
 	Busy    bool   `json:"busy"`
-	Since   string `json:"since,omitempty"`
+	Since   Time   `json:"since,omitzero"`
 }
 
 // Delivery is one batch and its result.
 type Delivery struct {
 	ID       string `json:"id"`
-	At       string `json:"at"`
+	At       Time   `json:"at"`
 	Messages int    `json:"messages"`
 	Result   string `json:"result"`
 	Status   int    `json:"status,omitempty"`
@@ -104,7 +104,7 @@ type Delivery struct {
 type StoppedGroup struct {
 	Group string `json:"group"`
 	Head  string `json:"head"`
-	Since string `json:"since,omitempty"`
+	Since Time   `json:"since,omitzero"`
 }
 
 // ConsumerList is a page of consumers. Total counts those that match; the other counts
@@ -118,4 +118,11 @@ type ConsumerList struct {
 	Next      string     `json:"next,omitempty"`
 	Rev       string     `json:"rev"`
 	Can       Can        `json:"can"`
+}
+
+// ResumedSubscriptions counts the subscriptions that a restore had paused. Left are those
+// that stay paused, because the server cannot read them.
+type ResumedSubscriptions struct {
+	Left    int `json:"left"`
+	Resumed int `json:"resumed"`
 }

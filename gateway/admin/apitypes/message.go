@@ -1,0 +1,136 @@
+package apitypes
+
+import "queues/engine/monitor/diagnose"
+
+// Message is a message in a list.
+type Message struct {
+	ID         string      `json:"id"`
+	MessageID  string      `json:"message_id"`
+	State      string      `json:"state"`
+	Sent       Time        `json:"sent"`
+	Arrived    Time        `json:"arrived,omitzero"`
+	Until      Time        `json:"until,omitzero"`
+	Receives   int         `json:"receives"`
+	Size       int         `json:"size"`
+	Group      string      `json:"group,omitempty"`
+	Source     string      `json:"source,omitempty"`
+	Start      string      `json:"start,omitempty"`
+	Fields     []string    `json:"fields,omitempty"`
+	Body       string      `json:"body,omitempty"`
+	Large      *LargeBody  `json:"large_body,omitempty"`
+	Attributes []Attribute `json:"attributes,omitempty"`
+	// Unreadable says why the message cannot be decrypted.
+	Unreadable string `json:"unreadable,omitempty"`
+}
+
+// Attribute is a message attribute. A binary value is base64.
+type Attribute struct {
+	Name  string `json:"name"`
+	Type  string `json:"type"`
+	Value string `json:"value,omitempty"`
+}
+
+// LargeBody describes a body that is kept in pieces. Only a download or an export has it.
+type LargeBody struct {
+	Size   int64  `json:"size"`
+	SHA256 string `json:"sha256,omitempty"`
+	Text   bool   `json:"text"`
+}
+
+// MessageDetail is one message with all that is known of it.
+type MessageDetail struct {
+	Message
+	Sequence      string      `json:"sequence"`
+	MaxReceives   int         `json:"max_receives,omitempty"`
+	Attributes    []Attribute `json:"attributes"`
+	Sender        string      `json:"sender,omitempty"`
+	Dedup         string      `json:"dedup,omitempty"`
+	Trace         string      `json:"trace,omitempty"`
+	MD5           string      `json:"md5,omitempty"`
+	FirstReceived Time        `json:"first_received,omitzero"`
+	LastReceived  Time        `json:"last_received,omitzero"`
+	Expires       Time        `json:"expires"`
+	Why           WhyNot      `json:"why"`
+	Events        []Event     `json:"events"`
+	Can           Can         `json:"can"`
+}
+
+// WhyNot says why a message is not delivered now.
+type WhyNot struct {
+	Code    diagnose.Reason `json:"code"`
+	Text    string          `json:"text"`
+	Until   Time            `json:"until,omitzero"`
+	Message string          `json:"message,omitempty"`
+}
+
+// Event is a point on a message's time line.
+type Event struct {
+	At    Time    `json:"at,omitzero"`
+	What  string  `json:"what"`
+	Who   string  `json:"who,omitempty"`
+	Held  float64 `json:"held,omitempty"`
+	Count int     `json:"count,omitempty"`
+	Ended string  `json:"ended,omitempty"`
+}
+
+// MessageList is one step of a search.
+type MessageList struct {
+	Messages []Message `json:"messages"`
+	Scanned  int       `json:"scanned"`
+	Skipped  int       `json:"skipped,omitempty"`
+	Of       int64     `json:"of"`
+	Next     string    `json:"next,omitempty"`
+	Can      Can       `json:"can"`
+}
+
+// TailPage has the sends since a cursor.
+type TailPage struct {
+	Messages   []TailMessage `json:"messages"`
+	Missed     uint64        `json:"missed"`
+	Gap        bool          `json:"gap,omitempty"`
+	OtherNodes int           `json:"other_nodes,omitempty"`
+	Next       string        `json:"next"`
+	Can        Can           `json:"can"`
+}
+
+// TailMessage is a message that was just sent. Cut is true if Body is only its start.
+type TailMessage struct {
+	Message
+	Cut bool `json:"cut,omitempty"`
+}
+
+// ExportedMessage is a line of an export.
+type ExportedMessage struct {
+	Message
+	Dedup  string `json:"dedup,omitempty"`
+	Sender string `json:"sender,omitempty"`
+	Trace  string `json:"trace,omitempty"`
+}
+
+// NewMessage is a message to send.
+type NewMessage struct {
+	Body       *string     `json:"body,omitempty"`
+	Attributes []Attribute `json:"attributes,omitempty"`
+	Delay      *int32      `json:"delay,omitempty"`
+	Group      *string     `json:"group,omitempty"`
+	Dedup      *string     `json:"dedup,omitempty"`
+}
+
+// SendResult is a sent message, or the reason why it was rejected.
+type SendResult struct {
+	ID        string `json:"id,omitempty"`
+	MessageID string `json:"message_id,omitempty"`
+	Duplicate bool   `json:"duplicate,omitempty"`
+	Error     *Error `json:"error,omitempty"`
+}
+
+// SendRequest is a batch of up to 10 messages.
+type SendRequest struct {
+	Messages []NewMessage `json:"messages"`
+}
+
+// Error is why a call has failed.
+type Error struct {
+	Code string `json:"code"`
+	Text string `json:"text"`
+}

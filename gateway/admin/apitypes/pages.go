@@ -1,0 +1,108 @@
+package apitypes
+
+import "queues/engine/monitor"
+
+// Changes holds the data common to all pages, and the changed part of one page.
+type Changes struct {
+	Rev     string  `json:"rev"`
+	Now     Time    `json:"now"`
+	Can     Can     `json:"can"`
+	Summary Summary `json:"summary"`
+	Trouble *Notice `json:"trouble,omitempty"`
+
+	Names       []string        `json:"names,omitzero"`
+	Total       *int            `json:"total,omitempty"`
+	Next        string          `json:"next,omitempty"`
+	Queues      []Queue         `json:"queues,omitzero"`
+	Queue       *QueueDetail    `json:"queue,omitempty"`
+	Gone        bool            `json:"gone,omitempty"`
+	DeadLetters *DeadLetterList `json:"dead_letters,omitempty"`
+	Wiring      *Wiring         `json:"wiring,omitempty"`
+	Consumers   *ConsumerList   `json:"consumers,omitempty"`
+}
+
+// QueueList is a page of queues.
+type QueueList struct {
+	Queues  []Queue `json:"queues"`
+	Total   int     `json:"total"`
+	Next    string  `json:"next,omitempty"`
+	Summary Summary `json:"summary"`
+	Trouble *Notice `json:"trouble,omitempty"`
+	Rev     string  `json:"rev"`
+	Now     Time    `json:"now"`
+	Can     Can     `json:"can"`
+}
+
+// Summary counts the queues of a namespace, and their dead letters.
+type Summary struct {
+	All         int   `json:"all"`
+	Main        int   `json:"main"`
+	NeedYou     int   `json:"need_you"`
+	FIFO        int   `json:"fifo"`
+	OnHold      int   `json:"on_hold"`
+	Idle        int   `json:"idle"`
+	DeadLetters int64 `json:"dead_letters"`
+}
+
+// DeadLetterList is a page of dead-letter queues. Count and Hour sum up all that match.
+type DeadLetterList struct {
+	Queues []DeadLetterQueue `json:"queues"`
+	Total  int               `json:"total"`
+	Count  int64             `json:"count"`
+	Hour   int64             `json:"hour"`
+	Next   string            `json:"next,omitempty"`
+	Rev    string            `json:"rev"`
+	Can    Can               `json:"can"`
+}
+
+// DeadLetterQueue is a queue that gets the dead letters of others.
+type DeadLetterQueue struct {
+	Name         string   `json:"name"`
+	Count        int64    `json:"count"`
+	Hour         int64    `json:"hour"`
+	Sources      []string `json:"sources"`
+	FirstExpires Time     `json:"first_expires,omitzero"`
+	Notice       *Notice  `json:"notice,omitempty"`
+}
+
+// Wiring is a page of queues with their senders, receivers and dead-letter queues.
+type Wiring struct {
+	Queues []Wire  `json:"queues"`
+	Faults []Fault `json:"faults"`
+	Total  int     `json:"total"`
+	Next   string  `json:"next,omitempty"`
+	Rev    string  `json:"rev"`
+	Can    Can     `json:"can"`
+}
+
+// Wire is one queue of the wiring.
+type Wire struct {
+	Name        string   `json:"name"`
+	OnHold      bool     `json:"on_hold"`
+	Waiting     int64    `json:"waiting"`
+	Sent        int64    `json:"sent"`
+	Received    int64    `json:"received"`
+	Died        int64    `json:"died"`
+	DiedHour    int64    `json:"died_hour"`
+	LastReceive Time     `json:"last_receive,omitzero"`
+	Senders     []string `json:"senders"`
+	Receivers   []string `json:"receivers"`
+	Target      *Target  `json:"target,omitempty"`
+	Notice      *Notice  `json:"notice,omitempty"`
+}
+
+// Fault is a mistake in the wiring.
+type Fault struct {
+	Code  monitor.FaultCode `json:"code"`
+	Queue string            `json:"queue"`
+	Text  string            `json:"text"`
+	Fix   Fix               `json:"fix"`
+}
+
+// Fix is the request that fixes a fault.
+type Fix struct {
+	Label  string       `json:"label"`
+	Queue  string       `json:"queue"`
+	Create *NewQueue    `json:"create,omitempty"`
+	Update *QueueUpdate `json:"update,omitempty"`
+}

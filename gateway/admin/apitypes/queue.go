@@ -1,0 +1,122 @@
+package apitypes
+
+import (
+	"queues/compat/queuefile/reconcile"
+	"queues/engine/monitor/diagnose"
+)
+
+// Queue is a row of the list of queues. Sent to Died count the last minute.
+type Queue struct {
+	Name              string  `json:"name"`
+	Kind              string  `json:"kind"`
+	OnHold            bool    `json:"on_hold"`
+	IsDeadLetterQueue bool    `json:"is_dead_letter_queue"`
+	Waiting           int64   `json:"waiting"`
+	Delayed           int64   `json:"delayed"`
+	InFlight          int64   `json:"in_flight"`
+	Oldest            Time    `json:"oldest,omitzero"`
+	Sent              int64   `json:"sent"`
+	Received          int64   `json:"received"`
+	Deleted           int64   `json:"deleted"`
+	Returned          int64   `json:"returned"`
+	Died              int64   `json:"died"`
+	DiedHour          int64   `json:"died_hour"`
+	History           History `json:"history"`
+	Pace              Pace    `json:"pace"`
+	DeadLetters       *Target `json:"dead_letters,omitempty"`
+	Notice            *Notice `json:"notice,omitempty"`
+}
+
+// Messages returns how many messages the queue holds.
+func (q *Queue) Messages() int64 { return q.Delayed + q.Waiting + q.InFlight }
+
+// History has series of 60 minutes. A series of zeros is empty.
+type History struct {
+	Waiting  []int64 `json:"waiting"`
+	Sent     []int64 `json:"sent,omitzero"`
+	InFlight []int64 `json:"in_flight,omitzero"`
+	Deleted  []int64 `json:"deleted,omitzero"`
+	Dead     []int64 `json:"dead,omitzero"`
+	Arrived  []int64 `json:"arrived,omitzero"`
+}
+
+// Pace reports whether receivers keep up.
+type Pace struct {
+	State   diagnose.State `json:"state"`
+	Text    string         `json:"text"`
+	Growth  int64          `json:"growth,omitempty"`
+	EmptyIn int64          `json:"empty_in,omitempty"`
+}
+
+// Target is where the dead letters of a queue go.
+type Target struct {
+	Queue       string `json:"queue"`
+	MaxReceives int    `json:"max_receives"`
+	Count       int64  `json:"count"`
+	Missing     bool   `json:"missing,omitempty"`
+}
+
+// QueueDetail is all that is known of one queue.
+type QueueDetail struct {
+	Queue
+	Settings     Settings            `json:"settings"`
+	Tags         map[string]string   `json:"tags"`
+	Lifted       Lifted              `json:"lifted,omitzero"`
+	EncryptedBy  string              `json:"encrypted_by,omitempty"`
+	URL          string              `json:"url"`
+	ARN          string              `json:"arn"`
+	Created      Time                `json:"created"`
+	Bytes        int64               `json:"bytes"`
+	LastSend     Time                `json:"last_send,omitzero"`
+	LastReceive  Time                `json:"last_receive,omitzero"`
+	FirstExpires Time                `json:"first_expires,omitzero"`
+	Sources      []string            `json:"sources"`
+	ArrivedHour  int64               `json:"arrived_hour"`
+	Callers      []Caller            `json:"callers"`
+	Consumers    []ConsumerDetail    `json:"consumers,omitempty"`
+	Declared     *reconcile.Declared `json:"declared,omitempty"`
+	Rev          string              `json:"rev"`
+	Can          Can                 `json:"can"`
+}
+
+// Caller is somebody who has used a queue through this node. The counts are messages
+// in the last minute.
+type Caller struct {
+	Name        string `json:"name"`
+	Address     string `json:"address"`
+	Client      string `json:"client"`
+	Sends       int64  `json:"sends"`
+	Receives    int64  `json:"receives"`
+	Deletes     int64  `json:"deletes"`
+	Last        Time   `json:"last"`
+	LastSend    Time   `json:"last_send,omitzero"`
+	LastReceive Time   `json:"last_receive,omitzero"`
+}
+
+// NewQueue asks for a queue. A name that ends in .fifo makes a FIFO queue.
+type NewQueue struct {
+	Name     string            `json:"name"`
+	Settings Settings          `json:"settings,omitzero"`
+	Tags     map[string]string `json:"tags,omitempty"`
+}
+
+// QueueUpdate changes a queue. A nil tag is removed.
+type QueueUpdate struct {
+	Settings Settings           `json:"settings,omitzero"`
+	Tags     map[string]*string `json:"tags,omitempty"`
+	OnHold   *bool              `json:"on_hold,omitempty"`
+	DryRun   bool               `json:"dry_run,omitempty"`
+}
+
+// QueueUpdated says what an update has changed, or would change.
+type QueueUpdated struct {
+	Queue   *QueueDetail `json:"queue"`
+	Effects []Effect     `json:"effects"`
+}
+
+// Effect is one thing that an update changes. Warning means that messages can be lost.
+type Effect struct {
+	Field   string `json:"field"`
+	Text    string `json:"text"`
+	Warning bool   `json:"warning,omitempty"`
+}

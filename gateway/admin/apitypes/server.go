@@ -1,0 +1,53 @@
+package apitypes
+
+import "queues/engine/monitor/diagnose"
+
+// Server describes the server and the caller.
+type Server struct {
+	Version    string      `json:"version"`
+	Now        Time        `json:"now"`
+	Endpoint   string      `json:"endpoint"`
+	Region     string      `json:"region"`
+	Account    string      `json:"account"`
+	Namespaces []Namespace `json:"namespaces"`
+	Keys       bool        `json:"keys"`
+	Who        string      `json:"who,omitempty"`
+	Can        Can         `json:"can"`
+	Trouble    *Notice     `json:"trouble,omitempty"`
+}
+
+// Namespace is a region and an account, with the number of their queues.
+type Namespace struct {
+	Region  string `json:"region"`
+	Account string `json:"account"`
+	Queues  int    `json:"queues"`
+}
+
+// Can tells a client what to offer. The engine still decides each call.
+type Can struct {
+	Bodies    bool   `json:"bodies"`
+	Edit      bool   `json:"edit"`
+	Send      bool   `json:"send"`
+	Create    bool   `json:"create"`
+	Configure bool   `json:"configure"`
+	Purge     bool   `json:"purge"`
+	Delete    bool   `json:"delete"`
+	Operate   bool   `json:"operate"`
+	Hint      string `json:"hint,omitempty"`
+}
+
+// Notice describes a problem that needs attention.
+type Notice struct {
+	Code  diagnose.Code `json:"code"`
+	Text  string        `json:"text"`
+	Since Time          `json:"since,omitzero"`
+	Link  string        `json:"link,omitempty"`
+	// Dismissible is true if dismissNotice takes its code.
+	Dismissible bool `json:"dismissible,omitempty"`
+}
+
+// RotatedHandles is the answer to a rotation of the secret of receipt handles.
+type RotatedHandles struct {
+	// OldHandlesEnd is when the last handle of an earlier secret stops working.
+	OldHandlesEnd Time `json:"old_handles_end"`
+}

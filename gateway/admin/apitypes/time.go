@@ -1,0 +1,30 @@
+package apitypes
+
+import (
+	"time"
+
+	"queues/gateway/internal/wire"
+)
+
+// Time is written in RFC 3339, in UTC, with milliseconds. The zero time is an empty string.
+type Time struct{ time.Time }
+
+// String returns the time as the API writes it.
+func (t Time) String() string {
+	if t.IsZero() {
+		return ""
+	}
+	return wire.Time(t.Time)
+}
+
+// MarshalJSON quotes [Time.String].
+func (t Time) MarshalJSON() ([]byte, error) { return []byte(`"` + t.String() + `"`), nil }
+
+// UnmarshalJSON reads any time in RFC 3339, or an empty string.
+func (t *Time) UnmarshalJSON(text []byte) error {
+	if string(text) == `""` {
+		*t = Time{}
+		return nil
+	}
+	return t.Time.UnmarshalJSON(text)
+}

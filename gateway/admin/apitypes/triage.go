@@ -1,0 +1,126 @@
+package apitypes
+
+import "queues/engine/triage"
+
+// Selection chooses messages, in a query or a body.
+type Selection struct {
+	IDs   []string `json:"ids,omitempty"`
+	Find  string   `json:"find,omitempty"`
+	State string   `json:"state,omitempty"`
+	From  []string `json:"from,omitempty"`
+	Where []string `json:"where,omitempty"`
+	// Except narrows a selection. By itself it selects nothing.
+	Except []string `json:"except,omitempty"`
+}
+
+// DeleteRequest deletes the chosen messages, or says what that would do.
+type DeleteRequest struct {
+	Selection
+	All      bool    `json:"all,omitempty"`
+	InFlight bool    `json:"in_flight,omitempty"`
+	DryRun   bool    `json:"dry_run,omitempty"`
+	After    string  `json:"after,omitempty"`
+	Until    *string `json:"until,omitempty"`
+	Expect   int64   `json:"expect,omitempty"`
+	Confirm  string  `json:"confirm,omitempty"`
+}
+
+// ResendRequest resends the chosen messages, or says what that would do.
+type ResendRequest struct {
+	DeleteRequest
+	To    string    `json:"to,omitempty"`
+	Set   *SetField `json:"set,omitempty"`
+	Rate  int       `json:"rate,omitempty"`
+	First bool      `json:"first,omitempty"`
+}
+
+// SetField changes one field of the JSON bodies.
+type SetField struct {
+	Path  string  `json:"path"`
+	Value *string `json:"value"`
+}
+
+// Plan says what a delete or resend has done, or would do.
+type Plan struct {
+	Matched int64        `json:"matched"`
+	Count   int64        `json:"count"`
+	Changed int64        `json:"changed"`
+	Scanned int64        `json:"scanned"`
+	Skipped int64        `json:"skipped,omitempty"`
+	Of      int64        `json:"of"`
+	Targets []PlanTarget `json:"targets"`
+	Example *Example     `json:"example,omitempty"`
+	LeftOut []LeftOut    `json:"left_out"`
+	Until   string       `json:"until"`
+	Next    string       `json:"next,omitempty"`
+	Task    *Task        `json:"task,omitempty"`
+	Can     Can          `json:"can"`
+}
+
+// PlanTarget is a queue that gets resent messages.
+type PlanTarget struct {
+	Queue  string  `json:"queue"`
+	Count  int64   `json:"count"`
+	Notice *Notice `json:"notice,omitempty"`
+}
+
+// Example is one body before and after the change of a field.
+type Example struct {
+	Before string `json:"before"`
+	After  string `json:"after"`
+}
+
+// LeftOut counts the chosen messages that stay for one reason.
+type LeftOut struct {
+	Reason triage.Reason `json:"reason"`
+	Text   string        `json:"text"`
+	Count  int64         `json:"count"`
+}
+
+// Task is a delete, resend or move that runs in the background. Left is in seconds.
+type Task struct {
+	ID      string         `json:"id"`
+	Kind    triage.Kind    `json:"kind"`
+	From    string         `json:"from"`
+	To      string         `json:"to,omitempty"`
+	Targets []string       `json:"targets,omitempty"`
+	Moved   int64          `json:"moved"`
+	Of      int64          `json:"of"`
+	Rate    int            `json:"rate,omitempty"`
+	Left    int64          `json:"left,omitempty"`
+	State   triage.State   `json:"state"`
+	Started Time           `json:"started"`
+	Text    string         `json:"text,omitempty"`
+	Outcome triage.Outcome `json:"outcome,omitempty"`
+	LeftOut []LeftOut      `json:"left_out,omitempty"`
+}
+
+// TaskList holds the running and recent tasks.
+type TaskList struct {
+	Tasks []Task `json:"tasks"`
+	Can   Can    `json:"can"`
+}
+
+// Shared lists the values that a sample of messages has in common.
+type Shared struct {
+	Fields  []SharedField `json:"fields"`
+	Sampled int           `json:"sampled"`
+	Recent  int           `json:"recent"`
+	Since   Time          `json:"since,omitzero"`
+	Of      int64         `json:"of"`
+	Can     Can           `json:"can"`
+}
+
+// SharedField is a JSON field, an attribute or the source queue, with its frequent values.
+type SharedField struct {
+	Kind   string        `json:"kind"`
+	Path   string        `json:"path"`
+	Values []SharedValue `json:"values"`
+}
+
+// SharedValue counts the sampled messages that have a value.
+type SharedValue struct {
+	Value  string `json:"value"`
+	Count  int    `json:"count"`
+	Recent int    `json:"recent"`
+}
