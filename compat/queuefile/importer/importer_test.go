@@ -144,7 +144,7 @@ func FuzzImport(f *testing.F) {
 		}
 		r, err := inMemory(name, source)
 		if err != nil {
-			if err.Error() == "" || strings.Contains(err.Error(), "HOCON: runtime error") {
+			if err.Error() == "" {
 				t.Fatalf("error %q", err)
 			}
 			return

@@ -1,8 +1,8 @@
 // Package elasticmq reads ElasticMQ's configuration file.
 //
-// A library supplies the tokens and durations of HOCON. The tree is built here, because
-// the library's own keeps no lines, misreads include classpath(...), and resolves a
-// substitution to a key's overridden value.
+// The file is in HOCON (https://github.com/lightbend/config/blob/main/HOCON.md). The scanner
+// and the parser build a tree with line numbers, and its substitutions are resolved as the
+// settings are read. The items of lists are dropped. Only files can be included.
 package elasticmq
 
 import (
@@ -13,9 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
-
-	"github.com/go-akka/configuration/hocon"
 
 	"queues/compat/queuefile/importer/draft"
 )
@@ -147,56 +144,4 @@ func (r *reader) deadLetters(q *draft.Queue, n *node) {
 	} else {
 		q.Set(n.at, "RedrivePolicy", fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, dead.ARN, r.number(count)))
 	}
-}
-
-func (r *reader) text(n *node) string {
-	if n.kind >= list {
-		r.Fail(n.at, "expected a single value")
-	}
-	return n.text
-}
-
-func (r *reader) number(n *node) int {
-	number, err := strconv.ParseUint(n.text, 10, 16)
-	if err != nil {
-		r.Fail(n.at, "expected a whole number up to 65535")
-	}
-	return int(number)
-}
-
-func (r *reader) boolean(n *node) bool {
-	return convert(r, n, "true or false", (*hocon.HoconValue).GetBoolean)
-}
-
-func (r *reader) bytes(n *node) string {
-	if _, err := strconv.Atoi(n.text); err == nil { // the library needs a unit
-		return n.text
-	}
-	if strings.Contains(n.text, ".") { // the library would drop the fraction
-		r.Fail(n.at, "expected a size without a fraction, such as 256 KiB")
-	}
-	return convert(r, n, "a size such as 256 KiB", (*hocon.HoconValue).GetByteSize).String()
-}
-
-// seconds rounds up, so that a short delay does not vanish.
-func (r *reader) seconds(n *node) string {
-	length := convert(r, n, "a duration such as 10 seconds", func(v *hocon.HoconValue) time.Duration { return v.GetTimeDuration(false) })
-	whole := int64(length / time.Second)
-	if length%time.Second > 0 {
-		whole++
-		r.Note(n.at, "%s is rounded up to %d s: SQS counts whole seconds", length, whole)
-	}
-	return strconv.FormatInt(whole, 10)
-}
-
-// convert calls a getter of the library, which panics on a bad value.
-func convert[T any](r *reader, n *node, want string, get func(*hocon.HoconValue) T) T {
-	defer func() {
-		if recover() != nil {
-			r.Fail(n.at, "expected %s", want)
-		}
-	}()
-	v := hocon.NewHoconValue()
-	v.AppendValue(hocon.NewHoconLiteral(n.text))
-	return get(v)
 }

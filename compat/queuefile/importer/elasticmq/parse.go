@@ -1,157 +1,205 @@
 package elasticmq
 
 import (
-	"encoding/json"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/go-akka/configuration/hocon"
-
 	"queues/compat/queuefile/importer/draft"
 )
 
-// parser builds a tree with lines from the library's tokens.
+// maxPathKeys bounds the nesting that a dotted key creates.
+const maxPathKeys = 200
+
+// parser builds the tree of one file. After its first error it sees only the end of the
+// file, so every loop ends and no function has to return an error.
 type parser struct {
-	*hocon.HoconTokenizer
-	d       *draft.Draft
-	text    string
-	place   draft.Place
-	counted int // the offset up to which place counts lines
+	draft   *draft.Draft
+	file    string
+	scanner scanner
+	token   token // the current one
+	failed  bool
 }
 
-// parse adds the fields of a file to root. The tokenizer reports syntax errors by
-// panicking, so the parser does too.
-func parse(d *draft.Draft, path string, data []byte, root *node) (ok bool) {
-	text := string(data) + "\n" // the tokenizer misses some tokens at the very end
-	p := &parser{HoconTokenizer: hocon.NewHoconTokenizer(text), d: d, text: text, place: draft.Place{File: path, Line: 1}}
-	defer func() {
-		if reason := recover(); reason != nil {
-			d.Fail(p.place, "not valid HOCON: %v", reason)
-		}
-	}()
-	expect(d.Spend(p.at(), len(text)), "a smaller file")
-	if p.PullWhitespaceAndComments(); p.IsObjectStart() {
+// parse adds the fields of a file to root, and reports whether the file is valid HOCON.
+func parse(d *draft.Draft, file string, data []byte, root *node) bool {
+	text := strings.TrimSuffix(string(data), "\n") // the end of the file is in its last line
+	p := &parser{draft: d, file: file, scanner: scanner{rest: text, line: 1}}
+	p.advance()
+	p.expect(d.Spend(p.at(), len(text)), "a smaller file")
+	p.skipLines()
+	if p.accept("{") {
 		p.object(root)
 	} else {
 		p.fields(root)
 	}
-	p.PullWhitespaceAndComments()
-	p.at()
-	expect(p.EOF(), "the end of the file")
-	return true
+	p.skipLines()
+	p.expect(p.token.kind == endOfFile, "the end of the file")
+	return !p.failed
 }
 
-func expect(ok bool, what string) {
+func (p *parser) at() draft.Place { return draft.Place{File: p.file, Line: p.token.line} }
+
+func (p *parser) fail(reason string) {
+	if !p.failed {
+		p.draft.Fail(p.at(), "not valid HOCON: %s", reason)
+	}
+	p.failed = true
+	p.scanner.rest = ""
+	p.token.kind = endOfFile
+}
+
+func (p *parser) expect(ok bool, what string) {
 	if !ok {
-		panic("expected " + what)
+		p.fail("expected " + what)
 	}
 }
 
-// offset returns the tokenizer's position, which it does not export.
-func (p *parser) offset() int {
-	return int(reflect.ValueOf(p.Tokenizer).Elem().FieldByName("index").Int())
-}
-
-// at moves place, where errors are reported, to the current token and returns it.
-func (p *parser) at() draft.Place {
-	end := min(p.offset(), len(p.text)-1)
-	p.place.Line += strings.Count(p.text[p.counted:end], "\n")
-	p.counted = end
-	return p.place
-}
-
-// pull returns the text of a token, without quotes.
-func (p *parser) pull(token func() *hocon.Token) string {
-	start := p.offset()
-	token()
-	text := p.text[start:p.offset()]
-	if inner, ok := strings.CutPrefix(text, `"""`); ok {
-		expect(!p.EOF(), `a closing """`)
-		return strings.TrimSuffix(inner, `"""`)
+func (p *parser) advance() {
+	var err error
+	p.token, err = p.scanner.next()
+	if err != nil {
+		p.fail(err.Error())
 	}
-	if strings.HasPrefix(text, `"`) {
-		expect(json.Unmarshal([]byte(text), &text) == nil, "a closing quote")
-	}
-	return text
 }
 
+// is reports whether the current token is that symbol.
+func (p *parser) is(text string) bool { return p.token.kind == symbol && p.token.text == text }
+
+// accept passes the current token if it is that symbol, and reports whether it was.
+func (p *parser) accept(text string) bool {
+	found := p.is(text)
+	if found {
+		p.advance()
+	}
+	return found
+}
+
+// skipLines passes whitespace and the ends of lines.
+func (p *parser) skipLines() {
+	for p.token.kind == whitespace || p.token.kind == newline {
+		p.advance()
+	}
+}
+
+// elements calls read for each field of an object or item of a list, up to the closing symbol.
+func (p *parser) elements(closing string, read func()) {
+	atEnd := func() bool { return p.token.kind == endOfFile || p.is(closing) }
+	p.skipLines()
+	for !atEnd() {
+		read()
+		separated := p.token.kind == newline || p.is(",")
+		p.expect(separated || atEnd(), "a comma or a new line; text with : or * needs quotes")
+		p.skipLines()
+		p.accept(",")
+		p.skipLines()
+	}
+}
+
+// object reads what follows an opening brace.
 func (p *parser) object(into *node) {
-	p.PullStartOfObject()
 	p.fields(into)
-	p.at()
-	expect(p.IsEndOfObject(), "}")
-	p.PullEndOfObject()
-}
-
-func (p *parser) skipSeparator() {
-	if p.PullWhitespaceAndComments(); p.IsComma() {
-		p.PullComma()
-		p.PullWhitespaceAndComments()
-	}
+	p.expect(p.accept("}"), "}")
 }
 
 func (p *parser) fields(into *node) {
-	defer p.d.Leave()
-	expect(p.d.Enter(p.at()), "less nesting")
-	for p.PullWhitespaceAndComments(); !p.EOF() && !p.IsEndOfObject(); p.skipSeparator() {
-		if p.include(into) {
+	defer p.draft.Leave()
+	p.expect(p.draft.Enter(p.at()), "less nesting")
+	p.elements("}", func() {
+		if !p.include(into) {
+			p.field(into)
+		}
+	})
+}
+
+func (p *parser) field(into *node) {
+	at := p.at()
+	path := p.path()
+	p.skipLines()
+	appends := p.accept("+=")
+	p.expect(appends || p.accept("=") || p.accept(":") || p.is("{"), "=, : or {")
+	p.skipLines()
+	value := p.value()
+	if p.failed {
+		return
+	}
+	if appends {
+		value = &node{at: at, kind: list}
+	}
+	for _, key := range slices.Backward(path[1:]) {
+		value = &node{at: at, kind: object, fields: map[string]*node{key: value}}
+	}
+	into.set(path[0], value)
+}
+
+// path reads keys with dots between them. A dot in quotes belongs to its key.
+func (p *parser) path() []string {
+	var keys []string
+	var key strings.Builder
+	var started bool // the key may be "", in quotes
+	var gap string   // whitespace counts only if more of the path follows
+	endKey := func() {
+		p.expect(started, "a key; text with : or * needs quotes")
+		p.expect(len(keys) < maxPathKeys && p.draft.Spend(p.at(), 0), "a shorter key")
+		keys = append(keys, key.String())
+		key.Reset()
+		started = false
+	}
+	for ; p.token.kind == unquoted || p.token.kind == quoted || p.token.kind == whitespace; p.advance() {
+		if p.token.kind == whitespace {
+			gap = p.token.text
 			continue
 		}
-		at, path := p.at(), p.path()
-		switch p.PullWhitespaceAndComments(); {
-		case p.IsAssignment() || p.IsPlusAssignment():
-			p.PullNext()
-			p.PullWhitespaceAndComments()
-		default:
-			expect(p.IsObjectStart(), "=, : or {")
+		if started {
+			key.WriteString(gap)
 		}
-		value := p.value()
-		for _, key := range slices.Backward(path[1:]) {
-			value = &node{at: at, kind: object, fields: map[string]*node{key: value}}
+		gap = ""
+		text := p.token.text
+		for p.token.kind == unquoted && strings.Contains(text, ".") {
+			before, after, _ := strings.Cut(text, ".")
+			key.WriteString(before)
+			started = started || before != ""
+			endKey()
+			text = after
 		}
-		into.set(path[0], value)
+		key.WriteString(text)
+		started = started || text != "" || p.token.kind == quoted
 	}
+	endKey()
+	return keys
 }
 
-func (p *parser) path() (keys []string) {
-	for {
-		expect(p.d.Spend(p.at(), 0), "a shorter key")
-		if p.IsStartOfQuotedText() {
-			keys = append(keys, p.pull(p.PullQuotedKey))
-		} else {
-			key := strings.TrimSpace(p.pull(p.PullUnquotedKey))
-			expect(key != "" && !strings.Contains(key, "\n"), "a key and its value; text with : or * needs quotes")
-			keys = append(keys, key)
-		}
-		if !p.IsDot() {
-			return keys
-		}
-		p.PullDot()
-	}
-}
+// includeTarget matches what follows the word include.
+var includeTarget = regexp.MustCompile(`^\s+(required\(\s*)?(classpath\(|url\(|file\()?\s*"([^"\n]*)"[ \t\r)]*`)
 
-var includeLine = regexp.MustCompile(`^include\s+(required\(\s*)?(classpath\(|url\(|file\()?\s*"([^"\n]*)"[ )]*`)
-
+// include reads an include statement, and reports whether there was one.
 func (p *parser) include(into *node) bool {
-	at, m := p.at(), includeLine.FindStringSubmatch(p.text[p.offset():])
-	if m == nil {
+	if p.token.kind != unquoted || p.token.text != "include" {
 		return false
 	}
-	p.Take(len(m[0]))
-	switch required, source, name := m[1] != "", m[2], m[3]; {
+	match := includeTarget.FindStringSubmatch(p.scanner.rest)
+	if match == nil {
+		return false
+	}
+	at := p.at()
+	required := match[1] != ""
+	source := match[2]
+	name := match[3]
+	p.scanner.take(len(match[0]))
+	p.advance()
+	switch {
 	case source == "classpath(" && strings.TrimSuffix(name, ".conf") == "application": // ElasticMQ's defaults
 	case source == "classpath(" || source == "url(":
-		p.d.Note(at, "skipped: only files can be included")
+		p.draft.Note(at, "skipped: only files can be included")
 	default:
-		switch data, err := p.d.ReadFile(at.Beside(name)); {
+		data, err := p.draft.ReadFile(at.Beside(name))
+		switch {
 		case err == nil:
-			parse(p.d, at.Beside(name), data, into)
+			parse(p.draft, at.Beside(name), data, into)
 		case required:
-			p.d.Fail(at, "include: %v", err)
+			p.draft.Fail(at, "include: %v", err)
 		default:
-			p.d.Note(at, "skipped include: %v", err)
+			p.draft.Note(at, "skipped include: %v", err)
 		}
 	}
 	return true
@@ -159,53 +207,57 @@ func (p *parser) include(into *node) bool {
 
 // value reads the parts of one value, up to the end of the line.
 func (p *parser) value() *node {
-	defer p.d.Leave()
+	defer p.draft.Leave()
 	n := &node{at: p.at(), kind: concatenation}
-	expect(p.d.Enter(n.at), "less nesting")
+	p.expect(p.draft.Enter(n.at), "less nesting")
 	for part := p.part(); part != nil; part = p.part() {
 		n.parts = append(n.parts, part)
 	}
 	if last := len(n.parts) - 1; last >= 0 && n.parts[last].kind == space {
 		n.parts = n.parts[:last]
 	}
-	expect(len(n.parts) > 0, "a value")
+	p.expect(len(n.parts) > 0, "a value")
 	if len(n.parts) == 1 {
 		return n.parts[0]
 	}
 	return n
 }
 
+// part returns nil at the end of a value.
 func (p *parser) part() *node {
 	n := &node{at: p.at()}
-	expect(p.d.Spend(n.at, 0), "a smaller file")
+	p.expect(p.draft.Spend(n.at, 0), "a smaller file")
 	switch {
-	case p.IsObjectStart():
-		n.kind, n.fields = object, map[string]*node{}
+	case p.accept("{"):
+		n.kind = object
+		n.fields = map[string]*node{}
 		p.object(n)
-	case p.IsArrayStart():
-		n.kind = list // no setting that we read is a list, so the items are dropped
-		p.PullArrayStart()
-		for p.PullWhitespaceAndComments(); !p.IsArrayEnd(); p.skipSeparator() {
-			p.value()
-		}
-		p.PullArrayEnd()
-	case p.IsSubstitutionStart():
-		p.Take(len("${"))
-		if n.optional = p.Matches("?"); n.optional {
-			p.TakeOne()
-		}
-		n.kind, n.path = substitution, p.path()
-		expect(p.TakeOne() == '}', "}")
-	case p.IsSpaceOrTab():
-		n.kind, n.text = space, p.pull(p.PullSpaceOrTab)
-	case p.IsStartOfQuotedText():
-		n.text = p.pull(p.PullValue)
-	case p.IsStartSimpleValue():
-		if n.text = p.pull(p.PullValue); n.text == "null" {
-			n.kind = null
-		}
+	case p.accept("["):
+		n.kind = list
+		p.elements("]", func() { p.value() }) // no setting that we read is a list, so the items are dropped
+		p.expect(p.accept("]"), "]")
+	case p.is("${") || p.is("${?"):
+		n.kind = substitution
+		n.optional = p.is("${?")
+		p.advance()
+		n.path = p.path()
+		p.expect(p.accept("}"), "}")
+	case p.token.kind == whitespace || p.token.kind == unquoted || p.token.kind == quoted:
+		n.kind = kindOf(p.token)
+		n.text = p.token.text
+		p.advance()
 	default:
 		return nil
 	}
 	return n
+}
+
+func kindOf(t token) kind {
+	switch {
+	case t.kind == whitespace:
+		return space
+	case t.kind == unquoted && t.text == "null":
+		return null
+	}
+	return scalar
 }
