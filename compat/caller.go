@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"queues/engine"
+	"queues/protocol"
 )
 
 // Caller describes who sent a request and how it arrived. The gateway fills it in.
@@ -42,6 +43,9 @@ type Result struct {
 	Undo func(context.Context)
 	// Created is true if CreateQueue created the queue rather than found it.
 	Created bool
+	// FirstFailed is the error of the first failed entry of a batch, with the cause that
+	// Output lacks. It is nil for none.
+	FirstFailed *protocol.Error
 	// Warning describes effects that may surprise an operator, if any.
 	Warning string
 }

@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"context"
 
 	"queues/engine"
@@ -45,7 +46,7 @@ func (s *Service) changeMessageVisibilityBatch(ctx context.Context, c Caller, in
 		}
 		out.Successful = append(out.Successful, sqs.ChangeMessageVisibilityBatchResultEntry{ID: e.ID})
 	}
-	return Result{Output: out}, nil
+	return Result{Output: out, FirstFailed: cmp.Or(failures...)}, nil
 }
 
 // inBatch converts the error of a single call to that of a batch entry. They differ

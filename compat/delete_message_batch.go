@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"cmp"
 	"context"
 
 	"queues/engine"
@@ -45,5 +46,5 @@ func (s *Service) deleteMessageBatch(ctx context.Context, c Caller, in *sqs.Dele
 		}
 		out.Successful = append(out.Successful, sqs.DeleteMessageBatchResultEntry{ID: e.ID})
 	}
-	return Result{Output: out}, nil
+	return Result{Output: out, FirstFailed: cmp.Or(failures...)}, nil
 }

@@ -130,6 +130,12 @@ func internal(cause error) *protocol.Error {
 	return &protocol.Error{Kind: protocol.InternalFailure, Cause: cause}
 }
 
+// causedBy attaches the engine's error to e, whose wire code is less specific.
+func causedBy(cause error, e *protocol.Error) *protocol.Error {
+	e.Cause = cause
+	return e
+}
+
 // missing returns the error for an absent required member.
 func missing(member string) *protocol.Error {
 	return protocol.MissingParameter.New(fmt.Sprintf("The request must contain the parameter %s.", member))

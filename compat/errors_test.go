@@ -63,9 +63,10 @@ func TestTranslate(t *testing.T) {
 		engine.SubscriptionExists:   {protocol.InternalFailure, ""},
 		engine.InvalidSubscription:  {protocol.InternalFailure, ""},
 		engine.InvalidEndpoint:      {protocol.InternalFailure, ""},
+		engine.DataCorrupt:          {protocol.InternalFailure, ""},
 		engine.DataUnusable:         {protocol.InternalFailure, ""},
 	}
-	for code := range engine.DataUnusable + 1 {
+	for code := range engine.DataCorrupt + 1 {
 		if code == engine.InvalidLimit || engine.IsKeyError(&engine.Error{Code: code}) {
 			continue // its own text is for the caller
 		}

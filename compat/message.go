@@ -73,8 +73,9 @@ func newMessage(c Caller, q *engine.Queue, m outgoing, w sendWords) (engine.NewM
 		Group:      deref(m.GroupID),
 		Dedup:      deref(m.DedupID),
 	}}
-	if q.CheckSize(&msg.Message) != nil {
-		return none, protocol.InvalidParameterValue.New(fmt.Sprintf("%s. Reason: Message must be shorter than %d bytes.", w.TooLong, q.MaxSize()))
+	if err := q.CheckSize(&msg.Message); err != nil {
+		text := fmt.Sprintf("%s. Reason: Message must be shorter than %d bytes.", w.TooLong, q.MaxSize())
+		return none, causedBy(err, protocol.InvalidParameterValue.New(text))
 	}
 	if msg.Trace, err = traceHeader(c, m.SystemAttributes); err != nil {
 		return none, err
@@ -95,15 +96,15 @@ func checkIDs(q *engine.Queue, m outgoing, w sendWords) *protocol.Error {
 	}
 	switch engine.ErrorCode(err) {
 	case engine.NoGroup:
-		return missing(memberGroup)
+		return causedBy(err, missing(memberGroup))
 	case engine.InvalidGroup:
 		return w.BadID(*m.GroupID, memberGroup)
 	case engine.NoDedup:
-		return protocol.InvalidParameterValue.New(textNoDedup)
+		return causedBy(err, protocol.InvalidParameterValue.New(textNoDedup))
 	case engine.InvalidDedup:
 		return w.BadID(*m.DedupID, memberDedup)
 	case engine.DedupNotTaken:
-		return w.NotThisKind(*m.DedupID, memberDedup)
+		return causedBy(err, w.NotThisKind(*m.DedupID, memberDedup))
 	}
 	return translate(err, about{Queue: q.Name.Name})
 }
@@ -115,7 +116,7 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 	case seconds == nil:
 		return nil
 	case q.Kind == engine.FIFO && *seconds > 0:
-		return invalid(*seconds, member, textNotThisKind+".")
+		return causedBy(engine.ErrDelayNotTaken, invalid(*seconds, member, textNotThisKind+"."))
 	case !DelayRange(q).Holds(int64(*seconds)):
 		return invalid(*seconds, member, fmt.Sprintf("DelaySeconds must be >= 0 and <= %d.", DelayRange(q).Max))
 	}

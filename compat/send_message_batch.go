@@ -3,6 +3,7 @@ package compat
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"queues/engine"
 	"queues/protocol"
@@ -36,7 +37,7 @@ func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *sqs.SendMe
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Output: out}, nil
+	return Result{Output: out, FirstFailed: firstFailed(c, q.Queue, in.Entries, out)}, nil
 }
 
 // NewMessage applies the rules of SendMessage to a message that another door stores.
@@ -100,11 +101,22 @@ func SendBatch(
 	return out, sent, nil
 }
 
+// firstFailed checks the first failed entry of a batch again, since the output has only
+// the code and the text of its error. It returns nil if no entry was invalid.
+func firstFailed(c Caller, q *engine.Queue, entries []sqs.SendMessageBatchRequestEntry, out *sqs.SendMessageBatchOutput) *protocol.Error {
+	if len(out.Failed) == 0 {
+		return nil
+	}
+	i := slices.IndexFunc(entries, func(e sqs.SendMessageBatchRequestEntry) bool { return *e.ID == *out.Failed[0].ID })
+	_, err := NewMessage(c, q, entries[i])
+	return err
+}
+
 // wholeBatch converts an entry's error to the error for a whole FIFO batch. A missing
 // parameter becomes an invalid value.
 func wholeBatch(err *protocol.Error) *protocol.Error {
 	if err.Kind == protocol.MissingParameter {
-		return protocol.InvalidParameterValue.New(err.Message)
+		return causedBy(err.Cause, protocol.InvalidParameterValue.New(err.Message))
 	}
 	return err
 }

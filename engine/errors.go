@@ -114,6 +114,8 @@ const (
 	DataNewer
 	// DataUnusable: the data folder or file cannot be opened, read or written.
 	DataUnusable
+	// DataCorrupt: the data is damaged, and only a backup repairs it.
+	DataCorrupt
 )
 
 // Error is a domain error.
@@ -122,6 +124,9 @@ type Error struct {
 	// Text says what happened and, where someone can act, what to do. It is for
 	// logs and operators; each protocol has its own wording.
 	Text string
+	// Advice is what to do, if that is kept apart from Text for callers that have
+	// advice of their own.
+	Advice string
 	// Err is the cause, nil for none.
 	Err error
 	// RetryAfter is how long to wait after Throttled, QueueDeletedRecently and
@@ -131,12 +136,16 @@ type Error struct {
 	MaxTimeout time.Duration
 }
 
-// Error returns the text and the cause.
+// Error returns the text, the advice and the cause.
 func (e *Error) Error() string {
-	if e.Err == nil {
-		return e.Text
+	text := e.Text
+	if e.Advice != "" {
+		text += ": " + e.Advice
 	}
-	return e.Text + ": " + e.Err.Error()
+	if e.Err != nil {
+		text += ": " + e.Err.Error()
+	}
+	return text
 }
 
 // Unwrap returns the cause.

@@ -16,6 +16,9 @@ func ValidID(s string) bool {
 	return s != "" && len(s) <= maxID && !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
+// ErrDelayNotTaken rejects a message of a FIFO queue that has a delay of its own.
+var ErrDelayNotTaken = &Error{Code: DelayNotTaken, Text: "messages of a FIFO queue have the queue's delay"}
+
 // CheckIDs checks that the queue accepts a message with these ids; nil is an id
 // that was not given. It returns NoGroup, InvalidGroup, NoDedup, InvalidDedup
 // or DedupNotTaken.
@@ -77,7 +80,7 @@ func (q *Queue) admit(m *NewMessage) error {
 		return err
 	}
 	if m.Delay != nil && q.Kind == FIFO {
-		return &Error{Code: DelayNotTaken, Text: "messages of a FIFO queue have the queue's delay"}
+		return ErrDelayNotTaken
 	}
 	if m.Delay != nil && *m.Delay > q.MaxDelay() {
 		return invalidLimit("The queue delays a message for %d seconds at most.", int64(q.MaxDelay()/time.Second))

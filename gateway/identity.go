@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )
 
@@ -175,6 +176,12 @@ const maxUnknownKey = 20
 // badSignature returns the refusal for a bad signature. key appears in the log.
 func badSignature(err *sigv4.Error, key string) *Rejection {
 	r := signatureFaults[err.Code]
+	switch {
+	case err.WrongService:
+		r.mistake = requestlog.WrongService
+	case err.WrongTime:
+		r.mistake = requestlog.WrongClock
+	}
 	r.Text = err.Message
 	r.Detail = "access key " + cmp.Or(key, "unreadable") + ": " + err.Error()
 	return &r

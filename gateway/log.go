@@ -38,6 +38,8 @@ type Entry struct {
 	// batch that succeeds. They are for [Options.Calls], not for the log.
 	Text    string
 	Partial *requestlog.Failure
+	// Mistake refines Code for the advice of [Options.Calls].
+	Mistake requestlog.Mistake
 	// Cause optionally explains an error, or holds a warning about a success.
 	Cause error
 	// Hint optionally returns details that are costly to compute. It is called only when

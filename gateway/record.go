@@ -47,12 +47,13 @@ func (x *Exchange) record() {
 	case x.gone: // a receiver that stops waiting is no error of the server
 		status = statusGone
 	case e.Code != "":
-		failure = &requestlog.Failure{Code: e.Code, Text: e.Text}
+		failure = &requestlog.Failure{Code: e.Code, Text: e.Text, Mistake: e.Mistake}
 		if e.Cause != nil {
 			failure.Cause = engine.ErrorCode(e.Cause)
 		}
 		if x.refusal != nil {
 			failure.Advice = advice[x.refusal.Reason]
+			failure.Mistake = x.refusal.mistake
 		}
 	}
 	x.traced().Injected = x.injected

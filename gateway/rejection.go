@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"queues/gateway/requestlog"
 )
 
 // Reason is why the front refuses a request.
@@ -61,6 +63,8 @@ type Rejection struct {
 	// Precaution is true if the front only cannot rule the reason out. A door may then
 	// still answer a health check.
 	Precaution bool
+	// mistake refines Reason for the advice of [Options.Calls].
+	mistake requestlog.Mistake
 }
 
 // Refusals without a limit in their text.

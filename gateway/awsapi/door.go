@@ -9,6 +9,7 @@ import (
 
 	"queues/compat"
 	"queues/gateway"
+	"queues/gateway/requestlog"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -109,6 +110,7 @@ func (d *Door) answer(c *call) protocol.Response {
 		}
 	}
 	if !c.Caller.IsFor(service) {
+		c.Entry.Mistake = requestlog.WrongService
 		return c.fail(errService)
 	}
 	if c.listing {
@@ -118,6 +120,10 @@ func (d *Door) answer(c *call) protocol.Response {
 	if err := c.decode(); err != nil {
 		if resp, ok := d.visit(c, err); ok {
 			return resp
+		}
+		noTarget := c.codec == protocol.JSON && c.req.Target == ""
+		if err.Kind == protocol.MissingAction || noTarget {
+			c.Entry.Mistake = requestlog.NoAction
 		}
 		if err.Kind == protocol.MissingAction {
 			err.Cause, err.Hint = errNoAction, func() string { return d.healthHint(c) }
@@ -132,7 +138,7 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 	if err != nil {
 		return c.fail(err)
 	}
-	c.Undo, c.Entry.Partial = result.Undo, failedEntries(result.Output)
+	c.Undo, c.Entry.Partial = result.Undo, failedEntries(&result)
 	c.Entry.Changes = c.Entry.Changes || result.Created
 	if result.Warning != "" {
 		c.Entry.Cause = errors.New(result.Warning)

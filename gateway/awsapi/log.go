@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/engine"
 	"queues/gateway/requestlog"
 	"queues/protocol"
 	"queues/protocol/sqs"
@@ -29,9 +30,9 @@ func (c *queueName) String() string {
 
 // failedEntries describes the entries that failed in the output of a batch, or nil if
 // there is none. Clients often overlook them, since the status is 200.
-func failedEntries(output any) *requestlog.Failure {
+func failedEntries(result *compat.Result) *requestlog.Failure {
 	var failed []sqs.BatchResultErrorEntry
-	switch out := output.(type) {
+	switch out := result.Output.(type) {
 	case *sqs.SendMessageBatchOutput:
 		failed = out.Failed
 	case *sqs.DeleteMessageBatchOutput:
@@ -47,6 +48,9 @@ func failedEntries(output any) *requestlog.Failure {
 		if kind.QueryCode == *failed[0].Code {
 			f.Code = kind.Shape
 		}
+	}
+	if first := result.FirstFailed; first != nil && first.Cause != nil {
+		f.Cause = engine.ErrorCode(first.Cause)
 	}
 	if text := failed[0].Message; text != nil {
 		f.Text = *text

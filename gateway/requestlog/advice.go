@@ -19,7 +19,7 @@ func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 		return ""
 	case f.Code == "QueueDoesNotExist" && c.Queue.Name != "":
 		return c.missingQueue(places(c.Queue.Name))
-	case c.late > 0 && strings.Contains(f.Text, "parameter ReceiptHandle is invalid"):
+	case c.late > 0 && isOldHandle(f.Cause):
 		what := "delete"
 		if c.did == engine.ActionChangeVisibility {
 			what = "change"
@@ -27,12 +27,12 @@ func (c *Call) Advice(places func(name string) []engine.Namespace) string {
 		return fmt.Sprintf("The message was held for %s and the %s came %s late. Raise the visibility timeout of %s, or extend it while working.",
 			diagnose.Age(c.held), what, diagnose.Age(c.late), c.Queue.Name)
 	}
-	for _, row := range adviceByText {
-		if strings.Contains(f.Text, row.part) {
-			return row.advice
-		}
-	}
-	return cmp.Or(f.Advice, adviceOfQueuesAPI[f.Code], adviceByCause[f.Cause], adviceByCode[f.Code])
+	return cmp.Or(adviceByMistake[f.Mistake], f.Advice, adviceOfQueuesAPI[f.Code], adviceByCause[f.Cause], adviceByCode[f.Code])
+}
+
+// isOldHandle reports whether a call failed because its receipt handle no longer holds the message.
+func isOldHandle(cause engine.Code) bool {
+	return cause == engine.MessageGone || cause == engine.StaleReceipt || cause == engine.ExpiredReceipt
 }
 
 // missingQueue points to where the queue is: most often the client is set up for

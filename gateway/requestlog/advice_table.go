@@ -3,23 +3,18 @@ package requestlog
 import "queues/engine"
 
 const (
-	wrongClock = "The clocks of client and server differ too much, or a presigned URL is too old. Check both clocks."
-	noKMS      = "This server uses no key service. Its keys are in the file of --encryption-keys."
-	slowDown   = "Calls come faster than a limit allows. Slow down, use batches, or raise the limit."
-	checkKey   = "Check the secret key, and that the client signs for the right service."
+	wrongKind = "Only FIFO queues take a deduplication id, and only standard queues a delay for each message."
+	oldHandle = "The message timed out, was received again or is gone. Use the handle of its latest receive, before the timeout."
+	noKMS     = "This server uses no key service. Its keys are in the file of --encryption-keys."
+	slowDown  = "Calls come faster than a limit allows. Slow down, use batches, or raise the limit."
+	checkKey  = "Check the secret key, and that the client signs for the right service."
 )
 
-// adviceByText is for common mistakes that share their code with others.
-var adviceByText = []struct{ part, advice string }{
-	{"the parameter MessageGroupId", "Every message of a FIFO queue needs a group. Those with the same one keep their order."},
-	{"ContentBasedDeduplication enabled", "Give each message a deduplication id, or let the queue make one from the body."},
-	{"not valid for this queue type", "Only FIFO queues take a deduplication id, and only standard queues a delay for each message."},
-	{"Message must be shorter", "Body and attributes count together. Raise the queue's MaximumMessageSize, or send a reference to the content."},
-	{"parameter ReceiptHandle is invalid", "The message timed out, was received again or is gone. Use the handle of its latest receive, before the timeout."},
-	{"Signature expired", wrongClock},
-	{"Signature not yet current", wrongClock},
-	{"scoped to correct service", "The client signs for another service. Set its signing name to the one in the error."},
-	{"names no action", "This is not an SQS call. Health checks belong on the admin port, at /health/ready."},
+// adviceByMistake is the most specific advice.
+var adviceByMistake = map[Mistake]string{
+	WrongClock:   "The clocks of client and server differ too much, or a presigned URL is too old. Check both clocks.",
+	WrongService: "The client signs for another service. Set its signing name to the one in the error.",
+	NoAction:     "This is not an SQS call. Health checks belong on the admin port, at /health/ready.",
 }
 
 // adviceByCause covers errors whose engine code is more specific than their wire code.
@@ -27,6 +22,14 @@ var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:     "Delete queues that nobody uses, or raise --max-queues.",
 	engine.QueueFull:         "Check whether the queue's receivers run and delete what they receive. Sends work again as soon as there is room.",
 	engine.AccountFull:       "Look for the account's fullest queue, dead-letter queues too. Sends work again as soon as there is room.",
+	engine.NoGroup:           "Every message of a FIFO queue needs a group. Those with the same one keep their order.",
+	engine.NoDedup:           "Give each message a deduplication id, or let the queue make one from the body.",
+	engine.DedupNotTaken:     wrongKind,
+	engine.DelayNotTaken:     wrongKind,
+	engine.MessageTooLong:    "Body and attributes count together. Raise the queue's MaximumMessageSize, or send a reference to the content.",
+	engine.MessageGone:       oldHandle,
+	engine.StaleReceipt:      oldHandle,
+	engine.ExpiredReceipt:    oldHandle,
 	engine.InvalidReceipt:    "The handle is from another queue. Use the URL of the queue that the message was received from.",
 	engine.VisibilityLimit:   "A message can be held for 12 hours after its receive. Split longer work into several messages.",
 	engine.InFlightLimit:     "Receivers take messages and do not delete them. Delete each one when its work is done. A full disk causes this too.",

@@ -46,6 +46,10 @@ func TestAdviceFitsTheCall(t *testing.T) {
 		{"DeleteMessage", "q", handle, "The handle is from another queue."},
 		{"DeleteMessage", "orders.fifo", handle, "The message was held for 3 min and the delete came 41 s late. Raise the visibility timeout of orders.fifo, or"},
 		{"ChangeMessageVisibility", "orders.fifo", handle + `,"VisibilityTimeout":5`, "The message was held for 3 min and the change came"},
+		{"SendMessage", "orders.fifo", body + `,"MessageGroupId":"g","MessageDeduplicationId":"2","DelaySeconds":1`, "Only FIFO queues take"},
+		{"SendMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + body + `}]`, "Every message of a FIFO queue needs a group."},
+		{"SendMessageBatch", "q", `"Entries":[{"Id":"a",` + body + `},{"Id":"b",` + body + `,"MessageDeduplicationId":"d"}]`, "Only FIFO queues take"},
+		{"DeleteMessageBatch", "orders.fifo", `"Entries":[{"Id":"a",` + handle + `}]`, "The message was held for 3 min and the delete came"},
 		{"SendMessage", "later", body, "No later was found in us-east-1 of account 000000000000."},
 	} {
 		answer := e.do("a", c.action, c.queue, c.members)

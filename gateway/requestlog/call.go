@@ -52,9 +52,24 @@ type Failure struct {
 	Entries int
 	// Cause is the engine's code; Internal for none.
 	Cause engine.Code
+	// Mistake is zero unless the API has recognized one.
+	Mistake Mistake
 	// Advice is set when the front refused the request.
 	Advice string
 }
+
+// Mistake is a common mistake of clients that shares its error code with other errors.
+type Mistake uint8
+
+// The mistakes.
+const (
+	// WrongClock is a signature that is too old, or from the future.
+	WrongClock Mistake = iota + 1
+	// WrongService is a signature for another service.
+	WrongService
+	// NoAction is a request that names no action, such as a health check.
+	NoAction
+)
 
 // Injected describes the faults that the test bench has injected into a call. Nil means none.
 type Injected struct {

@@ -128,7 +128,8 @@ func (v *Verifier) readScope(c *Claim) *Error {
 	if !v.IsRegion(region) {
 		faults += "Credential should be scoped to a valid region, not '" + clip(region) + "'. "
 	}
-	if !slices.Contains(v.Services, service) {
+	wrongService := !slices.Contains(v.Services, service)
+	if wrongService {
 		faults += "Credential should be scoped to correct service: '" + v.Services[0] + "'. "
 	}
 	if end != terminator {
@@ -138,7 +139,7 @@ func (v *Verifier) readScope(c *Claim) *Error {
 		faults += "Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP. "
 	}
 	if faults != "" {
-		return &Error{Code: Invalid, Message: faults}
+		return &Error{Code: Invalid, Message: faults, WrongService: wrongService}
 	}
 	return nil
 }

@@ -34,6 +34,9 @@ type Error struct {
 	Message string
 	// Detail is optional and goes only to the log.
 	Detail string
+	// WrongTime and WrongService refine Invalid: the signature is too old or from the
+	// future, or its scope names another service.
+	WrongTime, WrongService bool
 	// private is an optional part of Message that must not be logged.
 	private string
 }
@@ -102,12 +105,12 @@ func errDate(date string) *Error {
 }
 
 func errExpired(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
+	return &Error{Code: Invalid, WrongTime: true, Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
 		signed.Format(basicFormat), now.Add(-window).Format(basicFormat), now.Format(basicFormat))}
 }
 
 func errEarly(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
+	return &Error{Code: Invalid, WrongTime: true, Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
 		signed.Format(basicFormat), now.Add(window).Format(basicFormat), now.Format(basicFormat))}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"queues/gateway"
+	"queues/gateway/requestlog"
 )
 
 const (
@@ -74,6 +75,7 @@ func (Door) Serve(x *gateway.Exchange) {
 		fail(x, http.StatusForbidden, "MissingAuthenticationToken", "Request is missing Authentication Token")
 		return
 	case !who.IsFor(service):
+		x.Entry.Mistake = requestlog.WrongService
 		fail(x, http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to correct service: '"+service+"'. ")
 		return
 	}

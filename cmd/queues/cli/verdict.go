@@ -90,7 +90,7 @@ func damaged(err error) bool {
 		return true
 	}
 	e, ok := errors.AsType[*engine.Error](err)
-	return !ok || strings.Contains(e.Text, adviceCheck)
+	return !ok || e.Code == engine.DataCorrupt
 }
 
 // noData reports whether a folder never had a data file.
@@ -109,9 +109,6 @@ func hasWAL(path string) bool {
 	return err == nil && info.Size() > 0
 }
 
-// adviceCheck starts the store's advice about damage, which the user has just followed.
-const adviceCheck = `: look at it with "queues check"`
-
 // details returns the lines of what a check found.
 func details(err error) []string {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
@@ -123,7 +120,7 @@ func details(err error) []string {
 	}
 	text := err.Error()
 	if e, ok := err.(*engine.Error); ok { //nolint:errorlint // this very one
-		text, _, _ = strings.Cut(e.Text, adviceCheck)
+		text = e.Text // its advice is to run this check
 		if e.Err != nil {
 			text += ": " + e.Err.Error()
 		}

@@ -158,7 +158,7 @@ func TestDamaged(t *testing.T) {
 					_ = s.Close()
 					t.Fatal("it was opened")
 				}
-				wantCode(t, "Open", err, engine.DataUnusable)
+				wantBadData(t, "Open", err)
 				for _, advice := range tc.advice {
 					if !strings.Contains(err.Error(), advice) {
 						t.Errorf("the error does not say %q: %v", advice, err)
@@ -220,7 +220,7 @@ func TestDamagedPages(t *testing.T) {
 		overwrite(t, damaged, int64(page)*pageSize, bytes.Repeat([]byte{0xa5}, 12))
 		s, err := Open(t.Context(), Options{Dir: dir, Clock: newTestClock(), Sync: Off})
 		if err != nil {
-			wantCode(t, fmt.Sprintf("Open with page %d damaged", page), err, engine.DataUnusable)
+			wantBadData(t, fmt.Sprintf("Open with page %d damaged", page), err)
 			if !strings.Contains(err.Error(), adviceRestore) {
 				t.Errorf("page %d: no advice in %v", page, err)
 			}
@@ -279,7 +279,7 @@ func TestDamagedIndex(t *testing.T) {
 			t.Errorf("page %d is damaged and the store was opened", at/pageSize)
 			continue
 		}
-		wantCode(t, "Open", err, engine.DataUnusable)
+		wantBadData(t, "Open", err)
 	}
 	if leaves < 3 {
 		t.Errorf("%d leaves of indexes, want some", leaves)
@@ -339,4 +339,15 @@ func TestCheckLeavesNothing(t *testing.T) {
 			t.Errorf("%s: Check left %v of %v", name, after, before)
 		}
 	}
+}
+
+// wantBadData expects DataCorrupt from an error that advises a check, and DataUnusable
+// from any other.
+func wantBadData(t *testing.T, what string, err error) {
+	t.Helper()
+	want := engine.DataUnusable
+	if err != nil && strings.Contains(err.Error(), `"queues check"`) {
+		want = engine.DataCorrupt
+	}
+	wantCode(t, what, err, want)
 }

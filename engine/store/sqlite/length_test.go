@@ -47,7 +47,7 @@ func TestCutShort(t *testing.T) {
 				return dir
 			}
 			refused := func(what string, err error) {
-				wantCode(t, what, err, engine.DataUnusable)
+				wantBadData(t, what, err)
 				// SQLite itself misses a whole page.
 				if says := err.Error(); !strings.Contains(says, " bytes") && bytes != -pageSize ||
 					!strings.Contains(says, "queues restore") && !strings.Contains(says, "take another copy") {
@@ -96,14 +96,14 @@ func TestLogEmptied(t *testing.T) {
 			truncate(t, path+"-wal", size)
 			for range 2 {
 				_, err := Open(t.Context(), Options{Dir: dir, Clock: newTestClock()})
-				wantCode(t, "Open", err, engine.DataUnusable)
+				wantBadData(t, "Open", err)
 				for _, want := range []string{path + "-wal", "queues restore", "another folder"} {
 					if !strings.Contains(err.Error(), want) {
 						t.Errorf("the error does not say %q: %v", want, err)
 					}
 				}
 			}
-			wantCode(t, "Check", Check(t.Context(), dir), engine.DataUnusable)
+			wantBadData(t, "Check", Check(t.Context(), dir))
 		})
 	}
 	// A server killed while creating the store has acknowledged nothing.

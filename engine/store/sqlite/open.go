@@ -58,7 +58,8 @@ var _ engine.Store = (*Store)(nil)
 
 // Open opens the data folder, and creates the store if there is none. It
 // returns DataInUse when another process has it, DataNewer when a newer version
-// wrote it, and DataUnusable when it cannot be opened, read or written.
+// wrote it, DataCorrupt when it is damaged, and DataUnusable when it cannot be
+// opened, read or written.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"queues/engine"
 )
 
 // killedStoreAs returns the folder of a store killed after some single sends, its
@@ -45,7 +43,7 @@ func openWith(t *testing.T, dir string, log []byte) (visible int64, err error) {
 	}
 	s, opened := Open(t.Context(), Options{Dir: dir, Clock: newTestClock()})
 	if opened != nil {
-		wantCode(t, "Open", opened, engine.DataUnusable)
+		wantBadData(t, "Open", opened)
 		if after, _ := os.ReadFile(path + "-wal"); !bytes.Equal(after, log) {
 			t.Error("the refused log was changed")
 		}

@@ -23,9 +23,14 @@ func unusable(text string, err error) error {
 	return &engine.Error{Code: engine.DataUnusable, Text: text, Err: err}
 }
 
+// corrupt returns a DataCorrupt error.
+func corrupt(text string, err error) *engine.Error {
+	return &engine.Error{Code: engine.DataCorrupt, Text: text, Advice: AdviceDamaged, Err: err}
+}
+
 // NotWhole returns the error for a data file that lacks required data.
 func NotWhole(path string, err error) error {
-	return unusable("the data in "+path+" is incomplete: "+AdviceDamaged, err)
+	return corrupt("the data in "+path+" is incomplete", err)
 }
 
 // Damaged reports whether a failure means that the data is damaged.
@@ -51,7 +56,7 @@ func explain(path string, err error) error {
 		case sqlite3.ErrNotADB:
 			text = "the file " + path + " is not a database, or its beginning is damaged: give another folder, or " + adviceRestore
 		case sqlite3.ErrCorrupt:
-			text = "the file " + path + " is damaged: " + AdviceDamaged
+			return corrupt("the file "+path+" is damaged", err)
 		case sqlite3.ErrBusy, sqlite3.ErrLocked:
 			text = "the file " + path + " is locked by another program: close it there"
 		}

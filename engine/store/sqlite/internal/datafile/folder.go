@@ -66,7 +66,7 @@ type Folder struct {
 }
 
 // Own creates the folder if necessary and locks it. It returns DataInUse when
-// another process has it, and DataUnusable when it cannot be used.
+// another process has it, DataCorrupt when it is damaged, and DataUnusable when it cannot be used.
 func Own(o Options) (*Folder, error) {
 	if err := makeFolder(o.Dir, o.Log); err != nil {
 		return nil, err

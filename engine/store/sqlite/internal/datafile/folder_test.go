@@ -124,17 +124,17 @@ func TestRefusedData(t *testing.T) {
 			engine.DataNewer, "use that version",
 		},
 		"NoSecret": {
-			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM meta") }), engine.DataUnusable, "",
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM meta") }), engine.DataCorrupt, "",
 		},
 		"NoStoreState": {
-			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM queue_state") }), engine.DataUnusable, "",
+			ours(func(t *testing.T, dir string) { execOn(t, dir, "DELETE FROM queue_state") }), engine.DataCorrupt, "",
 		},
 		"Truncated": {
 			ours(func(t *testing.T, dir string) {
 				if err := os.Truncate(filepath.Join(dir, DataName), 3*pageSize); err != nil {
 					t.Fatal(err)
 				}
-			}), engine.DataUnusable, "damaged",
+			}), engine.DataCorrupt, "damaged",
 		},
 		"FileIsAFolder": {
 			func(t *testing.T, dir string) {

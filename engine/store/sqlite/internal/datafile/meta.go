@@ -35,7 +35,7 @@ func readSecret(c *sqlitedb.Conn) (secret [32]byte, err error) {
 		return nil
 	})
 	if err == nil && n != len(secret) {
-		err = unusable("the data has lost the secret of its receipt handles: "+AdviceDamaged, nil)
+		err = corrupt("the data has lost the secret of its receipt handles", nil)
 	}
 	return secret, err
 }

@@ -60,7 +60,7 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 			Text: fmt.Sprintf("the data was written by a newer version (schema %d, this version knows %d): use that version, or another folder", version, len(files)),
 		}
 	case version < 1:
-		return 0, unusable("the data has lost its schema version: "+AdviceDamaged, nil)
+		return 0, corrupt("the data has lost its schema version", nil)
 	}
 	return version, nil
 }

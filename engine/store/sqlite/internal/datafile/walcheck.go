@@ -64,8 +64,9 @@ func (f *Folder) checkWAL() error {
 	path := f.path() + "-wal"
 	err := checkWAL(path)
 	if errors.Is(err, errWALDamaged) {
-		return unusable("the WAL "+path+", with the latest messages, is damaged: "+AdviceDamaged+
-			"; to keep the data before the damage and lose all later writes, remove "+filepath.Join(f.o.Dir, LockName), err)
+		damage := corrupt("the WAL "+path+", with the latest messages, is damaged", err)
+		damage.Advice += "; to keep the data before the damage and lose all later writes, remove " + filepath.Join(f.o.Dir, LockName)
+		return damage
 	}
 	return err
 }
