@@ -2,15 +2,13 @@ package compat_test
 
 import (
 	"context"
-	"log/slog"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/store/storetest"
+	"queues/engine/enginetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -36,15 +34,12 @@ func (s *freeStore) Send(_ context.Context, p engine.SendParams) ([]engine.Sent,
 // BenchmarkSend sends messages of 1 KB, one and ten at a time, to a store that
 // costs next to nothing.
 func BenchmarkSend(b *testing.B) {
-	clock := storetest.NewManualClock(time.Time{})
-	wakeups := engine.NewWakeups(clock)
-	store := &freeStore{Store: storetest.NewModel(clock, wakeups.Report), queue: engine.Queue{
+	queue := engine.Queue{
 		Name:     engine.QueueName{Namespace: engine.Namespace{Account: home.Account, Region: home.Region}, Name: "jobs"},
 		Settings: engine.Settings{MaxMessageBytes: 1 << 20},
-	}}
-	e := engine.New(store, engine.Options{Clock: clock, Log: slog.New(slog.DiscardHandler), Wakeups: wakeups})
-	b.Cleanup(e.Drain)
-	s := compat.New(e)
+	}
+	free := func(model engine.Store) engine.Store { return &freeStore{Store: model, queue: queue} }
+	s := compat.New(enginetest.New(b, enginetest.Options{Wrap: free}).Engine)
 	url, body := "http://127.0.0.1:9324/000000000000/jobs", strings.Repeat("m", 1024)
 	batch := &sqs.SendMessageBatchInput{QueueURL: &url}
 	for i := range 10 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -24,9 +25,11 @@ func (s *askedStore) Namespaces(ctx context.Context, name string, limit int) ([]
 // stays the usual one. Only the hint queries the store for them.
 func TestHintOfAnotherRegion(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, engine.Options{})
-	store := &askedStore{Store: e.store}
-	e.service = newService(t, store, e.clock, engine.NewWakeups(e.clock), engine.Options{})
+	store := &askedStore{}
+	e := newEnvWith(t, enginetest.Options{Wrap: func(model engine.Store) engine.Store {
+		store.Store = model
+		return store
+	}})
 	create := func(account, region, name string) {
 		e.caller.Account, e.caller.Region = account, region
 		do[*sqs.CreateQueueOutput](e, sqs.CreateQueue, &sqs.CreateQueueInput{QueueName: &name})

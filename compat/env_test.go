@@ -2,16 +2,17 @@ package compat_test
 
 import (
 	"context"
-	"log/slog"
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/enginetest"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
@@ -34,30 +35,28 @@ var home = compat.Caller{
 
 func newEnv(t *testing.T, o engine.Options) *env {
 	t.Helper()
-	clock := storetest.NewManualClock(time.Time{})
-	wakeups := engine.NewWakeups(clock)
-	store := storetest.NewModel(clock, wakeups.Report)
-	return &env{t: t, clock: clock, store: store, service: newService(t, store, clock, wakeups, o), caller: home}
+	return newEnvWith(t, enginetest.Options{Engine: o})
 }
 
 // newStoredEnv is newEnv over a SQLite store.
 func newStoredEnv(t *testing.T, o engine.Options) *env {
 	t.Helper()
-	clock := storetest.NewManualClock(time.Time{})
-	wakeups := engine.NewWakeups(clock)
-	store := stores["SQLite"](t, t.TempDir(), clock, wakeups.Report)
-	t.Cleanup(func() { _ = store.Close() })
-	return &env{t: t, clock: clock, store: store, service: newService(t, store, clock, wakeups, o), caller: home}
+	open := func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+		store, err := sqlite.Open(t.Context(), sqlite.Options{Dir: sqlitetest.Dir(t), Clock: clock, Report: wakeups.Report, Sync: sqlite.Off})
+		if err != nil {
+			t.Fatalf("Open: %v", err)
+		}
+		t.Cleanup(func() { _ = store.Close() })
+		return store
+	}
+	return newEnvWith(t, enginetest.Options{Engine: o, Open: open})
 }
 
-// newService returns a service over any store. The sweeper is not started: the stores
-// settle what they are asked about.
-func newService(t *testing.T, store engine.Store, clock engine.Clock, wakeups *engine.Wakeups, o engine.Options) *compat.Service {
+// newEnvWith does not start the sweeper: the stores settle what they are asked about.
+func newEnvWith(t *testing.T, o enginetest.Options) *env {
 	t.Helper()
-	o.Clock, o.Log, o.Wakeups = clock, slog.New(slog.DiscardHandler), wakeups
-	e := engine.New(store, o)
-	t.Cleanup(e.Drain)
-	return compat.New(e)
+	node := enginetest.New(t, o)
+	return &env{t: t, clock: node.Clock, store: node.Store, service: compat.New(node.Engine), caller: home}
 }
 
 // separated returns the options of an engine that may deny a principal the queues of

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/store/sqlite"
-	"queues/engine/store/storetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -17,32 +15,15 @@ import (
 // bubble's.
 func inBubble(t *testing.T, o engine.Options, test func(t *testing.T, e *env)) {
 	t.Helper()
-	for name, open := range stores {
-		dir := t.TempDir()
+	envs := map[string]func(*testing.T, engine.Options) *env{"Model": newEnv, "SQLite": newStoredEnv}
+	for name, open := range envs {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				clock := engine.NewSystemClock()
-				wakeups := engine.NewWakeups(clock)
-				store := open(t, dir, clock, wakeups.Report)
-				t.Cleanup(func() { _ = store.Close() })
-				test(t, &env{t: t, service: newService(t, store, clock, wakeups, o), caller: home})
+				o.Clock = engine.NewSystemClock()
+				test(t, open(t, o))
 			})
 		})
 	}
-}
-
-// stores are the stores that waits are tested over.
-var stores = map[string]func(t *testing.T, dir string, clock engine.Clock, report engine.ReportFunc) engine.Store{
-	"Model": func(_ *testing.T, _ string, clock engine.Clock, report engine.ReportFunc) engine.Store {
-		return storetest.NewModel(clock, report)
-	},
-	"SQLite": func(t *testing.T, dir string, clock engine.Clock, report engine.ReportFunc) engine.Store {
-		store, err := sqlite.Open(t.Context(), sqlite.Options{Dir: dir, Clock: clock, Report: report, Sync: sqlite.Off})
-		if err != nil {
-			t.Fatalf("Open: %v", err)
-		}
-		return store
-	},
 }
 
 // after starts f when the time has passed. The function returned waits for the

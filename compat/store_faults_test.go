@@ -5,10 +5,9 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"queues/engine"
-	"queues/engine/store/storetest"
+	"queues/engine/enginetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -115,10 +114,11 @@ func (s *brokenStore) ListMoves(ctx context.Context, p engine.ListMovesParams) (
 // log.
 func TestStoreFaults(t *testing.T) {
 	t.Parallel()
-	clock := storetest.NewManualClock(time.Time{})
-	wakeups := engine.NewWakeups(clock)
-	store := &brokenStore{Store: storetest.NewModel(clock, wakeups.Report)}
-	e := &env{t: t, clock: clock, service: newService(t, store, clock, wakeups, engine.Options{}), caller: home}
+	store := &brokenStore{}
+	e := newEnvWith(t, enginetest.Options{Wrap: func(model engine.Store) engine.Store {
+		store.Store = model
+		return store
+	}})
 	url := e.create("q")
 	e.send(url, "b")
 	h := e.one(url).ReceiptHandle

@@ -2,14 +2,13 @@ package engine_test
 
 import (
 	"context"
-	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"queues/engine"
-	"queues/engine/store/storetest"
+	"queues/engine/enginetest"
 )
 
 // bubble is an engine over the model, with one queue, inside a time bubble.
@@ -60,12 +59,13 @@ func inBubble(t *testing.T, o engine.Options, f func(t *testing.T, b *bubble)) {
 func inWrappedBubble(t *testing.T, o engine.Options, wrap func(engine.Store) engine.Store, f func(t *testing.T, b *bubble)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		clock := engine.NewSystemClock()
-		o.Clock, o.Log, o.Wakeups = clock, slog.New(slog.DiscardHandler), engine.NewWakeups(clock)
-		b := &bubble{t: t, store: &probe{Store: wrap(storetest.NewModel(clock, o.Wakeups.Report))}}
-		b.Engine = engine.New(b.store, o)
+		o.Clock = engine.NewSystemClock()
+		b := &bubble{t: t}
+		b.Engine = enginetest.New(t, enginetest.Options{Engine: o, Wrap: func(model engine.Store) engine.Store {
+			b.store = &probe{Store: wrap(model)}
+			return b.store
+		}}).Engine
 		b.Start()
-		defer b.Close()
 		b.queue = b.create("q")
 		f(t, b)
 	})

@@ -2,11 +2,10 @@ package engine_test
 
 import (
 	"context"
-	"log/slog"
 	"testing"
 
 	"queues/engine"
-	"queues/engine/store/storetest"
+	"queues/engine/enginetest"
 )
 
 // blind is a store that cannot look queues up.
@@ -20,8 +19,7 @@ func (blind) FindQueue(context.Context, engine.QueueName) (*engine.Queue, error)
 // target that is not there.
 func TestTargetCannotBeLookedUp(t *testing.T) {
 	t.Parallel()
-	clock := engine.NewSystemClock()
-	e := engine.New(blind{storetest.NewModel(clock, nil)}, engine.Options{Clock: clock, Log: slog.New(slog.DiscardHandler), Wakeups: engine.NewWakeups(clock)})
+	e := enginetest.New(t, enginetest.Options{Wrap: func(model engine.Store) engine.Store { return blind{model} }}).Engine
 	name := engine.QueueName{Name: "q"}
 	if err := e.CheckRedrive(t.Context(), name, engine.Standard, name); engine.ErrorCode(err) != engine.Unavailable {
 		t.Errorf("got %v, want what the store says", err)

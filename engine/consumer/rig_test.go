@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +18,9 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/enginetest"
 	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 )
 
@@ -112,24 +113,33 @@ func run(t *testing.T, s setup, test func(r *rig)) {
 
 // node starts a node over the data of r.
 func (r *rig) node() *rig {
-	n, clock := *r, engine.NewSystemClock()
-	// The rate limits are very low, to show that consumers bypass them.
-	o := engine.Options{Clock: clock, Log: slog.New(slog.DiscardHandler), Wakeups: engine.NewWakeups(clock), QueueRates: engine.QueueRates{Standard: 20}}
-	n.Registry, n.store = nil, &shakyStore{nodes: r.nodes}
+	n := *r
+	n.Registry = nil
+	n.store = &shakyStore{nodes: r.nodes}
+	o := enginetest.Options{
+		// The rate limits are very low, to show that consumers bypass them.
+		Engine: engine.Options{Clock: engine.NewSystemClock(), QueueRates: engine.QueueRates{Standard: 20}},
+		Wrap: func(store engine.Store) engine.Store {
+			n.store.Store = store
+			return n.store
+		},
+	}
 	switch {
 	case r.store != nil:
-		n.store.Store = r.store.Store.(*storetest.Model).Node(clock, o.Wakeups.Report)
+		o.Model = r.store.Store.(*storetest.Model)
 	case r.sqlite || *overSQLite && !r.shared:
-		n.store.Store = must(sqlite.Open(r.t.Context(), sqlite.Options{Dir: r.t.TempDir(), Clock: clock, Report: o.Wakeups.Report, Log: o.Log}))
-	default:
-		n.store.Store = storetest.NewModel(clock, o.Wakeups.Report)
+		o.Open = func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+			return must(sqlite.Open(r.t.Context(), sqlite.Options{Dir: sqlitetest.Dir(r.t), Clock: clock, Report: wakeups.Report, Sync: sqlite.Off}))
+		}
 	}
 	if r.shared {
-		o.Nodes = func() int { return 2 }
+		o.Engine.Nodes = func() int { return 2 }
 	}
-	r.nodes.Store(o.Wakeups, nil)
 	// The sweeper does not run, so it hides no wake-up that the consumer misses.
-	n.engine, n.options.Log = engine.New(n.store, o), o.Log
+	node := enginetest.New(r.t, o)
+	r.nodes.Store(node.Wakeups, nil)
+	n.engine = node.Engine
+	n.options.Log = node.Log
 	n.restart()
 	r.t.Cleanup(func() {
 		n.Stop(r.t.Context())

@@ -12,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/enginetest"
 	"queues/engine/monitor"
 	"queues/engine/store/storetest"
 	"queues/gateway/requestlog"
@@ -37,9 +38,9 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	t.Parallel()
 	ctx, random, log := t.Context(), rand.New(rand.NewPCG(1, 2)), slog.New(slog.DiscardHandler)
 	clock := storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC))
-	wakeups := engine.NewWakeups(clock)
-	store := storetest.NewModel(clock, wakeups.Report)
-	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, MaxBytes: engine.ByteLimits{Account: 1000}})
+	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, MaxBytes: engine.ByteLimits{Account: 1000}}})
+	e := node.Engine
+	store := node.Store
 	look := func(s *monitor.Survey) *monitor.View {
 		v, err := s.Look(ctx)
 		if err != nil {

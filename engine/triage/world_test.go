@@ -3,7 +3,6 @@ package triage
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 )
 
@@ -93,13 +93,19 @@ func inWorld(t *testing.T, f func(w *world)) {
 
 // node starts another node over the same data.
 func (w *world) node() (*Service, *probe) {
-	clock, log := engine.NewSystemClock(), slog.New(slog.DiscardHandler)
-	wakeups := engine.NewWakeups(clock)
-	store := &probe{Store: w.model.Node(clock, wakeups.Report), wakeups: wakeups}
-	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, Authorizer: w})
-	s := New(e, log)
+	store := &probe{}
+	node := enginetest.New(w.t, enginetest.Options{
+		Engine: engine.Options{Clock: engine.NewSystemClock(), Authorizer: w},
+		Model:  w.model,
+		Wrap: func(model engine.Store) engine.Store {
+			store.Store = model
+			return store
+		},
+	})
+	store.wakeups = node.Wakeups
+	s := New(node.Engine, node.Log)
 	s.Start()
-	w.t.Cleanup(func() { s.Close(); e.Close() })
+	w.t.Cleanup(s.Close)
 	synctest.Wait()
 	return s, store
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 	"queues/gateway/gatewaytest"
 	"queues/gateway/requestlog"
@@ -34,9 +34,7 @@ type env struct {
 
 func newEnv(t *testing.T, o gatewaytest.Options) *env {
 	clock := storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC))
-	wakeups := engine.NewWakeups(clock)
-	e := engine.New(storetest.NewModel(clock, wakeups.Report), engine.Options{Clock: clock, Wakeups: wakeups, Log: slog.New(slog.DiscardHandler)})
-	t.Cleanup(e.Drain)
+	e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock}}).Engine
 	o.Service, o.Calls = compat.New(e), requestlog.New(clock)
 	return &env{Log: o.Calls, t: t, clock: clock, engine: e, front: gatewaytest.New(o)}
 }

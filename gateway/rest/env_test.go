@@ -17,6 +17,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 	"queues/gateway"
 	"queues/gateway/gatewaytest"
@@ -59,20 +60,17 @@ func newEnv(t testing.TB) *env { return setup{}.start(t) }
 
 func (s setup) start(t testing.TB) *env {
 	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}, token: "*"}
-	log, wakeups := slog.New(slog.NewTextHandler(e.log, &slog.HandlerOptions{Level: slog.LevelDebug})), engine.NewWakeups(e.clock)
-	var store engine.Store = storetest.NewModel(e.clock, wakeups.Report)
-	if s.store != nil {
-		store = s.store(store)
-	}
+	log := slog.New(slog.NewTextHandler(e.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	e.calls = requestlog.New(e.clock)
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
 		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
 	}
-	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
+	s.engine.Clock = e.clock
+	s.engine.Log = log
 	s.engine.Audit = log
-	e.engine = engine.New(store, s.engine)
+	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Wrap: s.store}).Engine
 	e.door = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
 	front.API = e.door
 	e.front = gateway.New(front)

@@ -3,17 +3,15 @@ package reconcile
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
-	"queues/engine/store/storetest"
+	"queues/engine/enginetest"
 )
 
 // The tests of plans are in gateway/admin/api, and those of a whole server in app.
@@ -32,16 +30,18 @@ func (s *absentStore) Records(ctx context.Context, p engine.ListRecordsParams) (
 }
 
 func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
-	clock, log := storetest.NewManualClock(time.Unix(1e9, 0)), slog.New(slog.DiscardHandler)
-	wakeups := engine.NewWakeups(clock)
-	store := &absentStore{Store: storetest.NewModel(clock, wakeups.Report)}
-	e := engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups})
+	store := &absentStore{}
+	node := enginetest.New(t, enginetest.Options{Wrap: func(model engine.Store) engine.Store {
+		store.Store = model
+		return store
+	}})
+	e := node.Engine
 	var applies atomic.Int32
 	f := &Follower{
 		Service:      &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
 		Source:       Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
 		SetFunctions: func([]eventsource.Function) error { applies.Add(1); return nil },
-		Log:          log,
+		Log:          node.Log,
 	}
 	if err := errors.Join(os.WriteFile(f.Source.Path, []byte("queues: {a.fifo: {tags: {x: y}}}"), 0o600), f.Start(t.Context())); err != nil {
 		t.Fatal(err)

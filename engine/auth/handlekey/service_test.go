@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 )
 
@@ -53,12 +54,14 @@ func accessKeys(secrets ...string) Material {
 // bare starts a node without a service. It has all that a copy of the data has.
 func (w *world) bare() *node {
 	n := &node{w: w, wakeups: engine.NewWakeups(w.clock)}
-	n.Store = w.model.Node(w.clock, n.wakeups.Report)
-	o := engine.Options{Clock: w.clock, Log: slog.New(slog.DiscardHandler), Wakeups: n.wakeups}
+	o := engine.Options{Clock: w.clock, Wakeups: n.wakeups}
 	if w.shared {
 		o.Nodes = func() int { return 2 }
 	}
-	n.engine = engine.New(n, o)
+	n.engine = enginetest.New(w.t, enginetest.Options{Engine: o, Model: w.model, Wrap: func(model engine.Store) engine.Store {
+		n.Store = model
+		return n
+	}}).Engine
 	return n
 }
 

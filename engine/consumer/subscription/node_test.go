@@ -16,6 +16,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 )
 
@@ -62,10 +63,15 @@ func onNode(t *testing.T, f func(n *node)) {
 }
 
 func (n *node) start() {
-	clock, log := engine.NewSystemClock(), slog.New(slog.DiscardHandler)
-	wakeups := engine.NewWakeups(clock)
-	n.Store = n.model.Node(clock, wakeups.Report)
-	n.engine = engine.New(n, engine.Options{Clock: clock, Log: log, Wakeups: wakeups, Authorizer: n})
+	log := slog.New(slog.DiscardHandler)
+	n.engine = enginetest.New(n.t, enginetest.Options{
+		Engine: engine.Options{Clock: engine.NewSystemClock(), Authorizer: n},
+		Model:  n.model,
+		Wrap: func(model engine.Store) engine.Store {
+			n.Store = model
+			return n
+		},
+	}).Engine
 	n.consumers = consumer.New(n.engine, consumer.Options{Log: log})
 	n.service = New(n.engine, Options{
 		Consumers: n.consumers, Pusher: n, Log: log,

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 )
 
@@ -102,7 +103,10 @@ func (n *node) beside(path string, prepare ...func(*flaky)) *node {
 	}
 	other.Store = must(Wrap(n.t.Context(), other.below, o))
 	n.t.Cleanup(other.Stop)
-	other.engine = engine.New(other.Store, engine.Options{Clock: n.clock, Log: log, Wakeups: wakeups, Encrypts: other.Encrypts, NoKeyFile: path == ""})
+	other.engine = enginetest.New(n.t, enginetest.Options{
+		Engine: engine.Options{Clock: n.clock, Wakeups: wakeups, Encrypts: other.Encrypts, NoKeyFile: path == ""},
+		Store:  other.Store,
+	}).Engine
 	return other
 }
 

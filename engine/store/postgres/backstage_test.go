@@ -5,7 +5,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/postgres/pgtest"
 	"queues/engine/store/storetest"
 )
@@ -63,9 +63,7 @@ func (b *backstage) serving() *backstage {
 	o.Wakeups = engine.NewWakeups(o.Clock)
 	o.Report = o.Wakeups.Report
 	other := openBackstage(b.t, o)
-	e := engine.New(other.Store, engine.Options{Clock: o.Clock, Wakeups: o.Wakeups, Log: slog.New(slog.DiscardHandler)})
-	e.Start()
-	b.t.Cleanup(e.Close)
+	enginetest.New(b.t, enginetest.Options{Engine: engine.Options{Clock: o.Clock, Wakeups: o.Wakeups}, Store: other.Store}).Engine.Start()
 	return other
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/postgres/pgtest"
 )
 
@@ -44,9 +45,9 @@ func startPeer(t testing.TB, o Options) *peer {
 	s, err := Open(t.Context(), o)
 	p := &peer{Store: s, t: t}
 	p.check(err)
-	p.engine = engine.New(s, engine.Options{Clock: clock, Log: s.log, Wakeups: o.Wakeups, Nodes: s.Nodes})
+	t.Cleanup(func() { s.Close() })
+	p.engine = enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, Log: s.log, Wakeups: o.Wakeups, Nodes: s.Nodes}, Store: s}).Engine
 	p.engine.Start()
-	t.Cleanup(func() { p.engine.Close(); s.Close() })
 	return p
 }
 

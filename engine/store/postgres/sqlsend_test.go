@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +17,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -106,7 +106,7 @@ func (c sendCase) sendMessage(b *backstage, service *compat.Service, q *entry) e
 
 func TestSQLSendJudgesAsSendMessage(t *testing.T) {
 	b := newBackstage(t)
-	service := compat.New(engine.New(b.Store, engine.Options{Clock: b.time, Wakeups: engine.NewWakeups(b.time), Log: slog.New(slog.DiscardHandler)}))
+	service := compat.New(enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: b.time}, Store: b.Store}).Engine)
 	for name, cases := range map[string][]sendCase{
 		"standard": append(sendCasesOfAllKinds(), sendCasesOfContent()...), "content.fifo": sendCasesOfAllKinds(), "ids.fifo": sendCasesOfAllKinds(),
 	} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // patience is the timeout for expected events, long enough for a loaded
@@ -64,7 +65,7 @@ type fixture struct {
 func open(t testing.TB, change ...func(*Options)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, clock: newTestClock()}
-	f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+	f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 	for _, c := range change {
 		c(&f.o)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 )
 
@@ -23,6 +24,7 @@ func harness() storetest.Harness {
 	return storetest.Harness{
 		Open: func(t testing.TB, dir string, clock engine.Clock, report engine.ReportFunc) engine.Store {
 			t.Helper()
+			sqlitetest.Prepare(t, dir)
 			s, err := sqlite.Open(t.Context(), sqlite.Options{Dir: dir, Clock: clock, Report: report, Sync: sqlite.Off})
 			if err != nil {
 				t.Fatalf("Open: %v", err)

@@ -11,7 +11,9 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/enginetest"
 	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/testbench/clock"
 )
 
@@ -36,7 +38,7 @@ type env struct {
 func run(t *testing.T, name string, test func(*env)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			e := &env{T: t, dir: t.TempDir(), log: slog.New(slog.DiscardHandler)}
+			e := &env{T: t, dir: sqlitetest.Dir(t), log: slog.New(slog.DiscardHandler)}
 			e.start()
 			t.Cleanup(e.stop)
 			test(e)
@@ -60,9 +62,13 @@ func want[T comparable](e *env, got, want T) {
 
 func (e *env) start() {
 	e.clock = clock.New()
-	wakeups := engine.NewWakeups(e.clock)
-	e.store = must(sqlite.Open(e.Context(), sqlite.Options{Dir: e.dir, Clock: e.clock, Report: wakeups.Report, Log: e.log, Sync: sqlite.Off}))
-	e.engine = engine.New(e.store, engine.Options{Clock: e.clock, Log: e.log, Wakeups: wakeups, NameCooldown: time.Minute, PurgeCooldown: time.Minute})
+	e.engine = enginetest.New(e.T, enginetest.Options{
+		Engine: engine.Options{Clock: e.clock, NameCooldown: time.Minute, PurgeCooldown: time.Minute},
+		Open: func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+			e.store = must(sqlite.Open(e.Context(), sqlite.Options{Dir: e.dir, Clock: clock, Report: wakeups.Report, Sync: sqlite.Off}))
+			return e.store
+		},
+	}).Engine
 	e.skipper = clock.NewSkipper(e.clock, e.store, e.log)
 	e.engine.Start()
 }

@@ -4,14 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"queues/engine"
+	"queues/engine/enginetest"
 	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/storetest"
 )
 
@@ -33,11 +34,17 @@ func must[T any](v T, err error) T {
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
-	clock, log := storetest.NewManualClock(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), slog.New(slog.DiscardHandler)
-	w, wakeups := &world{Searcher: New(clock), t: t, dir: t.TempDir(), clock: clock}, engine.NewWakeups(clock)
-	store := must(sqlite.Open(t.Context(), sqlite.Options{Dir: w.dir, Clock: clock, Report: wakeups.Report, Log: log}))
+	clock := storetest.NewManualClock(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	w := &world{Searcher: New(clock), t: t, dir: sqlitetest.Dir(t), clock: clock}
+	node := enginetest.New(t, enginetest.Options{
+		Engine: engine.Options{Clock: clock},
+		Open: func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+			return must(sqlite.Open(t.Context(), sqlite.Options{Dir: w.dir, Clock: clock, Report: wakeups.Report, Sync: sqlite.Off}))
+		},
+	})
+	w.engine = node.Engine
+	store := node.Store
 	t.Cleanup(func() { store.Close() })
-	w.engine = engine.New(store, engine.Options{Clock: clock, Log: log, Wakeups: wakeups})
 	p := engine.CreateQueueParams{Name: engine.QueueName{Name: "q"}, Settings: engine.Settings{Retention: 24 * time.Hour}}
 	must(store.CreateQueue(t.Context(), p))
 	p.Name.Name, p.Settings.Redrive = "source", &engine.Redrive{Target: engine.QueueName{Name: "q"}, MaxReceives: 1}

@@ -22,6 +22,7 @@ import (
 	"queues/engine/auth/policy"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/engine/enginetest"
 	"queues/engine/monitor"
 	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
@@ -95,11 +96,8 @@ func newEnv(t testing.TB) *env { return setup{}.start(t) }
 
 func (s setup) start(t testing.TB) *env {
 	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}}
-	log, wakeups := slog.New(slog.NewTextHandler(e.log, nil)), engine.NewWakeups(e.clock)
-	if e.store = usualStore(t, e.clock, wakeups); s.store != nil {
-		e.store = s.store(e.store, e.clock, wakeups)
-	}
-	port := admin.Options{Log: log, Health: e.store.Health, Endpoint: func(string) string { return "http://localhost:9324" }}
+	log := slog.New(slog.NewTextHandler(e.log, nil))
+	port := admin.Options{Log: log, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
 		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
 		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
@@ -111,9 +109,17 @@ func (s setup) start(t testing.TB) *env {
 			return authorizer.MayOperate(ctx, id.Principal.(*auth.Identity), r)
 		}
 	}
-	s.engine.Clock, s.engine.Log, s.engine.Wakeups = e.clock, log, wakeups
-	e.engine = engine.New(e.store, s.engine)
-	t.Cleanup(e.engine.Drain)
+	s.engine.Clock = e.clock
+	s.engine.Log = log
+	open := func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+		e.store = usualStore(t, clock, wakeups)
+		if s.store != nil {
+			e.store = s.store(e.store, clock, wakeups)
+		}
+		return e.store
+	}
+	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Open: open}).Engine
+	port.Health = e.store.Health
 	e.calls = requestlog.New(e.clock)
 	o := api.Options{Engine: e.engine, Calls: e.calls, Home: home, Version: "1.2.3", Endpoint: port.Endpoint, MayOperate: port.MayOperate}
 	o.Rewrap = func(context.Context) (encryption.Rewrapped, error) {

@@ -1,0 +1,76 @@
+// Package sqlitetest makes data folders for tests. Creating the schema is most of what it
+// costs to open a new store, so it does that once and copies the file.
+package sqlitetest
+
+import (
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Dir returns a temporary data folder with an empty store.
+func Dir(t testing.TB) string {
+	t.Helper()
+	dir := t.TempDir()
+	Prepare(t, dir)
+	return dir
+}
+
+// Prepare puts an empty store into a folder, unless it has data. The store has a secret of
+// its own and no stored time, so it suits any clock, also that of a synctest bubble.
+func Prepare(t testing.TB, dir string) {
+	t.Helper()
+	path := filepath.Join(dir, datafile.DataName)
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	empty, err := emptyStore()
+	if err != nil {
+		t.Fatalf("making an empty store: %v", err)
+	}
+	secret := make([]byte, len(empty.secret))
+	rand.Read(secret)
+	if err := os.WriteFile(path, bytes.ReplaceAll(empty.data, empty.secret, secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// template is the data file of an empty store, and the secret in it.
+type template struct{ data, secret []byte }
+
+// emptyStore runs only the migrations. A store's first commit would record the time.
+var emptyStore = sync.OnceValues(func() (template, error) {
+	dir, err := os.MkdirTemp("", "sqlitetest")
+	if err != nil {
+		return template{}, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	folder, err := datafile.Own(datafile.Options{
+		Dir:       dir,
+		Configure: func(*sqlitedb.Conn) error { return nil },
+		Now:       func() time.Time { return time.Time{} },
+		Log:       slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		return template{}, err
+	}
+	file, err := folder.Open()
+	if err != nil {
+		return template{}, folder.GiveUp(err)
+	}
+	if err := file.Close(); err != nil {
+		return template{}, err
+	}
+	data, err := os.ReadFile(filepath.Join(dir, datafile.DataName))
+	return template{data: data, secret: file.Secret[:]}, err
+})
