@@ -19,7 +19,7 @@ func QueueOf(call protocol.Call) string {
 	case *sqs.CancelMessageMoveTaskInput:
 		_, arn, _ = readTaskHandle(deref(in.TaskHandle))
 	default:
-		return call.Queue()
+		return sqs.Queue(call)
 	}
 	return arn[strings.LastIndexByte(arn, ':')+1:]
 }

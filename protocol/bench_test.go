@@ -1,4 +1,4 @@
-package protocol
+package protocol_test
 
 import (
 	"fmt"
@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // benchmarkBody is 1 KB of text with the quotes and line ends that JSON
@@ -33,14 +36,14 @@ var benchmarkMembers = []struct {
 	{"ChangeMessageVisibilityBatch", [][2]string{{"ReceiptHandle", benchmarkHandle}, {"VisibilityTimeout", "600"}}, nil},
 }
 
-func benchmarkJSON(action string, entries, members [][2]string) *Request {
+func benchmarkJSON(action string, entries, members [][2]string) *protocol.Request {
 	add := func(b []byte, members [][2]string) []byte {
 		for _, m := range members {
 			b = append(b, `"`+m[0]+`":`...)
 			if _, err := strconv.Atoi(m[1]); err == nil {
 				b = append(b, m[1]...)
 			} else {
-				b = AppendJSONString(b, m[1])
+				b = protocol.AppendJSONString(b, m[1])
 			}
 			b = append(b, ',')
 		}
@@ -59,10 +62,10 @@ func benchmarkJSON(action string, entries, members [][2]string) *Request {
 		b = append(b, "],"...)
 	}
 	b = append(b, `"QueueUrl":"`+benchmarkQueue+`"}`...)
-	return &Request{Method: "POST", Path: "/", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS." + action, Body: b}
+	return &protocol.Request{Method: "POST", Path: "/", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS." + action, Body: b}
 }
 
-func benchmarkQuery(action string, entries, members [][2]string) *Request {
+func benchmarkQuery(action string, entries, members [][2]string) *protocol.Request {
 	b := []byte("Action=" + action + "&Version=2012-11-05")
 	add := func(prefix string, members [][2]string) {
 		for _, m := range members {
@@ -77,22 +80,22 @@ func benchmarkQuery(action string, entries, members [][2]string) *Request {
 		}
 	}
 	add("", [][2]string{{"QueueUrl", benchmarkQueue}})
-	return &Request{Method: "POST", Path: "/", ContentType: "application/x-www-form-urlencoded", Body: b}
+	return &protocol.Request{Method: "POST", Path: "/", ContentType: "application/x-www-form-urlencoded", Body: b}
 }
 
 // BenchmarkDecode reads requests of the hot operations, batches of ten.
 func BenchmarkDecode(b *testing.B) {
-	for _, protocol := range []struct {
+	for _, format := range []struct {
 		name string
-		make func(action string, entries, members [][2]string) *Request
+		make func(action string, entries, members [][2]string) *protocol.Request
 	}{{"JSON", benchmarkJSON}, {"Query", benchmarkQuery}} {
 		for _, m := range benchmarkMembers {
-			r := protocol.make(m.action, m.entries, m.members)
-			b.Run(protocol.name+"/"+m.action, func(b *testing.B) {
+			r := format.make(m.action, m.entries, m.members)
+			b.Run(format.name+"/"+m.action, func(b *testing.B) {
 				b.ReportAllocs()
 				b.SetBytes(int64(len(r.Body)))
 				for b.Loop() {
-					if _, err := Detect(r).Decode(r); err != nil {
+					if _, err := sqs.Decode(sqs.Service.Detect(r), r, false); err != nil {
 						b.Fatal(err)
 					}
 				}
@@ -103,35 +106,35 @@ func BenchmarkDecode(b *testing.B) {
 
 // BenchmarkEncode writes their answers, a receive with ten messages of 1 KB.
 func BenchmarkEncode(b *testing.B) {
-	digest := MD5OfBody(benchmarkBody)
+	digest := sqs.MD5OfBody(benchmarkBody)
 	id, handle := "0f8fad5b-d9cb-469f-a165-70867728950e", benchmarkHandle
-	received, sent := &ReceiveMessageOutput{}, &SendMessageBatchOutput{}
-	deleted, changed := &DeleteMessageBatchOutput{}, &ChangeMessageVisibilityBatchOutput{}
+	received, sent := &sqs.ReceiveMessageOutput{}, &sqs.SendMessageBatchOutput{}
+	deleted, changed := &sqs.DeleteMessageBatchOutput{}, &sqs.ChangeMessageVisibilityBatchOutput{}
 	for i := range 10 {
 		name := fmt.Sprint("m", i)
-		received.Messages = append(received.Messages, Message{
+		received.Messages = append(received.Messages, sqs.Message{
 			MessageID: &id, ReceiptHandle: &handle, MD5OfBody: &digest, Body: &benchmarkBody,
 			Attributes: map[string]string{"SentTimestamp": "1764460800000", "ApproximateReceiveCount": "1"},
 		})
-		sent.Successful = append(sent.Successful, SendMessageBatchResultEntry{ID: &name, MessageID: &id, MD5OfMessageBody: &digest})
-		deleted.Successful = append(deleted.Successful, DeleteMessageBatchResultEntry{ID: &name})
-		changed.Successful = append(changed.Successful, ChangeMessageVisibilityBatchResultEntry{ID: &name})
+		sent.Successful = append(sent.Successful, sqs.SendMessageBatchResultEntry{ID: &name, MessageID: &id, MD5OfMessageBody: &digest})
+		deleted.Successful = append(deleted.Successful, sqs.DeleteMessageBatchResultEntry{ID: &name})
+		changed.Successful = append(changed.Successful, sqs.ChangeMessageVisibilityBatchResultEntry{ID: &name})
 	}
 	for _, c := range []struct {
 		name  string
-		codec Codec
-	}{{"JSON", JSON}, {"Query", Query}} {
+		codec protocol.Codec
+	}{{"JSON", jsonCodec}, {"Query", queryCodec}} {
 		for _, answer := range []struct {
-			op     Operation
+			op     protocol.Operation
 			output any
 		}{
-			{SendMessage, &SendMessageOutput{MD5OfMessageBody: &digest, MessageID: &id}},
-			{SendMessageBatch, sent},
-			{ReceiveMessage, received},
-			{DeleteMessage, &void{}},
-			{DeleteMessageBatch, deleted},
-			{ChangeMessageVisibility, &void{}},
-			{ChangeMessageVisibilityBatch, changed},
+			{sqs.SendMessage, &sqs.SendMessageOutput{MD5OfMessageBody: &digest, MessageID: &id}},
+			{sqs.SendMessageBatch, sent},
+			{sqs.ReceiveMessage, received},
+			{sqs.DeleteMessage, nil},
+			{sqs.DeleteMessageBatch, deleted},
+			{sqs.ChangeMessageVisibility, nil},
+			{sqs.ChangeMessageVisibilityBatch, changed},
 		} {
 			b.Run(fmt.Sprintf("%s/%v", c.name, answer.op), func(b *testing.B) {
 				b.ReportAllocs()
@@ -151,19 +154,19 @@ func BenchmarkDigest(b *testing.B) {
 			b.ReportAllocs()
 			b.SetBytes(int64(size))
 			for b.Loop() {
-				MD5OfBody(body)
+				sqs.MD5OfBody(body)
 			}
 		})
 	}
 	text, kind := "a value of some length", "String"
-	attributes := map[string]MessageAttributeValue{}
+	attributes := map[string]sqs.MessageAttributeValue{}
 	for i := range 10 {
-		attributes[fmt.Sprint("attribute-", i)] = MessageAttributeValue{StringValue: &text, DataType: &kind}
+		attributes[fmt.Sprint("attribute-", i)] = sqs.MessageAttributeValue{StringValue: &text, DataType: &kind}
 	}
 	b.Run("Attributes10", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			MD5OfAttributes(attributes)
+			sqs.MD5OfAttributes(attributes)
 		}
 	})
 }

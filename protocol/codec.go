@@ -1,7 +1,5 @@
 package protocol
 
-import "reflect"
-
 // Request holds the parts of an HTTP request that a codec needs. The gateway fills it,
 // so that this package stays free of net/http.
 type Request struct {
@@ -9,8 +7,6 @@ type Request struct {
 	Method string
 	// Path is the decoded URL path.
 	Path string
-	// AnyRoot allows CreateQueue and ListQueues on any path. AWS takes them only at "/".
-	AnyRoot bool
 	// RawQuery is the URL's query string, still encoded, without "?".
 	RawQuery string
 	// ContentType, Target (X-Amz-Target) and Accept are headers, verbatim.
@@ -24,22 +20,8 @@ type Request struct {
 type Call struct {
 	Operation Operation
 	// Input points to the operation's typed input, for example
-	// *SendMessageInput. It is never nil when the error is nil.
+	// *sqs.SendMessageInput. It is never nil when the error is nil.
 	Input any
-}
-
-// Queue returns the call's QueueUrl or QueueName as given. It returns "" if the call
-// has neither or was not decoded.
-func (c Call) Queue() string {
-	s, ok := specOf[c.Operation]
-	if !ok || s.queueName < 0 || c.Input == nil {
-		return ""
-	}
-	name := reflect.ValueOf(c.Input).Elem().Field(s.queueName)
-	if name.IsNil() {
-		return ""
-	}
-	return name.Elem().String()
 }
 
 // Response is what a codec hands back to the gateway: everything that depends
@@ -52,18 +34,80 @@ type Response struct {
 	Body       []byte
 }
 
-// Codec turns requests of one protocol into typed inputs, and typed outputs
-// or errors back into bytes. Codecs hold no state and are safe for concurrent
-// use.
-type Codec interface {
-	// Name is "json" or "query", for logs and metrics.
-	Name() string
-	// Decode reads the action and its members. On an error the Call still carries the
-	// operation if known, for the log.
-	Decode(*Request) (Call, *Error)
-	// EncodeOutput renders the output of a successful operation: a pointer to
-	// the operation's output type, or nil for an operation without output.
-	EncodeOutput(op Operation, output any, requestID string) Response
-	// EncodeError renders err.
-	EncodeError(err *Error, requestID string) Response
+// Format is a protocol together with the form of its responses.
+type Format uint8
+
+const (
+	// Query is AWS Query: parameters in a form body or in the URL's query string, one of
+	// them named Action. Its responses are XML.
+	//
+	// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-making-api-requests-xml.html
+	Query Format = iota
+	// JSON is AWS JSON 1.0: a POST whose X-Amz-Target names the action and whose body is
+	// one JSON object.
+	//
+	// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-making-api-requests-json.html
+	JSON
+	// QueryJSON is Query with JSON responses, for callers that send "Accept:
+	// application/json", as API Gateway does. The JSON is not that of the JSON protocol:
+	// absent members are null, maps are lists of pairs, and the envelope is that of the XML.
+	QueryJSON
+	// XMLAsJSON is Query with the JSON responses of LocalStack's message listing, which mirror
+	// the XML. An empty element is null, and only a repeated element is an array.
+	XMLAsJSON
+)
+
+// Codec decodes the requests of one service in one format, and encodes the responses. It
+// holds no state and is safe for concurrent use.
+type Codec struct {
+	Service *Service
+	Format  Format
+}
+
+// Name returns the protocol's name for logs and metrics: "json" or "query".
+func (c Codec) Name() string {
+	if c.Format == JSON {
+		return "json"
+	}
+	return "query"
+}
+
+// Decode reads the action and its members. On an error the Call still carries the
+// operation if known, for the log.
+func (c Codec) Decode(r *Request) (Call, *Error) {
+	if c.Format == JSON {
+		return c.Service.decodeJSONRequest(r)
+	}
+	return c.Service.decodeQueryRequest(r)
+}
+
+// EncodeOutput renders the output of a successful operation: a pointer to the operation's
+// output type, or nil for an empty output or none. It panics on any other type.
+func (c Codec) EncodeOutput(op Operation, output any, requestID string) Response {
+	plan, v := c.Service.outputOf(op, output)
+	size := c.BufferSize(output)
+	switch c.Format {
+	case JSON:
+		return jsonOutput(plan, v, size)
+	case QueryJSON:
+		return queryJSONOutput(plan, v, size, requestID)
+	case XMLAsJSON:
+		return mirror(xmlOutput(plan, v, size, requestID), requestID)
+	default:
+		return xmlOutput(plan, v, size, requestID)
+	}
+}
+
+// EncodeError renders err.
+func (c Codec) EncodeError(err *Error, requestID string) Response {
+	switch c.Format {
+	case JSON:
+		return jsonError(err)
+	case QueryJSON:
+		return queryJSONError(err, requestID)
+	case XMLAsJSON:
+		return mirror(c.Service.xmlError(err, requestID), requestID)
+	default:
+		return c.Service.xmlError(err, requestID)
+	}
 }

@@ -1,49 +1,50 @@
-package protocol
+package protocol_test
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestDetect(t *testing.T) {
 	t.Parallel()
 	const form, amzJSON = "application/x-www-form-urlencoded", "application/x-amz-json-1.0"
 	for name, tc := range map[string]struct {
-		request Request
-		want    Codec
+		request protocol.Request
+		want    protocol.Codec
 	}{
-		"JSON":                   {Request{Method: "POST", ContentType: amzJSON, Target: "AmazonSQS.SendMessage"}, JSON},
-		"JSON11":                 {Request{Method: "POST", ContentType: "application/x-amz-json-1.1", Target: "AmazonSQS.SendMessage"}, JSON},
-		"JSONWithCharset":        {Request{Method: "POST", ContentType: "Application/X-Amz-Json-1.0 ; charset=utf-8", Target: "AmazonSQS.SendMessage"}, JSON},
-		"JSONOnQueuePath":        {Request{Method: "POST", Path: "/1/q", ContentType: amzJSON, Target: "AmazonSQS.SendMessage"}, JSON},
-		"JSONWithoutTarget":      {Request{Method: "POST", ContentType: amzJSON}, JSON},
-		"PlainJSON":              {Request{Method: "POST", ContentType: "application/json", Target: "AmazonSQS.SendMessage"}, JSON},
-		"JSONAcceptsJSON":        {Request{Method: "POST", ContentType: amzJSON, Target: "AmazonSQS.SendMessage", Accept: "application/json"}, JSON},
-		"Form":                   {Request{Method: "POST", ContentType: form}, Query},
-		"FormWithCharset":        {Request{Method: "POST", ContentType: form + "; charset=utf-8"}, Query},
-		"FormWithTarget":         {Request{Method: "POST", ContentType: form, Target: "AmazonSQSv20121105.SendMessage"}, Query},
-		"FormWithJSONTarget":     {Request{Method: "POST", ContentType: form, Target: "AmazonSQS.SendMessage"}, Query},
-		"Get":                    {Request{Method: "GET", RawQuery: "Action=ListQueues"}, Query},
-		"GetSayingJSON":          {Request{Method: "GET", ContentType: amzJSON, RawQuery: "Action=ListQueues"}, Query},
-		"NoContentTypeTarget":    {Request{Method: "POST", Target: "AmazonSQS.SendMessage"}, JSON},
-		"NoContentType":          {Request{Method: "POST"}, Query},
-		"OtherContentType":       {Request{Method: "POST", ContentType: "text/plain"}, Query},
-		"FormAcceptsJSON":        {Request{Method: "POST", ContentType: form, Accept: "application/json"}, QueryJSON},
-		"GetAcceptsJSON":         {Request{Method: "GET", Accept: "Application/JSON; charset=utf-8, */*"}, QueryJSON},
-		"AcceptsAnything":        {Request{Method: "GET", Accept: "*/*"}, Query},
-		"AcceptsXMLBeforeJSON":   {Request{Method: "GET", Accept: "text/xml, application/json"}, Query},
-		"AcceptsSomethingLikeIt": {Request{Method: "GET", Accept: "application/json-seq"}, Query},
+		"JSON":                   {protocol.Request{Method: "POST", ContentType: amzJSON, Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"JSON11":                 {protocol.Request{Method: "POST", ContentType: "application/x-amz-json-1.1", Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"JSONWithCharset":        {protocol.Request{Method: "POST", ContentType: "Application/X-Amz-Json-1.0 ; charset=utf-8", Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"JSONOnQueuePath":        {protocol.Request{Method: "POST", Path: "/1/q", ContentType: amzJSON, Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"JSONWithoutTarget":      {protocol.Request{Method: "POST", ContentType: amzJSON}, jsonCodec},
+		"PlainJSON":              {protocol.Request{Method: "POST", ContentType: "application/json", Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"JSONAcceptsJSON":        {protocol.Request{Method: "POST", ContentType: amzJSON, Target: "AmazonSQS.SendMessage", Accept: "application/json"}, jsonCodec},
+		"Form":                   {protocol.Request{Method: "POST", ContentType: form}, queryCodec},
+		"FormWithCharset":        {protocol.Request{Method: "POST", ContentType: form + "; charset=utf-8"}, queryCodec},
+		"FormWithTarget":         {protocol.Request{Method: "POST", ContentType: form, Target: "AmazonSQSv20121105.SendMessage"}, queryCodec},
+		"FormWithJSONTarget":     {protocol.Request{Method: "POST", ContentType: form, Target: "AmazonSQS.SendMessage"}, queryCodec},
+		"Get":                    {protocol.Request{Method: "GET", RawQuery: "Action=ListQueues"}, queryCodec},
+		"GetSayingJSON":          {protocol.Request{Method: "GET", ContentType: amzJSON, RawQuery: "Action=ListQueues"}, queryCodec},
+		"NoContentTypeTarget":    {protocol.Request{Method: "POST", Target: "AmazonSQS.SendMessage"}, jsonCodec},
+		"NoContentType":          {protocol.Request{Method: "POST"}, queryCodec},
+		"OtherContentType":       {protocol.Request{Method: "POST", ContentType: "text/plain"}, queryCodec},
+		"FormAcceptsJSON":        {protocol.Request{Method: "POST", ContentType: form, Accept: "application/json"}, queryJSONCodec},
+		"GetAcceptsJSON":         {protocol.Request{Method: "GET", Accept: "Application/JSON; charset=utf-8, */*"}, queryJSONCodec},
+		"AcceptsAnything":        {protocol.Request{Method: "GET", Accept: "*/*"}, queryCodec},
+		"AcceptsXMLBeforeJSON":   {protocol.Request{Method: "GET", Accept: "text/xml, application/json"}, queryCodec},
+		"AcceptsSomethingLikeIt": {protocol.Request{Method: "GET", Accept: "application/json-seq"}, queryCodec},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := Detect(&tc.request); got != tc.want {
-				t.Errorf("got %T, want %T", got, tc.want)
+			if got := sqs.Service.Detect(&tc.request); got != tc.want {
+				t.Errorf("got format %d, want %d", got.Format, tc.want.Format)
 			}
 		})
 	}
@@ -52,50 +53,50 @@ func TestDetect(t *testing.T) {
 func TestDispatchErrors(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		request *Request
-		want    *Error
-		op      Operation
+		request *protocol.Request
+		want    *protocol.Error
+		op      protocol.Operation
 	}{
-		"JSONUnknownAction":     {jsonRequest("FooBar", "{}"), UnknownOperation.New("The action FooBar is not valid for this endpoint."), ""},
-		"JSONActionInOtherCase": {jsonRequest("sendMessage", "{}"), UnknownOperation.New("The action sendMessage is not valid for this endpoint."), ""},
-		"JSONEmptyAction":       {jsonRequest("", "{}"), UnknownOperation.New("The action  is not valid for this endpoint."), ""},
+		"JSONUnknownAction":     {jsonRequest("FooBar", "{}"), protocol.UnknownOperation.New("The action FooBar is not valid for this endpoint."), ""},
+		"JSONActionInOtherCase": {jsonRequest("sendMessage", "{}"), protocol.UnknownOperation.New("The action sendMessage is not valid for this endpoint."), ""},
+		"JSONEmptyAction":       {jsonRequest("", "{}"), protocol.UnknownOperation.New("The action  is not valid for this endpoint."), ""},
 		"JSONOtherService": {
-			&Request{Method: "POST", ContentType: "application/x-amz-json-1.0", Target: "DynamoDB_20120810.ListTables"},
-			UnknownOperation.New("The action DynamoDB_20120810.ListTables is not valid for this endpoint."), "",
+			&protocol.Request{Method: "POST", ContentType: "application/x-amz-json-1.0", Target: "DynamoDB_20120810.ListTables"},
+			protocol.UnknownOperation.New("The action DynamoDB_20120810.ListTables is not valid for this endpoint."), "",
 		},
 		"JSONNoTarget": {
-			&Request{Method: "POST", ContentType: "application/x-amz-json-1.0", Body: []byte("{}")},
-			UnknownOperation.New("The request names no action: it has no X-Amz-Target header."), "",
+			&protocol.Request{Method: "POST", ContentType: "application/x-amz-json-1.0", Body: []byte("{}")},
+			protocol.UnknownOperation.New("The request names no action: it has no X-Amz-Target header."), "",
 		},
 		"JSONByPut": {
-			&Request{Method: "PUT", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"},
-			UnknownOperation.New("The action ListQueues must be sent by POST."), ListQueues,
+			&protocol.Request{Method: "PUT", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"},
+			protocol.UnknownOperation.New("The action ListQueues must be sent by POST."), sqs.ListQueues,
 		},
-		"QueryUnknownAction":     {formRequest("Action=FooBar"), UnknownOperation.New("The action FooBar is not valid for this endpoint."), ""},
-		"QueryLongAction":        {formRequest("Action=" + strings.Repeat("é", 500)), UnknownOperation.New("The action " + strings.Repeat("é", 128) + "... is not valid for this endpoint."), ""},
-		"QueryNoAction":          {&Request{Method: "GET", Path: "/1/q"}, MissingAction.New(""), ""},
-		"QueryEmptyAction":       {&Request{Method: "GET", Path: "/1/q", RawQuery: "Action="}, MissingAction.New(""), ""},
-		"QueryFormWithoutAction": {formRequest("MessageBody=x"), MissingAction.New(""), ""},
-		"QueryByDelete":          {&Request{Method: "DELETE", Path: "/1/q", RawQuery: "Action=DeleteQueue"}, MissingAction.New(""), ""},
+		"QueryUnknownAction":     {formRequest("Action=FooBar"), protocol.UnknownOperation.New("The action FooBar is not valid for this endpoint."), ""},
+		"QueryLongAction":        {formRequest("Action=" + strings.Repeat("é", 500)), protocol.UnknownOperation.New("The action " + strings.Repeat("é", 128) + "... is not valid for this endpoint."), ""},
+		"QueryNoAction":          {&protocol.Request{Method: "GET", Path: "/1/q"}, protocol.MissingAction.New(""), ""},
+		"QueryEmptyAction":       {&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action="}, protocol.MissingAction.New(""), ""},
+		"QueryFormWithoutAction": {formRequest("MessageBody=x"), protocol.MissingAction.New(""), ""},
+		"QueryByDelete":          {&protocol.Request{Method: "DELETE", Path: "/1/q", RawQuery: "Action=DeleteQueue"}, protocol.MissingAction.New(""), ""},
 		"CreateOnQueuePath": {
-			&Request{Method: "GET", Path: "/1/q", RawQuery: "Action=CreateQueue&QueueName=x"},
-			UnknownOperation.New("The action CreateQueue is not valid for this endpoint."), CreateQueue,
+			&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=CreateQueue&QueueName=x"},
+			protocol.UnknownOperation.New("The action CreateQueue is not valid for this endpoint."), sqs.CreateQueue,
 		},
 		"ListOnQueuePath": {
-			&Request{Method: "GET", Path: "/1/q", RawQuery: "Action=ListQueues"},
-			UnknownOperation.New("The action ListQueues is not valid for this endpoint."), ListQueues,
+			&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=ListQueues"},
+			protocol.UnknownOperation.New("The action ListQueues is not valid for this endpoint."), sqs.ListQueues,
 		},
-		"ListOnRoot":         {&Request{Method: "GET", Path: "/", RawQuery: "Action=ListQueues"}, nil, ListQueues},
-		"ListOnEmptyPath":    {&Request{Method: "GET", RawQuery: "Action=ListQueues"}, nil, ListQueues},
-		"ListOnSlashes":      {&Request{Method: "GET", Path: "//", RawQuery: "Action=ListQueues"}, nil, ListQueues},
-		"GetUrlOnQueuePath":  {&Request{Method: "GET", Path: "/1/q", RawQuery: "Action=GetQueueUrl&QueueName=x"}, nil, GetQueueURL},
-		"JSONListOnPath":     {&Request{Method: "POST", Path: "/1/q", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"}, nil, ListQueues},
-		"QueryErrorKnowsOp":  {formRequest("Action=SendMessage&DelaySeconds=x"), InvalidParameterValue.New("Value x for parameter DelaySeconds is invalid. Reason: Must be an integer of 32 bits."), SendMessage},
-		"PerlTargetWithForm": {&Request{Method: "POST", Path: "/1/q", ContentType: "application/x-www-form-urlencoded", Target: "AmazonSQSv20121105.SendMessage", Body: []byte("Action=SendMessage&MessageBody=x")}, nil, SendMessage},
+		"ListOnRoot":         {&protocol.Request{Method: "GET", Path: "/", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"ListOnEmptyPath":    {&protocol.Request{Method: "GET", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"ListOnSlashes":      {&protocol.Request{Method: "GET", Path: "//", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"GetUrlOnQueuePath":  {&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=GetQueueUrl&QueueName=x"}, nil, sqs.GetQueueURL},
+		"JSONListOnPath":     {&protocol.Request{Method: "POST", Path: "/1/q", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"}, nil, sqs.ListQueues},
+		"QueryErrorKnowsOp":  {formRequest("Action=SendMessage&DelaySeconds=x"), protocol.InvalidParameterValue.New("Value x for parameter DelaySeconds is invalid. Reason: Must be an integer of 32 bits."), sqs.SendMessage},
+		"PerlTargetWithForm": {&protocol.Request{Method: "POST", Path: "/1/q", ContentType: "application/x-www-form-urlencoded", Target: "AmazonSQSv20121105.SendMessage", Body: []byte("Action=SendMessage&MessageBody=x")}, nil, sqs.SendMessage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			call, err := Detect(tc.request).Decode(tc.request)
+			call, err := sqs.Decode(sqs.Service.Detect(tc.request), tc.request, false)
 			if diff := cmp.Diff(tc.want, err); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -138,13 +139,13 @@ func TestQueueURLFromPath(t *testing.T) {
 			}
 			byJSON, byForm := jsonRequest("DeleteQueue", jsonBody), formRequest(form)
 			byJSON.Path, byForm.Path = tc.path, tc.path
-			for _, r := range []*Request{byJSON, byForm} {
-				codec := Detect(r)
-				call, err := codec.Decode(r)
+			for _, r := range []*protocol.Request{byJSON, byForm} {
+				codec := sqs.Service.Detect(r)
+				call, err := sqs.Decode(codec, r, false)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if diff := cmp.Diff(&DeleteQueueInput{QueueURL: tc.want}, call.Input); diff != "" {
+				if diff := cmp.Diff(&sqs.DeleteQueueInput{QueueURL: tc.want}, call.Input); diff != "" {
 					t.Errorf("%s (-want +got):\n%s", codec.Name(), diff)
 				}
 			}
@@ -154,32 +155,28 @@ func TestQueueURLFromPath(t *testing.T) {
 
 func TestOperations(t *testing.T) {
 	t.Parallel()
-	ops := Operations()
+	ops := sqs.Service.OperationNames()
 	if len(ops) != 23 || !slices.IsSorted(ops) {
 		t.Errorf("got %d operations, sorted %v", len(ops), slices.IsSorted(ops))
 	}
-	withoutOutput := []Operation{}
+	withoutOutput := []protocol.Operation{}
 	for _, op := range ops {
-		if got, ok := Lookup(string(op)); !ok || got != op {
-			t.Errorf("Lookup(%q) = %q, %v", op, got, ok)
-		}
-		if op.NewInput() == nil {
+		if sqs.Service.NewInput(op) == nil {
 			t.Errorf("%s has no input", op)
 		}
-		if !op.HasOutput() {
+		if sqs.Service.OutputType(op) == nil {
 			withoutOutput = append(withoutOutput, op)
 		}
 	}
-	want := []Operation{
-		AddPermission, ChangeMessageVisibility, DeleteMessage, DeleteQueue, PurgeQueue,
-		RemovePermission, SetQueueAttributes, TagQueue, UntagQueue,
+	want := []protocol.Operation{
+		sqs.AddPermission, sqs.ChangeMessageVisibility, sqs.DeleteMessage, sqs.DeleteQueue, sqs.PurgeQueue,
+		sqs.RemovePermission, sqs.SetQueueAttributes, sqs.TagQueue, sqs.UntagQueue,
 	}
 	if diff := cmp.Diff(want, withoutOutput); diff != "" {
 		t.Errorf("without output (-want +got):\n%s", diff)
 	}
-	for _, name := range []string{"", "sendmessage", "FooBar"} {
-		op, ok := Lookup(name)
-		if ok || op.NewInput() != nil || op.HasOutput() || Operation(name).NewInput() != nil {
+	for _, name := range []protocol.Operation{"", "sendmessage", "FooBar"} {
+		if sqs.Service.NewInput(name) != nil {
 			t.Errorf("%q passes for an operation", name)
 		}
 	}
@@ -189,23 +186,20 @@ func TestOperations(t *testing.T) {
 // out would miss every test that walks it.
 func TestKindsIsComplete(t *testing.T) {
 	t.Parallel()
-	file, err := parser.ParseFile(token.NewFileSet(), "catalogue.go", nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
 	declared := 0
-	ast.Inspect(file, func(n ast.Node) bool {
-		if _, ok := n.(*ast.ValueSpec); ok {
-			declared++
+	for _, path := range []string{"common_errors.go", "sqs/errors.go"} {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return true
-	})
-	seen := map[*Kind]bool{}
+		declared += strings.Count(string(source), "QueryCode:")
+	}
+	seen := map[*protocol.Kind]bool{}
 	shapes := map[string]bool{}
-	for _, k := range Kinds() {
+	for _, k := range sqs.Service.Kinds() {
 		seen[k] = true
 		shapes[k.Shape] = true
-		if k.Message == "" || k.QueryCode == "" || (k.Status >= 500) != (k.Fault == Receiver) {
+		if k.Message == "" || k.QueryCode == "" || (k.Status >= 500) != (k.Fault == protocol.Receiver) {
 			t.Errorf("%s is not filled in: %+v", k.Shape, *k)
 		}
 	}
@@ -216,17 +210,17 @@ func TestKindsIsComplete(t *testing.T) {
 
 func TestNamesForLogs(t *testing.T) {
 	t.Parallel()
-	for want, codec := range map[string]Codec{"json": JSON, "query": Query} {
+	for want, codec := range map[string]protocol.Codec{"json": jsonCodec, "query": queryCodec} {
 		if got := codec.Name(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	if got := QueryJSON.Name(); got != "query" {
+	if got := queryJSONCodec.Name(); got != "query" {
 		t.Errorf("Query with JSON answers is called %q", got)
 	}
 	for want, err := range map[string]error{
-		"OverLimit: too much": OverLimit.New("too much"),
-		"QueueDoesNotExist: The specified queue does not exist.": QueueDoesNotExist.New(""),
+		"OverLimit: too much": sqs.OverLimit.New("too much"),
+		"QueueDoesNotExist: The specified queue does not exist.": sqs.QueueDoesNotExist.New(""),
 	} {
 		if got := err.Error(); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -1,5 +1,6 @@
-// Package protocol decodes SQS requests into one typed input per operation, and encodes
-// typed outputs and errors.
+// Package protocol decodes the requests of an AWS service into one typed input per
+// operation, and encodes typed outputs and errors. A [Model] describes the service. The
+// packages sqs and sts below this one have one each.
 //
 // Principles:
 //
@@ -14,6 +15,17 @@
 //   - Bad input is an *Error, never a panic, and costs memory in proportion to its
 //     size. Nesting, list lengths and parameter counts are limited. A list index in a
 //     parameter name is only ever compared.
+//
+// A member of an input or output is a *string, *int32, *int64, *bool or []byte, a slice of
+// strings, blobs or structs, or a map from strings to strings or to [MessageAttributeValue].
+// Its tags are:
+//
+//	json:"Name"             its name in AWS's model; required
+//	query:"Item"            its name in Query and XML, if that differs
+//	query:"Item,Key,Value"  for a map, also the names of an entry's halves; by default "key" and "value"
+//	queryjson:"name"        its name in the format QueryJSON, if that differs
+//	alias:"Other"           a second name that requests may use
+//	wire:"strict"           JSON must give a string, not a number or boolean
 //
 // The package knows neither HTTP nor queues. It imports only the standard library, and
 // not net/http.

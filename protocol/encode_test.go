@@ -1,21 +1,23 @@
-package protocol
+package protocol_test
 
 import (
 	"encoding/json"
 	"encoding/xml"
 	"reflect"
-	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestEmptyAnswers(t *testing.T) {
 	t.Parallel()
-	for _, op := range Operations() {
+	for _, op := range sqs.Service.OperationNames() {
 		t.Run(string(op), func(t *testing.T) {
 			t.Parallel()
 			frame := func(inside string) string {
@@ -24,17 +26,17 @@ func TestEmptyAnswers(t *testing.T) {
 			}
 			wantJSON, wantXML := "", frame("")
 			outputs := []any{nil}
-			if op.HasOutput() {
+			if outputType := sqs.Service.OutputType(op); outputType != nil {
 				wantJSON, wantXML = "{}", frame("<"+string(op)+"Result/>")
-				outputs = append(outputs, reflect.New(specOf[op].outputType.Elem()).Interface(), reflect.Zero(specOf[op].outputType).Interface())
+				outputs = append(outputs, reflect.New(outputType.Elem()).Interface(), reflect.Zero(outputType).Interface())
 			}
 			for _, output := range outputs {
-				asJSON := JSON.EncodeOutput(op, output, "r&1")
-				if diff := cmp.Diff(Response{Status: 200, ContentType: "application/x-amz-json-1.0", Body: []byte(wantJSON)}, asJSON, cmpopts.EquateEmpty()); diff != "" {
+				asJSON := jsonCodec.EncodeOutput(op, output, "r&1")
+				if diff := cmp.Diff(protocol.Response{Status: 200, ContentType: "application/x-amz-json-1.0", Body: []byte(wantJSON)}, asJSON, cmpopts.EquateEmpty()); diff != "" {
 					t.Errorf("JSON of %#v (-want +got):\n%s", output, diff)
 				}
-				asXML := Query.EncodeOutput(op, output, "r&1")
-				if diff := cmp.Diff(Response{Status: 200, ContentType: "text/xml", Body: []byte(wantXML)}, asXML); diff != "" {
+				asXML := queryCodec.EncodeOutput(op, output, "r&1")
+				if diff := cmp.Diff(protocol.Response{Status: 200, ContentType: "text/xml", Body: []byte(wantXML)}, asXML); diff != "" {
 					t.Errorf("XML of %#v (-want +got):\n%s", output, diff)
 				}
 			}
@@ -46,31 +48,31 @@ func TestEmptyAnswers(t *testing.T) {
 // absent one, and an empty string does not.
 func TestEmptyMembersLeftOut(t *testing.T) {
 	t.Parallel()
-	batch := &SendMessageBatchOutput{Successful: []SendMessageBatchResultEntry{}, Failed: []BatchResultErrorEntry{{ID: new(""), SenderFault: new(true)}}}
-	received := &ReceiveMessageOutput{Messages: []Message{{
+	batch := &sqs.SendMessageBatchOutput{Successful: []sqs.SendMessageBatchResultEntry{}, Failed: []sqs.BatchResultErrorEntry{{ID: new(""), SenderFault: new(true)}}}
+	received := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{
 		Attributes:        map[string]string{},
-		MessageAttributes: map[string]MessageAttributeValue{"a": {BinaryValue: []byte{}, StringListValues: []string{}, DataType: new("String")}},
+		MessageAttributes: map[string]sqs.MessageAttributeValue{"a": {BinaryValue: []byte{}, StringListValues: []string{}, DataType: new("String")}},
 	}}}
 	for name, tc := range map[string]struct {
-		op                Operation
+		op                protocol.Operation
 		output            any
 		wantJSON, wantXML string
 	}{
 		"Batch": {
-			SendMessageBatch, batch, `{"Failed":[{"Id":"","SenderFault":true}]}`,
+			sqs.SendMessageBatch, batch, `{"Failed":[{"Id":"","SenderFault":true}]}`,
 			`<BatchResultErrorEntry><Id></Id><SenderFault>true</SenderFault></BatchResultErrorEntry>`,
 		},
 		"Message": {
-			ReceiveMessage, received, `{"Messages":[{"MessageAttributes":{"a":{"DataType":"String"}}}]}`,
+			sqs.ReceiveMessage, received, `{"Messages":[{"MessageAttributes":{"a":{"DataType":"String"}}}]}`,
 			`<Message><MessageAttribute><Name>a</Name><Value><DataType>String</DataType></Value></MessageAttribute></Message>`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := string(JSON.EncodeOutput(tc.op, tc.output, "r").Body); got != tc.wantJSON {
+			if got := string(jsonCodec.EncodeOutput(tc.op, tc.output, "r").Body); got != tc.wantJSON {
 				t.Errorf("JSON:\n got %s\nwant %s", got, tc.wantJSON)
 			}
-			_, got, _ := strings.Cut(string(Query.EncodeOutput(tc.op, tc.output, "r").Body), "Result>")
+			_, got, _ := strings.Cut(string(queryCodec.EncodeOutput(tc.op, tc.output, "r").Body), "Result>")
 			got, _, _ = strings.Cut(got, "</"+string(tc.op)+"Result>")
 			if got != tc.wantXML {
 				t.Errorf("XML:\n got %s\nwant %s", got, tc.wantXML)
@@ -83,10 +85,10 @@ func TestEmptyMembersLeftOut(t *testing.T) {
 // a later answer must not write into an earlier one.
 func TestAnswersDoNotShareMemory(t *testing.T) {
 	t.Parallel()
-	for _, codec := range []Codec{JSON, Query, QueryJSON} {
-		for _, size := range []int{10, maxScratch + 1} {
+	for _, codec := range []protocol.Codec{jsonCodec, queryCodec, queryJSONCodec} {
+		for _, size := range []int{10, protocol.MaxScratch + 1} {
 			answer := func(letter string) []byte {
-				return codec.EncodeOutput(GetQueueURL, &GetQueueURLOutput{QueueURL: new(strings.Repeat(letter, size))}, "r").Body
+				return codec.EncodeOutput(sqs.GetQueueURL, &sqs.GetQueueURLOutput{QueueURL: new(strings.Repeat(letter, size))}, "r").Body
 			}
 			first := answer("a")
 			kept := string(first)
@@ -94,7 +96,7 @@ func TestAnswersDoNotShareMemory(t *testing.T) {
 				answer("b")
 			}
 			if string(first) != kept {
-				t.Errorf("%T: an answer of %d bytes was overwritten", codec, size)
+				t.Errorf("format %d: a response of %d bytes was overwritten", codec.Format, size)
 			}
 		}
 	}
@@ -108,46 +110,20 @@ func TestOutputOfAnotherOperation(t *testing.T) {
 			t.Error("a SendMessage answered with the output of CreateQueue")
 		}
 	}()
-	JSON.EncodeOutput(SendMessage, &CreateQueueOutput{}, "r")
-}
-
-func TestXMLText(t *testing.T) {
-	t.Parallel()
-	for name, tc := range map[string]struct{ text, want string }{
-		"Plain":               {"hello", "hello"},
-		"Empty":               {"", ""},
-		"Markup":              {`<a>&"'</a>]]>`, "&lt;a&gt;&amp;&quot;'&lt;/a&gt;]]&gt;"},
-		"CarriageReturn":      {"a\r\nb\r", "a&#xD;\nb&#xD;"},
-		"LineFeedAndTabStay":  {"a\n\tb", "a\n\tb"},
-		"SpacesStay":          {"  a  ", "  a  "},
-		"Unicode":             {"é🚀\u007f\u0080\u009f\u2028\ufeff", "é🚀\u007f\u0080\u009f\u2028\ufeff"},
-		"ReplacementStays":    {"a\ufffdb", "a\ufffdb"},
-		"ControlsReplaced":    {"a\x00\x08\x0b\x0c\x1fb", "a\ufffd\ufffd\ufffd\ufffd\ufffdb"},
-		"NoncharsReplaced":    {"a\ufffe\uffffb", "a\ufffd\ufffdb"},
-		"AstralNoncharsStay":  {"\U0001fffe\U0010ffff", "\U0001fffe\U0010ffff"},
-		"BrokenUTF8Replaced":  {"a\xff\xc3b\xed\xa0\x80", "a\ufffd\ufffdb\ufffd\ufffd\ufffd"},
-		"ReplacementAtTheEnd": {"ab\x01", "ab\ufffd"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			if got := string(appendXMLText(nil, tc.text)); got != tc.want {
-				t.Errorf("got %q, want %q", got, tc.want)
-			}
-		})
-	}
+	jsonCodec.EncodeOutput(sqs.SendMessage, &sqs.CreateQueueOutput{}, "r")
 }
 
 // checkTextSurvives reads a text back through the standard library's parsers
 // from the answers of both protocols.
 func checkTextSurvives(t *testing.T, text string) {
 	t.Helper()
-	output := &ReceiveMessageOutput{Messages: []Message{{
-		Body: &text, MessageAttributes: map[string]MessageAttributeValue{"a": {StringValue: &text}},
+	output := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{
+		Body: &text, MessageAttributes: map[string]sqs.MessageAttributeValue{"a": {StringValue: &text}},
 	}}}
 	want := text
-	if !ValidText(text) {
+	if !protocol.ValidText(text) {
 		want = strings.Map(func(r rune) rune {
-			if !ValidText(string(r)) {
+			if !protocol.ValidText(string(r)) {
 				return utf8.RuneError
 			}
 			return r
@@ -157,7 +133,7 @@ func checkTextSurvives(t *testing.T, text string) {
 		Bodies []string `xml:"ReceiveMessageResult>Message>Body"`
 		Values []string `xml:"ReceiveMessageResult>Message>MessageAttribute>Value>StringValue"`
 	}
-	body := Query.EncodeOutput(ReceiveMessage, output, "r").Body
+	body := queryCodec.EncodeOutput(sqs.ReceiveMessage, output, "r").Body
 	if err := xml.Unmarshal(body, &fromXML); err != nil {
 		t.Fatalf("%v in %q", err, body)
 	}
@@ -165,14 +141,14 @@ func checkTextSurvives(t *testing.T, text string) {
 		t.Errorf("XML: %q became %q and %q", text, fromXML.Bodies[0], fromXML.Values[0])
 	}
 	wantJSON := strings.Map(func(r rune) rune { return r }, text) // U+FFFD for bytes that are not UTF-8
-	for _, codec := range []Codec{JSON, QueryJSON} {
-		body := codec.EncodeOutput(ReceiveMessage, output, "r").Body
+	for _, codec := range []protocol.Codec{jsonCodec, queryJSONCodec} {
+		body := codec.EncodeOutput(sqs.ReceiveMessage, output, "r").Body
 		if !json.Valid(body) || !utf8.Valid(body) {
 			t.Errorf("not JSON: %q", body)
 		}
 	}
-	var fromJSON ReceiveMessageOutput
-	if err := json.Unmarshal(JSON.EncodeOutput(ReceiveMessage, output, "r").Body, &fromJSON); err != nil {
+	var fromJSON sqs.ReceiveMessageOutput
+	if err := json.Unmarshal(jsonCodec.EncodeOutput(sqs.ReceiveMessage, output, "r").Body, &fromJSON); err != nil {
 		t.Fatal(err)
 	}
 	if got := *fromJSON.Messages[0].Body; got != wantJSON {
@@ -201,9 +177,7 @@ func TestTextSurvives(t *testing.T) {
 	}
 }
 
-// TestOutputsRoundTrip reads every golden output back: the JSON by this
-// package's decoder, the XML by the standard parser and then, element by
-// element, as if it were Query parameters.
+// TestOutputsRoundTrip reads every golden output back.
 func TestOutputsRoundTrip(t *testing.T) {
 	t.Parallel()
 	for op, c := range actionCases() {
@@ -212,68 +186,15 @@ func TestOutputsRoundTrip(t *testing.T) {
 		}
 		t.Run(string(op), func(t *testing.T) {
 			t.Parallel()
-			s := specOf[op]
-			fromJSON := reflect.New(s.outputType.Elem())
-			if err := decodeJSON(JSON.EncodeOutput(op, c.output, "r").Body, s.output, fromJSON.Elem()); err != nil {
-				t.Fatal(err)
-			}
-			if diff := cmp.Diff(c.output, fromJSON.Interface()); diff != "" {
-				t.Errorf("JSON (-want +got):\n%s", diff)
-			}
-			var answer struct {
-				Nodes []xmlNode `xml:",any"`
-			}
-			if err := xml.Unmarshal(Query.EncodeOutput(op, c.output, "r").Body, &answer); err != nil {
-				t.Fatal(err)
-			}
-			fromXML := reflect.New(s.outputType.Elem())
-			if err := decodeParams(s.output, fromXML.Elem(), paramsOf(answer.Nodes[0].Nodes, s.output, "", nil)); err != nil {
-				t.Fatal(err)
-			}
-			if diff := cmp.Diff(c.output, fromXML.Interface(), cmpopts.EquateEmpty()); diff != "" {
-				t.Errorf("XML (-want +got):\n%s", diff)
+			for _, codec := range []protocol.Codec{jsonCodec, queryCodec} {
+				got, err := codec.DecodeOutput(op, codec.EncodeOutput(op, c.output, "r").Body)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if diff := cmp.Diff(c.output, got, cmpopts.EquateEmpty()); diff != "" {
+					t.Errorf("%s (-want +got):\n%s", codec.Name(), diff)
+				}
 			}
 		})
 	}
-}
-
-type xmlNode struct {
-	XMLName xml.Name
-	Text    string    `xml:",chardata"`
-	Nodes   []xmlNode `xml:",any"`
-}
-
-// paramsOf writes elements as parameters, numbering those of lists and maps.
-func paramsOf(nodes []xmlNode, s *shape, prefix string, params []param) []param {
-	counts := map[string]int{}
-	for _, n := range nodes {
-		name := prefix + n.XMLName.Local
-		var inner *shape
-		for i := range s.fields {
-			f := &s.fields[i]
-			if f.query != n.XMLName.Local {
-				continue
-			}
-			inner = f.shape
-			if inner.elem != nil {
-				counts[name]++
-				name += "." + strconv.Itoa(counts[name])
-			}
-			switch inner.kind {
-			case kindList:
-				inner = inner.elem
-			case kindMap:
-				inner = &shape{kind: kindStruct, fields: []field{
-					{query: f.key, shape: &shape{kind: kindString}}, {query: f.value, shape: inner.elem},
-				}}
-			}
-			break
-		}
-		if inner != nil && inner.kind == kindStruct {
-			params = paramsOf(n.Nodes, inner, name+".", params)
-			continue
-		}
-		params = append(params, param{full: []byte(name), name: []byte(name), value: n.Text})
-	}
-	return params
 }

@@ -1,6 +1,9 @@
 package protocol
 
-import "time"
+import (
+	"time"
+	"unicode/utf8"
+)
 
 // Fault says whose mistake an error is.
 type Fault string
@@ -9,13 +12,6 @@ type Fault string
 const (
 	Sender   Fault = "Sender"
 	Receiver Fault = "Receiver"
-)
-
-// Namespaces of the JSON __type member: errors in SQS's own model, and errors
-// of the framework that AWS serves it with.
-const (
-	nsSQS   = "com.amazonaws.sqs"
-	nsCoral = "com.amazon.coral.service"
 )
 
 // Kind is one row of the error catalogue: how one kind of error looks in both
@@ -57,6 +53,18 @@ type Error struct {
 // New makes an error of this kind with its own text for the caller.
 func (k *Kind) New(message string) *Error { return &Error{Kind: k, Message: message} }
 
+// WithStatus returns a copy of the kind with another HTTP status, and the fault that goes
+// with it.
+func (k *Kind) WithStatus(status int) *Kind {
+	changed := *k
+	changed.Status = status
+	changed.Fault = Sender
+	if status >= 500 {
+		changed.Fault = Receiver
+	}
+	return &changed
+}
+
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
@@ -66,4 +74,23 @@ func (e *Error) Error() string {
 		return e.Kind.Shape + ": " + e.Kind.Message
 	}
 	return e.Kind.Shape + ": " + e.Message
+}
+
+// maxEchoed limits the bytes of input that a decoding error quotes.
+const maxEchoed = 256
+
+func clip(text string) string { return Clip(text, maxEchoed) }
+
+// Clip shortens text for quoting in an error. It keeps up to most bytes, cuts at a
+// character boundary, and marks the cut with "...".
+func Clip(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	for end := most; end > most-utf8.UTFMax; end-- {
+		if utf8.RuneStart(text[end]) {
+			return text[:end] + "..."
+		}
+	}
+	return text[:most] + "..."
 }

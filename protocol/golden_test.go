@@ -1,4 +1,4 @@
-package protocol
+package protocol_test
 
 import (
 	"flag"
@@ -9,9 +9,20 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 var update = flag.Bool("update", false, "rewrite the answers in testdata from what the code gives")
+
+// The tests use SQS as their example of a service.
+var (
+	jsonCodec      = protocol.Codec{Service: sqs.Service, Format: protocol.JSON}
+	queryCodec     = protocol.Codec{Service: sqs.Service, Format: protocol.Query}
+	queryJSONCodec = protocol.Codec{Service: sqs.Service, Format: protocol.QueryJSON}
+	xmlAsJSONCodec = protocol.Codec{Service: sqs.Service, Format: protocol.XMLAsJSON}
+)
 
 // section is one named part of a golden file.
 type section struct{ name, text string }
@@ -46,7 +57,7 @@ func mustWriteSections(tb testing.TB, path string, sections []section) {
 }
 
 // renderAnswer writes an answer as readable text.
-func renderAnswer(r Response) string {
+func renderAnswer(r protocol.Response) string {
 	head := fmt.Sprintf("%d %s\n", r.Status, r.ContentType)
 	if r.QueryError != "" {
 		head += "x-amzn-query-error: " + r.QueryError + "\n"
@@ -62,8 +73,8 @@ const testRequestID = "5a3ed0b2-0f9d-5c1c-8d4e-9a0b1c2d3e4f"
 func TestActions(t *testing.T) {
 	t.Parallel()
 	cases := actionCases()
-	if len(cases) != len(Operations()) {
-		t.Fatalf("%d cases for %d operations", len(cases), len(Operations()))
+	if len(cases) != len(sqs.Service.OperationNames()) {
+		t.Fatalf("%d cases for %d operations", len(cases), len(sqs.Service.OperationNames()))
 	}
 	for op, c := range cases {
 		t.Run(string(op), func(t *testing.T) {
@@ -73,19 +84,19 @@ func TestActions(t *testing.T) {
 			if len(stored) < 2 {
 				t.Fatalf("%s lacks the requests", path)
 			}
-			for i, codec := range []Codec{JSON, Query} {
+			for i, codec := range []protocol.Codec{jsonCodec, queryCodec} {
 				call, err := codec.Decode(requestOf(codec, op, stored[i].text))
 				if err != nil {
 					t.Fatalf("%s: %v", stored[i].name, err)
 				}
-				if diff := cmp.Diff(Call{Operation: op, Input: c.input}, call); diff != "" {
+				if diff := cmp.Diff(protocol.Call{Operation: op, Input: c.input}, call); diff != "" {
 					t.Errorf("%s (-want +got):\n%s", stored[i].name, diff)
 				}
 			}
 			got := append(stored[:2:2],
-				section{"JSON response", renderAnswer(JSON.EncodeOutput(op, c.output, testRequestID))},
-				section{"Query response", renderAnswer(Query.EncodeOutput(op, c.output, testRequestID))},
-				section{"Query response as JSON", renderAnswer(QueryJSON.EncodeOutput(op, c.output, testRequestID))},
+				section{"JSON response", renderAnswer(jsonCodec.EncodeOutput(op, c.output, testRequestID))},
+				section{"Query response", renderAnswer(queryCodec.EncodeOutput(op, c.output, testRequestID))},
+				section{"Query response as JSON", renderAnswer(queryJSONCodec.EncodeOutput(op, c.output, testRequestID))},
 			)
 			if *update {
 				mustWriteSections(t, path, got)
@@ -100,16 +111,16 @@ func TestActions(t *testing.T) {
 
 // requestOf builds a request from golden text, dropping the line feeds added for
 // readability.
-func requestOf(codec Codec, op Operation, text string) *Request {
+func requestOf(codec protocol.Codec, op protocol.Operation, text string) *protocol.Request {
 	body := []byte(strings.ReplaceAll(text, "\n", ""))
-	if codec == JSON {
+	if codec == jsonCodec {
 		return jsonRequest(string(op), string(body))
 	}
-	return &Request{Method: "POST", Path: "/", ContentType: "application/x-www-form-urlencoded", Body: body}
+	return &protocol.Request{Method: "POST", Path: "/", ContentType: "application/x-www-form-urlencoded", Body: body}
 }
 
-func jsonRequest(action, body string) *Request {
-	return &Request{
+func jsonRequest(action, body string) *protocol.Request {
+	return &protocol.Request{
 		Method: "POST", Path: "/", ContentType: "application/x-amz-json-1.0",
 		Target: "AmazonSQS." + action, Body: []byte(body),
 	}
@@ -119,9 +130,9 @@ func jsonRequest(action, body string) *Request {
 // the texts in testdata/errors.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
-	for _, kind := range append(Kinds(), MissingAction) {
+	for _, kind := range append(sqs.Service.Kinds(), protocol.MissingAction) {
 		name := kind.Shape
-		if kind == MissingAction {
+		if kind == protocol.MissingAction {
 			name = "MissingAction"
 		}
 		t.Run(name, func(t *testing.T) {
@@ -130,11 +141,11 @@ func TestCatalogue(t *testing.T) {
 			var got []section
 			for _, c := range []struct {
 				name  string
-				codec Codec
-			}{{"JSON", JSON}, {"Query", Query}, {"Query as JSON", QueryJSON}} {
+				codec protocol.Codec
+			}{{"JSON", jsonCodec}, {"Query", queryCodec}, {"Query as JSON", queryJSONCodec}} {
 				got = append(got,
 					section{c.name, renderAnswer(c.codec.EncodeError(kind.New("Say \"<no>\" & why."), testRequestID))},
-					section{c.name + ", own text", renderAnswer(c.codec.EncodeError(&Error{Kind: kind}, testRequestID))},
+					section{c.name + ", own text", renderAnswer(c.codec.EncodeError(&protocol.Error{Kind: kind}, testRequestID))},
 				)
 			}
 			if *update {

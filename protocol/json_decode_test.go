@@ -1,4 +1,4 @@
-package protocol
+package protocol_test
 
 import (
 	"fmt"
@@ -9,71 +9,74 @@ import (
 	"weak"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestJSONDecode(t *testing.T) {
 	t.Parallel()
-	type attribute = MessageAttributeValue
+	type attribute = sqs.MessageAttributeValue
 	for name, tc := range map[string]struct {
 		action, body string
 		want         any
 	}{
-		"EmptyBodyHasNoMembers":  {"ListQueues", ``, &ListQueuesInput{}},
-		"BlankBodyHasNoMembers":  {"ListQueues", " \r\n\t", &ListQueuesInput{}},
-		"EmptyObject":            {"ListQueues", ` { } `, &ListQueuesInput{}},
-		"UnknownMembersSkipped":  {"ListQueues", `{"a":[1,{"b":null}],"QueueNamePrefix":"q","z":{"y":[[]]}}`, &ListQueuesInput{QueueNamePrefix: new("q")}},
-		"NamesAreCaseSensitive":  {"ListQueues", `{"queueNamePrefix":"q","QUEUENAMEPREFIX":"q"}`, &ListQueuesInput{}},
-		"NullIsAbsent":           {"ReceiveMessage", `{"QueueUrl":null,"VisibilityTimeout":null,"AttributeNames":null}`, &ReceiveMessageInput{}},
-		"LastDuplicateWins":      {"ListQueues", `{"QueueNamePrefix":"a","QueueNamePrefix":"b"}`, &ListQueuesInput{QueueNamePrefix: new("b")}},
-		"LastDuplicateMayBeNull": {"ListQueues", `{"QueueNamePrefix":"a","QueueNamePrefix":null}`, &ListQueuesInput{}},
-		"DuplicateMapReplaces":   {"TagQueue", `{"Tags":{"a":"1"},"Tags":{"b":"2"}}`, &TagQueueInput{Tags: map[string]string{"b": "2"}}},
+		"EmptyBodyHasNoMembers":  {"ListQueues", ``, &sqs.ListQueuesInput{}},
+		"BlankBodyHasNoMembers":  {"ListQueues", " \r\n\t", &sqs.ListQueuesInput{}},
+		"EmptyObject":            {"ListQueues", ` { } `, &sqs.ListQueuesInput{}},
+		"UnknownMembersSkipped":  {"ListQueues", `{"a":[1,{"b":null}],"QueueNamePrefix":"q","z":{"y":[[]]}}`, &sqs.ListQueuesInput{QueueNamePrefix: new("q")}},
+		"NamesAreCaseSensitive":  {"ListQueues", `{"queueNamePrefix":"q","QUEUENAMEPREFIX":"q"}`, &sqs.ListQueuesInput{}},
+		"NullIsAbsent":           {"ReceiveMessage", `{"QueueUrl":null,"VisibilityTimeout":null,"AttributeNames":null}`, &sqs.ReceiveMessageInput{}},
+		"LastDuplicateWins":      {"ListQueues", `{"QueueNamePrefix":"a","QueueNamePrefix":"b"}`, &sqs.ListQueuesInput{QueueNamePrefix: new("b")}},
+		"LastDuplicateMayBeNull": {"ListQueues", `{"QueueNamePrefix":"a","QueueNamePrefix":null}`, &sqs.ListQueuesInput{}},
+		"DuplicateMapReplaces":   {"TagQueue", `{"Tags":{"a":"1"},"Tags":{"b":"2"}}`, &sqs.TagQueueInput{Tags: map[string]string{"b": "2"}}},
 		"DuplicateKeyReplaces": {
 			"SendMessage", `{"MessageAttributes":{"a":{"StringValue":"x"},"a":{"DataType":"String"}}}`,
-			&SendMessageInput{MessageAttributes: map[string]attribute{"a": {DataType: new("String")}}},
+			&sqs.SendMessageInput{MessageAttributes: map[string]attribute{"a": {DataType: new("String")}}},
 		},
-		"EscapedNames":     {"ListQueues", `{"Queue\u004eamePrefix":"q"}`, &ListQueuesInput{QueueNamePrefix: new("q")}},
-		"EmptyListIsGiven": {"ReceiveMessage", `{"AttributeNames":[]}`, &ReceiveMessageInput{AttributeNames: []string{}}},
-		"EmptyMapIsGiven":  {"TagQueue", `{"Tags":{}}`, &TagQueueInput{Tags: map[string]string{}}},
-		"NullInAnEntry":    {"DeleteMessageBatch", `{"Entries":[{"Id":null}]}`, &DeleteMessageBatchInput{Entries: []DeleteMessageBatchRequestEntry{{}}}},
-		"EmptyEntry":       {"DeleteMessageBatch", `{"Entries":[{}]}`, &DeleteMessageBatchInput{Entries: []DeleteMessageBatchRequestEntry{{}}}},
-		"TagsInLowerCase":  {"CreateQueue", `{"tags":{"a":"1"}}`, &CreateQueueInput{Tags: map[string]string{"a": "1"}}},
-		"TagsInUpperCase":  {"CreateQueue", `{"Tags":{"a":"1"}}`, &CreateQueueInput{Tags: map[string]string{"a": "1"}}},
-		"NumberAsBody":     {"SendMessage", `{"MessageBody":-1.50e+03}`, &SendMessageInput{MessageBody: new("-1.50e+03")}},
-		"BooleanAsBody":    {"SendMessage", `{"MessageBody":true}`, &SendMessageInput{MessageBody: new("true")}},
-		"NumberAsEntryId":  {"DeleteMessageBatch", `{"Entries":[{"Id":1}]}`, &DeleteMessageBatchInput{Entries: []DeleteMessageBatchRequestEntry{{ID: new("1")}}}},
+		"EscapedNames":     {"ListQueues", `{"Queue\u004eamePrefix":"q"}`, &sqs.ListQueuesInput{QueueNamePrefix: new("q")}},
+		"EmptyListIsGiven": {"ReceiveMessage", `{"AttributeNames":[]}`, &sqs.ReceiveMessageInput{AttributeNames: []string{}}},
+		"EmptyMapIsGiven":  {"TagQueue", `{"Tags":{}}`, &sqs.TagQueueInput{Tags: map[string]string{}}},
+		"NullInAnEntry":    {"DeleteMessageBatch", `{"Entries":[{"Id":null}]}`, &sqs.DeleteMessageBatchInput{Entries: []sqs.DeleteMessageBatchRequestEntry{{}}}},
+		"EmptyEntry":       {"DeleteMessageBatch", `{"Entries":[{}]}`, &sqs.DeleteMessageBatchInput{Entries: []sqs.DeleteMessageBatchRequestEntry{{}}}},
+		"TagsInLowerCase":  {"CreateQueue", `{"tags":{"a":"1"}}`, &sqs.CreateQueueInput{Tags: map[string]string{"a": "1"}}},
+		"TagsInUpperCase":  {"CreateQueue", `{"Tags":{"a":"1"}}`, &sqs.CreateQueueInput{Tags: map[string]string{"a": "1"}}},
+		"NumberAsBody":     {"SendMessage", `{"MessageBody":-1.50e+03}`, &sqs.SendMessageInput{MessageBody: new("-1.50e+03")}},
+		"BooleanAsBody":    {"SendMessage", `{"MessageBody":true}`, &sqs.SendMessageInput{MessageBody: new("true")}},
+		"NumberAsEntryId":  {"DeleteMessageBatch", `{"Entries":[{"Id":1}]}`, &sqs.DeleteMessageBatchInput{Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("1")}}}},
 		"ScalarsAsAttributeValues": {
 			"CreateQueue", `{"Attributes":{"VisibilityTimeout":20,"FifoQueue":true,"Big":123456789012345678901}}`,
-			&CreateQueueInput{Attributes: map[string]string{"VisibilityTimeout": "20", "FifoQueue": "true", "Big": "123456789012345678901"}},
+			&sqs.CreateQueueInput{Attributes: map[string]string{"VisibilityTimeout": "20", "FifoQueue": "true", "Big": "123456789012345678901"}},
 		},
-		"NumericStringAsInt":    {"ReceiveMessage", `{"MaxNumberOfMessages":"5","WaitTimeSeconds":"0"}`, &ReceiveMessageInput{MaxNumberOfMessages: new(int32(5)), WaitTimeSeconds: new(int32(0))}},
-		"IntLimits":             {"ReceiveMessage", `{"MaxNumberOfMessages":2147483647,"WaitTimeSeconds":-2147483648}`, &ReceiveMessageInput{MaxNumberOfMessages: new(int32(1<<31 - 1)), WaitTimeSeconds: new(int32(-1 << 31))}},
-		"WholeNumberWithPoint":  {"ReceiveMessage", `{"MaxNumberOfMessages":5.0,"WaitTimeSeconds":2e1}`, &ReceiveMessageInput{MaxNumberOfMessages: new(int32(5)), WaitTimeSeconds: new(int32(20))}},
-		"EmptyBlobIsGiven":      {"SendMessage", `{"MessageAttributes":{"a":{"BinaryValue":""}}}`, &SendMessageInput{MessageAttributes: map[string]attribute{"a": {BinaryValue: []byte{}}}}},
-		"EscapesAndRawUTF8":     {"SendMessage", `{"MessageBody":"\"\\\/\b\f\n\r\t\u00e9é\ud83d\ude80🚀\u0000\uffff"}`, &SendMessageInput{MessageBody: new("\"\\/\b\f\n\r\téé🚀🚀\x00\uffff")}},
-		"LoneHighSurrogate":     {"SendMessage", `{"MessageBody":"a\ud800"}`, &SendMessageInput{MessageBody: new("a\uffff")}},
-		"LoneLowSurrogate":      {"SendMessage", `{"MessageBody":"\udc00x"}`, &SendMessageInput{MessageBody: new("\uffffx")}},
-		"TwoHighSurrogates":     {"SendMessage", `{"MessageBody":"\ud800\ud83d\ude80"}`, &SendMessageInput{MessageBody: new("\uffff🚀")}},
-		"SurrogateThenLetter":   {"SendMessage", `{"MessageBody":"\uD800\u0041\n"}`, &SendMessageInput{MessageBody: new("\uffffA\n")}},
-		"SurrogateThenEscape":   {"SendMessage", `{"MessageBody":"\udfff\n\udbff"}`, &SendMessageInput{MessageBody: new("\uffff\n\uffff")}},
-		"HalfInUnknownMember":   {"SendMessage", `{"\ud800":"\ud800","MessageBody":"b"}`, &SendMessageInput{MessageBody: new("b")}},
-		"ReplacementCharIsKept": {"SendMessage", "{\"MessageBody\":\"\ufffd\\ufffd\"}", &SendMessageInput{MessageBody: new("\ufffd\ufffd")}},
-		"DELAndC1AreKept":       {"SendMessage", `{"MessageBody":"\u007f\u0080\u009f"}`, &SendMessageInput{MessageBody: new("\u007f\u0080\u009f")}},
-		"DeepUnknownMember":     {"ListQueues", `{"x":` + strings.Repeat("[", 60) + strings.Repeat("]", 60) + `}`, &ListQueuesInput{}},
-		"EscapesAcrossScratch":  {"UntagQueue", `{"TagKeys":["a\n","longer\tthan before","\r"]}`, &UntagQueueInput{TagKeys: []string{"a\n", "longer\tthan before", "\r"}}},
+		"NumericStringAsInt":    {"ReceiveMessage", `{"MaxNumberOfMessages":"5","WaitTimeSeconds":"0"}`, &sqs.ReceiveMessageInput{MaxNumberOfMessages: new(int32(5)), WaitTimeSeconds: new(int32(0))}},
+		"IntLimits":             {"ReceiveMessage", `{"MaxNumberOfMessages":2147483647,"WaitTimeSeconds":-2147483648}`, &sqs.ReceiveMessageInput{MaxNumberOfMessages: new(int32(1<<31 - 1)), WaitTimeSeconds: new(int32(-1 << 31))}},
+		"WholeNumberWithPoint":  {"ReceiveMessage", `{"MaxNumberOfMessages":5.0,"WaitTimeSeconds":2e1}`, &sqs.ReceiveMessageInput{MaxNumberOfMessages: new(int32(5)), WaitTimeSeconds: new(int32(20))}},
+		"EmptyBlobIsGiven":      {"SendMessage", `{"MessageAttributes":{"a":{"BinaryValue":""}}}`, &sqs.SendMessageInput{MessageAttributes: map[string]attribute{"a": {BinaryValue: []byte{}}}}},
+		"EscapesAndRawUTF8":     {"SendMessage", `{"MessageBody":"\"\\\/\b\f\n\r\t\u00e9é\ud83d\ude80🚀\u0000\uffff"}`, &sqs.SendMessageInput{MessageBody: new("\"\\/\b\f\n\r\téé🚀🚀\x00\uffff")}},
+		"LoneHighSurrogate":     {"SendMessage", `{"MessageBody":"a\ud800"}`, &sqs.SendMessageInput{MessageBody: new("a\uffff")}},
+		"LoneLowSurrogate":      {"SendMessage", `{"MessageBody":"\udc00x"}`, &sqs.SendMessageInput{MessageBody: new("\uffffx")}},
+		"TwoHighSurrogates":     {"SendMessage", `{"MessageBody":"\ud800\ud83d\ude80"}`, &sqs.SendMessageInput{MessageBody: new("\uffff🚀")}},
+		"SurrogateThenLetter":   {"SendMessage", `{"MessageBody":"\uD800\u0041\n"}`, &sqs.SendMessageInput{MessageBody: new("\uffffA\n")}},
+		"SurrogateThenEscape":   {"SendMessage", `{"MessageBody":"\udfff\n\udbff"}`, &sqs.SendMessageInput{MessageBody: new("\uffff\n\uffff")}},
+		"HalfInUnknownMember":   {"SendMessage", `{"\ud800":"\ud800","MessageBody":"b"}`, &sqs.SendMessageInput{MessageBody: new("b")}},
+		"ReplacementCharIsKept": {"SendMessage", "{\"MessageBody\":\"\ufffd\\ufffd\"}", &sqs.SendMessageInput{MessageBody: new("\ufffd\ufffd")}},
+		"DELAndC1AreKept":       {"SendMessage", `{"MessageBody":"\u007f\u0080\u009f"}`, &sqs.SendMessageInput{MessageBody: new("\u007f\u0080\u009f")}},
+		"DeepUnknownMember":     {"ListQueues", `{"x":` + strings.Repeat("[", 60) + strings.Repeat("]", 60) + `}`, &sqs.ListQueuesInput{}},
+		"EscapesAcrossScratch":  {"UntagQueue", `{"TagKeys":["a\n","longer\tthan before","\r"]}`, &sqs.UntagQueueInput{TagKeys: []string{"a\n", "longer\tthan before", "\r"}}},
 		"LongTextsWithEscapes": {
 			"SendMessage", `{"MessageBody":"` + strings.Repeat("m", 1000) + `\n","MessageGroupId":"g\t","MessageDeduplicationId":"` + strings.Repeat("d", 200) + `\r","QueueUrl":"\/q"}`,
-			&SendMessageInput{MessageBody: new(strings.Repeat("m", 1000) + "\n"), MessageGroupID: new("g\t"), MessageDeduplicationID: new(strings.Repeat("d", 200) + "\r"), QueueURL: new("/q")},
+			&sqs.SendMessageInput{MessageBody: new(strings.Repeat("m", 1000) + "\n"), MessageGroupID: new("g\t"), MessageDeduplicationID: new(strings.Repeat("d", 200) + "\r"), QueueURL: new("/q")},
 		},
-		"EscapedKeyPlainValue":   {"TagQueue", `{"Tags":{"\u006b":"\u0076","\u006b2":"v2"}}`, &TagQueueInput{Tags: map[string]string{"k": "v", "k2": "v2"}}},
-		"SlashEscapesOfPHP":      {"DeleteQueue", `{"QueueUrl":"http:\/\/x\/1\/q"}`, &DeleteQueueInput{QueueURL: new("http://x/1/q")}},
-		"BodyIsOpaque":           {"SendMessage", `{"MessageBody":" {\"a\": "}`, &SendMessageInput{MessageBody: new(` {"a": `)}},
-		"LeadingZerosInText":     {"ReceiveMessage", `{"MaxNumberOfMessages":"007"}`, &ReceiveMessageInput{MaxNumberOfMessages: new(int32(7))}},
-		"NumbersInStringLists":   {"UntagQueue", `{"TagKeys":[1,true]}`, &UntagQueueInput{TagKeys: []string{"1", "true"}}},
-		"ListItemsStartFromZero": {"DeleteMessageBatch", `{"Entries":[{"Id":"a","ReceiptHandle":"h"},{"Id":"b"}]}`, &DeleteMessageBatchInput{Entries: []DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: new("h")}, {ID: new("b")}}}},
+		"EscapedKeyPlainValue":   {"TagQueue", `{"Tags":{"\u006b":"\u0076","\u006b2":"v2"}}`, &sqs.TagQueueInput{Tags: map[string]string{"k": "v", "k2": "v2"}}},
+		"SlashEscapesOfPHP":      {"DeleteQueue", `{"QueueUrl":"http:\/\/x\/1\/q"}`, &sqs.DeleteQueueInput{QueueURL: new("http://x/1/q")}},
+		"BodyIsOpaque":           {"SendMessage", `{"MessageBody":" {\"a\": "}`, &sqs.SendMessageInput{MessageBody: new(` {"a": `)}},
+		"LeadingZerosInText":     {"ReceiveMessage", `{"MaxNumberOfMessages":"007"}`, &sqs.ReceiveMessageInput{MaxNumberOfMessages: new(int32(7))}},
+		"NumbersInStringLists":   {"UntagQueue", `{"TagKeys":[1,true]}`, &sqs.UntagQueueInput{TagKeys: []string{"1", "true"}}},
+		"ListItemsStartFromZero": {"DeleteMessageBatch", `{"Entries":[{"Id":"a","ReceiptHandle":"h"},{"Id":"b"}]}`, &sqs.DeleteMessageBatchInput{Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: new("h")}, {ID: new("b")}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			call, err := JSON.Decode(jsonRequest(tc.action, tc.body))
+			call, err := jsonCodec.Decode(jsonRequest(tc.action, tc.body))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,11 +103,11 @@ func TestJSONNullValue(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, err := JSON.Decode(jsonRequest(tc.action, tc.body))
+			_, err := jsonCodec.Decode(jsonRequest(tc.action, tc.body))
 			if err == nil {
 				t.Fatal("it was taken")
 			}
-			if got := renderAnswer(JSON.EncodeError(err, testRequestID)); got != want {
+			if got := renderAnswer(jsonCodec.EncodeError(err, testRequestID)); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)
 			}
 		})
@@ -179,11 +182,11 @@ func TestJSONRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			call, err := JSON.Decode(jsonRequest(tc.action, tc.body))
-			if diff := cmp.Diff(Serialization.New(tc.text), err); diff != "" {
+			call, err := jsonCodec.Decode(jsonRequest(tc.action, tc.body))
+			if diff := cmp.Diff(protocol.Serialization.New(tc.text), err); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
-			if diff := cmp.Diff(Call{Operation: Operation(tc.action)}, call); diff != "" {
+			if diff := cmp.Diff(protocol.Call{Operation: protocol.Operation(tc.action)}, call); diff != "" {
 				t.Errorf("call (-want +got):\n%s", diff)
 			}
 		})
@@ -194,13 +197,13 @@ func TestJSONRefused(t *testing.T) {
 func TestManyTexts(t *testing.T) {
 	t.Parallel()
 	var body strings.Builder
-	var want DeleteMessageBatchInput
+	var want sqs.DeleteMessageBatchInput
 	for i := range 200 {
 		id, handle := strconv.Itoa(i), strings.Repeat("h\n", i)
 		fmt.Fprintf(&body, `,{"Id":%q,"ReceiptHandle":%q}`, id, handle)
-		want.Entries = append(want.Entries, DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: &handle})
+		want.Entries = append(want.Entries, sqs.DeleteMessageBatchRequestEntry{ID: &id, ReceiptHandle: &handle})
 	}
-	call, err := JSON.Decode(jsonRequest("DeleteMessageBatch", `{"Entries":[`+body.String()[1:]+`]}`))
+	call, err := jsonCodec.Decode(jsonRequest("DeleteMessageBatch", `{"Entries":[`+body.String()[1:]+`]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -209,15 +212,14 @@ func TestManyTexts(t *testing.T) {
 	}
 }
 
-// A short retained string does not pin the whole request body.
+// A short retained string does not pin the whole request body. The test runs alone: the
+// collector may take a stale word on the stack of a preempted goroutine for a pointer.
 func TestSmallTextKeepsNoBody(t *testing.T) {
-	t.Parallel()
 	for name, text := range map[string]string{"Plain": "/000000000000/q", "Escaped": `\/000000000000\/q`} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			r := jsonRequest("DeleteQueue", `{"ignored":"`+strings.Repeat("x", 1<<20)+`","QueueUrl":"`+text+`"}`)
 			body := weak.Make(&r.Body[0])
-			call, err := JSON.Decode(r)
+			call, err := jsonCodec.Decode(r)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -226,7 +228,7 @@ func TestSmallTextKeepsNoBody(t *testing.T) {
 			if body.Value() != nil {
 				t.Error("the body is still there")
 			}
-			if got := *call.Input.(*DeleteQueueInput).QueueURL; got != "/000000000000/q" {
+			if got := *call.Input.(*sqs.DeleteQueueInput).QueueURL; got != "/000000000000/q" {
 				t.Errorf("the URL is %q", got)
 			}
 		})

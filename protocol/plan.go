@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -46,17 +47,22 @@ type field struct {
 	// name is the member name of the model: the JSON name, and for leaves the Query name.
 	// alias is an optional second name accepted in requests.
 	name, alias string
-	// query is the name in Query parameters and XML. For lists and maps it
-	// names one item, because both are flattened.
+	// query is the name in Query parameters and XML. For a flattened list or map it names
+	// one item.
 	query string
+	// item is "member" for a wrapped list, "entry" for a wrapped map, and otherwise empty.
+	item string
 	// key and value name the two halves of a map's item on Query.
 	key, value string
-	// jsonPrefix is `"name":`.
-	jsonPrefix string
+	// jsonPrefix and queryJSONPrefix are `"name":` in the formats JSON and QueryJSON.
+	jsonPrefix, queryJSONPrefix string
 	// open and close are the XML tags of the member, or of one item. For maps
 	// they include the tags of the key before and the value after:
 	// open + key + middle + value + close.
 	open, middle, close string
+	// openWrapper and closeWrapper enclose the items of a wrapped list or map, and
+	// emptyWrapper stands for one without items. They are empty for other members.
+	openWrapper, closeWrapper, emptyWrapper string
 }
 
 // accepts reports whether a JSON member name or the first part of a Query
@@ -69,10 +75,10 @@ func (f *field) accepts(name []byte, query bool) bool {
 
 // shapeOf builds the plan of a type. It runs at startup and panics on unsupported
 // types.
-func shapeOf(t reflect.Type) *shape {
+func (m *Model) shapeOf(t reflect.Type) *shape {
 	switch t.Kind() {
 	case reflect.Pointer:
-		return shapeOf(t.Elem())
+		return m.shapeOf(t.Elem())
 	case reflect.String:
 		return &shape{kind: kindString}
 	case reflect.Int32:
@@ -85,31 +91,37 @@ func shapeOf(t reflect.Type) *shape {
 		if t.Elem().Kind() == reflect.Uint8 {
 			return &shape{kind: kindBlob}
 		}
-		return &shape{kind: kindList, elem: shapeOf(t.Elem())}
+		return &shape{kind: kindList, elem: m.shapeOf(t.Elem())}
 	case reflect.Map:
-		return &shape{kind: kindMap, elem: shapeOf(t.Elem())}
+		if t != reflect.TypeFor[map[string]string]() && t != reflect.TypeFor[map[string]MessageAttributeValue]() {
+			break
+		}
+		return &shape{kind: kindMap, elem: m.shapeOf(t.Elem())}
 	case reflect.Struct:
 		s := &shape{kind: kindStruct}
 		for i := range t.NumField() {
-			s.fields = append(s.fields, fieldOf(i, t.Field(i)))
+			s.fields = append(s.fields, m.fieldOf(i, t.Field(i)))
 		}
 		return s
-	default:
-		panic(fmt.Sprintf("protocol: no shape for %v", t))
 	}
+	panic(fmt.Sprintf("protocol: no shape for %v", t))
 }
 
-// fieldOf reads a member's tags: `json:"Name"`, `wire:"strict"`, `query:"Item"` or
-// `query:"Item,Key,Value"`, and `alias:"Other"`.
-func fieldOf(index int, sf reflect.StructField) field {
+// fieldOf reads a member's tags, which the package comment lists.
+func (m *Model) fieldOf(index int, sf reflect.StructField) field {
 	name := sf.Tag.Get("json")
+	query, halves, _ := strings.Cut(sf.Tag.Get("query"), ",")
+	key, value, _ := strings.Cut(halves, ",")
 	f := field{
-		index:      index,
-		shape:      shapeOf(sf.Type),
-		name:       name,
-		alias:      sf.Tag.Get("alias"),
-		query:      name,
-		jsonPrefix: `"` + name + `":`,
+		index:           index,
+		shape:           m.shapeOf(sf.Type),
+		name:            name,
+		alias:           sf.Tag.Get("alias"),
+		query:           cmp.Or(query, name),
+		key:             cmp.Or(key, "key"),
+		value:           cmp.Or(value, "value"),
+		jsonPrefix:      `"` + name + `":`,
+		queryJSONPrefix: `"` + cmp.Or(sf.Tag.Get("queryjson"), name) + `":`,
 	}
 	if sf.Tag.Get("wire") == "strict" {
 		f.shape.strict = true
@@ -117,20 +129,34 @@ func fieldOf(index int, sf reflect.StructField) field {
 			f.shape.elem.strict = true
 		}
 	}
-	if tag, ok := sf.Tag.Lookup("query"); ok {
-		parts := strings.Split(tag, ",")
-		f.query = parts[0]
-		if len(parts) == 3 {
-			f.key, f.value = parts[1], parts[2]
-		}
+	switch {
+	case f.shape.kind == kindStruct:
+		panic("protocol: the struct " + sf.Name + " is not in a list or map")
+	case f.shape.kind == kindList && !m.Flattened:
+		f.item = "member"
+	case f.shape.kind == kindMap && !m.Flattened:
+		f.item = "entry"
 	}
-	f.open, f.close = "<"+f.query+">", "</"+f.query+">"
+	f.setXMLTags()
+	return f
+}
+
+// setXMLTags spells out the member's tags, so that encoding only appends.
+func (f *field) setXMLTags() {
+	element := f.query
+	if f.item != "" {
+		element = f.item
+		f.openWrapper = "<" + f.query + ">"
+		f.closeWrapper = "</" + f.query + ">"
+		f.emptyWrapper = "<" + f.query + "/>"
+	}
+	f.open = "<" + element + ">"
+	f.close = "</" + element + ">"
 	if f.shape.kind == kindMap {
 		f.open += "<" + f.key + ">"
 		f.middle = "</" + f.key + "><" + f.value + ">"
 		f.close = "</" + f.value + ">" + f.close
 	}
-	return f
 }
 
 // setString stores a string in a member or an item.

@@ -9,8 +9,8 @@ import (
 )
 
 // decodeParams decodes parameters into a struct by its plan. It ignores unknown
-// parameters, and the last duplicate wins. An absent list of structs decodes as empty,
-// because Query cannot distinguish the two.
+// parameters, and the last duplicate wins. An absent flattened list of structs decodes as
+// empty, because clients send nothing for either.
 func decodeParams(s *shape, v reflect.Value, params []param) *Error {
 	for i := range s.fields {
 		f := &s.fields[i]
@@ -53,9 +53,12 @@ func membersOf(f *field, params []param) (members []param, given bool) {
 			continue
 		}
 		given = true
-		p.name, p.index = rest, nil
+		rest = f.unwrap(rest)
+		p.name = rest
+		p.index = nil
 		if first, after, _ := bytes.Cut(rest, []byte(".")); isIndex(first) {
-			p.name, p.index = after, trimZeros(first)
+			p.name = after
+			p.index = trimZeros(first)
 		}
 		if len(rest) > 0 || p.value != "" {
 			members = append(members, p)
@@ -67,6 +70,18 @@ func membersOf(f *field, params []param) (members []param, given bool) {
 		return cmp.Or(cmp.Compare(len(a.index), len(b.index)), bytes.Compare(a.index, b.index))
 	})
 	return members, given
+}
+
+// unwrap takes "member" or "entry" off the front of a name, if the field is wrapped.
+func (f *field) unwrap(name []byte) []byte {
+	if f.item == "" {
+		return name
+	}
+	first, rest, _ := bytes.Cut(name, []byte("."))
+	if string(first) != f.item {
+		return name
+	}
+	return rest
 }
 
 func isIndex(part []byte) bool {
@@ -95,12 +110,13 @@ func cutItem(members []param) (item, rest []param) {
 	return members[:n], members[n:]
 }
 
-// decodeParamList reads a flattened list: Name.N, or Name.N.Member for a list
+// decodeParamList reads a list: Name.N, or Name.N.Member for a list
 // of structs. An un-numbered name may be repeated: each is an item.
 func decodeParamList(f *field, v reflect.Value, params []param) *Error {
 	s := f.shape
 	members, given := membersOf(f, params)
-	if given || s.elem.kind == kindStruct {
+	flattenedStructs := f.item == "" && s.elem.kind == kindStruct
+	if given || flattenedStructs {
 		v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 	}
 	for len(members) > 0 {
@@ -146,7 +162,7 @@ func setScalarItem(s *shape, v reflect.Value, item []param) *Error {
 	return setParam(s, appendItem(v), last)
 }
 
-// decodeParamMap reads a flattened map: Name.N.Key and Name.N.Value, where the
+// decodeParamMap reads a map: Name.N.Key and Name.N.Value, where the
 // value may be a struct and go on as Name.N.Value.Member.
 func decodeParamMap(f *field, v reflect.Value, params []param) *Error {
 	members, given := membersOf(f, params)

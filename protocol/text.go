@@ -6,6 +6,8 @@ import "unicode/utf8"
 // message bodies and string attribute values may have: tab, line feed,
 // carriage return, and U+0020 to U+10FFFF without the surrogates, U+FFFE and
 // U+FFFF. These are the characters of XML 1.0.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
 func ValidText(text string) bool {
 	for i := printableRun(text); i < len(text); {
 		if plainXML[text[i]] {

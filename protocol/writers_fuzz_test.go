@@ -1,10 +1,13 @@
-package protocol
+package protocol_test
 
 import (
 	"encoding/json"
 	"encoding/xml"
 	"strings"
 	"testing"
+
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // FuzzWriters checks that the standard library parses both writers' output, with
@@ -14,15 +17,15 @@ func FuzzWriters(f *testing.F) {
 	f.Add("<&>", "]]></Body>", "a\"b", "\r\n", []byte{0, 0xff}, "</Message><Code>")
 	f.Add("\xff", "\ufffe", "\x00", "\ud7ff", []byte(nil), "\u2028")
 	f.Fuzz(func(t *testing.T, id, body, name, value string, binary []byte, message string) {
-		received := &ReceiveMessageOutput{Messages: []Message{
+		received := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{
 			{
 				MessageID: &id, Body: &body, ReceiptHandle: &value,
 				Attributes:        map[string]string{name: value},
-				MessageAttributes: map[string]MessageAttributeValue{name: {DataType: &id, StringValue: &value}, name + "2": {BinaryValue: binary}},
+				MessageAttributes: map[string]sqs.MessageAttributeValue{name: {DataType: &id, StringValue: &value}, name + "2": {BinaryValue: binary}},
 			},
 			{Body: &value},
 		}}
-		parse := func(r Response) (n int) {
+		parse := func(r protocol.Response) (n int) {
 			t.Helper()
 			if strings.HasPrefix(r.ContentType, "text/xml") {
 				var x struct {
@@ -39,11 +42,11 @@ func FuzzWriters(f *testing.F) {
 			}
 			return len(j.Messages)
 		}
-		for _, codec := range []Codec{JSON, Query} {
-			if n := parse(codec.EncodeOutput(ReceiveMessage, received, id)); n != len(received.Messages) {
+		for _, codec := range []protocol.Codec{jsonCodec, queryCodec} {
+			if n := parse(codec.EncodeOutput(sqs.ReceiveMessage, received, id)); n != len(received.Messages) {
 				t.Errorf("%s: %d messages of %d", codec.Name(), n, len(received.Messages))
 			}
-			failure := codec.EncodeError(InvalidParameterValue.New(message), id)
+			failure := codec.EncodeError(protocol.InvalidParameterValue.New(message), id)
 			if parse(failure) != 0 || failure.Status != 400 {
 				t.Errorf("%s: the error became %d %s", codec.Name(), failure.Status, failure.Body)
 			}

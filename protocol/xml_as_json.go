@@ -6,21 +6,7 @@ import (
 	"encoding/xml"
 )
 
-// XMLAsJSON is Query with the JSON answers of LocalStack's message listing, which mirror
-// the XML. An empty element is null, and only a repeated element is an array.
-var XMLAsJSON Codec = xmlAsJSONCodec{}
-
-type xmlAsJSONCodec struct{ queryCodec }
-
-func (xmlAsJSONCodec) EncodeOutput(op Operation, output any, requestID string) Response {
-	return mirror(Query.EncodeOutput(op, output, requestID), requestID)
-}
-
-func (xmlAsJSONCodec) EncodeError(err *Error, requestID string) Response {
-	return mirror(Query.EncodeError(err, requestID), requestID)
-}
-
-// mirror turns one of our own XML answers into JSON.
+// mirror turns one of our own XML responses into the format [XMLAsJSON].
 func mirror(r Response, requestID string) Response {
 	var root xmlElement
 	var body bytes.Buffer
@@ -31,7 +17,7 @@ func mirror(r Response, requestID string) Response {
 		err = encoder.Encode(map[string]any{root.XMLName.Local: root.value()})
 	}
 	if err != nil {
-		return QueryJSON.EncodeError(InternalFailure.New("The answer cannot be written as JSON: "+err.Error()), requestID)
+		return queryJSONError(InternalFailure.New("The answer cannot be written as JSON: "+err.Error()), requestID)
 	}
 	return Response{Status: r.Status, ContentType: "application/json", Body: body.Bytes()}
 }

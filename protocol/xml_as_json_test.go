@@ -1,8 +1,10 @@
-package protocol
+package protocol_test
 
 import (
 	"encoding/json"
 	"testing"
+
+	"queues/protocol"
 )
 
 // Errors repeat what callers sent. No such text may turn an answer into a failure of ours.
@@ -11,7 +13,7 @@ func FuzzXMLAsJSON(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if r := XMLAsJSON.EncodeError(InvalidParameterValue.New(text), "id"); r.Status != 400 || !json.Valid(r.Body) {
+		if r := xmlAsJSONCodec.EncodeError(protocol.InvalidParameterValue.New(text), "id"); r.Status != 400 || !json.Valid(r.Body) {
 			t.Errorf("got %d %s", r.Status, r.Body)
 		}
 	})

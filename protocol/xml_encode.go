@@ -6,68 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-const (
-	xmlType      = "text/xml"
-	xmlDecl      = `<?xml version="1.0"?>`
-	xmlNamespace = ` xmlns="http://queue.amazonaws.com/doc/2012-11-05/">`
-)
-
-// xmlFrame is the XML envelope of an operation's response.
-type xmlFrame struct {
-	// head goes up to and includes the opening tag of the result, if any.
-	head string
-	// full and empty close a result with and without members, up to the request id. They
-	// are equal if the operation has no output.
-	full, empty string
-	// tail comes after the request id.
-	tail string
-}
-
-func newXMLFrame(op Operation, hasOutput bool) xmlFrame {
-	name := string(op)
-	const metadata = "<ResponseMetadata><RequestId>"
-	f := xmlFrame{
-		head:  xmlDecl + "<" + name + "Response" + xmlNamespace,
-		full:  metadata,
-		empty: metadata,
-		tail:  "</RequestId></ResponseMetadata></" + name + "Response>",
-	}
-	if hasOutput {
-		f.full = "</" + name + "Result>" + metadata
-		f.empty = "<" + name + "Result/>" + metadata
-		f.head += "<" + name + "Result>"
-	}
-	return f
-}
-
-// appendXMLAnswer writes a whole successful answer. The zero Value is an empty
-// output.
-func appendXMLAnswer(b []byte, s *spec, v reflect.Value, requestID string) []byte {
-	b = append(b, s.xml.head...)
-	before := len(b)
-	if v.IsValid() {
-		b = appendXMLStruct(b, s.output, v)
-	}
-	switch {
-	case s.output == nil || len(b) > before:
-		b = append(b, s.xml.full...)
-	default:
-		opening := len("<") + len(s.op) + len("Result>")
-		b = append(b[:before-opening], s.xml.empty...)
-	}
-	b = appendXMLText(b, requestID)
-	return append(b, s.xml.tail...)
-}
-
-// appendXMLStruct writes a struct's members, in the struct's order. Lists and
-// maps are flattened: each item is an element of its own beside the others.
+// appendXMLStruct writes a struct's members, in the struct's order.
 func appendXMLStruct(b []byte, s *shape, v reflect.Value) []byte {
 	for i := range s.fields {
 		f := &s.fields[i]
 		member := v.Field(f.index)
 		if isAbsent(f.shape, member) {
+			if !member.IsNil() {
+				b = append(b, f.emptyWrapper...)
+			}
 			continue
 		}
+		b = append(b, f.openWrapper...)
 		switch f.shape.kind {
 		case kindList:
 			for i := range member.Len() {
@@ -87,6 +37,7 @@ func appendXMLStruct(b []byte, s *shape, v reflect.Value) []byte {
 			b = appendXMLValue(b, f.shape, member)
 			b = append(b, f.close...)
 		}
+		b = append(b, f.closeWrapper...)
 	}
 	return b
 }
@@ -117,7 +68,8 @@ func appendXMLText(b []byte, s string) []byte {
 			i++
 			continue
 		}
-		size, replacement := 1, ""
+		size := 1
+		var replacement string
 		switch c {
 		case '&':
 			replacement = "&amp;"
@@ -150,6 +102,7 @@ var plainXML = func() (plain [256]bool) {
 	for c := byte(' '); c < utf8.RuneSelf; c++ {
 		plain[c] = c != '&' && c != '<' && c != '>' && c != '"'
 	}
-	plain['\t'], plain['\n'] = true, true
+	plain['\t'] = true
+	plain['\n'] = true
 	return plain
 }()

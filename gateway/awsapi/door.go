@@ -80,7 +80,7 @@ func begin(x *gateway.Exchange) *call {
 		Target:      r.Header.Get("X-Amz-Target"),
 		Accept:      r.Header.Get("Accept"),
 	}}
-	c.codec = protocol.Detect(&c.req)
+	c.codec = sqs.Service.Detect(&c.req)
 	c.detectListing()
 	x.State, x.Entry.Queue, x.Entry.Protocol = c, (*queueName)(c), c.codec.Name()
 	return c
@@ -96,7 +96,7 @@ func (d *Door) answer(c *call) protocol.Response {
 		c.SetHeader("Allow", methods)
 		return c.fail(errMethod)
 	}
-	if !protocol.MayWait(c.codec, &c.req) {
+	if !sqs.MayWait(c.codec, &c.req) {
 		c.Unwatch()
 	}
 	body, refusal := c.Body()
@@ -104,7 +104,7 @@ func (d *Door) answer(c *call) protocol.Response {
 		return c.fail(errorOf(refusal))
 	}
 	c.req.Body = body
-	if c.codec != protocol.JSON {
+	if c.codec.Format != protocol.JSON {
 		if refusal := c.SignedForm(body); refusal != nil {
 			return c.fail(errorOf(refusal))
 		}
@@ -116,12 +116,11 @@ func (d *Door) answer(c *call) protocol.Response {
 	if c.listing {
 		return d.list(c)
 	}
-	c.req.AnyRoot = d.o.Like == ElasticMQ
-	if err := c.decode(); err != nil {
+	if err := c.decode(d.o.Like == ElasticMQ); err != nil {
 		if resp, ok := d.visit(c, err); ok {
 			return resp
 		}
-		noTarget := c.codec == protocol.JSON && c.req.Target == ""
+		noTarget := c.codec.Format == protocol.JSON && c.req.Target == ""
 		if err.Kind == protocol.MissingAction || noTarget {
 			c.Entry.Mistake = requestlog.NoAction
 		}
@@ -143,8 +142,8 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 	if result.Warning != "" {
 		c.Entry.Cause = errors.New(result.Warning)
 	}
-	if room := protocol.Room(c.codec, result.Output); room > 0 {
-		if refusal := c.ReserveResponse(room); refusal != nil {
+	if size := c.codec.BufferSize(result.Output); size > 0 {
+		if refusal := c.ReserveResponse(size); refusal != nil {
 			return c.fail(errorOf(refusal))
 		}
 	}
@@ -178,14 +177,14 @@ const largeBody = 64 << 10
 
 // decode decodes the request. Unescaping can double a large body's memory, so it
 // reserves that much. JSON without escapes is used in place and needs none.
-func (c *call) decode() (err *protocol.Error) {
-	if n := int64(len(c.req.Body)); n > largeBody && (c.codec != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0) {
+func (c *call) decode(anyRoot bool) (err *protocol.Error) {
+	if n := int64(len(c.req.Body)); n > largeBody && (c.codec.Format != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0) {
 		if refusal := c.Borrow(n); refusal != nil {
 			return errorOf(refusal)
 		}
 		defer c.Return(n)
 	}
-	c.decoded, err = c.codec.Decode(&c.req)
+	c.decoded, err = sqs.Decode(c.codec, &c.req, anyRoot)
 	c.req.Body = nil // the decoded call retains what it needs
 	c.Entry.Action, c.Entry.Changes = string(c.decoded.Operation), changes[c.decoded.Operation]
 	return err

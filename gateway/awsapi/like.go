@@ -36,7 +36,7 @@ func (d *Door) place(c *call) compat.Caller {
 			}
 		}
 	case d.o.Like == LocalStack || c.listing:
-		url := c.decoded.Queue()
+		url := sqs.Queue(c.decoded)
 		if strings.HasPrefix(url, "/") { // the request was sent to the queue's URL
 			url = "http://" + c.Host() + url
 		}

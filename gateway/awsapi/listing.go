@@ -34,8 +34,8 @@ func (c *call) detectListing() {
 	if len(rest) > 1 {
 		c.req.Path = "/queue" + rest // /REGION/ACCOUNT/NAME, as a queue URL
 	}
-	if c.codec == protocol.QueryJSON {
-		c.codec = protocol.XMLAsJSON
+	if c.codec.Format == protocol.QueryJSON {
+		c.codec.Format = protocol.XMLAsJSON
 	}
 }
 
@@ -45,7 +45,7 @@ func (d *Door) list(c *call) protocol.Response {
 	if !namesAction(query) && !namesAction(form) {
 		c.req.RawQuery += "&Action=ReceiveMessage"
 	}
-	err := c.decode()
+	err := c.decode(false)
 	c.Entry.Action, c.Entry.Changes = "ListMessages", false
 	switch {
 	case d.o.Lister == nil:
@@ -61,7 +61,7 @@ func (d *Door) list(c *call) protocol.Response {
 		}
 	}
 	return c.encode(d.o.Lister.ListMessages(c.Request.Context(), d.place(c), compat.Listing{
-		QueueURL: c.decoded.Queue(), Invisible: isOn("ShowInvisible", query, form), Delayed: isOn("ShowDelayed", query, form),
+		QueueURL: sqs.Queue(c.decoded), Invisible: isOn("ShowInvisible", query, form), Delayed: isOn("ShowDelayed", query, form),
 	}))
 }
 

@@ -44,7 +44,7 @@ func failedEntries(result *compat.Result) *requestlog.Failure {
 		return nil
 	}
 	f := &requestlog.Failure{Code: *failed[0].Code, Entries: len(failed)}
-	for _, kind := range protocol.Kinds() {
+	for _, kind := range sqs.Service.Kinds() {
 		if kind.QueryCode == *failed[0].Code {
 			f.Code = kind.Shape
 		}

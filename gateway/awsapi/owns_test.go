@@ -9,6 +9,7 @@ import (
 	"queues/gateway"
 	"queues/gateway/awsapi"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // asked is a door that only records the result of Owns.
@@ -39,7 +40,7 @@ func FuzzOwns(f *testing.F) {
 		if strings.HasPrefix(strings.ToLower(contentType), form) && method == http.MethodPost {
 			req.Body = []byte(body)
 		}
-		if codec := protocol.Detect(&req); codec != protocol.JSON {
+		if codec := sqs.Service.Detect(&req); codec.Format != protocol.JSON {
 			if call, err := codec.Decode(&req); err == nil && !bool(owns) {
 				t.Errorf("%s ?%s %q %q is %s and not SQS's", method, query, contentType, body, call.Operation)
 			}

@@ -10,12 +10,13 @@ import (
 	"queues/gateway/gatewaytest"
 	"queues/gateway/requestlog"
 	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 func TestEveryErrorHasAdvice(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, gatewaytest.Options{})
-	for _, kind := range append(protocol.Kinds(), protocol.MissingAction) {
+	for _, kind := range append(sqs.Service.Kinds(), protocol.MissingAction) {
 		e.trace("a", engine.ActionFind, idOf(0)).End("", kind.Status, 0, &requestlog.Failure{Code: kind.Shape})
 		if got := e.advice(); !strings.HasSuffix(got, ".") {
 			t.Errorf("%s: want a sentence, got %q", kind.Shape, got)

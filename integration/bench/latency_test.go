@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"queues/cmd/queues/loadgen"
-	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
@@ -35,7 +34,7 @@ func checkLatencies(t *testing.T, b *bench, report []byte) {
 			}
 		}
 	}
-	for _, op := range protocol.Operations() {
+	for _, op := range sqs.Service.OperationNames() {
 		want := 1
 		if op == sqs.ReceiveMessage {
 			want = 2 // of one message and of ten

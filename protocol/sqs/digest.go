@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 import (
 	"crypto/md5"
@@ -29,6 +29,8 @@ const (
 // are none. For each attribute in name order, it hashes the name, the full data type, a
 // transport byte and the value. All but the byte are length-prefixed. Absent parts
 // count as empty.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-message-metadata.html
 func MD5OfAttributes(attributes map[string]MessageAttributeValue) string {
 	if len(attributes) == 0 {
 		return ""

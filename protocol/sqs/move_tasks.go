@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 // StartMessageMoveTaskInput is the request of StartMessageMoveTask.
 type StartMessageMoveTaskInput struct {

@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 // CreateQueueInput is the request of CreateQueue.
 type CreateQueueInput struct {

@@ -1,4 +1,6 @@
-package protocol
+package sqs
+
+import "queues/protocol"
 
 // SendMessageInput is the request of SendMessage.
 type SendMessageInput struct {
@@ -46,7 +48,7 @@ type ReceiveMessageInput struct {
 
 // ReceiveMessageOutput is the response of ReceiveMessage.
 type ReceiveMessageOutput struct {
-	Messages []Message `json:"Messages" query:"Message"`
+	Messages []Message `json:"Messages" query:"Message" queryjson:"messages"`
 }
 
 // DeleteMessageInput is the request of DeleteMessage.
@@ -86,15 +88,9 @@ type ChangeMessageVisibilityBatchOutput struct {
 	Failed     []BatchResultErrorEntry                   `json:"Failed" query:"BatchResultErrorEntry"`
 }
 
-// MessageAttributeValue is one attribute of a message: a type and the one value
-// that goes with it. User and system attributes share the form.
-type MessageAttributeValue struct {
-	StringValue      *string  `json:"StringValue" wire:"strict"`
-	BinaryValue      []byte   `json:"BinaryValue"`
-	StringListValues []string `json:"StringListValues" query:"StringListValue" wire:"strict"`
-	BinaryListValues [][]byte `json:"BinaryListValues" query:"BinaryListValue"`
-	DataType         *string  `json:"DataType" wire:"strict"`
-}
+// MessageAttributeValue is one attribute of a message. User and system attributes share
+// the form.
+type MessageAttributeValue = protocol.MessageAttributeValue
 
 // SendMessageBatchRequestEntry is one message of a SendMessageBatch. ID is the
 // caller's name for it within the request.

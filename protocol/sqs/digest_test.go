@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 import (
 	"testing"
@@ -65,36 +65,5 @@ func TestMD5OfAttributes(t *testing.T) {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
 		})
-	}
-}
-
-func TestValidText(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]bool{
-		"":                                   true,
-		"plain":                              true,
-		"\t\n\r":                             true,
-		"\u0020\u007e\u007f\u0080":           true,
-		"\ud7ff\ue000\ufffd":                 true,
-		"\ufeff":                             true,
-		"\U00010000\U0001fffe\U0010ffff":     true,
-		"a\x00":                              false,
-		"\x08":                               false,
-		"\x0b":                               false,
-		"\x0c":                               false,
-		"\x0e":                               false,
-		"\x13":                               false,
-		"\x1f":                               false,
-		"\ufffe":                             false,
-		"a\uffff":                            false,
-		"\xff":                               false,
-		"\xed\xa0\x80":                       false,
-		"\xf4\x90\x80\x80":                   false,
-		"cut off \xe2\x82":                   false,
-		"a long text with one bad \x01 byte": false,
-	} {
-		if got := ValidText(text); got != want {
-			t.Errorf("%q: got %v, want %v", text, got, want)
-		}
 	}
 }

@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 // AddPermissionInput is the request of AddPermission.
 type AddPermissionInput struct {

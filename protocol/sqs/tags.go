@@ -1,4 +1,4 @@
-package protocol
+package sqs
 
 // TagQueueInput is the request of TagQueue.
 type TagQueueInput struct {

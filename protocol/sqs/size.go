@@ -1,0 +1,28 @@
+package sqs
+
+// MaxEncodedSize implements protocol.Sized. A receive is the only large response.
+func (o *ReceiveMessageOutput) MaxEncodedSize(length func(string) int) int {
+	if o == nil {
+		return 0
+	}
+	// Upper bounds for the tags, handles and digests around a text.
+	const (
+		eachMessage   = 4 << 10
+		eachAttribute = 512
+	)
+	n := 0
+	for i := range o.Messages {
+		m := &o.Messages[i]
+		n += eachMessage
+		if m.Body != nil {
+			n += length(*m.Body)
+		}
+		for name, a := range m.MessageAttributes {
+			n += eachAttribute + len(name) + 2*len(a.BinaryValue)
+			if a.StringValue != nil {
+				n += length(*a.StringValue)
+			}
+		}
+	}
+	return n
+}
