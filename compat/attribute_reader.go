@@ -33,7 +33,7 @@ type attributeReader struct {
 // edit is a checked set of attributes, ready to be applied as a whole.
 type edit struct {
 	names    []string
-	settings []setting
+	settings []setter
 }
 
 // apply writes the values to s. It fails if they conflict with the other settings.

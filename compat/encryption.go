@@ -13,7 +13,7 @@ import (
 // engine/store/encryption acts on them; see [engine.Settings.EncryptionKey].
 
 // parseKmsMasterKeyID accepts any key without checking that it exists.
-func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.Error) {
+func parseKmsMasterKeyID(_ *attributeReader, value string) (setter, *protocol.Error) {
 	if value != "" && !ValidKeyID(value) {
 		return nil, badAttribute(attrKmsMasterKeyID)
 	}
@@ -25,7 +25,7 @@ func parseKmsMasterKeyID(_ *attributeReader, value string) (setting, *protocol.E
 	}, nil
 }
 
-func parseKmsDataKeyReuse(_ *attributeReader, value string) (setting, *protocol.Error) {
+func parseKmsDataKeyReuse(_ *attributeReader, value string) (setter, *protocol.Error) {
 	n, ok := wholeNumber(value, RangeKeyReuse)
 	if !ok {
 		return nil, badAttribute(attrKmsDataKeyReuse)
@@ -44,7 +44,7 @@ func getKmsDataKeyReuse(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return defaultKmsDataKeyReusePeriodSeconds, true
 }
 
-func parseSqsManagedSse(_ *attributeReader, value string) (setting, *protocol.Error) {
+func parseSqsManagedSse(_ *attributeReader, value string) (setter, *protocol.Error) {
 	on, ok := boolean(value)
 	if !ok {
 		return nil, badAttribute(attrSqsManagedSseEnabled)

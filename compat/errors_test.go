@@ -41,6 +41,7 @@ func TestTranslate(t *testing.T) {
 		engine.InvalidDedup:         {protocol.InternalFailure, ""},
 		engine.DedupNotTaken:        {protocol.InternalFailure, ""},
 		engine.DelayNotTaken:        {protocol.InternalFailure, ""},
+		engine.SettingNotTaken:      {protocol.InternalFailure, ""},
 		engine.MessageTooLong:       {protocol.InternalFailure, ""},
 		engine.NoTarget:             {protocol.InvalidParameterValue, "Value {} for parameter RedrivePolicy is invalid. Reason: Dead letter target does not exist."},
 		engine.TargetOfOtherKind:    {protocol.InvalidParameterValue, "Value {} for parameter RedrivePolicy is invalid. Reason: Dead-letter queue must be same type of queue as the source.."},

@@ -2,7 +2,6 @@ package compat
 
 import (
 	"slices"
-	"strconv"
 
 	"queues/engine"
 	"queues/protocol"
@@ -33,7 +32,7 @@ func onlyOnFIFO(name string) string {
 }
 
 // parseFIFOQueue accepts only true, because a queue's kind cannot change.
-func parseFIFOQueue(_ *attributeReader, value string) (setting, *protocol.Error) {
+func parseFIFOQueue(_ *attributeReader, value string) (setter, *protocol.Error) {
 	switch fifo, ok := boolean(value); {
 	case !ok:
 		return nil, badAttribute(attrFifoQueue)
@@ -47,35 +46,28 @@ func getFIFOQueue(q *engine.Queue, _ engine.Counts) (string, bool) {
 	return "true", q.Kind == engine.FIFO
 }
 
-func parseContentBasedDedup(_ *attributeReader, value string) (setting, *protocol.Error) {
-	on, ok := boolean(value)
-	if !ok {
-		return nil, badAttribute(attrContentBasedDedup)
-	}
-	return func(s *engine.Settings) { s.ContentDedup = on }, nil
-}
-
-func getContentBasedDedup(q *engine.Queue, _ engine.Counts) (string, bool) {
-	return strconv.FormatBool(q.ContentDedup), q.Kind == engine.FIFO
-}
-
-// fifoChoice returns an attribute of FIFO queues whose value is one of a few words, the
+// fifoChoice returns a setting of FIFO queues whose value is one of a few words, the
 // default first.
-func fifoChoice(name string, words ...string) attribute {
-	return attribute{
-		Parse: func(_ *attributeReader, value string) (setting, *protocol.Error) {
+func fifoChoice(name, help string, words ...string) Setting {
+	return Setting{
+		Name:     name,
+		Unit:     Text,
+		Choices:  words,
+		FIFOOnly: true,
+		Help:     help,
+		parse: func(_ *attributeReader, value string) (setter, *protocol.Error) {
 			if !slices.Contains(words, value) {
 				return nil, badAttribute(name)
 			}
 			return setExtra(name, value), nil
 		},
-		Get:      fifoExtra(name, words[0]),
-		FIFOOnly: onlyOnFIFO(name),
+		format:  fifoExtra(name, words[0]),
+		notFIFO: onlyOnFIFO(name),
 	}
 }
 
 // fifoExtra returns a getter for an SQS-only value that has a default on FIFO queues.
-func fifoExtra(name, otherwise string) func(*engine.Queue, engine.Counts) (string, bool) {
+func fifoExtra(name, otherwise string) getter {
 	return func(q *engine.Queue, _ engine.Counts) (string, bool) {
 		if value, ok := q.Extra[name]; ok {
 			return value, true

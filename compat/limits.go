@@ -30,11 +30,8 @@ var (
 // The defaults of queue attributes and request members.
 const (
 	defaultKmsDataKeyReusePeriodSeconds = "300"
-	defaultMaximumMessageSize           = 1_048_576
-	defaultMessageRetentionPeriod       = 345_600 * time.Second
 	defaultMoveResults                  = 1 // MaxResults of ListMessageMoveTasks
 	defaultSqsManagedSseEnabled         = "true"
-	defaultVisibilityTimeout            = 30 * time.Second
 )
 
 // The limits that hold in every API. Lengths are in bytes.

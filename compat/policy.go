@@ -18,7 +18,7 @@ const textPolicyTooLarge = "Submitted policy is over max allowed size."
 // parsePolicy checks that a value is an access policy and keeps it as it is,
 // without the white space between its tokens. The empty value removes the
 // policy.
-func parsePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
+func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return setExtra(attrPolicy, ""), nil
 	}

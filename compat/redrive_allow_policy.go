@@ -23,7 +23,7 @@ var allowWords = map[engine.AllowedSources]string{
 
 // parseRedriveAllowPolicy checks who may use the queue as a dead-letter queue.
 // The empty value removes the policy, which allows all.
-func parseRedriveAllowPolicy(_ *attributeReader, value string) (setting, *protocol.Error) {
+func parseRedriveAllowPolicy(_ *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return func(s *engine.Settings) { s.RedriveAllow = nil }, nil
 	}

@@ -20,7 +20,7 @@ const textNotAMap = "Invalid value for the parameter RedrivePolicy. Reason: Redr
 
 // parseRedrivePolicy validates a redrive policy. The target must exist and accept
 // messages from this queue. The empty value removes the policy.
-func parseRedrivePolicy(r *attributeReader, value string) (setting, *protocol.Error) {
+func parseRedrivePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if value == "" {
 		return func(s *engine.Settings) { s.Redrive = nil }, nil
 	}

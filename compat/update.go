@@ -12,9 +12,56 @@ import (
 type Update struct {
 	Attributes, Tags map[string]string
 	Untag            []string
-	OnHold           *bool
+	// Values are set after the Attributes.
+	Values Values
+	// Redrive replaces the queue's if SetsRedrive is true. Nil then removes it.
+	Redrive     *engine.Redrive
+	SetsRedrive bool
+	OnHold      *bool
 	// DryRun checks everything and stores nothing.
 	DryRun bool
+}
+
+// hasSettings reports whether the update names a setting. A hold and tags are none.
+func (u *Update) hasSettings() bool {
+	return len(u.Attributes) > 0 || u.Values != Values{} || u.SetsRedrive
+}
+
+// check validates the values and the redrive, but not the redrive's target.
+func (u *Update) check(kind engine.Kind) error {
+	if u.Redrive != nil && !RangeReceiveCount.Holds(int64(u.Redrive.MaxReceives)) {
+		return outOfRange(keyMaxReceiveCount, RangeReceiveCount)
+	}
+	return u.Values.Check(kind)
+}
+
+// apply sets the values and the redrive.
+func (u *Update) apply(s *engine.Settings) {
+	u.Values.Apply(s)
+	if u.SetsRedrive {
+		s.Redrive = u.Redrive
+	}
+}
+
+// Create makes a queue from the Values, Redrive and Tags of an update. A name that ends in
+// .fifo makes a FIFO queue. It returns false, and changes nothing, if the name is taken.
+func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u Update) (created bool, err error) {
+	q := DefaultQueue(name)
+	if err := checkName(&name.Name, q.Kind == engine.FIFO); err != nil {
+		return false, err
+	}
+	if err := u.check(q.Kind); err != nil {
+		return false, err
+	}
+	if err := checkTags(u.Tags); err != nil {
+		return false, err
+	}
+	if len(u.Tags) > MaxTags {
+		return false, tooManyTags(name.Name)
+	}
+	u.apply(&q.Settings)
+	made, err := s.engine.CreateQueue(ctx, c.principal(), engine.CreateQueueParams{Name: name, Kind: q.Kind, Settings: q.Settings, Tags: u.Tags})
+	return made.Created, err
 }
 
 // Update changes a queue in one commit, if the caller may make each part of the change.
@@ -33,6 +80,9 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	if wrong != nil {
 		return nil, nil, wrong
 	}
+	if err := s.checkUpdate(ctx, g.Queue, u); err != nil {
+		return nil, nil, err
+	}
 	var was, is engine.Queue
 	change := func(q *engine.Queue) error {
 		was = *q
@@ -40,6 +90,7 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 		if err := edit.apply(&q.Settings); err != nil {
 			return err
 		}
+		u.apply(&q.Settings)
 		if u.OnHold != nil {
 			q.OnHold = *u.OnHold
 		}
@@ -56,12 +107,23 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	if u.DryRun {
 		err = change(new(*g.Queue))
 	} else {
-		err = g.Update(ctx, len(u.Attributes) > 0, change)
+		err = g.Update(ctx, u.hasSettings(), change)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	return &was, &is, nil
+}
+
+// checkUpdate also checks a new target of the redrive, since the engine does not see a dry run.
+func (s *Service) checkUpdate(ctx context.Context, q *engine.Queue, u Update) error {
+	if err := u.check(q.Kind); err != nil || u.Redrive == nil {
+		return err
+	}
+	if q.Redrive != nil && q.Redrive.Target == u.Redrive.Target {
+		return nil
+	}
+	return s.engine.CheckRedrive(ctx, q.Name, q.Kind, u.Redrive.Target)
 }
 
 // openToUpdate opens the queue for each action that the update takes.
@@ -73,7 +135,7 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name engine.QueueN
 	if len(u.Untag) > 0 {
 		needs = append(needs, engine.Access{Action: engine.ActionUntag, TagKeys: u.Untag})
 	}
-	if len(u.Attributes) > 0 || u.OnHold != nil || len(needs) == 0 {
+	if u.hasSettings() || u.OnHold != nil || len(needs) == 0 {
 		needs = append(needs, engine.Access{Action: engine.ActionConfigure})
 	}
 	for _, a := range needs {

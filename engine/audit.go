@@ -2,13 +2,10 @@ package engine
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 )
 
 // maxLoggedValue bounds a setting's value in the log, in bytes. Only policies are longer.
@@ -60,46 +57,3 @@ func excerpt(value string, from int) string {
 	}
 	return text
 }
-
-// settingTexts returns a queue's settings under the names and in the units of SQS's
-// attributes, and its tags as "tag:KEY".
-func settingTexts(q *Queue) map[string]string {
-	seconds := func(d time.Duration) string { return strconv.FormatInt(int64(d/time.Second), 10) }
-	texts := map[string]string{
-		"DelaySeconds":                  seconds(q.Delay),
-		"MaximumMessageSize":            strconv.Itoa(q.MaxMessageBytes),
-		"MessageRetentionPeriod":        seconds(q.Retention),
-		"ReceiveMessageWaitTimeSeconds": seconds(q.ReceiveWait),
-		"VisibilityTimeout":             seconds(q.VisibilityTimeout),
-		"ContentBasedDeduplication":     strconv.FormatBool(q.ContentDedup),
-		"OnHold":                        strconv.FormatBool(q.OnHold),
-		"RedriveAllowPolicy":            redriveAllowText(q.RedriveAllow),
-	}
-	maps.Copy(texts, q.Extra)
-	// It is on unless somebody has turned it off, so the stored text may be missing.
-	texts[ExtraManagedKey] = strconv.FormatBool(q.Extra[ExtraKey] == "" && q.EncryptionKey() != "")
-	if r := q.Redrive; r != nil {
-		texts["RedrivePolicy"] = fmt.Sprintf("%s after %d receives", nameText(r.Target), r.MaxReceives)
-	}
-	for key, value := range q.Tags {
-		texts["tag:"+key] = value
-	}
-	return texts
-}
-
-func redriveAllowText(r *RedriveAllow) string {
-	switch {
-	case r == nil || r.Who == AllowAll:
-		return "allowAll"
-	case r.Who == AllowNone:
-		return "denyAll"
-	}
-	text := "byQueue"
-	for _, source := range r.Sources {
-		text += " " + nameText(source)
-	}
-	return text
-}
-
-// nameText returns the end of a queue's ARN.
-func nameText(name QueueName) string { return name.Region + ":" + name.Account + ":" + name.Name }

@@ -49,6 +49,8 @@ const (
 	DedupNotTaken
 	// DelayNotTaken: a message of a FIFO queue has a delay of its own.
 	DelayNotTaken
+	// SettingNotTaken: a standard queue gets a setting of FIFO queues. The text is for the caller.
+	SettingNotTaken
 	// MessageTooLong: a message is longer than its queue takes.
 	MessageTooLong
 	// QueueFull: the queue would hold more bytes than it may.
@@ -81,8 +83,8 @@ const (
 	InvalidSubscription
 	// InvalidEndpoint: the server will not push to that address. The text is for the caller.
 	InvalidEndpoint
-	// InvalidLimit: a tag that lifts a limit is wrong, or a delay exceeds its limit. The
-	// text is for the caller.
+	// InvalidLimit: a tag that lifts a limit is wrong, or a delay or a setting exceeds its
+	// limit. The text is for the caller.
 	InvalidLimit
 	// BodyGone: the pieces of a large body are not there, or no longer.
 	BodyGone

@@ -93,7 +93,7 @@ func TestLambdaHandlesAreLive(t *testing.T) {
 
 // A batch stays with its worker past the queue's visibility timeout, and a little past its own.
 func TestLambdaLateAnswers(t *testing.T) {
-	withLambda(t, "q", ",timeout=3m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", ",request-timeout=3m", func(t *testing.T, r *lambdaRig, url string) {
 		w := r.worker()
 		for left, late := range []time.Duration{5 * time.Second, 20 * time.Second} {
 			r.send(t, url, "a")
@@ -107,7 +107,7 @@ func TestLambdaLateAnswers(t *testing.T) {
 }
 
 func TestLambdaClosedConnections(t *testing.T) {
-	withLambda(t, "q", ",timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", ",request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
 		r.setAttributes(t, url, attrs{"VisibilityTimeout": "0"})
 		// These clients close a connection and live on.
 		for client, after := range map[string]time.Duration{"curl/8": 0, "aws-lambda-go/go1.26": 90 * time.Second} {
@@ -134,7 +134,7 @@ func TestLambdaClosedConnections(t *testing.T) {
 }
 
 func TestLambdaBatches(t *testing.T) {
-	withLambda(t, "q", ",batch-size=12,window=5,max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q", ",batch-size=12,batch-timeout=5,max-concurrency=2", func(t *testing.T, r *lambdaRig, url string) {
 		for range 25 {
 			r.send(t, url, "a")
 		}
@@ -230,7 +230,7 @@ func TestLambdaErrorStaysOutOfTheLog(t *testing.T) {
 // DIFFERENCES 25: a function's late answer counts, its item failures need no
 // switch, and they keep the order of a group.
 func TestDiff25Lambda(t *testing.T) {
-	withLambda(t, "q.fifo", ",timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
+	withLambda(t, "q.fifo", ",request-timeout=2m", func(t *testing.T, r *lambdaRig, url string) {
 		r.put(t, url, "a-1", "a-2", "a-3")
 		w := r.worker()
 		call := w.ask().take("a-1#1 a-2#1 a-3#1")

@@ -18,10 +18,10 @@ const (
 	// MaxTimeout is the longest time that a function may have for a batch.
 	MaxTimeout = 15 * time.Minute
 	// MaxConcurrency is the most batches that a function may have at once.
-	MaxConcurrency = 1000
-	maxWindow      = 5 * time.Minute
-	maxFilters     = 10
-	// plainBatch is the default size, and the largest without a window or on a FIFO queue.
+	MaxConcurrency  = 1000
+	maxBatchTimeout = 5 * time.Minute
+	maxFilters      = 10
+	// plainBatch is the default size, and the largest without a batch timeout or on a FIFO queue.
 	plainBatch = 10
 	// defaultTimeout equals the default visibility timeout. AWS allows no longer timeout on
 	// such a queue.
@@ -64,12 +64,12 @@ func (f Function) Validate() error {
 		{!isName(base) || len(f.Queue.Name) > 80, fmt.Sprintf("%q is neither the name nor the ARN of a queue", f.Queue.Name)},
 		{err != nil, fmt.Sprintf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)},
 		{f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize, "batch-size: use 1 to 10000"},
-		{f.Window < 0 || f.Window > maxWindow, "window: use 0 to 300 seconds"},
-		{f.Timeout != 0 && f.Timeout < time.Second || f.Timeout > MaxTimeout, "timeout: use 1 to 900 seconds"},
+		{f.Window < 0 || f.Window > maxBatchTimeout, "batch-timeout: use 0 to 300 seconds"},
+		{f.Timeout != 0 && f.Timeout < time.Second || f.Timeout > MaxTimeout, "request-timeout: use 1 to 900 seconds"},
 		{f.MaxConcurrency < 0 || f.MaxConcurrency > MaxConcurrency, "max-concurrency: use 1 to 1000"},
-		{fifo && f.Window > 0, "window: Batching window is not supported for FIFO queues"},
+		{fifo && f.Window > 0, "batch-timeout: Batching window is not supported for FIFO queues"},
 		{fifo && f.BatchSize > plainBatch, "batch-size: use 1 to 10 for a FIFO queue"},
-		{f.BatchSize > plainBatch && f.Window == 0, "window: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
+		{f.BatchSize > plainBatch && f.Window == 0, "batch-timeout: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
 		{f.StopGroupAfter < 0 || f.StopGroupAfter > 0 && !fifo, "stop-group-after: use 1 or more, on a FIFO queue"},
 		{len(f.Filters) > maxFilters, "filter: use at most 10"},
 	} {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"queues/compat"
 	"queues/engine"
@@ -88,10 +87,10 @@ func (f *Function) set(key, value string) (err error) {
 		f.MaxConcurrency, err = positive(value)
 	case "stop-group-after":
 		f.StopGroupAfter, err = positive(value)
-	case "window":
-		f.Window, err = duration(value)
-	case "timeout":
-		if f.Timeout, err = duration(value); err == nil && f.Timeout == 0 {
+	case "batch-timeout":
+		f.Window, err = engine.ParseSeconds(value)
+	case "request-timeout":
+		if f.Timeout, err = engine.ParseSeconds(value); err == nil && f.Timeout == 0 {
 			err = errors.New("use 1 to 900 seconds")
 		}
 	case "filter":
@@ -105,12 +104,12 @@ func (f *Function) set(key, value string) (err error) {
 	case "keep-order":
 		_, err = oneOf(value, []string{"on", "off"})
 		f.Response.IgnoreOrder = value == "off"
-	case "backoff":
-		_, err = oneOf(value, []string{"on", "off"})
-		f.Backoff = value == "on"
+	case "retry-backoff":
+		_, err = oneOf(value, []string{"none", "exponential"})
+		f.Backoff = value == "exponential"
 	default:
-		err = errors.New("no such setting: there are batch-size, window, timeout, max-concurrency, filter, filtered, " +
-			"backoff, item-failures, keep-order and stop-group-after")
+		err = errors.New("no such setting: there are batch-size, batch-timeout, request-timeout, max-concurrency, filter, filtered, " +
+			"retry-backoff, item-failures, keep-order and stop-group-after")
 	}
 	return err
 }
@@ -120,16 +119,6 @@ func positive(value string) (int, error) {
 		return n, nil
 	}
 	return 0, errors.New("write a number from 1 on")
-}
-
-// duration also reads plain seconds, as AWS's settings have them.
-func duration(value string) (time.Duration, error) {
-	for _, text := range []string{value, value + "s"} {
-		if d, err := time.ParseDuration(text); err == nil {
-			return d, nil
-		}
-	}
-	return 0, errors.New("write a time, such as 30s or 2m")
 }
 
 func oneOf(value string, words []string) (int, error) {

@@ -14,8 +14,8 @@ import (
 
 var home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
 
-const everySetting = `a=q@:1,batch-size=100,window=5,filter={"body":["},;\"",1]},filter={"body":[2]}, timeout=2m,max-concurrency=1,filtered=leave;
-	b=arn:aws:sqs:eu-west-1:111111111111:f.fifo@[::1]:2,backoff=on,item-failures=off,keep-order=off,stop-group-after=3`
+const everySetting = `a=q@:1,batch-size=100,batch-timeout=5,filter={"body":["},;\"",1]},filter={"body":[2]}, request-timeout=2m,max-concurrency=1,filtered=leave;
+	b=arn:aws:sqs:eu-west-1:111111111111:f.fifo@[::1]:2,retry-backoff=exponential,item-failures=off,keep-order=off,stop-group-after=3`
 
 func TestParse(t *testing.T) {
 	got, err := ParseFunctions(everySetting, home)
@@ -44,10 +44,10 @@ func TestParseNamesTheMistake(t *testing.T) {
 		`a=q@:1,batch-size=10001`:       "1 to 10000",
 		`a=q@:1,batch-size=11`:          "Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10",
 		`a=q.fifo@:1,batch-size=11`:     "FIFO",
-		`a=q.fifo@:1,window=1`:          "Batching window is not supported for FIFO queues",
-		`a=q@:1,window=301`:             "0 to 300",
-		`a=q@:1,timeout=0`:              "1 to 900",
-		`a=q@:1,timeout=901`:            "1 to 900",
+		`a=q.fifo@:1,batch-timeout=1`:   "Batching window is not supported for FIFO queues",
+		`a=q@:1,batch-timeout=301`:      "0 to 300",
+		`a=q@:1,request-timeout=0`:      "1 to 900",
+		`a=q@:1,request-timeout=901`:    "1 to 900",
 		`a=q@:1,max-concurrency=1001`:   "1 to 1000",
 		`a=q@:1,stop-group-after=1`:     "FIFO",
 		`a=q@:1,filtered=keep`:          "delete, dead-letter, leave",

@@ -132,7 +132,7 @@ func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string
 	if err := f.Validate(); err != nil {
 		// Its errors begin with a setting as --lambda spells it.
 		flag, rest, _ := strings.Cut(err.Error(), ": ")
-		key := map[string]string{"batch-size": "batchSize", "window": "windowSeconds", "stop-group-after": "stopGroupAfter", "filter": "filters"}[flag]
+		key := map[string]string{"batch-size": "batchSize", "batch-timeout": "batchTimeoutSeconds", "stop-group-after": "stopGroupAfter", "filter": "filters"}[flag]
 		key = cmp.Or(key, "listen")
 		r.wrongAt(at.to(key), "%s: %s", key, rest)
 	}

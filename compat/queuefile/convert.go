@@ -70,19 +70,7 @@ func (s *Subscription) AsChange() subscription.Change {
 
 // FromSubscription returns a subscription without its signing secrets and default values.
 func FromSubscription(s *subscription.Subscription) *Subscription {
-	d := subscription.Default()
-	out := &Subscription{Endpoint: Secret{Value: s.Endpoint}, Headers: map[string]Secret{}, Change: subscription.Change{
-		Format:                unless(d.Format, s.Format),
-		BatchSize:             unless(d.BatchSize, s.BatchSize),
-		BatchTimeoutSeconds:   unless(d.BatchTimeoutSeconds, s.BatchTimeoutSeconds),
-		MaxConcurrency:        unless(d.MaxConcurrency, s.MaxConcurrency),
-		MaxRetries:            subscription.NullableInt{Given: s.MaxRetries != nil, Value: s.MaxRetries},
-		RetryDelaySeconds:     subscription.NullableInt{Given: s.RetryDelaySeconds != nil, Value: s.RetryDelaySeconds},
-		RetryBackoff:          unless(d.RetryBackoff, s.RetryBackoff),
-		MaxRetryDelaySeconds:  unless(d.MaxRetryDelaySeconds, s.MaxRetryDelaySeconds),
-		RequestTimeoutSeconds: unless(d.RequestTimeoutSeconds, s.RequestTimeoutSeconds),
-		OnExhausted:           unless(d.OnExhausted, s.OnExhausted),
-	}}
+	out := &Subscription{Endpoint: Secret{Value: s.Endpoint}, Headers: map[string]Secret{}, Change: s.NonDefaults()}
 	for name := range s.Headers {
 		out.Headers[name] = Secret{Value: subscription.Hidden}
 	}
@@ -103,7 +91,8 @@ func (e Entry) Lambdas() (all []eventsource.Function) {
 		f := e.Functions[name]
 		l := eventsource.Function{
 			Name: name, Queue: e.Name, Listen: cmp.Or(f.Listen, "127.0.0.1:0"), BatchSize: f.BatchSize, MaxConcurrency: f.MaxConcurrency,
-			Window: duration(f.WindowSeconds), Timeout: duration(f.TimeoutSeconds), Backoff: f.Backoff, StopGroupAfter: f.StopGroupAfter,
+			Window: duration(f.BatchTimeoutSeconds), Timeout: duration(f.RequestTimeoutSeconds),
+			Backoff: f.RetryBackoff == subscription.BackoffExponential, StopGroupAfter: f.StopGroupAfter,
 			Filtered: consumer.Filtered(max(0, slices.Index(filteredWords, f.Filtered))),
 			Response: eventsource.ResponseOptions{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
 		}
@@ -123,8 +112,12 @@ func (e Entry) Lambdas() (all []eventsource.Function) {
 // FromLambda returns a function as the file writes it.
 func FromLambda(l eventsource.Function) Function {
 	f := Function{
-		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency, WindowSeconds: l.Window.Seconds(), TimeoutSeconds: l.Timeout.Seconds(),
-		Backoff: l.Backoff, StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Response.IgnoreOrder),
+		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency,
+		BatchTimeoutSeconds: l.Window.Seconds(), RequestTimeoutSeconds: l.Timeout.Seconds(),
+		StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Response.IgnoreOrder),
+	}
+	if l.Backoff {
+		f.RetryBackoff = subscription.BackoffExponential
 	}
 	if l.Filtered != 0 {
 		f.Filtered = filteredWords[l.Filtered]

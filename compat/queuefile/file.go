@@ -64,15 +64,15 @@ type Secret struct {
 
 // Function is a Lambda function that consumes the queue. Zero settings take defaults.
 type Function struct {
-	Listen         string            `json:"listen,omitempty"`
-	BatchSize      int               `json:"batchSize,omitempty"`
-	WindowSeconds  float64           `json:"windowSeconds,omitempty"`
-	TimeoutSeconds float64           `json:"timeoutSeconds,omitempty"`
-	MaxConcurrency int               `json:"maxConcurrency,omitempty"`
-	Filters        []json.RawMessage `json:"filters,omitempty"`
+	Listen                string            `json:"listen,omitempty"`
+	BatchSize             int               `json:"batchSize,omitempty"`
+	BatchTimeoutSeconds   float64           `json:"batchTimeoutSeconds,omitempty"`
+	RequestTimeoutSeconds float64           `json:"requestTimeoutSeconds,omitempty"`
+	MaxConcurrency        int               `json:"maxConcurrency,omitempty"`
+	Filters               []json.RawMessage `json:"filters,omitempty"`
 	// Filtered is delete, deadLetter or leave.
-	Filtered string `json:"filtered,omitempty"`
-	Backoff  bool   `json:"backoff,omitempty"`
+	Filtered     string               `json:"filtered,omitempty"`
+	RetryBackoff subscription.Backoff `json:"retryBackoff,omitempty"`
 	// ItemFailures is ReportBatchItemFailures. Nil decides by each answer.
 	ItemFailures   *bool `json:"itemFailures,omitempty"`
 	KeepOrder      *bool `json:"keepOrder,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"queues/compat"
+	"queues/engine/consumer/subscription"
 )
 
 // kind is the type of a value, as error messages name it.
@@ -31,6 +32,8 @@ type shape struct {
 	keys, each *shape
 	span       compat.Range
 	words      []string
+	// seconds says that a number is seconds, and may be written as a duration such as 10m.
+	seconds bool
 	// pattern constrains a string. hint describes it for error messages.
 	pattern *regexp.Regexp
 	hint    string
@@ -87,22 +90,16 @@ func grammar() *shape {
 	}}
 }
 
+// attributesShape has all of [compat.Settings] but those with keys of their own.
 func attributesShape() *shape {
-	return &shape{kind: mapping, asText: true, help: "Attributes by their names in SQS.", fields: fields{
-		"DelaySeconds":                  ranged(compat.RangeLiftedDelay, "Seconds that a new message is hidden. Over 900 needs the tag queues:max-delay."),
-		"MaximumMessageSize":            ranged(compat.RangeMessageBytes, "The largest message, in bytes."),
-		"MessageRetentionPeriod":        ranged(compat.RangeRetention, "Seconds that a message is kept."),
-		"ReceiveMessageWaitTimeSeconds": ranged(compat.RangeWait, "Seconds that a receive waits for a message."),
-		"VisibilityTimeout":             ranged(compat.RangeVisibility, "Seconds that a received message is hidden."),
-		"RedriveAllowPolicy":            plain(document, "Which queues may send their dead letters here."),
-		"KmsMasterKeyId":                plain(text, "The key of --encryption-keys for new messages: its name, alias or ARN."),
-		"KmsDataKeyReusePeriodSeconds":  ranged(compat.RangeKeyReuse, "Always met: each message has a key of its own."),
-		"SqsManagedSseEnabled":          plain(boolean, "Encrypt with the server's own key, if it has --encryption-keys."),
-		"FifoQueue":                     plain(boolean, "Not needed: the name decides."),
-		"ContentBasedDeduplication":     plain(boolean, "FIFO: the same body counts as a duplicate."),
-		"DeduplicationScope":            oneOf("FIFO: where deduplication ids are unique.", "queue", "messageGroup"),
-		"FifoThroughputLimit":           oneOf("FIFO: what a rate limit counts.", "perQueue", "perMessageGroupId"),
-	}}
+	kinds := map[compat.Unit]kind{compat.Seconds: integer, compat.Number: integer, compat.Boolean: boolean, compat.Text: text, compat.Document: document}
+	all := fields{}
+	for _, s := range compat.Settings {
+		if s.Name != attrPolicy && s.Name != attrRedrive {
+			all[s.Name] = &shape{kind: kinds[s.Unit], help: s.Help, span: s.Range, words: s.Choices, seconds: s.Unit == compat.Seconds}
+		}
+	}
+	return &shape{kind: mapping, asText: true, help: "Attributes by their names in SQS.", fields: all}
 }
 
 func secretShape(help string) *shape {
@@ -112,40 +109,37 @@ func secretShape(help string) *shape {
 	}}
 }
 
+// subscriptionShape has all of [subscription.Table], and what may be secret.
 func subscriptionShape() *shape {
-	retries := between(0, 100, "Retries of a message. Default: until the queue's redrive moves it.")
-	retries.nullable = true
-	retryDelay := ranged(compat.RangeVisibility, "The wait before a retry. Default: a second at first, doubling up to a minute.")
-	retryDelay.nullable = true
-	return &shape{kind: mapping, help: "Pushes the messages to a URL.", required: []string{"endpoint"}, fields: fields{
-		"endpoint":              secretShape("The URL that gets the messages."),
-		"headers":               {kind: mapping, help: "Headers of each request.", each: secretShape("")},
-		"signingSecret":         secretShape("whsec_ and 24 to 64 bytes in base64. Default: a random secret."),
-		"format":                oneOf("The form of the requests.", "queues", "lambda", "sqsd"),
-		"batchSize":             between(1, 100, "The most messages in a request."),
-		"batchTimeoutSeconds":   between(0, 60, "How long a batch waits to fill."),
-		"maxConcurrency":        between(1, 250, "The most requests at once."),
-		"maxRetries":            retries,
-		"retryDelaySeconds":     retryDelay,
-		"retryBackoff":          oneOf("Whether that wait grows.", "none", "exponential"),
-		"maxRetryDelaySeconds":  between(1, compat.RangeVisibility.Max, "The longest wait before a retry."),
-		"requestTimeoutSeconds": between(1, 900, "How long the endpoint has to answer."),
-		"onExhausted":           oneOf("What happens after the last retry.", "deadLetter", "stopGroup"),
-	}}
+	all := fields{
+		"endpoint":      secretShape("The URL that gets the messages."),
+		"headers":       {kind: mapping, help: "Headers of each request.", each: secretShape("")},
+		"signingSecret": secretShape("whsec_ and 24 to 64 bytes in base64. Default: a random secret."),
+	}
+	for _, s := range subscription.Table {
+		field := between(int64(s.Min), int64(s.Max), s.Help)
+		if s.Choices != nil {
+			field = oneOf(s.Help, s.Choices...)
+		}
+		field.seconds = s.InSeconds()
+		field.nullable = s.Nullable()
+		all[s.Name] = field
+	}
+	return &shape{kind: mapping, help: "Pushes the messages to a URL.", required: []string{"endpoint"}, fields: all}
 }
 
 func functionShape() *shape {
 	return &shape{kind: mapping, nullable: true, fields: fields{
-		"listen":         plain(text, "HOST:PORT of its Runtime API. Default: a free port on 127.0.0.1."),
-		"batchSize":      between(1, 10_000, "The most messages in an event."),
-		"windowSeconds":  {kind: number, span: compat.Range{Max: 300}, help: "How long a batch waits to fill."},
-		"timeoutSeconds": {kind: number, span: compat.Range{Min: 1, Max: 900}, help: "How long the function has for a batch."},
-		"maxConcurrency": between(1, 1000, "The most batches at once."),
-		"filters":        {kind: list, help: "Patterns, of which a message must match one.", each: plain(document, "")},
-		"filtered":       oneOf("What happens to messages that match no filter.", filteredWords...),
-		"backoff":        plain(boolean, "Double the wait for a retry with each receive."),
-		"itemFailures":   plain(boolean, "ReportBatchItemFailures. Default: decided by each answer."),
-		"keepOrder":      plain(boolean, "FIFO: retry the messages that follow a failed one too. Default: true."),
-		"stopGroupAfter": between(1, 1<<31-1, "FIFO: stop a group whose first message has failed this often."),
+		"listen":                plain(text, "HOST:PORT of its Runtime API. Default: a free port on 127.0.0.1."),
+		"batchSize":             between(1, 10_000, "The most messages in an event."),
+		"batchTimeoutSeconds":   {kind: number, seconds: true, span: compat.Range{Max: 300}, help: "How long a batch waits to fill."},
+		"requestTimeoutSeconds": {kind: number, seconds: true, span: compat.Range{Min: 1, Max: 900}, help: "How long the function has for a batch."},
+		"maxConcurrency":        between(1, 1000, "The most batches at once."),
+		"filters":               {kind: list, help: "Patterns, of which a message must match one.", each: plain(document, "")},
+		"filtered":              oneOf("What happens to messages that match no filter.", filteredWords...),
+		"retryBackoff":          oneOf("Whether the wait for a retry doubles with each receive.", string(subscription.BackoffNone), string(subscription.BackoffExponential)),
+		"itemFailures":          plain(boolean, "ReportBatchItemFailures. Default: decided by each answer."),
+		"keepOrder":             plain(boolean, "FIFO: retry the messages that follow a failed one too. Default: true."),
+		"stopGroupAfter":        between(1, 1<<31-1, "FIFO: stop a group whose first message has failed this often."),
 	}}
 }

@@ -153,9 +153,14 @@ func itemKey(i int) string { return "item " + strconv.Itoa(i+1) }
 func (s *shape) scalar(n *yaml.Node) (any, bool) {
 	numeric, truth := n.ShortTag() == "!!int" || n.ShortTag() == "!!float", n.ShortTag() == "!!bool"
 	f, err := strconv.ParseFloat(n.Value, 64)
+	numeric = numeric && err == nil
+	if seconds, ok := s.asSeconds(n.Value); ok {
+		f = seconds
+		numeric = true
+	}
 	switch {
 	case s.kind == integer || s.kind == number:
-		return max(f, 0), numeric && err == nil && f >= float64(s.span.Min) && f <= float64(s.span.Max) && (s.kind == number || f == float64(int64(f)))
+		return max(f, 0), numeric && f >= float64(s.span.Min) && f <= float64(s.span.Max) && (s.kind == number || f == float64(int64(f)))
 	case s.kind == boolean || s.kind == anything && truth:
 		return strings.EqualFold(n.Value, "true"), truth
 	case s.kind == document:
@@ -174,6 +179,9 @@ func (s *shape) wanted(n *yaml.Node) string {
 	words := cmp.Or(s.hint, strings.Join(s.words, " or "), string(s.kind))
 	if s.span.Max > 0 {
 		words += fmt.Sprintf(" from %d to %d", s.span.Min, s.span.Max)
+	}
+	if _, err := strconv.ParseFloat(n.Value, 64); err != nil && s.seconds {
+		return words + " seconds, or such a duration written as 30s, 10m or 3d"
 	}
 	if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && (s.span.Max > 0 || s.kind == boolean) {
 		words += ", without quotes"

@@ -3,7 +3,8 @@ package queuefile
 import "encoding/json"
 
 // Schema returns the JSON Schema of the file, for editors. It knows keys, types and
-// ranges. Rules that span several values are checked by [Parse] alone.
+// ranges. Rules that span several values, and the range of a duration such as 3d, are checked
+// by [Parse] alone.
 func Schema() ([]byte, error) {
 	root := grammar().schema()
 	root["$schema"], root["title"] = "http://json-schema.org/draft-07/schema#", "Queues file"
@@ -16,6 +17,9 @@ func (s *shape) schema() map[string]any {
 		text: {"string", "number", "boolean"}, secret: {"string", "number", "boolean", "object"}, document: {"object", "string"},
 		integer: {"integer"}, number: {"number"}, boolean: {"boolean"}, list: {"array"}, mapping: {"object"},
 	}[s.kind]
+	if s.seconds {
+		types = append(types, "string")
+	}
 	if s.nullable {
 		types = append(types, "null")
 	}
@@ -25,6 +29,9 @@ func (s *shape) schema() map[string]any {
 	}
 	if s.help != "" {
 		out["description"] = s.help
+	}
+	if s.seconds {
+		out["pattern"] = durationPattern.String()
 	}
 	switch {
 	case s.kind == integer || s.kind == number:

@@ -3,17 +3,10 @@ package queuefile
 import (
 	"bytes"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v4"
-
-	"queues/compat"
-	"queues/engine"
-	"queues/engine/consumer/subscription"
 )
 
 // probes returns right and wrong values for a shape, and for each place inside it.
@@ -21,6 +14,9 @@ func probes(s *shape) []any {
 	all := []any{nil, true, 1.5, "{}", []any{}, map[string]any{}, map[string]any{"no such key": 1}, s.span.Min - 1, s.span.Min, s.span.Max, s.span.Max + 1}
 	if s.pattern != nil { // JSON Schema holds only strings to a pattern
 		all = []any{nil, []any{}, "", "a b", "a", "a.fifo", "000000000000"}
+	}
+	if s.seconds {
+		all = append(all, fmt.Sprint(s.span.Max, "s"), "1 week", "30")
 	}
 	for _, word := range s.words {
 		all = append(all, word)
@@ -64,28 +60,24 @@ func TestSchemaAndParserAgree(t *testing.T) {
 	}
 }
 
-func TestGrammarHasEveryAttribute(t *testing.T) {
-	q := compat.DefaultQueue(engine.QueueName{Name: "a.fifo"})
-	q.RedriveAllow, q.Extra = &engine.RedriveAllow{}, map[string]string{"KmsMasterKeyId": "k"}
-	if got, want := slices.Sorted(maps.Keys(attributesShape().fields)), slices.Sorted(maps.Keys(compat.AttributesOf(q))); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+func TestDurations(t *testing.T) {
+	f, err := Parse("f", []byte(`
+queues:
+  a:
+    attributes: {VisibilityTimeout: 10m, MessageRetentionPeriod: 14d, DelaySeconds: 30}
+    subscription: {endpoint: "https://example.com", maxRetryDelaySeconds: 2h}
+    functions: {f: {batchTimeoutSeconds: 500ms}}`))
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-func TestGrammarHasTheRangesOfSubscriptions(t *testing.T) {
-	var settings map[string]any
-	decoder(string(encode(subscription.Default().Settings))).Decode(&settings)
-	for key := range settings {
-		s := subscriptionShape().fields[key]
-		if s == nil {
-			t.Fatalf("the file lacks %s", key)
-		}
-		if s.kind == integer {
-			sub := subscription.Default()
-			decoder(fmt.Sprintf(`{"endpoint":"https://a",%q:-1}`, key)).Decode(&sub)
-			if got, want := fmt.Sprint(sub.Validate()), fmt.Sprintf("from %d to %d", s.span.Min, s.span.Max); !strings.HasSuffix(got, want) {
-				t.Errorf("%s, but the file says %s", got, want)
-			}
+	q := f.Queues["a"]
+	got := fmt.Sprint(q.Attributes, *q.Subscription.MaxRetryDelaySeconds, q.Functions["f"].BatchTimeoutSeconds)
+	if want := "map[DelaySeconds:30 MessageRetentionPeriod:1209600 VisibilityTimeout:600] 7200 0.5"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	for _, wrong := range []string{"VisibilityTimeout: 13h", "VisibilityTimeout: 500ms", "VisibilityTimeout: 1w", "MaximumMessageSize: 1h"} {
+		if _, err := Parse("f", []byte("queues: {a: {attributes: {"+wrong+"}}}")); err == nil {
+			t.Errorf("%s passed", wrong)
 		}
 	}
 }

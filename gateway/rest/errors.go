@@ -85,6 +85,7 @@ var translations = map[engine.Code]struct {
 	engine.SubscriptionNotFound: {404, "subscription_not_found", ""},
 	engine.SubscriptionExists:   {409, "subscription_exists", ""},
 	engine.InvalidSubscription:  {400, "invalid_request", ""},
+	engine.SettingNotTaken:      {400, "unsupported_for_queue_type", ""},
 	engine.InvalidLimit:         {400, "invalid_request", ""},
 	engine.InvalidEndpoint:      {400, "invalid_endpoint", ""},
 	engine.KeyDisabled:          {403, "encryption_key_unavailable", ""},

@@ -28,7 +28,7 @@ type queueObject struct {
 
 // inspected holds the fields that require permission to inspect the queue.
 type inspected struct {
-	settings
+	compat.Values
 	Redrive       *redriveRule `json:"redrive"`
 	EncryptionKey string       `json:"encryptionKey,omitempty"`
 	Encryption    string       `json:"encryption,omitempty"`
@@ -55,7 +55,7 @@ func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObjec
 	if !r.may(engine.ActionInspect, q) {
 		return o, nil
 	}
-	o.inspected = &inspected{settings: settingsOf(q), OnHold: q.OnHold, Partitions: 1, CreatedAt: wire.Time(q.Created), UpdatedAt: wire.Time(q.Modified)}
+	o.inspected = &inspected{Values: compat.ValuesOf(&q.Settings), OnHold: q.OnHold, Partitions: 1, CreatedAt: wire.Time(q.Created), UpdatedAt: wire.Time(q.Modified)}
 	o.EncryptionKey = q.Extra[engine.ExtraKey]
 	if on, unusable := r.engine.Encrypts(q); unusable != nil {
 		o.Encryption = "key_unavailable"

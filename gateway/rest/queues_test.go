@@ -177,3 +177,9 @@ func TestTagsAndPolicyRefuse(t *testing.T) {
 	}
 	e.call("PUT", q+"/policy", strings.Replace(open, "Allow", "Deny", 1)).want(200)
 }
+
+func TestOpenAPIFollowsTheSettings(t *testing.T) {
+	t.Parallel()
+	contract.CheckQueueSettings(t, "NewQueue", "QueueChange", "Queue")
+	contract.CheckSubscriptionSettings(t, "SubscriptionChange", "Subscription")
+}

@@ -1,10 +1,8 @@
 package rest
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -179,20 +177,6 @@ func (r *request) decode(into any) error {
 		return errorf(http.StatusBadRequest, "unknown_field", "%s", fault.Text)
 	}
 	return invalid("%s", fault.Text)
-}
-
-// optional distinguishes a null field from an absent one.
-type optional[T any] struct {
-	Given bool
-	Value *T
-}
-
-// UnmarshalJSON is as strict as the decoder around it.
-func (o *optional[T]) UnmarshalJSON(text []byte) error {
-	o.Given = true
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
-	return d.Decode(&o.Value)
 }
 
 // or returns the value of a field, or the default if it was left out.

@@ -1,23 +1,13 @@
 package rest
 
 import (
-	"cmp"
 	"net/http"
 	"time"
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
-
-// settings are the plain settings of a queue. A request leaves out what it does not change.
-type settings struct {
-	VisibilityTimeout *int  `json:"visibilityTimeoutSeconds"`
-	Retention         *int  `json:"retentionSeconds"`
-	Delay             *int  `json:"delaySeconds"`
-	ReceiveWait       *int  `json:"receiveWaitSeconds"`
-	MaxMessageBytes   *int  `json:"maxMessageBytes"`
-	ContentDedup      *bool `json:"contentBasedDedup"`
-}
 
 // redriveRule says where messages go that were received too often.
 type redriveRule struct {
@@ -26,40 +16,23 @@ type redriveRule struct {
 	MaxReceiveCount int     `json:"maxReceiveCount"`
 }
 
-func settingsOf(q *engine.Queue) settings {
-	return settings{
-		VisibilityTimeout: new(seconds(q.VisibilityTimeout)), Retention: new(seconds(q.Retention)), Delay: new(seconds(q.Delay)),
-		ReceiveWait: new(seconds(q.ReceiveWait)), MaxMessageBytes: &q.MaxMessageBytes, ContentDedup: &q.ContentDedup,
-	}
-}
-
 // edit is the change that a request makes to a queue's settings.
 type edit struct {
-	settings
-	Redrive optional[redriveRule] `json:"redrive"`
+	compat.Values
+	Redrive jsonapi.Optional[redriveRule] `json:"redrive"`
 	// Key is null for the server's own.
-	Key optional[string] `json:"encryptionKey"`
+	Key jsonapi.Optional[string] `json:"encryptionKey"`
 	// resolved is Redrive after check.
 	resolved *engine.Redrive
 }
 
 // check validates the edit for a queue of that name and kind.
 func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error {
-	if kind != engine.FIFO && or(e.ContentDedup, false) {
-		return errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Only FIFO queues have contentBasedDedup.")
-	}
 	if key := e.Key.Value; key != nil && !compat.ValidKeyID(*key) {
 		return invalid("encryptionKey must be the name, alias or ARN of a key, or null for the server's own.")
 	}
-	err := cmp.Or(
-		inRange("visibilityTimeoutSeconds", e.VisibilityTimeout, compat.RangeVisibility),
-		inRange("retentionSeconds", e.Retention, compat.RangeRetention),
-		inRange("delaySeconds", e.Delay, compat.RangeLiftedDelay),
-		inRange("receiveWaitSeconds", e.ReceiveWait, compat.RangeWait),
-		inRange("maxMessageBytes", e.MaxMessageBytes, compat.RangeMessageBytes),
-	)
 	rule := e.Redrive.Value
-	if err != nil || rule == nil {
+	if err := e.Check(kind); err != nil || rule == nil {
 		return err
 	}
 	if err := inRange("maxReceiveCount", &rule.MaxReceiveCount, compat.RangeReceiveCount); err != nil {
@@ -83,12 +56,7 @@ func invalidRedrive(text string) error {
 }
 
 func (e *edit) apply(s *engine.Settings) {
-	s.VisibilityTimeout = or(duration(e.VisibilityTimeout), s.VisibilityTimeout)
-	s.Retention = or(duration(e.Retention), s.Retention)
-	s.Delay = or(duration(e.Delay), s.Delay)
-	s.ReceiveWait = or(duration(e.ReceiveWait), s.ReceiveWait)
-	s.MaxMessageBytes = or(e.MaxMessageBytes, s.MaxMessageBytes)
-	s.ContentDedup = or(e.ContentDedup, s.ContentDedup)
+	e.Apply(s)
 	if e.Redrive.Given {
 		s.Redrive = e.resolved
 	}

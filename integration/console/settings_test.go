@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-rod/rod/lib/input"
-
 	"queues/integration/console/world"
 	"queues/integration/internal/request"
 )
@@ -16,10 +14,9 @@ func TestSettingsHaveUnits(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("jobs")
 	p := open(t, s.console, "/?settings=jobs")
-	p.fill("spinbutton", "Kept for", "")
-	p.press(input.Digit1, input.Period, input.Digit5)
+	p.fill("textbox", "Retention", "1.5d")
 	p.see("kept for 36 h instead of 4 days")
-	p.press(input.Tab, input.ArrowUp)
+	p.fill("textbox", "Retention", "90m")
 	p.see("kept for 90 min instead of 4 days")
 	p.picture("typed")
 	p.click("button", "Save 1 change")

@@ -20,7 +20,7 @@ func withFunction(queue string) func(*server.Config) {
 func (s *testServer) subscribe(queue string, status int, members ...string) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	s.t.Cleanup(endpoint.Close)
-	members = append(members, fmt.Sprintf(`"endpoint":%q,"batch_window":0`, endpoint.URL))
+	members = append(members, fmt.Sprintf(`"endpoint":%q,"batchTimeoutSeconds":0`, endpoint.URL))
 	if got, text := s.request("POST", s.AdminAddr()+"/api/queues/"+queue+"/subscription", "{"+strings.Join(members, ",")+"}", http.Header{}); got != 201 {
 		s.t.Fatalf("subscribe: %d %s", got, text)
 	}

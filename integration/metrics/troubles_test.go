@@ -137,13 +137,13 @@ var troubles = map[string]trouble{
 	}},
 	"EndpointFails": {alerts: []string{"QueueConsumerFailing"}, cause: func(s *testServer) {
 		s.send("orders", 10)
-		s.subscribe("orders", 500, `"batch_size":1,"retry_delay":60`)
+		s.subscribe("orders", 500, `"batchSize":1,"retryDelaySeconds":60`)
 		s.await(`state="failing"`, time.Second/4)
 	}},
 	"GroupStopped": {alerts: []string{"QueueGroupStopped"}, cause: func(s *testServer) {
 		s.create("q.fifo", `"FifoQueue":"true","ContentBasedDeduplication":"true"`)
 		s.send("q.fifo", 1, `"MessageGroupId":"g"`)
-		s.subscribe("q.fifo", 500, `"max_retries":0,"stop_group":true`)
+		s.subscribe("q.fifo", 500, `"maxRetries":0,"onExhausted":"stopGroup"`)
 		s.await(`code="group_stopped"`, time.Second/4)
 	}},
 	"NoWorkers":      {alerts: []string{"QueueNoWorkers"}, functions: []string{"f=orders@127.0.0.1:0"}, cause: func(s *testServer) { s.abandon("orders") }},

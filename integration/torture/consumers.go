@@ -69,7 +69,7 @@ func (c *contest) start(ctx context.Context, queues []string) error {
 			return err
 		}
 		c.rivals.UseFunction(queue, l.Addr().String())
-		args = append(args, fmt.Sprintf("--lambda=function%d=%s@%s,timeout=%v", i, queue, l.Addr(), load.BatchTimeout))
+		args = append(args, fmt.Sprintf("--lambda=function%d=%s@%s,request-timeout=%v", i, queue, l.Addr(), load.BatchTimeout))
 	}
 	s, err := startServer(c.torture.server, c.data, nil, args...)
 	if err != nil {

@@ -142,6 +142,7 @@ func parse(args []string, stdout, stderr io.Writer) (command, error) {
 		kong.Name("queues"),
 		kong.Description("A message-queue server that speaks Amazon SQS. Every flag of the server can be set in the environment too: --log-level is QUEUES_LOG_LEVEL."),
 		kong.Writers(stdout, stderr),
+		durationsWithDays(),
 		kong.Exit(func(int) { helped = true }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.Vars{

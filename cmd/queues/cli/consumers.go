@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -154,9 +155,9 @@ func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
 	}
 	rows := []row{
 		cells("State", state),
-		cells("Format", valueOf(set.Format)),
-		cells("Settings", fmt.Sprintf("up to %s, window %s, timeout %s, %s at once",
-			messages(valueOf(set.BatchSize)), period(valueOf(set.BatchWindow)), period(valueOf(set.Timeout)), number(valueOf(set.MaxConcurrency)))),
+		cells("Format", string(set.Format)),
+		cells("Settings", fmt.Sprintf("up to %s, batch timeout %s, request timeout %s, %s at once",
+			messages(set.BatchSize), period(set.BatchTimeoutSeconds), period(set.RequestTimeoutSeconds), number(set.MaxConcurrency))),
 		cells("Retry delay", retryDelayText(set)),
 		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
 		cells("Messages", fmt.Sprintf("%s waiting, %s done, %s retried, %s dead-lettered, %s filtered",
@@ -181,18 +182,18 @@ func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
 // retryDelayText says how long a failed message waits.
 func retryDelayText(set *apitypes.ConsumerSettings) string {
 	const defaultLimit = 60 // seconds
-	delay := valueOf(set.RetryDelay)
-	maxDelay := valueOf(set.MaxRetryDelay)
-	backoff := valueOf(set.Backoff)
+	delay := set.RetryDelaySeconds
+	limit := set.MaxRetryDelaySeconds
+	doubles := set.RetryBackoff == subscription.BackoffExponential
 	switch {
-	case delay == defaultDelay && backoff:
-		return "default: 1 s, doubling up to " + period(maxDelay)
-	case delay == defaultDelay:
-		return "default: 1 s, doubling up to " + period(min(defaultLimit, maxDelay))
-	case backoff && delay > 0:
-		return period(delay) + ", doubling up to " + period(maxDelay)
+	case delay == nil && doubles:
+		return "default: 1 s, doubling up to " + period(limit)
+	case delay == nil:
+		return "default: 1 s, doubling up to " + period(min(defaultLimit, limit))
+	case doubles && *delay > 0:
+		return period(*delay) + ", doubling up to " + period(limit)
 	default:
-		return period(delay)
+		return period(*delay)
 	}
 }
 

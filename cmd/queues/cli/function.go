@@ -28,8 +28,8 @@ type Function struct {
 
 // Help returns the text printed below the usage.
 func (*Function) Help() string {
-	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its timeout, and starts it again when it exits. " +
-		"The function does not notice when the server restarts. A function of the server has the server's batch size, window, timeout and retry delay."
+	return "It starts the command with Lambda's environment and a Runtime API of its own, kills it at its request timeout, and starts it again when it exits. " +
+		"The function does not notice when the server restarts. A function of the server has the server's batch size, batch timeout, request timeout and retry delay."
 }
 
 func (c *Function) run(ctx context.Context, s *session) error {
@@ -40,7 +40,7 @@ func (c *Function) run(ctx context.Context, s *session) error {
 		return usage("the function cannot be started: %w", err)
 	}
 	f, program := &feed{s: s, bodies: c.Bodies}, filepath.Base(c.Command[0]) // its arguments may hold secrets
-	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: relay.Function, Target: program, Concurrency: c.Copies, Options: c.options(c.RetryDelay)})
+	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: relay.Function, Target: program, MaxConcurrency: c.Copies, Options: c.options(c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}

@@ -61,7 +61,7 @@ func TestFunctionIsKilledAtItsTimeout(t *testing.T) {
 	t.Parallel()
 	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
 	w.sendAll("jobs", "a")
-	p := w.function(h, "jobs --timeout 1 --retry-delay 7s")
+	p := w.function(h, "jobs --request-timeout 1 --retry-delay 7s")
 	p.says("1 again in 7 s (receive 1): the function was killed at its timeout of 1s").says("The function ended (signal: killed)").stop()
 	w.wantLeft("jobs", "a:1")
 }

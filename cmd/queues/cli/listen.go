@@ -24,13 +24,13 @@ const dialInterval = 200 * time.Millisecond
 // Listen is "queues listen".
 type Listen struct {
 	Flags
-	Name        string   `arg:"" help:"The queue. The command waits until it exists."`
-	To          string   `required:"" placeholder:"URL" help:"Where to post, such as http://localhost:3000/jobs."`
-	Format      string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
-	Secret      string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
-	Header      []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
-	Concurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
-	RetryDelay  Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
+	Name           string   `arg:"" help:"The queue. The command waits until it exists."`
+	To             string   `required:"" placeholder:"URL" help:"Where to post, such as http://localhost:3000/jobs."`
+	Format         string   `enum:"queues,lambda,sqsd" default:"queues" placeholder:"FORMAT" help:"queues, lambda or sqsd (${default})."`
+	Secret         string   `env:"QUEUES_SIGNING_SECRET" placeholder:"whsec_…" help:"Sign with this secret (a new one, which is printed)."`
+	Header         []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
+	MaxConcurrency int      `default:"1" placeholder:"N" help:"Maximum requests at once (${default})."`
+	RetryDelay     Seconds  `default:"5s" placeholder:"TIME" help:"How long a failed message waits (${default})."`
 	Work
 }
 
@@ -53,7 +53,7 @@ func (c *Listen) run(ctx context.Context, s *session) error {
 	}
 	u.RawQuery = "" // it may hold a secret
 	f := &feed{s: s, bodies: c.Bodies}
-	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), Concurrency: c.Concurrency, Options: c.options(&c.RetryDelay)})
+	w, err := startWorker(ctx, s, f, &c.Work, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(&c.RetryDelay)})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
@@ -61,7 +61,7 @@ func (c *Listen) run(ctx context.Context, s *session) error {
 		f.say(soft, "Signing with %s (--secret keeps one).", sub.Secrets[0].Value)
 	}
 	e := &endpoint{target: pusher.Target(sub), address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), feed: f}
-	return w.run(ctx, slices.Repeat([]consumer.Target{e}, max(c.Concurrency, 1)))
+	return w.run(ctx, slices.Repeat([]consumer.Target{e}, max(c.MaxConcurrency, 1)))
 }
 
 // subscription builds a subscription from the flags.

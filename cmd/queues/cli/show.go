@@ -159,7 +159,7 @@ func (s *session) printQueue(q *apitypes.QueueDetail) {
 	s.out.facts(
 		cells("URL", q.URL),
 		cells("Settings", fmt.Sprintf("visibility timeout %s, retention %s, delay %s",
-			period(valueOf(q.Settings.VisibilityTimeout)), period(valueOf(q.Settings.Retention)), period(valueOf(q.Settings.Delay)))),
+			period(valueOf(q.Settings.VisibilityTimeoutSeconds)), period(valueOf(q.Settings.RetentionSeconds)), period(valueOf(q.Settings.DelaySeconds)))),
 		cells("Encrypted by", q.EncryptedBy),
 		cells("Declared in", strings.TrimSuffix(declared.Owner+": "+strings.Join(declared.Settings, ", "), ": ")),
 		cells("Consumed by", strings.Join(consumers, "; ")),

@@ -2,46 +2,88 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"strconv"
 
+	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/apitypes"
 )
 
-// Subscribe is "queues subscribe". Its JSON is the API's request.
+// Subscribe is "queues subscribe". Its flags have the names of [subscription.Table].
 type Subscribe struct {
-	Flags         `json:"-"`
-	Name          string   `json:"-" arg:"" help:"The queue."`
-	To            string   `json:"endpoint,omitempty" placeholder:"URL" help:"Where the server posts."`
-	Update        bool     `json:"-" help:"Change the subscription that the queue has. Other settings keep their values."`
-	NewSecret     bool     `json:"-" help:"With --update: make a new signing secret. The old one also signs for a day."`
-	Format        string   `json:"format,omitempty" enum:",queues,lambda,sqsd" default:"" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
-	Header        []string `json:"-" short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
-	BatchSize     *int     `json:"batch_size,omitempty" placeholder:"N" help:"Maximum messages in a batch (10)."`
-	BatchWindow   *Seconds `json:"batch_window,omitempty" placeholder:"TIME" help:"How long a message waits for its batch to fill (5s)."`
-	Concurrency   *int     `json:"max_concurrency,omitempty" placeholder:"N" help:"Maximum requests at once (10)."`
-	Timeout       *Seconds `json:"timeout,omitempty" placeholder:"TIME" help:"How long a request may take (30s)."`
-	MaxRetries    *int     `json:"max_retries,omitempty" placeholder:"N" help:"Maximum retries of a message (-1: as the queue's redrive policy says)."`
-	RetryDelay    *Delay   `json:"retry_delay,omitempty" placeholder:"TIME" help:"How long a failed message waits, or \"default\" (1s, doubling up to 1m)."`
-	Backoff       *bool    `json:"backoff,omitempty" negatable:"" help:"Double that wait with each receive."`
-	MaxRetryDelay *Seconds `json:"max_retry_delay,omitempty" placeholder:"TIME" help:"Where the doubling ends (1h)."`
-	StopGroup     *bool    `json:"stop_group,omitempty" negatable:"" help:"FIFO: after its last retry a message stops its group instead of becoming a dead letter."`
+	Flags
+	Name      string   `arg:"" help:"The queue."`
+	To        string   `placeholder:"URL" help:"Where the server posts."`
+	Update    bool     `help:"Change the subscription that the queue has. Other settings keep their values."`
+	NewSecret bool     `help:"With --update: make a new signing secret. The old one also signs for a day."`
+	Header    []string `short:"H" sep:"none" placeholder:"NAME:VALUE" help:"A header for each request. Can be repeated."`
 
-	Headers map[string]string `json:"headers,omitempty" kong:"-"`
+	Format         *subscription.Format     `enum:"queues,lambda,sqsd" placeholder:"FORMAT" help:"queues, lambda or sqsd (queues)."`
+	BatchSize      *int                     `placeholder:"N" help:"Maximum messages in a batch (10)."`
+	BatchTimeout   *Seconds                 `placeholder:"TIME" help:"How long a message waits for its batch to fill (5s)."`
+	MaxConcurrency *int                     `placeholder:"N" help:"Maximum requests at once (10)."`
+	RequestTimeout *Seconds                 `placeholder:"TIME" help:"How long a request may take (30s)."`
+	MaxRetries     numberOrDefault          `placeholder:"N" help:"Maximum retries of a message, or \"default\" (as the queue's redrive policy says)."`
+	RetryDelay     secondsOrDefault         `placeholder:"TIME" help:"How long a failed message waits, or \"default\" (1s, doubling up to 1m)."`
+	RetryBackoff   *subscription.Backoff    `enum:"none,exponential" placeholder:"KIND" help:"none, or exponential to double that wait with each receive (none)."`
+	MaxRetryDelay  *Seconds                 `placeholder:"TIME" help:"Where the doubling ends (1h)."`
+	OnExhausted    *subscription.Exhaustion `enum:"deadLetter,stopGroup" placeholder:"ACTION" help:"After a message's last retry: deadLetter, or stopGroup to stop its FIFO message group (deadLetter)."`
 }
 
-// Delay is [Seconds], or defaultDelay.
-type Delay Seconds
+// defaultWord is the value of a flag that sets a setting to null.
+const defaultWord = "default"
 
-// defaultDelay is how the API writes the default retry delay.
-const defaultDelay = -1
+// numberOrDefault is a flag that takes a whole number, or "default".
+type numberOrDefault subscription.NullableInt
 
-// UnmarshalText takes whole seconds, or "default".
-func (d *Delay) UnmarshalText(text []byte) error {
-	if string(text) == "default" {
-		*d = defaultDelay
+func (n *numberOrDefault) UnmarshalText(text []byte) error {
+	*n = numberOrDefault{Given: true}
+	if string(text) == defaultWord {
 		return nil
 	}
-	return (*Seconds)(d).UnmarshalText(text)
+	value, err := strconv.Atoi(string(text))
+	if err != nil {
+		return errors.New(`write a whole number, or "default"`)
+	}
+	n.Value = &value
+	return nil
+}
+
+// secondsOrDefault is a flag that takes [Seconds], or "default".
+type secondsOrDefault subscription.NullableInt
+
+func (n *secondsOrDefault) UnmarshalText(text []byte) error {
+	*n = secondsOrDefault{Given: true}
+	if string(text) == defaultWord {
+		return nil
+	}
+	n.Value = new(int)
+	return (*Seconds)(n.Value).UnmarshalText(text)
+}
+
+// change returns the flags as the API's request.
+func (c *Subscribe) change() (subscription.Change, error) {
+	change := subscription.Change{
+		Format:                c.Format,
+		BatchSize:             c.BatchSize,
+		BatchTimeoutSeconds:   (*int)(c.BatchTimeout),
+		MaxConcurrency:        c.MaxConcurrency,
+		MaxRetries:            subscription.NullableInt(c.MaxRetries),
+		RetryDelaySeconds:     subscription.NullableInt(c.RetryDelay),
+		RetryBackoff:          c.RetryBackoff,
+		MaxRetryDelaySeconds:  (*int)(c.MaxRetryDelay),
+		RequestTimeoutSeconds: (*int)(c.RequestTimeout),
+		OnExhausted:           c.OnExhausted,
+	}
+	if c.To != "" {
+		change.Endpoint = &c.To
+	}
+	headers, err := headersOf(c.Header)
+	if len(headers) > 0 { // an empty map would remove the headers
+		change.Headers = headers
+	}
+	return change, err
 }
 
 func (c *Subscribe) run(ctx context.Context, s *session) (err error) {
@@ -51,12 +93,13 @@ func (c *Subscribe) run(ctx context.Context, s *session) (err error) {
 	} else if c.To == "" || c.NewSecret {
 		return usage("give --to URL for a new subscription, or --update to change one")
 	}
-	if c.Headers, err = headersOf(c.Header); err != nil {
+	change, err := c.change()
+	if err != nil {
 		return err
 	}
 	var got kept[apitypes.ConsumerDetail]
 	// Ctrl-C waits for the answer: it has the only copy of the secret.
-	if err = s.send(context.WithoutCancel(ctx), method, path, c, &got); err == nil && c.NewSecret {
+	if err = s.send(context.WithoutCancel(ctx), method, path, change, &got); err == nil && c.NewSecret {
 		err = s.post(ctx, path+"/rotate-secret", struct{}{}, &got)
 	}
 	if err != nil {

@@ -13,7 +13,7 @@ func TestLifeOfASubscription(t *testing.T) {
 	t.Parallel()
 	w, h := newWorld(t, server.Config{}, "jobs"), newHandler(t)
 	w.run(typed(""), "pause jobs").ends(1, "jobs has no subscription or function")
-	w.run(typed(""), "subscribe jobs --batch-window 0 -H X-Key:1 --to "+h.URL).ends(0, "whsec_")
+	w.run(typed(""), "subscribe jobs --batch-timeout 0 -H X-Key:1 --to "+h.URL).ends(0, "whsec_")
 	w.run(typed(""), "subscribe jobs --to "+h.URL).ends(1, "--update")
 	var changed struct{ Secret string }
 	w.run(piped(""), "subscribe jobs --update --retry-delay 1m --new-secret").ends(0).decode(&changed)

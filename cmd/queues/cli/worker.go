@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -20,33 +19,23 @@ import (
 // leaveTimeout bounds each of the last calls to the server.
 const leaveTimeout = 5 * time.Second
 
-// Seconds is a flag such as 30, 30s or 5m.
-type Seconds int
-
-// UnmarshalText takes whole seconds only, as the server does.
-func (s *Seconds) UnmarshalText(text []byte) error {
-	n, err := strconv.Atoi(string(text))
-	if d, wrong := time.ParseDuration(string(text)); wrong == nil && d%time.Second == 0 {
-		n, err = int(d/time.Second), nil
-	}
-	if *s = Seconds(n); err != nil || n < 0 {
-		return errors.New("write whole seconds, such as 30s or 5m")
-	}
-	return nil
-}
-
 // Work are the flags that listen and function share.
 type Work struct {
-	Create      bool          `help:"Create the queue with default settings if it is missing, instead of waiting for it."`
-	BatchSize   *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
-	BatchWindow *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
-	Timeout     *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
-	Grace       time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may keep running after Ctrl-C before it is released (${default})."`
-	Bodies      bool          `short:"v" help:"Show the messages of each batch."`
+	Create         bool          `help:"Create the queue with default settings if it is missing, instead of waiting for it."`
+	BatchSize      *int          `placeholder:"N" help:"Maximum messages in a batch (10)."`
+	BatchTimeout   *Seconds      `placeholder:"TIME" help:"How long a message waits for its batch to fill (0s)."`
+	RequestTimeout *Seconds      `placeholder:"TIME" help:"How long a batch may take (30s)."`
+	Grace          time.Duration `default:"2s" placeholder:"TIME" help:"How long a batch may keep running after Ctrl-C before it is released (${default})."`
+	Bodies         bool          `short:"v" help:"Show the messages of each batch."`
 }
 
 func (f *Work) options(retryDelay *Seconds) relay.Options {
-	return relay.Options{BatchSize: f.BatchSize, BatchWindow: (*int)(f.BatchWindow), Timeout: (*int)(f.Timeout), RetryDelay: (*int)(retryDelay)}
+	return relay.Options{
+		BatchSize:             f.BatchSize,
+		BatchTimeoutSeconds:   (*int)(f.BatchTimeout),
+		RequestTimeoutSeconds: (*int)(f.RequestTimeout),
+		RetryDelaySeconds:     (*int)(retryDelay),
+	}
 }
 
 // worker takes batches from the server, hands them to targets here, and reports back.
@@ -254,7 +243,7 @@ func (w *worker) greet(ctx context.Context, doing string) {
 		waiting = number(q.Waiting) + " waiting, "
 	}
 	w.feed.say(strong, "%s: %s%s", w.joined.Queue, waiting, doing)
-	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(int64(w.joined.Timeout)))
+	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
 	if q.OnHold {
 		w.feed.say(warn, "The queue is on hold: nothing is delivered.")
 	}

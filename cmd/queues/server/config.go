@@ -64,7 +64,7 @@ type Config struct {
 	APILimits        string `name:"api-limits" env:"QUEUES_API_LIMITS" placeholder:"MODE" help:"Limits of the Queues API, such as 3,000 sends a second to a standard queue and 300 to a FIFO queue, which --standard-rate and --fifo-rate replace: \"on\" or \"off\" (serve: on; dev: off)."`
 	MaxProjectQueues int    `env:"QUEUES_MAX_PROJECT_QUEUES" placeholder:"N" help:"Number of queues of an account in a region at which the Queues API creates no more (1000 while --api-limits is on)."`
 
-	Lambda     []string `env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. Settings follow after commas: batch-size=10, window=0s, timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
+	Lambda     []string `env:"QUEUES_LAMBDA" sep:"none" placeholder:"NAME=QUEUE@HOST:PORT" help:"Serve the Lambda Runtime API for a function that consumes a queue. Settings follow after commas: batch-size=10, batch-timeout=0s, request-timeout=30s, max-concurrency=1000, filter=PATTERN. For more functions repeat the flag, or put semicolons between them."`
 	LambdaFrom []string `env:"QUEUES_LAMBDA_FROM" placeholder:"CIDR" help:"Networks from which functions may connect, and take messages without a key (loopback)."`
 	LambdaHost []string `env:"QUEUES_LAMBDA_HOST" placeholder:"NAME" help:"Names by which functions know this server, beside addresses, names without a dot, and those in .internal, .local and .svc."`
 

@@ -43,12 +43,12 @@ queues:
       charge:
         listen: 127.0.0.1:0
         batchSize: 2
-        windowSeconds: 0
-        timeoutSeconds: 1.5
+        batchTimeoutSeconds: 0
+        requestTimeoutSeconds: 1.5
         maxConcurrency: 3
         filters: [{body: {cents: [{numeric: [">", 0]}], note: [null]}}]
         filtered: leave
-        backoff: true
+        retryBackoff: exponential
         itemFailures: false
         keepOrder: false
         stopGroupAfter: 4

@@ -17,7 +17,7 @@ queues:
     redrive: {deadLetterQueue: a, maxReceiveCount: 1} # 15 both be FIFO
     functions:
       f: # 7 of its own
-      g: {windowSeconds: 1} # 11 not supported for FIFO
+      g: {batchTimeoutSeconds: 1} # 11 not supported for FIFO
   c:
     subscription: {endpoint: "https://example.com", maxRetries: 1} # 53 needs a dead-letter queue
     tags: {x: !Ref y} # 15 YAML tags

@@ -16,4 +16,4 @@ queues:
       format: hunter2 # 15 queues or lambda or sqsd
       signingSecret: {env: A, file: b} # 22 {env: NAME} or {file: PATH}
     functions:
-      work: {backoff: 2} # 23 true or false
+      work: {keepOrder: 2} # 25 true or false

@@ -9,26 +9,6 @@ import (
 // header's current value.
 const Hidden = "(hidden)"
 
-// Change holds the fields to set. A nil field keeps its value, or gets the default in a new
-// subscription.
-type Change struct {
-	Endpoint *string `json:"endpoint,omitzero"`
-	Format   *Format `json:"format,omitzero"`
-	// Headers replace all headers; an empty map removes them.
-	Headers map[string]string `json:"headers,omitzero"`
-	// SigningSecret immediately replaces all secrets with one that the receiver already has.
-	SigningSecret         *string     `json:"signingSecret,omitzero"`
-	BatchSize             *int        `json:"batchSize,omitzero"`
-	BatchTimeoutSeconds   *int        `json:"batchTimeoutSeconds,omitzero"`
-	MaxConcurrency        *int        `json:"maxConcurrency,omitzero"`
-	MaxRetries            NullableInt `json:"maxRetries,omitzero"`
-	RetryDelaySeconds     NullableInt `json:"retryDelaySeconds,omitzero"`
-	RetryBackoff          *Backoff    `json:"retryBackoff,omitzero"`
-	MaxRetryDelaySeconds  *int        `json:"maxRetryDelaySeconds,omitzero"`
-	RequestTimeoutSeconds *int        `json:"requestTimeoutSeconds,omitzero"`
-	OnExhausted           *Exhaustion `json:"onExhausted,omitzero"`
-}
-
 // NullableInt distinguishes a null field from an absent one.
 type NullableInt struct {
 	Given bool
@@ -44,25 +24,25 @@ func (n *NullableInt) UnmarshalJSON(data []byte) error {
 // MarshalJSON writes a number or null.
 func (n NullableInt) MarshalJSON() ([]byte, error) { return json.Marshal(n.Value) }
 
+// NonDefaults returns the rows of [Table] in which the subscription differs from [Default].
+func (s Subscription) NonDefaults() Change {
+	var c Change
+	usual := Default()
+	for _, row := range Table {
+		row.field.copyIfDifferent(&s, &usual, &c)
+	}
+	return c
+}
+
 // appliedTo returns the changed subscription, unchecked.
 func (c Change) appliedTo(old Subscription) Subscription {
 	s := old
 	set(&s.Endpoint, c.Endpoint)
-	if set(&s.Format, c.Format); s.Format == FormatSQSD {
+	for _, row := range Table {
+		row.field.apply(&c, &s)
+	}
+	if s.Format == FormatSQSD && c.BatchSize == nil {
 		s.BatchSize = 1
-	}
-	set(&s.BatchSize, c.BatchSize)
-	set(&s.BatchTimeoutSeconds, c.BatchTimeoutSeconds)
-	set(&s.MaxConcurrency, c.MaxConcurrency)
-	set(&s.RetryBackoff, c.RetryBackoff)
-	set(&s.MaxRetryDelaySeconds, c.MaxRetryDelaySeconds)
-	set(&s.RequestTimeoutSeconds, c.RequestTimeoutSeconds)
-	set(&s.OnExhausted, c.OnExhausted)
-	if c.MaxRetries.Given {
-		s.MaxRetries = c.MaxRetries.Value
-	}
-	if c.RetryDelaySeconds.Given {
-		s.RetryDelaySeconds = c.RetryDelaySeconds.Value
 	}
 	if c.SigningSecret != nil {
 		s.Secrets = []Secret{{Value: *c.SigningSecret}}

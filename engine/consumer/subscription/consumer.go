@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/engine"
 	"queues/engine/consumer"
 )
 
@@ -21,21 +22,54 @@ func (s Subscription) address() string {
 // ConsumerSettings returns the settings of the subscription's consumer.
 func (s Subscription) ConsumerSettings() consumer.Settings {
 	c := consumer.Settings{
-		BatchSize: s.BatchSize, Window: seconds(s.BatchTimeoutSeconds), MaxConcurrency: s.MaxConcurrency,
-		Timeout: seconds(s.RequestTimeoutSeconds), Backlog: s.Format == FormatQueues,
-		MaxRetries: s.MaxRetries,
-		Backoff:    s.RetryBackoff == BackoffExponential, MaxRetryDelay: seconds(s.MaxRetryDelaySeconds),
+		BatchSize:      s.BatchSize,
+		Window:         seconds(s.BatchTimeoutSeconds),
+		MaxConcurrency: s.MaxConcurrency,
+		Timeout:        seconds(s.RequestTimeoutSeconds),
+		Backlog:        s.Format == FormatQueues,
+		MaxRetries:     s.MaxRetries,
+		Backoff:        s.RetryBackoff == BackoffExponential,
+		MaxRetryDelay:  seconds(s.MaxRetryDelaySeconds),
 	}
 	if s.RetryDelaySeconds != nil {
 		c.RetryDelay = new(seconds(*s.RetryDelaySeconds))
 	}
 	if s.Format == FormatSQSD {
-		c.BatchSize, c.Window = 1, 0
+		c.BatchSize = 1
+		c.Window = 0
 	}
 	if s.OnExhausted == StopGroup {
 		c.Exhausted = consumer.ExhaustedStopGroup
 	}
 	return c
+}
+
+// SettingsOf describes any consumer of the queue in the names and units of a subscription.
+// A function's values may lie outside the ranges of [Table].
+func SettingsOf(c consumer.Settings, q *engine.Queue) Settings {
+	s := Settings{
+		BatchSize:             c.BatchSize,
+		BatchTimeoutSeconds:   int(c.Window.Seconds()),
+		MaxConcurrency:        c.MaxConcurrency,
+		MaxRetries:            c.MaxRetries,
+		RetryBackoff:          BackoffNone,
+		MaxRetryDelaySeconds:  int(c.MaxRetryDelay.Seconds()),
+		RequestTimeoutSeconds: int(c.Timeout.Seconds()),
+		OnExhausted:           DeadLetter,
+	}
+	switch {
+	case c.RetryAfterVisibility:
+		s.RetryDelaySeconds = new(int(q.VisibilityTimeout.Seconds()))
+	case c.RetryDelay != nil:
+		s.RetryDelaySeconds = new(int(c.RetryDelay.Seconds()))
+	}
+	if c.Backoff {
+		s.RetryBackoff = BackoffExponential
+	}
+	if c.Exhausted == consumer.ExhaustedStopGroup {
+		s.OnExhausted = StopGroup
+	}
+	return s
 }
 
 func (s Subscription) spec(p Pusher) consumer.Spec {

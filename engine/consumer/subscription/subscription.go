@@ -35,22 +35,6 @@ type Subscription struct {
 	Modified     time.Time `json:"modified"`
 }
 
-// Settings say how messages are batched and retried. They hold no secret, and have the
-// names and units of the APIs.
-type Settings struct {
-	BatchSize           int `json:"batchSize"`
-	BatchTimeoutSeconds int `json:"batchTimeoutSeconds"`
-	MaxConcurrency      int `json:"maxConcurrency"`
-	// MaxRetries is nil where the queue's redrive alone ends the retries.
-	MaxRetries *int `json:"maxRetries"`
-	// RetryDelaySeconds is nil for the default: a second at first, and longer each time.
-	RetryDelaySeconds     *int       `json:"retryDelaySeconds"`
-	RetryBackoff          Backoff    `json:"retryBackoff"`
-	MaxRetryDelaySeconds  int        `json:"maxRetryDelaySeconds"`
-	RequestTimeoutSeconds int        `json:"requestTimeoutSeconds"`
-	OnExhausted           Exhaustion `json:"onExhausted"`
-}
-
 func (s Settings) hasZeroRetryDelay() bool {
 	return s.RetryDelaySeconds != nil && *s.RetryDelaySeconds == 0
 }
@@ -83,14 +67,6 @@ const (
 	DeadLetter Exhaustion = "deadLetter"
 	StopGroup  Exhaustion = "stopGroup"
 )
-
-// Default returns a subscription with every setting at its default, and nothing else.
-func Default() Subscription {
-	return Subscription{Format: FormatQueues, Settings: Settings{
-		BatchSize: 10, BatchTimeoutSeconds: 5, MaxConcurrency: 10, RetryBackoff: BackoffNone,
-		MaxRetryDelaySeconds: 3600, RequestTimeoutSeconds: 30, OnExhausted: DeadLetter,
-	}}
-}
 
 // Secret is a signing key of Standard Webhooks.
 type Secret struct {

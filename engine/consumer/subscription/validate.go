@@ -16,8 +16,6 @@ const (
 	maxEndpointBytes = 2048
 	maxHeaders       = 20
 	maxHeaderBytes   = 8 << 10 // for all headers together
-	// maxDelaySeconds is the longest time in flight. Messages wait for a retry in flight.
-	maxDelaySeconds = 12 * 60 * 60
 )
 
 func invalid(format string, args ...any) error {
@@ -33,18 +31,12 @@ func (s Subscription) Validate() error {
 	if s.Format == FormatSQSD && s.BatchSize != 1 {
 		return invalid("batchSize must be 1 with the format sqsd, which makes one request for each message")
 	}
-	return cmp.Or(
-		oneOf("format", s.Format, FormatQueues, FormatLambda, FormatSQSD),
-		within("batchSize", s.BatchSize, 1, 100),
-		within("batchTimeoutSeconds", s.BatchTimeoutSeconds, 0, 60),
-		within("maxConcurrency", s.MaxConcurrency, 1, 250),
-		within("maxRetries", *cmp.Or(s.MaxRetries, new(0)), 0, 100),
-		within("retryDelaySeconds", *cmp.Or(s.RetryDelaySeconds, new(0)), 0, maxDelaySeconds),
-		oneOf("retryBackoff", s.RetryBackoff, BackoffNone, BackoffExponential),
-		within("maxRetryDelaySeconds", s.MaxRetryDelaySeconds, 1, maxDelaySeconds),
-		within("requestTimeoutSeconds", s.RequestTimeoutSeconds, 1, 900),
-		oneOf("onExhausted", s.OnExhausted, DeadLetter, StopGroup),
-		checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
+	for _, row := range Table {
+		if err := row.field.check(&s, row); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(checkHeaders(s.Headers, s.Format), checkSecrets(s.Secrets))
 }
 
 // fits checks that the queue supports the action after the last retry.
@@ -67,20 +59,6 @@ func origin(endpoint string) string {
 		return ""
 	}
 	return u.Scheme + "://" + u.Host
-}
-
-func within(field string, value, least, most int) error {
-	if value < least || value > most {
-		return invalid("%s must be from %d to %d", field, least, most)
-	}
-	return nil
-}
-
-func oneOf[T ~string](field string, value T, allowed ...T) error {
-	if !slices.Contains(allowed, value) {
-		return invalid("%s must be one of %q", field, allowed)
-	}
-	return nil
 }
 
 func checkSecrets(secrets []Secret) error {

@@ -75,7 +75,7 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 	for i, r := range rules {
 		in.lastID++
 		r.Delay = cmp.Or(r.Delay, traits[r.Kind].delay)
-		delay, _ := time.ParseDuration(r.Delay) // valid or empty
+		delay, _ := engine.ParseDuration(r.Delay) // valid or empty
 		added[i] = Status{ID: in.lastID, Rule: r}
 		in.rules = append(in.rules, &rule{added[i], delay, make(chan struct{}), map[string]*progress{}, map[engine.Ref]bool{}})
 	}

@@ -140,7 +140,7 @@ func (r *Rule) check() error {
 	case r.Delay != "" && t.delay == "":
 		return fmt.Errorf("%s takes no delay", r.Kind)
 	}
-	if d, err := time.ParseDuration(cmp.Or(r.Delay, "0s")); err != nil || d < 0 || d > maxDelay {
+	if d, err := engine.ParseDuration(cmp.Or(r.Delay, "0s")); err != nil || d < 0 || d > maxDelay {
 		return errors.New(`delay must be a duration such as "5s", from 0s to 15m`)
 	}
 	return nil

@@ -140,11 +140,11 @@ func (r *request) subscribe(
 	if err := r.needs(managing[:]...); err != nil {
 		return nil, err
 	}
-	var in apitypes.ConsumerSettings
+	var in subscription.Change
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return r.changedSubscription(save(r.ctx, r.who, r.queue(), subscriptionChange(in)))
+	return r.changedSubscription(save(r.ctx, r.who, r.queue(), in))
 }
 
 func (a *API) rotateSecret(r *request) (any, error) {
@@ -167,33 +167,4 @@ func (r *request) changedSubscription(v subscription.View, err error) (any, erro
 	d, err := r.changedConsumer()
 	d.Secret = v.SigningSecret
 	return d, err
-}
-
-func subscriptionChange(s apitypes.ConsumerSettings) subscription.Change {
-	return subscription.Change{
-		Endpoint: s.Endpoint, Format: (*subscription.Format)(s.Format), Headers: s.Headers, BatchSize: s.BatchSize, BatchTimeoutSeconds: s.BatchWindow,
-		MaxConcurrency: s.MaxConcurrency, RequestTimeoutSeconds: s.Timeout, MaxRetryDelaySeconds: s.MaxRetryDelay,
-		MaxRetries: nullable(s.MaxRetries), RetryDelaySeconds: nullable(s.RetryDelay),
-		RetryBackoff: either(s.Backoff, subscription.BackoffExponential, subscription.BackoffNone),
-		OnExhausted:  either(s.StopGroup, subscription.StopGroup, subscription.DeadLetter),
-	}
-}
-
-// nullable maps an optional number to a setting, where -1 stands for null.
-func nullable(n *int) subscription.NullableInt {
-	if n != nil && *n == -1 {
-		return subscription.NullableInt{Given: true}
-	}
-	return subscription.NullableInt{Given: n != nil, Value: n}
-}
-
-// either maps an optional bool to yes, no or nil.
-func either[T any](on *bool, yes, no T) *T {
-	switch {
-	case on == nil:
-		return nil
-	case *on:
-		return &yes
-	}
-	return &no
 }

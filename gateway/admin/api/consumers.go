@@ -11,6 +11,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
 )
@@ -104,7 +105,7 @@ func (s *scene) seesErrors(q *monitor.Queue) bool {
 
 func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) apitypes.ConsumerDetail {
 	d := apitypes.ConsumerDetail{
-		Consumer: s.consumerRow(q, c), Settings: consumerSettingsOf(c.Settings, q.Queue),
+		Consumer: s.consumerRow(q, c), Settings: apitypes.ConsumerSettings{Settings: subscription.SettingsOf(c.Settings, q.Queue)},
 		Connected: []apitypes.ConsumerWorker{}, Deliveries: []apitypes.Delivery{}, StoppedGroups: []apitypes.StoppedGroup{},
 		CanManage: !slices.ContainsFunc(managing[:], func(a engine.Action) bool { return !s.api.engine.May(s.ctx, s.who, a, q.Queue) }),
 	}
@@ -128,7 +129,9 @@ func (s *scene) consumerDetail(q *monitor.Queue, c monitor.Consumer) apitypes.Co
 		d.Run = runLine(c.Name, c.Address, s.x.Host())
 	}
 	if sub, ok := s.api.o.Subscriptions.Of(q.Queue.ID); ok && c.Kind == consumer.KindSubscription {
-		d.Settings.Format, d.HeaderNames, d.Warning = new(string(sub.Format)), slices.Sorted(maps.Keys(sub.Headers)), sub.Warning
+		d.Settings.Format = sub.Format
+		d.HeaderNames = slices.Sorted(maps.Keys(sub.Headers))
+		d.Warning = sub.Warning
 	}
 	return d
 }
@@ -146,21 +149,6 @@ func runLine(name, address, knownAs string) string {
 	}
 	// Runtime clients exit when the server restarts, so they need a restart policy.
 	return "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=" + net.JoinHostPort(host, port) + " IMAGE"
-}
-
-func consumerSettingsOf(s consumer.Settings, q *engine.Queue) apitypes.ConsumerSettings {
-	retryDelay := -1
-	switch {
-	case s.RetryAfterVisibility:
-		retryDelay = int(q.VisibilityTimeout.Seconds())
-	case s.RetryDelay != nil:
-		retryDelay = int(s.RetryDelay.Seconds())
-	}
-	return apitypes.ConsumerSettings{
-		BatchSize: &s.BatchSize, BatchWindow: new(int(s.Window.Seconds())), MaxConcurrency: &s.MaxConcurrency, Timeout: new(int(s.Timeout.Seconds())),
-		MaxRetries: cmp.Or(s.MaxRetries, new(-1)), RetryDelay: &retryDelay, Backoff: &s.Backoff,
-		MaxRetryDelay: new(int(s.MaxRetryDelay.Seconds())), StopGroup: new(s.Exhausted == consumer.ExhaustedStopGroup),
-	}
 }
 
 func outcomesOf(t consumer.Tally) apitypes.Outcomes {

@@ -70,12 +70,12 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		e.create("dlq")
 		e.create("q", redrive("dlq", 5))
 		const at = "/api/queues/q/subscription"
-		const body = `{"endpoint":"https://example.com/answered?key=hunter2","headers":{"Authorization":"hunter2"},"batch_window":0,"max_retries":2}`
+		const body = `{"endpoint":"https://example.com/answered?key=hunter2","headers":{"Authorization":"hunter2"},"batchTimeoutSeconds":0,"maxRetries":2}`
 		e.do("POST", at, `{"endpoint":"http://example.com/"}`).fails(400, "invalid_endpoint")
-		secret := e.do("POST", at, body).status(201).has("settings.max_retries", 2, "header_names", "[Authorization]").at("secret")
+		secret := e.do("POST", at, body).status(201).has("settings.maxRetries", 2, "header_names", "[Authorization]").at("secret")
 		e.do("POST", at, body).fails(409, "subscription_exists")
-		e.do("PATCH", at, `{"max_retries":-2}`).fails(400, "invalid")
-		e.do("PATCH", at, `{"max_retries":-1,"retry_delay":1,"backoff":true}`).status(200).has("settings.max_retries", -1, "settings.backoff", true, "secret", nil)
+		e.do("PATCH", at, `{"maxRetries":-2}`).fails(400, "invalid")
+		e.do("PATCH", at, `{"maxRetries":null,"retryDelaySeconds":1,"retryBackoff":"exponential"}`).status(200).has("settings.maxRetries", nil, "settings.retryBackoff", "exponential", "secret", nil)
 		if next := e.do("POST", at+"/rotate-secret", nil).status(200).at("secret"); next == secret || strings.Count(next+secret, "whsec_") != 2 {
 			t.Errorf("got the secrets %s and %s", secret, next)
 		}
@@ -150,7 +150,7 @@ func TestConsumerNamesItsStoppedGroup(t *testing.T) {
 		const q = "/api/queues/q.fifo"
 		e.create("q.fifo")
 		head := e.send("q.fifo", "m")[0].Sequence
-		e.do("POST", q+"/subscription", `{"endpoint":"https://example.com/failed","max_retries":0,"stop_group":true}`).status(201)
+		e.do("POST", q+"/subscription", `{"endpoint":"https://example.com/failed","maxRetries":0,"onExhausted":"stopGroup"}`).status(201)
 		e.letConsume(10 * time.Minute)
 		e.get(q).has("notice.code", "group_stopped", "notice.link", "/q/q.fifo/c/subscription", "consumers.0.stopped_groups.0.head", head)
 		e.get(fmt.Sprint(q, "/messages/", head)).has("why.code", "stops_group")

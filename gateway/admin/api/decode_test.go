@@ -12,7 +12,7 @@ import (
 
 var wrongBodies = []string{
 	``, `null`, `[]`, `{`, `{}{}`, `{} x`, `{"nme":"a"}`, `{"name":1}`, `{"name":"a","name":"b"}`, "{\"name\":\"\xff\"}",
-	`{"settings":{"delay":1.5}}`, `{"settings":{"delay":1e99}}`, `{"tags":{"a":"","a":""}}`, `{"any":[[[[[[[[[1]]]]]]]]]}`,
+	`{"settings":{"delaySeconds":1.5}}`, `{"settings":{"delaySeconds":1e99}}`, `{"tags":{"a":"","a":""}}`, `{"any":[[[[[[[[[1]]]]]]]]]}`,
 }
 
 func TestDecodingIsStrictAndBounded(t *testing.T) {
@@ -29,7 +29,7 @@ func TestDecodingIsStrictAndBounded(t *testing.T) {
 }
 
 func FuzzDecodeJSON(f *testing.F) {
-	f.Add([]byte(`{"name":"q","settings":{"delay":1,"dead_letter_queue":"d"},"tags":{"a":"\u00e9"}}`))
+	f.Add([]byte(`{"name":"q","settings":{"delaySeconds":1,"redrive":{"deadLetterQueue":"d"}},"tags":{"a":"\u00e9"}}`))
 	for _, body := range wrongBodies {
 		f.Add([]byte(body))
 	}

@@ -22,7 +22,7 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 	span := func(field, text string, from, to time.Duration) {
 		add(from != to, field, "%s %s instead of %s.", text, diagnose.Period(to), diagnose.Period(from))
 	}
-	span("retention", "Messages are kept for", was.Retention, is.Retention)
+	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
 	if age := now.Sub(holds.Oldest); is.Retention < was.Retention && !holds.Oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
@@ -31,20 +31,20 @@ func settingEffects(was, is *engine.Queue, holds engine.Counts, now time.Time) [
 		effects[0].Warning = true
 		effects[0].Text += " Messages with a longer delay will expire before they become visible."
 	}
-	span("visibility_timeout", "A receive hides a message for", was.VisibilityTimeout, is.VisibilityTimeout)
-	span("delay", "Messages are delayed for", was.Delay, is.Delay)
-	span("receive_wait", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
-	add(was.MaxSize() != is.MaxSize(), "max_message_bytes", "A new message may have %s bytes instead of %s.",
+	span("visibilityTimeoutSeconds", "A received message stays in flight for", was.VisibilityTimeout, is.VisibilityTimeout)
+	span("delaySeconds", "Messages are delayed for", was.Delay, is.Delay)
+	span("receiveWaitSeconds", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
+	add(was.MaxSize() != is.MaxSize(), "maxMessageBytes", "A new message may have %s bytes instead of %s.",
 		diagnose.Number(is.MaxSize()), diagnose.Number(was.MaxSize()))
-	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "max_message_bytes",
+	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "maxMessageBytes",
 		"The largest message stays at %s bytes, because the tag %s overrides this setting.", diagnose.Number(is.MaxSize()), engine.TagMaxSize)
-	add(!was.ContentDedup && is.ContentDedup, "content_dedup", "A send without a deduplication id is deduplicated by its body.")
-	add(was.ContentDedup && !is.ContentDedup, "content_dedup", "A send without a deduplication id is refused.")
+	add(!was.ContentDedup && is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is deduplicated by its body.")
+	add(was.ContentDedup && !is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is refused.")
 	if r := is.Redrive; r != nil {
-		add(was.Redrive == nil || *was.Redrive != *r, "dead_letter_queue",
+		add(was.Redrive == nil || *was.Redrive != *r, "redrive",
 			"A message moves to %s when its receive number %d has failed. That includes messages that are here already.", r.Target.Name, r.MaxReceives)
 	} else {
-		add(was.Redrive != nil, "dead_letter_queue", "A message that fails comes back until it expires.")
+		add(was.Redrive != nil, "redrive", "A message that fails comes back until it expires.")
 	}
 	add(!was.OnHold && is.OnHold, "on_hold", "The queue is on hold: receives get nothing. Sends are taken, and messages still expire.")
 	add(was.OnHold && !is.OnHold, "on_hold", "The hold ends: receives get messages again.")

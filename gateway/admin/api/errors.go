@@ -106,6 +106,7 @@ var translations = map[engine.Code]Error{
 	engine.SubscriptionNotFound: {404, "consumer_not_found", ""},
 	engine.SubscriptionExists:   {409, "subscription_exists", ""},
 	engine.InvalidSubscription:  {400, "invalid", ""},
+	engine.SettingNotTaken:      {400, "invalid", ""},
 	engine.InvalidLimit:         {400, "invalid", ""},
 	engine.InvalidEndpoint:      {400, "invalid_endpoint", ""},
 	engine.RecordChanged:        {409, "changed_meanwhile", ""},

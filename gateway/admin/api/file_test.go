@@ -47,7 +47,7 @@ func TestFileRoundTrip(t *testing.T) {
 	e.get("/api/queues").has("queues.#", 0)
 	e.apply(file).status(200)
 	e.wantLogged("create orders, create orders-dead")
-	e.get("/api/queues/orders").has("settings.visibility_timeout", 60, "settings.max_receives", 5, "declared.differences.#", 0).mentions(`"owner":"shop"`)
+	e.get("/api/queues/orders").has("settings.visibilityTimeoutSeconds", 60, "settings.redrive.maxReceiveCount", 5, "declared.differences.#", 0).mentions(`"owner":"shop"`)
 
 	exported := e.get("/api/file?all=true").mentions("orders?(hidden)", "Authorization: (hidden)", "eu-west-1").at("text")
 	e.apply(exported).status(200).has("changes.#", 0)
@@ -68,13 +68,13 @@ func TestFileOwnsWhatItNames(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
 	const file = "owner: shop\nqueues: {a: {attributes: {DelaySeconds: %d}}}"
 	e.apply(fmt.Sprintf(file, 1)).status(200)
-	e.do("PATCH", "/api/queues/a", `{"settings":{"delay":2,"receive_wait":3},"tags":{"x":"y"}}`).
+	e.do("PATCH", "/api/queues/a", `{"settings":{"delaySeconds":2,"receiveWaitSeconds":3},"tags":{"x":"y"}}`).
 		has("queue.declared.settings", "[DelaySeconds]", "queue.declared.differences", "[map[file:1 server:2 setting:DelaySeconds]]")
 	e.apply(fmt.Sprintf(file, 2)).has("changes.#", 0)
 	e.get("/api/queues/a").has("declared.differences.#", 0)
 	e.apply(fmt.Sprintf(file, 1), "prune").has("changes.#", 1)
 	e.apply("{owner: other, queues: {a: }}").status(200)
-	e.get("/api/queues/a").has("settings.delay", 1, "settings.receive_wait", 3, "tags.x", "y", "declared.owner", "shop")
+	e.get("/api/queues/a").has("settings.delaySeconds", 1, "settings.receiveWaitSeconds", 3, "tags.x", "y", "declared.owner", "shop")
 	e.apply("{owner: other, queues: {a: {attributes: {MessageRetentionPeriod: 60}}}}").mentions("takes this queue over", "deletes messages")
 }
 
@@ -92,11 +92,11 @@ queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
 	const file = "{owner: shop, queues: {a: }}"
 	e.apply(file).has("changes.#", 0).mentions("DelaySeconds, RedrivePolicy, subscription, tags.x", "dead: the file no longer")
 	e.get("/api/queues/dead").has("declared", nil)
-	e.do("PATCH", "/api/queues/again", `{"settings":{"dead_letter_queue":"dead","max_receives":1}}`).status(200)
+	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":{"deadLetterQueue":"dead","maxReceiveCount":1}}}`).status(200)
 	e.apply(file, "prune").status(400).mentions("still has messages", "again sends its dead letters")
-	e.get("/api/queues/a").has("settings.delay", 1, "consumers.#", 1)
+	e.get("/api/queues/a").has("settings.delaySeconds", 1, "consumers.#", 1)
 
-	e.do("PATCH", "/api/queues/again", `{"settings":{"dead_letter_queue":""}}`).status(200)
+	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":null}}`).status(200)
 	e.apply(file, "prune", "delete_messages").has("changes.*.queue", "[a dead]", "changes.1.messages", 1)
 	e.get("/api/file").has("text", "account: \"000000000000\"\nregion: us-east-1\nqueues:\n  a: {}\n  again: {}\n  theirs: {}\n")
 	e.apply(file, "prune").has("changes.#", 0, "notes", nil)

@@ -100,6 +100,6 @@ func TestTailAndWorkersMeetLargeMessages(t *testing.T) {
 	e.do("POST", "/api/queues/q/messages.bytes", binary).status(200)
 	e.send("q", longText)
 	e.get("/api/queues/q/tail?full=true&after="+next).has("messages.*.cut", "[true true]", "messages.0.size", len(binary), "messages.1.start", longText[:1024])
-	e.do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batch_size":1}`).status(200)
+	e.do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchSize":1}`).status(200)
 	e.do("POST", "/api/workers/w/next?wait=20", nil).status(200).has("messages.0.large_body.url", "http://localhost:9324/live/v1/body")
 }

@@ -285,7 +285,7 @@ func TestADelayIsNotWaiting(t *testing.T) {
 	e := newEnv(t)
 	e.create("delayed")
 	e.create("plain")
-	e.do("PATCH", "/api/queues/delayed", `{"settings":{"delay":900}}`).status(200)
+	e.do("PATCH", "/api/queues/delayed", `{"settings":{"delaySeconds":900}}`).status(200)
 	e.send("delayed", "m")
 	e.elapse(10 * time.Minute)
 	e.send("plain", "m")

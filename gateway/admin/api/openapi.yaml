@@ -591,7 +591,7 @@ paths:
       description: >-
         `endpoint` is required. Only this response contains the signing secret. Needs sqs:GetQueueAttributes, sqs:SetQueueAttributes,
         sqs:ReceiveMessage and sqs:DeleteMessage; and queue:Operate unless the endpoint is public HTTPS or in --push-to.
-      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/SubscriptionChange'}}}}
       responses:
         '201': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -603,7 +603,7 @@ paths:
       summary: Update the subscription
       description: >-
         Needs the same permissions as createSubscription.
-      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerSettings'}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/SubscriptionChange'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ConsumerDetail'}}}}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -726,15 +726,15 @@ components:
         name: {type: string, description: "A queue. With the format `function`, a function of that name takes precedence, and the settings do not apply to it."}
         format: {type: string, enum: [queues, lambda, sqsd, function]}
         target: {type: string, description: The destination to display.}
-        concurrency: {type: integer}
-        batch_size: {type: integer}
-        batch_window: {type: integer}
-        timeout: {type: integer}
-        retry_delay: {type: integer}
+        maxConcurrency: {type: integer}
+        batchSize: {type: integer}
+        batchTimeoutSeconds: {type: integer}
+        requestTimeoutSeconds: {type: integer}
+        retryDelaySeconds: {type: integer}
     WorkerJoined:
       type: object
       additionalProperties: false
-      required: [queue, region, consumer, temporary, state, batch_size, timeout, endpoint]
+      required: [queue, region, consumer, temporary, state, batchSize, requestTimeoutSeconds, endpoint]
       properties:
         queue: {type: string}
         region: {type: string}
@@ -742,8 +742,8 @@ components:
         state: {type: string}
         reason: {type: string}
         endpoint: {type: string}
-        batch_size: {type: integer}
-        timeout: {type: integer}
+        batchSize: {type: integer}
+        requestTimeoutSeconds: {type: integer}
         temporary: {type: boolean}
         ignore_order: {type: boolean}
         item_failures: {type: string, enum: [auto, 'on', 'off']}
@@ -1056,18 +1056,25 @@ components:
         rev: {type: string}
         can: {$ref: '#/components/schemas/Can'}
     Settings:
-      description: Ranges are those of SQS. A request includes only the fields to change.
+      description: The settings of the Queues API. A request includes only the fields to change.
       type: object
       additionalProperties: false
       properties:
-        visibility_timeout: {type: integer}
-        retention: {type: integer}
-        delay: {type: integer}
-        receive_wait: {type: integer}
-        max_message_bytes: {type: integer}
-        content_dedup: {type: boolean, description: For FIFO queues.}
-        dead_letter_queue: {type: string, description: "A name, or empty for none."}
-        max_receives: {type: integer}
+        visibilityTimeoutSeconds: {type: integer, minimum: 0, maximum: 43200}
+        retentionSeconds: {type: integer, minimum: 60, maximum: 1209600}
+        delaySeconds: {type: integer, minimum: 0, maximum: 1209599, description: "Over 900 needs the tag queues:max-delay."}
+        receiveWaitSeconds: {type: integer, minimum: 0, maximum: 20}
+        maxMessageBytes: {type: integer, minimum: 1024, maximum: 1048576}
+        contentBasedDedup: {type: boolean, description: FIFO queues only.}
+        redrive:
+          description: Where messages go that were received too often; null for nowhere.
+          type: object
+          nullable: true
+          additionalProperties: false
+          required: [deadLetterQueue, maxReceiveCount]
+          properties:
+            deadLetterQueue: {type: string, description: The name of a queue in the same account and region.}
+            maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
     Caller:
       description: "From this node's memory. The counts are messages in the last minute."
       type: object
@@ -1538,21 +1545,39 @@ components:
         can_manage: {type: boolean, description: "The caller may pause, resume, test and change it."}
         secret: {type: string, description: "The signing secret, only from createSubscription and rotateSecret."}
     ConsumerSettings:
+      description: Those of any consumer, under the names of SubscriptionChange. A function has wider ranges.
+      type: object
+      additionalProperties: false
+      required: [batchSize, batchTimeoutSeconds, maxConcurrency, maxRetries, retryDelaySeconds, retryBackoff, maxRetryDelaySeconds, requestTimeoutSeconds, onExhausted]
+      properties:
+        format: {type: string, enum: [queues, lambda, sqsd]}
+        batchSize: {type: integer}
+        batchTimeoutSeconds: {type: integer}
+        maxConcurrency: {type: integer}
+        maxRetries: {type: integer, nullable: true}
+        retryDelaySeconds: {type: integer, nullable: true}
+        retryBackoff: {type: string, enum: [none, exponential]}
+        maxRetryDelaySeconds: {type: integer}
+        requestTimeoutSeconds: {type: integer}
+        onExhausted: {type: string, enum: [deadLetter, stopGroup]}
+    SubscriptionChange:
+      description: The subscription of the Queues API. A request includes only the fields to change.
       type: object
       additionalProperties: false
       properties:
         endpoint: {type: string, description: "Never returned, since its query may hold a token; see `target`."}
         format: {type: string, enum: [queues, lambda, sqsd]}
-        batch_size: {type: integer}
-        batch_window: {type: integer}
-        max_concurrency: {type: integer}
-        timeout: {type: integer}
-        max_retries: {type: integer, description: "-1 leaves it to the queue's redrive policy."}
-        retry_delay: {type: integer, description: "-1 is the default: a second at first, doubling up to a minute."}
-        backoff: {type: boolean, description: The delay doubles with each receive.}
-        max_retry_delay: {type: integer}
-        stop_group: {type: boolean, description: "FIFO: when its retries end, a message stops its group and does not become a dead letter."}
         headers: {type: object, additionalProperties: {type: string}, description: Replace all custom headers. Never returned.}
+        signingSecret: {type: string, description: 'Your own secret, which replaces all others: `whsec_` and 24 to 64 bytes in base64.'}
+        batchSize: {type: integer, minimum: 1, maximum: 100}
+        batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60, description: How long a message waits for its batch to fill.}
+        maxConcurrency: {type: integer, minimum: 1, maximum: 250}
+        maxRetries: {type: integer, nullable: true, minimum: 0, maximum: 100, description: With null the queue's redrive alone ends the retries.}
+        retryDelaySeconds: {type: integer, nullable: true, minimum: 0, maximum: 43200, description: "Null is the default: a second at first, doubling up to a minute."}
+        retryBackoff: {type: string, enum: [none, exponential]}
+        maxRetryDelaySeconds: {type: integer, minimum: 1, maximum: 43200}
+        requestTimeoutSeconds: {type: integer, minimum: 1, maximum: 900}
+        onExhausted: {type: string, enum: [deadLetter, stopGroup], description: What follows the last retry. `stopGroup` is for FIFO queues.}
     ConsumerWorker:
       type: object
       additionalProperties: false

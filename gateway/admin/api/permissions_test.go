@@ -51,7 +51,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"resumeConsumer":     {"POST /queues/pushed/consumers/subscription/resume", managing},
 	"testConsumer":       {"POST /queues/pushed/consumers/subscription/test", managing},
 	"createSubscription": {`POST /queues/pushed/subscription {"endpoint":"https://example.com/answered"}`, managing},
-	"updateSubscription": {`PATCH /queues/pushed/subscription {"batch_size":1}`, managing},
+	"updateSubscription": {`PATCH /queues/pushed/subscription {"batchSize":1}`, managing},
 	"deleteSubscription": {"DELETE /queues/pushed/subscription", "sqs:SetQueueAttributes@pushed"},
 	"rotateSecret":       {"POST /queues/pushed/subscription/rotate-secret", managing},
 	"putWorker":          {"PUT /workers/new " + joinQ, working},
@@ -95,7 +95,7 @@ func TestPermissionMatrix(t *testing.T) {
 				e.subscribe("pushed", "answered")
 			}
 			if strings.Contains(row.request, "/workers/w") { // its window keeps the messages where they are
-				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batch_window":300}`).status(200)
+				e.as("*").do("PUT", "/api/workers/w", `{"name":"q","format":"queues","batchTimeoutSeconds":300}`).status(200)
 			}
 			filled := strings.NewReplacer("HELD", fmt.Sprint(sent[0].Sequence), "ID", fmt.Sprint(sent[1].Sequence), "TASK", task).Replace(row.request)
 			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)

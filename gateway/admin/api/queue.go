@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
-	"strings"
 
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
-	"queues/protocol"
-	"queues/protocol/sqs"
 )
 
 func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
@@ -95,19 +92,13 @@ func (a *API) createQueue(r *request) (any, error) {
 		return nil, err
 	}
 	r.vars["name"], r.status = in.Name, http.StatusCreated
-	attributes, err := sqsAttributes(in.Settings, r.space, nil)
+	u := updateOf(in.Settings, r.space)
+	u.Tags = in.Tags
+	created, err := a.sqs.Create(r.ctx, r.caller(), engine.QueueName{Namespace: r.space, Name: in.Name}, u)
 	if err != nil {
 		return nil, err
 	}
-	if strings.HasSuffix(in.Name, ".fifo") {
-		attributes["FifoQueue"] = "true"
-	}
-	input := &sqs.CreateQueueInput{QueueName: &in.Name, Attributes: attributes, Tags: in.Tags}
-	res, refused := a.sqs.Do(r.ctx, r.caller(), protocol.Call{Operation: sqs.CreateQueue, Input: input})
-	if refused != nil && refused.Kind != sqs.QueueNameExists {
-		return nil, refused
-	}
-	if !res.Created {
+	if !created {
 		return nil, errorf(http.StatusConflict, "queue_exists", "There is a queue named %s already.", in.Name)
 	}
 	return r.changedQueue()

@@ -14,19 +14,25 @@ import (
 func TestCreateQueue(t *testing.T) {
 	t.Parallel()
 	e := setup{engine: engine.Options{MaxQueues: 2}}.start(t)
-	e.do("POST", "/api/queues", `{"name":"q"}`).status(201).has("kind", "standard", "settings.retention", 345600, "url", "http://localhost:9324/000000000000/q")
+	e.do("POST", "/api/queues", `{"name":"q"}`).status(201).has("kind", "standard", "settings.retentionSeconds", 345600, "url", "http://localhost:9324/000000000000/q")
 	e.do("POST", "/api/queues", `{"name":"q"}`).fails(409, "queue_exists")
-	e.do("POST", "/api/queues", `{"name":"q","settings":{"delay":1}}`).fails(409, "queue_exists")
-	for _, body := range []string{``, `{}`, `{"name":"a b"}`, `{"name":"a","fifo":true}`, `{"name":"a","settings":{"delay":901}}`} {
+	e.do("POST", "/api/queues", `{"name":"q","settings":{"delaySeconds":1}}`).fails(409, "queue_exists")
+	for _, body := range []string{``, `{}`, `{"name":"a b"}`, `{"name":"a","fifo":true}`, `{"name":"a","settings":{"delaySeconds":901}}`} {
 		e.do("POST", "/api/queues", body).fails(400, "invalid")
 	}
 	e.do("POST", "/api/queues", strings.Repeat(" ", 7<<20+1)).fails(413, "too_large")
-	e.do("POST", "/api/queues?in=eu-west-1,111111111111", `{"name":"q.fifo","settings":{"content_dedup":true},"tags":{"team":"a"}}`).status(201).
-		has("kind", "fifo", "settings.content_dedup", true, "tags.team", "a", "arn", "arn:aws:sqs:eu-west-1:111111111111:q.fifo")
+	e.do("POST", "/api/queues?in=eu-west-1,111111111111", `{"name":"q.fifo","settings":{"contentBasedDedup":true},"tags":{"team":"a"}}`).status(201).
+		has("kind", "fifo", "settings.contentBasedDedup", true, "tags.team", "a", "arn", "arn:aws:sqs:eu-west-1:111111111111:q.fifo")
 	e.do("POST", "/api/queues", `{"name":"third"}`).fails(409, "too_many_queues")
 	e.do("GET", "/api/queues/q.fifo", nil).fails(404, "queue_not_found")
 	e.get("/api/server").has("version", "1.2.3", "now", "2026-03-04T03:00:00.000Z", "endpoint", "http://localhost:9324", "keys", false,
 		"namespaces.*.region", "[us-east-1 eu-west-1]", "namespaces.*.queues", "[1 1]", "can.delete", true, "can.hint", nil)
+}
+
+func TestOpenAPIFollowsTheSettings(t *testing.T) {
+	t.Parallel()
+	contract.CheckQueueSettings(t, "Settings")
+	contract.CheckSubscriptionSettings(t, "SubscriptionChange")
 }
 
 func TestUpdateAfterItsDryRun(t *testing.T) {
@@ -36,21 +42,22 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	e.create("dlq")
 	e.send("q", "old")
 	e.elapse(time.Hour)
-	const update = `{"dry_run":%t,"on_hold":true,"tags":{"team":"a"},"settings":{"retention":60,"visibility_timeout":5,"delay":0,
-		"receive_wait":2,"max_message_bytes":1024,"dead_letter_queue":"dlq","max_receives":5}}`
+	const update = `{"dry_run":%t,"on_hold":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
+		"receiveWaitSeconds":2,"maxMessageBytes":1024,"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":5}}}`
 	before := e.get("/api/queues/q").Body.String()
 	dry := e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, true)).status(200).has(
-		"effects.*.field", "[retention visibility_timeout receive_wait max_message_bytes dead_letter_queue on_hold tags]", "effects.0.warning", true,
+		"effects.*.field", "[retentionSeconds visibilityTimeoutSeconds receiveWaitSeconds maxMessageBytes redrive on_hold tags]", "effects.0.warning", true,
 		"effects.0.text", "Messages are kept for 1 min instead of 4 days. Older ones are deleted at once, and the oldest has been here for 1 h.")
 	if got := e.get("/api/queues/q").Body.String(); got != before || e.log.String() != "" {
 		t.Errorf("a dry run left traces: %s\n%s", got, e.log)
 	}
 	e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, false)).status(200).has("effects", dry.at("effects"), "queue.tags.team", "a", "queue.settings",
-		"map[dead_letter_queue:dlq delay:0 max_message_bytes:1024 max_receives:5 receive_wait:2 retention:60 visibility_timeout:5]")
+		"map[contentBasedDedup:false delaySeconds:0 maxMessageBytes:1024 receiveWaitSeconds:2 "+
+			"redrive:map[deadLetterQueue:dlq maxReceiveCount:5] retentionSeconds:60 visibilityTimeoutSeconds:5]")
 	if e.send("q", "new"); len(e.receive("q", 2)) != 0 {
 		t.Error("a queue on hold delivered")
 	}
-	e.do("PATCH", "/api/queues/q", `{"on_hold":false,"tags":{"team":null},"settings":{"max_receives":2}}`).status(200).
+	e.do("PATCH", "/api/queues/q", `{"on_hold":false,"tags":{"team":null},"settings":{"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":2}}}`).status(200).
 		has("queue.tags", "map[]", "queue.dead_letters.queue", "dlq", "queue.dead_letters.max_receives", 2)
 	if got := e.receive("q", 2); len(got) != 1 || got[0].Body != "new" {
 		t.Errorf("got %v, want the new message", got)
@@ -67,13 +74,13 @@ func TestWrongUpdateChangesNothing(t *testing.T) {
 		tooMany += fmt.Sprintf(`,"%d":""`, i)
 	}
 	for part, code := range map[string]string{
-		`"settings":{"retention":59}`:                                "invalid",
-		`"settings":{"content_dedup":true}`:                          "invalid",
-		`"settings":{"max_receives":3}`:                              "invalid",
-		`"settings":{"max_receives":3,"dead_letter_queue":"none"}`:   "no_target",
-		`"settings":{"max_receives":3,"dead_letter_queue":"q.fifo"}`: "target_of_other_kind",
-		`"tags":{"":"a"}`:                                            "invalid",
-		tooMany + "}":                                                "invalid",
+		`"settings":{"retentionSeconds":59}`:                                      "invalid",
+		`"settings":{"contentBasedDedup":true}`:                                   "invalid",
+		`"settings":{"redrive":{"deadLetterQueue":"q"}}`:                          "invalid",
+		`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`:   "no_target",
+		`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`: "target_of_other_kind",
+		`"tags":{"":"a"}`: "invalid",
+		tooMany + "}":     "invalid",
 	} {
 		for _, dry := range []bool{true, false} {
 			e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"on_hold":true,"dry_run":%t,%s}`, dry, part)).fails(400, code)
@@ -105,7 +112,7 @@ func TestChangesAreAudited(t *testing.T) {
 	e := setup{keys: true}.start(t).as("sqs:*")
 	e.create("q")
 	e.get("/api/queues/q")
-	e.do("PATCH", "/api/queues/q", `{"settings":{"delay":5}}`).status(200)
+	e.do("PATCH", "/api/queues/q", `{"settings":{"delaySeconds":5}}`).status(200)
 	const want = `action=updateQueue protocol=admin queue=q region=us-east-1 account=000000000000 principal=arn:aws:iam::000000000000:user/jordan ` +
 		`remote=127.0.0.1 status=200 detail="Messages are delayed for 5 s instead of 0 s."`
 	if got := e.log.Take(); !strings.Contains(got, want) || strings.Count(got, "\n") != 1 {

@@ -1,9 +1,6 @@
 package api
 
 import (
-	"cmp"
-	"encoding/json"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,17 +12,21 @@ import (
 func inSeconds(d time.Duration) *int { return new(int(d / time.Second)) }
 
 func settingsOf(q *engine.Queue) apitypes.Settings {
-	s := apitypes.Settings{
-		VisibilityTimeout: inSeconds(q.VisibilityTimeout), Retention: inSeconds(q.Retention), Delay: inSeconds(q.Delay),
-		ReceiveWait: inSeconds(q.ReceiveWait), MaxMessageBytes: &q.MaxMessageBytes,
-	}
-	if q.Kind == engine.FIFO {
-		s.ContentDedup = &q.ContentDedup
-	}
-	if q.Redrive != nil {
-		s.DeadLetterQueue, s.MaxReceives = &q.Redrive.Target.Name, &q.Redrive.MaxReceives
+	s := apitypes.Settings{Values: compat.ValuesOf(&q.Settings)}
+	s.Redrive.Given = true
+	if r := q.Redrive; r != nil {
+		s.Redrive.Value = &apitypes.Redrive{DeadLetterQueue: r.Target.Name, MaxReceiveCount: r.MaxReceives}
 	}
 	return s
+}
+
+// updateOf returns the update that gives the settings to a queue of that namespace.
+func updateOf(s apitypes.Settings, space engine.Namespace) compat.Update {
+	u := compat.Update{Values: s.Values, SetsRedrive: s.Redrive.Given}
+	if r := s.Redrive.Value; r != nil {
+		u.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: space, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
+	}
+	return u
 }
 
 func liftedOf(q *engine.Queue) (l apitypes.Lifted) {
@@ -41,42 +42,6 @@ func liftedOf(q *engine.Queue) (l apitypes.Lifted) {
 	return l
 }
 
-// sqsAttributes returns the settings as SQS's attributes. Half a redrive policy is
-// completed from the present one.
-func sqsAttributes(s apitypes.Settings, space engine.Namespace, present *engine.Redrive) (map[string]string, error) {
-	all := map[string]string{}
-	for name, value := range map[string]*int{
-		"VisibilityTimeout": s.VisibilityTimeout, "MessageRetentionPeriod": s.Retention, "DelaySeconds": s.Delay,
-		"ReceiveMessageWaitTimeSeconds": s.ReceiveWait, "MaximumMessageSize": s.MaxMessageBytes,
-	} {
-		if value != nil {
-			all[name] = strconv.Itoa(*value)
-		}
-	}
-	if s.ContentDedup != nil {
-		all["ContentBasedDeduplication"] = strconv.FormatBool(*s.ContentDedup)
-	}
-	target, receives := s.DeadLetterQueue, s.MaxReceives
-	if target == nil && receives == nil {
-		return all, nil
-	}
-	if present != nil {
-		target, receives = cmp.Or(target, &present.Target.Name), cmp.Or(receives, &present.MaxReceives)
-	}
-	if target != nil && *target == "" {
-		all["RedrivePolicy"] = ""
-		return all, nil
-	}
-	if target == nil || receives == nil {
-		return nil, invalid("A dead-letter queue needs both dead_letter_queue and max_receives.")
-	}
-	policy, err := json.Marshal(map[string]any{
-		"deadLetterTargetArn": compat.QueueARN(engine.QueueName{Namespace: space, Name: *target}), "maxReceiveCount": *receives,
-	})
-	all["RedrivePolicy"] = string(policy)
-	return all, err
-}
-
 func (a *API) updateQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
@@ -86,10 +51,10 @@ func (a *API) updateQueue(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	u := compat.Update{OnHold: in.OnHold, DryRun: in.DryRun, Tags: map[string]string{}}
-	if u.Attributes, err = sqsAttributes(in.Settings, r.space, g.Redrive); err != nil {
-		return nil, err
-	}
+	u := updateOf(in.Settings, r.space)
+	u.OnHold = in.OnHold
+	u.DryRun = in.DryRun
+	u.Tags = map[string]string{}
 	for key, value := range in.Tags {
 		if value == nil {
 			u.Untag = append(u.Untag, key)

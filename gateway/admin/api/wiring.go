@@ -49,12 +49,16 @@ func (r *request) wiringPage() (page, error) {
 }
 
 func (s *scene) fault(q *monitor.Queue, code monitor.FaultCode) apitypes.Fault {
-	f, target, longest := apitypes.Fault{Code: code}, q.Queue.Redrive.Target.Name, apitypes.Settings{Retention: inSeconds(monitor.LongestRetention)}
+	f := apitypes.Fault{Code: code}
+	target := q.Queue.Redrive.Target.Name
+	var longest, noRedrive apitypes.Settings
+	longest.RetentionSeconds = inSeconds(monitor.LongestRetention)
+	noRedrive.Redrive.Given = true
 	switch f.Queue, f.Text = s.view.Explain(q, code); code {
 	case monitor.TargetMissing:
 		f.Fix = apitypes.Fix{Label: "Make " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
 	case monitor.RedriveLoop:
-		f.Fix = apitypes.Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &apitypes.QueueUpdate{Settings: apitypes.Settings{DeadLetterQueue: new("")}}}
+		f.Fix = apitypes.Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &apitypes.QueueUpdate{Settings: noRedrive}}
 	case monitor.ShortRetention:
 		f.Fix = apitypes.Fix{Label: "Keep for 14 days", Queue: target, Update: &apitypes.QueueUpdate{Settings: longest}}
 	}

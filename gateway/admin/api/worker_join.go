@@ -74,7 +74,7 @@ func (a *API) putWorker(r *request) (any, error) {
 	c, _ := a.o.Consumers.Status(w.consumerID)
 	j := relay.Joined{
 		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
-		BatchSize: c.Settings.BatchSize, Timeout: int(c.Settings.Timeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
+		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.Timeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
 	}
 	if !w.temporary && a.o.Functions != nil {
 		for _, f := range a.o.Functions() {
@@ -97,7 +97,7 @@ func (r *request) join(in relay.Join) error {
 		_, err = r.openToWork(spec.Queue, !spec.Temporary)
 	}
 	if err == nil && !spec.Temporary && in.Options != (relay.Options{}) {
-		err = invalid("%s is a function of the server, which sets its batch size, window, timeout and retry delay.", in.Name)
+		err = invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout and retry delay.", in.Name)
 	}
 	if err != nil {
 		return err
@@ -180,16 +180,16 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 		s = sub.ConsumerSettings()
 		s.MaxBytes = relay.MaxMessageBytes
 	}
-	if in.RetryDelay != nil {
+	if in.RetryDelaySeconds != nil {
 		s.RetryAfterVisibility = false
 		s.RetryDelay = new(time.Duration)
 	}
 	err := cmp.Or(
 		setWithin(&s.BatchSize, 1, "batch size", in.BatchSize, 1, largest),
-		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.Concurrency, 1)), 1, relay.MaxConcurrency),
-		setWithin(&s.Window, time.Second, "batch window in seconds", in.BatchWindow, 0, 300),
-		setWithin(&s.Timeout, time.Second, "timeout in seconds", in.Timeout, 1, 900),
-		setWithin(s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelay, 1, int(consumer.MaxDelay.Seconds())),
+		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.MaxConcurrency, 1)), 1, relay.MaxConcurrency),
+		setWithin(&s.Window, time.Second, "batch timeout in seconds", in.BatchTimeoutSeconds, 0, 300),
+		setWithin(&s.Timeout, time.Second, "request timeout in seconds", in.RequestTimeoutSeconds, 1, 900),
+		setWithin(s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelaySeconds, 1, int(consumer.MaxDelay.Seconds())),
 	)
 	return s, err
 }

@@ -1,5 +1,7 @@
 package apitypes
 
+import "queues/engine/consumer/subscription"
+
 // Consumer is a subscription, a function, or a command that listens for a while.
 type Consumer struct {
 	Queue string `json:"queue"`
@@ -59,24 +61,12 @@ type ConsumerDetail struct {
 	Secret string `json:"secret,omitempty"`
 }
 
-// ConsumerSettings holds a consumer's settings, or changes to a subscription. Durations are
-// in seconds.
+// ConsumerSettings are the settings of any consumer, as the Queues API writes those of a
+// subscription.
 type ConsumerSettings struct {
-	Endpoint       *string `json:"endpoint,omitempty"`
-	Format         *string `json:"format,omitempty"`
-	BatchSize      *int    `json:"batch_size,omitempty"`
-	BatchWindow    *int    `json:"batch_window,omitempty"`
-	MaxConcurrency *int    `json:"max_concurrency,omitempty"`
-	Timeout        *int    `json:"timeout,omitempty"`
-	// MaxRetries is -1 to leave it to the queue's redrive policy.
-	MaxRetries *int `json:"max_retries,omitempty"`
-	// RetryDelay is -1 for the default: a second at first, and longer each time.
-	RetryDelay    *int  `json:"retry_delay,omitempty"`
-	Backoff       *bool `json:"backoff,omitempty"`
-	MaxRetryDelay *int  `json:"max_retry_delay,omitempty"`
-	StopGroup     *bool `json:"stop_group,omitempty"`
-	// Headers replace all custom headers. Responses never include them.
-	Headers map[string]string `json:"headers,omitzero"`
+	// Format is empty unless it is a subscription.
+	Format subscription.Format `json:"format,omitempty"`
+	subscription.Settings
 }
 
 // ConsumerWorker is a process that takes batches from this node.

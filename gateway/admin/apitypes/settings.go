@@ -1,16 +1,23 @@
 package apitypes
 
-// Settings holds a queue's settings, with durations in seconds. In a request, nil means
-// unchanged.
+import (
+	"queues/compat"
+	"queues/gateway/internal/jsonapi"
+)
+
+// Settings are a queue's settings as the Queues API writes them. A request leaves out what
+// it does not change.
 type Settings struct {
-	VisibilityTimeout *int    `json:"visibility_timeout,omitempty"`
-	Retention         *int    `json:"retention,omitempty"`
-	Delay             *int    `json:"delay,omitempty"`
-	ReceiveWait       *int    `json:"receive_wait,omitempty"`
-	MaxMessageBytes   *int    `json:"max_message_bytes,omitempty"`
-	ContentDedup      *bool   `json:"content_dedup,omitempty"`
-	DeadLetterQueue   *string `json:"dead_letter_queue,omitempty"`
-	MaxReceives       *int    `json:"max_receives,omitempty"`
+	compat.Values
+	// Redrive is null for none.
+	Redrive jsonapi.Optional[Redrive] `json:"redrive,omitzero"`
+}
+
+// Redrive says where messages go that were received too often.
+type Redrive struct {
+	// DeadLetterQueue is the name of a queue in the same account and region.
+	DeadLetterQueue string `json:"deadLetterQueue"`
+	MaxReceiveCount int    `json:"maxReceiveCount"`
 }
 
 // Lifted holds the limits that a queue's tags have changed, in seconds and bytes.

@@ -43,29 +43,29 @@ type Join struct {
 	// Format is [Function] or a subscription format.
 	Format string `json:"format"`
 	// Target is the destination, for display. It contains no secrets.
-	Target      string `json:"target,omitempty"`
-	Concurrency int    `json:"concurrency,omitempty"`
+	Target         string `json:"target,omitempty"`
+	MaxConcurrency int    `json:"maxConcurrency,omitempty"`
 	Options
 }
 
-// Options set up the temporary consumer of a queue. Durations are seconds.
+// Options set up the temporary consumer of a queue. They have the names of a subscription's settings.
 type Options struct {
-	BatchSize   *int `json:"batch_size,omitempty"`
-	BatchWindow *int `json:"batch_window,omitempty"`
-	Timeout     *int `json:"timeout,omitempty"`
-	RetryDelay  *int `json:"retry_delay,omitempty"`
+	BatchSize             *int `json:"batchSize,omitempty"`
+	BatchTimeoutSeconds   *int `json:"batchTimeoutSeconds,omitempty"`
+	RequestTimeoutSeconds *int `json:"requestTimeoutSeconds,omitempty"`
+	RetryDelaySeconds     *int `json:"retryDelaySeconds,omitempty"`
 }
 
 // Joined describes the consumer that a worker works for.
 type Joined struct {
-	Queue     string `json:"queue"`
-	Region    string `json:"region"`
-	Consumer  string `json:"consumer"`
-	Temporary bool   `json:"temporary"`
-	State     string `json:"state"`
-	Reason    string `json:"reason,omitempty"`
-	BatchSize int    `json:"batch_size"`
-	Timeout   int    `json:"timeout"`
+	Queue                 string `json:"queue"`
+	Region                string `json:"region"`
+	Consumer              string `json:"consumer"`
+	Temporary             bool   `json:"temporary"`
+	State                 string `json:"state"`
+	Reason                string `json:"reason,omitempty"`
+	BatchSize             int    `json:"batchSize"`
+	RequestTimeoutSeconds int    `json:"requestTimeoutSeconds"`
 	// Endpoint is the URL of the SQS API.
 	Endpoint string `json:"endpoint"`
 	// ItemFailures and IgnoreOrder say how a function's results are read.

@@ -105,7 +105,7 @@ func (b *Bench) namespace(account, region string) (engine.Namespace, error) {
 
 // duration parses the value of a field or parameter.
 func duration(name, text string, most time.Duration) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
+	d, err := engine.ParseDuration(text)
 	if err != nil || d < 0 || d > most {
 		return 0, invalid(`The value of %s must be a duration such as "5s", from 0s to %s.`, name, most)
 	}

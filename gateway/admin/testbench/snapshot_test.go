@@ -178,7 +178,7 @@ func TestSnapshotsAndSubscriptions(t *testing.T) {
 	e := start(t, func(c *server.Config) { c.PushTo = []string{"127.0.0.0/8"} })
 	e.fill("q", "a")
 	e.call("POST /test/snapshots/before", "").want(200)
-	created := e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batch_size":1}`).want(201, "whsec_")
+	created := e.call("POST /api/queues/q/subscription", `{"endpoint":"`+hook.URL+`/?k=hush","headers":{"X-Token":"hush"},"batchSize":1}`).want(201, "whsec_")
 	_, secret, _ := strings.Cut(created.body, "whsec_")
 	e.gets("q", "deleted=1")
 	e.call(save, "").want(200)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"time"
 
 	"queues/compat"
 	"queues/engine"
@@ -100,15 +99,14 @@ func portable(records []engine.Record) []engine.Record {
 
 // checkQueue refuses a queue that no door would have made.
 func checkQueue(q *engine.Queue) error {
-	within := func(d time.Duration, r compat.Range) bool {
-		return d >= time.Duration(r.Min)*time.Second && d <= time.Duration(r.Max)*time.Second
-	}
+	values := compat.ValuesOf(&q.Settings)
+	badValue := values.Check(q.Kind) != nil || q.Delay > q.MaxDelay()
+	badRedrive := q.Redrive != nil && q.Redrive.MaxReceives < 1
+	badRedriveAllow := q.RedriveAllow != nil && q.RedriveAllow.Who > engine.AllowListed
 	switch {
 	case q.ID == engine.QueueID{}, !compat.ValidName(q.Name.Name, q.Kind), !engine.IsAccount(q.Name.Account), !gateway.IsRegion(q.Name.Region):
 		return fmt.Errorf("no queue can be named %v", q.Name)
-	case !within(q.Delay, compat.DelayRange(q)), !within(q.Retention, compat.RangeRetention), !within(q.ReceiveWait, compat.RangeWait),
-		!within(q.VisibilityTimeout, compat.RangeVisibility), q.Redrive != nil && q.Redrive.MaxReceives < 1,
-		q.RedriveAllow != nil && q.RedriveAllow.Who > engine.AllowListed:
+	case badValue, badRedrive, badRedriveAllow:
 		return fmt.Errorf("queue %s has a setting out of range", q.Name.Name)
 	}
 	return nil

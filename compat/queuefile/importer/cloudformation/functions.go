@@ -98,8 +98,8 @@ func (t *template) addFunction(key *yaml.Node, name string, timeout float64, pro
 		return errors.New("it is not enabled")
 	}
 	f := queuefile.Function{
-		TimeoutSeconds: timeout,
-		BatchSize:      s.BatchSize, WindowSeconds: float64(s.MaximumBatchingWindowInSeconds), MaxConcurrency: s.ScalingConfig.MaximumConcurrency,
+		RequestTimeoutSeconds: timeout,
+		BatchSize:             s.BatchSize, BatchTimeoutSeconds: float64(s.MaximumBatchingWindowInSeconds), MaxConcurrency: s.ScalingConfig.MaximumConcurrency,
 		ItemFailures: new(slices.Contains(s.FunctionResponseTypes, "ReportBatchItemFailures")),
 	}
 	for _, filter := range s.FilterCriteria.Filters {

@@ -23,11 +23,13 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
     run(async () => {
       if (withDeadLetters && madeForLetters !== forLetters) {
         await api('post', '/api/queues', {
-          body: { name: forLetters, settings: { retention: MAX_RETENTION } },
+          body: { name: forLetters, settings: { retentionSeconds: MAX_RETENTION } },
         })
         setMadeForLetters(forLetters)
       }
-      const settings = withDeadLetters ? { dead_letter_queue: forLetters, max_receives: MAX_RECEIVES } : {}
+      const settings = withDeadLetters
+        ? { redrive: { deadLetterQueue: forLetters, maxReceiveCount: MAX_RECEIVES } }
+        : {}
       await api('post', '/api/queues', { body: { name, settings } })
       closeDialog()
       go(href(queuePath(name)))

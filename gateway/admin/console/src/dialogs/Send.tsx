@@ -7,10 +7,12 @@ import { indented } from '../body/json'
 import { forgetSends } from '../pages/queue/useTail'
 import { Field, Input, Select } from '../parts/controls'
 import { Copy } from '../parts/Copy'
+import { DurationInput } from '../parts/DurationInput'
 import { Icon } from '../parts/Icon'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
 import { Failure, Loading } from '../parts/states'
 import { sendCommand } from '../text/command'
+import { formatDuration } from '../text/duration'
 import { exact } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 import { randomID, sendCopies, type Draft } from './sending'
@@ -32,7 +34,7 @@ interface Props {
 export function Send({ replaces, makesQueue, ...props }: Props) {
   const [to, setTo] = useState(props.to)
   const [draft, setDraft] = useState(props.draft ?? EMPTY)
-  const [delay, setDelay] = useState('')
+  const [delay, setDelay] = useState<number>()
   const [copies, setCopies] = useState('1')
   const { run, busy, error } = useAction()
   const { data: target } = useLoad(!makesQueue && to, signal =>
@@ -42,7 +44,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
   const queue = target?.name === to ? target : undefined
   const { attributes = [] } = draft
   const edit = (change: Partial<Draft>) => setDraft({ ...draft, ...change })
-  const verdict = useMemo(() => check(draft, queue?.settings.max_message_bytes), [draft, queue])
+  const verdict = useMemo(() => check(draft, queue?.settings.maxMessageBytes), [draft, queue])
   // The id lasts as long as the draft, so that a second try after a lost answer sends nothing twice.
   const dedup = useMemo(randomID, [draft])
   const fifo = isFifo(to)
@@ -50,7 +52,7 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
     ...draft,
     group: draft.group || undefined,
     dedup: fifo && !replaces ? draft.dedup || dedup : undefined,
-    delay: !fifo && delay ? Number(delay) : undefined,
+    delay: fifo ? undefined : delay,
   }
 
   function indent() {
@@ -143,15 +145,11 @@ export function Send({ replaces, makesQueue, ...props }: Props) {
         {!fifo && !replaces && (
           <label>
             Delay{' '}
-            <Input
-              type="number"
-              min={0}
-              max={queue?.lifted?.max_delay ?? 900}
-              placeholder={String(queue?.settings.delay ?? 0)}
-              value={delay}
+            <DurationInput
+              initial={delay}
+              placeholder={formatDuration(queue?.settings.delaySeconds ?? 0)}
               set={setDelay}
-            />{' '}
-            s
+            />
           </label>
         )}
         {!replaces && (

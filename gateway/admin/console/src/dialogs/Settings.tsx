@@ -3,14 +3,16 @@ import { api, type Schema } from '../api/client'
 import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
 import { Declared, owned } from '../pages/queue/Declared'
-import { MAX_RECEIVES, SETTINGS, type Queue } from '../pages/queue/queue'
+import { DURATIONS, MAX_RECEIVES, type Queue } from '../pages/queue/queue'
 import { Amount } from '../parts/Amount'
 import { Check, Field, Input, TYPING_MS } from '../parts/controls'
+import { DurationInput } from '../parts/DurationInput'
 import { Sentence } from '../parts/figures'
 import { QueuePicker } from '../parts/QueuePicker'
 import { Failure, Point } from '../parts/states'
 import { dialog } from '../state/frame'
 import { count } from '../text/format'
+import { SIZE_UNITS } from '../text/units'
 import { DeleteQueue } from './Destroy'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
@@ -31,25 +33,21 @@ export function Settings({ name, proposed }: { name: string; proposed?: Values }
 }
 
 /** Returns what differs, so that a colleague's change to another setting stays. */
-function changed(before: Values, { dead_letter_queue = '', max_receives, ...after }: Values): Values {
-  const settings: Values = Object.fromEntries(
-    Object.entries(after).filter(([key, value]) => value !== before[key as keyof Values]),
-  )
-  const sameTarget = dead_letter_queue === (before.dead_letter_queue ?? '')
-  if (sameTarget && (!dead_letter_queue || max_receives === before.max_receives)) return settings
-  return { ...settings, dead_letter_queue, ...(dead_letter_queue && { max_receives }) }
+function changed(before: Values, after: Values): Values {
+  const differs = ([key, value]: [string, unknown]) =>
+    JSON.stringify(value) !== JSON.stringify(before[key as keyof Values])
+  return Object.fromEntries(Object.entries(after).filter(differs))
 }
 
 function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
   const { name } = queue
-  const [values, setValues] = useState<Values>({
-    ...queue.settings,
-    max_receives: queue.settings.max_receives || MAX_RECEIVES,
-    ...proposed,
-  })
+  const [values, setValues] = useState<Values>({ ...queue.settings, ...proposed })
+  const { redrive } = values
   const set = (change: Values) => setValues(old => ({ ...old, ...change }))
   const settings = changed(queue.settings, values)
-  const isComplete = Object.keys(settings).length > 0 && !Object.values(settings).some(Number.isNaN)
+  const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
+  const isComplete = Object.keys(settings).length > 0 && !lacksNumber
+  const maxReceiveCount = redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? MAX_RECEIVES
   const dryRun = useLoad(
     isComplete && settings,
     signal => api('patch', '/api/queues/{name}', { name, body: { settings, dry_run: true }, signal }),
@@ -68,26 +66,31 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
   return (
     <Dialog title={`Settings of ${name}`} class="high" onSubmit={save}>
       <div class="columns">
-        {SETTINGS.map(({ key, label, aws, units }) => (
-          <Amount
-            label={label}
-            hint={aws + owned(queue, aws)}
-            units={units}
-            initial={values[key] ?? 0}
-            set={value => set({ [key]: value })}
-          />
+        {DURATIONS.map(({ key, label, aws }) => (
+          <Field label={label} hint={aws + owned(queue, aws)}>
+            <DurationInput required initial={values[key]} set={seconds => set({ [key]: seconds ?? NaN })} />
+          </Field>
         ))}
+        <Amount
+          label="Largest message"
+          hint={'MaximumMessageSize' + owned(queue, 'MaximumMessageSize')}
+          units={SIZE_UNITS}
+          initial={values.maxMessageBytes ?? 0}
+          set={maxMessageBytes => set({ maxMessageBytes })}
+        />
       </div>
       <div class="columns">
         <Field label="Dead-letter queue" hint={'RedrivePolicy' + owned(queue, 'RedrivePolicy')}>
           <QueuePicker
             empty="none"
             partnerOf={name}
-            value={values.dead_letter_queue ?? ''}
-            set={dead_letter_queue => set({ dead_letter_queue })}
+            value={redrive?.deadLetterQueue ?? ''}
+            set={deadLetterQueue =>
+              set({ redrive: deadLetterQueue ? { deadLetterQueue, maxReceiveCount } : null })
+            }
           />
         </Field>
-        {values.dead_letter_queue && (
+        {redrive && (
           <Field label="After how many receives" hint="maxReceiveCount">
             <span class="line">
               <Input
@@ -95,8 +98,8 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
                 class="grow"
                 required
                 min={1}
-                value={Number.isNaN(values.max_receives) ? '' : values.max_receives}
-                set={text => set({ max_receives: parseFloat(text) })}
+                value={Number.isNaN(maxReceiveCount) ? '' : maxReceiveCount}
+                set={text => set({ redrive: { ...redrive, maxReceiveCount: parseFloat(text) } })}
               />
               <span class="unit" />
             </span>
@@ -104,7 +107,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         )}
       </div>
       {queue.kind === 'fifo' && (
-        <Check checked={!!values.content_dedup} set={content_dedup => set({ content_dedup })}>
+        <Check checked={!!values.contentBasedDedup} set={contentBasedDedup => set({ contentBasedDedup })}>
           The same body counts as a duplicate
         </Check>
       )}

@@ -4,13 +4,14 @@ import { useAction } from '../api/useAction'
 import { consumerHref } from '../pages/consumers/parts'
 import { Check, Field, Input, Select } from '../parts/controls'
 import { Copy } from '../parts/Copy'
+import { DurationInput } from '../parts/DurationInput'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
 import { Failure } from '../parts/states'
 import { dialog } from '../state/frame'
 import { go } from '../state/route'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
-type Settings = Schema['ConsumerSettings']
+type Settings = Schema['SubscriptionChange']
 
 export const FORMATS = {
   queues: 'a batch as JSON',
@@ -19,16 +20,16 @@ export const FORMATS = {
 }
 
 const NUMBERS = [
-  ['batch_size', 'Largest batch', '10'],
-  ['batch_window', 'Seconds to wait for a full batch', '5'],
-  ['max_concurrency', 'Batches at once', '10'],
-  ['timeout', 'Seconds to answer', '30'],
-  ['max_retries', 'Retries', 'as the queue allows'],
-  ['retry_delay', 'Seconds before a retry', '1, doubling'],
+  ['batchSize', 'Batch size', '10'],
+  ['batchTimeoutSeconds', 'Batch timeout', '5s'],
+  ['maxConcurrency', 'Max concurrency', '10'],
+  ['requestTimeoutSeconds', 'Request timeout', '30s'],
+  ['maxRetries', 'Max retries', 'as the queue allows'],
+  ['retryDelaySeconds', 'Retry delay', '1s, doubling'],
 ] as const
 
-/** For these, an empty field means the default, which is sent as -1. */
-const OPTIONAL: readonly string[] = ['max_retries', 'retry_delay']
+/** For these, an empty field means the default, which is sent as null. */
+const NULLABLE: readonly string[] = ['maxRetries', 'retryDelaySeconds']
 
 /** Makes a subscription, or changes the one that `was`. It sends only what the reader has touched. */
 export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
@@ -77,25 +78,39 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
         />
       </Field>
       <div class="columns limits">
-        {numbers.map(([key, label, usual]) => (
-          <Field key={key} label={label}>
-            <Input
-              type="number"
-              min={0}
-              required={!!was && !OPTIONAL.includes(key)}
-              placeholder={usual}
-              value={(shown[key] ?? -1) < 0 ? '' : shown[key]}
-              set={text => set({ [key]: text ? Number(text) : OPTIONAL.includes(key) ? -1 : undefined })}
-            />
-          </Field>
-        ))}
+        {numbers.map(([key, label, usual]) => {
+          const isNullable = NULLABLE.includes(key)
+          const common = { required: !!was && !isNullable, placeholder: usual }
+          const setNumber = (value?: number) => set({ [key]: value ?? (isNullable ? null : undefined) })
+          return (
+            <Field key={key} label={label}>
+              {key.endsWith('Seconds') ? (
+                <DurationInput {...common} initial={shown[key]} set={setNumber} />
+              ) : (
+                <Input
+                  {...common}
+                  type="number"
+                  min={0}
+                  value={shown[key] ?? ''}
+                  set={text => setNumber(text ? Number(text) : undefined)}
+                />
+              )}
+            </Field>
+          )
+        })}
       </div>
-      <Check checked={!!shown.backoff} set={backoff => set({ backoff })}>
+      <Check
+        checked={shown.retryBackoff === 'exponential'}
+        set={on => set({ retryBackoff: on ? 'exponential' : 'none' })}
+      >
         Double the wait with each retry
       </Check>
       {isFifo(name) && (
-        <Check checked={!!shown.stop_group} set={stop_group => set({ stop_group })}>
-          When its retries end, a message stops its group instead of becoming a dead letter
+        <Check
+          checked={shown.onExhausted === 'stopGroup'}
+          set={on => set({ onExhausted: on ? 'stopGroup' : 'deadLetter' })}
+        >
+          When its retries end, a message stops its message group instead of becoming a dead letter
         </Check>
       )}
       {!was && (

@@ -1,14 +1,6 @@
-import { DAY, HOUR, MINUTE } from './format'
-
 /** The units in which a setting can be typed, smallest first. */
 export type Units = [size: number, name: string][]
 
-export const TIME_UNITS: Units = [
-  [1, 'seconds'],
-  [MINUTE, 'minutes'],
-  [HOUR, 'hours'],
-  [DAY, 'days'],
-]
 export const SIZE_UNITS: Units = [
   [1, 'bytes'],
   [2 ** 10, 'KiB'],

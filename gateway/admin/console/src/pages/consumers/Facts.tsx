@@ -22,10 +22,19 @@ const List = ({ of }: { of: Record<string, string | 0 | false | undefined> }) =>
   </dl>
 )
 
+/** Says how long a failed message waits. Empty if it does not. */
+function retryDelay({ retryDelaySeconds, retryBackoff, maxRetryDelaySeconds }: Schema['ConsumerSettings']) {
+  const doubles = retryBackoff === 'exponential'
+  if (retryDelaySeconds === null) {
+    return `${period(1)}, doubling to ${period(doubles ? maxRetryDelaySeconds : Math.min(60, maxRetryDelaySeconds))}`
+  }
+  if (retryDelaySeconds === 0) return ''
+  return period(retryDelaySeconds) + (doubles ? `, doubling to ${period(maxRetryDelaySeconds)}` : '')
+}
+
 /** What stands beside a consumer's deliveries. */
 export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
   const { queue, settings, totals, connected } = consumer
-  const { max_retries = -1, retry_delay = 0, max_retry_delay = 0 } = settings
   const pushes = consumer.kind === 'subscription'
   const canEdit = pushes && consumer.can_manage
   const { run, error } = useAction()
@@ -85,17 +94,13 @@ export function Facts({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
         <List
           of={{
             Format: settings.format && FORMATS[settings.format],
-            'Largest batch': count(settings.batch_size ?? 0, 'message'),
-            'Wait for a full batch': settings.batch_window ? period(settings.batch_window) : 'none',
-            'Batches at once': settings.max_concurrency && `up to ${exact(settings.max_concurrency)}`,
-            'Time to answer': period(settings.timeout ?? 0),
-            Retries: max_retries < 0 ? 'as the queue allows' : exact(max_retries),
-            'Wait before a retry':
-              retry_delay < 0
-                ? `${period(1)}, doubling to ${period(settings.backoff ? max_retry_delay : Math.min(60, max_retry_delay))}`
-                : retry_delay &&
-                  period(retry_delay) + (settings.backoff ? `, doubling to ${period(max_retry_delay)}` : ''),
-            'When retries end': settings.stop_group && 'the group stops',
+            'Batch size': count(settings.batchSize, 'message'),
+            'Batch timeout': settings.batchTimeoutSeconds ? period(settings.batchTimeoutSeconds) : 'none',
+            'Max concurrency': exact(settings.maxConcurrency),
+            'Request timeout': period(settings.requestTimeoutSeconds),
+            'Max retries': settings.maxRetries === null ? 'as the queue allows' : exact(settings.maxRetries),
+            'Retry delay': retryDelay(settings),
+            'When retries end': settings.onExhausted === 'stopGroup' && 'the message group stops',
             Headers: consumer.header_names?.join(', '),
           }}
         />

@@ -5,10 +5,10 @@ import { Copy } from '../../parts/Copy'
 import { Time } from '../../parts/figures'
 import { dialog } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
-import { count, figure, period } from '../../text/format'
+import { count, figure, period, size } from '../../text/format'
 import { ConsumersOfQueue } from '../consumers/OfQueue'
 import { Declared, owned } from './Declared'
-import { SETTINGS, sizeOf, type Queue } from './queue'
+import { DURATIONS, sizeOf, type Queue } from './queue'
 
 type Caller = Schema['Caller']
 
@@ -36,12 +36,14 @@ export function About({ queue }: { queue: Queue }) {
           )}
         </div>
         <dl class="facts above-1">
-          {SETTINGS.map(({ key, label, aws, show }) => (
+          {DURATIONS.map(({ key, label, aws, show }) => (
             <>
               <dt title={aws}>{label + owned(queue, aws)}</dt>
-              <dd>{show((key === 'max_message_bytes' && lifted?.max_size) || (settings[key] ?? 0))}</dd>
+              <dd>{show(settings[key] ?? 0)}</dd>
             </>
           ))}
+          <dt title="MaximumMessageSize">Largest message{owned(queue, 'MaximumMessageSize')}</dt>
+          <dd>{size(lifted?.max_size ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
           <dd>{dead_letters ? `after ${count(dead_letters.max_receives, 'receive')}` : 'none'}</dd>
           {queue.encrypted_by && (
@@ -54,7 +56,7 @@ export function About({ queue }: { queue: Queue }) {
             <>
               <dt title="ContentBasedDeduplication">Duplicates{owned(queue, 'ContentBasedDeduplication')}</dt>
               <dd>
-                {settings.content_dedup ? 'by id or body' : 'by id'}
+                {settings.contentBasedDedup ? 'by id or body' : 'by id'}
                 {lifted?.dedup_window && `, within ${period(lifted.dedup_window)}`}
               </dd>
             </>

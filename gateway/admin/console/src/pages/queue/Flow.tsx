@@ -30,7 +30,7 @@ export function Flow({ queue }: { queue: Queue }) {
         )}
       </Stage>
       <Stage queue={queue} name="in_flight">
-        timeout {period(queue.settings.visibility_timeout ?? 0)}
+        timeout {period(queue.settings.visibilityTimeoutSeconds ?? 0)}
       </Stage>
       <Stage queue={queue} name="deleted">
         a minute

@@ -17,7 +17,7 @@ export function Notice({ queue }: { queue: Queue }) {
   const cause = causeOf(queue)
   const fails = notice.code === 'failing' || notice.code === 'dead_letters'
   const pilesUp = ['nobody_receives', 'expiring', 'too_slow', 'expired'].includes(notice.code)
-  const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retention: MAX_RETENTION }} />)
+  const keepLonger = () => dialog.set(<Settings name={name} proposed={{ retentionSeconds: MAX_RETENTION }} />)
 
   return (
     <div class="note above-2 remedies">
@@ -29,7 +29,7 @@ export function Notice({ queue }: { queue: Queue }) {
         {notice.code === 'failing' &&
           !dead_letters &&
           !queue.consumers &&
-          `A receiver has ${period(settings.visibility_timeout ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
+          `A receiver has ${period(settings.visibilityTimeoutSeconds ?? 0)} to delete. Without a dead-letter queue they come back until they expire.`}
         {notice.code === 'nobody_receives' && <Absent queue={queue} />}
       </p>
       {cause && (
@@ -40,7 +40,7 @@ export function Notice({ queue }: { queue: Queue }) {
       {!cause && !pilesUp && can.configure && (
         <button onClick={() => openSettings(name)}>Change the settings</button>
       )}
-      {pilesUp && can.configure && settings.retention !== MAX_RETENTION && (
+      {pilesUp && can.configure && settings.retentionSeconds !== MAX_RETENTION && (
         <button onClick={keepLonger}>Keep for 14 days</button>
       )}
       {pilesUp && sizeOf(queue) > 0 && can.edit && can.bodies && !queue.is_dead_letter_queue && (

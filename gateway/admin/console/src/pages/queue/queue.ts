@@ -2,8 +2,7 @@
 
 import type { Schema } from '../../api/client'
 import { queuePath } from '../../state/route'
-import { DAY, figure, period, size } from '../../text/format'
-import { SIZE_UNITS, TIME_UNITS } from '../../text/units'
+import { DAY, figure, period } from '../../text/format'
 
 export type Queue = Schema['QueueDetail']
 
@@ -24,29 +23,16 @@ export const AWS = {
 
 const periodOrNone = (seconds: number) => (seconds ? period(seconds) : 'none')
 
-export const SETTINGS = [
+/** The settings that are times, with their names in the API and in SQS. */
+export const DURATIONS = [
+  { key: 'visibilityTimeoutSeconds', label: 'Visibility timeout', aws: 'VisibilityTimeout', show: period },
+  { key: 'retentionSeconds', label: 'Retention', aws: 'MessageRetentionPeriod', show: period },
+  { key: 'delaySeconds', label: 'Delay', aws: 'DelaySeconds', show: periodOrNone },
   {
-    key: 'visibility_timeout',
-    label: 'Hidden after a receive',
-    aws: 'VisibilityTimeout',
-    units: TIME_UNITS.slice(0, 3),
-    show: period,
-  },
-  { key: 'retention', label: 'Kept for', aws: 'MessageRetentionPeriod', units: TIME_UNITS, show: period },
-  { key: 'delay', label: 'Delay', aws: 'DelaySeconds', units: TIME_UNITS, show: periodOrNone },
-  {
-    key: 'receive_wait',
-    label: 'Wait of a receive',
+    key: 'receiveWaitSeconds',
+    label: 'Receive wait',
     aws: 'ReceiveMessageWaitTimeSeconds',
-    units: TIME_UNITS.slice(0, 1),
     show: periodOrNone,
-  },
-  {
-    key: 'max_message_bytes',
-    label: 'Largest message',
-    aws: 'MaximumMessageSize',
-    units: SIZE_UNITS,
-    show: size,
   },
 ] as const
 

@@ -1,0 +1,19 @@
+package queuefile
+
+import (
+	"regexp"
+
+	"queues/engine"
+)
+
+// durationPattern is the form of a duration, for the parser and the JSON Schema alike.
+var durationPattern = regexp.MustCompile(`^([0-9]+(\.[0-9]+)?(d|h|m|s|ms))+$`)
+
+// asSeconds converts a duration such as 10m, if the shape takes one. It does not check the range.
+func (s *shape) asSeconds(text string) (seconds float64, ok bool) {
+	if !s.seconds || !durationPattern.MatchString(text) {
+		return 0, false
+	}
+	d, err := engine.ParseDuration(text)
+	return d.Seconds(), err == nil
+}

@@ -1,0 +1,80 @@
+package compat
+
+import (
+	"fmt"
+
+	"queues/engine"
+)
+
+// ValuesOf returns all plain settings of a queue.
+func ValuesOf(from *engine.Settings) Values {
+	var v Values
+	for _, s := range Settings {
+		switch {
+		case s.number != nil:
+			s.number.show(from, &v)
+		case s.boolean != nil:
+			s.boolean.show(from, &v)
+		}
+	}
+	return v
+}
+
+// Apply sets the values that are given. Check them first.
+func (v *Values) Apply(to *engine.Settings) {
+	for _, s := range Settings {
+		switch {
+		case s.number != nil:
+			s.number.apply(v, to)
+		case s.boolean != nil:
+			s.boolean.apply(v, to)
+		}
+	}
+}
+
+// Check returns InvalidLimit for a value out of its range, and SettingNotTaken for one that
+// needs a FIFO queue. A standard queue takes zero or false for those, since it shows them.
+// The engine checks a delay against the queue's tags.
+func (v *Values) Check(kind engine.Kind) error {
+	for _, s := range Settings {
+		if s.FIFOOnly && kind != engine.FIFO && s.inUse(v) {
+			return &engine.Error{Code: engine.SettingNotTaken, Text: "Only FIFO queues have " + s.JSONName + "."}
+		}
+		if s.number == nil {
+			continue
+		}
+		if n := *s.number.json(v); n != nil && !s.Range.Holds(int64(*n)) {
+			return outOfRange(s.JSONName, s.Range)
+		}
+	}
+	return nil
+}
+
+func outOfRange(name string, allowed Range) error {
+	return &engine.Error{Code: engine.InvalidLimit, Text: fmt.Sprintf("%s must be from %d to %d.", name, allowed.Min, allowed.Max)}
+}
+
+// inUse reports whether v has something other than zero or false for the setting.
+func (s Setting) inUse(v *Values) bool {
+	switch {
+	case s.number != nil:
+		return s.number.inUse(v)
+	case s.boolean != nil:
+		return s.boolean.inUse(v)
+	}
+	return false
+}
+
+func (f *field[T]) inUse(v *Values) bool {
+	var zero T
+	given := *f.json(v)
+	return given != nil && *given != zero
+}
+
+func (f *field[T]) show(from *engine.Settings, to *Values) { *f.json(to) = new(f.get(from)) }
+
+func (f *field[T]) apply(from *Values, to *engine.Settings) {
+	if given := *f.json(from); given != nil {
+		f.set(to, *given)
+	}
+}

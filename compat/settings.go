@@ -1,0 +1,163 @@
+package compat
+
+import (
+	"time"
+
+	"queues/engine"
+)
+
+// Values holds the plain settings of a queue as the Queues API and the admin API write
+// them. In a request, nil leaves a setting as it is. Each field has a row in [Settings].
+type Values struct {
+	VisibilityTimeoutSeconds *int  `json:"visibilityTimeoutSeconds,omitzero"`
+	RetentionSeconds         *int  `json:"retentionSeconds,omitzero"`
+	DelaySeconds             *int  `json:"delaySeconds,omitzero"`
+	ReceiveWaitSeconds       *int  `json:"receiveWaitSeconds,omitzero"`
+	MaxMessageBytes          *int  `json:"maxMessageBytes,omitzero"`
+	ContentBasedDedup        *bool `json:"contentBasedDedup,omitzero"`
+}
+
+// DefaultSettings returns the settings of a queue created without attributes.
+func DefaultSettings() engine.Settings {
+	return engine.Settings{
+		VisibilityTimeout: 30 * time.Second,
+		Retention:         4 * 24 * time.Hour,
+		MaxMessageBytes:   1 << 20,
+	}
+}
+
+// Settings is the table of all queue settings. SQS's attributes, both JSON APIs, the queues
+// file and its schema follow from it. Nobody may change it.
+//
+// Names, ranges and defaults are AWS's:
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html.
+var Settings = []Setting{
+	{
+		Name:     "VisibilityTimeout",
+		JSONName: "visibilityTimeoutSeconds",
+		Unit:     Seconds,
+		Range:    RangeVisibility,
+		Help:     "How long a received message stays in flight.",
+		number: &field[int]{
+			get:  func(s *engine.Settings) int { return toSeconds(s.VisibilityTimeout) },
+			set:  func(s *engine.Settings, n int) { s.VisibilityTimeout = fromSeconds(n) },
+			json: func(v *Values) **int { return &v.VisibilityTimeoutSeconds },
+		},
+	},
+	{
+		Name:     "MessageRetentionPeriod",
+		JSONName: "retentionSeconds",
+		Unit:     Seconds,
+		Range:    RangeRetention,
+		Help:     "How long a message is kept.",
+		number: &field[int]{
+			get:  func(s *engine.Settings) int { return toSeconds(s.Retention) },
+			set:  func(s *engine.Settings, n int) { s.Retention = fromSeconds(n) },
+			json: func(v *Values) **int { return &v.RetentionSeconds },
+		},
+	},
+	{
+		Name:     attrDelay,
+		JSONName: "delaySeconds",
+		Unit:     Seconds,
+		Range:    RangeLiftedDelay,
+		Help:     "How long a new message is delayed. Over 15 minutes needs the tag queues:max-delay.",
+		number: &field[int]{
+			get:  func(s *engine.Settings) int { return toSeconds(s.Delay) },
+			set:  func(s *engine.Settings, n int) { s.Delay = fromSeconds(n) },
+			json: func(v *Values) **int { return &v.DelaySeconds },
+		},
+		parse: parseDelay,
+	},
+	{
+		Name:     "ReceiveMessageWaitTimeSeconds",
+		JSONName: "receiveWaitSeconds",
+		Unit:     Seconds,
+		Range:    RangeWait,
+		Help:     "How long a receive waits for a message.",
+		number: &field[int]{
+			get:  func(s *engine.Settings) int { return toSeconds(s.ReceiveWait) },
+			set:  func(s *engine.Settings, n int) { s.ReceiveWait = fromSeconds(n) },
+			json: func(v *Values) **int { return &v.ReceiveWaitSeconds },
+		},
+	},
+	{
+		Name:     "MaximumMessageSize",
+		JSONName: "maxMessageBytes",
+		Unit:     Number,
+		Range:    RangeMessageBytes,
+		Help:     "The largest message, in bytes.",
+		number: &field[int]{
+			get:  func(s *engine.Settings) int { return s.MaxMessageBytes },
+			set:  func(s *engine.Settings, n int) { s.MaxMessageBytes = n },
+			json: func(v *Values) **int { return &v.MaxMessageBytes },
+		},
+	},
+	{
+		Name:     "ContentBasedDeduplication",
+		JSONName: "contentBasedDedup",
+		Unit:     Boolean,
+		FIFOOnly: true,
+		Help:     "FIFO: the same body counts as a duplicate.",
+		boolean: &field[bool]{
+			get:  func(s *engine.Settings) bool { return s.ContentDedup },
+			set:  func(s *engine.Settings, on bool) { s.ContentDedup = on },
+			json: func(v *Values) **bool { return &v.ContentBasedDedup },
+		},
+	},
+
+	// The other settings have rules of their own, and are not among the Values.
+	{
+		Name:   attrPolicy,
+		Unit:   Document,
+		Help:   "The access policy, in AWS's language.",
+		parse:  parsePolicy,
+		format: extra(attrPolicy),
+	},
+	{
+		Name:   attrRedrivePolicy,
+		Unit:   Document,
+		Help:   "Where messages go that were received too often.",
+		parse:  parseRedrivePolicy,
+		format: getRedrivePolicy,
+	},
+	{
+		Name:   attrRedriveAllowPolicy,
+		Unit:   Document,
+		Help:   "Which queues may send their dead letters here.",
+		parse:  parseRedriveAllowPolicy,
+		format: getRedriveAllowPolicy,
+	},
+	{
+		Name:   attrKmsMasterKeyID,
+		Unit:   Text,
+		Help:   "The key of --encryption-keys for new messages: its name, alias or ARN.",
+		parse:  parseKmsMasterKeyID,
+		format: extra(attrKmsMasterKeyID),
+	},
+	{
+		Name:   attrKmsDataKeyReuse,
+		Unit:   Seconds,
+		Range:  RangeKeyReuse,
+		Help:   "Always met: each message has a key of its own.",
+		parse:  parseKmsDataKeyReuse,
+		format: getKmsDataKeyReuse,
+	},
+	{
+		Name:   attrSqsManagedSseEnabled,
+		Unit:   Boolean,
+		Help:   "Encrypt with the server's own key, if it has --encryption-keys.",
+		parse:  parseSqsManagedSse,
+		format: getSqsManagedSse,
+	},
+	{
+		Name:     attrFifoQueue,
+		Unit:     Boolean,
+		FIFOOnly: true,
+		Help:     "Not needed: the name decides.",
+		parse:    parseFIFOQueue,
+		format:   getFIFOQueue,
+	},
+	fifoChoice(attrDeduplicationScope, "FIFO: where deduplication ids are unique.", scopeQueue, scopeGroup),
+	fifoChoice(attrFifoThroughputLimit, "FIFO: what a rate limit counts.", limitQueue, limitGroup),
+}

@@ -1,0 +1,40 @@
+package compat
+
+import (
+	"encoding/json"
+	"reflect"
+	"strconv"
+	"testing"
+
+	"queues/engine"
+)
+
+// A value that is set under a row's JSON name shows under its name in SQS, and nothing else changes.
+func TestEachValueHasItsRow(t *testing.T) {
+	t.Parallel()
+	rows := 0
+	for _, s := range Settings {
+		if s.JSONName == "" {
+			continue
+		}
+		rows++
+		text := strconv.FormatInt(s.Range.Max-1, 10)
+		if s.Unit == Boolean {
+			text = "true"
+		}
+		var v Values
+		if err := json.Unmarshal([]byte(`{"`+s.JSONName+`":`+text+`}`), &v); err != nil {
+			t.Fatal(err)
+		}
+		q := DefaultQueue(engine.QueueName{Name: "q.fifo"})
+		want := AttributesOf(q)
+		want[s.Name] = text
+		v.Apply(&q.Settings)
+		if got := AttributesOf(q); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %v, want %v", s.JSONName, got, want)
+		}
+	}
+	if fields := reflect.TypeFor[Values]().NumField(); rows != fields {
+		t.Errorf("Values has %d fields, and Settings has %d rows for them", fields, rows)
+	}
+}

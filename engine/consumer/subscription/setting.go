@@ -1,0 +1,109 @@
+package subscription
+
+import (
+	"slices"
+	"strings"
+)
+
+// Setting is one row of [Table]. It is a whole number unless it has Choices.
+type Setting struct {
+	// Name is the field in both APIs and the key in the queues file.
+	Name     string
+	Min, Max int
+	Choices  []string
+	// Help is one line for users.
+	Help string
+
+	field field
+}
+
+// InSeconds reports whether the setting is a duration.
+func (s Setting) InSeconds() bool { return strings.HasSuffix(s.Name, "Seconds") }
+
+// Nullable reports whether the setting may be null.
+func (s Setting) Nullable() bool {
+	_, ok := s.field.(nullable)
+	return ok
+}
+
+// field connects a field of [Subscription] with its counterpart in [Change].
+type field interface {
+	// apply sets the value if the change has one.
+	apply(from *Change, to *Subscription)
+	// copyIfDifferent puts the value into the change, unless usual has the same.
+	copyIfDifferent(from, usual *Subscription, to *Change)
+	// check returns InvalidSubscription if the row does not allow the value.
+	check(of *Subscription, row Setting) error
+}
+
+// number is a field that always has a whole number.
+type number func(*Subscription, *Change) (*int, **int)
+
+func (f number) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
+
+func (f number) copyIfDifferent(from, usual *Subscription, to *Change) { copyValue(f, from, usual, to) }
+
+func (f number) check(of *Subscription, row Setting) error {
+	value, _ := f(of, &Change{})
+	return row.checkRange(*value)
+}
+
+// choice is a field that has one of a few words.
+type choice[T ~string] func(*Subscription, *Change) (*T, **T)
+
+func (f choice[T]) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
+
+func (f choice[T]) copyIfDifferent(from, usual *Subscription, to *Change) {
+	copyValue(f, from, usual, to)
+}
+
+func (f choice[T]) check(of *Subscription, row Setting) error {
+	value, _ := f(of, &Change{})
+	if !slices.Contains(row.Choices, string(*value)) {
+		return invalid("%s must be one of %q", row.Name, row.Choices)
+	}
+	return nil
+}
+
+// nullable is a field that has a whole number or null. Its default is null.
+type nullable func(*Subscription, *Change) (**int, *NullableInt)
+
+func (f nullable) apply(from *Change, to *Subscription) {
+	value, change := f(to, from)
+	if change.Given {
+		*value = change.Value
+	}
+}
+
+func (f nullable) copyIfDifferent(from, _ *Subscription, to *Change) {
+	value, change := f(from, to)
+	*change = NullableInt{Given: *value != nil, Value: *value}
+}
+
+func (f nullable) check(of *Subscription, row Setting) error {
+	value, _ := f(of, &Change{})
+	if *value == nil {
+		return nil
+	}
+	return row.checkRange(**value)
+}
+
+func applyValue[T any](f func(*Subscription, *Change) (*T, **T), from *Change, to *Subscription) {
+	value, change := f(to, from)
+	set(value, *change)
+}
+
+func copyValue[T comparable](f func(*Subscription, *Change) (*T, **T), from, usual *Subscription, to *Change) {
+	value, change := f(from, to)
+	usualValue, _ := f(usual, to)
+	if *value != *usualValue {
+		*change = new(*value)
+	}
+}
+
+func (s Setting) checkRange(n int) error {
+	if n < s.Min || n > s.Max {
+		return invalid("%s must be from %d to %d", s.Name, s.Min, s.Max)
+	}
+	return nil
+}

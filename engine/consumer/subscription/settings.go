@@ -1,0 +1,145 @@
+package subscription
+
+// Settings say how messages are batched and retried. They hold no secret, and have the
+// names and units of the APIs.
+type Settings struct {
+	BatchSize           int `json:"batchSize"`
+	BatchTimeoutSeconds int `json:"batchTimeoutSeconds"`
+	MaxConcurrency      int `json:"maxConcurrency"`
+	// MaxRetries is nil where the queue's redrive alone ends the retries.
+	MaxRetries *int `json:"maxRetries"`
+	// RetryDelaySeconds is nil for the default: a second at first, and longer each time.
+	RetryDelaySeconds     *int       `json:"retryDelaySeconds"`
+	RetryBackoff          Backoff    `json:"retryBackoff"`
+	MaxRetryDelaySeconds  int        `json:"maxRetryDelaySeconds"`
+	RequestTimeoutSeconds int        `json:"requestTimeoutSeconds"`
+	OnExhausted           Exhaustion `json:"onExhausted"`
+}
+
+// Change holds the fields to set. A nil field keeps its value, or gets the default in a new
+// subscription.
+type Change struct {
+	Endpoint *string `json:"endpoint,omitzero"`
+	Format   *Format `json:"format,omitzero"`
+	// Headers replace all headers; an empty map removes them.
+	Headers map[string]string `json:"headers,omitzero"`
+	// SigningSecret immediately replaces all secrets with one that the receiver already has.
+	SigningSecret         *string     `json:"signingSecret,omitzero"`
+	BatchSize             *int        `json:"batchSize,omitzero"`
+	BatchTimeoutSeconds   *int        `json:"batchTimeoutSeconds,omitzero"`
+	MaxConcurrency        *int        `json:"maxConcurrency,omitzero"`
+	MaxRetries            NullableInt `json:"maxRetries,omitzero"`
+	RetryDelaySeconds     NullableInt `json:"retryDelaySeconds,omitzero"`
+	RetryBackoff          *Backoff    `json:"retryBackoff,omitzero"`
+	MaxRetryDelaySeconds  *int        `json:"maxRetryDelaySeconds,omitzero"`
+	RequestTimeoutSeconds *int        `json:"requestTimeoutSeconds,omitzero"`
+	OnExhausted           *Exhaustion `json:"onExhausted,omitzero"`
+}
+
+// Default returns a subscription with every setting at its default, and nothing else.
+func Default() Subscription {
+	return Subscription{Format: FormatQueues, Settings: Settings{
+		BatchSize:             10,
+		BatchTimeoutSeconds:   5,
+		MaxConcurrency:        10,
+		RetryBackoff:          BackoffNone,
+		MaxRetryDelaySeconds:  3600,
+		RequestTimeoutSeconds: 30,
+		OnExhausted:           DeadLetter,
+	}}
+}
+
+// maxDelaySeconds is the longest time in flight. Messages wait for a retry in flight.
+const maxDelaySeconds = 12 * 60 * 60
+
+// Table has a row for the format and for each field of [Settings]. The checks of both APIs,
+// the queues file and its schema follow from it. Nobody may change it.
+var Table = []Setting{
+	{
+		Name:    "format",
+		Choices: []string{string(FormatQueues), string(FormatLambda), string(FormatSQSD)},
+		Help:    "The form of the requests.",
+		field: choice[Format](func(s *Subscription, c *Change) (*Format, **Format) {
+			return &s.Format, &c.Format
+		}),
+	},
+	{
+		Name: "batchSize",
+		Min:  1,
+		Max:  100,
+		Help: "The most messages in a request.",
+		field: number(func(s *Subscription, c *Change) (*int, **int) {
+			return &s.BatchSize, &c.BatchSize
+		}),
+	},
+	{
+		Name: "batchTimeoutSeconds",
+		Min:  0,
+		Max:  60,
+		Help: "How long a batch waits to fill.",
+		field: number(func(s *Subscription, c *Change) (*int, **int) {
+			return &s.BatchTimeoutSeconds, &c.BatchTimeoutSeconds
+		}),
+	},
+	{
+		Name: "maxConcurrency",
+		Min:  1,
+		Max:  250,
+		Help: "The most requests at once.",
+		field: number(func(s *Subscription, c *Change) (*int, **int) {
+			return &s.MaxConcurrency, &c.MaxConcurrency
+		}),
+	},
+	{
+		Name: "maxRetries",
+		Min:  0,
+		Max:  100,
+		Help: "Retries of a message. Default: until the queue's redrive moves it.",
+		field: nullable(func(s *Subscription, c *Change) (**int, *NullableInt) {
+			return &s.MaxRetries, &c.MaxRetries
+		}),
+	},
+	{
+		Name: "retryDelaySeconds",
+		Min:  0,
+		Max:  maxDelaySeconds,
+		Help: "The wait before a retry. Default: a second at first, doubling up to a minute.",
+		field: nullable(func(s *Subscription, c *Change) (**int, *NullableInt) {
+			return &s.RetryDelaySeconds, &c.RetryDelaySeconds
+		}),
+	},
+	{
+		Name:    "retryBackoff",
+		Choices: []string{string(BackoffNone), string(BackoffExponential)},
+		Help:    "Whether that wait grows.",
+		field: choice[Backoff](func(s *Subscription, c *Change) (*Backoff, **Backoff) {
+			return &s.RetryBackoff, &c.RetryBackoff
+		}),
+	},
+	{
+		Name: "maxRetryDelaySeconds",
+		Min:  1,
+		Max:  maxDelaySeconds,
+		Help: "The longest wait before a retry.",
+		field: number(func(s *Subscription, c *Change) (*int, **int) {
+			return &s.MaxRetryDelaySeconds, &c.MaxRetryDelaySeconds
+		}),
+	},
+	{
+		Name: "requestTimeoutSeconds",
+		Min:  1,
+		Max:  900,
+		Help: "How long the endpoint has to respond.",
+		field: number(func(s *Subscription, c *Change) (*int, **int) {
+			return &s.RequestTimeoutSeconds, &c.RequestTimeoutSeconds
+		}),
+	},
+	{
+		Name:    "onExhausted",
+		Choices: []string{string(DeadLetter), string(StopGroup)},
+		Help:    "What happens after the last retry.",
+		field: choice[Exhaustion](func(s *Subscription, c *Change) (*Exhaustion, **Exhaustion) {
+			return &s.OnExhausted, &c.OnExhausted
+		}),
+	},
+}
