@@ -15,9 +15,9 @@
 //     order of messages among those that were returned three times and more,
 //     of groups that became available at one time, of dead letters that came
 //     together, of groups that waited for a key; reports that promise too much, lower bounds that are too low.
-//   - Every rule has a fault in broken*_test.go that breaks it, which proves that
-//     the suite notices. Numbers of the contract are constants of their own in the
-//     model and in each store.
+//   - Twenty faults in faults_test.go prove that the suite can fail. "make mutants"
+//     shows which lines of the stores it leaves unchecked.
+//   - Numbers of the contract are constants of their own in the model and in each store.
 //   - [Run] closes the store after every test and calls the harness's Check, so
 //     that a store can verify its files each time.
 //
