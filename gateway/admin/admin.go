@@ -94,7 +94,7 @@ var limits = gateway.Limits{
 // New returns the admin port's server, not yet listening. It points misdirected SQS
 // clients to the right port.
 func New(o Options) *gateway.Server {
-	var admin, elsewhere gateway.API = newDoor(o), awsapi.Elsewhere{Port: "admin port", Endpoint: o.Endpoint}
+	var admin, elsewhere gateway.API = newDoor(o), awsapi.WrongPort{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{

@@ -13,9 +13,9 @@ import (
 	"queues/protocol"
 )
 
-// crowded is the door of a server in which others take memory while a body is read.
+// crowded is the API of a server in which others take memory while a body is read.
 type crowded struct {
-	*awsapi.Door
+	*awsapi.SQS
 	others int64
 }
 
@@ -24,12 +24,12 @@ func (d crowded) Serve(x *gateway.Exchange) {
 	if x.Borrow(d.others) != nil {
 		panic("there is no room for the others")
 	}
-	d.Door.Serve(x)
+	d.SQS.Serve(x)
 	x.Return(d.others)
 }
 
 // A large body whose texts are copied counts twice while it is decoded, and is
-// refused when there is no room for that.
+// rejected when there is no room for that.
 func TestMemoryLimitOfDecoding(t *testing.T) {
 	t.Parallel()
 	const size = 100 << 10
@@ -49,7 +49,7 @@ func TestMemoryLimitOfDecoding(t *testing.T) {
 			others := int64(3*size - len(test.body))
 			s = gateway.New(gateway.Options{
 				Log: discard, Account: "000000000000", Region: "us-east-1", Limits: gateway.Limits{MaxMemory: 3*size + 1<<10},
-				API: crowded{awsapi.New(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
+				API: crowded{awsapi.NewSQS(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 					called = true
 					if got := s.Reserved(); got != 3*size {
 						t.Errorf("%d bytes are reserved after decoding, want %d", got, 3*size)

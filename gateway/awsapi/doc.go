@@ -1,13 +1,14 @@
-// Package awsapi is the door of the SQS API: it speaks AWS JSON and AWS Query over
-// HTTP, and hands what it has decoded to package compat.
+// Package awsapi serves the AWS endpoints over HTTP: [SQS], STS's GetCallerIdentity, and
+// the special paths of LocalStack and ElasticMQ. A [Router] chooses among them. Package
+// protocol decodes their requests, and package compat executes those of SQS.
 //
 // Principles:
 //
-//   - One way. Every request goes through the same steps in the same order: detect
-//     the protocol, read the body, decode, dispatch, encode, write. No action has a
-//     step of its own here.
-//   - Every answer is in the protocol that was asked, refusals and panics included,
-//     and carries a request id. Only a browser that opens "/" gets a page.
-//   - The path means nothing but the name of a queue, where an old client has it
+//   - One way. Every request of a service goes through the same steps in the same order:
+//     detect the protocol, read the body, decode, dispatch, encode, write. No action has
+//     a step of its own here.
+//   - Every response is in the request's protocol, rejections and panics included, and
+//     carries a request id. Only a browser that opens "/" gets a page.
+//   - To SQS the path means nothing but the name of a queue, where an old client has it
 //     there: any path will do, as it was sent.
 package awsapi

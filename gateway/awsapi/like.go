@@ -9,7 +9,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-// Like names a server whose way of finding queues the door follows. Empty is AWS's way:
+// Like names a server whose way of finding queues [SQS] follows. Empty is AWS's way:
 // the signature names the region.
 type Like string
 
@@ -20,14 +20,14 @@ const (
 	ElasticMQ Like = "elasticmq"
 )
 
-// place returns the caller, in the namespace that the call is about.
-func (d *Door) place(c *call) compat.Caller {
+// callerOf returns the caller, in the namespace that the call is about.
+func (s *SQS) callerOf(c *call) compat.Caller {
 	caller := c.caller()
 	switch {
-	case d.o.Like == ElasticMQ:
-		caller.Region = d.o.Region
-		if !d.o.Keys {
-			caller.Account = d.o.Account
+	case s.o.Like == ElasticMQ:
+		caller.Region = s.o.Region
+		if !s.o.Keys {
+			caller.Account = s.o.Account
 		}
 		if op := c.decoded.Operation; op == sqs.CreateQueue || op == sqs.GetQueueURL || op == sqs.ListQueues {
 			// A list repeats the path for each queue.
@@ -35,7 +35,7 @@ func (d *Door) place(c *call) compat.Caller {
 				caller.BaseURL += strings.TrimRight(path, "/")
 			}
 		}
-	case d.o.Like == LocalStack || c.listing:
+	case s.o.Like == LocalStack || c.listing:
 		url := sqs.Queue(c.decoded)
 		if strings.HasPrefix(url, "/") { // the request was sent to the queue's URL
 			url = "http://" + c.Host() + url
@@ -43,7 +43,7 @@ func (d *Door) place(c *call) compat.Caller {
 		caller.Region = cmp.Or(regionIn(url), caller.Region)
 		// Tests pass the URLs that we return to the listing, unsigned. So a URL must
 		// lead to its region by itself.
-		if caller.Region != cmp.Or(regionIn(caller.BaseURL), d.o.Region) {
+		if caller.Region != cmp.Or(regionIn(caller.BaseURL), s.o.Region) {
 			caller.BaseURL += "/queue/" + caller.Region
 		}
 	}

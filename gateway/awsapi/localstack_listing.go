@@ -19,8 +19,8 @@ type Lister interface {
 }
 
 var (
-	errNoListing   = refusal(protocol.AccessDenied, listingPath+` needs "queues dev", or a server with --keys and a caller with queue:Peek.`)
-	errOnlyReceive = refusal(protocol.UnknownOperation, listingPath+" takes no action but ReceiveMessage.")
+	errNoListing   = loggedError(protocol.AccessDenied, listingPath+` needs "queues dev", or a server with --keys and a caller with queue:Peek.`)
+	errOnlyReceive = loggedError(protocol.UnknownOperation, listingPath+" takes no action but ReceiveMessage.")
 )
 
 // detectListing marks a request for the listing. Such a request must never become a
@@ -39,8 +39,8 @@ func (c *call) detectListing() {
 	}
 }
 
-// list answers the listing. Without an action, a request is read as a ReceiveMessage.
-func (d *Door) list(c *call) protocol.Response {
+// list serves the listing. Without an action, a request is read as a ReceiveMessage.
+func (s *SQS) list(c *call) protocol.Response {
 	query, form := []byte(c.req.RawQuery), c.req.Body
 	if !namesAction(query) && !namesAction(form) {
 		c.req.RawQuery += "&Action=ReceiveMessage"
@@ -48,7 +48,7 @@ func (d *Door) list(c *call) protocol.Response {
 	err := c.decode(false)
 	c.Entry.Action, c.Entry.Changes = "ListMessages", false
 	switch {
-	case d.o.Lister == nil:
+	case s.o.Lister == nil:
 		return c.fail(errNoListing)
 	case err != nil:
 		return c.fail(err)
@@ -56,11 +56,11 @@ func (d *Door) list(c *call) protocol.Response {
 		return c.fail(errOnlyReceive)
 	}
 	if _, sent := c.Token(); sent {
-		if refusal := c.RequireToken(); refusal != nil {
-			return c.fail(errorOf(refusal))
+		if rejection := c.RequireToken(); rejection != nil {
+			return c.fail(errorOf(rejection))
 		}
 	}
-	return c.encode(d.o.Lister.ListMessages(c.Request.Context(), d.place(c), compat.Listing{
+	return c.encode(s.o.Lister.ListMessages(c.Request.Context(), s.callerOf(c), compat.Listing{
 		QueueURL: sqs.Queue(c.decoded), Invisible: isOn("ShowInvisible", query, form), Delayed: isOn("ShowDelayed", query, form),
 	}))
 }

@@ -12,7 +12,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-// Every path gets to the door as it was sent, and none is redirected.
+// Every path gets to the API as it was sent, and none is redirected.
 func TestPaths(t *testing.T) {
 	t.Parallel()
 	for name, target := range map[string]string{
@@ -52,7 +52,7 @@ func TestPaths(t *testing.T) {
 	}
 }
 
-// What is neither GET nor POST is refused in the protocol that was asked.
+// What is neither GET nor POST is rejected in the request's protocol.
 func TestMethods(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{})

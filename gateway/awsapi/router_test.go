@@ -12,7 +12,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-// asked is a door that only records the result of Owns.
+// asked is an API that only records the result of Owns.
 type asked bool
 
 func (a *asked) Serve(x *gateway.Exchange)                        { *a = asked(awsapi.Owns(x)) }

@@ -20,10 +20,10 @@ type Service interface {
 	Do(ctx context.Context, caller compat.Caller, call protocol.Call) (compat.Result, *protocol.Error)
 }
 
-// Options configure a [Door]. Service is required.
+// Options configure [SQS]. Service is required.
 type Options struct {
 	Service Service
-	// Lister serves LocalStack's message listing. Nil refuses it.
+	// Lister serves LocalStack's message listing. Nil rejects it.
 	Lister Lister
 	// Like chooses how calls find their queues.
 	Like Like
@@ -38,20 +38,20 @@ type Options struct {
 	HealthURL func(host string) string
 }
 
-// Door serves the SQS API. Make one with [New].
-type Door struct{ o Options }
+// SQS serves the SQS API. Make one with [NewSQS].
+type SQS struct{ o Options }
 
-// New makes the door.
-func New(o Options) *Door { return &Door{o} }
+// NewSQS returns the SQS API.
+func NewSQS(o Options) *SQS { return &SQS{o} }
 
 // Serve takes a request through the steps that every action shares.
-func (d *Door) Serve(x *gateway.Exchange) {
+func (s *SQS) Serve(x *gateway.Exchange) {
 	c := begin(x)
-	c.write(d.answer(c))
+	c.write(s.respond(c))
 }
 
-// Reject writes the refusal in the request's protocol.
-func (d *Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+// Reject writes the rejection in the request's protocol.
+func (s *SQS) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	c, ok := x.State.(*call)
 	if !ok {
 		c = begin(x)
@@ -82,12 +82,14 @@ func begin(x *gateway.Exchange) *call {
 	}}
 	c.codec = sqs.Service.Detect(&c.req)
 	c.detectListing()
-	x.State, x.Entry.Queue, x.Entry.Protocol = c, (*queueName)(c), c.codec.Name()
+	x.State = c
+	x.Entry.Queue = (*queueName)(c)
+	x.Entry.Protocol = c.codec.Name()
 	return c
 }
 
-// answer computes the response without writing it.
-func (d *Door) answer(c *call) protocol.Response {
+// respond computes the response without writing it.
+func (s *SQS) respond(c *call) protocol.Response {
 	const methods = "GET, POST"
 	if c.Preflight(methods) {
 		return protocol.Response{Status: http.StatusNoContent}
@@ -99,25 +101,25 @@ func (d *Door) answer(c *call) protocol.Response {
 	if !sqs.MayWait(c.codec, &c.req) {
 		c.Unwatch()
 	}
-	body, refusal := c.Body()
-	if refusal != nil {
-		return c.fail(errorOf(refusal))
+	body, rejection := c.Body()
+	if rejection != nil {
+		return c.fail(errorOf(rejection))
 	}
 	c.req.Body = body
 	if c.codec.Format != protocol.JSON {
-		if refusal := c.SignedForm(body); refusal != nil {
-			return c.fail(errorOf(refusal))
+		if rejection := c.SignedForm(body); rejection != nil {
+			return c.fail(errorOf(rejection))
 		}
 	}
-	if !c.Caller.IsFor(service) {
+	if !c.Caller.IsFor(sqs.Service.Name) {
 		c.Entry.Mistake = requestlog.WrongService
-		return c.fail(errService)
+		return c.fail(errSQSScope)
 	}
 	if c.listing {
-		return d.list(c)
+		return s.list(c)
 	}
-	if err := c.decode(d.o.Like == ElasticMQ); err != nil {
-		if resp, ok := d.visit(c, err); ok {
+	if err := c.decode(s.o.Like == ElasticMQ); err != nil {
+		if resp, ok := s.serveBrowser(c, err); ok {
 			return resp
 		}
 		noTarget := c.codec.Format == protocol.JSON && c.req.Target == ""
@@ -125,14 +127,14 @@ func (d *Door) answer(c *call) protocol.Response {
 			c.Entry.Mistake = requestlog.NoAction
 		}
 		if err.Kind == protocol.MissingAction {
-			err.Cause, err.Hint = errNoAction, func() string { return d.healthHint(c) }
+			err.Cause, err.Hint = errNoAction, func() string { return s.healthHint(c) }
 		}
 		return c.fail(err)
 	}
-	return c.encode(d.o.Service.Do(c.Request.Context(), d.place(c), c.decoded))
+	return c.encode(s.o.Service.Do(c.Request.Context(), s.callerOf(c), c.decoded))
 }
 
-// encode turns the outcome of a call into its answer.
+// encode turns the outcome of a call into its response.
 func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Response {
 	if err != nil {
 		return c.fail(err)
@@ -143,8 +145,8 @@ func (c *call) encode(result compat.Result, err *protocol.Error) protocol.Respon
 		c.Entry.Cause = errors.New(result.Warning)
 	}
 	if size := c.codec.BufferSize(result.Output); size > 0 {
-		if refusal := c.ReserveResponse(size); refusal != nil {
-			return c.fail(errorOf(refusal))
+		if rejection := c.ReserveResponse(size); rejection != nil {
+			return c.fail(errorOf(rejection))
 		}
 	}
 	return c.codec.EncodeOutput(c.decoded.Operation, result.Output, c.ID)
@@ -178,9 +180,9 @@ const largeBody = 64 << 10
 // decode decodes the request. Unescaping can double a large body's memory, so it
 // reserves that much. JSON without escapes is used in place and needs none.
 func (c *call) decode(anyRoot bool) (err *protocol.Error) {
-	if n := int64(len(c.req.Body)); n > largeBody && (c.codec.Format != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0) {
-		if refusal := c.Borrow(n); refusal != nil {
-			return errorOf(refusal)
+	if n := int64(len(c.req.Body)); n > largeBody && c.mayHaveEscapes() {
+		if rejection := c.Borrow(n); rejection != nil {
+			return errorOf(rejection)
 		}
 		defer c.Return(n)
 	}
@@ -190,7 +192,12 @@ func (c *call) decode(anyRoot bool) (err *protocol.Error) {
 	return err
 }
 
-// fail returns the answer for an error and keeps the error for the log.
+// mayHaveEscapes reports whether decoding may have to copy the body.
+func (c *call) mayHaveEscapes() bool {
+	return c.codec.Format != protocol.JSON || bytes.IndexByte(c.req.Body, '\\') >= 0
+}
+
+// fail returns the response for an error and keeps the error for the log.
 func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Code, c.Entry.Cause, c.Entry.Hint = err.Kind.Shape, err.Cause, err.Hint
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
@@ -201,7 +208,7 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	return c.codec.EncodeError(err, c.ID)
 }
 
-// write sends the answer, with the headers that SQS has. They are spelled as AWS
+// write sends the response, with the headers that SQS has. They are spelled as AWS
 // spells them.
 func (c *call) write(resp protocol.Response) {
 	c.SetHeader("x-amzn-RequestId", c.ID)

@@ -26,10 +26,10 @@ var welcomePolicy = func() string {
 		"'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 }()
 
-// visit serves browsers when err says that the request names no action. "/" gets the
-// welcome page, and the favicon an empty response. visit returns false for other
+// serveBrowser responds to a browser when err says that the request names no action. "/" gets the
+// welcome page, and the favicon an empty response. It returns false for other
 // clients and for signed requests, which get AWS's error.
-func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
+func (s *SQS) serveBrowser(c *call, err *protocol.Error) (protocol.Response, bool) {
 	if err.Kind != protocol.MissingAction || c.req.Method != http.MethodGet || c.Caller.Signed {
 		return protocol.Response{}, false
 	}
@@ -42,7 +42,7 @@ func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
 		c.SetHeader("Cross-Origin-Resource-Policy", "same-origin")
 		c.SetHeader("Referrer-Policy", "no-referrer")
 		c.SetHeader("X-Content-Type-Options", "nosniff")
-		return protocol.Response{Status: http.StatusOK, ContentType: "text/html; charset=utf-8", Body: d.welcome(c)}, true
+		return protocol.Response{Status: http.StatusOK, ContentType: "text/html; charset=utf-8", Body: s.welcome(c)}, true
 	case c.req.Path == "/favicon.ico" && strings.HasPrefix(wants, "image/"):
 		c.SetHeader("Cache-Control", "max-age=86400")
 		return protocol.Response{Status: http.StatusNoContent}, true
@@ -51,11 +51,11 @@ func (d *Door) visit(c *call, err *protocol.Error) (protocol.Response, bool) {
 }
 
 // healthHint points a misdirected health check to the admin port.
-func (d *Door) healthHint(c *call) string {
-	if d.o.HealthURL == nil || !strings.Contains(c.req.Path, "health") {
+func (s *SQS) healthHint(c *call) string {
+	if s.o.HealthURL == nil || !strings.Contains(c.req.Path, "health") {
 		return ""
 	}
-	url := d.o.HealthURL(c.Host())
+	url := s.o.HealthURL(c.Host())
 	if url == "" {
 		return "the admin port, which has the health checks, is off"
 	}
@@ -63,21 +63,21 @@ func (d *Door) healthHint(c *call) string {
 }
 
 // welcome renders the page with URLs that work from the caller's machine.
-func (d *Door) welcome(c *call) []byte {
+func (s *SQS) welcome(c *call) []byte {
 	health := "The admin port, which has the health checks, is off."
-	if d.o.HealthURL != nil {
-		if url := html.EscapeString(d.o.HealthURL(c.Host())); url != "" {
+	if s.o.HealthURL != nil {
+		if url := html.EscapeString(s.o.HealthURL(c.Host())); url != "" {
 			health = `<a href="` + url + `">` + url + "</a> answers 200 while the server can do its work."
 		}
 	}
 	credentials := "Any credentials will do."
-	if d.o.Keys {
+	if s.o.Keys {
 		credentials = "The credentials are an access key of this server."
 	}
 	return []byte(strings.NewReplacer(
 		"{credentials}", credentials,
 		"{endpoint}", html.EscapeString(c.BaseURL()),
-		"{region}", html.EscapeString(d.o.Region),
+		"{region}", html.EscapeString(s.o.Region),
 		"{health}", health,
 	).Replace(welcome))
 }

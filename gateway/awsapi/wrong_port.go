@@ -9,9 +9,9 @@ import (
 // encoding of the largest message.
 const maxSkipped = 8 << 20
 
-// Elsewhere is a door for SQS calls that reach the wrong port. It responds with an SQS
+// WrongPort is the API for SQS calls that reach the wrong port. It responds with an SQS
 // error that names the right one.
-type Elsewhere struct {
+type WrongPort struct {
 	// Port describes this port in the error text.
 	Port string
 	// Endpoint returns the SQS endpoint for a caller who used that Host.
@@ -19,12 +19,12 @@ type Elsewhere struct {
 }
 
 // Serve names the right port, with a status that no SDK retries.
-func (e Elsewhere) Serve(x *gateway.Exchange) {
+func (w WrongPort) Serve(x *gateway.Exchange) {
 	x.Skip(maxSkipped)
 	c := begin(x)
-	c.write(c.fail(sqs.InvalidAddress.New("This is the " + e.Port + " of the server, which does not speak SQS. Use the endpoint " +
-		e.Endpoint(x.Request.Host) + " instead.")))
+	c.write(c.fail(sqs.InvalidAddress.New("This is the " + w.Port + " of the server, which does not speak SQS. Use the endpoint " +
+		w.Endpoint(x.Request.Host) + " instead.")))
 }
 
-// Reject is like Serve. The wrong port matters more than a temporary refusal.
-func (e Elsewhere) Reject(x *gateway.Exchange, _ *gateway.Rejection) { e.Serve(x) }
+// Reject is like Serve. The wrong port matters more than a temporary rejection.
+func (w WrongPort) Reject(x *gateway.Exchange, _ *gateway.Rejection) { w.Serve(x) }

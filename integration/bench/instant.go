@@ -31,7 +31,7 @@ func serveInstant(ctx context.Context, addr string) error {
 		return err
 	}
 	s := gateway.New(gateway.Options{
-		API: awsapi.New(awsapi.Options{Service: compat.New(e)}), Log: log, Account: "000000000000", Region: "us-east-1", Drain: e.Drain,
+		API: awsapi.NewSQS(awsapi.Options{Service: compat.New(e)}), Log: log, Account: "000000000000", Region: "us-east-1", Drain: e.Drain,
 		Limits: gateway.Limits{MaxMemory: budget},
 	})
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })

@@ -35,7 +35,6 @@ import (
 	"queues/gateway/push"
 	"queues/gateway/requestlog"
 	"queues/gateway/rest"
-	"queues/gateway/sts"
 )
 
 // adminStop bounds how long the admin port may take to stop.
@@ -209,18 +208,13 @@ func (a *App) apiDoor() gateway.API {
 	if a.config.Dev || o.Keys {
 		o.Lister = service
 	}
-	api, native, probes := a.faulty(awsapi.New(o), true), a.faulty(a.restAPI(), false), a.probes()
+	aws := awsapi.Router{SQS: a.faulty(awsapi.NewSQS(o), true), Probes: a.probes()}
+	native := a.faulty(a.restAPI(), false)
 	return gateway.Choice(func(x *gateway.Exchange) gateway.API {
 		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || rest.Streams(x.Request) || !awsapi.Owns(x)) {
 			return native
 		}
-		if probes.Owns(x.Request.URL.Path) && !awsapi.Owns(x) {
-			return probes
-		}
-		if sts.Owns(x.Request) {
-			return sts.Door{}
-		}
-		return api
+		return aws.Choose(x)
 	})
 }
 

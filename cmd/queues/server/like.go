@@ -12,7 +12,6 @@ import (
 
 	"queues/gateway/admin"
 	"queues/gateway/awsapi"
-	"queues/gateway/probe"
 )
 
 // likeDefaults fills in the port and the region, which depend on --like.
@@ -43,9 +42,9 @@ func (c Config) validateLike() error {
 
 // probes returns the door of other servers' health checks. They need no credentials and
 // reach the store, so a server with access keys has them only with --like.
-func (a *App) probes() *probe.Door {
+func (a *App) probes() *awsapi.Probes {
 	health := admin.SharedCheck(a.engine.Health)
-	return &probe.Door{
+	return &awsapi.Probes{
 		LocalStack: a.config.Like == awsapi.LocalStack || a.keys == nil,
 		Health:     a.config.Like != "",
 		Scripts:    a.config.initScripts(),

@@ -1,0 +1,94 @@
+package awsapi
+
+import (
+	"errors"
+	"net/http"
+
+	"queues/gateway"
+	"queues/gateway/requestlog"
+	"queues/protocol"
+	"queues/protocol/sts"
+)
+
+// stsAPI tells callers who they are. Any valid signer may ask, regardless of policies.
+type stsAPI struct{}
+
+var stsCodec = protocol.Codec{Service: sts.Service, Format: protocol.Query}
+
+// Serve handles GetCallerIdentity.
+func (a stsAPI) Serve(x *gateway.Exchange) {
+	body, rejection := x.Body()
+	if rejection != nil {
+		a.Reject(x, rejection)
+		return
+	}
+	if len(body) > largeBody { // decoding it would need memory that nobody reserved
+		a.fail(x, sts.ValidationError.New("The request is too long."))
+		return
+	}
+	call, err := stsCodec.Decode(&protocol.Request{Method: x.Request.Method, RawQuery: x.Request.URL.RawQuery, Body: body})
+	switch {
+	case err != nil && err.Kind == protocol.MissingAction:
+		a.fail(x, sts.Service.RejectAction(""))
+	case err != nil:
+		a.fail(x, err)
+	case !x.Caller.Signed:
+		a.fail(x, protocol.MissingAuthenticationToken.New("Request is missing Authentication Token"))
+	case !x.Caller.IsFor(sts.Service.Name):
+		x.Entry.Mistake = requestlog.WrongService
+		a.fail(x, protocol.InvalidSignature.New(wrongScope(sts.Service)))
+	default:
+		x.Entry.Action = string(call.Operation)
+		a.write(x, stsCodec.EncodeOutput(call.Operation, callerIdentity(&x.Caller), x.ID))
+	}
+}
+
+// callerIdentity describes a caller. An unverified one is the root user, or a user named
+// by its id.
+func callerIdentity(c *gateway.Caller) *sts.GetCallerIdentityOutput {
+	out := &sts.GetCallerIdentityOutput{UserID: &c.Principal, Account: &c.Account}
+	switch id := c.Identity(); {
+	case id != nil:
+		out.ARN = &id.ARN
+	case c.Principal == c.Account:
+		out.ARN = new("arn:aws:iam::" + c.Account + ":root")
+	default:
+		out.ARN = new("arn:aws:iam::" + c.Account + ":user/" + c.Principal)
+	}
+	return out
+}
+
+// Reject writes the gateway's rejection as an STS error, with the gateway's status.
+func (a stsAPI) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+	if r.Detail != "" {
+		x.Entry.Cause = errors.New(r.Detail)
+	}
+	a.fail(x, stsKindOf(r).WithStatus(r.Status).New(r.Text))
+}
+
+func stsKindOf(r *gateway.Rejection) *protocol.Kind {
+	switch {
+	case signatureKinds[r.Reason] != nil:
+		return signatureKinds[r.Reason]
+	case r.Reason == gateway.ForeignPage:
+		return protocol.AccessDenied
+	case r.Reason == gateway.Busy:
+		return sts.Throttling
+	case r.Status >= http.StatusInternalServerError:
+		return protocol.ServiceUnavailable
+	default:
+		return sts.ValidationError
+	}
+}
+
+func (a stsAPI) fail(x *gateway.Exchange, err *protocol.Error) {
+	x.Entry.Code = err.Kind.QueryCode
+	x.Entry.Text = err.Message
+	a.write(x, stsCodec.EncodeError(err, x.ID))
+}
+
+func (stsAPI) write(x *gateway.Exchange, resp protocol.Response) {
+	x.Entry.Protocol = stsCodec.Name()
+	x.SetHeader("x-amzn-RequestId", x.ID)
+	x.Write(gateway.Response{Status: resp.Status, ContentType: resp.ContentType, Body: resp.Body})
+}
