@@ -27,6 +27,18 @@ func AttributesOf(q *engine.Queue) map[string]string {
 	return all
 }
 
+// DefaultAttributes returns the values that put a queue's attributes back to their defaults.
+// An attribute that it lacks is reset by the empty value.
+func DefaultAttributes(name engine.QueueName) map[string]string {
+	all := AttributesOf(DefaultQueue(name))
+	for _, s := range Settings {
+		if s.UnshownDefault != "" {
+			all[s.Name] = s.UnshownDefault
+		}
+	}
+	return all
+}
+
 // WithAttributes returns a copy of the queue with the attributes set. It stores nothing,
 // and refuses RedrivePolicy, whose check needs the store.
 func WithAttributes(q *engine.Queue, given map[string]string, guarded bool) (*engine.Queue, *protocol.Error) {

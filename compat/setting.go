@@ -34,6 +34,9 @@ type Setting struct {
 	// Choices are the values that a Text may have, the default first; nil for any.
 	Choices  []string
 	FIFOOnly bool
+	// UnshownDefault is the default, as SQS writes it, of a setting that a new queue does not
+	// show. A setting that AWS lacks needs one, so that the attribute All stays AWS's.
+	UnshownDefault string
 	// Help is one line for users.
 	Help string
 
@@ -87,11 +90,14 @@ func (s Setting) parsePlain(_ *attributeReader, text string) (setter, *protocol.
 }
 
 func (s Setting) formatPlain(q *engine.Queue, _ engine.Counts) (string, bool) {
-	shown := !s.FIFOOnly || q.Kind == engine.FIFO
+	var text string
 	if s.boolean != nil {
-		return strconv.FormatBool(s.boolean.get(&q.Settings)), shown
+		text = strconv.FormatBool(s.boolean.get(&q.Settings))
+	} else {
+		text = strconv.Itoa(s.number.get(&q.Settings))
 	}
-	return strconv.Itoa(s.number.get(&q.Settings)), shown
+	applies := !s.FIFOOnly || q.Kind == engine.FIFO
+	return text, applies && text != s.UnshownDefault
 }
 
 // toSeconds rounds down, so that no negative duration passes for zero.

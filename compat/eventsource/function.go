@@ -36,8 +36,8 @@ type Function struct {
 	// Listen is the HOST:PORT of its Runtime API.
 	Listen string
 
-	BatchSize, MaxConcurrency int
-	Window, Timeout           time.Duration
+	BatchSize, MaxConcurrency    int
+	BatchTimeout, RequestTimeout time.Duration
 	// Filters are patterns, of which a message must match one. Filtered says what becomes
 	// of other messages.
 	Filters  []string
@@ -64,12 +64,12 @@ func (f Function) Validate() error {
 		{!isName(base) || len(f.Queue.Name) > 80, fmt.Sprintf("%q is neither the name nor the ARN of a queue", f.Queue.Name)},
 		{err != nil, fmt.Sprintf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)},
 		{f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize, "batch-size: use 1 to 10000"},
-		{f.Window < 0 || f.Window > maxBatchTimeout, "batch-timeout: use 0 to 300 seconds"},
-		{f.Timeout != 0 && f.Timeout < time.Second || f.Timeout > MaxTimeout, "request-timeout: use 1 to 900 seconds"},
+		{f.BatchTimeout < 0 || f.BatchTimeout > maxBatchTimeout, "batch-timeout: use 0 to 300 seconds"},
+		{f.RequestTimeout != 0 && f.RequestTimeout < time.Second || f.RequestTimeout > MaxTimeout, "request-timeout: use 1 to 900 seconds"},
 		{f.MaxConcurrency < 0 || f.MaxConcurrency > MaxConcurrency, "max-concurrency: use 1 to 1000"},
-		{fifo && f.Window > 0, "batch-timeout: Batching window is not supported for FIFO queues"},
+		{fifo && f.BatchTimeout > 0, "batch-timeout: Batching window is not supported for FIFO queues"},
 		{fifo && f.BatchSize > plainBatch, "batch-size: use 1 to 10 for a FIFO queue"},
-		{f.BatchSize > plainBatch && f.Window == 0, "batch-timeout: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
+		{f.BatchSize > plainBatch && f.BatchTimeout == 0, "batch-timeout: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
 		{f.StopGroupAfter < 0 || f.StopGroupAfter > 0 && !fifo, "stop-group-after: use 1 or more, on a FIFO queue"},
 		{len(f.Filters) > maxFilters, "filter: use at most 10"},
 	} {
@@ -94,7 +94,7 @@ func DefaultSettings() consumer.Settings {
 		BatchSize: plainBatch, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
 		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
 		MaxConcurrency: MaxConcurrency, FixedConcurrency: true,
-		Timeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
+		RequestTimeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
 	}
 }
 
@@ -102,7 +102,8 @@ func DefaultSettings() consumer.Settings {
 func (f Function) ConsumerSettings() (consumer.Settings, error) {
 	s := DefaultSettings()
 	s.BatchSize, s.MaxConcurrency = cmp.Or(f.BatchSize, s.BatchSize), cmp.Or(f.MaxConcurrency, s.MaxConcurrency)
-	s.Window, s.Timeout = f.Window, cmp.Or(f.Timeout, s.Timeout)
+	s.BatchTimeout = f.BatchTimeout
+	s.RequestTimeout = cmp.Or(f.RequestTimeout, s.RequestTimeout)
 	s.Backoff, s.Filtered = f.Backoff, f.Filtered
 	if f.StopGroupAfter > 0 {
 		s.MaxRetries, s.Exhausted = new(f.StopGroupAfter-1), consumer.ExhaustedStopGroup

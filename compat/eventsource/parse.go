@@ -88,9 +88,9 @@ func (f *Function) set(key, value string) (err error) {
 	case "stop-group-after":
 		f.StopGroupAfter, err = positive(value)
 	case "batch-timeout":
-		f.Window, err = engine.ParseSeconds(value)
+		f.BatchTimeout, err = engine.ParseSeconds(value)
 	case "request-timeout":
-		if f.Timeout, err = engine.ParseSeconds(value); err == nil && f.Timeout == 0 {
+		if f.RequestTimeout, err = engine.ParseSeconds(value); err == nil && f.RequestTimeout == 0 {
 			err = errors.New("use 1 to 900 seconds")
 		}
 	case "filter":

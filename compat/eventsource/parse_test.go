@@ -20,8 +20,8 @@ const everySetting = `a=q@:1,batch-size=100,batch-timeout=5,filter={"body":["},;
 func TestParse(t *testing.T) {
 	got, err := ParseFunctions(everySetting, home)
 	want := []Function{{
-		Name: "a", Queue: engine.QueueName{Namespace: home, Name: "q"}, Listen: ":1", BatchSize: 100, Window: 5 * time.Second,
-		Filters: []string{`{"body":["},;\"",1]}`, `{"body":[2]}`}, Timeout: 2 * time.Minute, MaxConcurrency: 1, Filtered: consumer.FilteredLeave,
+		Name: "a", Queue: engine.QueueName{Namespace: home, Name: "q"}, Listen: ":1", BatchSize: 100, BatchTimeout: 5 * time.Second,
+		Filters: []string{`{"body":["},;\"",1]}`, `{"body":[2]}`}, RequestTimeout: 2 * time.Minute, MaxConcurrency: 1, Filtered: consumer.FilteredLeave,
 	}, {
 		Name: "b", Queue: engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: "eu-west-1"}, Name: "f.fifo"},
 		Listen: "[::1]:2", Backoff: true, Response: ResponseOptions{ItemFailures: ItemFailuresOff, IgnoreOrder: true}, StopGroupAfter: 3,

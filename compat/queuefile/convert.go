@@ -91,7 +91,7 @@ func (e Entry) Lambdas() (all []eventsource.Function) {
 		f := e.Functions[name]
 		l := eventsource.Function{
 			Name: name, Queue: e.Name, Listen: cmp.Or(f.Listen, "127.0.0.1:0"), BatchSize: f.BatchSize, MaxConcurrency: f.MaxConcurrency,
-			Window: duration(f.BatchTimeoutSeconds), Timeout: duration(f.RequestTimeoutSeconds),
+			BatchTimeout: duration(f.BatchTimeoutSeconds), RequestTimeout: duration(f.RequestTimeoutSeconds),
 			Backoff: f.RetryBackoff == subscription.BackoffExponential, StopGroupAfter: f.StopGroupAfter,
 			Filtered: consumer.Filtered(max(0, slices.Index(filteredWords, f.Filtered))),
 			Response: eventsource.ResponseOptions{IgnoreOrder: f.KeepOrder != nil && !*f.KeepOrder},
@@ -113,7 +113,7 @@ func (e Entry) Lambdas() (all []eventsource.Function) {
 func FromLambda(l eventsource.Function) Function {
 	f := Function{
 		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency,
-		BatchTimeoutSeconds: l.Window.Seconds(), RequestTimeoutSeconds: l.Timeout.Seconds(),
+		BatchTimeoutSeconds: l.BatchTimeout.Seconds(), RequestTimeoutSeconds: l.RequestTimeout.Seconds(),
 		StopGroupAfter: l.StopGroupAfter, KeepOrder: unless(true, !l.Response.IgnoreOrder),
 	}
 	if l.Backoff {

@@ -98,8 +98,8 @@ func (a *attempt) counts(ctx context.Context) engine.Counts {
 // deliver delivers a batch, and returns its record without the tally.
 func (c *consumer) deliver(ctx context.Context, spec *Spec, slot Slot, b Batch) (Result, Record) {
 	b.ID, b.Sent = uuid.NewString(), c.clock.Now()
-	b.Deadline = b.Sent.Add(spec.Settings.Timeout)
-	timeout := spec.Settings.Timeout + answerGrace
+	b.Deadline = b.Sent.Add(spec.Settings.RequestTimeout)
+	timeout := spec.Settings.RequestTimeout + answerGrace
 	if !b.Test {
 		timeout = b.Messages[0].Deadline.Sub(b.Sent) - (ClaimMargin - answerGrace)
 	}

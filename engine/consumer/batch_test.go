@@ -13,7 +13,7 @@ import (
 
 func TestWindow(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: 3, Window: 5 * time.Second}, accept)
+		e := r.consume(consumer.Settings{BatchSize: 3, BatchTimeout: 5 * time.Second}, accept)
 		pass(time.Second)
 		r.send("a")
 		pass(4 * time.Second)
@@ -40,7 +40,7 @@ func TestWindow(t *testing.T) {
 // SQLite does not report what is sent to a group that is ready.
 func TestWindowOfAFIFOQueueClosesBySize(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, sqlite: true}, func(r *rig) {
-		r.consume(consumer.Settings{BatchSize: 2, Window: time.Minute}, accept)
+		r.consume(consumer.Settings{BatchSize: 2, BatchTimeout: time.Minute}, accept)
 		r.send("a1")
 		r.send("a2")
 		pass(time.Second)
@@ -64,7 +64,7 @@ func TestStoreCalls(t *testing.T) {
 	for _, window := range []time.Duration{0, time.Second} {
 		run(t, setup{}, func(r *rig) {
 			r.send(numbered(500, "")...)
-			r.consume(consumer.Settings{Window: window, MaxConcurrency: 4}, accept)
+			r.consume(consumer.Settings{BatchTimeout: window, MaxConcurrency: 4}, accept)
 			r.holds("q")
 			pass(time.Minute)
 			calls := r.store.calls()
@@ -79,7 +79,7 @@ func TestStoreCalls(t *testing.T) {
 
 func TestWaitingTakesNothingFromPullReceives(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		e := r.consume(consumer.Settings{Window: time.Minute}, accept)
+		e := r.consume(consumer.Settings{BatchTimeout: time.Minute}, accept)
 		go r.open("q", engine.ActionReceive).Receive(r.t.Context(), engine.ReceiveParams{Max: 1, Wait: time.Minute})
 		pass(time.Second)
 		r.send("a")
@@ -90,7 +90,7 @@ func TestWaitingTakesNothingFromPullReceives(t *testing.T) {
 
 func TestLargestBatch(t *testing.T) {
 	run(t, setup{sqlite: true}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: consumer.MaxBatchSize, BatchBytes: 6 << 20, Window: time.Minute}, accept)
+		e := r.consume(consumer.Settings{BatchSize: consumer.MaxBatchSize, BatchBytes: 6 << 20, BatchTimeout: time.Minute}, accept)
 		r.send(numbered(consumer.MaxBatchSize+1, "")...)
 		_, sizes := e.take()
 		r.equal("sizes", sizes, []int{consumer.MaxBatchSize})
@@ -100,7 +100,7 @@ func TestLargestBatch(t *testing.T) {
 
 func TestBytesEndWindowAndBatch(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: 100, BatchBytes: 250_000, Window: time.Minute, MaxConcurrency: 1}, accept)
+		e := r.consume(consumer.Settings{BatchSize: 100, BatchBytes: 250_000, BatchTimeout: time.Minute, MaxConcurrency: 1}, accept)
 		r.send(append(numbered(20, strings.Repeat(".", 100_000)), strings.Repeat("x", 300_000))...)
 		batches, sizes := e.take()
 		r.equal("sizes", sizes, append(slices.Repeat([]int{2}, 10), 1))
@@ -156,7 +156,7 @@ func TestHoldAndPurge(t *testing.T) {
 		hold := func(on bool) {
 			r.ok(r.open("q", engine.ActionConfigure).Update(r.t.Context(), true, func(q *engine.Queue) error { q.OnHold = on; return nil }))
 		}
-		e := r.consume(consumer.Settings{BatchSize: 1, Window: time.Second}, after(time.Second, fail))
+		e := r.consume(consumer.Settings{BatchSize: 1, BatchTimeout: time.Second}, after(time.Second, fail))
 		hold(true)
 		r.send("a")
 		pass(time.Minute)

@@ -18,7 +18,7 @@ const (
 // batcher decides when a batch is due, using notifications, counts and claim results.
 type batcher struct {
 	// fifo is true for FIFO queues. They do not report sends to a group that is already ready,
-	// so the batcher polls their counts while a window is open.
+	// so the batcher polls their counts while it waits for a full batch.
 	fifo bool
 	// wanted is the number of claims to start. claims is the number in progress.
 	wanted, claims int
@@ -27,13 +27,13 @@ type batcher struct {
 	due        time.Time
 	dueUnknown bool
 
-	// since is when the window began; zero for none.
+	// since is when that wait began; zero for none.
 	since time.Time
 	// visible is the last count minus later claims. reported is the number of messages
 	// announced since that count.
 	visible, reported int
 	counted           time.Time
-	// stale requests a count. urgent requests a claim regardless of the window.
+	// stale requests a count. urgent requests a claim regardless of the batch timeout.
 	stale, urgent bool
 }
 
@@ -64,17 +64,17 @@ func (b *batcher) observe(h engine.Heard, now time.Time) {
 }
 
 // next returns the next step and, for a wait, its end; zero for none.
-func (b *batcher) next(size int, window time.Duration, now time.Time) (step, time.Time) {
+func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, time.Time) {
 	switch {
 	case b.wanted == 0 || b.claims >= maxClaims:
 		return stepWait, b.due
-	case window == 0 || b.urgent || b.visible >= size:
+	case timeout == 0 || b.urgent || b.visible >= size:
 		return stepClaim, time.Time{}
 	case b.claims > 0: // a count would include the messages being claimed
 		return stepWait, b.due
 	}
 	b.since = earlier(b.since, now)
-	end, recount := b.since.Add(window), b.counted.Add(countInterval)
+	end, recount := b.since.Add(timeout), b.counted.Add(countInterval)
 	if !b.stale {
 		recount = recount.Add(min(b.counted.Sub(b.since)/2, time.Second))
 	}

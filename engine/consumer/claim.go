@@ -16,7 +16,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	if err == nil {
 		res, err = q.Claim(ctx, engine.ReceiveParams{
 			Max:        a.size,
-			Visibility: new(a.config.Settings.Timeout + ClaimMargin),
+			Visibility: new(a.config.Settings.RequestTimeout + ClaimMargin),
 			NoRedrive:  a.config.Settings.Exhausted == ExhaustedStopGroup,
 			Receiver:   &a.reservation,
 			Carrier:    a.carrier(),
@@ -38,7 +38,7 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 	a.more, a.shortage = res.More, shortage{}
 	a.batcher.end(&res, a.size, a.dueUnknown)
 	if len(batch) > 0 && len(rest.undo) > 0 {
-		// Their window has ended. In a new one, a failing message could get ahead of them again.
+		// Their batch timeout has passed. During a new one, a failing message could get ahead of them again.
 		a.batcher.urgent = true
 	}
 	if err != nil {
@@ -67,7 +67,7 @@ func (a *attempt) carrier() engine.Carrier {
 func (a *attempt) inTime(ctx context.Context, d *engine.Delivery) bool {
 	now := a.clock.Now()
 	held, _ := a.lease.held(now)
-	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= a.config.Settings.Timeout+ClaimMargin-answerGrace
+	return held && ctx.Err() == nil && d.Deadline.Sub(now) >= a.config.Settings.RequestTimeout+ClaimMargin-answerGrace
 }
 
 // claimFailed handles the error of a claim. The caller holds mu.

@@ -131,10 +131,10 @@ func (d *dispatcher) next(now time.Time) (step, time.Time) {
 	case d.limiter.State == Failing || d.singles > 0:
 		return d.batcher.next(1, 0, now)
 	}
-	return d.batcher.next(settings.BatchSize, settings.Window, now)
+	return d.batcher.next(settings.BatchSize, settings.BatchTimeout, now)
 }
 
-// count checks whether enough messages are visible to end the window.
+// count checks whether enough messages are visible to fill a batch.
 func (d *dispatcher) count(ctx context.Context) error {
 	q, err := d.open(ctx, engine.ActionInspect)
 	if err != nil {

@@ -8,9 +8,9 @@
 //
 // Decisions:
 //
-//   - Messages are claimed last. Waiting for a window or a busy target uses no receive and
+//   - Messages are claimed last. Waiting for a full batch or a busy target uses no receive and
 //     no visibility time, and pull receives can take the messages meanwhile.
-//   - A window is an upper bound. It relies on the queue's counts, so a batch may be sent
+//   - A batch timeout is an upper bound. It relies on the queue's counts, so a batch may be sent
 //     early, for example while messages wait in a locked FIFO group.
 //   - A FIFO group is stopped by keeping its first message in flight. All nodes and pull
 //     receives respect that, and no redrive moves the message. A consumer that stops groups

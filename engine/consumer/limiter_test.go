@@ -145,7 +145,7 @@ func TestThrottledMessageHoldsUpNoOtherAndCostsNoReceive(t *testing.T) {
 		{Kind: consumer.Throttled, Status: 429, RetryAfter: 2 * time.Second},
 	} {
 		run(t, setup{maxReceives: 2, options: consumer.Options{AutoPause: 10 * time.Minute}}, func(r *rig) {
-			r.consume(consumer.Settings{Window: 5 * time.Second}, poisoned(always(throttle)))
+			r.consume(consumer.Settings{BatchTimeout: 5 * time.Second}, poisoned(always(throttle)))
 			r.send(append([]string{"!"}, numbered(300, "")...)...)
 			pass(20 * time.Second)
 			r.equal("acknowledged", r.status().Totals.Acked, int64(300))
@@ -189,7 +189,7 @@ func TestBlamedMessagesDoNotSlowTheConsumer(t *testing.T) {
 
 func TestMessagesThatGoAloneWaitForNoWindow(t *testing.T) {
 	run(t, setup{kind: engine.FIFO}, func(r *rig) {
-		e := r.consume(consumer.Settings{BatchSize: 3, Window: time.Minute, FixedConcurrency: true, RetryDelay: new(time.Second)}, fail)
+		e := r.consume(consumer.Settings{BatchSize: 3, BatchTimeout: time.Minute, FixedConcurrency: true, RetryDelay: new(time.Second)}, fail)
 		r.send("a1", "a2", "a3")
 		pass(1900 * time.Millisecond)
 		e.take()

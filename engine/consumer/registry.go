@@ -222,7 +222,7 @@ func (r *Registry) Test(ctx context.Context, id string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, spec.Settings.Timeout+answerGrace)
+	ctx, cancel := context.WithTimeout(ctx, spec.Settings.RequestTimeout+answerGrace)
 	defer cancel()
 	defer context.AfterFunc(r.delivering.ctx, cancel)()
 	rec := Record{At: c.clock.Now(), Kind: Unreached, Text: "no worker is connected to this node", Test: true}

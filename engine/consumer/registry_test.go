@@ -175,7 +175,7 @@ func TestRandomFaults(t *testing.T) {
 			w := &witness{t: t, dice: rand.New(rand.NewPCG(seed, 1)), out: map[string]string{}, last: map[string]string{}}
 			for round := range 26 {
 				if round%4 == 0 {
-					r.consume(consumer.Settings{BatchSize: 1 + dice.IntN(8), BatchBytes: 12, Window: time.Duration(seed&2) * time.Second}, w.answer)
+					r.consume(consumer.Settings{BatchSize: 1 + dice.IntN(8), BatchBytes: 12, BatchTimeout: time.Duration(seed&2) * time.Second}, w.answer)
 				}
 				r.sendTo("q", time.Duration(dice.IntN(3))*time.Second, numbered(5, string(rune('a'+round)))...)
 				if dice.IntN(5) == 0 {

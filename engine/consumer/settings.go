@@ -13,7 +13,7 @@ const (
 	MaxBatchSize = 10_000
 	// MaxDelay is the longest wait for a retry.
 	MaxDelay = 12 * time.Hour
-	// ClaimMargin is how much longer than [Settings].Timeout a batch is hidden.
+	// ClaimMargin is how much longer than [Settings].RequestTimeout a batch is in flight.
 	ClaimMargin = 15 * time.Second
 	// firstRetryDelay is the default wait after a message's first failure.
 	firstRetryDelay = time.Second
@@ -58,15 +58,15 @@ type Settings struct {
 	// MaxBytes, unless zero, is the size from which a message has a pointer in place of its
 	// large body.
 	MaxBytes int
-	// Window is how long a message waits for its batch to fill.
-	Window time.Duration
+	// BatchTimeout is how long a message waits for its batch to fill.
+	BatchTimeout time.Duration
 	// MaxConcurrency limits the batches in flight; zero means 250.
 	MaxConcurrency int
 	// FixedConcurrency disables the adaptive limit and always allows MaxConcurrency. It suits
 	// targets that limit concurrency in Reserve.
 	FixedConcurrency bool
-	// Timeout is how long the target has to answer; zero means 30 seconds.
-	Timeout time.Duration
+	// RequestTimeout is how long the target has to answer; zero means 30 seconds.
+	RequestTimeout time.Duration
 	// Backlog fills [Batch].Backlog.
 	Backlog bool
 
@@ -119,7 +119,7 @@ func (s Settings) withDefaults() Settings {
 	s.BatchSize = min(cmp.Or(s.BatchSize, 10), MaxBatchSize)
 	s.BatchBytes = cmp.Or(s.BatchBytes, 1<<20)
 	s.MaxConcurrency = cmp.Or(s.MaxConcurrency, 250)
-	s.Timeout = cmp.Or(s.Timeout, 30*time.Second)
+	s.RequestTimeout = cmp.Or(s.RequestTimeout, 30*time.Second)
 	s.MaxRetryDelay = cmp.Or(s.MaxRetryDelay, MaxDelay)
 	if s.Size == nil {
 		s.Size = func(d *engine.Delivery) int { return d.Size() }

@@ -42,7 +42,7 @@ func TestEndOfRetries(t *testing.T) {
 		},
 		"NeverSettled": {9, consumer.Settings{MaxRetries: new(2)}, byBody{"a": {Action: consumer.Defer}}.answer, []string{"0s a", "20s a#2", "40s a#3"}},
 		"Visibility":   {3, consumer.Settings{RetryAfterVisibility: true}, after(5*time.Second, fail), []string{"0s a", "20s a#2", "40s a#3"}},
-		"NoAnswer":     {2, consumer.Settings{Timeout: time.Second, RetryDelay: new(time.Second)}, after(time.Hour, accept), []string{"0s a", "14s a#2"}},
+		"NoAnswer":     {2, consumer.Settings{RequestTimeout: time.Second, RetryDelay: new(time.Second)}, after(time.Hour, accept), []string{"0s a", "14s a#2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, setup{maxReceives: c.maxReceives}, func(r *rig) {

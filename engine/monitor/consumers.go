@@ -102,7 +102,7 @@ func (v *View) Stranded() (stranded []Consumer) {
 func (s *Survey) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
-			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, Window: c.Settings.Window,
+			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,
 			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(),
 		}
 		if c.Kind != consumer.KindSubscription {

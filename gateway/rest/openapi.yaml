@@ -402,9 +402,9 @@ components:
   schemas:
     QueueType: {type: string, enum: [standard, fifo]}
     Policy: {type: object, description: The same document as the `Policy` attribute of SQS.}
-    VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message is hidden. The default is 30.}
+    VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message stays in flight. The default is 30.}
     Retention: {type: integer, minimum: 60, maximum: 1209600, description: The default is 345600. A change also applies to stored messages.}
-    Delay: {type: integer, minimum: 0, maximum: 1209599, description: "How long a new message is hidden. Over 900 needs the queue tag queues:max-delay, and a longer retention."}
+    Delay: {type: integer, minimum: 0, maximum: 1209599, description: "How long a new message is delayed. Over 900 needs the queue tag queues:max-delay, and a longer retention."}
     Wait: {type: integer, minimum: 0, maximum: 20, description: How long a receive waits for a first message.}
     MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: Body and attributes together. The default is 262144.}
     EncryptionKey:

@@ -193,8 +193,9 @@ func (p *planner) left(s *step, have settings) []string {
 // project works out the queue after the step, and returns the attributes to set. A key
 // that the file does not name goes back to its default.
 func (p *planner) project(s *step, keys []string) map[string]string {
-	values, attributes := compat.AttributesOf(compat.DefaultQueue(s.Name)), map[string]string{}
-	values[keyPolicy], values["KmsDataKeyReusePeriodSeconds"] = string(s.Policy), "300"
+	attributes := map[string]string{}
+	values := compat.DefaultAttributes(s.Name)
+	values[keyPolicy] = string(s.Policy)
 	maps.Copy(values, s.Attributes)
 	s.after = new(*s.before)
 	s.after.Tags = maps.Collect(maps.All(s.before.Tags))

@@ -23,9 +23,9 @@ func (s Subscription) address() string {
 func (s Subscription) ConsumerSettings() consumer.Settings {
 	c := consumer.Settings{
 		BatchSize:      s.BatchSize,
-		Window:         seconds(s.BatchTimeoutSeconds),
+		BatchTimeout:   seconds(s.BatchTimeoutSeconds),
 		MaxConcurrency: s.MaxConcurrency,
-		Timeout:        seconds(s.RequestTimeoutSeconds),
+		RequestTimeout: seconds(s.RequestTimeoutSeconds),
 		Backlog:        s.Format == FormatQueues,
 		MaxRetries:     s.MaxRetries,
 		Backoff:        s.RetryBackoff == BackoffExponential,
@@ -36,7 +36,7 @@ func (s Subscription) ConsumerSettings() consumer.Settings {
 	}
 	if s.Format == FormatSQSD {
 		c.BatchSize = 1
-		c.Window = 0
+		c.BatchTimeout = 0
 	}
 	if s.OnExhausted == StopGroup {
 		c.Exhausted = consumer.ExhaustedStopGroup
@@ -49,12 +49,12 @@ func (s Subscription) ConsumerSettings() consumer.Settings {
 func SettingsOf(c consumer.Settings, q *engine.Queue) Settings {
 	s := Settings{
 		BatchSize:             c.BatchSize,
-		BatchTimeoutSeconds:   int(c.Window.Seconds()),
+		BatchTimeoutSeconds:   int(c.BatchTimeout.Seconds()),
 		MaxConcurrency:        c.MaxConcurrency,
 		MaxRetries:            c.MaxRetries,
 		RetryBackoff:          BackoffNone,
 		MaxRetryDelaySeconds:  int(c.MaxRetryDelay.Seconds()),
-		RequestTimeoutSeconds: int(c.Timeout.Seconds()),
+		RequestTimeoutSeconds: int(c.RequestTimeout.Seconds()),
 		OnExhausted:           DeadLetter,
 	}
 	switch {

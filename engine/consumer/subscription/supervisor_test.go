@@ -32,8 +32,8 @@ func TestStoredForm(t *testing.T) {
 		s := n.push()
 		n.equal("record", storedForm, string(s.encode()))
 		n.equal("settings", consumer.Settings{
-			BatchSize: 2, Window: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: new(6 * time.Second),
-			Backoff: true, MaxRetryDelay: 7 * time.Second, Timeout: 8 * time.Second,
+			BatchSize: 2, BatchTimeout: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: new(6 * time.Second),
+			Backoff: true, MaxRetryDelay: 7 * time.Second, RequestTimeout: 8 * time.Second,
 		}, s.ConsumerSettings())
 	})
 }

@@ -13,9 +13,9 @@ type Consumer struct {
 	Condition   Condition
 	// Since is when the condition began.
 	Since time.Time
-	// Window is how long a message may wait for its batch to fill.
-	Window  time.Duration
-	Stopped []Group
+	// BatchTimeout is how long a message may wait for its batch to fill.
+	BatchTimeout time.Duration
+	Stopped      []Group
 	// FilterDeleted counts the messages that its filter has deleted, and Delivered is true
 	// once it has let one through.
 	FilterDeleted int64
@@ -121,8 +121,8 @@ func waitsForConsumer(consumers []Consumer) string {
 		return c.Title + " has no workers."
 	case c.Condition != Delivers:
 		return c.Title + " is paused."
-	case c.Window > 0:
-		return c.Title + " takes it when it has room. A batch waits up to " + Period(c.Window) + " to fill."
+	case c.BatchTimeout > 0:
+		return c.Title + " takes it when it has room. A batch waits up to " + Period(c.BatchTimeout) + " to fill."
 	default:
 		return c.Title + " takes it when it has room."
 	}

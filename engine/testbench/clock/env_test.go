@@ -175,6 +175,6 @@ func (e *env) push(name string, window time.Duration, to endpoint) {
 	e.Cleanup(func() { r.Stop(context.Background()) })
 	r.Put(consumer.Spec{
 		ID: name, Queue: e.open(name, engine.ActionInspect).Name, Target: to,
-		Settings: consumer.Settings{BatchSize: 10, Window: window, Timeout: 30 * sec},
+		Settings: consumer.Settings{BatchSize: 10, BatchTimeout: window, RequestTimeout: 30 * sec},
 	})
 }

@@ -74,7 +74,7 @@ func (a *API) putWorker(r *request) (any, error) {
 	c, _ := a.o.Consumers.Status(w.consumerID)
 	j := relay.Joined{
 		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
-		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.Timeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
+		BatchSize: c.Settings.BatchSize, RequestTimeoutSeconds: int(c.Settings.RequestTimeout.Seconds()), Endpoint: a.o.Endpoint(r.x.Host()),
 	}
 	if !w.temporary && a.o.Functions != nil {
 		for _, f := range a.o.Functions() {
@@ -187,8 +187,8 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 	err := cmp.Or(
 		setWithin(&s.BatchSize, 1, "batch size", in.BatchSize, 1, largest),
 		setWithin(&s.MaxConcurrency, 1, "concurrency", new(cmp.Or(in.MaxConcurrency, 1)), 1, relay.MaxConcurrency),
-		setWithin(&s.Window, time.Second, "batch timeout in seconds", in.BatchTimeoutSeconds, 0, 300),
-		setWithin(&s.Timeout, time.Second, "request timeout in seconds", in.RequestTimeoutSeconds, 1, 900),
+		setWithin(&s.BatchTimeout, time.Second, "batch timeout in seconds", in.BatchTimeoutSeconds, 0, 300),
+		setWithin(&s.RequestTimeout, time.Second, "request timeout in seconds", in.RequestTimeoutSeconds, 1, 900),
 		setWithin(s.RetryDelay, time.Second, "retry delay in seconds", in.RetryDelaySeconds, 1, int(consumer.MaxDelay.Seconds())),
 	)
 	return s, err

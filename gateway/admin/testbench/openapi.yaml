@@ -5,7 +5,7 @@ info:
   description: |
     Tests control `queues dev` through this API, on its admin port. `queues serve` does not have it.
 
-    - Times are RFC 3339 in UTC with milliseconds. Durations are texts such as `500ms`, `31s` or `96h`.
+    - Times are RFC 3339 in UTC with milliseconds. Durations are texts such as `500ms`, `31s` or `4d`.
     - Unknown fields and parameters are refused. Content-Type is ignored.
     - With access keys, every call needs a token whose policy allows `queue:Operate`.
 security: [{}, {token: []}]
