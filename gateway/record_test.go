@@ -17,7 +17,7 @@ import (
 // The reasons are read from the source, so that a new one cannot be forgotten.
 func TestEveryRefusalHasAdvice(t *testing.T) {
 	t.Parallel()
-	file, err := parser.ParseFile(token.NewFileSet(), "refusal.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), "rejection.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestEveryRefusalHasAdvice(t *testing.T) {
 			return
 		}
 	}
-	t.Fatal("refusal.go has no constants")
+	t.Fatal("rejection.go has no constants")
 }
 
 // recordRound returns a function that does all that recording adds to a send, a receive
