@@ -63,7 +63,8 @@ func (s *sealer) open(handle string) (Ref, handleRights, error) {
 	if len(handle) <= maxHandleBytes && !strings.ContainsAny(handle, "\r\n") {
 		var buf [maxHandleBytes]byte
 		b, err := handleEncoding.AppendDecode(buf[:0], []byte(handle))
-		if n := len(b) - handleMACBytes; err == nil && n > handleHead {
+		n := len(b) - handleMACBytes
+		if err == nil && n > handleHead {
 			var sum [sha256.Size]byte
 			want := s.mac(sum[:0], b[:n])[:handleMACBytes]
 			if hmac.Equal(want, b[n:]) && string(b[:len(handleVersion)]) == handleVersion {

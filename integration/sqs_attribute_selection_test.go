@@ -228,7 +228,8 @@ func TestOnlySelectedSystemAttributesAreReturned(t *testing.T) {
 				url := e.create(t, nil)
 				e.send(t, url, "b")
 				m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) {
-					in.MessageSystemAttributeNames, in.AttributeNames = tt.system, tt.older //nolint:staticcheck // old clients send it
+					in.MessageSystemAttributeNames = tt.system
+					in.AttributeNames = tt.older //nolint:staticcheck // old clients send it
 				})
 				if diff := cmp.Diff(tt.want, names(m.Attributes)); diff != "" {
 					t.Errorf("system attributes (-want +got):\n%s", diff)

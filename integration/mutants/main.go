@@ -43,7 +43,7 @@ func queues() scope {
 		by:  &program{path: "engine"},
 		fixed: []string{
 			`engine/handle.go:\d+ seal\n- \tb = s.mac\(b, b\)\n\+ \t\n`,
-			`engine/handle.go:\d+ open\n.*\n\+ .* n := len\(b\) \+ handleMACBytes;`,
+			`engine/handle.go:\d+ open\n.*\n\+ \s*n := len\(b\) \+ handleMACBytes\n`,
 			`engine/wakeups.go:\d+ leave\n.*\n\+ .*!\(more \|\| x.woken\)`,
 			`engine/wakeups.go:\d+ look\n.*\n\+ \treturn x.deleted`,
 			`engine/settle.go:\d+ ChangeVisibility\n.*\n\+ .* len\(refs\) != 0`,

@@ -66,11 +66,12 @@ func (l *load) endure(ctx context.Context, w *worker, err error) error {
 	kind, fatal := kindOf(err)
 	w.failed(kind, l)
 	for fatal || w.conn.ended {
-		if err := l.renew(ctx, w); err == nil {
+		err := l.renew(ctx, w)
+		if err == nil || l.over.Load() {
 			return nil
-		} else if l.over.Load() {
-			return nil
-		} else if kind, _ = kindOf(err); ctx.Err() == nil {
+		}
+		if ctx.Err() == nil {
+			kind, _ = kindOf(err)
 			w.failed(kind, l)
 		}
 		if err := Pause(ctx, dialPause); err != nil {

@@ -44,7 +44,10 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 				if !slices.Contains(res.Problems, d.err.Error()) {
 					res.Problems = append(res.Problems, d.err.Error())
 				}
-			} else if k := file.byID[w.Key]; err == nil && w.Version < k.Newest().Number {
+				continue
+			}
+			k := file.byID[w.Key]
+			if err == nil && w.Version < k.Newest().Number {
 				next := wrap(w.id, d.secret, k, w.Made)
 				next.stored = w.stored
 				err = s.put(ctx, next)

@@ -288,25 +288,39 @@ func (x *exchange) commit(calls int, more bool) error {
 	var rows write
 	for _, w := range x.windows {
 		c := w.Changes()
-		if rows.add(w, &c, !x.locked); c.Write {
+		rows.add(w, &c, !x.locked)
+		if c.Write {
 			x.reports = append(x.reports, c.Report)
 		}
 	}
-	b, holds := &x.last, true
+	b := &x.last
 	if !x.locked && len(x.reports) > 0 {
 		x.queueLocks(b)
 	}
-	if rows.queue(b, &x.s.writeTexts, &holds); x.locked {
+	holds := true
+	rows.queue(b, &x.s.writeTexts, &holds)
+	if x.locked {
 		b.Queue("commit")
 	}
 	var err error
-	if start := time.Now(); len(x.reports) == 0 && !more { //nolint:forbidigo // the database takes real time
-		err = x.send(b)
-	} else if err = x.conn.commit(x.ctx, b); holds && len(x.reports) > 0 && x.s.o.OnCommit != nil {
-		x.s.o.OnCommit(engine.Commit{Requests: calls, Sync: time.Since(start), Failed: err != nil}) //nolint:forbidigo // the database takes real time
+	if len(x.reports) == 0 && !more {
+		err = x.send(b) // nothing to make durable
+	} else {
+		start := time.Now() //nolint:forbidigo // the database takes real time
+		err = x.conn.commit(x.ctx, b)
+		if holds && len(x.reports) > 0 {
+			x.s.observeCommit(calls, start, err)
+		}
 	}
 	if err == nil && !holds {
 		return errAgain
 	}
 	return err
+}
+
+// observeCommit reports a commit to Options.OnCommit.
+func (s *Store) observeCommit(calls int, start time.Time, err error) {
+	if s.o.OnCommit != nil {
+		s.o.OnCommit(engine.Commit{Requests: calls, Sync: time.Since(start), Failed: err != nil}) //nolint:forbidigo // the database takes real time
+	}
 }

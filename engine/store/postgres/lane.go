@@ -69,7 +69,8 @@ func (s *Store) Busy(bytes int64) bool {
 
 // submit hands a call to the lane of its queue and waits for the outcome.
 func (s *Store) submit(ctx context.Context, e *entry, name string, bytes int, c *call) error {
-	c.queue, c.since = e.number, time.Now() //nolint:forbidigo // the database takes real time
+	c.queue = e.number
+	c.since = time.Now() //nolint:forbidigo // the database takes real time
 	if err := s.lanes[e.number%int64(len(s.lanes))].inbox.Put(c, bytes, false); err != nil {
 		return err
 	}

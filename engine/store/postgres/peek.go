@@ -64,7 +64,7 @@ func (v *view) candidates(p engine.PeekParams, limit int) (ids []int64) {
 		for _, sequence := range p.Sequences {
 			ids = append(ids, idOf(sequence))
 		}
-	case (p.State == engine.StateInFlight || p.State == engine.StateDelayed && v.RelayID == 0) && hidden.Size <= viewIDs:
+	case (p.State == engine.StateInFlight || p.State == engine.StateDelayed && v.RedelayBelowID == 0) && hidden.Size <= viewIDs:
 		// A few hidden messages are found without a walk through a deep backlog.
 		ids = v.ids(viewHiddenSQL, hidden, viewIDs, hidden.Floor)
 	case p.Newest:

@@ -149,7 +149,7 @@ func (v *view) live(ids ...int64) []viewed {
 		m.SetStoredPlace(place)
 		m.Origin, err = rules.DecodeOrigin(origin)
 		v.noteDamage(m.ID, err)
-		if m.Sent > v.expiredUntil && (m.ID > v.CutID || m.Sent > v.CutSent) {
+		if m.Sent > v.expiredUntil && (m.ID > v.ExpiredUpToID || m.Sent > v.ExpiredUpToMS) {
 			found = append(found, viewed{v.peeked(m), m.Group, m.Size})
 		}
 		return nil

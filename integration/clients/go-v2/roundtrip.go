@@ -104,7 +104,8 @@ func messages() {
 			}
 			got = append(got, more...)
 		}
-		texts, want := bodies(got), []string{body, "second"}
+		texts := bodies(got)
+		want := []string{body, "second"}
 		slices.Sort(texts)
 		slices.Sort(want)
 		same("bodies", texts, want)

@@ -55,9 +55,13 @@ func (c *Client) native(req *http.Request, read func(text []byte) error) Answer 
 	a := Answer{Status: res.StatusCode}
 	var failed struct{ Error nativeError }
 	if a.Status < 300 {
-		a.Outcome, err = history.Done, read(text)
-	} else if err = json.Unmarshal(text, &failed); a.Status < 500 {
-		a.Outcome = history.Refused
+		a.Outcome = history.Done
+		err = read(text)
+	} else {
+		err = json.Unmarshal(text, &failed)
+		if a.Status < 500 {
+			a.Outcome = history.Refused
+		}
 	}
 	if err != nil {
 		return Answer{Status: http.StatusInternalServerError, Message: fmt.Sprintf("an answer of status %d that cannot be read: %.200s", a.Status, text)}

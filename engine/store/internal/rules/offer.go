@@ -23,7 +23,7 @@ func (w *Window) offer(unreadable keys, judge func(*Message) verdict) bool {
 	if w.fifo() {
 		return w.offerShelvedRuns(unreadable, judge) && w.offerRuns(judge)
 	}
-	if w.CutID != 0 {
+	if w.ExpiredUpToID != 0 {
 		w.offerBehindExpired(judge)
 		return false
 	}
@@ -65,9 +65,9 @@ func (w *Window) noisy(entries []entry) bool {
 func (w *Window) offerBehindExpired(judge func(*Message) verdict) {
 	if w.tx.alive == 0 {
 		floor := w.lists[AllList].floor()
-		w.tx.alive = floor + int64(sort.Search(int(max(0, w.CutID+1-floor)), func(i int) bool {
+		w.tx.alive = floor + int64(sort.Search(int(max(0, w.ExpiredUpToID+1-floor)), func(i int) bool {
 			page := w.page(AllList, floor+int64(i), 1)
-			return len(page) == 0 || page[0].Arrived > w.CutSent
+			return len(page) == 0 || page[0].Arrived > w.ExpiredUpToMS
 		}))
 	}
 	for from, looked := w.tx.alive, 0; looked == 0 || looked < maxStep && w.work.searched < maxGap; {

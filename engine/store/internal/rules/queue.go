@@ -19,8 +19,8 @@ func (w *Window) Configure(q *engine.Queue, revision int64) {
 	old := w.Queue
 	w.Queue, w.Settings = q, revision
 	if w.fifo() && q.Delay != old.Delay && w.Lists[AllList].Size > 0 {
-		w.RelayID, w.RelaySpan = w.LastID+1, max(w.RelaySpan, Millis(old.Delay), Millis(q.Delay))
-		w.relay()
+		w.RedelayBelowID, w.RedelaySpanMS = w.LastID+1, max(w.RedelaySpanMS, Millis(old.Delay), Millis(q.Delay))
+		w.redelay()
 	}
 	// A hold may have ended, or a shorter retention may free a group.
 	if old.OnHold && !q.OnHold || w.fifo() || w.behind() {
@@ -56,7 +56,7 @@ func (w *Window) Renew(at int64) {
 // Sweep moves dead letters that receives have left, and sets the alarm. It reports whether
 // another sweep has something to do at once.
 func (w *Window) Sweep() (more bool) {
-	if w.Spent != 0 && !w.behind() {
+	if w.DeadLettersPending != 0 && !w.behind() {
 		w.sweepDeadLetters()
 	}
 	// These advance the floors of their lists, which helps read-only views.
@@ -69,7 +69,7 @@ func (w *Window) Sweep() (more bool) {
 // sweepDeadLetters looks at a bounded number of messages. Receives find what lies behind.
 func (w *Window) sweepDeadLetters() {
 	dead, looked := deadLetters{from: w}, 0
-	w.Spent = 0
+	w.DeadLettersPending = 0
 	w.offer(nil, func(m *Message) verdict {
 		switch looked++; {
 		case looked > 2*maxStep:
@@ -80,7 +80,7 @@ func (w *Window) sweepDeadLetters() {
 				return skipList
 			}
 		case !dead.add(m):
-			w.Spent = 1
+			w.DeadLettersPending = 1
 			return stop
 		}
 		return goOn

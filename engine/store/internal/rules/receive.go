@@ -43,11 +43,13 @@ func (w *Window) Receive(p engine.ReceiveParams) (res engine.ReceiveResult, err 
 		w.rememberAttempt(p.AttemptID, taken)
 	}
 	due := w.lists[DueList].floor()
-	res.More = !all && w.room(&p) > 0 && w.offersReadable(p.Unreadable, taken) || due <= w.Now
-	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && due > w.Now {
+	moreVisible := !all && w.room(&p) > 0 && w.offersReadable(p.Unreadable, taken)
+	moreDue := due <= w.Now
+	res.More = moreVisible || moreDue
+	if timeout == 0 && w.Counts().Visible == int64(len(taken)) && !moreDue {
 		res.More = false // the same messages do not count as more
 	}
-	res.Sweep = w.Spent != 0 || w.behind()
+	res.Sweep = w.DeadLettersPending != 0 || w.behind()
 	if len(taken) < p.Max {
 		res.NextDue = toTime(max(due, w.Now+1))
 	}
@@ -109,7 +111,7 @@ func (w *Window) choose(n int, p *engine.ReceiveParams) (taken []*Message, all b
 		if dead.add(m) {
 			return goOn
 		}
-		w.Spent = 1
+		w.DeadLettersPending = 1
 		switch passed++; {
 		case passed > 2*most:
 			return stop

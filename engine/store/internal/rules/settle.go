@@ -3,12 +3,12 @@ package rules
 // Settle applies elapsed time to the queue, doing a bounded amount of work.
 func (w *Window) Settle() {
 	w.expire()
-	w.relay()
+	w.redelay()
 	w.promote()
 }
 
 // behind reports that the lists still offer messages which must not be received.
-func (w *Window) behind() bool { return w.CutID != 0 || w.RelayID != 0 }
+func (w *Window) behind() bool { return w.ExpiredUpToID != 0 || w.RedelayBelowID != 0 }
 
 // lastExpired returns the latest send time of a message whose retention is over.
 func (w *Window) lastExpired() int64 {
@@ -19,11 +19,11 @@ func (w *Window) lastExpired() int64 {
 }
 
 func (w *Window) expired(m *Message) bool {
-	return m.Sent <= w.lastExpired() || m.ID <= w.CutID && m.Sent <= w.CutSent
+	return m.Sent <= w.lastExpired() || m.ID <= w.ExpiredUpToID && m.Sent <= w.ExpiredUpToMS
 }
 
 func (w *Window) expire() {
-	if w.Oldest > w.lastExpired() && w.CutID == 0 {
+	if w.Oldest > w.lastExpired() && w.ExpiredUpToID == 0 {
 		return
 	}
 	left := w.work.step()
@@ -49,11 +49,11 @@ func (w *Window) expire() {
 	w.reline()
 	switch {
 	case left > 0:
-		w.CutID, w.CutSent = 0, 0
+		w.ExpiredUpToID, w.ExpiredUpToMS = 0, 0
 		w.findOldest()
-	case w.lastExpired() >= w.CutSent:
+	case w.lastExpired() >= w.ExpiredUpToMS:
 		// A longer retention must not bring the rest back.
-		w.CutID, w.CutSent = w.LastID, w.lastExpired()
+		w.ExpiredUpToID, w.ExpiredUpToMS = w.LastID, w.lastExpired()
 	}
 }
 
@@ -84,17 +84,17 @@ func (w *Window) promote() {
 	w.reline()
 }
 
-// relay applies a FIFO queue's new delay to its messages, newest first.
-func (w *Window) relay() {
-	for left := w.work.step(); left > 0 && w.RelayID != 0; {
-		page := w.page(NewestList, w.RelayID-1, left)
+// redelay applies a FIFO queue's new delay to its messages, newest first.
+func (w *Window) redelay() {
+	for left := w.work.step(); left > 0 && w.RedelayBelowID != 0; {
+		page := w.page(NewestList, w.RedelayBelowID-1, left)
 		w.loadGroups(page)
 		for _, m := range page {
-			w.RelayID = m.ID
+			w.RedelayBelowID = m.ID
 			w.applyDelay(m)
 		}
-		if len(page) == 0 || page[len(page)-1].Arrived+w.RelaySpan <= w.Now {
-			w.RelayID, w.RelaySpan = 0, 0
+		if len(page) == 0 || page[len(page)-1].Arrived+w.RedelaySpanMS <= w.Now {
+			w.RedelayBelowID, w.RedelaySpanMS = 0, 0
 		}
 		left -= len(page)
 		w.work.settled += len(page)
@@ -121,7 +121,7 @@ func (w *Window) nextSweep() int64 {
 		expiryPause = 1000
 		doubtPause  = 60_000
 	)
-	if w.behind() || w.Spent != 0 {
+	if w.behind() || w.DeadLettersPending != 0 {
 		return w.Now
 	}
 	next := max(w.Now, w.lists[DueList].floor())

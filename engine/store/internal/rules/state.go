@@ -36,13 +36,13 @@ type State struct {
 	Lists [queueLists]Extent
 	// Oldest: no message was sent before it.
 	Oldest int64
-	// Messages up to CutID that were sent up to CutSent have expired and wait for removal.
-	CutID, CutSent int64
-	// The delay of a FIFO queue has changed. Messages below RelayID that are younger than
-	// RelaySpan still have the old one.
-	RelayID, RelaySpan int64
-	// Spent is 1 while receives have left dead letters for a sweep.
-	Spent int64
+	// Messages up to both the id and the send time have expired, and wait for removal.
+	ExpiredUpToID, ExpiredUpToMS int64
+	// The delay of a FIFO queue has changed. Messages below the id that are younger than
+	// the span still have the old one.
+	RedelayBelowID, RedelaySpanMS int64
+	// DeadLettersPending is 1 while receives have left dead letters for a sweep, and else 0.
+	DeadLettersPending int64
 	// MoveFrom: a move task finds nothing to move below this id.
 	MoveFrom int64
 	// Alarm is the time in the queue's alarm row; Never for none.
@@ -76,7 +76,7 @@ func (s *State) Counts() engine.Counts {
 func (s *State) each(visit func(*int64)) {
 	for _, n := range [...]*int64{
 		&s.Version, &s.Token, &s.Epoch, &s.Settings, &s.Latest, &s.Purged, &s.LastID, &s.LastTurn, &s.Renewed, &s.Bytes,
-		&s.Oldest, &s.CutID, &s.CutSent, &s.RelayID, &s.RelaySpan, &s.Spent, &s.MoveFrom, &s.Alarm,
+		&s.Oldest, &s.ExpiredUpToID, &s.ExpiredUpToMS, &s.RedelayBelowID, &s.RedelaySpanMS, &s.DeadLettersPending, &s.MoveFrom, &s.Alarm,
 	} {
 		visit(n)
 	}

@@ -22,7 +22,7 @@ const (
 func TestStoredState(t *testing.T) {
 	want := State{
 		Version: 1, Token: 2, Epoch: 3, Settings: 4, Latest: 5, Purged: 6, LastID: 7, LastTurn: 8, Renewed: 9, Bytes: 300,
-		Oldest: 11, CutID: 12, CutSent: 13, RelayID: 14, RelaySpan: 15, Spent: 16, MoveFrom: 17, Alarm: Never,
+		Oldest: 11, ExpiredUpToID: 12, ExpiredUpToMS: 13, RedelayBelowID: 14, RedelaySpanMS: 15, DeadLettersPending: 16, MoveFrom: 17, Alarm: Never,
 		Count: [...]int64{Fresh: 19, Delayed: 20, InFlight: 21, Ready: 22, Late: 23},
 		Lists: [...]Extent{
 			AllList: {24, 25}, AgedList: {26, 27}, DueList: {28, 29}, FreshList: {30, 31}, ReadyList: {32, 33}, LateList: {34, 35}, LineList: {36, 37},

@@ -246,7 +246,7 @@ func covers(stored, counted rules.Extent) bool {
 // lastAlarm returns the latest time at which a sweep must look at the queue.
 func (q *queue) lastAlarm() int64 {
 	st, at := q.stored, int64(rules.Never)
-	if st.CutID != 0 || st.RelayID != 0 || st.Spent != 0 {
+	if st.ExpiredUpToID != 0 || st.RedelayBelowID != 0 || st.DeadLettersPending != 0 {
 		return st.Latest
 	}
 	if q.counted.Oldest != rules.Never {
