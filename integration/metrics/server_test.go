@@ -26,7 +26,7 @@ const patience = 2 * time.Minute
 
 // testServer is a whole server whose clock and disk the test controls.
 type testServer struct {
-	*server.App
+	*server.Server
 	t      *testing.T
 	data   string
 	clock  *storetest.ManualClock
@@ -48,7 +48,7 @@ func start(t *testing.T, changes ...func(*server.Config)) *testServer {
 	for _, change := range changes {
 		change(&c)
 	}
-	s.App = must(server.New(c))
+	s.Server = must(server.New(c))
 	ended := make(chan error)
 	go func() { ended <- s.Run(t.Context()) }()
 	t.Cleanup(func() {

@@ -41,7 +41,7 @@ func (backupCommand) Help() string { return tokenHelp }
 
 func (c backupCommand) validate() error {
 	if c.Store != "" || server.IsDatabaseURL(c.To) {
-		return server.ErrNoCopies
+		return server.ErrNoBackups
 	}
 	if c.Admin == off {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")

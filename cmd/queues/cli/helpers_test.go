@@ -39,7 +39,7 @@ func (o *output) String() string {
 
 // running is a started server.
 type running struct {
-	*server.App
+	*server.Server
 	output *output
 	stop   func()
 	ended  chan error
@@ -63,7 +63,7 @@ func run(t *testing.T, c server.Config) *running {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{}
-	r := &running{App: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: patience}}
+	r := &running{Server: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: patience}}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

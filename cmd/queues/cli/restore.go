@@ -114,7 +114,7 @@ type restoreCommand struct {
 
 func (c restoreCommand) validate() error {
 	if c.Store != "" || server.IsDatabaseURL(c.Data) {
-		return fmt.Errorf("%w\nto take a copy of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoCopies)
+		return fmt.Errorf("%w\nto take a copy of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoBackups)
 	}
 	return errors.Join(
 		require(c.File != "", "the name of the copy is empty: give one"),

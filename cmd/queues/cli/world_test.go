@@ -37,7 +37,7 @@ type world struct {
 	t      *testing.T
 	clock  *storetest.ManualClock
 	config server.Config
-	app    atomic.Pointer[server.App]
+	app    atomic.Pointer[server.Server]
 	stop   func()
 	proxy  *httptest.Server
 	// bend, if set, modifies responses in transit.

@@ -123,8 +123,8 @@ func (c Config) withDefaults() Config {
 	set(&c.LogFormat, "text")
 	set(&c.MetricsQueues, 1000)
 	set(&c.MaxBody, 16<<20)
-	set(&c.MaxMemory, here().budget())
-	set(&c.MaxConnections, here().connections())
+	set(&c.MaxMemory, thisMachine().budget())
+	set(&c.MaxConnections, thisMachine().connections())
 	set(&c.MaxWaiting, 16384)
 	set(&c.PushAutoPause, new(24*time.Hour))
 	set(&c.MaxQueues, 100_000)
@@ -152,6 +152,11 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// home returns the account and region of requests that name none.
+func (c Config) home() engine.Namespace {
+	return engine.Namespace{Account: c.Account, Region: c.Region}
+}
+
 // set sets an empty field to value.
 func set[T comparable](field *T, value T) {
 	var zero T
@@ -159,3 +164,7 @@ func set[T comparable](field *T, value T) {
 		*field = value
 	}
 }
+
+// hasAccessKeys reports whether access keys are configured, so that callers must
+// authenticate.
+func (c *Config) hasAccessKeys() bool { return c.Keys != "" || c.KeyInEnvironment }

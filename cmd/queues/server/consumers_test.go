@@ -17,7 +17,7 @@ func (c callFrom) Value(key string) (string, bool) { return c.address, key == "a
 func TestWithoutKeysTheInternetDoesNotOperate(t *testing.T) {
 	t.Parallel()
 	for address, want := range map[string]bool{"127.0.0.1": true, "::1": true, "172.17.0.1": true, "203.0.113.7": false, "2001:db8::1": false} {
-		if got := new(App).operates(t.Context(), engine.Principal{Request: callFrom{address: address}}); got != want {
+		if got := new(credentials).operates(t.Context(), engine.Principal{Request: callFrom{address: address}}); got != want {
 			t.Errorf("%s: got %t", address, got)
 		}
 	}

@@ -17,14 +17,14 @@ import (
 	"queues/engine/store/postgres"
 )
 
-// Database says where in PostgreSQL the data is.
+// Database names the PostgreSQL database and schema that hold the data.
 type Database struct {
 	Store       string `env:"QUEUES_STORE" placeholder:"URL" help:"PostgreSQL database that any number of servers share, in place of a data folder: postgres://USER@HOST/DATABASE. The password comes from PGPASSFILE or PGPASSWORD."`
 	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"Schema in that database (queues)."`
 }
 
-// ErrNoCopies is the answer to a backup or a restore of a database.
-var ErrNoCopies = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
+// ErrNoBackups rejects a backup or a restore of PostgreSQL, which has its own tools.
+var ErrNoBackups = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
 	"for that database, and run \"queues renew\" after a restore", errors.ErrUnsupported)
 
 var (

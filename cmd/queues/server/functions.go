@@ -3,19 +3,17 @@ package server
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"slices"
 	"strings"
 
 	"queues/compat/eventsource"
-	"queues/engine"
 	"queues/gateway/lambda"
 )
 
 // functions reads --lambda and the flags that say who may be a worker.
 func (c Config) functions() ([]eventsource.Function, lambda.Access, error) {
-	list, err := eventsource.ParseFunctions(strings.Join(c.Lambda, ";"), engine.Namespace{Account: c.Account, Region: c.Region})
+	list, err := eventsource.ParseFunctions(strings.Join(c.Lambda, ";"), c.home())
 	if err != nil {
 		return nil, lambda.Access{}, fmt.Errorf("--lambda: %w", err)
 	}
@@ -29,12 +27,12 @@ func (c Config) validateFunctions() error {
 }
 
 // openFunctions opens the ports of the functions. Their workers wait until the consumers start.
-func (a *App) openFunctions(list []eventsource.Function) error {
-	flagged, access, err := a.config.functions()
+func (s *Server) openFunctions(list []eventsource.Function) error {
+	flagged, access, err := s.config.functions()
 	if err != nil {
 		return err
 	}
-	given := slices.Clone(a.config.LambdaListeners)
+	given := slices.Clone(s.config.LambdaListeners)
 	open := func(f eventsource.Function) (net.Listener, error) {
 		var l net.Listener
 		if i := slices.IndexFunc(given, func(l net.Listener) bool { return listensAt(l, f.Listen) }); i >= 0 {
@@ -46,8 +44,8 @@ func (a *App) openFunctions(list []eventsource.Function) error {
 		}
 		return listen("--lambda", f.Listen, l)
 	}
-	a.functions = lambda.NewFunctions(lambda.Node{Consumers: a.consumers, Clock: a.engine.Clock(), Log: a.log, Access: access, Listen: open})
-	err = a.functions.Apply(list)
+	s.functions = lambda.NewFunctions(lambda.Node{Consumers: s.consumers, Clock: s.engine.Clock(), Log: s.log, Access: access, Listen: open})
+	err = s.functions.Apply(list)
 	for _, unused := range given {
 		err = errors.Join(err, unused.Close())
 	}
@@ -62,37 +60,10 @@ func listensAt(l net.Listener, address string) bool {
 	return port == "0" || strings.HasSuffix(l.Addr().String(), ":"+port)
 }
 
-func (a *App) functionListeners() []net.Listener {
+func (s *Server) functionListeners() []net.Listener {
 	var listeners []net.Listener
-	for _, p := range a.functions.Ports() {
+	for _, p := range s.functions.Ports() {
 		listeners = append(listeners, p.Listener)
 	}
 	return listeners
-}
-
-// logFunctions logs the address of each function.
-func (a *App) logFunctions() {
-	for _, p := range a.functions.Ports() {
-		a.log.Info("function waits for workers",
-			slog.String("function", p.Name), slog.String("queue", p.Queue.Name), slog.String("runtime_api", p.Listener.Addr().String()))
-	}
-}
-
-// describeFunctions explains how to start the workers of each function.
-func (a *App) describeFunctions(b *strings.Builder) {
-	for _, p := range a.functions.Ports() {
-		address := p.Listener.Addr().String()
-		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
-		local := Reachable(address, "127.0.0.1")
-		network, inside := "--network host", local
-		if net.ParseIP(host).IsUnspecified() && len(a.config.LambdaFrom) > 0 {
-			network, inside = "--add-host host.docker.internal:host-gateway", Reachable(address, "host.docker.internal")
-		}
-		fmt.Fprintf(b, "  lambda  %s consumes the queue %s in %s. Start as many copies as you like:\n", p.Name, p.Queue.Name, p.Queue.Region)
-		fmt.Fprintf(b, "            AWS_LAMBDA_RUNTIME_API=%s ./bootstrap\n", local)
-		fmt.Fprintf(b, "            docker run --restart always %s -e AWS_LAMBDA_RUNTIME_API=%s IMAGE\n", network, inside)
-		if !isLoopback(host) && len(a.config.LambdaFrom) == 0 {
-			b.WriteString("          Only loopback may connect. List other networks in --lambda-from, such as Docker's 172.16.0.0/12.\n")
-		}
-	}
 }

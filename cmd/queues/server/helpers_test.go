@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// patience is the timeout for expected events. It allows for a heavily loaded machine.
-const patience = 2 * time.Minute
+// waitTimeout is the timeout for expected events. It allows for a heavily loaded machine.
+const waitTimeout = 2 * time.Minute
 
 // output collects the server's output.
 type output struct {
@@ -35,7 +35,7 @@ func (o *output) String() string {
 
 // running is a started server.
 type running struct {
-	*App
+	*Server
 	output *output
 	stop   func()
 	ended  chan error
@@ -59,7 +59,7 @@ func run(t *testing.T, c Config) *running {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{}
-	r := &running{App: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: patience}}
+	r := &running{Server: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: waitTimeout}}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -73,7 +73,7 @@ func run(t *testing.T, c Config) *running {
 		}
 		select {
 		case <-done:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Error("Run did not end")
 		}
 	})
@@ -92,7 +92,7 @@ func (r *running) wait(t *testing.T) error {
 	select {
 	case err := <-r.ended:
 		return err
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("Run did not end")
 		return nil
 	}
@@ -103,7 +103,7 @@ func (r *running) waitOutput(t *testing.T, text string) (line string) {
 	t.Helper()
 	look := time.NewTicker(time.Millisecond)
 	defer look.Stop()
-	for deadline := time.After(patience); ; {
+	for deadline := time.After(waitTimeout); ; {
 		for line := range strings.Lines(r.output.String()) {
 			if strings.Contains(line, text) && strings.HasSuffix(line, "\n") {
 				return line

@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	// gatherDelay is the longest that a line is buffered. One write per request would
+	// flushDelay is the longest that a line is buffered. One write per request would
 	// cost a send about a tenth of its CPU time.
-	gatherDelay = 50 * time.Millisecond
-	// gatherSize is how many bytes of log are written together.
-	gatherSize = 64 << 10
-	// lineRoom limits the bytes buffered for a blocked log. auditRoom separately limits
+	flushDelay = 50 * time.Millisecond
+	// chunkBytes is how many bytes of log are written together.
+	chunkBytes = 64 << 10
+	// maxBufferedBytes limits the bytes buffered for a blocked log. maxAuditLines separately limits
 	// the number of audit lines.
-	lineRoom  = 1 << 20
-	auditRoom = 10_000
-	// endWait limits the total wait for the log at exit.
-	endWait = time.Second
-	// firstPause and lastPause bound the backoff after a failed write.
-	firstPause = 100 * time.Millisecond
-	lastPause  = time.Minute
+	maxBufferedBytes = 1 << 20
+	maxAuditLines    = 10_000
+	// closeTimeout limits the total wait for the log at exit.
+	closeTimeout = time.Second
+	// minBackoff and maxBackoff bound the backoff after a failed write.
+	minBackoff = 100 * time.Millisecond
+	maxBackoff = time.Minute
 )
 
 // logWriter batches log lines and writes them in order, without blocking callers. If
@@ -59,8 +59,8 @@ type chunk struct {
 	bytes, audit int
 }
 
-// writerOf wraps w in a logWriter, unless it already is one.
-func writerOf(w io.Writer) *logWriter {
+// logWriterOf wraps w in a logWriter, unless it already is one.
+func logWriterOf(w io.Writer) *logWriter {
 	if o, ok := w.(*logWriter); ok {
 		return o
 	}
@@ -70,7 +70,7 @@ func writerOf(w io.Writer) *logWriter {
 // BufferLog wraps w so that writes to it never block or fail, as the server does with
 // [Config.Output]. flush writes what is left, and waits at most a second.
 func BufferLog(w io.Writer) (buffered io.Writer, flush func()) {
-	o := writerOf(w)
+	o := logWriterOf(w)
 	return o, o.close
 }
 
@@ -85,7 +85,7 @@ func (o *logWriter) setFormat(c Config) {
 func (o *logWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	room := lineRoom
+	room := maxBufferedBytes
 	if o.lines > 0 {
 		room /= 2 // one large gap says more than many small ones
 	}
@@ -109,7 +109,7 @@ type auditWriter struct{ *logWriter }
 func (o auditWriter) Write(text []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.audit == auditRoom {
+	if o.audit == maxAuditLines {
 		o.lines++
 		o.changes++
 		return len(text), nil
@@ -124,7 +124,7 @@ func (o auditWriter) Write(text []byte) (int, error) {
 // add appends text to the buffer.
 func (o *logWriter) add(text []byte) *chunk {
 	last := len(o.chunks) - 1
-	if last < 0 || len(o.chunks[last].text) >= gatherSize {
+	if last < 0 || len(o.chunks[last].text) >= chunkBytes {
 		o.chunks, last = append(o.chunks, &chunk{}), last+1
 	}
 	c := o.chunks[last]
@@ -149,7 +149,7 @@ func (o *logWriter) wake(now bool) {
 		o.writing = true
 		go o.write()
 	case o.timer == nil:
-		o.timer = time.AfterFunc(gatherDelay, o.flush)
+		o.timer = time.AfterFunc(flushDelay, o.flush)
 	}
 }
 
@@ -210,7 +210,7 @@ func (o *logWriter) failed(c *chunk, written int) {
 	c.text = c.text[written:]
 	o.chunks = append([]*chunk{c}, o.chunks...)
 	o.writing = false
-	o.pause = min(max(firstPause, 2*o.pause), lastPause)
+	o.pause = min(max(minBackoff, 2*o.pause), maxBackoff)
 	if o.timer != nil {
 		o.timer.Stop()
 	}
@@ -226,12 +226,12 @@ func (o *logWriter) releaseClose() {
 	}
 }
 
-// close flushes the buffer. All calls together wait at most endWait, so a blocked or
+// close flushes the buffer. All calls together wait at most closeTimeout, so a blocked or
 // failing log loses its lines. Later lines are written without delay.
 func (o *logWriter) close() {
 	o.mu.Lock()
 	if o.until.IsZero() {
-		o.until = time.Now().Add(endWait)
+		o.until = time.Now().Add(closeTimeout)
 	}
 	if o.rest == nil {
 		o.rest = make(chan struct{})

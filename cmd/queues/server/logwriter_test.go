@@ -53,7 +53,7 @@ func TestLogWriterGathers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var to pages
-		o := writerOf(&to)
+		o := logWriterOf(&to)
 		var want strings.Builder
 		for i := range 100 {
 			line := fmt.Sprintf("line %d\n", i)
@@ -73,11 +73,11 @@ func TestLogWriterGathers(t *testing.T) {
 		if text, n := to.read(); n != 0 {
 			t.Errorf("%q was written at once", text)
 		}
-		time.Sleep(gatherDelay)
+		time.Sleep(flushDelay)
 		expect("after the delay", 1)
 		// Large output, audit lines and lines at exit skip the delay.
 		for range 2 {
-			large := strings.Repeat("x", gatherSize)
+			large := strings.Repeat("x", chunkBytes)
 			want.WriteString(large)
 			o.Write([]byte(large))
 		}
@@ -137,15 +137,15 @@ func TestLogWriterHangs(t *testing.T) {
 		total, dropped, changes int
 	}{
 		// Each ordinary line of four to six digits takes some 206 bytes.
-		"AllChangesKept":  {10 * auditRoom, 10*auditRoom - auditRoom - lineRoom/207, 0},
-		"TooManyOfBoth":   {11 * auditRoom, 11*auditRoom - auditRoom - lineRoom/207, auditRoom / 10},
+		"AllChangesKept":  {10 * maxAuditLines, 10*maxAuditLines - maxAuditLines - maxBufferedBytes/207, 0},
+		"TooManyOfBoth":   {11 * maxAuditLines, 11*maxAuditLines - maxAuditLines - maxBufferedBytes/207, maxAuditLines / 10},
 		"EverythingFound": {4000, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				to := pages{held: make(chan struct{})}
-				o := writerOf(&to)
+				o := logWriterOf(&to)
 				begun := time.Now()
 				numbered(o, 0, test.total)
 				if took := time.Since(begun); took != 0 {
@@ -153,7 +153,7 @@ func TestLogWriterHangs(t *testing.T) {
 				}
 				close(to.held)
 				synctest.Wait()
-				time.Sleep(gatherDelay)
+				time.Sleep(flushDelay)
 				synctest.Wait()
 				numbered(o, test.total, test.total+100)
 				o.close()
@@ -172,7 +172,7 @@ func TestLogWriterSlow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		to := pages{slow: 100 * time.Millisecond}
-		o := writerOf(&to)
+		o := logWriterOf(&to)
 		const total = 100_000
 		for i := 0; i < total; i += 100 { // 200 KB in the time of 64
 			numbered(o, i, i+100)
@@ -194,7 +194,7 @@ func TestLogWriterFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("no space left on device")
 		to := pages{fail: func(n int) (int, error) { return min(n, 3), full }}
-		o := writerOf(&to)
+		o := logWriterOf(&to)
 		for i := range 600 {
 			numbered(o, i, i+1)
 			time.Sleep(time.Second)
@@ -206,7 +206,7 @@ func TestLogWriterFails(t *testing.T) {
 		to.mu.Lock()
 		to.fail = nil
 		to.mu.Unlock()
-		time.Sleep(lastPause)
+		time.Sleep(maxBackoff)
 		synctest.Wait()
 		text, _ := to.read()
 		if lines, dropped, _, _ := readNumbered(t, text); lines != 600 || dropped != 0 {
@@ -224,8 +224,8 @@ func TestLogWriterEnds(t *testing.T) {
 		fail error
 		want time.Duration
 	}{
-		"Hangs":   {hold: true, want: endWait},
-		"Slow":    {slow: 10 * time.Second, want: endWait},
+		"Hangs":   {hold: true, want: closeTimeout},
+		"Slow":    {slow: 10 * time.Second, want: closeTimeout},
 		"Fails":   {fail: io.ErrClosedPipe},
 		"Works":   {},
 		"Working": {slow: 100 * time.Millisecond, want: 100 * time.Millisecond},
@@ -242,7 +242,7 @@ func TestLogWriterEnds(t *testing.T) {
 				if test.fail != nil {
 					to.fail = func(int) (int, error) { return 0, test.fail }
 				}
-				o := writerOf(&to)
+				o := logWriterOf(&to)
 				numbered(o, 1, 9)
 				begun := time.Now()
 				o.close()
@@ -258,7 +258,7 @@ func TestLogWriterEnds(t *testing.T) {
 func TestLogWriterKeepsOrder(t *testing.T) {
 	t.Parallel()
 	var to pages
-	o := writerOf(&to)
+	o := logWriterOf(&to)
 	var wg sync.WaitGroup
 	for w := range 8 {
 		wg.Go(func() {
@@ -299,7 +299,7 @@ func TestAnnouncementStandsBehindTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.log.Warn("before")
-	a.announce()
+	a.printBanner()
 	if err := a.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -14,53 +14,54 @@ import (
 // from it.
 type machine struct {
 	// memory is in bytes, zero for unknown. It is a container's limit when
-	// contained is true, else the machine's.
-	memory    int64
-	contained bool
+	// inContainer is true, else the machine's.
+	memory      int64
+	inContainer bool
 	// files is the open file limit, or zero if unknown.
 	files int
 }
 
-// here returns this machine's resources, measured on first use.
-var here = sync.OnceValue(func() machine {
+// thisMachine returns this machine's resources, measured on first use.
+var thisMachine = sync.OnceValue(func() machine {
 	root := os.DirFS("/")
 	m := machine{memory: machineMemory(root), files: openFiles()}
 	if limit := containerMemory(root); limit > 0 && (m.memory == 0 || limit < m.memory) {
-		m.memory, m.contained = limit, true
+		m.memory = limit
+		m.inContainer = true
 	}
 	return m
 })
 
 // DefaultMaxMemory returns the default of [Config.MaxMemory] on this machine.
-func DefaultMaxMemory() Size { return here().budget() }
+func DefaultMaxMemory() Size { return thisMachine().budget() }
 
 // DefaultMaxConnections returns the default of [Config.MaxConnections] on this machine.
-func DefaultMaxConnections() int { return here().connections() }
+func DefaultMaxConnections() int { return thisMachine().connections() }
 
 const (
-	// mostBudget and mostConnections are the defaults on a large machine.
-	mostBudget      = 512 << 20
-	mostConnections = 16384
-	// leastBudget fits the default maximum body twice: raw and decoded.
-	leastBudget = 32 << 20
+	// maxBudget and maxConnections are the defaults on a large machine.
+	maxBudget      = 512 << 20
+	maxConnections = 16384
+	// minBudget fits the default maximum body twice: raw and decoded.
+	minBudget = 32 << 20
 	// outsideHeap is the memory used besides the Go heap and SQLite's page cache: the
 	// binary, SQLite's working memory and threads.
 	outsideHeap = 48 << 20
-	// mostPages limits the writer's page cache. The other connections share the same
+	// maxPageCache limits the writer's page cache. The other connections share the same
 	// amount.
-	mostPages = 16 << 20
-	// eachConnection is the memory of a connection with a waiting receive.
-	eachConnection = 32 << 10
-	// leastMemory is the memory needed to run with leastBudget.
-	leastMemory = 120 << 20
+	maxPageCache = 16 << 20
+	// connectionBytes is the memory of a connection with a waiting receive.
+	connectionBytes = 32 << 10
+	// minMachineMemory is the memory needed to run with minBudget.
+	minMachineMemory = 120 << 20
 )
 
-// pages returns the size of the SQLite writer's page cache, in bytes.
-func (m machine) pages() int64 {
+// pageCache returns the size of the SQLite writer's page cache, in bytes.
+func (m machine) pageCache() int64 {
 	if m.memory == 0 {
-		return mostPages
+		return maxPageCache
 	}
-	return min(mostPages, m.memory/32)
+	return min(maxPageCache, m.memory/32)
 }
 
 // heap returns the limit for the Go heap, or zero for no limit. It leaves an eighth of
@@ -70,24 +71,24 @@ func (m machine) heap() int64 {
 	if m.memory == 0 {
 		return 0
 	}
-	return max(2*leastBudget, m.memory-m.memory/8-outsideHeap-2*m.pages())
+	return max(2*minBudget, m.memory-m.memory/8-outsideHeap-2*m.pageCache())
 }
 
 // budget returns the default of --max-memory, three fifths of the heap. The rest is for
 // GC headroom, connections and queues.
 func (m machine) budget() Size {
 	if m.memory == 0 {
-		return mostBudget
+		return maxBudget
 	}
-	return Size(min(mostBudget, m.heap()*3/5) >> 20 << 20)
+	return Size(min(maxBudget, m.heap()*3/5) >> 20 << 20)
 }
 
 const (
 	// storeFiles is the most descriptors needed apart from connections, even during a
 	// backup.
 	storeFiles = 64
-	// leastFiles is the smallest usable open file limit.
-	leastFiles = 256
+	// minFiles is the smallest usable open file limit.
+	minFiles = 256
 )
 
 // connectionsByFiles returns how many API connections fit the open file limit. It
@@ -111,11 +112,11 @@ func (m machine) adminConnections() int {
 
 // connections returns the default of --max-connections.
 func (m machine) connections() int {
-	most := m.connectionsByFiles()
+	limit := m.connectionsByFiles()
 	if m.memory > 0 {
-		most = min(most, int(m.memory/8/eachConnection))
+		limit = min(limit, int(m.memory/8/connectionBytes))
 	}
-	return min(most, mostConnections)
+	return min(limit, maxConnections)
 }
 
 // String describes the available memory.
@@ -123,7 +124,7 @@ func (m machine) String() string {
 	switch {
 	case m.memory == 0:
 		return "memory unknown"
-	case m.contained:
+	case m.inContainer:
 		return fmt.Sprintf("%d MiB container", m.memory>>20)
 	default:
 		return fmt.Sprintf("%d MiB machine", m.memory>>20)

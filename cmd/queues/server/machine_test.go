@@ -17,10 +17,10 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 	}{
 		"Unknown":       {machine{}, 512 << 20, 16384},
 		"Plenty":        {machine{memory: 24 << 30, files: 1 << 20}, 512 << 20, 16384},
-		"Container512":  {machine{memory: 512 << 20, contained: true, files: 1 << 20}, 220 << 20, 2048},
-		"Container256":  {machine{memory: 256 << 20, contained: true, files: 1 << 20}, 96 << 20, 1024},
-		"Container128":  {machine{memory: 128 << 20, contained: true, files: 1 << 20}, 38 << 20, 512},
-		"TooLittle":     {machine{memory: 64 << 20, contained: true, files: 1 << 20}, 38 << 20, 256},
+		"Container512":  {machine{memory: 512 << 20, inContainer: true, files: 1 << 20}, 220 << 20, 2048},
+		"Container256":  {machine{memory: 256 << 20, inContainer: true, files: 1 << 20}, 96 << 20, 1024},
+		"Container128":  {machine{memory: 128 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 512},
+		"TooLittle":     {machine{memory: 64 << 20, inContainer: true, files: 1 << 20}, 38 << 20, 256},
 		"FewFiles":      {machine{memory: 24 << 30, files: 300}, 512 << 20, 140},
 		"HardlyAnyFile": {machine{memory: 24 << 30, files: 100}, 512 << 20, 1},
 	} {
@@ -30,7 +30,7 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 		if got := test.machine.connections(); got != test.connections {
 			t.Errorf("%s: --max-connections is %d, want %d", name, got, test.connections)
 		}
-		if m := test.machine; m.memory >= leastMemory && m.heap()+2*m.pages()+outsideHeap > m.memory {
+		if m := test.machine; m.memory >= minMachineMemory && m.heap()+2*m.pageCache()+outsideHeap > m.memory {
 			t.Errorf("%s: heap, pages and the rest are more than there is", name)
 		}
 	}
@@ -39,7 +39,7 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 // Settings that do not fit get a startup warning with a fix.
 func TestWarnings(t *testing.T) {
 	t.Parallel()
-	small := machine{memory: 256 << 20, contained: true, files: 1024}
+	small := machine{memory: 256 << 20, inContainer: true, files: 1024}
 	for name, test := range map[string]struct {
 		machine     machine
 		config      Config
@@ -49,7 +49,7 @@ func TestWarnings(t *testing.T) {
 		"Fits":            {small, Config{MaxMemory: small.budget(), MaxConnections: small.connections()}, "", small.connections()},
 		"Plenty":          {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxMemory: 512 << 20, MaxConnections: 16384}, "", 16384},
 		"TooMuchMemory":   {small, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "--max-memory is more than fits", 1},
-		"TooLittleMemory": {machine{memory: 64 << 20, contained: true, files: 1024}, Config{MaxMemory: 32 << 20, MaxConnections: 1}, "too little memory", 1},
+		"TooLittleMemory": {machine{memory: 64 << 20, inContainer: true, files: 1024}, Config{MaxMemory: 32 << 20, MaxConnections: 1}, "too little memory", 1},
 		"TooManyConnections": {
 			machine{memory: 24 << 30, files: 300},
 			Config{MaxMemory: 512 << 20, MaxConnections: 1000},

@@ -8,19 +8,19 @@ import (
 )
 
 // onCommit returns the hook that measures commits, or nil without an admin port.
-func (a *App) onCommit() engine.CommitFunc {
-	if a.config.Admin == off {
+func (s *Server) onCommit() engine.CommitFunc {
+	if s.config.Admin == off {
 		return nil
 	}
-	a.commits = metrics.NewCommits()
-	return a.commits.Observe
+	s.commits = metrics.NewCommits()
+	return s.commits.Observe
 }
 
 // metrics returns the handler for /metrics.
-func (a *App) metrics() http.Handler {
+func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
-		Survey: a.survey, MaxQueues: a.config.MetricsQueues, Front: a.gateway, Calls: a.calls,
-		Store: a.store.Status, Commits: a.commits, Version: Version(), Log: a.log, FileTrouble: a.fileTrouble,
-		Encryption: a.encrypted.Status,
+		Survey: s.survey, MaxQueues: s.config.MetricsQueues, Front: s.gateway, Calls: s.calls,
+		Store: s.store.Status, Commits: s.commits, Version: Version(), Log: s.log, FileTrouble: s.queuesFileError,
+		Encryption: s.encrypted.Status,
 	})
 }

@@ -120,7 +120,7 @@ func TestPostgresComesLateAndGoes(t *testing.T) {
 	opened := make(chan error, 1)
 	go func() {
 		var err error
-		r.App, err = newUntil(t.Context(), c)
+		r.Server, err = newContext(t.Context(), c)
 		opened <- err
 	}()
 	r.waitOutput(t, "waiting for the database")
@@ -170,7 +170,7 @@ func TestPostgresAwayWhenConsumersStart(t *testing.T) {
 	check(nil, db.Start(ctx))
 	select {
 	case <-pushed.Done():
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Error("nothing was pushed after the database came back")
 	}
 }

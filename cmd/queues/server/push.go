@@ -10,21 +10,21 @@ import (
 )
 
 // newPusher creates the HTTP client for subscriptions.
-func (a *App) newPusher() (*push.Pusher, error) {
-	o, err := a.config.pushOptions()
+func (s *Server) newPusher() (*push.Pusher, error) {
+	o, err := s.config.pushOptions()
 	if err != nil {
 		return nil, err
 	}
-	o.Own = a.ownAddresses
+	o.Own = s.ownAddresses
 	return push.New(o), nil
 }
 
-func (a *App) ownAddresses() []net.Addr {
-	own := []net.Addr{a.listener.Addr()}
-	if a.adminListener != nil {
-		own = append(own, a.adminListener.Addr())
+func (s *Server) ownAddresses() []net.Addr {
+	own := []net.Addr{s.listener.Addr()}
+	if s.adminListener != nil {
+		own = append(own, s.adminListener.Addr())
 	}
-	for _, l := range a.functionListeners() {
+	for _, l := range s.functionListeners() {
 		own = append(own, l.Addr())
 	}
 	return own
@@ -36,7 +36,7 @@ func (c Config) validatePush() error {
 }
 
 func (c Config) pushOptions() (o push.Options, err error) {
-	o.Dial, o.MaxConnections = c.PushDial, here().pushConnections()
+	o.Dial, o.MaxConnections = c.PushDial, thisMachine().pushConnections()
 	if o.Allowed, err = parseNetworks("--push-to", c.PushTo); err != nil || c.PushCA == "" {
 		return o, err
 	}
@@ -53,12 +53,12 @@ func (c Config) pushOptions() (o push.Options, err error) {
 // pushConnections returns the limit on concurrent pushes.
 func (m machine) pushConnections() int {
 	const each = 128 << 10 // buffers, TLS, goroutines and a short answer
-	most := push.MaxConnections
+	limit := push.MaxConnections
 	if m.files > 0 {
-		most = min(most, m.files/8)
+		limit = min(limit, m.files/8)
 	}
 	if m.memory > 0 {
-		most = min(most, int(m.memory/8/each))
+		limit = min(limit, int(m.memory/8/each))
 	}
-	return most
+	return limit
 }

@@ -6,12 +6,11 @@ import (
 
 	"queues/compat/eventsource"
 	"queues/compat/queuefile/reconcile"
-	"queues/engine"
 )
 
 func (c Config) queuesFile() reconcile.Source {
 	beside, _, _ := c.functions() // they are validated
-	return reconcile.Source{Path: c.Queues, Home: engine.Namespace{Account: c.Account, Region: c.Region}, Beside: beside}
+	return reconcile.Source{Path: c.Queues, Home: c.home(), Beside: beside}
 }
 
 // checkQueuesFile returns the functions of --lambda and --queues. They open together, so
@@ -23,26 +22,26 @@ func (c Config) checkQueuesFile() ([]eventsource.Function, error) {
 	return c.queuesFile().Functions()
 }
 
-func (a *App) files() *reconcile.Service {
-	return &reconcile.Service{Engine: a.engine, Subscriptions: a.subscriptions, Functions: a.functions.List}
+func (s *Server) reconciler() *reconcile.Service {
+	return &reconcile.Service{Engine: s.engine, Subscriptions: s.subscriptions, Functions: s.functions.List}
 }
 
 // followQueuesFile comes before the ports serve, so the first request finds the queues.
-func (a *App) followQueuesFile(ctx context.Context) error {
-	if a.config.Queues == "" {
+func (s *Server) followQueuesFile(ctx context.Context) error {
+	if s.config.Queues == "" {
 		return nil
 	}
-	f := &reconcile.Follower{Service: a.files(), Source: a.config.queuesFile(), SetFunctions: a.functions.Apply, Log: a.log}
+	f := &reconcile.Follower{Service: s.reconciler(), Source: s.config.queuesFile(), SetFunctions: s.functions.Apply, Log: s.log}
 	if err := f.Start(ctx); err != nil {
 		return fmt.Errorf("--queues: %w", err)
 	}
-	a.follower = f
+	s.follower = f
 	return nil
 }
 
-func (a *App) fileTrouble() error {
-	if a.follower == nil {
+func (s *Server) queuesFileError() error {
+	if s.follower == nil {
 		return nil
 	}
-	return a.follower.Trouble()
+	return s.follower.Trouble()
 }

@@ -37,7 +37,7 @@ func TestTakePorts(t *testing.T) {
 		"InsecureAnywhere": {activation.Ports{API: everywhere, Stay: true}, true, ""},
 	} {
 		c := Config{Insecure: test.insecure}
-		err := c.take(test.ports)
+		err := c.inheritPorts(test.ports)
 		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, test.want)
 		}

@@ -3,22 +3,70 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 
 	"queues/cmd/queues/internal/activation"
+	"queues/engine/store/postgres"
 )
 
 // Serve runs a server as the whole process until ctx ends. It takes inherited ports,
 // tunes the Go runtime, reloads its files on SIGHUP and restarts in place on SIGUSR2.
 func Serve(ctx context.Context, c Config) error {
 	ports, err := activation.Receive()
-	if err := errors.Join(err, c.take(ports)); err != nil {
+	if err := errors.Join(err, c.inheritPorts(ports)); err != nil {
 		return err
 	}
 	Tune(c.MaxMemory)
-	a, err := newUntil(ctx, c)
+	s, err := newContext(ctx, c)
 	if err != nil {
 		return err
 	}
-	defer a.reloadOnHangup()()
-	return a.runUntilReplaced(ctx)
+	defer s.reloadOnHangup()()
+	return s.runUntilReplaced(ctx)
+}
+
+// inheritPorts uses inherited ports in place of --listen and --admin.
+func (c *Config) inheritPorts(ports activation.Ports) error {
+	if ports.API != nil {
+		c.Listen = ports.API.Addr().String()
+	}
+	if ports.Admin != nil {
+		c.Admin = ports.Admin.Addr().String()
+	}
+	if err := c.Validate(); err != nil { // inherited ports get the usual address checks
+		return err
+	}
+	c.Listener = ports.API
+	c.AdminListener = ports.Admin
+	c.PortsStay = ports.Stay
+	c.LambdaListeners = ports.Functions
+	return nil
+}
+
+// DryRun performs the startup steps that are safe beside a running server, and prints what
+// it checked. The caller must have validated c.
+func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
+	if err := c.adoptFiles(); err != nil {
+		return err
+	}
+	c = c.withDefaults()
+	log := newLog(c, c.Output)
+	files := &credentials{config: &c, log: log}
+	_, badFile := c.checkQueuesFile()
+	if err := errors.Join(badFile, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+		return err
+	}
+	checked := "the settings, the keys or the certificate"
+	if c.Queues != "" {
+		checked = "the queues file, " + checked
+	}
+	if c.Database.Given() {
+		if err := postgres.Probe(ctx, c.Database.Options(log)); err != nil {
+			return fmt.Errorf("%s: %w", c.Database, err)
+		}
+		checked = "the database, " + checked
+	}
+	_, err := fmt.Fprintln(stdout, "nothing is wrong with", checked)
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
 	"queues/engine/store/sqlite"
 	"queues/gateway/admin"
@@ -27,7 +28,7 @@ const databaseWait = time.Minute
 type store interface {
 	engine.Store
 	Status() engine.StoreStatus
-	// Busy reports whether a call with this many body bytes would be refused now.
+	// Busy reports whether a call with this many body bytes would be rejected now.
 	Busy(bytes int64) bool
 }
 
@@ -46,57 +47,66 @@ func (c Config) validateStore() error {
 
 // openStore opens the store and returns the Wakeups that it reports commits to.
 // Afterwards the configuration holds the store's clock.
-func (a *App) openStore(ctx context.Context) (*engine.Wakeups, error) {
-	if !a.config.Database.Given() {
-		wakeups := engine.NewWakeups(a.config.Clock)
-		return wakeups, a.openFolder(wakeups.Report)
+func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
+	if !s.config.Database.Given() {
+		wakeups := engine.NewWakeups(s.config.Clock)
+		return wakeups, s.openFolder(wakeups.Report)
 	}
 	// The store needs the wakeups, and they need its clock, but only once a receive waits.
 	var later struct{ engine.Clock }
 	wakeups := engine.NewWakeups(&later)
-	s, err := a.openDatabase(ctx, wakeups)
+	opened, err := s.openDatabase(ctx, wakeups)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", a.config.Database, err)
+		return nil, fmt.Errorf("%s: %w", s.config.Database, err)
 	}
-	a.store, a.nodes = s, s.Nodes
-	a.config.Clock, later.Clock = s.Clock(), s.Clock()
+	s.store = opened
+	s.nodes = opened.Nodes
+	s.config.Clock = opened.Clock()
+	later.Clock = opened.Clock()
 	return wakeups, nil
 }
 
-func (a *App) openFolder(report engine.ReportFunc) error {
-	c := &a.config
+func (s *Server) openFolder(report engine.ReportFunc) error {
+	c := &s.config
 	if c.Data == "" {
-		removeLeftovers(os.TempDir(), time.Now())
-		dir, err := os.MkdirTemp("", temporaryPrefix)
+		removeStaleDirs(os.TempDir(), time.Now())
+		dir, err := os.MkdirTemp("", tempDirPrefix)
 		if err != nil {
 			return fmt.Errorf("no temporary folder can be made: give one with --data: %w", err)
 		}
-		a.temporary, c.Data = dir, dir
+		s.tempDir = dir
+		c.Data = dir
 	}
-	s, err := sqlite.Open(context.Background(), sqlite.Options{
-		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: a.onCommit(), Log: a.log, OnFatal: a.onFatal,
-		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, Fault: c.Fault, CacheBytes: here().pages(),
+	opened, err := sqlite.Open(context.Background(), sqlite.Options{
+		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
+		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, Fault: c.Fault, CacheBytes: thisMachine().pageCache(),
 	})
 	if err != nil {
 		return err
 	}
-	a.store = s
+	s.store = opened
 	return nil
 }
 
-func (a *App) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*postgres.Store, error) {
-	o := a.config.Database.Options(a.log)
-	o.Clock, o.NoListen, o.ExpiryGrace = a.config.Clock, a.config.NoListen, ExpiryGrace
-	o.Wakeups, o.Version = wakeups, Version()
-	o.Report, o.OnCommit, o.OnFatal = wakeups.Report, a.onCommit(), a.onFatal
-	o.CacheBytes = 2 * here().pages() // what SQLite would have
-	for begun, told := time.Now(), false; ; told = true {
-		s, err := postgres.Open(ctx, o)
-		if err == nil || engine.ErrorCode(err) != engine.Unavailable || time.Since(begun) > databaseWait {
-			return s, err
+func (s *Server) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*postgres.Store, error) {
+	o := s.config.Database.Options(s.log)
+	o.Clock = s.config.Clock
+	o.NoListen = s.config.NoListen
+	o.ExpiryGrace = ExpiryGrace
+	o.Wakeups = wakeups
+	o.Version = Version()
+	o.Report = wakeups.Report
+	o.OnCommit = s.onCommit()
+	o.OnFatal = s.onFatal
+	o.CacheBytes = 2 * thisMachine().pageCache() // what SQLite would have
+	start := time.Now()
+	for attempt := 1; ; attempt++ {
+		opened, err := postgres.Open(ctx, o)
+		if err == nil || engine.ErrorCode(err) != engine.Unavailable || time.Since(start) > databaseWait {
+			return opened, err
 		}
-		if !told {
-			a.log.LogAttrs(ctx, slog.LevelWarn, "waiting for the database", slog.String("store", a.place()),
+		if attempt == 1 {
+			s.log.LogAttrs(ctx, slog.LevelWarn, "waiting for the database", slog.String("store", s.dataLocation()),
 				slog.String("at_most", databaseWait.String()), slog.Any("error", err))
 		}
 		select {
@@ -107,30 +117,30 @@ func (a *App) openDatabase(ctx context.Context, wakeups *engine.Wakeups) (*postg
 	}
 }
 
-func (a *App) onFatal(err error) {
+func (s *Server) onFatal(err error) {
 	select {
-	case a.fatal <- err:
+	case s.fatal <- err:
 	default:
 	}
 }
 
 // drain runs at the start of shutdown. It ends all waiting for messages and for other
 // programs' locks on the data.
-func (a *App) drain() {
-	if a.faults != nil {
-		a.faults.Forget(engine.QueueName{}) // ends injected latency
+func (s *Server) drain() {
+	if s.bench != nil {
+		s.bench.faults.Forget(engine.QueueName{}) // ends injected latency
 	}
-	if embedded, ok := a.store.(*sqlite.Store); ok {
+	if embedded, ok := s.store.(*sqlite.Store); ok {
 		embedded.Hurry()
 	}
-	a.engine.Drain()
+	s.engine.Drain()
 }
 
 // backup makes a copy of the store for the admin port.
-func (a *App) backup(ctx context.Context) (admin.Copy, error) {
-	embedded, ok := a.store.(*sqlite.Store)
+func (s *Server) backup(ctx context.Context) (admin.Copy, error) {
+	embedded, ok := s.store.(*sqlite.Store)
 	if !ok {
-		return admin.Copy{}, ErrNoCopies
+		return admin.Copy{}, ErrNoBackups
 	}
 	c, err := embedded.Backup(ctx)
 	if err != nil {
@@ -139,13 +149,25 @@ func (a *App) backup(ctx context.Context) (admin.Copy, error) {
 	return admin.Copy{ReadCloser: c, Size: c.Size}, nil
 }
 
-// place describes the data's location for display.
-func (a *App) place() string {
-	if a.config.Database.Given() {
-		return a.config.Database.String()
+// dataLocation describes the data's location for display.
+func (s *Server) dataLocation() string {
+	if s.config.Database.Given() {
+		return s.config.Database.String()
 	}
-	if path, err := filepath.Abs(a.config.Data); err == nil {
+	if path, err := filepath.Abs(s.config.Data); err == nil {
 		return path
 	}
-	return a.config.Data
+	return s.config.Data
+}
+
+// openEncryption wraps the store in the encrypting layer. It does so even without a key
+// file, because the store may hold messages of a server that had one.
+func (s *Server) openEncryption(ctx context.Context, wakeups *engine.Wakeups) (err error) {
+	ctx, cancel := engine.SeeThrough(ctx) // a stop during the start is no failure
+	defer cancel()
+	s.encrypted, err = encryption.Wrap(ctx, s.store, encryption.Options{Keys: s.credentials.encryptionKeys, Wakeups: wakeups, Log: s.log})
+	if err != nil {
+		return fmt.Errorf("the data keys in %s cannot be read: %w", s.dataLocation(), err)
+	}
+	return nil
 }

@@ -1,35 +1,100 @@
 package server
 
 import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/internal/teststate"
 	"queues/engine"
+	"queues/engine/testbench/clock"
+	"queues/engine/testbench/fault"
 	"queues/engine/testbench/history"
 	"queues/gateway/admin/testbench"
 )
 
-// benchStore returns the store as the engine sees it. The test bench is above the
-// encryption, so that it sees plain text.
-func (a *App) benchStore() engine.Store {
-	if !a.config.TestBench {
-		return a.encrypted
-	}
-	a.history = history.Wrap(a.encrypted, a.config.Clock)
-	return a.faults.Store(a.history)
+// BadDay holds the flags of "queues dev" that inject a preset of faults.
+type BadDay struct {
+	On   bool   `name:"bad-day" env:"QUEUES_BAD_DAY" help:"Behave like AWS on a bad day: inject duplicates, lost deletes, throttles, errors and more."`
+	Seed *int64 `name:"bad-day-seed" env:"QUEUES_BAD_DAY_SEED" placeholder:"N" help:"Choose other faults for --bad-day, which it implies. The same seed gives the same faults (0)."`
 }
 
-// testBench makes what the admin port serves under /test/; nil under "queues serve".
-func (a *App) testBench() *testbench.Bench {
-	if !a.config.TestBench {
+// testBench holds what "queues dev" adds for tests.
+type testBench struct {
+	faults  *fault.Injector
+	history *history.Store
+	// clock is nil if tests cannot move the time, as with PostgreSQL.
+	clock *clock.Clock
+	state *teststate.State
+	// stopSkipping is nil without --skip-time.
+	stopSkipping func()
+}
+
+// newTestBench returns a test bench whose history wraps store.
+func newTestBench(c *Config, store engine.Store, log *slog.Logger) (*testBench, error) {
+	b := &testBench{faults: fault.New(log), history: history.Wrap(store, c.Clock), clock: c.testClock()}
+	if !c.BadDay.On && c.BadDay.Seed == nil {
+		return b, nil
+	}
+	rule := fault.Rule{Kind: fault.BadDay, Lasting: true}
+	if c.BadDay.Seed != nil {
+		rule.Seed = *c.BadDay.Seed
+	}
+	log.Info("injecting the faults of a bad day", slog.Int64("seed", rule.Seed))
+	_, err := b.faults.Add(rule)
+	return b, err
+}
+
+// banner tells the console how the test bench alters the server. b may be nil.
+func (b *testBench) banner() string {
+	if b == nil {
+		return ""
+	}
+	var kinds, sentences []string
+	for _, rule := range b.faults.List() {
+		kinds = append(kinds, string(rule.Kind))
+	}
+	slices.Sort(kinds)
+	if len(kinds) > 0 {
+		sentences = append(sentences, "Faults are set: "+strings.Join(slices.Compact(kinds), ", ")+".")
+	}
+	if b.clock != nil {
+		state := b.clock.State()
+		ahead := state.Ahead.Round(time.Second)
+		switch {
+		case state.Frozen:
+			sentences = append(sentences, "The clock is frozen.")
+		case ahead > 0:
+			sentences = append(sentences, "The clock is "+ahead.String()+" ahead.")
+		case ahead < 0:
+			sentences = append(sentences, "The clock is "+ahead.Abs().String()+" behind.")
+		}
+	}
+	return strings.Join(sentences, " ")
+}
+
+// testBenchAPI returns what the admin port serves under /test/, or nil without a test bench.
+func (s *Server) testBenchAPI() *testbench.Bench {
+	b := s.bench
+	if b == nil {
 		return nil
 	}
+	b.state.File = s.follower
 	o := testbench.Options{
-		Engine: a.engine, Home: a.Home(), Endpoint: a.endpoint, Log: a.log,
-		Faults: a.faults,
+		Engine:   s.engine,
+		Home:     s.Home(),
+		Endpoint: s.endpoint,
+		Log:      s.log,
+		Faults:   b.faults,
+		Clock:    b.clock,
+		KeepTime: func(ctx context.Context) error { return clock.Keep(ctx, s.store) },
+		History:  b.history,
+		Reset:    b.state.Reset,
 	}
-	o.Clock, o.KeepTime = a.config.testClock(), a.keepTime
-	a.testState.File = a.follower
-	o.History, o.Reset = a.history, a.testState.Reset
-	if a.testState.Embedded != nil {
-		o.Snapshots = a.testState
+	if b.state.Embedded != nil {
+		o.Snapshots = b.state
 	}
 	return testbench.New(o)
 }

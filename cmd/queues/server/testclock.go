@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 
 	"queues/engine"
@@ -23,31 +24,27 @@ func (c Config) testClock() *clock.Clock {
 	return clock
 }
 
-func (a *App) keepTime(ctx context.Context) error { return clock.Keep(ctx, a.store) }
-
-// skipTime starts --skip-time, and returns a door that tells it of each call.
-func (a *App) skipTime(door gateway.API) gateway.API {
-	if !a.config.SkipTime {
-		return door
-	}
-	skipper := clock.NewSkipper(a.config.testClock(), a.store, a.log)
+// skipTime starts --skip-time, and returns an API that notifies it of each call.
+func (b *testBench) skipTime(api gateway.API, data engine.Store, log *slog.Logger) gateway.API {
+	skipper := clock.NewSkipper(b.clock, data, log)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { skipper.Run(ctx) })
-	a.stopSkipping = func() {
+	b.stopSkipping = func() {
 		cancel()
 		running.Wait()
 	}
-	return skippingDoor{door, skipper}
+	return skippingAPI{API: api, skipper: skipper}
 }
 
-type skippingDoor struct {
+// skippingAPI keeps the clock from skipping while a call is running.
+type skippingAPI struct {
 	gateway.API
 	skipper *clock.Skipper
 }
 
-func (d skippingDoor) Serve(x *gateway.Exchange) {
-	d.skipper.BeginCall()
-	defer d.skipper.EndCall()
-	d.API.Serve(x)
+func (a skippingAPI) Serve(x *gateway.Exchange) {
+	a.skipper.BeginCall()
+	defer a.skipper.EndCall()
+	a.API.Serve(x)
 }

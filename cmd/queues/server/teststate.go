@@ -14,25 +14,31 @@ import (
 const startSnapshot = "start"
 
 // openTestState prepares resets and snapshots, and restores the file of --snapshot.
-func (a *App) openTestState(ctx context.Context, wakeups *engine.Wakeups) error {
-	if !a.config.TestBench {
+func (s *Server) openTestState(ctx context.Context, wakeups *engine.Wakeups) error {
+	if s.bench == nil {
 		return nil
 	}
-	embedded, _ := a.store.(*sqlite.Store)
-	a.testState = &teststate.State{History: a.history, Embedded: embedded, Wakeups: wakeups, Consumers: a.consumers, Subscriptions: a.subscriptions}
-	a.testState.Encrypted = a.encrypted
-	if a.config.Snapshot == "" {
+	embedded, _ := s.store.(*sqlite.Store)
+	s.bench.state = &teststate.State{
+		History:       s.bench.history,
+		Embedded:      embedded,
+		Encrypted:     s.encrypted,
+		Wakeups:       wakeups,
+		Consumers:     s.consumers,
+		Subscriptions: s.subscriptions,
+	}
+	if s.config.Snapshot == "" {
 		return nil
 	}
-	if a.temporary == "" {
+	if s.tempDir == "" {
 		return errors.New("a snapshot would replace all data: leave out --data and --store")
 	}
-	file, err := os.Open(a.config.Snapshot)
+	file, err := os.Open(s.config.Snapshot)
 	if err != nil {
 		return err
 	}
-	if _, err = a.testState.Import(ctx, startSnapshot, file); err == nil {
-		_, err = a.testState.Restore(ctx, startSnapshot)
+	if _, err = s.bench.state.Import(ctx, startSnapshot, file); err == nil {
+		_, err = s.bench.state.Restore(ctx, startSnapshot)
 	}
 	return errors.Join(err, file.Close())
 }

@@ -18,14 +18,14 @@ import (
 // syncModes are the values of --sync.
 var syncModes = map[string]sqlite.SyncMode{"full": sqlite.Full, "normal": sqlite.Normal, "off": sqlite.Off}
 
-// minMemory is the least memory budget: the largest answer, ten messages of
+// minMaxMemory is the least memory budget: the largest answer, ten messages of
 // 1 MiB with every byte escaped, must fit.
-const minMemory = 96 << 20
+const minMaxMemory = 96 << 20
 
-// leastAllowed returns the minimum of --max-memory: minMemory, or the default if that
-// is smaller. Below minMemory, a receive of ten large, heavily escaped messages is
+// lowestMaxMemory returns the minimum of --max-memory: minMaxMemory, or the default if that
+// is smaller. Below minMaxMemory, a receive of ten large, heavily escaped messages is
 // refused, but a smaller one fits.
-func leastAllowed() Size { return min(minMemory, here().budget()) }
+func lowestMaxMemory() Size { return min(minMaxMemory, thisMachine().budget()) }
 
 // Validate reports every problem in the configuration, with its fix. Empty fields are
 // valid and take their defaults.
@@ -47,7 +47,7 @@ func (c Config) Validate() error {
 		require(has(logLevels, c.LogLevel), "--log-level: %q is not a level: use debug, info, warn or error", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format: %q is not a format: use text or json", c.LogFormat),
 		require(c.MaxBody >= 1<<20, "--max-body: %s is smaller than the largest message: use at least 1MiB", c.MaxBody),
-		require(c.MaxMemory >= max(leastAllowed(), 2*c.MaxBody), "--max-memory: %s is too little with --max-body %s: use at least %s, or a smaller body", c.MaxMemory, c.MaxBody, max(leastAllowed(), 2*c.MaxBody)),
+		require(c.MaxMemory >= max(lowestMaxMemory(), 2*c.MaxBody), "--max-memory: %s is too little with --max-body %s: use at least %s, or a smaller body", c.MaxMemory, c.MaxBody, max(lowestMaxMemory(), 2*c.MaxBody)),
 		require(c.MaxConnections >= 1, "--max-connections: %d: use at least 1", c.MaxConnections),
 		require(c.MaxWaiting >= 1, "--max-waiting: %d: use at least 1", c.MaxWaiting),
 		require(c.MetricsQueues >= 1, "--metrics-queues: %d: use at least 1", c.MetricsQueues),
@@ -79,7 +79,7 @@ func (c Config) validateAddress(flag, address string, given net.Listener) error 
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return fmt.Errorf("%s: %q is not a port: use a number from 0, for any free one, to 65535", flag, port)
 	}
-	if !isLoopback(host) && !c.Insecure && !c.guarded() {
+	if !isLoopback(host) && !c.Insecure && !c.hasAccessKeys() {
 		return fmt.Errorf("%s: other machines can reach %s, and requests are not authenticated: "+
 			"make an access key with \"queues keys new root\" and name its file with --keys, "+
 			"listen on 127.0.0.1, or pass --insecure to give everyone who reaches it full access", flag, address)
@@ -159,10 +159,19 @@ func require(ok bool, format string, args ...any) error {
 func (c Config) RejectZeros() error {
 	return errors.Join(
 		require(c.MaxBody != 0, "--max-body: 0: leave it out for the default, or use at least 1MiB"),
-		require(c.MaxMemory != 0, "--max-memory: 0: leave it out for the default, or use at least %s", leastAllowed()),
+		require(c.MaxMemory != 0, "--max-memory: 0: leave it out for the default, or use at least %s", lowestMaxMemory()),
 		require(c.MaxConnections != 0, "--max-connections: 0: use at least 1"),
 		require(c.MaxWaiting != 0, "--max-waiting: 0: use at least 1"),
 		require(c.MetricsQueues != 0, "--metrics-queues: 0: use at least 1"),
 		require(c.MaxQueues != 0, "--max-queues: 0: use at least 1"),
+	)
+}
+
+// validateTLS checks the TLS flags.
+func (c Config) validateTLS() error {
+	return errors.Join(
+		require((c.TLSCert == "") == (c.TLSKey == ""), "--tls-cert and --tls-key: one is useless without the other: give both, or neither"),
+		require(!c.RequireTLS || c.TLSCert != "" || len(c.TrustedProxies) > 0,
+			"--require-tls: nothing speaks TLS here, and every request would be refused: give --tls-cert and --tls-key, or name the proxy that speaks it with --trusted-proxies"),
 	)
 }

@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
 // env is a whole "queues dev" on loopback.
 type env struct {
 	t   testing.TB
-	app *server.App
+	app *server.Server
 	// header goes with every request.
 	header http.Header
 }

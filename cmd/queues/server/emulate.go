@@ -40,34 +40,34 @@ func (c Config) validateLike() error {
 	return require(c.Like == "" || c.Like == awsapi.LocalStack || c.Like == awsapi.ElasticMQ, "--like: %q is not known: use localstack or elasticmq", c.Like)
 }
 
-// probes returns the door of other servers' health checks. They need no credentials and
+// probes returns the API for other servers' health checks. They need no credentials and
 // reach the store, so a server with access keys has them only with --like.
-func (a *App) probes() *awsapi.Probes {
-	health := admin.SharedCheck(a.engine.Health)
+func (s *Server) probes() *awsapi.Probes {
+	health := admin.SharedCheck(s.engine.Health)
 	return &awsapi.Probes{
-		LocalStack: a.config.Like == awsapi.LocalStack || a.keys == nil,
-		Health:     a.config.Like != "",
-		Scripts:    a.config.initScripts(),
+		LocalStack: s.config.Like == awsapi.LocalStack || s.credentials.keys == nil,
+		Health:     s.config.Like != "",
+		Scripts:    s.config.initScripts(),
 		Ready: func(ctx context.Context) error {
-			if a.gateway.Draining() {
+			if s.gateway.Draining() {
 				return errors.New("the server is shutting down")
 			}
-			return cmp.Or(health(ctx), a.gateway.Stuck())
+			return cmp.Or(health(ctx), s.gateway.Stuck())
 		},
 	}
 }
 
-// sayReady prints the line that scripts wait for. It goes to standard output, as it
+// printReadyLine prints the line that scripts wait for. It goes to standard output, as it
 // does in the other servers, so the log keeps its format.
-func (a *App) sayReady() {
-	if a.config.Like == "" || a.config.Stdout == nil {
+func (s *Server) printReadyLine() {
+	if s.config.Like == "" || s.config.Stdout == nil {
 		return
 	}
 	line := "Ready."
-	if a.config.Like == awsapi.ElasticMQ {
-		line = fmt.Sprintf("=== ElasticMQ server (Queues %s) started in %d ms ===", Version(), time.Since(a.created).Milliseconds())
+	if s.config.Like == awsapi.ElasticMQ {
+		line = fmt.Sprintf("=== ElasticMQ server (Queues %s) started in %d ms ===", Version(), time.Since(s.created).Milliseconds())
 	}
-	if _, err := fmt.Fprintln(a.config.Stdout, line); err != nil {
-		a.log.Info("cannot print the ready line", slog.Any("error", err))
+	if _, err := fmt.Fprintln(s.config.Stdout, line); err != nil {
+		s.log.Info("cannot print the ready line", slog.Any("error", err))
 	}
 }

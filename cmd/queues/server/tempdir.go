@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// temporaryPrefix begins the names of the data folders of "queues dev".
-	temporaryPrefix = "queues-dev-"
-	// leftoverAge is the minimum age of a leftover. A newer folder may belong to a server
+	// tempDirPrefix begins the names of the data folders of "queues dev".
+	tempDirPrefix = "queues-dev-"
+	// staleAge is the minimum age of a folder to remove. A newer folder may belong to a server
 	// that has not locked it yet.
-	leftoverAge = time.Hour
-	// maxLeftovers and maxNames limit the folders removed and the names scanned per
+	staleAge = time.Hour
+	// maxStaleDirs and maxNames limit the folders removed and the names scanned per
 	// start.
-	maxLeftovers = 100
+	maxStaleDirs = 100
 	maxNames     = 10_000
 )
 
-// temporaryName matches the names that [os.MkdirTemp] makes of the prefix.
-var temporaryName = regexp.MustCompile(`^` + temporaryPrefix + `[0-9]+$`)
+// tempDirName matches the names that [os.MkdirTemp] makes of the prefix.
+var tempDirName = regexp.MustCompile(`^` + tempDirPrefix + `[0-9]+$`)
 
-// removeLeftovers removes the data folders of killed "queues dev" processes. They must
+// removeStaleDirs removes the data folders of killed "queues dev" processes. They must
 // be old, unlocked and owned by this user. Errors are ignored.
-func removeLeftovers(parent string, now time.Time) {
+func removeStaleDirs(parent string, now time.Time) {
 	dir, err := os.Open(parent)
 	if err != nil {
 		return
@@ -41,20 +41,20 @@ func removeLeftovers(parent string, now time.Time) {
 	_ = dir.Close()
 	removed := 0
 	for _, name := range names {
-		if removed == maxLeftovers {
+		if removed == maxStaleDirs {
 			return
 		}
-		if temporaryName.MatchString(name) && removeLeftover(filepath.Join(parent, name), now) == nil {
+		if tempDirName.MatchString(name) && removeStaleDir(filepath.Join(parent, name), now) == nil {
 			removed++
 		}
 	}
 }
 
-// errNotLeftover means that a folder must be kept.
-var errNotLeftover = errors.New("not a folder that was left over")
+// errNotStale means that a folder must be kept.
+var errNotStale = errors.New("not a stale folder")
 
-// removeLeftover removes one folder.
-func removeLeftover(dir string, now time.Time) error {
+// removeStaleDir removes one folder.
+func removeStaleDir(dir string, now time.Time) error {
 	info, err := os.Lstat(dir) // a link leads anywhere
 	if err != nil {
 		return err
@@ -63,8 +63,8 @@ func removeLeftover(dir string, now time.Time) error {
 	if err := unix.Lstat(dir, &stat); err != nil {
 		return err
 	}
-	if !info.IsDir() || int(stat.Uid) != os.Geteuid() || now.Sub(info.ModTime()) < leftoverAge {
-		return errNotLeftover
+	if !info.IsDir() || int(stat.Uid) != os.Geteuid() || now.Sub(info.ModTime()) < staleAge {
+		return errNotStale
 	}
 	lock, err := os.OpenFile(filepath.Join(dir, sqlite.LockName), os.O_RDWR|unix.O_NOFOLLOW, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +83,7 @@ func removeLeftover(dir string, now time.Time) error {
 	}
 	for _, entry := range entries {
 		if !entry.Type().IsRegular() { // a server makes nothing else
-			return errNotLeftover
+			return errNotStale
 		}
 	}
 	return os.RemoveAll(dir)

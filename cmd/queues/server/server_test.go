@@ -50,15 +50,15 @@ func TestServeAndRestart(t *testing.T) {
 	}
 }
 
-// tellingClock closes asked when a wait of the given length is about to start.
-type tellingClock struct {
+// signalingClock closes asked when a wait of the given length is about to start.
+type signalingClock struct {
 	*engine.SystemClock
 	after time.Duration
 	asked chan struct{}
 	once  sync.Once
 }
 
-func (c *tellingClock) NewTimer(at time.Time) engine.Timer {
+func (c *signalingClock) NewTimer(at time.Time) engine.Timer {
 	if d := at.Sub(c.Now()); d > c.after/2 && d <= c.after {
 		c.once.Do(func() { close(c.asked) })
 	}
@@ -69,7 +69,7 @@ func (c *tellingClock) NewTimer(at time.Time) engine.Timer {
 func TestStopEndsWaiting(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	clock := &tellingClock{SystemClock: engine.NewSystemClock(), after: 20 * time.Second, asked: make(chan struct{})}
+	clock := &signalingClock{SystemClock: engine.NewSystemClock(), after: 20 * time.Second, asked: make(chan struct{})}
 	c.Clock = clock
 	r := run(t, c)
 	r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
@@ -83,7 +83,7 @@ func TestStopEndsWaiting(t *testing.T) {
 	// A receive that comes when the stop has begun is refused.
 	select {
 	case <-clock.asked:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the receive does not wait")
 	}
 	// A request that does not end in time is aborted without a response.
@@ -103,7 +103,7 @@ func TestDev(t *testing.T) {
 	c := onFreePorts(t)
 	c.Dev, c.Data, c.Admin = true, "", "off"
 	dev := run(t, c)
-	folder := dev.place()
+	folder := dev.dataLocation()
 	if _, err := os.Stat(folder); err != nil {
 		t.Errorf("no data folder: %v", err)
 	}

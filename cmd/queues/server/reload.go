@@ -24,15 +24,16 @@ func hasTerminal() bool {
 
 // reloadOnHangup reloads the server's files on each SIGHUP until stop is called. It
 // does nothing if SIGHUP is a stop signal.
-func (a *App) reloadOnHangup() (stop func()) {
+func (s *Server) reloadOnHangup() (stop func()) {
 	if !ReloadsOnSIGHUP() {
 		return func() {}
 	}
-	hangups, done := make(chan os.Signal, 1), make(chan struct{})
+	hangups := make(chan os.Signal, 1)
+	done := make(chan struct{})
 	signal.Notify(hangups, syscall.SIGHUP)
 	go func() {
 		defer close(done)
-		a.reloadOn(hangups)
+		s.reloadOn(hangups)
 	}()
 	return func() {
 		signal.Stop(hangups)
@@ -41,22 +42,15 @@ func (a *App) reloadOnHangup() (stop func()) {
 	}
 }
 
-// reloadOn reads keys and certificate again at every signal, until the channel is closed.
-func (a *App) reloadOn(signals <-chan os.Signal) {
+// reloadOn reloads the server's files at every signal, until the channel is closed.
+func (s *Server) reloadOn(signals <-chan os.Signal) {
 	for range signals {
-		if a.follower != nil {
-			a.follower.Reload()
-		} else if a.keys == nil && a.certificate == nil && a.encryptionKeys == nil {
-			a.log.LogAttrs(context.Background(), slog.LevelInfo, "there is nothing to read again: the server has no access keys")
+		if s.follower != nil {
+			s.follower.Reload()
 		}
-		if a.keys != nil {
-			_ = a.keys.Reload() // it is logged
-		}
-		if a.encryptionKeys != nil {
-			_ = a.encryptionKeys.Reload() // likewise
-		}
-		if a.certificate != nil {
-			_ = a.certificate.Reload() // it is logged too
+		hasCredentials := s.credentials.reload()
+		if !hasCredentials && s.follower == nil {
+			s.log.LogAttrs(context.Background(), slog.LevelInfo, "there is nothing to read again: the server has no access keys")
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestReadinessWhileTheDiskHangs(t *testing.T) {
 		t.Errorf("%d goroutines before 100 checks and %d after, the first said %d", before, after, first)
 	}
 	close(answers)
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := time.Now().Add(waitTimeout); ; {
 		if status, reason := r.ready(t); status == http.StatusOK {
 			return
 		} else if time.Now().After(deadline) {

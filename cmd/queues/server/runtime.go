@@ -2,6 +2,7 @@ package server
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 )
 
@@ -24,9 +25,20 @@ func tuneGC(budget Size) {
 	}
 	if os.Getenv("GOMEMLIMIT") == "" {
 		limit := 2*int64(budget) + 256<<20
-		if most := here().heap(); most > 0 {
-			limit = min(limit, most)
+		if heap := thisMachine().heap(); heap > 0 {
+			limit = min(limit, heap)
 		}
 		debug.SetMemoryLimit(limit)
+	}
+}
+
+// addProcessor raises GOMAXPROCS by one, because the writer occupies a P while it
+// syncs. With 64 senders of 1 KB on two cores, sends rose from 26,600 to 28,100 a
+// second ("queues bench", medians of alternating runs on a quiet machine). The
+// GOMAXPROCS variable takes precedence. As a side effect, Go stops tracking changes to
+// the container's CPU limit.
+func addProcessor() {
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)
 	}
 }

@@ -5,20 +5,20 @@ import "log/slog"
 // fit lowers settings that cannot work on this machine, and warns about risky ones. The
 // defaults always fit unless the machine is too small for any server.
 func (c *Config) fit(m machine, log *slog.Logger) {
-	if m.memory > 0 && m.memory < leastMemory {
+	if m.memory > 0 && m.memory < minMachineMemory {
 		log.Warn("there is too little memory: the server may be killed; give it more",
-			slog.String("found", m.String()), slog.String("needed", Size(leastMemory).String()))
-	} else if c.MaxMemory > max(m.budget(), mostBudget) || m.contained && c.MaxMemory > m.budget() {
+			slog.String("found", m.String()), slog.String("needed", Size(minMachineMemory).String()))
+	} else if c.MaxMemory > max(m.budget(), maxBudget) || m.inContainer && c.MaxMemory > m.budget() {
 		log.Warn("--max-memory is more than fits: the server may be killed; leave it out, or give the server more memory",
 			slog.String("max_memory", c.MaxMemory.String()), slog.String("fits", m.budget().String()), slog.String("found", m.String()))
 	}
-	if m.files > 0 && m.files < leastFiles {
+	if m.files > 0 && m.files < minFiles {
 		log.Warn("the open file limit is low, and each connection needs one; raise it (ulimit -n, LimitNOFILE, docker run --ulimit nofile)",
-			slog.Int("open_files", m.files), slog.Int("needed", leastFiles))
+			slog.Int("open_files", m.files), slog.Int("needed", minFiles))
 	}
-	if most := m.connectionsByFiles(); c.MaxConnections > most {
+	if limit := m.connectionsByFiles(); c.MaxConnections > limit {
 		log.Warn("--max-connections is more than the limit of open files allows; raise that limit (ulimit -n, LimitNOFILE, docker run --ulimit nofile)",
-			slog.Int("max_connections", c.MaxConnections), slog.Int("used", most), slog.Int("open_files", m.files))
-		c.MaxConnections = most
+			slog.Int("max_connections", c.MaxConnections), slog.Int("used", limit), slog.Int("open_files", m.files))
+		c.MaxConnections = limit
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // Old folders of a killed "queues dev" are removed. Locked folders, those with foreign
 // content and lookalikes stay.
-func TestLeftovers(t *testing.T) {
+func TestStaleTempDirsAreRemoved(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()
 	now := time.Now()
@@ -59,7 +59,7 @@ func TestLeftovers(t *testing.T) {
 		folder("queues-dev-4", young, "lock", "queues.db"), folder("queues-dev-5", young),
 		folder("queues-dev-8", old, "notes.txt"), folder("queues-dev-mine", old, "lock"),
 	}
-	removeLeftovers(parent, now)
+	removeStaleDirs(parent, now)
 	for _, path := range gone {
 		if _, err := os.Lstat(path); !os.IsNotExist(err) {
 			t.Errorf("%s is still there: %v", path, err)
@@ -70,5 +70,5 @@ func TestLeftovers(t *testing.T) {
 			t.Errorf("%s is gone: %v", path, err)
 		}
 	}
-	removeLeftovers(filepath.Join(parent, "none"), now)
+	removeStaleDirs(filepath.Join(parent, "none"), now)
 }

@@ -1,0 +1,98 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+
+	"queues/compat"
+	"queues/engine/monitor"
+	"queues/gateway/admin"
+	"queues/gateway/admin/api"
+	"queues/gateway/admin/console"
+	"queues/gateway/awsapi"
+)
+
+// openAdmin builds the HTTP server of the admin port.
+func (s *Server) openAdmin(proxies []netip.Prefix) {
+	s.survey = monitor.New(s.engine, s.calls, s.subscriptions.Consumers, s.log)
+	s.survey.Keys = s.encrypted
+	s.admin = admin.New(admin.Options{
+		Log:            s.log,
+		Audit:          s.auditLog(),
+		Hosts:          s.config.adminHosts(),
+		Connections:    thisMachine().adminConnections(),
+		TrustedProxies: proxies,
+		Certificate:    s.credentials.getCertificate(),
+		RequireTLS:     s.config.RequireTLS,
+		Tokens:         s.credentials.tokens(),
+		Sessions:       s.credentials.sessions(s.store),
+		MayOperate:     s.credentials.mayOperate,
+		Health:         s.engine.Health,
+		Draining:       s.gateway.Draining,
+		Stuck:          s.gateway.Stuck,
+		Store:          s.store.Status,
+		Counts:         s.counts,
+		Backup:         s.backup,
+		Endpoint:       s.endpoint,
+		Policy:         s.policyOf,
+		API:            s.adminAPI(),
+		Bench:          s.testBenchAPI(),
+		Metrics:        s.metrics(),
+		Console:        console.New(),
+		IsConsole:      console.Owns,
+	})
+}
+
+// adminAPI builds the admin API.
+func (s *Server) adminAPI() *api.API {
+	return api.New(api.Options{
+		Engine:        s.engine,
+		Calls:         s.calls,
+		Survey:        s.survey,
+		Store:         s.store.Status,
+		Home:          s.Home(),
+		OneRegion:     s.config.Like == awsapi.ElasticMQ,
+		Triage:        s.triage,
+		Functions:     s.functions.Ports,
+		Consumers:     s.consumers,
+		Subscriptions: s.subscriptions,
+		Files:         s.reconciler(),
+		FileTrouble:   s.queuesFileError,
+		Encryption:    s.encrypted.Status,
+		Rewrap:        s.encrypted.Rewrap,
+		RotateHandles: s.rotateHandles,
+		Bench:         s.bench.banner,
+		Version:       Version(),
+		Endpoint:      s.endpoint,
+		MayOperate:    s.credentials.mayOperate,
+	})
+}
+
+// counts returns the counts of the API port.
+func (s *Server) counts() admin.Counts {
+	return admin.Counts{Connections: s.gateway.Connections(), Requests: s.gateway.Running(), ReservedBytes: s.gateway.Reserved()}
+}
+
+// adminHosts returns the names of the admin port beside localhost and addresses.
+func (c *Config) adminHosts() []string {
+	host, _, err := net.SplitHostPort(c.Admin)
+	if err != nil {
+		return c.AdminHost
+	}
+	return append([]string{host}, c.AdminHost...)
+}
+
+// policyOf finds the policy of a queue for the admin port.
+func (s *Server) policyOf(ctx context.Context, arn string) (admin.QueuePolicy, error) {
+	name, ok := compat.QueueNamed(arn)
+	if !ok {
+		return admin.QueuePolicy{}, fmt.Errorf("%q is not the ARN of a queue", arn)
+	}
+	q, err := s.store.FindQueue(ctx, name)
+	if err != nil {
+		return admin.QueuePolicy{}, err
+	}
+	return admin.QueuePolicy{Policy: compat.PolicyOf(q), Tags: q.Tags}, nil
+}

@@ -1,0 +1,113 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"time"
+
+	"queues/engine"
+	"queues/engine/auth"
+	"queues/engine/auth/keyring"
+	"queues/gateway"
+	"queues/gateway/admin"
+	"queues/gateway/sigv4"
+)
+
+// tokens returns the token lookup for the admin port and the Queues API, or nil without
+// access keys.
+func (c *credentials) tokens() func(string) (*gateway.Identity, error) {
+	if c.keys == nil {
+		return nil
+	}
+	return func(token string) (*gateway.Identity, error) {
+		owner, err := c.keys.Token(token, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		id := identityOf(owner)
+		id.Rate = c.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
+		return id, nil
+	}
+}
+
+// mayOperate returns an error unless the caller holds queue:Operate.
+func (c *credentials) mayOperate(ctx context.Context, id *gateway.Identity, request engine.RequestInfo) error {
+	return c.authorizer.MayOperate(ctx, id.Principal.(*auth.Identity), request)
+}
+
+// prepareKey builds the sigv4.Key for a key.
+func (c *credentials) prepareKey(k *keyring.Key) any {
+	id := identityOf(k.Owner)
+	id.Rate = c.config.rateOf(k)
+	if token := k.SessionToken.Reveal(); token != "" {
+		return sigv4.NewSessionKey(k.Secret.Reveal(), token, k.Owner.Expires, id)
+	}
+	return sigv4.NewKey(k.Secret.Reveal(), id)
+}
+
+// identityOf returns a principal as the gateway and the engine's authorizer know it.
+func identityOf(p *keyring.Principal) *gateway.Identity {
+	return &gateway.Identity{
+		Account: p.Who.Account, ID: p.Who.ID, ARN: p.Who.ARN, Principal: &auth.Identity{Who: p.Who, Policies: p.Policies},
+	}
+}
+
+// signatures returns the signature verifier, or nil without access keys.
+func (c *credentials) signatures() *sigv4.Verifier {
+	if c.keys == nil {
+		return nil
+	}
+	return &sigv4.Verifier{
+		Services: []string{"sqs", "sts"},
+		IsRegion: gateway.IsRegion,
+		Key: func(id string) *sigv4.Key {
+			k, err := c.keys.Key(id, time.Now())
+			// The verifier rejects a session that has ended, with AWS's own error for that.
+			ended := errors.Is(err, keyring.ErrExpired) && k.SessionToken.Reveal() != ""
+			if err != nil && !ended {
+				return nil
+			}
+			return k.Prepared.(*sigv4.Key)
+		},
+	}
+}
+
+// sessions returns the admin port's session hooks, which are nil without access keys.
+func (c *credentials) sessions(data engine.Store) admin.Sessions {
+	if c.keys == nil {
+		return admin.Sessions{}
+	}
+	sessions := &keyring.Sessions{Keys: c.keys, Secret: data.Secret()}
+	return admin.Sessions{
+		Begin: func(token string, lasts time.Duration) (string, error) {
+			return sessions.Begin(token, time.Now(), lasts)
+		},
+		Find: func(session string) (*gateway.Identity, error) {
+			owner, err := sessions.Find(session, time.Now())
+			if err != nil {
+				return nil, err
+			}
+			return identityOf(owner), nil
+		},
+	}
+}
+
+// operates reports whether a principal holds queue:Operate. Without keys, all callers do
+// except those from the internet: --insecure exposes the queues, not the private network.
+func (c *credentials) operates(ctx context.Context, who engine.Principal) bool {
+	if c.authorizer == nil {
+		return !fromInternet(who.Request)
+	}
+	id, known := who.Identity.(*auth.Identity)
+	return known && who.Request != nil && c.authorizer.MayOperate(ctx, id, who.Request) == nil
+}
+
+func fromInternet(r engine.RequestInfo) bool {
+	if r == nil {
+		return false
+	}
+	text, _ := r.Value("aws:SourceIp")
+	from, err := netip.ParseAddr(text)
+	return err == nil && from.IsGlobalUnicast() && !from.IsPrivate()
+}

@@ -1,0 +1,127 @@
+package server
+
+import (
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+)
+
+// durabilities describes each sync mode.
+var durabilities = map[string]string{
+	"full":   "on disk before every answer",
+	"normal": "a crash of the machine may lose the last moments",
+	"off":    "a crash of the machine may ruin it",
+}
+
+// printBanner prints the endpoints, the data location and a client example. With JSON
+// logging it writes one log line instead.
+func (s *Server) printBanner() {
+	c := s.config
+	if c.NoBanner {
+		return
+	}
+	endpoint := s.endpoint("localhost")
+	if c.LogFormat == "json" {
+		s.logFunctions()
+		s.log.Info("serving",
+			slog.String("endpoint", endpoint), slog.String("listen", s.Addr()), slog.String("admin", s.AdminAddr()), slog.String("console", s.consoleURL()),
+			slog.String("data", s.dataLocation()), slog.Bool("temporary", s.tempDir != ""), slog.String("sync", c.Sync),
+			slog.Bool("access_keys", s.credentials.keys != nil), slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
+			slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
+			slog.Int64("memory_found", thisMachine().memory), slog.Bool("container", thisMachine().inContainer), slog.Int("open_files", thisMachine().files))
+		return
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "Queues %s serves SQS on %s (account %s, region %s)\n", Version(), endpoint, c.Account, c.Region)
+	kept := ""
+	if s.tempDir != "" {
+		kept = ", removed at the end"
+	}
+	durability := fmt.Sprintf("sync=%s: %s%s", c.Sync, durabilities[c.Sync], kept)
+	if c.Database.Given() {
+		durability = "committed before every answer"
+	}
+	fmt.Fprintf(&b, "  data    %s (%s)\n", s.dataLocation(), durability)
+	fmt.Fprintf(&b, "  limits  %s of requests and answers, %d connections (%s, %d open files)\n", c.MaxMemory, c.MaxConnections, thisMachine(), thisMachine().files)
+	if s.adminListener != nil {
+		moved := ""
+		if s.adminMoved {
+			moved = "  (a free port, because " + c.Admin + " is taken)"
+		}
+		fmt.Fprintf(&b, "  console %s\n", s.consoleURL())
+		fmt.Fprintf(&b, "  health  %s%s\n", s.healthURL("localhost"), moved)
+	}
+	access := "everybody may do everything, since there are no access keys (--keys)"
+	clientKey := "with any credentials"
+	if s.credentials.keys != nil {
+		access = "callers sign with access keys, and policies say what they may do"
+		clientKey = "with one of the access keys"
+	}
+	fmt.Fprintf(&b, "  access  %s\n", access)
+	fmt.Fprintf(&b, "  client  aws --endpoint-url %s sqs list-queues --region %s  (%s)\n", endpoint, c.Region, clientKey)
+	s.describeFunctions(&b)
+	s.describeFirstSteps(&b, endpoint)
+	// Go through the log writer, to keep the order and avoid interleaved lines.
+	_, _ = s.output.Write([]byte(b.String()))
+}
+
+// isFirstStart reports whether "queues dev" starts without earlier data. It must be
+// called before the store opens.
+func (c *Config) isFirstStart() bool {
+	if !c.Dev || c.Database.Given() {
+		return false
+	}
+	entries, _ := os.ReadDir(c.Data) // the store reports a folder that it cannot read
+	return len(entries) == 0
+}
+
+// describeFirstSteps adds the lines that take a newcomer to a first message.
+func (s *Server) describeFirstSteps(b *strings.Builder, endpoint string) {
+	if !s.firstStart {
+		return
+	}
+	b.WriteString("\nPaste this into another shell to send a first message. Current AWS SDKs read the same variables.\n")
+	fmt.Fprintf(b, "  export AWS_ENDPOINT_URL=%s AWS_REGION=%s AWS_DEFAULT_REGION=%[2]s\n", endpoint, s.config.Region)
+	if s.credentials.keys == nil {
+		b.WriteString("  export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test\n")
+	}
+	// Version 1 of the AWS CLI ignores AWS_ENDPOINT_URL for SQS, and would call AWS.
+	b.WriteString(`  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs create-queue --queue-name hello
+  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs send-message --queue-url hello --message-body 'It works'
+  aws --endpoint-url "$AWS_ENDPOINT_URL" sqs receive-message --queue-url hello
+`)
+	if s.config.Like == "" {
+		b.WriteString("Coming from LocalStack or ElasticMQ? Add --like localstack or --like elasticmq.\n\n")
+		return
+	}
+	fmt.Fprintf(b, "To see what differs here, run: queues guide from-%s\n\n", s.config.Like)
+}
+
+// logFunctions logs the address of each function.
+func (s *Server) logFunctions() {
+	for _, p := range s.functions.Ports() {
+		s.log.Info("function waits for workers",
+			slog.String("function", p.Name), slog.String("queue", p.Queue.Name), slog.String("runtime_api", p.Listener.Addr().String()))
+	}
+}
+
+// describeFunctions explains how to start the workers of each function.
+func (s *Server) describeFunctions(b *strings.Builder) {
+	for _, p := range s.functions.Ports() {
+		address := p.Listener.Addr().String()
+		host, _, _ := net.SplitHostPort(address) // a listener's address has a port
+		local := Reachable(address, "127.0.0.1")
+		network, inside := "--network host", local
+		if net.ParseIP(host).IsUnspecified() && len(s.config.LambdaFrom) > 0 {
+			network, inside = "--add-host host.docker.internal:host-gateway", Reachable(address, "host.docker.internal")
+		}
+		fmt.Fprintf(b, "  lambda  %s consumes the queue %s in %s. Start as many copies as you like:\n", p.Name, p.Queue.Name, p.Queue.Region)
+		fmt.Fprintf(b, "            AWS_LAMBDA_RUNTIME_API=%s ./bootstrap\n", local)
+		fmt.Fprintf(b, "            docker run --restart always %s -e AWS_LAMBDA_RUNTIME_API=%s IMAGE\n", network, inside)
+		if !isLoopback(host) && len(s.config.LambdaFrom) == 0 {
+			b.WriteString("          Only loopback may connect. List other networks in --lambda-from, such as Docker's 172.16.0.0/12.\n")
+		}
+	}
+}

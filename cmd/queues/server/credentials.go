@@ -1,0 +1,108 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+
+	"queues/compat"
+	"queues/engine/auth"
+	"queues/engine/auth/keyring"
+	"queues/engine/store/encryption"
+	"queues/gateway"
+	"queues/gateway/certificate"
+)
+
+// credentials holds the access keys, the encryption keys and the TLS certificate. Each
+// is reloaded when its file changes, and is nil if it is not configured.
+type credentials struct {
+	config *Config
+	log    *slog.Logger
+
+	keys *keyring.Keyring
+	// authorizer is set together with keys.
+	authorizer     *auth.Authorizer
+	encryptionKeys *encryption.Keys
+	certificate    *certificate.Pair
+}
+
+// openKeys loads the access keys, if any. The file is reloaded on change, but
+// authentication stays on: an emptied file admits nobody rather than everybody.
+func (c *credentials) openKeys() (err error) {
+	if !c.config.hasAccessKeys() {
+		return nil
+	}
+	o := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Prepare: c.prepareKey}
+	if c.config.KeyInEnvironment {
+		o.Getenv = os.Getenv
+	}
+	c.keys, err = keyring.Open(o)
+	c.authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: c.log})
+	return err
+}
+
+// openEncryptionKeys loads the file of --encryption-keys, if there is one.
+func (c *credentials) openEncryptionKeys() (err error) {
+	if c.config.EncryptionKeys == "" {
+		return nil
+	}
+	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf(`--encryption-keys: restore the file, or make a first one with "queues encryption new": %w`, err)
+	}
+	return err
+}
+
+// openCertificate reads the certificate, if there is one.
+func (c *credentials) openCertificate() (err error) {
+	if c.config.TLSCert != "" {
+		c.certificate, err = certificate.Open(certificate.Options{CertFile: c.config.TLSCert, KeyFile: c.config.TLSKey, Log: c.log})
+	}
+	return err
+}
+
+// getCertificate returns the source of the certificate for both ports, or nil for plain HTTP.
+func (c *credentials) getCertificate() gateway.Certificate {
+	if c.certificate == nil {
+		return nil
+	}
+	return c.certificate.Get
+}
+
+// scheme returns "http://" or "https://" for both ports.
+func (c *credentials) scheme() string {
+	if c.certificate == nil {
+		return "http://"
+	}
+	return "https://"
+}
+
+// reload reads all files again, and reports whether there are any. Each logs its own errors.
+func (c *credentials) reload() (found bool) {
+	if c.keys != nil {
+		_ = c.keys.Reload()
+	}
+	if c.encryptionKeys != nil {
+		_ = c.encryptionKeys.Reload()
+	}
+	if c.certificate != nil {
+		_ = c.certificate.Reload()
+	}
+	return c.keys != nil || c.encryptionKeys != nil || c.certificate != nil
+}
+
+// close stops watching the files.
+func (c *credentials) close() (err error) {
+	if c.certificate != nil {
+		err = c.certificate.Close()
+	}
+	if c.keys != nil {
+		err = errors.Join(err, c.keys.Close())
+	}
+	if c.encryptionKeys != nil {
+		err = errors.Join(err, c.encryptionKeys.Close())
+	}
+	return err
+}

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+)
+
+// NewLog returns the logger of "queues serve" for c, and a function that flushes it at
+// exit.
+func NewLog(c Config) (log *slog.Logger, end func()) {
+	c = c.withDefaults()
+	output := logWriterOf(c.Output)
+	return newLog(c, output), output.close
+}
+
+// newLog returns a logger with the configured level and format.
+func newLog(c Config, to io.Writer) *slog.Logger {
+	options := &slog.HandlerOptions{Level: logLevels[c.LogLevel]}
+	if c.LogFormat == "json" {
+		return slog.New(slog.NewJSONHandler(to, options))
+	}
+	return slog.New(slog.NewTextHandler(to, options))
+}
+
+// newAudit returns the audit logger, which ignores the configured level.
+func newAudit(c Config, to io.Writer) *slog.Logger {
+	c.LogLevel = "info"
+	return newLog(c, to)
+}
+
+// auditLog returns a logger whose lines have their own room in the log buffer.
+func (s *Server) auditLog() *slog.Logger { return newAudit(s.config, auditWriter{s.output}) }
+
+// droppedLine returns a function that formats the warning about dropped log lines.
+func droppedLine(c Config) func(lines, changes int) []byte {
+	return func(lines, changes int) []byte {
+		var line bytes.Buffer
+		newAudit(c, &line).Warn("log lines are missing here: the output could not keep up",
+			slog.Int("lines", lines), slog.Int("of_changes", changes))
+		return line.Bytes()
+	}
+}

@@ -1,0 +1,135 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"queues/engine"
+	"queues/engine/triage"
+	"queues/gateway"
+	"queues/gateway/requestlog"
+)
+
+// open opens all components in order. After a failure, Close releases the opened ones.
+func (s *Server) open(ctx context.Context) error {
+	functions, err := s.config.checkQueuesFile()
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(s.credentials.openKeys(), s.credentials.openEncryptionKeys()); err != nil {
+		return err
+	}
+	if err := s.openPorts(); err != nil {
+		return err
+	}
+	if err := s.credentials.openCertificate(); err != nil {
+		return err
+	}
+	proxies, err := s.config.trustedProxies()
+	if err != nil {
+		return err
+	}
+	wakeups, err := s.openStore(ctx)
+	if err != nil {
+		return err
+	}
+	if err := s.openEncryption(ctx, wakeups); err != nil {
+		return err
+	}
+	if err := s.openEngine(wakeups); err != nil {
+		return err
+	}
+	if err := s.openHandleKeys(ctx, wakeups); err != nil {
+		return err
+	}
+	if err := s.openConsumers(functions); err != nil {
+		return err
+	}
+	if err := s.openTestState(ctx, wakeups); err != nil {
+		return fmt.Errorf("--snapshot: %w", err)
+	}
+	if err := s.followQueuesFile(ctx); err != nil {
+		return err
+	}
+	s.openGateway(proxies)
+	if s.config.Admin != off {
+		s.openAdmin(proxies)
+	}
+	return nil
+}
+
+// openEngine puts the engine on the store, with the test bench between them if there is one.
+func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
+	c := &s.config
+	o := engine.Options{
+		Clock:         c.Clock,
+		Log:           s.log,
+		Audit:         s.auditLog(),
+		Wakeups:       wakeups,
+		Nodes:         s.nodes,
+		Encrypts:      s.encrypted.Encrypts,
+		NoKeyFile:     s.credentials.encryptionKeys == nil,
+		MaxParked:     c.MaxWaiting,
+		MaxQueues:     c.MaxQueues,
+		InFlightLimit: c.InFlightLimit,
+		QueueRates:    engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate},
+		MaxBytes:      engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)},
+		// Escaping can make a body take seven times its size in the memory budget.
+		MaxWhole: int64(min(c.MaxBody, c.MaxMemory/8)),
+	}
+	if s.credentials.authorizer != nil {
+		o.Authorizer = s.credentials.authorizer
+	}
+	if c.Cooldowns != off {
+		o.NameCooldown = cooldown
+		o.PurgeCooldown = cooldown
+	}
+	var store engine.Store = s.encrypted
+	if c.TestBench {
+		// The test bench is above the encryption, so that it sees plain text.
+		if s.bench, err = newTestBench(c, store, s.log); err != nil {
+			return err
+		}
+		store = s.bench.faults.Store(s.bench.history)
+		o.Admit = s.bench.faults.Admit
+	}
+	s.engine = engine.New(store, o)
+	s.triage = triage.New(s.engine, s.log)
+	return nil
+}
+
+// openGateway builds the HTTP server of the API port.
+func (s *Server) openGateway(proxies []netip.Prefix) {
+	c := &s.config
+	if c.Admin != off { // otherwise nobody could read it
+		s.calls = requestlog.New(c.Clock)
+	}
+	api := s.route()
+	if s.bench != nil && c.SkipTime {
+		api = s.bench.skipTime(api, s.store, s.log)
+	}
+	s.gateway = gateway.New(gateway.Options{
+		API:            api,
+		Log:            s.log,
+		Audit:          s.auditLog(),
+		Calls:          s.calls,
+		Account:        c.Account,
+		Region:         c.Region,
+		PublicURL:      c.PublicURL,
+		TrustedProxies: proxies,
+		AllowOrigins:   c.AllowOrigin,
+		Signatures:     s.credentials.signatures(),
+		Tokens:         s.credentials.tokens(),
+		Certificate:    s.credentials.getCertificate(),
+		RequireTLS:     c.RequireTLS,
+		Drain:          s.drain,
+		Busy:           s.store.Busy,
+		Nodes:          s.nodes,
+		Limits:         gateway.Limits{MaxBody: int64(c.MaxBody), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
+	})
+	if c.PortsStay {
+		s.gateway.KeepPort()
+	}
+}

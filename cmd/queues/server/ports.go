@@ -1,0 +1,97 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync"
+	"syscall"
+)
+
+// openPorts binds the ports before the store opens. A port conflict then leaves no
+// folder behind, and early clients wait instead of being refused.
+func (s *Server) openPorts() (err error) {
+	c := &s.config
+	s.listener, err = listen("--listen", c.Listen, c.Listener)
+	if err != nil || c.Admin == off {
+		return err
+	}
+	s.adminListener, err = listen("--admin", c.Admin, c.AdminListener)
+	if c.AnyAdmin && errors.Is(err, syscall.EADDRINUSE) {
+		s.adminMoved = true
+		s.adminListener, err = listen("--admin", "127.0.0.1:0", nil)
+	}
+	return err
+}
+
+// listen opens a port, unless the listener is given.
+func listen(flag, address string, given net.Listener) (net.Listener, error) {
+	if given != nil {
+		return &onceListener{Listener: given}, nil
+	}
+	l, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", address)
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return nil, fmt.Errorf("%s: the address %s is in use, by another process or by connections that are just ending: "+
+			"choose another port, such as %s 127.0.0.1:0 for any free port: %w", flag, address, flag, err)
+	case errors.Is(err, syscall.EACCES):
+		return nil, fmt.Errorf("%s: %s is not allowed for this user: choose a port of 1024 or higher: %w", flag, address, err)
+	case err != nil:
+		return nil, fmt.Errorf("%s: cannot listen on %s: choose an address of this machine: %w", flag, address, err)
+	}
+	return &onceListener{Listener: l}, nil
+}
+
+// onceListener makes Close idempotent, because several components call it during
+// shutdown.
+type onceListener struct {
+	net.Listener
+	once sync.Once
+	err  error
+}
+
+func (l *onceListener) Close() error {
+	l.once.Do(func() { l.err = l.Listener.Close() })
+	return l.err
+}
+
+// Addr returns the bound address of the SQS API.
+func (s *Server) Addr() string { return s.listener.Addr().String() }
+
+// AdminAddr returns the address of the admin port; empty when it is off.
+func (s *Server) AdminAddr() string {
+	if s.adminListener == nil {
+		return ""
+	}
+	return s.adminListener.Addr().String()
+}
+
+// warnIfExposed logs each disabled protection on an address that others can reach,
+// directly or through a proxy.
+func (s *Server) warnIfExposed() {
+	for _, l := range []net.Listener{s.listener, s.adminListener} {
+		if l == nil {
+			continue
+		}
+		host, _, err := net.SplitHostPort(l.Addr().String())
+		local := isLoopback(host)
+		proxied := l == s.listener && len(s.config.TrustedProxies) > 0
+		if err != nil || local && !proxied {
+			continue
+		}
+		warn := func(risk string) {
+			s.log.Warn("a protection is off", slog.String("address", l.Addr().String()), slog.String("risk", risk))
+		}
+		if s.credentials.keys == nil && l == s.listener {
+			warn("whoever reaches the server may do everything: there are no access keys; name their file with --keys")
+		}
+		if s.credentials.keys == nil && l == s.adminListener {
+			warn("whoever reaches the admin port may read and change every queue: there are no access keys; name their file with --keys")
+		}
+		if s.credentials.certificate == nil && !s.config.RequireTLS && !local {
+			warn("requests can be read and replayed in transit: the connections are not encrypted; use --tls-cert and --tls-key")
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package server
+
+import (
+	"cmp"
+
+	"queues/compat"
+	"queues/gateway"
+	"queues/gateway/awsapi"
+	"queues/gateway/rest"
+)
+
+// route returns the API that dispatches requests on the API port. SQS calls may use any
+// path. So the Queues API gets a request on its own paths only if it has a token or is
+// not an SQS call.
+func (s *Server) route() gateway.API {
+	sqsAPI := s.sqsAPI()
+	queuesAPI := s.queuesAPI()
+	if s.bench != nil {
+		sqsAPI = gateway.FaultyAPI{API: sqsAPI, Faults: s.bench.faults, PartialSends: true}
+		queuesAPI = gateway.FaultyAPI{API: queuesAPI, Faults: s.bench.faults}
+	}
+	awsAPIs := awsapi.Router{SQS: sqsAPI, Probes: s.probes()}
+	return gateway.Choice(func(x *gateway.Exchange) gateway.API {
+		if rest.Keeps(x.Request.URL.Path) && (rest.HasToken(x) || rest.Streams(x.Request) || !awsapi.Owns(x)) {
+			return queuesAPI
+		}
+		return awsAPIs.Choose(x)
+	})
+}
+
+func (s *Server) sqsAPI() gateway.API {
+	service := compat.New(s.engine)
+	o := awsapi.Options{
+		Service:   service,
+		Like:      s.config.Like,
+		Account:   s.config.Account,
+		Region:    s.config.Region,
+		HealthURL: s.healthURL,
+		Keys:      s.credentials.keys != nil,
+	}
+	if s.config.Dev || o.Keys {
+		o.Lister = service
+	}
+	return awsapi.NewSQS(o)
+}
+
+func (s *Server) queuesAPI() gateway.API {
+	var limits rest.Limits
+	if s.config.APILimits != off {
+		limits = rest.DefaultLimits()
+	}
+	limits.MaxQueues = cmp.Or(s.config.MaxProjectQueues, limits.MaxQueues)
+	return rest.New(rest.Options{Engine: s.engine, Subscriptions: s.subscriptions, Limits: limits})
+}

@@ -1,0 +1,107 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"queues/compat/queuefile/reconcile"
+	"queues/engine"
+	"queues/engine/auth/handlekey"
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/engine/monitor"
+	"queues/engine/store/encryption"
+	"queues/engine/triage"
+	"queues/gateway"
+	"queues/gateway/admin/metrics"
+	"queues/gateway/lambda"
+	"queues/gateway/push"
+	"queues/gateway/requestlog"
+)
+
+// Server is one running instance of Queues. Make it with [New], run it once and close it.
+type Server struct {
+	config  Config
+	output  *logWriter
+	log     *slog.Logger
+	created time.Time
+	// firstStart is true if "queues dev" found no earlier data.
+	firstStart bool
+	// close runs release once.
+	close func() error
+
+	// The ports. adminListener is nil if the admin port is off.
+	listener      net.Listener
+	adminListener net.Listener
+	// adminMoved is true if the admin port fell back to a free port.
+	adminMoved  bool
+	credentials *credentials
+
+	// The data. tempDir is the folder to remove at the end, if any.
+	tempDir   string
+	store     store
+	encrypted *encryption.Store
+	// nodes counts the servers that share the store. It is nil for SQLite.
+	nodes engine.NodeCount
+	// fatal receives the store's unrecoverable error.
+	fatal chan error
+
+	// The engine, and the services on top of it.
+	engine        *engine.Engine
+	triage        *triage.Service
+	consumers     *consumer.Registry
+	subscriptions *subscription.Service
+	pusher        *push.Pusher
+	functions     *lambda.Functions
+	// handleKeys is nil without access keys and encryption keys.
+	handleKeys *handlekey.Service
+	// follower is nil without --queues.
+	follower *reconcile.Follower
+	// bench is nil unless [Config.TestBench] is set.
+	bench *testBench
+
+	// The HTTP servers. All but gateway are nil if the admin port is off.
+	gateway *gateway.Server
+	admin   *gateway.Server
+	survey  *monitor.Survey
+	calls   *requestlog.Log
+	commits *metrics.Commits
+}
+
+// New opens the data and the ports. Nothing is served before [Server.Run]. Its errors say
+// what to do. Those of the store are [engine.Error].
+func New(c Config) (*Server, error) { return newContext(context.Background(), c) }
+
+// newContext is New, and stops waiting for a database when ctx ends.
+func newContext(ctx context.Context, c Config) (*Server, error) {
+	if err := c.adoptFiles(); err != nil {
+		return nil, err
+	}
+	if err := c.Validate(); err != nil {
+		return nil, err
+	}
+	c = c.withDefaults()
+	s := &Server{
+		config:     c,
+		output:     logWriterOf(c.Output),
+		fatal:      make(chan error, 1),
+		firstStart: c.isFirstStart(),
+		created:    time.Now(),
+	}
+	s.output.setFormat(c)
+	s.log = newLog(c, s.output)
+	s.config.fit(thisMachine(), s.log)
+	s.credentials = &credentials{config: &s.config, log: s.log}
+	s.close = sync.OnceValue(s.release)
+	if err := s.open(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// Home returns the account and region of requests that name none.
+func (s *Server) Home() engine.Namespace { return s.config.home() }

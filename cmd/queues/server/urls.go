@@ -1,0 +1,69 @@
+package server
+
+import (
+	"net"
+	"net/netip"
+	"strings"
+
+	"queues/gateway"
+)
+
+// endpoint returns the URL of the SQS API for a caller who used that Host.
+func (s *Server) endpoint(host string) string {
+	if s.config.PublicURL != "" {
+		return strings.TrimSuffix(s.config.PublicURL, "/")
+	}
+	return s.urlOf(Reachable(s.Addr(), host))
+}
+
+// urlOf returns the URL of an address, under a name that the certificate is valid for.
+func (s *Server) urlOf(address string) string {
+	if name, port, err := net.SplitHostPort(address); err == nil && s.credentials.certificate != nil {
+		address = net.JoinHostPort(s.credentials.certificate.NameFor(name), port)
+	}
+	return s.credentials.scheme() + address
+}
+
+// healthURL returns the readiness URL for a caller who used that Host, or "" without an
+// admin port. It uses plain HTTP, which always works and avoids certificate mismatches.
+func (s *Server) healthURL(host string) string {
+	if s.adminListener == nil {
+		return ""
+	}
+	return "http://" + Reachable(s.AdminAddr(), host) + "/health/ready"
+}
+
+// Reachable returns a listener's address in a form that a client can dial. It replaces
+// a wildcard host with the host of known, which may include a port.
+func Reachable(address, known string) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return address
+	}
+	if host != "" && !net.ParseIP(host).IsUnspecified() {
+		return address
+	}
+	host = "localhost"
+	if gateway.IsHost(known) {
+		host = known
+		if name, _, err := net.SplitHostPort(known); err == nil {
+			host = name
+		}
+	}
+	return net.JoinHostPort(strings.Trim(host, "[]"), port)
+}
+
+// consoleURL returns the console's URL for a local browser; empty without
+// an admin port.
+func (s *Server) consoleURL() string {
+	if s.adminListener == nil {
+		return ""
+	}
+	address := Reachable(s.AdminAddr(), "localhost")
+	url := s.urlOf(address)
+	// The certificate's name would not reach a loopback port, which needs no TLS anyway.
+	if at, err := netip.ParseAddrPort(s.AdminAddr()); err == nil && at.Addr().IsLoopback() && url != s.credentials.scheme()+address {
+		url = "http://" + address
+	}
+	return url + "/"
+}
