@@ -35,12 +35,12 @@ func (f *File) Entries(home engine.Namespace) (all []Entry) {
 	return all
 }
 
-// wrongAt reports a mistake at the last key of the path that the file has.
-func (r *reader) wrongAt(at path, format string, args ...any) {
+// failAt reports a mistake at the last key of the path that the file has.
+func (r *reader) failAt(at path, format string, args ...any) {
 	for r.places[at.id()] == nil {
 		at = at[:len(at)-1]
 	}
-	r.wrong(r.places[at.id()], format, args...)
+	r.Fail(r.places[at.id()], format, args...)
 }
 
 // check applies the rules that the grammar cannot state.
@@ -48,7 +48,7 @@ func (r *reader) check(f *File) {
 	entries, declared, taken := f.Entries(engine.Namespace{}), map[engine.QueueName]bool{}, map[string]bool{}
 	for _, e := range entries {
 		if declared[e.Name] {
-			r.wrongAt(e.at, "the queue %s is declared twice in one account and region", e.Name.Name)
+			r.failAt(e.at, "the queue %s is declared twice in one account and region", e.Name.Name)
 		}
 		declared[e.Name] = true
 	}
@@ -58,9 +58,9 @@ func (r *reader) check(f *File) {
 		if e.Redrive != nil {
 			target, at := engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}, e.at.to("redrive", "deadLetterQueue")
 			if !declared[target] {
-				r.wrongAt(at, `the file has no queue %s in this account and region: add "%[1]s: {}" to its queues`, target.Name)
+				r.failAt(at, `the file has no queue %s in this account and region: add "%[1]s: {}" to its queues`, target.Name)
 			} else if compat.DefaultQueue(target).Kind != q.Kind {
-				r.wrongAt(at, "a queue and its dead-letter queue must both be FIFO queues, or neither")
+				r.failAt(at, "a queue and its dead-letter queue must both be FIFO queues, or neither")
 			}
 		}
 		if e.Subscription != nil {
@@ -86,7 +86,7 @@ func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 			if name == "DelaySeconds" { // the grammar has checked the rest
 				err.Message = `"DelaySeconds" must be a whole number from 0 to 900`
 			}
-			r.wrongAt(e.at.to("attributes", name), "%s", err.Message)
+			r.failAt(e.at.to("attributes", name), "%s", err.Message)
 		}
 	}
 	if _, err := compat.CheckPolicy(string(e.Policy), false); err != nil {
@@ -94,16 +94,16 @@ func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 		if err.Cause != nil {
 			text += " Cause: " + strings.ReplaceAll(err.Cause.Error(), "\n", "; ")
 		}
-		r.wrongAt(e.at.to("policy"), "%s", text)
+		r.failAt(e.at.to("policy"), "%s", text)
 	}
 	if len(e.Tags) > compat.MaxTags {
-		r.wrongAt(e.at.to("tags"), "a queue has at most %d tags", compat.MaxTags)
+		r.failAt(e.at.to("tags"), "a queue has at most %d tags", compat.MaxTags)
 	}
 	for key, value := range e.Tags {
 		if err := compat.CheckTags(map[string]string{key: value}); err != nil {
-			r.wrongAt(e.at.to("tags", key), "%s", err.Message)
+			r.failAt(e.at.to("tags", key), "%s", err.Message)
 		} else if err := (&engine.Queue{Tags: map[string]string{key: value}}).CheckLimits(nil); err != nil {
-			r.wrongAt(e.at.to("tags", key), "%v", err)
+			r.failAt(e.at.to("tags", key), "%v", err)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (r *reader) checkSubscription(e Entry, q *engine.Queue) {
 	}
 	if bad, ok := errors.AsType[*engine.Error](e.Subscription.check(q)); ok {
 		field, _, _ := strings.Cut(bad.Text, " ")
-		r.wrongAt(e.at.to("subscription", field), "%s", bad.Text)
+		r.failAt(e.at.to("subscription", field), "%s", bad.Text)
 	}
 }
 
@@ -134,10 +134,10 @@ func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string
 		flag, rest, _ := strings.Cut(err.Error(), ": ")
 		key := map[string]string{"batch-size": "batchSize", "batch-timeout": "batchTimeoutSeconds", "stop-group-after": "stopGroupAfter", "filter": "filters"}[flag]
 		key = cmp.Or(key, "listen")
-		r.wrongAt(at.to(key), "%s: %s", key, rest)
+		r.failAt(at.to(key), "%s: %s", key, rest)
 	}
 	if taken[f.Name] || taken[f.Listen] {
-		r.wrongAt(at, "each function needs a name and a port of its own")
+		r.failAt(at, "each function needs a name and a port of its own")
 	}
 	taken[f.Name], taken[f.Listen] = true, !strings.HasSuffix(f.Listen, ":0")
 }

@@ -7,8 +7,6 @@ package queuefile
 
 import (
 	"encoding/json"
-	"fmt"
-	"strings"
 
 	"queues/engine/consumer/subscription"
 )
@@ -77,33 +75,4 @@ type Function struct {
 	ItemFailures   *bool `json:"itemFailures,omitempty"`
 	KeepOrder      *bool `json:"keepOrder,omitempty"`
 	StopGroupAfter int   `json:"stopGroupAfter,omitempty"`
-}
-
-// Problem is a mistake in a file, or a note on it. Line and Column are zero if unknown.
-type Problem struct {
-	File         string
-	Line, Column int
-	Text         string
-}
-
-// String returns FILE:LINE:COLUMN: TEXT, which editors can follow.
-func (p Problem) String() string {
-	place := p.File
-	for _, n := range []int{p.Line, p.Column} {
-		if n > 0 {
-			place += fmt.Sprint(":", n)
-		}
-	}
-	return strings.TrimPrefix(place+": "+p.Text, ": ")
-}
-
-// Problems is the error of a file, with one line for each mistake.
-type Problems []Problem //nolint:errname // a list, like scanner.ErrorList
-
-func (ps Problems) Error() string {
-	lines := make([]string, len(ps))
-	for i, p := range ps {
-		lines[i] = p.String()
-	}
-	return strings.Join(lines, "\n")
 }

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
 )
 
 const (
@@ -20,38 +20,50 @@ const (
 	MaxBytes = 2 << 20
 	// maxExpanded and maxDepth limit the expansion of aliases.
 	maxExpanded, maxDepth = 8 * MaxBytes, 40
-	maxProblems           = 100
 )
 
-// Parse reads a file. Its error is [Problems], with up to 100 mistakes in the order of
+// Parse reads a file. Its error is [configfile.Problems], with up to 100 mistakes in the order of
 // their lines. It does not read secrets: see [File.Resolve].
 func Parse(name string, data []byte) (*File, error) { return parse(name, data, 0) }
 
 // parse begins with a part of maxExpanded spent.
 func parse(name string, data []byte, spent int) (*File, error) {
-	r := &reader{name: name, places: map[string]*yaml.Node{}, expanded: spent}
+	if len(data) > MaxBytes {
+		return nil, wholeFile(name, "the file is larger than 2 MiB")
+	}
+	r := &reader{places: map[string]*yaml.Node{}, expanded: spent}
+	r.Reader = configfile.Reader{
+		File:                 name,
+		EmptyAdvice:          `write "queues: {}" to declare nothing`,
+		SecondDocumentAdvice: "use namespaces for more accounts and regions",
+		AllowAliases:         true,
+	}
 	f := &File{}
-	if root := r.load(data); root != nil {
+	if document := r.Load(data); document != nil {
+		root := document.Content[0]
 		if err := json.Unmarshal(encode(r.value(root, grammar(), nil)), f); err != nil {
-			r.wrong(root, "%v", err)
+			r.Fail(root, "%v", err)
 		}
 		r.check(f)
 	}
 	if r.expanded > maxExpanded {
-		return nil, Problems{{name, 1, 1, "the file is nested too deeply, or its aliases make it too large"}}
+		return nil, wholeFile(name, "the file is nested too deeply, or its aliases make it too large")
 	}
-	if r.problems == nil {
-		return f, nil
+	if err := r.Err(); err != nil {
+		return nil, err
 	}
-	slices.SortFunc(r.problems, func(a, b Problem) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column, cmp.Compare(a.Text, b.Text)) })
-	return nil, slices.Compact(r.problems)
+	return f, nil
+}
+
+// wholeFile returns a problem that no single line has.
+func wholeFile(name, text string) error {
+	return configfile.Problems{{File: name, Line: 1, Column: 1, Text: text}}
 }
 
 // reader converts YAML to JSON values. It omits invalid values, so that the rest can still
 // be checked.
 type reader struct {
-	name     string
-	problems Problems
+	configfile.Reader
 	// places has the node of each key, by its path.
 	places   map[string]*yaml.Node
 	expanded int
@@ -70,43 +82,6 @@ func (p path) last() string {
 	return fmt.Sprintf("%.80q", p[len(p)-1])
 }
 
-func (r *reader) wrong(n *yaml.Node, format string, args ...any) {
-	if len(r.problems) < maxProblems {
-		r.problems = append(r.problems, Problem{r.name, max(n.Line, 1), max(n.Column, 1), fmt.Sprintf(format, args...)})
-	}
-}
-
-// load returns the only document, or nil.
-func (r *reader) load(data []byte) *yaml.Node {
-	var first, second yaml.Node
-	if len(data) > MaxBytes {
-		r.wrong(&first, "the file is larger than 2 MiB")
-		return nil
-	}
-	loader, err := yaml.NewLoader(bytes.NewReader(data))
-	for _, n := range []*yaml.Node{&first, &second} {
-		if err == nil {
-			err = loader.Load(n)
-		}
-	}
-	switch bad, ok := errors.AsType[*yaml.LoadError](err); {
-	case err == nil:
-		r.wrong(&second, "a second document begins here: use namespaces for more accounts and regions")
-	case ok:
-		if bad.Stage == yaml.ComposerStage { // its text may quote a secret
-			bad.Message = "an alias has no anchor: put a text that begins with * in quotes"
-		}
-		r.wrong(&yaml.Node{Line: bad.Mark.Line, Column: bad.Mark.Column}, "this is not YAML: %s", bad.Message)
-	case !errors.Is(err, io.EOF):
-		r.wrong(&first, "this is not YAML: %v", err)
-	case len(first.Content) == 0:
-		r.wrong(&first, `the file is empty: write "queues: {}" to declare nothing`)
-	default:
-		return first.Content[0]
-	}
-	return nil
-}
-
 // visit follows an alias. It returns an empty node once the bounds are passed.
 func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 	n = cmp.Or(n.Alias, n)
@@ -123,7 +98,7 @@ func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 	tag, free := n.ShortTag(), &shape{kind: anything}
 	switch {
 	case !strings.HasPrefix(tag, "!!"):
-		r.wrong(n, "YAML tags mean nothing here: put a text that begins with ! in quotes")
+		r.Fail(n, "YAML tags mean nothing here: put a text that begins with ! in quotes")
 		return nil
 	case tag == "!!null" && s.nullable && s.kind == mapping:
 		return map[string]any{}
@@ -144,7 +119,7 @@ func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 			return v
 		}
 	}
-	r.wrong(n, "%s must be %s", at.last(), s.wanted(n))
+	r.Fail(n, "%s must be %s", at.last(), s.wanted(n))
 	return nil
 }
 
@@ -199,9 +174,9 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 		given[key] = true
 		switch field := cmp.Or(s.fields[key], s.each); {
 		case field == nil:
-			r.wrong(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.advice(key))
+			r.Fail(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.advice(key))
 		case s.keys != nil && !s.keys.pattern.MatchString(key):
-			r.wrong(e.key, "%.90q must be %s", key, s.keys.hint)
+			r.Fail(e.key, "%.90q must be %s", key, s.keys.hint)
 		default:
 			if field.kind != anything {
 				r.places[at.to(key).id()] = e.key
@@ -218,12 +193,12 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 	complete := s.kind != secret || len(out) == 1
 	for _, key := range s.required {
 		if complete = complete && out[key] != nil; !given[key] {
-			r.wrong(n, "%s needs %s", at.last(), key)
+			r.Fail(n, "%s needs %s", at.last(), key)
 		}
 	}
 	if !complete {
 		if len(given) == len(out) && s.kind == secret { // a merge gave none, or both
-			r.wrong(n, "%s must be %s", at.last(), s.kind)
+			r.Fail(n, "%s must be %s", at.last(), s.kind)
 		}
 		return nil
 	}
@@ -236,26 +211,28 @@ type entry struct{ key, value *yaml.Node }
 func (r *reader) entries(n *yaml.Node, depth int) []entry {
 	var own, merged []entry
 	lines := map[string]int{}
-	for pair := range slices.Chunk(n.Content, 2) {
-		key, sources := r.visit(pair[0], depth), pair[1:]
+	for key, value := range configfile.Fields(n) {
+		key = r.visit(key, depth)
 		switch {
 		case key.Kind != yaml.ScalarNode:
-			r.wrong(key, "a key must be a text")
+			r.Fail(key, "a key must be a text")
 		case lines[key.Value] != 0:
-			r.wrong(key, "%.80q is in line %d already", key.Value, lines[key.Value])
+			r.Fail(key, "%.80q is in line %d already", key.Value, lines[key.Value])
 		case key.ShortTag() == "!!merge":
-			if pair[1].Kind == yaml.SequenceNode {
-				sources = pair[1].Content
+			sources := []*yaml.Node{value}
+			if value.Kind == yaml.SequenceNode {
+				sources = value.Content
 			}
 			for _, source := range sources {
 				if source = r.visit(source, depth); source.Kind == yaml.MappingNode {
 					merged = append(merged, r.entries(source, depth+1)...)
 				} else {
-					r.wrong(key, "<< takes a mapping, or a list of them")
+					r.Fail(key, "<< takes a mapping, or a list of them")
 				}
 			}
 		default:
-			own, lines[key.Value] = append(own, entry{key, pair[1]}), key.Line
+			own = append(own, entry{key: key, value: value})
+			lines[key.Value] = key.Line
 		}
 	}
 	return append(own, merged...)

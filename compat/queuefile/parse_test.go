@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
+	"queues/engine/configfile"
 )
 
 func must[T any](v T, err error) T {
@@ -111,7 +112,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		file, err := Parse("f", data)
 		if err != nil {
-			if ps, _ := errors.AsType[Problems](err); len(ps) == 0 || ps[0].Line < 1 || ps[0].Column < 1 {
+			if ps, _ := errors.AsType[configfile.Problems](err); len(ps) == 0 || ps[0].Line < 1 || ps[0].Column < 1 {
 				t.Fatalf("no place: %v", err)
 			}
 			return

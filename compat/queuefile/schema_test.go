@@ -49,10 +49,10 @@ func TestSchemaAndParserAgree(t *testing.T) {
 	schema, g, verdicts := c.MustCompile("schema.json"), grammar(), map[bool]int{}
 	for _, probe := range probes(g) {
 		data, r := encode(probe), &reader{places: map[string]*yaml.Node{}}
-		r.value(r.load(data), g, nil)
+		r.value(r.Load(data).Content[0], g, nil)
 		err := schema.Validate(must(jsonschema.UnmarshalJSON(bytes.NewReader(data))))
-		if verdicts[err == nil]++; (err == nil) != (r.problems == nil) {
-			t.Errorf("%s\nschema: %v\nparser: %v", data, err, r.problems)
+		if verdicts[err == nil]++; (err == nil) != (r.Err() == nil) {
+			t.Errorf("%s\nschema: %v\nparser: %v", data, err, r.Err())
 		}
 	}
 	if verdicts[true] < 100 || verdicts[false] < 100 {

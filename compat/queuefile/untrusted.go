@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/configfile"
 )
 
 // Bounds of a caller's file. Bytes alone are no bound: the YAML library takes over 1 GB
@@ -12,7 +13,7 @@ const maxCallerMarks, maxCallerQueues, maxCallerExpanded = 50_000, 10_000, 3 * M
 
 // ParseUntrusted is [Parse] for a file from a caller, who must not exhaust the server's memory.
 func ParseUntrusted(name string, data []byte) (*File, error) {
-	tooLarge := Problems{{File: name, Text: "the file has too many queues or settings for one request: split it, or let the server read it with --queues"}}
+	tooLarge := configfile.Problems{{File: name, Text: "the file has too many queues or settings for one request: split it, or let the server read it with --queues"}}
 	if marks(data) > maxCallerMarks {
 		return nil, tooLarge
 	}

@@ -1,7 +1,9 @@
-// Package configfile reads and changes files with secrets, and reads them again when they change.
+// Package configfile reads, watches and edits configuration files, which may hold secrets.
 //
-// A file that somebody else can write is refused, and so is one whose path
-// somebody else can redirect. A change is noticed however it is made: in place,
-// by a new file under the old name, or by a link that is swapped, as Kubernetes
-// does it.
+// It refuses a file that another user can write, or whose path another user can redirect.
+// A [Watcher] notices a change however it is made: in place, by a new file under the old name,
+// or by a swapped link, as Kubernetes does it. [Change] replaces a file atomically.
+//
+// A [Reader] reads YAML strictly, and reports each mistake as a [Problem] with its line.
+// Commands edit the tree that it returns, and write it with [Encode].
 package configfile

@@ -24,7 +24,7 @@ func guarded(t *testing.T, actions ...string) (s *process, keys string, tokens [
 	keys, policy := filepath.Join(t.TempDir(), "keys.yaml"), filepath.Join(t.TempDir(), "policy.yaml")
 	for i, list := range actions {
 		check(t, os.WriteFile(policy, []byte(`{Version: "2012-10-17", Statement: [{Effect: Allow, Resource: "*", Action: [`+list+`]}]}`), 0o600))
-		token, err := keyring.Issue(keys, keyring.Order{Account: "000000000000", Name: fmt.Sprint("user", i), Token: true, PolicyFile: policy, Now: time.Now()})
+		token, err := keyring.Issue(keys, keyring.Request{Account: "000000000000", Name: fmt.Sprint("user", i), Token: true, PolicyFile: policy, Now: time.Now()})
 		check(t, err)
 		tokens = append(tokens, token)
 	}

@@ -28,5 +28,5 @@ func TestEncryptionCommands(t *testing.T) {
 	}
 	wantExit(t, exitOK, "nothing is wrong", with("dev --dry-run")...)
 	os.WriteFile(file, []byte("keys: []"), 0o600)
-	wantExit(t, exitFailed, "encryption.yaml:1: one key must", with("dev --dry-run")...)
+	wantExit(t, exitFailed, "encryption.yaml:1:1: one key must", with("dev --dry-run")...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
+	"queues/engine/configfile"
 )
 
 type importCommand struct {
@@ -38,7 +39,7 @@ func (c importCommand) run(_ context.Context, stdout, stderr io.Writer) error {
 	return writeQueuesFile(stdout, r.File)
 }
 
-func writeNotes(stderr io.Writer, notes []queuefile.Problem) {
+func writeNotes(stderr io.Writer, notes []configfile.Problem) {
 	for _, note := range notes {
 		_, _ = fmt.Fprintln(stderr, note) // there is nowhere else to report
 	}

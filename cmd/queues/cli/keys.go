@@ -55,9 +55,9 @@ func (newKeyCommand) Help() string {
 		"In a shell or script: eval \"$(queues keys new NAME | grep ^export)\""
 }
 
-// order converts the flags to a keyring.Order.
-func (c newKeyCommand) order() (keyring.Order, error) {
-	o := keyring.Order{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
+// order converts the flags to a keyring.Request.
+func (c newKeyCommand) order() (keyring.Request, error) {
+	o := keyring.Request{Account: c.Account, Name: c.Name, Token: c.Token, PolicyFile: c.Policy, Now: time.Now()}
 	var err error
 	if c.Expires != "" {
 		if o.Expires, err = keyring.ParseDate(c.Expires); err != nil {

@@ -31,7 +31,7 @@ func TestKeys(t *testing.T) {
 	if code != exitOK || !regexp.MustCompile(`^TOKN[A-Z2-7]{16}_[\w-]{43}\n$`).MatchString(token) || !strings.Contains(stderr, "worker has no policy yet") {
 		t.Fatalf("exit %d, printed %q and %q", code, token, stderr)
 	}
-	wantExit(t, exitOK, "policy.json:1: policy of reader: statement 1: none of its actions applies to queues", keys("new", "reader", "--policy", policy, "--expires", "2020-01-01")...)
+	wantExit(t, exitOK, "policy.json:1:1: policy of reader: statement 1: none of its actions applies to queues", keys("new", "reader", "--policy", policy, "--expires", "2020-01-01")...)
 	wantExit(t, exitOK, "", keys("disable", id)...)
 
 	code, stdout, stderr = execute(t, keys("list")...)

@@ -167,7 +167,7 @@ func TestTokens(t *testing.T) {
 	w.config.Keys = filepath.Join(t.TempDir(), "keys.yaml")
 	policy := filepath.Join(t.TempDir(), "policy.json")
 	w.must(os.WriteFile(policy, []byte(`{"Statement":{"Effect":"Allow","Action":["sqs:SendMessage","sqs:GetQueueAttributes"],"Resource":"*"}}`), 0o600))
-	issued, err := keyring.Issue(w.config.Keys, keyring.Order{Account: "000000000000", Name: "shop", Token: true, PolicyFile: policy, Now: time.Now()})
+	issued, err := keyring.Issue(w.config.Keys, keyring.Request{Account: "000000000000", Name: "shop", Token: true, PolicyFile: policy, Now: time.Now()})
 	w.must(err)
 	w.start()
 	env := typed("")

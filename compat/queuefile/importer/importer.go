@@ -16,6 +16,7 @@ import (
 	"queues/compat/queuefile/importer/draft"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/compat/queuefile/importer/localstack"
+	"queues/engine/configfile"
 )
 
 // The kinds of file.
@@ -48,7 +49,7 @@ type Result struct {
 	Kind string
 	File *queuefile.File
 	// Notes name the parts that were left out or changed.
-	Notes []queuefile.Problem
+	Notes []configfile.Problem
 	// Scripts are the names of the init scripts that were read.
 	Scripts []string
 	// Server is set for ElasticMQ only.
@@ -56,13 +57,13 @@ type Result struct {
 }
 
 // Load is Read for callers that need only the queues and notes.
-func Load(path string, o Options) (*queuefile.File, []queuefile.Problem, error) {
+func Load(path string, o Options) (*queuefile.File, []configfile.Problem, error) {
 	r, err := Read(path, o)
 	return r.File, r.Notes, err
 }
 
 // Read reads a file of any kind, or a folder of init scripts. Mistakes in the content
-// are returned as queuefile.Problems.
+// are returned as configfile.Problems.
 func Read(path string, o Options) (r Result, err error) {
 	d := o.draft()
 	if o.Confined {

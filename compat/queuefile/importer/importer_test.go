@@ -15,6 +15,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/elasticmq"
 	"queues/compat/queuefile/importer/localstack"
+	"queues/engine/configfile"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -56,7 +57,7 @@ func TestGolden(t *testing.T) {
 				got = string(data)
 			}
 			if len(notes) > 0 {
-				got += fmt.Sprintf("-- notes\n%v\n", queuefile.Problems(notes))
+				got += fmt.Sprintf("-- notes\n%v\n", configfile.Problems(notes))
 			}
 			got = strings.ReplaceAll(got, filepath.Dir(path)+"/", "")
 			if *update {

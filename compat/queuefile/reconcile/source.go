@@ -10,6 +10,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer"
 	"queues/engine"
+	"queues/engine/configfile"
 )
 
 // Source is the file of a server.
@@ -24,7 +25,7 @@ type Source struct {
 // loaded is a source with its secrets.
 type loaded struct {
 	file      *queuefile.File
-	notes     []queuefile.Problem
+	notes     []configfile.Problem
 	functions []eventsource.Function
 }
 

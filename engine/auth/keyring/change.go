@@ -1,11 +1,20 @@
 package keyring
 
-import "queues/engine/configfile"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
+)
 
 // template is a file without principals.
 const template = `# Who may use the server, and with which keys. "queues keys" changes this file and
-# keeps what you write into it. Only root may do something without a policy, which
-# is written as for an IAM user, in YAML or JSON:
+# keeps your comments. Everybody but root needs a policy, which is written as for an
+# IAM user, in YAML or JSON:
 #
 #    policies:
 #      - Version: "2012-10-17"
@@ -16,25 +25,107 @@ const template = `# Who may use the server, and with which keys. "queues keys" c
 principals:
 `
 
-// change edits a file, creating it if create is set, and returns the new contents.
-func change(path string, create bool, edit func(*document) error) (*reader, error) {
-	start, after := "", newReader(path)
-	if create {
-		start = template
-	}
-	err := configfile.Change(path, start, func(data []byte) ([]byte, error) {
-		d, err := newDocument(path, data)
+// editor changes the YAML tree of a valid file.
+type editor struct {
+	*reader
+	top *yaml.Node
+}
+
+// change edits the file at path, and returns what it holds then. A missing file starts as
+// initial, unless that is empty.
+func change(path, initial string, edit func(*editor) error) (*reader, error) {
+	after := newReader(path)
+	err := configfile.Change(path, initial, func(data []byte) ([]byte, error) {
+		data, err := edited(path, data, edit)
 		if err != nil {
-			return nil, err
-		}
-		if err := edit(d); err != nil {
-			return nil, err
-		}
-		if data, err = d.text(); err != nil {
 			return nil, err
 		}
 		_, err = after.read(data)
 		return data, err
 	})
 	return after, err
+}
+
+// edited returns the text of a file after an edit.
+func edited(path string, data []byte, edit func(*editor) error) ([]byte, error) {
+	r := newReader(path)
+	document, err := r.read(data)
+	if err != nil {
+		return nil, err
+	}
+	if err := edit(&editor{reader: r, top: document.Content[0]}); err != nil {
+		return nil, err
+	}
+	return configfile.Encode(path, document)
+}
+
+// node returns the mapping from which p was read.
+func (e *editor) node(p *Principal) *yaml.Node {
+	return configfile.Field(e.top, "principals").Content[slices.Index(e.principals, p)]
+}
+
+// position is where a key or token is in the tree.
+type position struct {
+	principal *yaml.Node
+	list      string
+	index     int
+}
+
+func (e *editor) findCredential(id string) (position, bool) {
+	for _, principal := range configfile.Items(configfile.Field(e.top, "principals")) {
+		for _, list := range []string{"keys", "tokens"} {
+			for i, item := range configfile.Items(configfile.Field(principal, list)) {
+				if configfile.Text(item, "id") == id {
+					return position{principal: principal, list: list, index: i}, true
+				}
+			}
+		}
+	}
+	return position{}, false
+}
+
+// SetDisabled disables a key or token in a file, or enables it.
+func SetDisabled(path, id string, disabled bool) error {
+	_, err := change(path, "", func(e *editor) error { return e.setDisabled(id, disabled) })
+	return err
+}
+
+func (e *editor) setDisabled(id string, disabled bool) error {
+	at, ok := e.findCredential(id)
+	if !ok {
+		return fmt.Errorf(`%s has no key or token %s: "queues keys list" shows them`, e.File, id)
+	}
+	credential := configfile.Field(at.principal, at.list).Content[at.index]
+	configfile.Set(credential, "disabled", configfile.NewPlain(strconv.FormatBool(disabled)))
+	return nil
+}
+
+// Remove removes a key or token from a file, given its ID, or a principal with
+// all its keys, given its name, ID or ARN.
+func Remove(path, what string) error {
+	_, err := change(path, "", func(e *editor) error { return e.remove(what) })
+	return err
+}
+
+func (e *editor) remove(what string) error {
+	if at, ok := e.findCredential(what); ok {
+		configfile.Remove(at.principal, at.list, at.index)
+		return nil
+	}
+	var index int
+	var arns []string
+	for i, p := range e.principals {
+		if what == p.Name() || what == p.Who.ID || what == p.Who.ARN {
+			index = i
+			arns = append(arns, p.Who.ARN)
+		}
+	}
+	switch len(arns) {
+	case 0:
+		return fmt.Errorf(`%s has no key, token or principal %s: "queues keys list" shows them`, e.File, what)
+	case 1:
+		configfile.Remove(e.top, "principals", index)
+		return nil
+	}
+	return fmt.Errorf("%s is ambiguous: use one of %s", what, strings.Join(arns, ", "))
 }

@@ -1,6 +1,8 @@
 package keyring_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,11 +33,11 @@ principals:
     # lost once
   # end of the keys
 
-  # nobody knows
+# nobody knows
 - name: worker   # of the shop
   account: "000000000000"
   id: AIDA1
-  tokens:
+  tokens: # none yet
   policies:
     - {
 "Statement": {"Effect": "Allow", "Action": "sqs:*", "Resource": "*"}
@@ -43,37 +45,61 @@ principals:
 # the end
 `
 
-// A change leaves every other line as it was.
-func TestChangeKeepsLines(t *testing.T) {
+// tidy is byHand as the commands write it.
+const tidy = `# ours
+
+principals:
+  # the boss
+  - name: root
+    account: "000000000000"
+    keys:
+      # laptop
+      - secret: ` + hidden + ` # long
+        id: AKIA1
+      # phone
+      - id: AKIA2
+        secret: ` + hidden + `
+        # lost once
+    # end of the keys
+  # nobody knows
+  - name: worker # of the shop
+    account: "000000000000"
+    id: AIDA1
+    tokens: # none yet
+    policies:
+      - {"Statement": {"Effect": "Allow", "Action": "sqs:*", "Resource": "*"}}
+# the end
+`
+
+func TestChangeKeepsCommentsAndOrder(t *testing.T) {
 	t.Parallel()
 	path := write(t, byHand)
-	// change makes a change and wants some lines in place of others.
-	change := func(err error, was, is string) {
+	// check wants the file to be tidy with one replacement, and restores it.
+	check := func(err error, old, replacement string) {
 		t.Helper()
-		after, readErr := os.ReadFile(path)
+		got, readErr := os.ReadFile(path)
 		if err != nil || readErr != nil {
 			t.Fatal(err, readErr)
 		}
-		if want := strings.Replace(byHand, was, is, 1); want != string(after) {
-			t.Errorf("got - in place of +:\n%s", cmp.Diff(string(after), want))
+		if diff := cmp.Diff(strings.Replace(tidy, old, replacement, 1), string(got)); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
 		}
 		if err := os.WriteFile(path, []byte(byHand), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	change(keyring.SetDisabled(path, "AKIA1", true), "id: AKIA1\n", "id: AKIA1\n    disabled: true\n")
-	change(keyring.Remove(path, "AKIA1"), byHand[strings.Index(byHand, "  # laptop"):strings.Index(byHand, "\n  # phone")], "")
-	change(keyring.Remove(path, "AKIA2"), byHand[strings.Index(byHand, "  # phone"):strings.Index(byHand, "  # end of")], "")
-	change(keyring.Remove(path, "worker"), byHand[strings.Index(byHand, "- name: worker"):strings.Index(byHand, "# the end")], "")
+	between := func(from, to string) string { return tidy[strings.Index(tidy, from):strings.Index(tidy, to)] }
+	check(keyring.SetDisabled(path, "AKIA1", true), "id: AKIA1\n", "id: AKIA1\n        disabled: true\n")
+	check(keyring.Remove(path, "AKIA1"), between("# laptop", "# phone"), "")
+	check(keyring.Remove(path, "AKIA2"), between("      # phone", "    # end of"), "")
+	check(keyring.Remove(path, "worker"), between("  # nobody knows", "# the end"), "")
 
 	key := issue(t, path, "root", false)
-	entry := "  - id: " + key.ID + "\n    created: 2026-11-20\n    secret: " + key.Secret.Reveal() + "\n"
-	change(nil, "    # lost once\n", "    # lost once\n"+entry)
+	entry := "      - id: " + key.ID + "\n        created: 2026-11-20\n        secret: " + key.Secret.Reveal() + "\n"
+	check(nil, "# lost once\n", "# lost once\n"+entry)
 	token := issue(t, path, "worker", true)
-	data, err := os.ReadFile(path)
-	if err != nil || !strings.Contains(string(data), "  tokens:\n    - id: "+token.ID+"\n      created: 2026-11-20\n      sha256: ") {
-		t.Errorf("the token is not where it belongs: %v\n%s", err, data)
-	}
+	entry = fmt.Sprintf("      - id: %s\n        created: 2026-11-20\n        sha256: %x\n", token.ID, sha256.Sum256([]byte(token.Secret.Reveal())))
+	check(nil, "# none yet\n", "# none yet\n"+entry)
 }
 
 // YAML in flow style can be changed too.
@@ -133,22 +159,22 @@ func TestChangeRefused(t *testing.T) {
 	t.Parallel()
 	path := write(t, byHand+`- {name: worker, account: "111122223333", id: AIDA2}`)
 	policy := write(t, `{"Statement": {"Effect": "Allow"}}`)
-	order := keyring.Order{Account: "000000000000", Name: "worker", Now: noon}
-	with := func(change func(*keyring.Order)) error {
-		o := order
+	request := keyring.Request{Account: "000000000000", Name: "worker", Now: noon}
+	with := func(change func(*keyring.Request)) error {
+		o := request
 		change(&o)
 		_, err := keyring.Issue(path, o)
 		return err
 	}
 	for want, err := range map[string]error{
-		"no key or token AKIA3":                   keyring.SetDisabled(path, "AKIA3", true),
-		"no key, token or principal AKIA3":        keyring.Remove(path, "AKIA3"),
-		"arn:aws:iam::111122223333:user/worker":   keyring.Remove(path, "worker"),
-		"file does not exist":                     keyring.Remove(path+"x", "worker"),
-		"cannot be the name of a principal":       with(func(o *keyring.Order) { o.Name = "a b" }),
-		"is not an account":                       with(func(o *keyring.Order) { o.Account = "1" }),
-		"change its policies and expiry there":    with(func(o *keyring.Order) { o.Expires = noon }),
-		policy + ":1: policy of new: statement 1": with(func(o *keyring.Order) { o.Name, o.PolicyFile = "new", policy }),
+		"no key or token AKIA3":                     keyring.SetDisabled(path, "AKIA3", true),
+		"no key, token or principal AKIA3":          keyring.Remove(path, "AKIA3"),
+		"arn:aws:iam::111122223333:user/worker":     keyring.Remove(path, "worker"),
+		"file does not exist":                       keyring.Remove(path+"x", "worker"),
+		"cannot be the name of a principal":         with(func(o *keyring.Request) { o.Name = "a b" }),
+		"is not an account":                         with(func(o *keyring.Request) { o.Account = "1" }),
+		"change its policies and expiry there":      with(func(o *keyring.Request) { o.Expires = noon }),
+		policy + ":1:1: policy of new: statement 1": with(func(o *keyring.Request) { o.Name, o.PolicyFile = "new", policy }),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

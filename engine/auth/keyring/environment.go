@@ -44,18 +44,18 @@ func (k *Keyring) readEnvironment(files *configfile.Watcher, r *reader) error {
 		return err
 	}
 	switch {
-	case !idForm.MatchString(id):
-		return fmt.Errorf("%s has to be letters and digits, such as %s", idVariable, newKeyID())
-	case !secretForm.MatchString(secret):
+	case !idForm.Pattern.MatchString(id):
+		return fmt.Errorf("%s must be letters and digits, such as %s", idVariable, newKeyID())
+	case !secretForm.Pattern.MatchString(secret):
 		return fmt.Errorf("%s must be text without spaces, ideally 40 random letters and digits", secretVariable)
 	case r.taken[id]:
-		return fmt.Errorf("the key %s of the environment is in %s too: remove it from one of them", id, r.path)
-	case len(secret) < weakSecret:
+		return fmt.Errorf("the key %s of the environment is in %s too: remove it from one of them", id, r.File)
+	case len(secret) < minSecretLength:
 		r.warnings = append(r.warnings, secretVariable+" is short and can be guessed")
 	}
 	root := r.find(k.options.Account, rootName)
 	if root == nil {
-		root = &Principal{Who: whoIs(k.options.Account, rootName, "")}
+		root = &Principal{Who: identity(k.options.Account, rootName, "")}
 		r.principals = append(r.principals, root)
 	}
 	root.Keys = append(root.Keys, &Key{Credential: Credential{ID: id, Owner: root}, Secret: NewSecret(secret)})

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzFile reads anything. Where it is a file of keys, a key can be added to it
-// and removed again, and all else stays.
+// FuzzFile checks that a key can be added to any valid file, disabled and removed again.
 func FuzzFile(f *testing.F) {
 	f.Add([]byte(template))
 	f.Add([]byte(template + "  - name: worker\n    account: \"000000000000\"\n    id: AIDA1\n    expires: 2027-01-31\n" +
@@ -15,54 +14,43 @@ func FuzzFile(f *testing.F) {
 	f.Add([]byte("principals: [{name: root, account: '000000000000', keys: [{id: AKIA1, secret: x, disabled: true}]}]"))
 	f.Add([]byte("principals: [{name: root, account: '000000000000'}]\n\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		before, err := newDocument("keys", data)
-		if err != nil {
+		before := newReader("keys")
+		if _, err := before.read(data); err != nil {
 			return
 		}
-		add, err := newDocument("keys", data)
-		if err != nil {
-			t.Fatal(err)
-		}
-		entry := item("id: AKIANEW\nsecret: x\n")
-		if len(before.principals) > 0 {
-			err = add.add(add.node(add.principals[0]), "keys", entry)
-		} else {
-			err = add.add(add.tree, "principals", item("name: root\naccount: \"000000000000\"\nkeys:\n"+indent(entry, 2)))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		with, err := add.text()
-		if err != nil {
-			return // to be changed by hand
-		}
-		remove, err := newDocument("keys", with)
-		if err != nil {
-			if strings.Contains(err.Error(), "AKIANEW") {
-				return // it was there
+		request := Request{Account: "000000000000", Name: rootName}
+		want := len(before.principals)
+		if before.find(request.Account, request.Name) == nil {
+			if before.taken[request.Account] {
+				return // a user has the ID that root would get
 			}
-			t.Fatalf("%v:\n%s", err, with)
+			want++
 		}
-		list, i := remove.credential("AKIANEW")
-		remove.setDisabled(list.Content[i], true)
-		if _, err := remove.text(); err != nil {
-			t.Logf("by hand: %v", err)
+		issued, credential := request.newCredential()
+		for _, edit := range []func(*editor) error{
+			func(e *editor) error { return e.add(request, nil, credential) },
+			func(e *editor) error { return e.setDisabled(issued.ID, true) },
+			func(e *editor) error { return e.remove(issued.ID) },
+		} {
+			var editErr, err error
+			data, err = edited("keys", data, func(e *editor) error {
+				editErr = edit(e)
+				return editErr
+			})
+			if editErr != nil {
+				t.Fatal(editErr)
+			}
+			if err != nil {
+				return // the file must be edited by hand
+			}
+			after := newReader("keys")
+			_, err = after.read(data)
+			if err != nil || len(after.principals) != want {
+				t.Fatalf("got %d principals and %v, want %d:\n%s", len(after.principals), err, want, data)
+			}
 		}
-		if remove, err = newDocument("keys", with); err != nil {
-			t.Fatal(err)
-		}
-		list, i = remove.credential("AKIANEW")
-		remove.cut(list, i)
-		without, err := remove.text()
-		if err != nil {
-			return
-		}
-		after, err := newDocument("keys", without)
-		if err != nil {
-			t.Fatalf("%v:\n%s", err, without)
-		}
-		if was, is := len(before.principals), len(after.principals); was > 0 && was != is {
-			t.Errorf("%d principals were there and %d are:\n%s", was, is, without)
+		if strings.Contains(string(data), issued.ID) {
+			t.Errorf("the key is still there:\n%s", data)
 		}
 	})
 }

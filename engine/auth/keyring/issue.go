@@ -8,14 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
-	"strconv"
-	"strings"
 	"time"
 
-	"queues/engine/configfile"
-
 	"go.yaml.in/yaml/v4"
+
+	"queues/engine/configfile"
 )
 
 // newKeyID, newPrincipalID and newTokenID make IDs in the form of AWS.
@@ -33,8 +30,8 @@ func newToken(id string) string {
 	return id + "_" + base64.RawURLEncoding.EncodeToString(random[:])
 }
 
-// Order describes the key or token to issue.
-type Order struct {
+// Request describes the key or token to issue.
+type Request struct {
 	Account, Name string
 	// Token asks for a token in place of an access key.
 	Token bool
@@ -46,13 +43,13 @@ type Order struct {
 }
 
 // Validate returns what is wrong with the name or the account.
-func (o *Order) Validate() error {
+func (r *Request) Validate() error {
 	var errs []error
-	if !nameForm.MatchString(o.Name) {
-		errs = append(errs, fmt.Errorf("%q cannot be the name of a principal: use %s", o.Name, nameHint))
+	if !nameForm.Pattern.MatchString(r.Name) {
+		errs = append(errs, fmt.Errorf("%q cannot be the name of a principal: use %s", r.Name, nameForm.Hint))
 	}
-	if !accountForm.MatchString(o.Account) {
-		errs = append(errs, fmt.Errorf("%q is not an account: use %s", o.Account, accountHint))
+	if !accountForm.Pattern.MatchString(r.Account) {
+		errs = append(errs, fmt.Errorf("%q is not an account: use %s", r.Account, accountForm.Hint))
 	}
 	return errors.Join(errs...)
 }
@@ -66,154 +63,103 @@ type Issued struct {
 	Warnings []string
 }
 
-// Issue adds a key or a token to a file. It creates the principal if needed.
-func Issue(path string, o Order) (Issued, error) {
-	var issued Issued
-	if err := o.Validate(); err != nil {
-		return issued, err
+// Issue adds a key or a token to a file. It creates the file and the principal if needed.
+func Issue(path string, request Request) (Issued, error) {
+	if err := request.Validate(); err != nil {
+		return Issued{}, err
 	}
-	field, entry := issued.entry(o)
-	policy, err := issued.readPolicy(o)
-	if err != nil {
-		return issued, err
-	}
-	after, err := change(path, true, func(d *document) error {
-		p := d.find(o.Account, o.Name)
-		if p == nil {
-			return d.add(d.tree, "principals", item(o.describe(policy)+field+":\n"+indent(entry, 2)))
-		}
-		if o.PolicyFile != "" || !o.Expires.IsZero() {
-			return fmt.Errorf("%s is in %s already: change its policies and expiry there", o.Name, path)
-		}
-		return d.add(d.node(p), field, entry)
-	})
+	policy, warnings, err := request.readPolicy()
 	if err != nil {
 		return Issued{}, err
 	}
-	issued.Owner = after.find(o.Account, o.Name)
+	issued, credential := request.newCredential()
+	after, err := change(path, template, func(e *editor) error { return e.add(request, policy, credential) })
+	if err != nil {
+		return Issued{}, err
+	}
+	issued.Owner = after.find(request.Account, request.Name)
+	issued.Warnings = warnings
 	return issued, nil
 }
 
-// entry creates a key or token, and returns the name of its list and its YAML
-// text.
-func (i *Issued) entry(o Order) (field, text string) {
-	created := "\ncreated: " + o.Now.UTC().Format(time.DateOnly)
-	if o.Token {
-		i.ID = newTokenID()
-		token := newToken(i.ID)
-		i.Secret = NewSecret(token)
-		hash := sha256.Sum256([]byte(token))
-		return "tokens", item("id: " + i.ID + created + "\nsha256: " + hex.EncodeToString(hash[:]) + "\n")
+// add adds a credential. A new principal gets the policy, unless that is nil.
+func (e *editor) add(request Request, policy, credential *yaml.Node) error {
+	list := "keys"
+	if request.Token {
+		list = "tokens"
 	}
-	i.ID = newKeyID()
-	secret := newSecret()
-	i.Secret = NewSecret(secret)
-	return "keys", item("id: " + i.ID + created + "\nsecret: " + secret + "\n")
+	p := e.find(request.Account, request.Name)
+	switch {
+	case p == nil:
+		principal := request.newPrincipal(policy)
+		configfile.Append(principal, list, credential)
+		configfile.Append(e.top, "principals", principal)
+	case policy != nil || !request.Expires.IsZero():
+		return fmt.Errorf("%s is in %s already: change its policies and expiry there", request.Name, e.File)
+	default:
+		configfile.Append(e.node(p), list, credential)
+	}
+	return nil
 }
 
-// plainForm matches names that need no quotes in YAML.
-var plainForm = regexp.MustCompile(`^[A-Za-z][\w.@-]*$`)
+// newCredential creates a key or token, and its entry in the file.
+func (r *Request) newCredential() (Issued, *yaml.Node) {
+	id := newKeyID()
+	if r.Token {
+		id = newTokenID()
+	}
+	n := configfile.NewMapping()
+	configfile.Set(n, "id", configfile.NewString(id))
+	configfile.Set(n, "created", configfile.NewPlain(r.Now.UTC().Format(time.DateOnly)))
+	if r.Token {
+		token := newToken(id)
+		hash := sha256.Sum256([]byte(token))
+		configfile.Set(n, "sha256", configfile.NewString(hex.EncodeToString(hash[:])))
+		return Issued{ID: id, Secret: NewSecret(token)}, n
+	}
+	secret := newSecret()
+	configfile.Set(n, "secret", configfile.NewString(secret))
+	return Issued{ID: id, Secret: NewSecret(secret)}, n
+}
 
-// describe writes all fields of a new principal but its keys.
-func (o *Order) describe(policy string) string {
-	name := o.Name
-	if !plainForm.MatchString(name) {
-		name = strconv.Quote(name)
+// newPrincipal returns the entry of a principal without credentials.
+func (r *Request) newPrincipal(policy *yaml.Node) *yaml.Node {
+	n := configfile.NewMapping()
+	configfile.Set(n, "name", configfile.NewString(r.Name))
+	configfile.Set(n, "account", configfile.NewString(r.Account))
+	if r.Name != rootName {
+		configfile.Set(n, "id", configfile.NewString(newPrincipalID()))
 	}
-	text := "name: " + name + "\naccount: " + strconv.Quote(o.Account) + "\n"
-	if o.Name != rootName {
-		text += "id: " + newPrincipalID() + "\n"
-	}
-	if !o.Expires.IsZero() {
-		text += "expires: " + o.Expires.UTC().Format(time.RFC3339) + "\n"
+	if !r.Expires.IsZero() {
+		configfile.Set(n, "expires", configfile.NewPlain(r.Expires.UTC().Format(time.RFC3339)))
 	}
 	switch {
-	case policy != "":
-		text += "policies:\n" + indent(item(policy), 2)
-	case o.Name != rootName:
-		text += "policies:\n"
+	case policy != nil:
+		configfile.Append(n, "policies", policy)
+	case r.Name != rootName:
+		configfile.Set(n, "policies", configfile.NewNull()) // shows where to write one
 	}
-	return text
+	return n
 }
 
-// readPolicy returns an order's policy, formatted for the keys file.
-func (i *Issued) readPolicy(o Order) (string, error) {
-	if o.PolicyFile == "" {
-		return "", nil
+// readPolicy checks the policy file, and returns it in block style. Without a file it returns nil.
+func (r *Request) readPolicy() (policy *yaml.Node, warnings []string, err error) {
+	if r.PolicyFile == "" {
+		return nil, nil, nil
 	}
-	data, err := os.ReadFile(o.PolicyFile)
-	if err != nil {
-		return "", err
-	}
-	tree, err := parse(o.PolicyFile, data)
-	if err != nil {
-		return "", err
-	}
-	r := newReader(o.PolicyFile)
-	r.policy(tree, &Principal{Who: whoIs(o.Account, o.Name, "")})
-	if r.faults != nil {
-		return "", errors.Join(r.faults...)
-	}
-	i.Warnings = r.warnings
-	for n := range nodes(tree) {
-		n.Style = 0 // not that of JSON
-	}
-	text, err := yaml.Dump(tree, yaml.WithCompactSeqIndent(false), yaml.WithQuotePreference(yaml.QuoteDouble))
-	return string(text), err
-}
-
-// SetDisabled disables a key or token in a file, or enables it.
-func SetDisabled(path, id string, disabled bool) error {
-	_, err := change(path, false, func(d *document) error {
-		list, i := d.credential(id)
-		if list == nil {
-			return fmt.Errorf("%s has no key or token %s: \"queues keys list\" shows them", path, id)
-		}
-		d.setDisabled(list.Content[i], disabled)
-		return nil
-	})
-	return err
-}
-
-// Remove removes a key or token from a file, given its ID, or a principal with
-// all its keys, given its name, ID or ARN.
-func Remove(path, what string) error {
-	_, err := change(path, false, func(d *document) error {
-		if list, i := d.credential(what); list != nil {
-			d.cut(list, i)
-			return nil
-		}
-		var found []int
-		var arns []string
-		for i, p := range d.principals {
-			if what == p.Name() || what == p.Who.ID || what == p.Who.ARN {
-				found, arns = append(found, i), append(arns, p.Who.ARN)
-			}
-		}
-		switch len(found) {
-		case 0:
-			return fmt.Errorf("%s has no key, token or principal %s: \"queues keys list\" shows them", path, what)
-		case 1:
-			d.cut(field(d.tree, "principals"), found[0])
-			return nil
-		}
-		return fmt.Errorf("%s is ambiguous: use one of %s", what, strings.Join(arns, ", "))
-	})
-	return err
-}
-
-// List reads the principals of a file, with warnings about it.
-func List(path string) ([]*Principal, []string, error) {
-	t, err := configfile.Follow(path)
+	data, err := os.ReadFile(r.PolicyFile)
 	if err != nil {
 		return nil, nil, err
 	}
-	data, warnings, err := t.Read(path)
+	file := newReader(r.PolicyFile)
+	document, err := file.load(data)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := newReader(path)
-	r.warnings = warnings
-	_, err = r.read(data)
-	return r.principals, r.warnings, err
+	policy = document.Content[0]
+	file.policy(policy, &Principal{Who: identity(r.Account, r.Name, "")})
+	for n := range configfile.Nodes(policy) {
+		n.Style = 0
+	}
+	return policy, file.warnings, file.Err()
 }

@@ -61,7 +61,7 @@ func open(t *testing.T, o keyring.Options) (*keyring.Keyring, logged) {
 // issue makes a key or token for a principal.
 func issue(t *testing.T, path, name string, token bool) keyring.Issued {
 	t.Helper()
-	issued, err := keyring.Issue(path, keyring.Order{Account: "000000000000", Name: name, Token: token, Now: noon})
+	issued, err := keyring.Issue(path, keyring.Request{Account: "000000000000", Name: name, Token: token, Now: noon})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestFind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "keys.yaml")
 	key, token := issue(t, path, "root", false), issue(t, path, "worker", true)
 	off, offToken := issue(t, path, "root", false), issue(t, path, "root", true)
-	late, err := keyring.Issue(path, keyring.Order{Account: "111122223333", Name: "late", Expires: noon, Now: noon})
+	late, err := keyring.Issue(path, keyring.Request{Account: "111122223333", Name: "late", Expires: noon, Now: noon})
 	err = errors.Join(err, keyring.SetDisabled(path, off.ID, true), keyring.SetDisabled(path, offToken.ID, true))
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestReload(t *testing.T) {
 	if err := os.WriteFile(path, append(old, "\nsecrets: yes"...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if line := lines.wait(t, "the previous keys stay in use"); !strings.Contains(line, "level=ERROR") || !strings.Contains(line, "this field is not known") {
+	if line := lines.wait(t, "the previous keys stay in use"); !strings.Contains(line, "level=ERROR") || !strings.Contains(line, "unknown field") {
 		t.Errorf("the log says %s", line)
 	}
 	if err := k.Reload(); err == nil {

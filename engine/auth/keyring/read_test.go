@@ -1,8 +1,10 @@
 package keyring_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -33,54 +35,60 @@ principals:
 `
 )
 
-// TestFaults reads invalid files. The error names the place but never quotes
+func withoutColumns(err error) string {
+	return regexp.MustCompile(`(:\d+):\d+: `).ReplaceAllString(fmt.Sprint(err), "$1: ")
+}
+
+// TestInvalidFiles reads invalid files. The error names the place but never quotes
 // the text, which may be a misplaced secret.
-func TestFaults(t *testing.T) {
+func TestInvalidFiles(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ text, want string }{
-		"Empty":             {"", "no documents"},
+		"Empty":             {"", "the file is empty"},
 		"HalfAFile":         {"{}", `:1: there is no "principals:"`},
 		"NotYAML":           {root + "    keys: [{", ":6: this is not YAML"},
-		"TwoDocuments":      {root + "---\n" + root, "this is not YAML"},
+		"TwoDocuments":      {root + "---\n" + root, "a second document"},
+		"WrongTag":          {root + "    id: !!int SECRET", ""},
 		"OtherLines":        {"principals:\r  - name: root", "line endings"},
 		"OtherEncoding":     {"principals: # \xff", "UTF-8"},
-		"UnknownAlias":      {root + "    keys: *SECRET", ":5: aliases"},
+		"UnknownAlias":      {root + "    keys: *SECRET", ":5: this is not YAML: an alias"},
 		"Alias":             {"principals: &SECRET []\nmore: *SECRET", ":2: aliases"},
-		"UnknownField":      {root + "    SECRET: x", ":5: this field is not known: a principal has account, expires, id, keys, limit, name, policies, tokens"},
-		"UnknownTopField":   {root + "SECRET: x", ":5: this field is not known: the file has principals"},
-		"FieldIsList":       {root + "    [SECRET]: x", ":5: this field is not known"},
-		"FieldTwice":        {root + "    name: SECRET", ":5: name is there twice"},
-		"NoList":            {"principals: SECRET", ":1: there has to be a list here"},
-		"NoPrincipal":       {"principals:\n  - SECRET", ":2: a principal has to be lines"},
+		"UnknownField":      {root + "    SECRET: x", ":5: unknown field: a principal has account, expires, id, keys, limit, name, policies, tokens"},
+		"UnknownTopField":   {root + "SECRET: x", ":5: unknown field: the file has principals"},
+		"FieldIsList":       {root + "    [SECRET]: x", ":5: unknown field"},
+		"FieldTwice":        {root + "    name: SECRET", ":5: name appears twice"},
+		"NoList":            {"principals: SECRET", ":1: expected a list"},
+		"NoPrincipal":       {"principals:\n  - SECRET", ":2: expected a principal, as lines"},
 		"NoName":            {"principals:\n  - account: 000000000000", ":2: this principal has no name"},
-		"BadName":           {"principals:\n  - name: my SECRET", ":2: there has to be 1 to 64 letters"},
+		"BadName":           {"principals:\n  - name: my SECRET", ":2: expected 1 to 64 letters"},
 		"NoAccount":         {"principals:\n  - name: worker", ":2: worker has no account"},
-		"BadAccount":        {"principals:\n  - name: worker\n    account: 12345", ":3: there has to be 12 digits"},
+		"BadAccount":        {"principals:\n  - name: worker\n    account: 12345", ":3: expected 12 digits"},
 		"NoID":              {"principals:\n  - name: worker\n    account: 000000000000", ":2: worker has no id, which stays when its keys change: add id: AIDA"},
 		"IDOfRoot":          {root + "    id: AIDAROOT", ":3: root needs no id"},
 		"NameTwice":         {worker + worker[13:], ":6: the ARN arn:aws:iam::000000000000:user/worker is already in use"},
 		"IDTwice":           {worker + strings.Replace(worker[13:], "worker", "other", 1), ":6: the id AIDAWORKER is already in use"},
-		"BadExpiry":         {root + "    expires: SECRET", ":5: there has to be a date"},
-		"NoSuchDay":         {root + "    expires: 2027-02-30", ":5: there has to be a date"},
-		"PolicyIsText":      {root + "    policies: [SECRET]", ":5: there has to be a policy here"},
+		"BadExpiry":         {root + "    expires: SECRET", ":5: expected a date"},
+		"NoSuchDay":         {root + "    expires: 2027-02-30", ":5: expected a date"},
+		"PolicyIsText":      {root + "    policies: [SECRET]", ":5: expected a policy"},
 		"PolicyIsWrong":     {worker + "    policies:\n      - Statement: {Effect: Maybe}", ":7: policy of worker: statement 1"},
 		"KeyWithoutSecret":  {root + "    keys:\n      - id: AKIA1", ":6: a key needs id and secret"},
 		"KeyWithoutID":      {root + "    keys:\n      - secret: SECRET", ":6: a key needs id and secret"},
-		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: this field is not known: a key has created, disabled, id, limit, secret, session_token"},
-		"SecretOfTwoWords":  {root + "    keys:\n      - {id: AKIA1, secret: MY SECRET}", ":6: there has to be a secret without spaces"},
+		"KeyIsPair":         {root + "    keys:\n      - AKIA1: SECRET", ":6: unknown field: a key has created, disabled, id, limit, secret, session_token"},
+		"SecretOfTwoWords":  {root + "    keys:\n      - {id: AKIA1, secret: MY SECRET}", ":6: expected a secret without spaces"},
 		"KeyTwice":          {root + "    keys:\n      - {id: AKIA1, secret: SECRET}\n      - {id: AKIA1, secret: SECRET}", ":7: the id AKIA1 is already in use"},
-		"DisabledIsNoFlag":  {root + "    keys:\n      - {id: AKIA1, secret: x, disabled: SECRET}", ":6: there has to be true or false here"},
-		"TokenWithSecret":   {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, secret: SECRET}", ":6: this field is not known: a token has created, disabled, id, sha256"},
+		"DisabledIsNoFlag":  {root + "    keys:\n      - {id: AKIA1, secret: x, disabled: SECRET}", ":6: expected true or false"},
+		"TokenWithSecret":   {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, secret: SECRET}", ":6: unknown field: a token has created, disabled, id, sha256"},
 		"TokenWithoutHash":  {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA}", ":6: a token needs id and sha256"},
-		"TokenInClear":      {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, sha256: SECRET}", ":6: there has to be the SHA-256"},
-		"TokenWithOtherID":  {root + "    tokens:\n      - {id: SECRET, sha256: " + strings.Repeat("0", 64) + "}", ":6: there has to be an ID"},
-		"SeveralFaultsHere": {root + "    expires: never\n    keys: none", ":6: there has to be a list"},
+		"TokenInClear":      {root + "    tokens:\n      - {id: TOKNAAAAAAAAAAAAAAAA, sha256: SECRET}", ":6: expected the SHA-256"},
+		"TokenWithOtherID":  {root + "    tokens:\n      - {id: SECRET, sha256: " + strings.Repeat("0", 64) + "}", ":6: expected an ID"},
+		"SeveralFaultsHere": {root + "    expires: never\n    keys: none", ":6: expected a list"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path := write(t, test.text)
 			_, _, err := keyring.List(path)
-			if err == nil || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "SECRET") {
+			got := withoutColumns(err)
+			if !strings.Contains(got, path) || !strings.Contains(got, test.want) || strings.Contains(got, "SECRET") {
 				t.Errorf("got %v, want %q", err, test.want)
 			}
 		})
@@ -111,7 +119,7 @@ func TestPolicies(t *testing.T) {
 	if len(principals) != 1 || len(principals[0].Policies) != 2 {
 		t.Errorf("got %v, want one principal with two policies", principals)
 	}
-	want := path + ":14: policy of worker: statement 1: none of its actions applies to queues"
+	want := path + ":14:9: policy of worker: statement 1: none of its actions applies to queues"
 	if len(warnings) != 1 || warnings[0] != want {
 		t.Errorf("warnings are %q, want %q", warnings, want)
 	}
@@ -124,7 +132,7 @@ func TestWrongLimits(t *testing.T) {
 		"{rate: 0}": "a number from 1", "{rate: 0.5}": "a number from 1", "{rate: 1, burst: 1000001}": "a number from 1",
 	} {
 		_, _, err := keyring.List(write(t, "principals:\n- name: root\n  account: \"000000000000\"\n  limit: "+limit+"\n"))
-		if err == nil || !strings.Contains(err.Error(), ":4: ") || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), ":4:") || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want line 4 and %q", limit, err, want)
 		}
 	}

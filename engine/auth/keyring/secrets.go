@@ -9,7 +9,7 @@ func (k *Keyring) Secrets() (strong, all [][]byte) {
 		for _, key := range p.Keys {
 			secret := []byte(key.Secret.Reveal())
 			all = append(all, secret)
-			if !key.Disabled && len(secret) >= weakSecret {
+			if !key.Disabled && len(secret) >= minSecretLength {
 				strong = append(strong, secret)
 			}
 		}

@@ -17,7 +17,7 @@ import (
 func signIn(t testing.TB, expires time.Time) (s *keyring.Sessions, path string, token keyring.Issued, session string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "keys.yaml")
-	token, err := keyring.Issue(path, keyring.Order{Account: "000000000000", Name: "ada", Token: true, Now: noon, Expires: expires})
+	token, err := keyring.Issue(path, keyring.Request{Account: "000000000000", Name: "ada", Token: true, Now: noon, Expires: expires})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,39 +80,34 @@ func AddKey(path string, k NewKey) error {
 }
 
 func (k NewKey) node() *yaml.Node {
-	n := &yaml.Node{Kind: yaml.MappingNode}
-	set(n, "name", scalar(k.Name))
+	n := configfile.NewMapping()
+	configfile.Set(n, "name", configfile.NewString(k.Name))
 	if len(k.Aliases) > 0 {
 		aliases := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 		for _, alias := range k.Aliases {
-			aliases.Content = append(aliases.Content, scalar(alias))
+			aliases.Content = append(aliases.Content, configfile.NewString(alias))
 		}
-		set(n, "aliases", aliases)
+		configfile.Set(n, "aliases", aliases)
 	}
 	if k.Account != "" {
-		set(n, "account", &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: k.Account})
+		configfile.Set(n, "account", configfile.NewString(k.Account))
 	}
-	set(n, "enabled", scalar("true"))
-	set(n, "versions", &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{newVersion(1)}})
+	configfile.Set(n, "enabled", configfile.NewPlain("true"))
+	configfile.Append(n, "versions", newVersion(1))
 	return n
 }
 
 // Rotate gives the key with that name or alias a new version.
 func Rotate(path, id string) error {
 	return changeKey(path, id, func(k *Key, n *yaml.Node) {
-		versions := field(n, "versions")
-		versions.Content = append(versions.Content, newVersion(k.Newest().Number+1))
+		configfile.Append(n, "versions", newVersion(k.Newest().Number+1))
 	})
 }
 
 // SetEnabled enables or disables the key with that name or alias.
 func SetEnabled(path, id string, enabled bool) error {
 	return changeKey(path, id, func(_ *Key, n *yaml.Node) {
-		if old := field(n, "enabled"); old != nil {
-			old.Value = strconv.FormatBool(enabled) // its comments stay
-		} else {
-			set(n, "enabled", scalar(strconv.FormatBool(enabled)))
-		}
+		configfile.Set(n, "enabled", configfile.NewPlain(strconv.FormatBool(enabled)))
 	})
 }
 
@@ -131,26 +126,26 @@ func changeKey(path, id string, change func(*Key, *yaml.Node)) error {
 
 // edit changes the list of keys in a valid file, and checks the result.
 func edit(path string, data []byte, change func(f *File, keys *yaml.Node) error) ([]byte, error) {
-	f, err := parse(path, data)
+	f, document, err := parseDocument(path, data)
 	if err != nil {
 		return nil, err
 	}
-	tree, _ := parseTree(path, data) // as a moment ago
-	if err := change(f, field(tree.Content[0], "keys")); err != nil {
+	if err := change(f, configfile.Field(document.Content[0], "keys")); err != nil {
 		return nil, err
 	}
-	if data, err = yaml.Dump(tree, yaml.WithCompactSeqIndent(false)); err != nil {
-		return nil, fmt.Errorf("%s is written in a way that cannot be changed here: change it by hand", path)
+	data, err = configfile.Encode(path, document)
+	if err != nil {
+		return nil, err
 	}
 	_, err = parse(path, data)
 	return data, err
 }
 
 func newVersion(number int) *yaml.Node {
-	n := &yaml.Node{Kind: yaml.MappingNode}
-	set(n, "version", scalar(strconv.Itoa(number)))
-	set(n, "created", scalar(today()))
-	set(n, "material", scalar(newMaterial()))
+	n := configfile.NewMapping()
+	configfile.Set(n, "version", configfile.NewPlain(strconv.Itoa(number)))
+	configfile.Set(n, "created", configfile.NewPlain(today()))
+	configfile.Set(n, "material", configfile.NewString(newMaterial()))
 	return n
 }
 
@@ -158,20 +153,4 @@ func newMaterial() string { return base64.StdEncoding.EncodeToString(randomKey()
 
 func today() string {
 	return time.Now().UTC().Format(time.DateOnly) //nolint:forbidigo // a note for people, not the time of a message
-}
-
-func scalar(value string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Value: value} }
-
-func set(n *yaml.Node, name string, value *yaml.Node) {
-	n.Content = append(n.Content, scalar(name), value)
-}
-
-// field returns the value of a field, or nil.
-func field(n *yaml.Node, name string) *yaml.Node {
-	for pair := range slices.Chunk(n.Content, 2) {
-		if pair[0].Value == name {
-			return pair[1]
-		}
-	}
-	return nil
 }

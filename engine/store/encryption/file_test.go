@@ -16,27 +16,27 @@ func TestMistakesInTheFile(t *testing.T) {
 	second := "  - {name: %s, versions: [{version: 1, material: " + knownMaterial + "}]}\n"
 	for text, want := range map[string]string{
 		"":                     "is empty",
-		good + "---\nkeys: []": "more than one",
-		"keys: []":             "f:1: one key must be the server's own",
-		"keys: x":              "must be a list",
-		"- keys":               "the fields here are keys",
+		good + "---\nkeys: []": "a second document",
+		"keys: []":             "f:1:1: one key must be the server's own",
+		"keys: x":              "expected a list",
+		"- keys":               "expected the file, as lines",
 
-		good + fmt.Sprintf(second, "server"):                           "f:9: the name or an alias of this key is used twice",
+		good + fmt.Sprintf(second, "server"):                           "f:9:5: the name or an alias of this key is used twice",
 		good + fmt.Sprintf(second, "a b"):                              "a name has",
 		good + fmt.Sprintf(second, "[a]"):                              "a single value",
 		good + fmt.Sprintf(second, "a, account: 1"):                    "12 digits",
 		good + fmt.Sprintf(second, "a, account: "):                     "12 digits",
 		good + fmt.Sprintf(second, "a, enabled: no"):                   "true or false",
-		good + fmt.Sprintf(second, "a, disabled: true"):                "the fields here are name",
-		good + fmt.Sprintf(second, "a, name: b"):                       "at most once",
+		good + fmt.Sprintf(second, "a, disabled: true"):                "unknown field: a key has name",
+		good + fmt.Sprintf(second, "a, name: b"):                       "name appears twice",
 		good + fmt.Sprintf(second, "a, aliases: [b]"):                  "an alias is",
 		good + "  - name: a":                                           "needs a version",
 		good + "      - {version: 1, material: " + knownMaterial + "}": "this version twice",
 		good + "      - {version: 0}":                                  "from 1 up",
 		good + "    account: '000000000000'":                           "for all accounts",
 		strings.Replace(good, "8=", "", 1):                             "32 random bytes",
-		strings.Replace(good, "material: ", "", 1):                     "not valid YAML",
-		strings.Replace(good, "material: ", "material: *", 1):          "not valid YAML",
+		strings.Replace(good, "material: ", "", 1):                     "not YAML",
+		strings.Replace(good, "material: ", "material: *", 1):          "not YAML",
 	} {
 		_, err := parse("f", []byte(text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), knownMaterial[:8]) {

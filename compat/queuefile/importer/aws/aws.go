@@ -21,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"queues/compat/queuefile"
+	"queues/engine/configfile"
 )
 
 const (
@@ -33,7 +34,7 @@ const (
 type Options struct{ Profile, Region, Prefix string }
 
 // Export returns the queues whose names have the prefix, and their dead-letter queues.
-func Export(ctx context.Context, o Options) (*queuefile.File, []queuefile.Problem, error) {
+func Export(ctx context.Context, o Options) (*queuefile.File, []configfile.Problem, error) {
 	settings, err := config.LoadDefaultConfig(ctx, config.WithRegion(o.Region), config.WithSharedConfigProfile(o.Profile),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout)))
 	if err != nil {
@@ -68,11 +69,11 @@ func Export(ctx context.Context, o Options) (*queuefile.File, []queuefile.Proble
 type export struct {
 	client *sqs.Client
 	file   queuefile.File
-	notes  []queuefile.Problem
+	notes  []configfile.Problem
 }
 
 func (e *export) note(format string, args ...any) {
-	e.notes = append(e.notes, queuefile.Problem{Text: fmt.Sprintf(format, args...)})
+	e.notes = append(e.notes, configfile.Problem{Text: fmt.Sprintf(format, args...)})
 }
 
 func (e *export) add(ctx context.Context, url string) error {

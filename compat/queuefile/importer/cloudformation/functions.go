@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile"
-	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 const defaultTimeout = "3" // Lambda's, in seconds
@@ -30,15 +30,15 @@ type source struct {
 
 func (t *template) mapping(id, properties *yaml.Node) error {
 	var name string
-	if err := t.decode(draft.Field(properties, "FunctionName"), &name); err != nil {
+	if err := t.decode(configfile.Field(properties, "FunctionName"), &name); err != nil {
 		return err
 	}
 	if _, after, ok := strings.Cut(name, ":function:"); ok {
 		name = after
 	}
 	name, _, _ = strings.Cut(name, ":") // a version or alias
-	for function, resource := range draft.Fields(draft.Field(t.root, "Resources")) {
-		if !strings.HasSuffix(draft.Text(resource, "Type"), "::Function") {
+	for function, resource := range configfile.Fields(configfile.Field(t.root, "Resources")) {
+		if !strings.HasSuffix(configfile.Text(resource, "Type"), "::Function") {
 			continue
 		}
 		if physical, err := t.physicalName(function.Value); err == nil && physical == name {
@@ -55,10 +55,10 @@ func (t *template) eventSource(key *yaml.Node, function string, properties *yaml
 	if err != nil {
 		return err
 	}
-	resource := draft.Field(t.root, "Resources", function)
-	given := draft.Field(resource, "Properties", "Timeout")
-	if given == nil && draft.Text(resource, "Type") == "AWS::Serverless::Function" {
-		given = draft.Field(t.root, "Globals", "Function", "Timeout")
+	resource := configfile.Field(t.root, "Resources", function)
+	given := configfile.Field(resource, "Properties", "Timeout")
+	if given == nil && configfile.Text(resource, "Type") == "AWS::Serverless::Function" {
+		given = configfile.Field(t.root, "Globals", "Function", "Timeout")
 	}
 	timeout := json.Number(defaultTimeout)
 	if err := t.decode(given, &timeout); err != nil {
@@ -73,7 +73,7 @@ func (t *template) eventSource(key *yaml.Node, function string, properties *yaml
 
 func (t *template) source(properties *yaml.Node) (s source, err error) {
 	known := &yaml.Node{Kind: yaml.MappingNode}
-	for key, value := range draft.Fields(properties) {
+	for key, value := range configfile.Fields(properties) {
 		switch key.Value {
 		case "FunctionName":
 		case "Queue", "EventSourceArn", "Enabled", "BatchSize", "MaximumBatchingWindowInSeconds", "FunctionResponseTypes", "FilterCriteria", "ScalingConfig":

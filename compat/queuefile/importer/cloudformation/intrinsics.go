@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 var (
@@ -47,7 +47,7 @@ func (t *template) eval(n *yaml.Node) (any, error) {
 		return items, nil
 	case n.Kind == yaml.MappingNode:
 		fields := map[string]any{}
-		for key, field := range draft.Fields(n) {
+		for key, field := range configfile.Fields(n) {
 			if value, err := t.eval(field); err != nil {
 				return nil, err
 			} else if value != nil && t.Spend(t.at(key), len(key.Value)) {
@@ -81,7 +81,7 @@ func (t *template) decode(n *yaml.Node, into any) error {
 
 // arguments decodes a list of a fixed length.
 func (t *template) arguments(n *yaml.Node, into ...any) error {
-	if len(draft.Items(n)) != len(into) {
+	if len(configfile.Items(n)) != len(into) {
 		return fmt.Errorf("line %d: %w", n.Line, errShape)
 	}
 	for i, item := range n.Content {
@@ -122,9 +122,9 @@ func (t *template) call(name string, n *yaml.Node) (any, error) {
 	case "Sub":
 		return t.substitute(n)
 	case "If":
-		return t.choose(draft.Items(n))
+		return t.choose(configfile.Items(n))
 	case "FindInMap":
-		return t.findInMap(draft.Items(n))
+		return t.findInMap(configfile.Items(n))
 	case "Condition", "Equals", "And", "Or", "Not":
 		holds, err := t.logic(name, n)
 		return strconv.FormatBool(holds), err
@@ -176,7 +176,7 @@ func (t *template) logic(name string, n *yaml.Node) (bool, error) {
 }
 
 func (t *template) condition(name string) (bool, error) {
-	value, err := t.eval(draft.Field(t.root, "Conditions", name))
+	value, err := t.eval(configfile.Field(t.root, "Conditions", name))
 	if err == nil && value != "true" && value != "false" {
 		err = fmt.Errorf("%q is not a condition of this template", name)
 	}
@@ -207,9 +207,9 @@ func (t *template) findInMap(items []*yaml.Node) (any, error) {
 			return nil, err
 		}
 	}
-	found := draft.Field(draft.Field(t.root, "Mappings"), path...)
+	found := configfile.Field(configfile.Field(t.root, "Mappings"), path...)
 	if found == nil && len(items) > 3 {
-		found = draft.Field(items[3], "DefaultValue")
+		found = configfile.Field(items[3], "DefaultValue")
 	}
 	if found == nil {
 		return nil, fmt.Errorf("the mappings have no %s", strings.Join(path, "."))

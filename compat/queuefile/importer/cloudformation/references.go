@@ -10,6 +10,7 @@ import (
 
 	"queues/compat"
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 // naming says how a type of resource is named.
@@ -32,7 +33,7 @@ var namings = map[string]naming{
 
 // reference evaluates NAME as Ref does, and NAME.ATTRIBUTE as Fn::GetAtt does.
 func (t *template) reference(name string) (any, error) {
-	if declared := draft.Field(t.root, "Parameters", name); declared != nil {
+	if declared := configfile.Field(t.root, "Parameters", name); declared != nil {
 		return t.parameter(name, declared)
 	}
 	if value, ok := t.parameters[name]; ok {
@@ -58,11 +59,11 @@ func (t *template) reference(name string) (any, error) {
 }
 
 func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
-	kind := draft.Text(declared, "Type")
+	kind := configfile.Text(declared, "Type")
 	value, given := t.parameters[name]
 	if !given {
 		// The default of an SSM parameter is the path of the value.
-		fallback := draft.Field(declared, "Default")
+		fallback := configfile.Field(declared, "Default")
 		if fallback == nil || strings.HasPrefix(kind, "AWS::SSM::Parameter::Value") {
 			return nil, fmt.Errorf("a parameter has no value: use queues import --parameter %s=VALUE", name)
 		}
@@ -70,7 +71,7 @@ func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
 			return nil, err
 		}
 	}
-	allowed := draft.Items(draft.Field(declared, "AllowedValues"))
+	allowed := configfile.Items(configfile.Field(declared, "AllowedValues"))
 	if !strings.Contains(kind, "List") {
 		if given && allowed != nil && !slices.ContainsFunc(allowed, func(n *yaml.Node) bool { return n.Value == value }) {
 			t.Fail(t.at(declared), "the value of %s is not among its AllowedValues", name)
@@ -86,7 +87,7 @@ func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
 
 func (t *template) attribute(reference string) (any, error) {
 	id, attribute, _ := strings.Cut(reference, ".")
-	kind := draft.Text(t.root, "Resources", id, "Type")
+	kind := configfile.Text(t.root, "Resources", id, "Type")
 	if kind == "" {
 		return nil, fmt.Errorf("the template has no parameter or resource %q", id)
 	}
@@ -106,13 +107,13 @@ func (t *template) attribute(reference string) (any, error) {
 
 // physicalName returns the name of a resource. Where AWS would invent one, it is the logical id.
 func (t *template) physicalName(id string) (string, error) {
-	resource := draft.Field(t.root, "Resources", id)
+	resource := configfile.Field(t.root, "Resources", id)
 	var name, fifo string
-	err := t.decode(draft.Field(resource, "Properties", namings[draft.Text(resource, "Type")].property), &name)
+	err := t.decode(configfile.Field(resource, "Properties", namings[configfile.Text(resource, "Type")].property), &name)
 	if err != nil || name != "" {
 		return name, err
 	}
-	if err = t.decode(draft.Field(resource, "Properties", "FifoQueue"), &fifo); strings.EqualFold(fifo, "true") {
+	if err = t.decode(configfile.Field(resource, "Properties", "FifoQueue"), &fifo); strings.EqualFold(fifo, "true") {
 		id += ".fifo"
 	}
 	return id, err

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 const queueType = "AWS::SQS::Queue"
@@ -32,23 +33,23 @@ func Read(d *draft.Draft, path string, data []byte, parameters map[string]string
 		queues: map[string]*draft.Queue{}, policies: map[*draft.Queue]string{}, functions: map[string]bool{},
 	}
 	for name := range parameters {
-		if draft.Field(t.root, "Parameters", name) == nil && !strings.HasPrefix(name, "AWS::") {
+		if configfile.Field(t.root, "Parameters", name) == nil && !strings.HasPrefix(name, "AWS::") {
 			d.Fail(draft.Place{File: path}, "the template has no parameter %q", name)
 		}
 	}
-	resources := draft.Field(t.root, "Resources")
+	resources := configfile.Field(t.root, "Resources")
 	if t.root != nil && (resources == nil || resources.Kind != yaml.MappingNode) {
 		d.Fail(t.at(t.root), "a template needs a mapping of Resources")
 	}
 	// Queues come first, because the other resources attach to them.
-	for id, resource := range draft.Fields(resources) {
-		if draft.Text(resource, "Type") == queueType && t.enabled(id, resource) {
-			t.queue(id, draft.Field(resource, "Properties"))
+	for id, resource := range configfile.Fields(resources) {
+		if configfile.Text(resource, "Type") == queueType && t.enabled(id, resource) {
+			t.queue(id, configfile.Field(resource, "Properties"))
 		}
 	}
-	for id, resource := range draft.Fields(resources) {
-		if kind := draft.Text(resource, "Type"); kind != queueType && t.enabled(id, resource) {
-			t.skipOn(t.attach(id, kind, draft.Field(resource, "Properties")), id)
+	for id, resource := range configfile.Fields(resources) {
+		if kind := configfile.Text(resource, "Type"); kind != queueType && t.enabled(id, resource) {
+			t.skipOn(t.attach(id, kind, configfile.Field(resource, "Properties")), id)
 		}
 	}
 }
@@ -63,7 +64,7 @@ func (t *template) skipOn(err error, key *yaml.Node) {
 }
 
 func (t *template) enabled(id, resource *yaml.Node) bool {
-	name := draft.Text(resource, "Condition")
+	name := configfile.Text(resource, "Condition")
 	if name == "" {
 		return true
 	}
@@ -82,10 +83,10 @@ func (t *template) attach(id *yaml.Node, kind string, properties *yaml.Node) err
 	case "AWS::Lambda::EventSourceMapping":
 		return t.mapping(id, properties)
 	case "AWS::Serverless::Function":
-		for name, event := range draft.Fields(draft.Field(properties, "Events")) {
+		for name, event := range configfile.Fields(configfile.Field(properties, "Events")) {
 			err := errors.New("only SQS events are imported")
-			if draft.Text(event, "Type") == "SQS" {
-				err = t.eventSource(name, id.Value, draft.Field(event, "Properties"))
+			if configfile.Text(event, "Type") == "SQS" {
+				err = t.eventSource(name, id.Value, configfile.Field(event, "Properties"))
 			}
 			t.skipOn(err, name)
 		}
@@ -110,12 +111,12 @@ func (t *template) queue(id, properties *yaml.Node) {
 	if properties != nil && properties.Kind != yaml.MappingNode && properties.Tag != "!!null" {
 		t.Fail(t.at(properties), "Properties must be a mapping")
 	}
-	if draft.Field(properties, "QueueName") == nil {
+	if configfile.Field(properties, "QueueName") == nil {
 		t.Note(t.at(id), "%s has no QueueName: it is named %q", id.Value, name)
 	}
 	q := t.Declare(t.at(id), "", name)
 	t.queues[name], t.queues[q.ARN], t.queues[q.URL] = q, q, q
-	for key, value := range draft.Fields(properties) {
+	for key, value := range configfile.Fields(properties) {
 		t.skipOn(t.property(q, key, value), key)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"queues/compat"
 	"queues/compat/queuefile"
+	"queues/engine/configfile"
 )
 
 // Limits of one import. The budget counts bytes, and each step costs as much as stepCost bytes.
@@ -26,8 +27,8 @@ type Place struct {
 }
 
 // Problem returns a text at this place.
-func (p Place) Problem(format string, args ...any) queuefile.Problem {
-	return queuefile.Problem{File: p.File, Line: p.Line, Text: fmt.Sprintf("%.400s", fmt.Sprintf(format, args...))}
+func (p Place) Problem(format string, args ...any) configfile.Problem {
+	return configfile.Problem{File: p.File, Line: p.Line, Text: fmt.Sprintf("%.400s", fmt.Sprintf(format, args...))}
 }
 
 // Beside resolves a path that the source names.
@@ -52,7 +53,7 @@ type Draft struct {
 	CheckPath func(string) error
 
 	queues        map[string]*Queue // by ARN
-	notes, errors queuefile.Problems
+	notes, errors configfile.Problems
 	spent, depth  int
 }
 

@@ -10,12 +10,13 @@ import (
 	"strings"
 
 	"queues/compat/queuefile"
+	"queues/engine/configfile"
 )
 
 // Finish checks the queues and returns them as a file, with the notes.
-func (d *Draft) Finish() (*queuefile.File, []queuefile.Problem, error) {
+func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 	if d.spent > budget {
-		return nil, sorted(d.notes), sorted(d.errors)
+		return nil, d.notes.Sorted(), d.errors.Sorted()
 	}
 	regions := map[string]map[string]*queuefile.Queue{}
 	add := func(q *Queue, out *queuefile.Queue) {
@@ -37,7 +38,7 @@ func (d *Draft) Finish() (*queuefile.File, []queuefile.Problem, error) {
 		}
 	}
 	if len(d.errors) > 0 {
-		return nil, sorted(d.notes), sorted(d.errors)
+		return nil, d.notes.Sorted(), d.errors.Sorted()
 	}
 	file := &queuefile.File{Namespace: d.Home}
 	file.Queues = map[string]*queuefile.Queue{}
@@ -49,9 +50,9 @@ func (d *Draft) Finish() (*queuefile.File, []queuefile.Problem, error) {
 		}
 	}
 	if problems := validate(file); problems != nil {
-		return nil, sorted(d.notes), problems
+		return nil, d.notes.Sorted(), problems
 	}
-	return file, sorted(d.notes), nil
+	return file, d.notes.Sorted(), nil
 }
 
 // unifyRegions keeps queues that name the server's region together with those that name none.
@@ -123,25 +124,17 @@ func (d *Draft) check(q *Queue, out *queuefile.Queue) {
 }
 
 // validate returns the mistakes that queuefile finds, without places.
-func validate(file *queuefile.File) queuefile.Problems {
+func validate(file *queuefile.File) configfile.Problems {
 	data, err := queuefile.Marshal(file)
 	if err == nil {
 		_, err = queuefile.Parse("", data)
 	}
-	problems, ok := errors.AsType[queuefile.Problems](err)
+	problems, ok := errors.AsType[configfile.Problems](err)
 	if err != nil && !ok {
-		return queuefile.Problems{{Text: err.Error()}}
+		return configfile.Problems{{Text: err.Error()}}
 	}
 	for i, p := range problems {
-		problems[i] = queuefile.Problem{Text: p.Text}
+		problems[i] = configfile.Problem{Text: p.Text}
 	}
 	return problems
-}
-
-// sorted orders problems by place, and drops the repeats that loops cause.
-func sorted(problems queuefile.Problems) queuefile.Problems {
-	slices.SortFunc(problems, func(a, b queuefile.Problem) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Text, b.Text))
-	})
-	return slices.Compact(problems)
 }

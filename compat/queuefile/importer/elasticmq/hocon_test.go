@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 func newDraft() *draft.Draft {
@@ -112,7 +112,7 @@ func FuzzHOCON(f *testing.F) {
 			return
 		}
 		_, _, err := d.Finish()
-		problems, _ := errors.AsType[queuefile.Problems](err)
+		problems, _ := errors.AsType[configfile.Problems](err)
 		if len(problems) == 0 {
 			t.Fatalf("got %v, want a problem", err)
 		}

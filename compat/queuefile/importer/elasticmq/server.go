@@ -1,6 +1,8 @@
 package elasticmq
 
-import "queues/compat/queuefile"
+import (
+	"queues/engine/configfile"
+)
 
 // Server holds the settings that are not about queues. Zero means not set.
 type Server struct {
@@ -11,7 +13,7 @@ type Server struct {
 	BindPort, StatsPort         int
 	Account, Region             string
 	// Notes name the addresses above, for a caller that does not use them.
-	Notes []queuefile.Problem
+	Notes []configfile.Problem
 }
 
 func (r *reader) server() *Server {

@@ -10,6 +10,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/configfile"
 )
 
 // ReadCompose finds the service of a compose file that mounts init scripts. It gives d
@@ -18,7 +19,7 @@ func ReadCompose(d *draft.Draft, path string, data []byte) (scripts []string) {
 	host := newShell(d, path)
 	defer host.recoverExpansion()
 	var variables map[string]string
-	for name, service := range draft.Fields(draft.Field(d.ParseYAML(path, data), "services")) {
+	for name, service := range configfile.Fields(configfile.Field(d.ParseYAML(path, data), "services")) {
 		switch mounted := host.mounts(service); {
 		case len(mounted) == 0:
 		case scripts != nil:
@@ -39,8 +40,8 @@ func ReadCompose(d *draft.Draft, path string, data []byte) (scripts []string) {
 }
 
 func (s *shell) mounts(service *yaml.Node) (paths []string) {
-	for _, volume := range draft.Items(draft.Field(service, "volumes")) {
-		mount := cmp.Or(volume.Value, draft.Text(volume, "source")+":"+draft.Text(volume, "target"))
+	for _, volume := range configfile.Items(configfile.Field(service, "volumes")) {
+		mount := cmp.Or(volume.Value, configfile.Text(volume, "source")+":"+configfile.Text(volume, "target"))
 		for _, target := range []string{":/etc/localstack/init", ":/docker-entrypoint-initaws.d"} {
 			if source, _, ok := strings.Cut(mount, target); ok {
 				paths = append(paths, s.at.Beside(s.interpolate(volume, source)))
@@ -52,10 +53,10 @@ func (s *shell) mounts(service *yaml.Node) (paths []string) {
 }
 
 func (s *shell) environment(service *yaml.Node) map[string]string {
-	if n := draft.Field(service, "env_file"); n != nil {
+	if n := configfile.Field(service, "env_file"); n != nil {
 		s.Note(draft.Place{File: s.at.File, Line: n.Line}, "skipped env_file: only environment is read")
 	}
-	variables, given := map[string]string{}, draft.Field(service, "environment")
+	variables, given := map[string]string{}, configfile.Field(service, "environment")
 	set := func(n *yaml.Node, name, value string, hasValue bool) {
 		if hasValue {
 			variables[name] = s.interpolate(n, value)
@@ -63,10 +64,10 @@ func (s *shell) environment(service *yaml.Node) map[string]string {
 			variables[name] = inherited
 		}
 	}
-	for name, value := range draft.Fields(given) {
+	for name, value := range configfile.Fields(given) {
 		set(name, name.Value, value.Value, value.Tag != "!!null")
 	}
-	for _, item := range draft.Items(given) {
+	for _, item := range configfile.Items(given) {
 		name, value, ok := strings.Cut(item.Value, "=")
 		set(item, name, value, ok)
 	}

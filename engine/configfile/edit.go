@@ -1,0 +1,116 @@
+package configfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// The functions of this file edit a YAML tree. Comments belong to nodes, so they stay.
+
+// NewString returns a scalar that gets quotes if YAML would not read it as a string.
+func NewString(value string) *yaml.Node {
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value}
+}
+
+// NewPlain returns a scalar without quotes, for a number, a date or a boolean.
+func NewPlain(value string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Value: value} }
+
+// NewNull returns the value of a field that has none.
+func NewNull() *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null"} }
+
+// NewMapping returns a mapping without fields.
+func NewMapping() *yaml.Node { return &yaml.Node{Kind: yaml.MappingNode} }
+
+// Set replaces the value of a mapping's field, or adds the field at the end.
+func Set(mapping *yaml.Node, name string, value *yaml.Node) {
+	key, old := keyAndValue(mapping, name)
+	if old == nil {
+		mapping.Content = append(mapping.Content, NewPlain(name), value)
+		return
+	}
+	comment := strings.TrimSpace(key.LineComment + " " + old.LineComment)
+	key.LineComment = ""
+	value.HeadComment = old.HeadComment
+	value.FootComment = old.FootComment
+	*old = *value
+	if old.Kind == yaml.ScalarNode {
+		old.LineComment = comment
+	} else {
+		key.LineComment = comment // the value begins in the next line
+	}
+}
+
+// Append adds an item to the list in a mapping's field. It adds a missing field.
+func Append(mapping *yaml.Node, name string, item *yaml.Node) {
+	list := Field(mapping, name)
+	if len(Items(list)) == 0 {
+		Set(mapping, name, &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{item}})
+		return
+	}
+	list.Content = append(list.Content, item)
+}
+
+// Remove deletes item i from the list in a mapping's field, with the comments in it and
+// directly above it.
+func Remove(mapping *yaml.Node, name string, i int) {
+	key, list := keyAndValue(mapping, name)
+	above := list.Content[i].HeadComment + "\n"
+	detached := above[:strings.LastIndex(above, "\n\n")+1] // up to the last blank line
+	list.Content = slices.Delete(list.Content, i, i+1)
+	if i < len(list.Content) {
+		list.Content[i].HeadComment = joinComments(detached, list.Content[i].HeadComment)
+	} else {
+		key.FootComment = joinComments(detached, key.FootComment)
+	}
+	if len(list.Content) == 0 {
+		Set(mapping, name, NewNull())
+	}
+}
+
+func joinComments(first, second string) string {
+	if first == "" || second == "" {
+		return first + second
+	}
+	return first + "\n" + second
+}
+
+// keyAndValue returns both nodes of a mapping's field, or nils.
+func keyAndValue(mapping *yaml.Node, name string) (key, value *yaml.Node) {
+	for key, value := range Fields(mapping) {
+		if key.Value == name {
+			return key, value
+		}
+	}
+	return nil, nil
+}
+
+// Encode returns the text of an edited document from [Reader.Load]. It keeps the comments and
+// the order, but not blank lines or indentation. It fails if the text would read back differently.
+// The document is of no further use.
+func Encode(file string, document *yaml.Node) ([]byte, error) {
+	want := JSON(document.Content[0]) // before Dump, which removes the tags
+	spellNulls(document, false)
+	data, err := yaml.Dump(document,
+		yaml.WithCompactSeqIndent(false), yaml.WithQuotePreference(yaml.QuoteDouble), yaml.WithLineWidth(-1))
+	if err == nil {
+		again := new(Reader).Load(data)
+		if again != nil && JSON(again.Content[0]) == want {
+			return data, nil
+		}
+	}
+	// The library's error may quote the file.
+	return nil, fmt.Errorf("%s is written in a way that this command cannot change: edit it by hand", file)
+}
+
+// spellNulls writes out the nulls within brackets, where the library would make an empty one "".
+func spellNulls(n *yaml.Node, inBrackets bool) {
+	if inBrackets && isNull(n) {
+		n.Value = "null"
+	}
+	for _, child := range n.Content {
+		spellNulls(child, inBrackets || n.Style&yaml.FlowStyle != 0)
+	}
+}

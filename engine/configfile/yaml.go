@@ -1,0 +1,169 @@
+package configfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+const maxProblems = 100
+
+// Reader reads one YAML file strictly, and collects its problems. No problem quotes the
+// file, because a typing mistake can put a secret anywhere.
+//
+// The methods that take a node accept nil for an absent field. They return the zero value
+// for nil, and for a node that they report.
+type Reader struct {
+	// File is the name under which problems are reported.
+	File string
+	// EmptyAdvice and SecondDocumentAdvice say what to do about those problems. They are optional.
+	EmptyAdvice, SecondDocumentAdvice string
+	// AllowAliases is for a caller that follows aliases, and bounds their expansion.
+	AllowAliases bool
+
+	problems Problems
+	failures int
+}
+
+// Form is what a scalar must look like.
+type Form struct {
+	Pattern *regexp.Regexp
+	// Hint describes the pattern, such as "12 digits".
+	Hint string
+}
+
+// Problem returns a text at the place of a node, without reporting it.
+func (r *Reader) Problem(n *yaml.Node, format string, args ...any) Problem {
+	return Problem{File: r.File, Line: max(n.Line, 1), Column: max(n.Column, 1), Text: fmt.Sprintf(format, args...)}
+}
+
+// Fail reports a problem at the place of a node.
+func (r *Reader) Fail(n *yaml.Node, format string, args ...any) {
+	r.failures++
+	if len(r.problems) < maxProblems {
+		r.problems = append(r.problems, r.Problem(n, format, args...))
+	}
+}
+
+// Failures returns how many problems were reported so far.
+func (r *Reader) Failures() int { return r.failures }
+
+// Err returns nil, or the first 100 [Problems] in the order of their places.
+func (r *Reader) Err() error {
+	if r.failures == 0 {
+		return nil
+	}
+	return r.problems.Sorted()
+}
+
+// Load returns the only document of a file, or nil after a problem. The document has one
+// child, the top node.
+func (r *Reader) Load(data []byte) *yaml.Node {
+	var document *yaml.Node
+	loader, err := yaml.NewLoader(bytes.NewReader(data))
+	for err == nil {
+		next := &yaml.Node{}
+		err = loader.Load(next)
+		switch {
+		case err != nil:
+		case document == nil:
+			document = next
+		case !isEmpty(next):
+			r.Fail(next, "%s", withAdvice("a second document begins here", r.SecondDocumentAdvice))
+			return nil
+		}
+	}
+	if !errors.Is(err, io.EOF) {
+		r.failSyntax(err)
+		return nil
+	}
+	if document == nil || isEmpty(document) {
+		r.Fail(&yaml.Node{}, "%s", withAdvice("the file is empty", r.EmptyAdvice))
+		return nil
+	}
+	for n := range Nodes(document) {
+		if n.Kind == yaml.AliasNode && !r.AllowAliases {
+			r.Fail(n, "aliases are not allowed in this file: write the value itself, in quotes if it begins with *")
+			return nil
+		}
+	}
+	return document
+}
+
+func isEmpty(document *yaml.Node) bool {
+	return len(document.Content) == 0 || isNull(document.Content[0]) && document.Content[0].Value == ""
+}
+
+func withAdvice(text, advice string) string { return strings.TrimSuffix(text+": "+advice, ": ") }
+
+// failSyntax passes on the library's message only from the stages that quote at most one invalid
+// character.
+func (r *Reader) failSyntax(err error) {
+	var at yaml.Node
+	var reason string
+	if e, ok := errors.AsType[*yaml.LoadError](err); ok {
+		at.Line = e.Mark.Line
+		at.Column = e.Mark.Column
+		switch e.Stage {
+		case yaml.ReaderStage, yaml.ScannerStage, yaml.ParserStage:
+			reason = e.Message
+		case yaml.ComposerStage:
+			reason = "an alias has no anchor: put a text that begins with * in quotes"
+		}
+	}
+	r.Fail(&at, "%s", withAdvice("this is not YAML", reason))
+}
+
+// Mapping returns the fields of a mapping by name. Each must be known, and appear once.
+// What names the mapping in a problem, such as "a key".
+func (r *Reader) Mapping(n *yaml.Node, what string, known ...string) map[string]*yaml.Node {
+	if n != nil && n.Kind != yaml.MappingNode {
+		r.Fail(n, `expected %s, as lines of "field: value"`, what)
+	}
+	fields := map[string]*yaml.Node{}
+	for key, value := range Fields(n) {
+		switch {
+		case !slices.Contains(known, key.Value):
+			r.Fail(key, "unknown field: %s has %s", what, strings.Join(known, ", "))
+		case fields[key.Value] != nil:
+			r.Fail(key, "%s appears twice", key.Value)
+		default:
+			fields[key.Value] = value
+		}
+	}
+	return fields
+}
+
+// List returns the items of a list. A field without a value is an empty list.
+func (r *Reader) List(n *yaml.Node) []*yaml.Node {
+	if n != nil && n.Kind != yaml.SequenceNode && !isNull(n) {
+		r.Fail(n, `expected a list, with "- " before each item`)
+	}
+	return Items(n)
+}
+
+// Scalar returns a value as it is written, whatever type YAML would give it. The zero Form
+// accepts any.
+func (r *Reader) Scalar(n *yaml.Node, form Form) string {
+	if n == nil {
+		return ""
+	}
+	matches := form.Pattern == nil || form.Pattern.MatchString(n.Value)
+	if n.Kind != yaml.ScalarNode || !matches {
+		r.Fail(n, "expected %s", cmp.Or(form.Hint, "a single value"))
+		return ""
+	}
+	return n.Value
+}
+
+var boolForm = Form{Pattern: regexp.MustCompile(`^(true|false)$`), Hint: "true or false"}
+
+// Bool reads true or false.
+func (r *Reader) Bool(n *yaml.Node) bool { return r.Scalar(n, boolForm) == "true" }
