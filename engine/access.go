@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Principal is the caller of a request. Each door derives it from the request's
+// Principal is the caller of a request. Each API derives it from the request's
 // credentials before opening a queue.
 type Principal struct {
 	// Account owns the queues that the principal creates.
@@ -83,8 +83,8 @@ type Access struct {
 }
 
 // Grant is the right to do one action to one queue, as [Engine.Open] returns
-// it. Queue operations are its methods, so no door can skip authorization. A
-// method that does not belong to the action fails with Internal: the door is
+// it. Queue operations are its methods, so no API can skip authorization. A
+// method that does not belong to the action fails with Internal: the API is
 // wrong, not its caller.
 type Grant struct {
 	*Queue
@@ -92,7 +92,7 @@ type Grant struct {
 	action Action
 	// observer is nil for a request that nobody observes.
 	observer Observer
-	// limits is nil for a door that has none of its own.
+	// limits is nil for an API that has none of its own.
 	limits *Limits
 }
 

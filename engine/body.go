@@ -60,7 +60,7 @@ func (e *Engine) bodyOf(m *Message) *Body {
 	return &Body{Bytes: int64(len(m.Body)), Digest: string(sum[:]), short: m.Body}
 }
 
-// Copy writes the bytes from one offset up to another, with one write for each piece. It
+// Copy writes the bytes from one offset up to another, with one write for each chunk. It
 // returns BodyGone if the message goes meanwhile. It checks a whole body against its
 // digest before the last write, so a damaged one never arrives complete.
 func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
@@ -69,21 +69,21 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		return err
 	}
 	sum, whole, seal := sha256.New(), from == 0 && to == b.Bytes, b.large.cipher()
-	for index := int(from / PieceBytes); from < to; index++ {
-		piece, err := b.store.Piece(ctx, b.large.ID, index)
+	for index := int(from / ChunkBytes); from < to; index++ {
+		chunk, err := b.store.Chunk(ctx, b.large.ID, index)
 		if err != nil {
 			return err
 		}
-		start := int64(index) * PieceBytes
-		end := min(start+PieceBytes, b.Bytes)
-		piece, err = seal.open(index, piece)
+		start := int64(index) * ChunkBytes
+		end := min(start+ChunkBytes, b.Bytes)
+		chunk, err = seal.open(index, chunk)
 		if whole {
-			sum.Write(piece)
+			sum.Write(chunk)
 		}
-		if err != nil || int64(len(piece)) != end-start || whole && end == to && string(sum.Sum(nil)) != b.Digest {
+		if err != nil || int64(len(chunk)) != end-start || whole && end == to && string(sum.Sum(nil)) != b.Digest {
 			return &Error{Code: Internal, Text: fmt.Sprintf("checking up to piece %d", index), Err: errDamaged}
 		}
-		if _, err := w.Write(piece[from-start : min(to, end)-start]); err != nil {
+		if _, err := w.Write(chunk[from-start : min(to, end)-start]); err != nil {
 			return err
 		}
 		from = end

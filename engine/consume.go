@@ -9,14 +9,14 @@ import (
 // Watch notifies a consumer of a queue's commits without claiming messages. It
 // does not consume the wake-ups of waiting receives.
 type Watch struct {
-	wakeups *Wakeups
-	queue   QueueID
-	wake    chan<- struct{}
-	heard   Heard // guarded by wakeups.mu
+	wakeups  *Wakeups
+	queue    QueueID
+	wake     chan<- struct{}
+	activity Activity // guarded by wakeups.mu
 }
 
-// Heard is the sum of several reports.
-type Heard struct {
+// Activity is the sum of several reports.
+type Activity struct {
 	Report
 	// At is the time of the first report with ready messages.
 	At time.Time
@@ -29,12 +29,12 @@ func (e *Engine) Watch(queue QueueID, wake chan<- struct{}) *Watch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.watches[queue] = append(w.watches[queue], watch)
-	signal(w.joined)
+	signal(w.firstWaiter)
 	return watch
 }
 
-func (w *Watch) hear(r Report) {
-	h := &w.heard
+func (w *Watch) add(r Report) {
+	h := &w.activity
 	if r.Ready > 0 && h.Ready == 0 {
 		h.At = w.wakeups.clock.Now()
 	}
@@ -48,12 +48,12 @@ func (w *Watch) hear(r Report) {
 }
 
 // Take returns what was reported since the last call.
-func (w *Watch) Take() Heard {
+func (w *Watch) Take() Activity {
 	w.wakeups.mu.Lock()
 	defer w.wakeups.mu.Unlock()
-	heard := w.heard
-	w.heard = Heard{}
-	return heard
+	activity := w.activity
+	w.activity = Activity{}
+	return activity
 }
 
 // Close ends the watch.
@@ -76,7 +76,7 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	p.Queue, p.InFlightLimit = g.ID, g.engine.options.InFlightLimit
 	res, err := g.engine.claim(ctx, &p)
 	if g.engine.Guarded() {
-		// The target's answer can do both anyway.
+		// The target's response can do both anyway.
 		g.engine.sealer.sealAll(res.Messages, mayAcknowledge|mayChangeVisibility)
 	}
 	return res, err

@@ -9,18 +9,18 @@ import (
 
 // Engine is the Queues domain over one store.
 type Engine struct {
-	options Options
-	store   Store
-	clock   SteppedClock
-	wakeups *Wakeups
-	sealer  *sealers
-	lanes   Limiter[lane]
-	senders senders
-	sweeper *sweeper
-	mover   *sweeper
-	parked  chan struct{}
-	putting chan struct{}
-	tails   *tails
+	options     Options
+	store       Store
+	clock       SteppedClock
+	wakeups     *Wakeups
+	sealer      *sealers
+	rateBuckets Limiter[rateKey]
+	senders     senders
+	sweeper     *sweeper
+	mover       *sweeper
+	parked      chan struct{}
+	putting     chan struct{}
+	tails       *tails
 }
 
 // Options configure an [Engine]. Clock, Log and Wakeups are required.
@@ -47,9 +47,9 @@ type Options struct {
 	MaxQueues int
 	// MaxBytes bounds what each queue and each account may hold.
 	MaxBytes ByteLimits
-	// MaxWhole is the longest text that a receiver gets whole, not as a [Pointer]. Zero
-	// means [DefaultMaxWhole].
-	MaxWhole int64
+	// MaxInline is the longest text that a receiver gets inline, not as a [Pointer]. Zero
+	// means [DefaultMaxInline].
+	MaxInline int64
 	// Authorizer decides who may do what. Nil lets everybody do everything.
 	Authorizer Authorizer
 	// Admit may delay or refuse what is allowed. It is nil except in the test bench.
@@ -59,7 +59,7 @@ type Options struct {
 	Encrypts func(q *Queue) (bool, error)
 	// NoKeyFile promises that Encrypts never returns true. Large bodies then stay plain.
 	NoKeyFile bool
-	// MaxParked bounds the receives that wait at once; past it a receive looks
+	// MaxParked bounds the receives that wait at once; past it a receive tries
 	// once and does not wait. At least 1; zero means 100,000.
 	MaxParked int
 }
@@ -76,19 +76,19 @@ const defaultInFlightLimit = 120_000
 func New(store Store, o Options) *Engine {
 	o.MaxParked = cmp.Or(o.MaxParked, defaultMaxParked)
 	o.InFlightLimit = cmp.Or(o.InFlightLimit, defaultInFlightLimit)
-	o.MaxWhole = cmp.Or(o.MaxWhole, DefaultMaxWhole)
+	o.MaxInline = cmp.Or(o.MaxInline, DefaultMaxInline)
 	return &Engine{
-		options: o,
-		store:   store,
-		clock:   stepped(o.Clock),
-		wakeups: o.Wakeups,
-		sealer:  newSealers(o.Clock, store.Secret()),
-		lanes:   Limiter[lane]{Nodes: o.Nodes},
-		sweeper: newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.prompts[Sweeping]),
-		mover:   newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.prompts[Moving]),
-		parked:  make(chan struct{}, o.MaxParked),
-		putting: make(chan struct{}, maxPutting),
-		tails:   &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
+		options:     o,
+		store:       store,
+		clock:       stepped(o.Clock),
+		wakeups:     o.Wakeups,
+		sealer:      newSealers(o.Clock, store.Secret()),
+		rateBuckets: Limiter[rateKey]{Nodes: o.Nodes},
+		sweeper:     newSweeper(store.Sweep, o.Clock, o.Log, o.Wakeups, o.Wakeups.workSignals[Sweeping]),
+		mover:       newSweeper(store.Move, o.Clock, o.Log, nil, o.Wakeups.workSignals[Moving]),
+		parked:      make(chan struct{}, o.MaxParked),
+		putting:     make(chan struct{}, maxPutting),
+		tails:       &tails{clock: o.Clock, drained: o.Wakeups.drained, queues: make(map[QueueID]*tail)},
 	}
 }
 

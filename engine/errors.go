@@ -83,10 +83,10 @@ const (
 	InvalidSubscription
 	// InvalidEndpoint: the server will not push to that address. The text is for the caller.
 	InvalidEndpoint
-	// InvalidLimit: a tag that lifts a limit is wrong, or a delay or a setting exceeds its
+	// InvalidLimit: a tag that extends a limit is wrong, or a delay or a setting exceeds its
 	// limit. The text is for the caller.
 	InvalidLimit
-	// BodyGone: the pieces of a large body are not there, or no longer.
+	// BodyGone: the chunks of a large body are not there, or no longer.
 	BodyGone
 	// KeyDisabled: the encryption key is disabled.
 	KeyDisabled

@@ -15,10 +15,10 @@ import (
 	"queues/engine"
 )
 
-const piece = engine.PieceBytes
+const chunk = engine.ChunkBytes
 
-// pieces is a store that notes uploads, and can spoil what it is asked for.
-type pieces struct {
+// chunks is a store that notes uploads, and can spoil what it is asked for.
+type chunks struct {
 	engine.Store
 	put, dropped int
 	last         []byte
@@ -26,34 +26,34 @@ type pieces struct {
 	spoil        func(index int, data []byte) ([]byte, error)
 }
 
-func (p *pieces) PutPiece(ctx context.Context, put engine.PutPieceParams) error {
+func (p *chunks) PutChunk(ctx context.Context, put engine.PutChunkParams) error {
 	if p.put, p.last = p.put+1, bytes.Clone(put.Data); put.Index > 0 && p.putErr != nil {
 		return p.putErr
 	}
-	return p.Store.PutPiece(ctx, put)
+	return p.Store.PutChunk(ctx, put)
 }
 
-func (p *pieces) DropUpload(ctx context.Context, body engine.BodyID) error {
+func (p *chunks) DropUpload(ctx context.Context, body engine.BodyID) error {
 	if ctx.Err() == nil {
 		p.dropped++
 	}
 	return p.Store.DropUpload(ctx, body)
 }
 
-func (p *pieces) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
-	data, err := p.Store.Piece(ctx, body, index)
+func (p *chunks) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	data, err := p.Store.Chunk(ctx, body, index)
 	if err != nil || p.spoil == nil {
 		return data, err
 	}
 	return p.spoil(index, bytes.Clone(data))
 }
 
-// withPieces runs f over a queue that takes 4 MiB.
-func withPieces(t *testing.T, o engine.Options, kind engine.Kind, f func(t *testing.T, b *bubble, p *pieces)) {
+// withChunks runs f over a queue that takes 4 MiB.
+func withChunks(t *testing.T, o engine.Options, kind engine.Kind, f func(t *testing.T, b *bubble, p *chunks)) {
 	t.Helper()
-	var p *pieces
-	inWrappedBubble(t, o, func(s engine.Store) engine.Store { p = &pieces{Store: s}; return p }, func(t *testing.T, b *bubble) {
-		b.queue = b.createAs("large", kind, engine.Settings{MaxMessageBytes: 4 * piece, ContentDedup: kind == engine.FIFO})
+	var p *chunks
+	inWrappedBubble(t, o, func(s engine.Store) engine.Store { p = &chunks{Store: s}; return p }, func(t *testing.T, b *bubble) {
+		b.queue = b.createAs("large", kind, engine.Settings{MaxMessageBytes: 4 * chunk, ContentDedup: kind == engine.FIFO})
 		f(t, b, p)
 	})
 }
@@ -88,7 +88,7 @@ func (b *bubble) fetch(handle string, from, to int64) (string, error) {
 }
 
 func encrypting(on bool) engine.Options {
-	o := engine.Options{MaxWhole: 2 * piece}
+	o := engine.Options{MaxInline: 2 * chunk}
 	if on {
 		o.Encrypts = func(*engine.Queue) (bool, error) { return true, nil }
 	}
@@ -97,16 +97,16 @@ func encrypting(on bool) engine.Options {
 
 func TestAnyBodyComesBack(t *testing.T) {
 	t.Parallel()
-	full := strings.Repeat("0123456789abcdef", piece/16)
+	full := strings.Repeat("0123456789abcdef", chunk/16)
 	for name, test := range map[string]struct {
 		body    string
-		pieces  int
+		chunks  int
 		pointer bool
 	}{
 		"a byte of text":                 {"a", 0, false},
 		"a byte of binary":               {"\x00", 1, true},
-		"a piece of text":                {full, 0, false},
-		"a piece of binary":              {full[1:] + "\xff", 1, true},
+		"a chunk of text":                {full, 0, false},
+		"a chunk of binary":              {full[1:] + "\xff", 1, true},
 		"a character across the border":  {full[1:] + "€", 2, false},
 		"half a character at the end":    {full + "€"[:2], 2, true},
 		"the longest that is read whole": {full + full, 2, false},
@@ -114,18 +114,18 @@ func TestAnyBodyComesBack(t *testing.T) {
 	} {
 		for _, encrypted := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", encrypted ", encrypted), func(t *testing.T) {
-				withPieces(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+				withChunks(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
 					size, length := int64(len(test.body)), int64(-1)
 					if encrypted {
 						length = size
 					}
 					sum := sha256.Sum256([]byte(test.body))
 					sent, err := b.stream(iotest.DataErrReader(strings.NewReader(test.body)), length)
-					if err != nil || sent.Bytes != size || sent.Digest != string(sum[:]) || p.put != test.pieces || p.dropped != 0 {
-						t.Fatalf("got %d bytes in %d pieces, %d drops, %v; want %d in %d", sent.Bytes, p.put, p.dropped, err, size, test.pieces)
+					if err != nil || sent.Bytes != size || sent.Digest != string(sum[:]) || p.put != test.chunks || p.dropped != 0 {
+						t.Fatalf("got %d bytes in %d chunks, %d drops, %v; want %d in %d", sent.Bytes, p.put, p.dropped, err, size, test.chunks)
 					}
 					if plain := strings.HasSuffix(test.body, string(p.last)); p.put > 0 && plain == encrypted {
-						t.Errorf("the last piece is plain: %t", plain)
+						t.Errorf("the last chunk is plain: %t", plain)
 					}
 					d, want := b.take(), test.body
 					if test.pointer {
@@ -156,17 +156,17 @@ func TestFailedUploadsAreDropped(t *testing.T) {
 		putErr, want error
 		dropped      int
 	}{
-		"announced too long":    {unread, 4*piece + 1, nil, code(engine.MessageTooLong), 0},
-		"announced over limits": {unread, 4 * piece, nil, code(engine.QueueFull), 0},
-		"broken off":            {io.MultiReader(zeros(piece+9), iotest.ErrReader(io.ErrUnexpectedEOF)), -1, nil, io.ErrUnexpectedEOF, 1},
-		"shorter than said":     {zeros(piece + 9), piece + 10, nil, code(engine.Internal), 1},
+		"announced too long":    {unread, 4*chunk + 1, nil, code(engine.MessageTooLong), 0},
+		"announced over limits": {unread, 4 * chunk, nil, code(engine.QueueFull), 0},
+		"broken off":            {io.MultiReader(zeros(chunk+9), iotest.ErrReader(io.ErrUnexpectedEOF)), -1, nil, io.ErrUnexpectedEOF, 1},
+		"shorter than said":     {zeros(chunk + 9), chunk + 10, nil, code(engine.Internal), 1},
 		"longer than said":      {zeros(10), 9, nil, code(engine.Internal), 0},
-		"over limits":           {zeros(4 * piece), -1, nil, code(engine.QueueFull), 1},
-		"ended by the store":    {zeros(piece + 9), -1, code(engine.BodyGone), code(engine.Unavailable), 1},
-		"a piece in doubt":      {zeros(piece + 9), -1, code(engine.OutcomeUnknown), code(engine.Unavailable), 1},
+		"over limits":           {zeros(4 * chunk), -1, nil, code(engine.QueueFull), 1},
+		"ended by the store":    {zeros(chunk + 9), -1, code(engine.BodyGone), code(engine.Unavailable), 1},
+		"a chunk in doubt":      {zeros(chunk + 9), -1, code(engine.OutcomeUnknown), code(engine.Unavailable), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withPieces(t, engine.Options{MaxBytes: engine.ByteLimits{Queue: 3 * piece}}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+			withChunks(t, engine.Options{MaxBytes: engine.ByteLimits{Queue: 3 * chunk}}, engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
 				p.putErr = test.putErr
 				_, err := b.stream(test.body, test.length)
 				if !errors.Is(err, test.want) && !engine.HasCode(err, engine.ErrorCode(test.want)) || p.dropped != test.dropped {
@@ -178,11 +178,11 @@ func TestFailedUploadsAreDropped(t *testing.T) {
 			})
 		})
 	}
-	withPieces(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
-		if _, err := b.stream(zeros(9*piece), -1); !engine.HasCode(err, engine.MessageTooLong) || p.put != 4 || p.dropped != 1 {
-			t.Errorf("too long: got %v after %d pieces and %d drops", err, p.put, p.dropped)
+	withChunks(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
+		if _, err := b.stream(zeros(9*chunk), -1); !engine.HasCode(err, engine.MessageTooLong) || p.put != 4 || p.dropped != 1 {
+			t.Errorf("too long: got %v after %d chunks and %d drops", err, p.put, p.dropped)
 		}
-		long := engine.NewMessage{Message: engine.Message{Body: strings.Repeat("x", piece+1)}}
+		long := engine.NewMessage{Message: engine.Message{Body: strings.Repeat("x", chunk+1)}}
 		p.putErr = code(engine.Unavailable)
 		if _, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{long}); err == nil || p.dropped != 2 {
 			t.Errorf("send: got %v and %d drops", err, p.dropped)
@@ -197,8 +197,8 @@ func TestFailedUploadsAreDropped(t *testing.T) {
 
 func TestStreamsAndSendsShareContentIDs(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
-		for _, body := range []string{"short", strings.Repeat("x", piece+1), strings.Repeat("x", piece+2)} {
+	withChunks(t, engine.Options{}, engine.FIFO, func(t *testing.T, b *bubble, _ *chunks) {
+		for _, body := range []string{"short", strings.Repeat("x", chunk+1), strings.Repeat("x", chunk+2)} {
 			first := b.mustStream(body)
 			again, err := b.to(engine.ActionSend).Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: body, Group: "g"}}})
 			if err != nil || first.Duplicate || !again[0].Duplicate || again[0].ID != first.ID {
@@ -223,15 +223,15 @@ func (*room) Waiting(bool) {}
 
 func TestReceiveReturnsFewerLargeMessages(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{MaxWhole: 3 * piece}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
+	withChunks(t, engine.Options{MaxInline: 3 * chunk}, engine.FIFO, func(t *testing.T, b *bubble, _ *chunks) {
 		for _, name := range "abcde" {
-			b.mustStream(string(name) + strings.Repeat("x", piece))
+			b.mustStream(string(name) + strings.Repeat("x", chunk))
 		}
 		b.mustStream("f")
 		for _, step := range []struct {
 			room room
 			want string
-		}{{piece, "overloaded"}, {9 * piece, "ab"}, {2 * piece, "c"}, {9 * piece, "def"}} {
+		}{{chunk, "overloaded"}, {9 * chunk, "ab"}, {2 * chunk, "c"}, {9 * chunk, "def"}} {
 			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Receiver: &step.room})
 			got := ""
 			if engine.HasCode(err, engine.Overloaded) {
@@ -252,9 +252,9 @@ func TestReceiveReturnsFewerLargeMessages(t *testing.T) {
 
 func TestAttemptWithLargeMessagesIsRepeated(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.FIFO, func(t *testing.T, b *bubble, _ *pieces) {
-		b.mustStream(strings.Repeat("a", piece+1))
-		b.mustStream(strings.Repeat("b", piece+1))
+	withChunks(t, engine.Options{MaxInline: 2 * chunk}, engine.FIFO, func(t *testing.T, b *bubble, _ *chunks) {
+		b.mustStream(strings.Repeat("a", chunk+1))
+		b.mustStream(strings.Repeat("b", chunk+1))
 		for try := range 2 {
 			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, AttemptID: "x"})
 			if err != nil || len(res.Messages) != 1 || res.Messages[0].Body[0] != 'a' {
@@ -266,11 +266,11 @@ func TestAttemptWithLargeMessagesIsRepeated(t *testing.T) {
 
 func TestZeroTimeoutUsesUpNoReceiveOfOtherMessages(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
+	withChunks(t, engine.Options{MaxInline: 2 * chunk}, engine.Standard, func(t *testing.T, b *bubble, _ *chunks) {
 		redrive := &engine.Redrive{Target: b.to(engine.ActionSend).Name, MaxReceives: 1}
-		b.queue = b.createAs("source", engine.Standard, engine.Settings{MaxMessageBytes: 4 * piece, Redrive: redrive})
-		b.mustStream(strings.Repeat("a", piece+1))
-		b.mustStream(strings.Repeat("b", piece+1))
+		b.queue = b.createAs("source", engine.Standard, engine.Settings{MaxMessageBytes: 4 * chunk, Redrive: redrive})
+		b.mustStream(strings.Repeat("a", chunk+1))
+		b.mustStream(strings.Repeat("b", chunk+1))
 		for _, want := range []byte("ab") {
 			res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Visibility: new(time.Duration)})
 			if err != nil || len(res.Messages) != 1 || res.Messages[0].Body[0] != want {
@@ -282,9 +282,9 @@ func TestZeroTimeoutUsesUpNoReceiveOfOtherMessages(t *testing.T) {
 
 func TestZeroTimeoutCountsOnlyWhatGoesOut(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{MaxWhole: 2 * piece}, engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
-		b.mustStream(strings.Repeat("a", piece+1))
-		b.mustStream(strings.Repeat("b", piece+1))
+	withChunks(t, engine.Options{MaxInline: 2 * chunk}, engine.Standard, func(t *testing.T, b *bubble, _ *chunks) {
+		b.mustStream(strings.Repeat("a", chunk+1))
+		b.mustStream(strings.Repeat("b", chunk+1))
 		res, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10, Visibility: new(time.Duration)})
 		if err != nil || len(res.Messages) != 1 {
 			t.Fatalf("got %d messages, %v; want 1", len(res.Messages), err)
@@ -299,7 +299,7 @@ func TestZeroTimeoutCountsOnlyWhatGoesOut(t *testing.T) {
 
 func TestDamagedBodyIsAnError(t *testing.T) {
 	t.Parallel()
-	body := strings.Repeat("x", piece+9)
+	body := strings.Repeat("x", chunk+9)
 	for name, spoil := range map[string]func(int, []byte) ([]byte, error){
 		"a bit":     func(i int, data []byte) ([]byte, error) { data[0] ^= byte(1 - i); return data, nil },
 		"cut short": func(i int, data []byte) ([]byte, error) { return data[i:], nil },
@@ -307,13 +307,13 @@ func TestDamagedBodyIsAnError(t *testing.T) {
 	} {
 		for _, encrypted := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", encrypted ", encrypted), func(t *testing.T) {
-				withPieces(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
+				withChunks(t, encrypting(encrypted), engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
 					b.mustStream(body)
 					handle := b.take().Handle
 					b.mustStream(body)
 					b.send(0, "behind")
 					p.spoil = spoil
-					if got, err := b.fetch(handle, 0, 9*piece); err == nil || len(got) == len(body) {
+					if got, err := b.fetch(handle, 0, 9*chunk); err == nil || len(got) == len(body) {
 						t.Errorf("fetched %d bytes, %v", len(got), err)
 					}
 					if _, err := b.to(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10}); !engine.HasCode(err, engine.Internal) {
@@ -330,8 +330,8 @@ func TestDamagedBodyIsAnError(t *testing.T) {
 
 func TestReceiveOfABodyThatCannotBeReadNow(t *testing.T) {
 	t.Parallel()
-	withPieces(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *pieces) {
-		b.mustStream(strings.Repeat("x", piece+1))
+	withChunks(t, engine.Options{}, engine.Standard, func(t *testing.T, b *bubble, p *chunks) {
+		b.mustStream(strings.Repeat("x", chunk+1))
 		p.spoil = func(int, []byte) ([]byte, error) { return nil, &engine.Error{Code: engine.Unavailable} }
 		g := b.to(engine.ActionReceive)
 		if _, err := g.Receive(t.Context(), engine.ReceiveParams{Max: 1}); !engine.HasCode(err, engine.Unavailable) {
@@ -350,7 +350,7 @@ func TestReceiveOfABodyThatCannotBeReadNow(t *testing.T) {
 
 func TestOnlyAPeekOpensABody(t *testing.T) {
 	t.Parallel()
-	withPieces(t, encrypting(true), engine.Standard, func(t *testing.T, b *bubble, _ *pieces) {
+	withChunks(t, encrypting(true), engine.Standard, func(t *testing.T, b *bubble, _ *chunks) {
 		b.mustStream("\x00binary")
 		res, _ := b.to(engine.ActionInspect).Peek(t.Context(), engine.PeekParams{})
 		if m := res.Messages[0]; m.Large != nil || m.BodyBytes != 7 {

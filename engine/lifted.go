@@ -9,7 +9,7 @@ import (
 	"unicode"
 )
 
-// The queue tags that lift AWS's limits. They are tags because every SDK and deployment
+// The queue tags that extend AWS's limits. They are tags because every SDK and deployment
 // tool passes those through unchanged.
 const (
 	TagMaxDelay    = "queues:max-delay"
@@ -73,11 +73,11 @@ func letters(text string) string {
 // MaxSize returns the largest [Message.Size] that the queue takes; zero for no limit.
 func (q *Queue) MaxSize() int64 { return cmp.Or(maxSizeTag.of(q.Tags), int64(q.MaxMessageBytes)) }
 
-// MaxDelay returns the longest delay of the queue and its messages. A lifted limit stays
+// MaxDelay returns the longest delay of the queue and its messages. An extended limit stays
 // a second below the retention: a message delayed any longer would expire unseen.
 func (q *Queue) MaxDelay() time.Duration {
-	lifted := time.Duration(maxDelayTag.of(q.Tags)) * time.Second
-	return max(DefaultMaxDelay, min(lifted, q.Retention-time.Second))
+	extended := time.Duration(maxDelayTag.of(q.Tags)) * time.Second
+	return max(DefaultMaxDelay, min(extended, q.Retention-time.Second))
 }
 
 // DedupWindow returns how long the queue remembers the deduplication id of a message that

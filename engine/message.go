@@ -41,7 +41,7 @@ type Message struct {
 	// Key is the data key that encrypts the message; zero for none. Below the layer that
 	// encrypts, Body then holds arbitrary bytes.
 	Key KeyID
-	// Large is the body if it is kept in pieces; else nil. See [PieceStore].
+	// Large is the body if it is kept in chunks; else nil. See [ChunkStore].
 	Large *LargeBody
 }
 

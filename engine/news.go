@@ -2,35 +2,35 @@ package engine
 
 import "sync"
 
-// Topic is something that background work can wait for; see [Engine.News].
+// Topic is something that background work can wait for; see [Engine.Notified].
 type Topic struct{ about, kind string }
 
 // The topics other than [RecordsOf].
 var (
 	// QueueChanges means that a queue was created, updated or deleted.
 	QueueChanges = Topic{about: "queues"}
-	// Vacancies means that a lease may be free: a node has left or released one, or
+	// FreeLeases means that a lease may be free: a node has left or released one, or
 	// the store was unreachable. An expiring lease is not announced.
-	Vacancies = Topic{about: "vacancies"}
+	FreeLeases = Topic{about: "vacancies"}
 )
 
 // RecordsOf returns the topic for changes by [Engine.PutRecord] to that kind.
 func RecordsOf(kind string) Topic { return Topic{about: "records", kind: kind} }
 
-// news has a channel for each topic that somebody waits for.
-type news struct {
+// notifications has a channel for each topic that somebody waits for.
+type notifications struct {
 	mu   sync.Mutex
 	next map[Topic]chan struct{}
 }
 
-// News returns a channel that is closed at the next news of the topic, from any
+// Notified returns a channel that is closed at the next notification of the topic, from any
 // node. Call it before reading the state in question. Spurious wake-ups are
 // possible.
-func (e *Engine) News(t Topic) <-chan struct{} { return e.wakeups.News(t) }
+func (e *Engine) Notified(t Topic) <-chan struct{} { return e.wakeups.Notified(t) }
 
-// News is [Engine.News] for the layers below the engine.
-func (w *Wakeups) News(t Topic) <-chan struct{} {
-	n := &w.news
+// Notified is [Engine.Notified] for the layers below the engine.
+func (w *Wakeups) Notified(t Topic) <-chan struct{} {
+	n := &w.notifications
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.next == nil {
@@ -42,19 +42,19 @@ func (w *Wakeups) News(t Topic) <-chan struct{} {
 	return n.next[t]
 }
 
-// Tell wakes the topic's waiters. A store calls it for changes by other nodes.
-func (w *Wakeups) Tell(t Topic) {
-	w.news.mu.Lock()
-	defer w.news.mu.Unlock()
-	if c := w.news.next[t]; c != nil {
+// Notify wakes the topic's waiters. A store calls it for changes by other nodes.
+func (w *Wakeups) Notify(t Topic) {
+	w.notifications.mu.Lock()
+	defer w.notifications.mu.Unlock()
+	if c := w.notifications.next[t]; c != nil {
 		close(c)
-		delete(w.news.next, t)
+		delete(w.notifications.next, t)
 	}
 }
 
-// tellAfter calls Tell unless err shows that the call had no effect.
-func (w *Wakeups) tellAfter(err error, t Topic) {
+// notifyAfter calls Notify unless err shows that the call had no effect.
+func (w *Wakeups) notifyAfter(err error, t Topic) {
 	if err == nil || ErrorCode(err) == OutcomeUnknown {
-		w.Tell(t)
+		w.Notify(t)
 	}
 }

@@ -18,8 +18,8 @@ const (
 	workKinds
 )
 
-// Prompt asks for work that no commit of this node has announced. It does not block.
-func (w *Wakeups) Prompt(work Work) { signal(w.prompts[work]) }
+// Wake asks for work that no commit of this node has announced. It does not block.
+func (w *Wakeups) Wake(work Work) { signal(w.workSignals[work]) }
 
 // Waiting returns the queues that receives or watches wait on. A store that may miss the commits
 // of other nodes looks at these.
@@ -35,12 +35,13 @@ func (w *Wakeups) Waiting() []QueueID {
 	return queues
 }
 
-// Joined holds a token after a queue has got its first waiting receive.
-func (w *Wakeups) Joined() <-chan struct{} { return w.joined }
+// FirstWaiter is signaled when a queue gets its first long poll or watch, so that
+// the store can start checking it for commits of other nodes.
+func (w *Wakeups) FirstWaiter() <-chan struct{} { return w.firstWaiter }
 
-// Orphans holds a token after another node may have left tasks behind. It is for one
+// Orphans is signaled when another node may have left tasks behind. It is for one
 // reader.
-func (e *Engine) Orphans() <-chan struct{} { return e.wakeups.prompts[Resuming] }
+func (e *Engine) Orphans() <-chan struct{} { return e.wakeups.workSignals[Resuming] }
 
 // NodeCount returns how many nodes are alive. It must not block. Nil stands for
 // one.

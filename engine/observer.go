@@ -1,6 +1,6 @@
 package engine
 
-// Observer is told what one request does, whichever door it came through. The
+// Observer is told what one request does, whichever API it came through. The
 // methods run on the request's goroutine. They must not block or keep the slices.
 type Observer interface {
 	// Opened reports the queue that the request names. q is nil if there is none, or

@@ -121,7 +121,7 @@ type BlockedGroup struct {
 // ActionPeek gets them as they are, one for ActionInspect redacted. The engine sets
 // Queue and keeps Limit within its bounds.
 func (g Grant) Peek(ctx context.Context, p PeekParams) (PeekResult, error) {
-	if err := g.permitsLooking(); err != nil {
+	if err := g.permitsPeek(); err != nil {
 		return PeekResult{}, err
 	}
 	if len(p.Sequences) > MaxPeek {
@@ -136,7 +136,7 @@ func (g Grant) Peek(ctx context.Context, p PeekParams) (PeekResult, error) {
 // Standing reports what delays a message's next receive, or returns
 // MessageGone. It takes the same grants as [Grant.Peek].
 func (g Grant) Standing(ctx context.Context, sequence uint64) (Standing, error) {
-	if err := g.permitsLooking(); err != nil {
+	if err := g.permitsPeek(); err != nil {
 		return Standing{}, err
 	}
 	return g.engine.store.Standing(ctx, g.ID, sequence)
@@ -145,7 +145,7 @@ func (g Grant) Standing(ctx context.Context, sequence uint64) (Standing, error) 
 // BlockedGroups returns up to limit blocked groups, the oldest head first. It takes
 // the same grants as [Grant.Peek].
 func (g Grant) BlockedGroups(ctx context.Context, limit int) ([]BlockedGroup, error) {
-	if err := g.permitsLooking(); err != nil || g.Kind != FIFO {
+	if err := g.permitsPeek(); err != nil || g.Kind != FIFO {
 		return nil, err
 	}
 	return g.engine.store.BlockedGroups(ctx, g.ID, min(max(limit, 1), maxBlockedGroups))
@@ -154,8 +154,8 @@ func (g Grant) BlockedGroups(ctx context.Context, limit int) ([]BlockedGroup, er
 // maxBlockedGroups bounds the counting that one call asks of the store.
 const maxBlockedGroups = 10
 
-// OpenToLook opens a queue for ActionPeek or, if that is denied, for ActionInspect.
-func (e *Engine) OpenToLook(ctx context.Context, who Principal, name QueueName) (Grant, error) {
+// OpenToPeek opens a queue for ActionPeek or, if that is denied, for ActionInspect.
+func (e *Engine) OpenToPeek(ctx context.Context, who Principal, name QueueName) (Grant, error) {
 	g, err := e.Open(ctx, who, ActionPeek, name)
 	if err != nil && ErrorCode(err) == AccessDenied {
 		return e.Open(ctx, who, ActionInspect, name)
@@ -166,7 +166,7 @@ func (e *Engine) OpenToLook(ctx context.Context, who Principal, name QueueName) 
 // SeesValues reports whether the grant shows messages as they are, not redacted.
 func (g Grant) SeesValues() bool { return g.action == ActionPeek }
 
-func (g Grant) permitsLooking() error {
+func (g Grant) permitsPeek() error {
 	if g.action == ActionInspect {
 		return nil
 	}

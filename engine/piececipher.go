@@ -6,44 +6,44 @@ import (
 	"encoding/binary"
 )
 
-// pieceOverhead is how much longer an encrypted piece is.
-const pieceOverhead = 16
+// chunkOverhead is how much longer an encrypted chunk is.
+const chunkOverhead = 16
 
-// pieceCipher encrypts the pieces of one body with AES-256-GCM. No other body has its key,
+// chunkCipher encrypts the chunks of one body with AES-256-GCM. No other body has its key,
 // so the index can be the nonce. Without a secret it changes nothing.
-type pieceCipher struct {
+type chunkCipher struct {
 	aead cipher.AEAD
 	body BodyID
 }
 
-func (b *LargeBody) cipher() pieceCipher {
+func (b *LargeBody) cipher() chunkCipher {
 	if b.Secret == "" {
-		return pieceCipher{}
+		return chunkCipher{}
 	}
 	// With a key of the right length neither call fails, even if the secret is damaged.
 	var key [32]byte
 	copy(key[:], b.Secret)
 	block, _ := aes.NewCipher(key[:])
 	aead, _ := cipher.NewGCM(block)
-	return pieceCipher{aead, b.ID}
+	return chunkCipher{aead, b.ID}
 }
 
 func nonceOf(index int) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 4, 12), uint64(index))
 }
 
-// seal encrypts a piece in place.
-func (c pieceCipher) seal(index int, piece []byte) []byte {
+// seal encrypts a chunk in place.
+func (c chunkCipher) seal(index int, chunk []byte) []byte {
 	if c.aead == nil {
-		return piece
+		return chunk
 	}
-	return c.aead.Seal(piece[:0], nonceOf(index), piece, c.body[:])
+	return c.aead.Seal(chunk[:0], nonceOf(index), chunk, c.body[:])
 }
 
-// open decrypts a piece in place.
-func (c pieceCipher) open(index int, piece []byte) ([]byte, error) {
+// open decrypts a chunk in place.
+func (c chunkCipher) open(index int, chunk []byte) ([]byte, error) {
 	if c.aead == nil {
-		return piece, nil
+		return chunk, nil
 	}
-	return c.aead.Open(piece[:0], nonceOf(index), piece, c.body[:])
+	return c.aead.Open(chunk[:0], nonceOf(index), chunk, c.body[:])
 }

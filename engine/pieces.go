@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	// PieceBytes is how much of a large body each piece holds, except the last.
-	PieceBytes = 1 << 20
+	// ChunkBytes is how much of a large body each chunk holds, except the last.
+	ChunkBytes = 1 << 20
 	// MaxBodyBytes bounds a large body.
 	MaxBodyBytes = 2 << 30
-	// UploadTimeout is how long an upload lives after its latest piece.
+	// UploadTimeout is how long an upload lives after its latest chunk.
 	UploadTimeout = 10 * time.Minute
 )
 
 // BodyID is the random identity of a large body. It stays when its message moves.
 type BodyID uuid.UUID
 
-// LargeBody describes a body that the store keeps in pieces. It must not be modified.
+// LargeBody describes a body that the store keeps in chunks. It must not be modified.
 // A store acts on ID and Bytes, and only keeps the rest.
 type LargeBody struct {
 	ID BodyID
@@ -29,20 +29,20 @@ type LargeBody struct {
 	Text bool
 	// Digest is the SHA-256 of the body, as 32 bytes.
 	Digest string
-	// Secret is the key that encrypts the pieces; empty if they are plain. It is
+	// Secret is the key that encrypts the chunks; empty if they are plain. It is
 	// encrypted if its message is, and must never leave the server.
 	Secret string `json:"-"`
 }
 
-// Pieces returns how many pieces the body has.
-func (b *LargeBody) Pieces() int { return int((b.Bytes + PieceBytes - 1) / PieceBytes) }
+// Chunks returns how many chunks the body has.
+func (b *LargeBody) Chunks() int { return int((b.Bytes + ChunkBytes - 1) / ChunkBytes) }
 
-// PieceStore is the part of [Store] that keeps large bodies.
+// ChunkStore is the part of [Store] that keeps large bodies.
 //
-// Pieces that no message has taken are an upload. A Send of a message with a
+// Chunks that no message has taken are an upload. A Send of a message with a
 // [LargeBody] takes the upload in its commit. It returns BodyGone, and stores nothing,
 // unless the upload is alive, was made for that queue and has exactly the body's number
-// of pieces. A duplicate on a FIFO queue drops its upload.
+// of chunks. A duplicate on a FIFO queue drops its upload.
 //
 // A body belongs to one message, and moves with it without being copied. Its Bytes count
 // in [QueueStats] and against [ByteLimits], but not against a [Receiver] or
@@ -51,32 +51,32 @@ func (b *LargeBody) Pieces() int { return int((b.Bytes + PieceBytes - 1) / Piece
 //
 // An upload may end early if the node that wrote to it closes or dies.
 //
-// Sweep removes, a few at a time, the pieces of uploads that were dropped or timed out,
+// Sweep removes, a few at a time, the chunks of uploads that were dropped or timed out,
 // and of messages that are gone for any reason.
-type PieceStore interface {
-	// PutPiece adds the next piece to an upload, in a short transaction. Index zero
-	// begins one. It returns BodyGone if the upload has ended or the piece is not its
+type ChunkStore interface {
+	// PutChunk adds the next chunk to an upload, in a short transaction. Index zero
+	// begins one. It returns BodyGone if the upload has ended or the chunk is not its
 	// next. It returns QueueFull or AccountFull if messages and live uploads together
-	// would exceed Limits. A piece is durable once a Send has taken it, at the latest.
-	PutPiece(ctx context.Context, p PutPieceParams) error
+	// would exceed Limits. A chunk is durable once a Send has taken it, at the latest.
+	PutChunk(ctx context.Context, p PutChunkParams) error
 	// DropUpload ends an upload. It leaves an unknown one, and a body that a message has
 	// taken, alone. So it is safe after a Send whose outcome is unknown.
 	DropUpload(ctx context.Context, body BodyID) error
-	// Piece returns one piece of a message's body, or BodyGone. It may still succeed
+	// Chunk returns one chunk of a message's body, or BodyGone. It may still succeed
 	// between the end of the message and Sweep. It does not wait for writes. The caller may
-	// change the piece.
-	Piece(ctx context.Context, body BodyID, index int) ([]byte, error)
+	// change the chunk.
+	Chunk(ctx context.Context, body BodyID, index int) ([]byte, error)
 	// Received returns the message of a delivery, also after its deadline. It changes
 	// nothing. It returns InvalidReceipt, MessageGone or StaleReceipt as Acknowledge does.
 	Received(ctx context.Context, queue QueueID, ref Ref) (Message, error)
 }
 
-// PutPieceParams describe one piece of an upload.
-type PutPieceParams struct {
+// PutChunkParams describe one chunk of an upload.
+type PutChunkParams struct {
 	Queue QueueID
 	Body  BodyID
 	Index int
-	// Data has up to [PieceBytes], and a few more if it is encrypted. The caller may
+	// Data has up to [ChunkBytes], and a few more if it is encrypted. The caller may
 	// reuse it after a call that succeeded.
 	Data   []byte
 	Limits ByteLimits

@@ -7,7 +7,7 @@ import (
 	"queues/protocol"
 )
 
-// FuzzTextCheck holds the engine to the rule of SQS, wherever the pieces end.
+// FuzzTextCheck holds the engine to the rule of SQS, wherever the chunks end.
 func FuzzTextCheck(f *testing.F) {
 	for _, seed := range []string{"a\t\r\n\x7f", "ü€😀\uFFFD", "\x00", "\uFFFE", "\uFFFF", "€"[:2], "\xe2a", "\xed\xa0\x80", "\xc0\x80", "\xf0\x9f€"} {
 		for size := range uint8(5) {
@@ -16,11 +16,11 @@ func FuzzTextCheck(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte, size uint8) {
 		var c textCheck
-		for piece := range slices.Chunk(body, int(size)+1) {
-			c.add(piece)
+		for chunk := range slices.Chunk(body, int(size)+1) {
+			c.add(chunk)
 		}
 		if want := protocol.ValidText(string(body)); c.valid() != want {
-			t.Errorf("%q in pieces of %d: got %t, want %t", body, size+1, c.valid(), want)
+			t.Errorf("%q in chunks of %d: got %t, want %t", body, size+1, c.valid(), want)
 		}
 	})
 }

@@ -31,7 +31,7 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 	p.Name = QueueName{Namespace{strings.Clone(p.Name.Account), strings.Clone(p.Name.Region)}, strings.Clone(p.Name.Name)}
 	p.Cooldown, p.MaxQueues = e.options.NameCooldown, e.options.MaxQueues
 	made, err := e.store.CreateQueue(ctx, p)
-	e.wakeups.tellAfter(err, QueueChanges)
+	e.wakeups.notifyAfter(err, QueueChanges)
 	return made, err
 }
 
@@ -104,7 +104,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 			}
 			return nil
 		}})
-		g.engine.wakeups.tellAfter(err, QueueChanges)
+		g.engine.wakeups.notifyAfter(err, QueueChanges)
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages
 			g.engine.LogChanges(ctx, g.Name, oldTexts, settingTexts(updated))

@@ -62,7 +62,7 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 	more := false
 	defer func() { e.wakeups.leave(x, more) }()
 	for waited := false; ; waited = true {
-		if !e.wakeups.look(x) {
+		if !e.wakeups.beginAttempt(x) {
 			return ReceiveResult{}, &Error{Code: QueueNotFound, Text: "the queue was deleted while a receive waited on it"}
 		}
 		res, err = e.claim(ctx, p)
@@ -155,7 +155,7 @@ func (e *Engine) claim(ctx context.Context, p *ReceiveParams) (ReceiveResult, er
 // releaseTimeout bounds the undoing of a receive whose caller is gone.
 const releaseTimeout = 10 * time.Second
 
-// Release undoes a receive whose answer never reached its caller. Messages that
+// Release undoes a receive whose response never reached its caller. Messages that
 // it still holds become visible again, with their old place and receive count.
 func (g Grant) Release(ctx context.Context, deliveries []Delivery) error {
 	if err := g.permits(ActionReceive); err != nil {

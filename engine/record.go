@@ -85,20 +85,20 @@ func (e *Engine) Records(ctx context.Context, p ListRecordsParams) ([]Record, er
 // PutRecord stores or removes a feature's record; see [Store].
 func (e *Engine) PutRecord(ctx context.Context, r Record) (Record, error) {
 	stored, err := e.store.PutRecord(ctx, r)
-	e.wakeups.tellAfter(err, RecordsOf(r.Kind))
+	e.wakeups.notifyAfter(err, RecordsOf(r.Kind))
 	return stored, err
 }
 
-// SeeThrough returns the context for a change of a record that is also cached
+// Detach returns the context for a change of a record that is also cached
 // in memory. It does not end when the caller leaves: the store might then
 // commit the change unnoticed.
-func SeeThrough(ctx context.Context) (context.Context, context.CancelFunc) {
+func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 }
 
 // Reopen returns a grant again for background work that was allowed when it
 // started, and has kept the queue's name and id in a record. It skips
-// authorization, so doors must not use it. It returns QueueNotFound when that
+// authorization, so APIs must not use it. It returns QueueNotFound when that
 // queue is gone, even if another has its name. A zero id takes the queue that
 // has the name now.
 func (e *Engine) Reopen(ctx context.Context, action Action, name QueueName, id QueueID) (Grant, error) {

@@ -97,4 +97,4 @@ func (r Records[T]) encode(value T) ([]byte, error) {
 
 // Watch returns a channel that is closed at the next change of a record, on any node.
 // Call it before reading the records. Spurious wake-ups are possible.
-func (r Records[T]) Watch(e *Engine) <-chan struct{} { return e.News(RecordsOf(r.Kind)) }
+func (r Records[T]) Watch(e *Engine) <-chan struct{} { return e.Notified(RecordsOf(r.Kind)) }

@@ -45,7 +45,7 @@ func (q *Queue) CheckSize(m *Message) error {
 	switch {
 	case most > 0 && int64(size) > most, m.BodySize() > MaxBodyBytes:
 		return &Error{Code: MessageTooLong, Text: "the message is longer than the queue takes"}
-	case size-m.BodySize() > PieceBytes: // they are never kept in pieces
+	case size-m.BodySize() > ChunkBytes: // they are never kept in chunks
 		return &Error{Code: MessageTooLong, Text: "the attributes of a message have at most 1 MiB together"}
 	}
 	return nil
@@ -61,11 +61,11 @@ func (m *Message) Size() int {
 	return n
 }
 
-// HeldSize is [Message.Size] without a body that is kept in pieces: what the message takes
+// HeldSize is [Message.Size] without a body that is kept in chunks: what the message takes
 // in memory.
 func (m *Message) HeldSize() int { return m.Size() - m.BodySize() + len(m.Body) }
 
-// BodySize returns the length of the body, also if it is kept in pieces.
+// BodySize returns the length of the body, also if it is kept in chunks.
 func (m *Message) BodySize() int {
 	if m.Large != nil {
 		return len(m.Body) + int(m.Large.Bytes)

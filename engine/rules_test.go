@@ -17,7 +17,7 @@ func wantCode(t *testing.T, what string, err error, want engine.Code) {
 	}
 }
 
-// The engine refuses invalid messages that a door let through, and stores
+// The engine refuses invalid messages that an API let through, and stores
 // nothing.
 func TestSendRules(t *testing.T) {
 	t.Parallel()
@@ -134,7 +134,7 @@ func TestRedriveRules(t *testing.T) {
 	})
 }
 
-// A queue that is opened for one action is good for no other, so that no door can
+// A queue that is opened for one action is good for no other, so that no API can
 // ask for less than it does.
 func TestGrantIsForOneAction(t *testing.T) {
 	t.Parallel()

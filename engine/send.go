@@ -9,10 +9,10 @@ import (
 // Send stores messages in their order, each under a new id, and returns their
 // ids and numbers. A message that the queue does not take fails the call, with
 // a code of [Queue.CheckIDs], DelayNotTaken, InvalidLimit or MessageTooLong. A queue over its
-// rate returns Throttled; other errors as for [Store]. A body over [PieceBytes] is kept
-// in pieces.
+// rate returns Throttled; other errors as for [Store]. A body over [ChunkBytes] is kept
+// in chunks.
 //
-// Only an injected fault returns fewer results than messages, and only to a door that
+// Only an injected fault returns fewer results than messages, and only to an API that
 // expects it. The remaining messages are not stored.
 func (g Grant) Send(ctx context.Context, messages []NewMessage) ([]Sent, error) {
 	if err := g.beginSend(); err != nil {
@@ -55,11 +55,11 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 		if err != nil {
 			return nil, &Error{Code: Internal, Text: "no random bytes for a message id", Err: err}
 		}
-		messages[i].ID, long = MessageID(id), long || messages[i].needsPieces()
+		messages[i].ID, long = MessageID(id), long || messages[i].needsChunks()
 	}
 	p := SendParams{Queue: g.ID, Messages: messages, Limits: g.engine.options.MaxBytes}
 	if long {
-		sent, err = g.sendInPieces(ctx, p)
+		sent, err = g.sendInChunks(ctx, p)
 	} else {
 		sent, err = g.engine.store.Send(ctx, p)
 	}
@@ -67,7 +67,7 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 	if err == nil && g.observer != nil {
 		g.observer.Sent(messages)
 	}
-	g.engine.tails.tell(g.Queue, messages, sent)
+	g.engine.tails.notify(g.Queue, messages, sent)
 	return sent, err
 }
 

@@ -44,7 +44,7 @@ type Settings struct {
 	Extra map[string]string
 }
 
-// Dismissed says how much of a queue's trouble an operator has accepted. The zero value
+// Dismissed says how much of a queue's failures an operator has accepted. The zero value
 // accepts none.
 type Dismissed struct {
 	// DeadLetters covers the dead letters that arrived until then.

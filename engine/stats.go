@@ -48,10 +48,10 @@ func (t *Totals) Add(o Totals) {
 // Delivered returns how many deliveries reached their receiver.
 func (t Totals) Delivered() int64 { return max(0, t.Received-t.Undone) }
 
-// QueueStats are the figures of one queue, all from the same commit.
+// QueueStats are the statistics of one queue, all from the same commit.
 type QueueStats struct {
 	Queue *Queue
-	// Damaged is true if the store cannot read the queue's state. All figures are zero
+	// Damaged is true if the store cannot read the queue's state. All statistics are zero
 	// then. It is set only in a result for all queues: asking for this one alone fails.
 	Damaged bool
 	Counts  Counts
@@ -105,7 +105,7 @@ type StatsParams struct {
 	Minutes bool
 }
 
-// StatsResult has the figures of the chosen queues.
+// StatsResult has the statistics of the chosen queues.
 type StatsResult struct {
 	// Queues are in no order, and need not be from the same commit. A name is there twice,
 	// the newer queue last, if it was deleted and created again during the call.
@@ -121,7 +121,7 @@ type StatsResult struct {
 	Now time.Time
 }
 
-// Stats returns the figures of the queue, without its minutes.
+// Stats returns the statistics of the queue, without its minutes.
 func (g Grant) Stats(ctx context.Context) (QueueStats, error) {
 	if err := g.permits(ActionInspect); err != nil {
 		return QueueStats{}, err
@@ -133,7 +133,7 @@ func (g Grant) Stats(ctx context.Context) (QueueStats, error) {
 	return res.Queues[0], nil
 }
 
-// OperatorStats returns the figures of any queues and asks for no permission. The
+// OperatorStats returns the statistics of any queues and asks for no permission. The
 // caller shows them only to those who may operate the server, or filters them with
 // [Engine.MayList] and [Engine.MayInspect].
 func (e *Engine) OperatorStats(ctx context.Context, p StatsParams) (StatsResult, error) {
@@ -149,13 +149,13 @@ func (e *Engine) MayList(ctx context.Context, who Principal, space Namespace) er
 	return nil
 }
 
-// MayInspect reports whether the principal may see the settings and figures of the
+// MayInspect reports whether the principal may see the settings and statistics of the
 // queue.
 func (e *Engine) MayInspect(ctx context.Context, who Principal, q *Queue) bool {
 	return e.May(ctx, who, ActionInspect, q)
 }
 
-// AwaitChange returns when the figures or settings of some queue may have changed
+// AwaitChange returns when the statistics or settings of some queue may have changed
 // after the revision, or a queue was created or deleted; at once if that has happened
 // already. It returns the context's error when that ends first, and Closed when the
 // engine drains. It costs nothing while nobody waits.

@@ -17,21 +17,21 @@ type CommitFunc func(Commit)
 
 // StoreStatus is the state that a store can report without a transaction.
 type StoreStatus struct {
-	// Trouble is why the store is not ready, as of its last transaction; nil for none.
-	Trouble error
+	// Err is why the store is not ready, as of its last transaction; nil for none.
+	Err error
 	// DataBytes and WALBytes are the sizes of the data and of its write-ahead log, and
 	// FreeBytes is the room that is left for both. A size that is not known is negative.
 	DataBytes, WALBytes, FreeBytes int64
 	// Nodes counts the live nodes by their program's version; nil for an embedded
 	// store. It must not be modified.
 	Nodes map[string]int
-	// Holdup is nil unless something has long kept the database from reusing space.
-	Holdup *Holdup
+	// VacuumBlocker is nil unless something has long kept the database from reusing space.
+	VacuumBlocker *VacuumBlocker
 }
 
-// Holdup describes something that keeps a database from reusing the space of
+// VacuumBlocker describes something that keeps a database from reusing the space of
 // deleted messages.
-type Holdup struct {
+type VacuumBlocker struct {
 	// Kind is "transaction", "prepared transaction", "replication slot" or "standby".
 	Kind string
 	// Who names the holder, and Remedy says how to end it. Both are for operators only.
@@ -40,6 +40,6 @@ type Holdup struct {
 	Age time.Duration
 }
 
-// ErrDiskFull is the Trouble of a store that refuses new data for lack of
+// ErrDiskFull is the Err of a store that refuses new data for lack of
 // space.
 var ErrDiskFull error = &Error{Code: Unavailable, Text: "the disk is full"}

@@ -39,7 +39,7 @@ import (
 // A call that takes a QueueID returns QueueNotFound when that queue is
 // deleted, even if its name has a new owner.
 type Store interface {
-	PieceStore
+	ChunkStore
 
 	// CreateQueue makes a queue, or finds the one that has the name. It returns
 	// QueueDeletedRecently for a name still in its cooldown, and TooManyQueues at
@@ -71,7 +71,7 @@ type Store interface {
 	// Counts returns the sizes of a queue, exact when the queue is quiet. It
 	// first does a bounded amount of due promotion and expiry.
 	Counts(ctx context.Context, queue QueueID) (Counts, error)
-	// Stats returns the figures of queues as of the last commit. It changes
+	// Stats returns the statistics of queues as of the last commit. It changes
 	// nothing, waits for no commit and holds none up. Time-driven changes show only
 	// after a call or Sweep applies them. An overdue message acknowledged before
 	// then does not count as returned.

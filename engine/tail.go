@@ -56,7 +56,7 @@ type TailResult struct {
 // letters and moved messages are not sends. It takes the same grants as [Grant.Peek],
 // and returns Overloaded while too many other queues are watched.
 func (g Grant) Tail(ctx context.Context, p TailParams) (TailResult, error) {
-	if err := g.permitsLooking(); err != nil {
+	if err := g.permitsPeek(); err != nil {
 		return TailResult{}, err
 	}
 	e := g.engine
@@ -191,8 +191,8 @@ func (ts *tails) expire(t *tail) time.Time {
 	return time.Time{}
 }
 
-// tell passes stored messages to the watchers of their queue.
-func (ts *tails) tell(q *Queue, messages []NewMessage, sent []Sent) {
+// notify passes stored messages to the watchers of their queue.
+func (ts *tails) notify(q *Queue, messages []NewMessage, sent []Sent) {
 	if !ts.used.Load() {
 		return
 	}

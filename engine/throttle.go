@@ -12,24 +12,24 @@ import (
 // Each live node allows an equal share.
 type QueueRates struct{ Standard, FIFO int }
 
-// lane is the sends or the receives of one queue.
-type lane struct {
+// rateKey is the sends or the receives of one queue.
+type rateKey struct {
 	queue  QueueID
 	action Action
 }
 
-// Limits are a door's additions to the engine's limits.
+// Limits are an API's additions to the engine's limits.
 type Limits struct {
 	// Rate applies to a queue for whose kind [Options].QueueRates has none.
 	Rate int
-	// MaxSends bounds the door's concurrent sends to one queue on this node; zero
+	// MaxSends bounds the API's concurrent sends to one queue on this node; zero
 	// for no limit. One more gets Overloaded.
 	MaxSends int
 	// CountWaitsLate counts a receive that may wait when it returns, not when it begins.
 	CountWaitsLate bool
 }
 
-// Within returns the grant under a door's limits.
+// Within returns the grant under an API's limits.
 func (g Grant) Within(l Limits) Grant {
 	g.limits = &l
 	return g
@@ -74,11 +74,11 @@ func (g Grant) throttle(pay payment) error {
 	if limit == 0 {
 		return nil
 	}
-	wait := g.engine.lanes.take(lane{g.ID, g.action}, Rate{PerSecond: limit}, g.engine.clock.Now(), pay)
+	wait := g.engine.rateBuckets.take(rateKey{g.ID, g.action}, Rate{PerSecond: limit}, g.engine.clock.Now(), pay)
 	if wait == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("the queue is over its limit of %d %ss a second%s", limit, g.action, g.engine.lanes.Sharing())
+	text := fmt.Sprintf("the queue is over its limit of %d %ss a second%s", limit, g.action, g.engine.rateBuckets.Sharing())
 	return &Error{Code: Throttled, Text: text, RetryAfter: wait}
 }
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// maxPutting bounds the pieces that wait for the store at once, so that many uploads
+// maxPutting bounds the chunks that wait for the store at once, so that many uploads
 // cannot crowd out other writes.
 const maxPutting = 4
 
@@ -30,7 +30,7 @@ type Streamed struct {
 }
 
 // SendStream is [Grant.Send] for one message with any bytes as its body. It holds one
-// piece in memory, and checks what it can before it reads. Short text becomes an ordinary
+// chunk in memory, and checks what it can before it reads. Short text becomes an ordinary
 // message. An error of the reader is returned as it is, and nothing is sent.
 func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Streamed, error) {
 	if err := g.beginSend(); err != nil {
@@ -57,8 +57,8 @@ func (g Grant) SendStream(ctx context.Context, m NewMessage, body Stream) (Strea
 	return Streamed{sent[0], int64(m.BodySize()), digest}, nil
 }
 
-// sendInPieces is the store's Send for messages of which some are too long for it.
-func (g Grant) sendInPieces(ctx context.Context, p SendParams) (sent []Sent, err error) {
+// sendInChunks is the store's Send for messages of which some are too long for it.
+func (g Grant) sendInChunks(ctx context.Context, p SendParams) (sent []Sent, err error) {
 	p.Messages = slices.Clone(p.Messages)
 	defer func() {
 		for i := len(sent); i < len(p.Messages); i++ {
@@ -66,7 +66,7 @@ func (g Grant) sendInPieces(ctx context.Context, p SendParams) (sent []Sent, err
 		}
 	}()
 	for i := range p.Messages {
-		if m := &p.Messages[i]; m.needsPieces() {
+		if m := &p.Messages[i]; m.needsChunks() {
 			body := Stream{strings.NewReader(m.Body), int64(len(m.Body))}
 			m.Body = ""
 			if _, err := g.upload(ctx, &m.Message, body); err != nil {
@@ -78,7 +78,7 @@ func (g Grant) sendInPieces(ctx context.Context, p SendParams) (sent []Sent, err
 	return sent, uploadError(err)
 }
 
-func (m *Message) needsPieces() bool { return len(m.Body) > PieceBytes }
+func (m *Message) needsChunks() bool { return len(m.Body) > ChunkBytes }
 
 // upload gives a message without a body its Body or Large, and returns the body's digest.
 // After an error no upload remains.
@@ -95,21 +95,21 @@ func (g Grant) upload(ctx context.Context, m *Message, body Stream) (digest stri
 		}
 	}()
 	for index, last := 0, false; !last; index++ {
-		var piece []byte
-		if piece, last, err = in.next(); err != nil {
+		var chunk []byte
+		if chunk, last, err = in.next(); err != nil {
 			return "", err
 		}
-		large.Bytes += int64(len(piece))
+		large.Bytes += int64(len(chunk))
 		if err := g.CheckSize(&Message{Attributes: m.Attributes, Large: large}); err != nil {
 			return "", err
 		}
-		sum.Write(piece)
-		if text.add(piece); index == 0 && last && text.valid() {
-			m.Body = string(piece)
+		sum.Write(chunk)
+		if text.add(chunk); index == 0 && last && text.valid() {
+			m.Body = string(chunk)
 			return string(sum.Sum(nil)), nil
 		}
 		begun = true
-		if err := g.putPiece(ctx, PutPieceParams{Body: large.ID, Index: index, Data: seal.seal(index, piece)}); err != nil {
+		if err := g.putChunk(ctx, PutChunkParams{Body: large.ID, Index: index, Data: seal.seal(index, chunk)}); err != nil {
 			return "", err
 		}
 	}
@@ -133,7 +133,7 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	return b, nil
 }
 
-func (g Grant) putPiece(ctx context.Context, p PutPieceParams) error {
+func (g Grant) putChunk(ctx context.Context, p PutChunkParams) error {
 	select {
 	case g.engine.putting <- struct{}{}:
 		defer func() { <-g.engine.putting }()
@@ -141,8 +141,8 @@ func (g Grant) putPiece(ctx context.Context, p PutPieceParams) error {
 		return ctx.Err()
 	}
 	p.Queue, p.Limits = g.ID, g.engine.options.MaxBytes
-	err := g.engine.store.PutPiece(ctx, p)
-	if HasCode(err, OutcomeUnknown) { // the piece may be there, but the message is not
+	err := g.engine.store.PutChunk(ctx, p)
+	if HasCode(err, OutcomeUnknown) { // the chunk may be there, but the message is not
 		return &Error{Code: Unavailable, Text: "a piece of the body could not be stored", Err: err}
 	}
 	return uploadError(err)
@@ -167,7 +167,7 @@ func (g Grant) drop(ctx context.Context, b *LargeBody) {
 	_ = g.engine.store.DropUpload(ctx, b.ID)
 }
 
-// cutter cuts a stream into pieces. It reads a byte ahead, to know which is the last.
+// cutter cuts a stream into chunks. It reads a byte ahead, to know which is the last.
 type cutter struct {
 	Stream
 	buffer []byte
@@ -176,20 +176,20 @@ type cutter struct {
 }
 
 func newCutter(s Stream) *cutter {
-	size := int64(PieceBytes)
+	size := int64(ChunkBytes)
 	if s.Length >= 0 {
 		size = min(size, s.Length)
 	}
-	return &cutter{Stream: s, buffer: make([]byte, size+1, size+pieceOverhead)}
+	return &cutter{Stream: s, buffer: make([]byte, size+1, size+chunkOverhead)}
 }
 
-// next returns a piece with room for [pieceOverhead]. It is valid until the next call.
-func (c *cutter) next() (piece []byte, last bool, err error) {
+// next returns a chunk with room for [chunkOverhead]. It is valid until the next call.
+func (c *cutter) next() (chunk []byte, last bool, err error) {
 	n := 0
 	if c.read > 0 {
 		c.buffer[0], n = c.ahead, 1
 	}
-	// Not io.ReadFull: its error for a short last piece is that of a broken HTTP body.
+	// Not io.ReadFull: its error for a short last chunk is that of a broken HTTP body.
 	for n < len(c.buffer) && err == nil {
 		var more int
 		more, err = c.Read(c.buffer[n:])

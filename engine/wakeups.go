@@ -30,10 +30,10 @@ type Wakeups struct {
 	// zero for none. sooner holds a token after it has moved.
 	due    time.Time
 	sooner chan struct{}
-	// joined holds a token after a line was made, and prompts one for each work that is asked for.
-	joined  chan struct{}
-	prompts [workKinds]chan struct{}
-	news    news
+	// firstWaiter is signaled when a line is made, and workSignals when work is asked for.
+	firstWaiter   chan struct{}
+	workSignals   [workKinds]chan struct{}
+	notifications notifications
 }
 
 // line is the receives that wait on one queue.
@@ -63,11 +63,11 @@ type waiter struct {
 // NewWakeups returns an empty Wakeups that uses clock for its timers.
 func NewWakeups(clock Clock) *Wakeups {
 	w := &Wakeups{
-		clock: stepped(clock), lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, joined: make(chan struct{}, 1),
+		clock: stepped(clock), lines: map[QueueID]*line{}, watches: map[QueueID][]*Watch{}, firstWaiter: make(chan struct{}, 1),
 		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
 	}
-	for i := range w.prompts {
-		w.prompts[i] = make(chan struct{}, 1)
+	for i := range w.workSignals {
+		w.workSignals[i] = make(chan struct{}, 1)
 	}
 	return w
 }
@@ -83,10 +83,10 @@ func (w *Wakeups) Report(reports []Report) {
 			signal(w.sooner)
 		}
 		if r.Deleted {
-			w.Tell(QueueChanges)
+			w.Notify(QueueChanges)
 		}
 		for _, watch := range w.watches[r.Queue] {
-			watch.hear(r)
+			watch.add(r)
 		}
 		l := w.lines[r.Queue]
 		if l == nil {
@@ -95,7 +95,7 @@ func (w *Wakeups) Report(reports []Report) {
 		if r.Deleted {
 			for e := l.waiters.Front(); e != nil; e = e.Next() {
 				e.Value.(*waiter).deleted = true
-				e.Value.(*waiter).rouse()
+				e.Value.(*waiter).notify()
 			}
 		}
 		l.wakeFor(r.Ready)
@@ -129,16 +129,16 @@ func (w *Wakeups) join(queue QueueID, max int) *waiter {
 	if l == nil {
 		l = &line{waiters: list.New()}
 		w.lines[queue] = l
-		signal(w.joined)
+		signal(w.firstWaiter)
 	}
 	x := &waiter{queue: queue, line: l, max: max, wake: make(chan struct{}, 1)}
 	x.element = l.waiters.PushBack(x)
 	return x
 }
 
-// look marks the start of an attempt: a later wake-up requires another one. It
+// beginAttempt marks the start of an attempt: a later wake-up requires another one. It
 // reports false if the queue is deleted.
-func (w *Wakeups) look(x *waiter) bool {
+func (w *Wakeups) beginAttempt(x *waiter) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	x.woken = false
@@ -186,7 +186,7 @@ func (l *line) wakeFor(n int) {
 	for e := l.waiters.Front(); e != nil && n > 0; e = e.Next() {
 		if x := e.Value.(*waiter); !x.woken {
 			x.woken = true
-			x.rouse()
+			x.notify()
 			n -= x.max
 		}
 	}
@@ -203,8 +203,8 @@ func (l *line) wakeNext() {
 	l.wakeFor(1)
 }
 
-// rouse leaves the waiter a token.
-func (x *waiter) rouse() { signal(x.wake) }
+// notify leaves the waiter a token.
+func (x *waiter) notify() { signal(x.wake) }
 
 // arm makes the line's timer fire at due, if that is earlier than what it is
 // set to. A zero due is none.

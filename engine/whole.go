@@ -12,8 +12,8 @@ import (
 // BodyPath is where the API port serves the body of a receipt handle.
 const BodyPath = "/live/v1/body"
 
-// DefaultMaxWhole is the default of [Options].MaxWhole.
-const DefaultMaxWhole = 16 << 20
+// DefaultMaxInline is the default of [Options].MaxInline.
+const DefaultMaxInline = 16 << 20
 
 // Pointer stands for a body that its receiver must fetch.
 type Pointer struct {
@@ -34,13 +34,13 @@ func (p *Pointer) Body() string {
 	return string(text)
 }
 
-// Carrier describes how a receiver takes bodies that are kept in pieces.
+// Carrier describes how a receiver takes bodies that are kept in chunks.
 type Carrier struct {
 	// BaseURL begins the URL of a [Pointer].
 	BaseURL string
-	// MaxWhole lowers [Options].MaxWhole, unless it is zero.
-	MaxWhole int64
-	// Fits, unless nil, is asked about each body that was read whole.
+	// MaxInline lowers [Options].MaxInline, unless it is zero.
+	MaxInline int64
+	// Fits, unless nil, is asked about each body that was read inline.
 	Fits func(*Delivery) bool
 }
 
@@ -53,22 +53,22 @@ func (g Grant) mostToClaim(p *ReceiveParams) int {
 		hidden = *p.Visibility
 	}
 	harmful := p.AttemptID != "" && g.Kind == FIFO || hidden == 0 && g.Redrive != nil
-	if !harmful || g.MaxSize() <= PieceBytes {
+	if !harmful || g.MaxSize() <= ChunkBytes {
 		return p.Max
 	}
-	return min(p.Max, int(max(1, g.engine.options.MaxWhole/g.MaxSize())))
+	return min(p.Max, int(max(1, g.engine.options.MaxInline/g.MaxSize())))
 }
 
-// present gives every delivery a Body. Text that the receiver can carry is read whole, and
+// present gives every delivery a Body. Text that the receiver can carry is read inline, and
 // anything else becomes a [Pointer]. Which of the two never depends on the load: short of
 // memory, a receive returns fewer messages or fails with Overloaded. It keeps the first
 // ones and releases the rest, so a FIFO queue stays in order.
 func (e *Engine) present(ctx context.Context, p *ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
-	most, all := e.options.MaxWhole, res.Messages
-	if p.Carrier.MaxWhole > 0 {
-		most = min(most, p.Carrier.MaxWhole)
+	most, all := e.options.MaxInline, res.Messages
+	if p.Carrier.MaxInline > 0 {
+		most = min(most, p.Carrier.MaxInline)
 	}
-	n := reserveWhole(all, most, p.Receiver)
+	n := reserveInline(all, most, p.Receiver)
 	var err error
 	if n == 0 {
 		err = &Error{Code: Overloaded, Text: "there is no memory for a large message"}
@@ -113,42 +113,42 @@ func (e *Engine) releaseSurplus(ctx context.Context, queue QueueID, surplus []De
 	_ = e.release(ctx, queue, surplus)
 }
 
-// wholeBytes returns how much of the delivery's body is read for a receiver.
-func (d *Delivery) wholeBytes(most int64) int64 {
+// inlineBytes returns how much of the delivery's body is read for a receiver.
+func (d *Delivery) inlineBytes(most int64) int64 {
 	if d.Large == nil || !d.Large.Text || d.Large.Bytes > most {
 		return 0
 	}
 	return d.Large.Bytes
 }
 
-// reserveWhole returns how many of the deliveries go out, and reserves the memory for their
+// reserveInline returns how many of the deliveries go out, and reserves the memory for their
 // large bodies. With one of those, a result of several messages stays within most.
-func reserveWhole(all []Delivery, most int64, r Receiver) (n int) {
+func reserveInline(all []Delivery, most int64, r Receiver) (n int) {
 	var held, need, kept int64
 	for i := range all {
 		held += int64(all[i].HeldSize())
 	}
 	for ; n < len(all); n++ {
-		whole, small := all[n].wholeBytes(most), int64(all[n].HeldSize())
-		if n > 0 && need+whole > 0 && need+whole+kept+small > most {
+		inline, small := all[n].inlineBytes(most), int64(all[n].HeldSize())
+		if n > 0 && need+inline > 0 && need+inline+kept+small > most {
 			break
 		}
-		need, kept = need+whole, kept+small
+		need, kept = need+inline, kept+small
 	}
 	// What the store has reserved for messages that are released serves the others.
 	for ; r != nil && n > 0 && need+kept > held && !r.Take(need+kept-held); n-- {
-		need, kept = need-all[n-1].wholeBytes(most), kept-int64(all[n-1].HeldSize())
+		need, kept = need-all[n-1].inlineBytes(most), kept-int64(all[n-1].HeldSize())
 	}
 	return n
 }
 
 // fill replaces a delivery's Large by the body or by a pointer.
 func (e *Engine) fill(ctx context.Context, d *Delivery, most int64, c *Carrier) (err error) {
-	large, body, whole := d.Large, d.Message, d.wholeBytes(most) > 0
+	large, body, inline := d.Large, d.Message, d.inlineBytes(most) > 0
 	if large == nil {
 		return nil
 	}
-	if d.Large = nil; whole {
+	if d.Large = nil; inline {
 		if d.Body, err = e.bodyOf(&body).Start(ctx, large.Bytes); err != nil || c.Fits == nil || c.Fits(d) {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // transferRoom is the memory of one streamed body: a piece, and the store's copy of it.
-const transferRoom = 2 * engine.PieceBytes
+const transferRoom = 2 * engine.ChunkBytes
 
 // ErrRejected is what the reader of [Exchange.Upload] fails with. [Exchange.Rejection] says why.
 var ErrRejected = errors.New("the front has refused the request")
@@ -26,7 +26,7 @@ func (x *Exchange) Rejection() *Rejection { return x.refusal }
 func (x *Exchange) BeginTransfer(length int64) *Rejection {
 	room := int64(transferRoom)
 	if length >= 0 {
-		room = 2 * min(length, engine.PieceBytes)
+		room = 2 * min(length, engine.ChunkBytes)
 	}
 	if x.refusal == nil && !x.s.memory.reserveBody(room) {
 		x.refusal = noMemory

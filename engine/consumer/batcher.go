@@ -51,7 +51,7 @@ func (b *batcher) expect(at time.Time) {
 	b.wanted, b.stale, b.since = max(b.wanted, 1), true, earlier(b.since, at)
 }
 
-func (b *batcher) observe(h engine.Heard, now time.Time) {
+func (b *batcher) observe(h engine.Activity, now time.Time) {
 	if h.Ready > 0 {
 		b.reported = min(b.reported+h.Ready, MaxBatchSize)
 		b.dueUnknown = b.dueUnknown || h.Remote // it may replace lost notifications

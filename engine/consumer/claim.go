@@ -54,9 +54,9 @@ func (a *attempt) claim(ctx context.Context) []engine.Delivery {
 func (a *attempt) carrier() engine.Carrier {
 	settings, o := &a.config.Settings, &a.registry.options
 	// A body that needs more of the memory could wait for ever behind other consumers.
-	c := engine.Carrier{BaseURL: o.BaseURL, MaxWhole: a.memory.limit / 8}
+	c := engine.Carrier{BaseURL: o.BaseURL, MaxInline: a.memory.limit / 8}
 	if settings.MaxBytes > 0 {
-		c.MaxWhole = min(c.MaxWhole, int64(settings.MaxBytes))
+		c.MaxInline = min(c.MaxInline, int64(settings.MaxBytes))
 		c.Fits = func(d *engine.Delivery) bool { return settings.Size(d) <= settings.MaxBytes }
 	}
 	return c

@@ -36,7 +36,7 @@ func (c *consumer) dispatchLoop(ctx context.Context, spec *Spec, l *lease) {
 	warned := false
 	for {
 		e := c.registry.engine
-		created := e.News(engine.QueueChanges)
+		created := e.Notified(engine.QueueChanges)
 		q, err := e.Reopen(ctx, engine.ActionInspect, spec.Queue, spec.QueueID)
 		if err == nil {
 			d := &dispatcher{consumer: c, source: source{e, q.Name, q.ID}, config: spec, lease: l, sizeLimit: MaxBatchSize}

@@ -96,7 +96,7 @@ func (l *lease) run() {
 	asked := false
 	var vacancy <-chan struct{}
 	for next := (time.Time{}); await(ctx, clock, next, l.wake, vacancy); {
-		vacancy = l.registry.engine.News(engine.Vacancies)
+		vacancy = l.registry.engine.Notified(engine.FreeLeases)
 		l.mu.Lock()
 		if !l.yieldUntil.After(clock.Now()) {
 			l.yieldUntil = time.Time{}

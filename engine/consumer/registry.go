@@ -184,7 +184,7 @@ func (r *Registry) Pause(ctx context.Context, id string) error {
 	if c == nil {
 		return ErrNotFound
 	}
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	return c.update(ctx, func(s *stored) error {
 		if s.State != Paused {
@@ -200,7 +200,7 @@ func (r *Registry) Resume(ctx context.Context, id string) error {
 	if c == nil {
 		return ErrNotFound
 	}
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	return c.update(ctx, func(s *stored) error {
 		err := r.restartGroups(ctx, *s)

@@ -86,7 +86,7 @@ func (s *shakyStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, err
 }
 
 func (s *shakyStore) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
-	defer s.nodes.Range(func(w, _ any) bool { w.(*engine.Wakeups).Tell(engine.RecordsOf(r.Kind)); return true })
+	defer s.nodes.Range(func(w, _ any) bool { w.(*engine.Wakeups).Notify(engine.RecordsOf(r.Kind)); return true })
 	return shaky(s.down.Load(), &s.writes, func() (engine.Record, error) { return s.Store.PutRecord(ctx, r) })
 }
 

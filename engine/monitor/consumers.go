@@ -99,7 +99,7 @@ func (v *View) Stranded() (stranded []Consumer) {
 }
 
 // ConsumerFacts returns what package notice needs to know of a queue's consumers.
-func (s *Survey) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
+func (s *Monitor) ConsumerFacts(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
 			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,

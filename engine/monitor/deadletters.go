@@ -23,7 +23,7 @@ type letters struct {
 	dismissed time.Time
 }
 
-// mayHaveLetters reports whether the figures allow enough dead letters for a notice.
+// mayHaveLetters reports whether the statistics allow enough dead letters for a notice.
 func (q *Queue) mayHaveLetters() bool {
 	return q.Totals.DeadLettered >= diagnose.Few && q.triage.held >= diagnose.Few
 }
@@ -33,7 +33,7 @@ func (q *Queue) needsLetterCount() bool {
 	return q.mayHaveLetters() && !isCurrent
 }
 
-// knownLetters returns the last count, unless the figures or a dismissal have outdated it.
+// knownLetters returns the last count, unless the statistics or a dismissal have outdated it.
 func (q *Queue) knownLetters() diagnose.Letters {
 	if !q.mayHaveLetters() || !q.letters.dismissed.Equal(q.Queue.Dismissed.DeadLetters) {
 		return diagnose.Letters{}
@@ -45,7 +45,7 @@ func (q *Queue) knownLetters() diagnose.Letters {
 
 // countLetters counts the queue's dead letters that are still there and not dismissed. It
 // keeps the previous count if it fails.
-func (s *Survey) countLetters(ctx context.Context, q *Queue) error {
+func (s *Monitor) countLetters(ctx context.Context, q *Queue) error {
 	grant, err := s.open(ctx, q.target())
 	if err != nil {
 		return err

@@ -7,13 +7,13 @@ import (
 	"queues/engine"
 )
 
-// Figure is a per-minute statistic.
-type Figure int
+// Statistic is a per-minute statistic.
+type Statistic int
 
-// The figures. Waiting and InFlight are levels at the minute's end; the others count
+// The statistics. Waiting and InFlight are levels at the minute's end; the others count
 // what happened in it.
 const (
-	Sent Figure = iota
+	Sent Statistic = iota
 	Received
 	Deleted
 	Returned
@@ -40,7 +40,7 @@ func (m *minute) start() time.Time { return time.Unix(int64(m.number)*60, 0).UTC
 // hour has the minutes in which a queue changed, oldest first. Views share it.
 type hour []minute
 
-// merge returns a copy of the hour in which news replaces everything from its
+// merge returns a copy of the hour in which the newer data replaces everything from its
 // first minute on.
 func (h hour) merge(news []engine.Minute) hour {
 	if len(news) == 0 {
@@ -88,8 +88,8 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 	return h[i].start()
 }
 
-// Series fills into with a figure of consecutive minutes. The last is the running one.
-func (q *Queue) Series(f Figure, now time.Time, into []int64) {
+// Series fills into with a statistic of consecutive minutes. The last is the running one.
+func (q *Queue) Series(f Statistic, now time.Time, into []int64) {
 	quiet := [figures]int64{Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
 	h, number := q.hour, numberOf(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
@@ -103,8 +103,8 @@ func (q *Queue) Series(f Figure, now time.Time, into []int64) {
 	}
 }
 
-// lastMinute counts a figure as [Queue].Minute says.
-func (q *Queue) lastMinute(f Figure, now time.Time) int64 {
+// lastMinute counts a statistic as [Queue].Minute says.
+func (q *Queue) lastMinute(f Statistic, now time.Time) int64 {
 	var two [2]int64
 	q.Series(f, now, two[:])
 	// A new queue was there for only a part of the minute before.

@@ -12,9 +12,9 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// judge derives a queue's status from its figures, and how long that status
+// classify derives a queue's status from its statistics, and how long that status
 // stays valid.
-func (s *Survey) judge(q *Queue, now time.Time) {
+func (s *Monitor) classify(q *Queue, now time.Time) {
 	q.hour = q.hour.trim(now)
 	q.Minute = diagnose.Activity{
 		Sent: q.lastMinute(Sent, now), Received: q.lastMinute(Received, now), Deleted: q.lastMinute(Deleted, now),
@@ -55,7 +55,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 	f.Blocked = q.probed.blocked
 	// Receivers who get nothing, as behind a blocked group, are still there.
 	if f.Waiting > 0 && now.Sub(f.LastReceive) >= diagnose.Long {
-		if asked := s.witness.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
+		if asked := s.receiveLog.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
 			f.LastReceive = asked
 		}
 	}
@@ -77,7 +77,7 @@ func (s *Survey) judge(q *Queue, now time.Time) {
 
 func nextStep(now time.Time) time.Time { return now.Truncate(Step).Add(Step) }
 
-// dateNotice finds in the history when the trouble began.
+// dateNotice finds in the history when the problem began.
 func (q *Queue) dateNotice(inFlightLimit int64) {
 	switch n := q.Notice; {
 	case n == nil:
@@ -90,7 +90,7 @@ func (q *Queue) dateNotice(inFlightLimit int64) {
 	}
 }
 
-// probed holds a probe's findings, which a queue's figures do not show.
+// probed holds a probe's findings, which a queue's statistics do not show.
 type probed struct {
 	at time.Time
 	// version is the queue's at that time.
@@ -100,7 +100,7 @@ type probed struct {
 	unreadable  string
 }
 
-// A probe costs as much as judging a thousand queues. An update runs one for
+// A probe costs as much as classifying a thousand queues. An update runs one for
 // each probeEvery since the last update, within limits.
 const (
 	probeEvery             = 500 * time.Millisecond
@@ -119,13 +119,13 @@ func (q *Queue) needsProbe(now time.Time) bool {
 	return q.needsLetterCount() || q.probed.version != q.Version && (q.mayBeBlocked(now) || q.hasRecentDeadLetters() || q.mayBeUnreadable())
 }
 
-// probe looks closer at the queues that have waited longest for it.
-func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, rested time.Duration) error {
+// probe examines the queues that have waited longest for it.
+func (s *Monitor) probe(ctx context.Context, suspects []*Queue, now time.Time, rested time.Duration) error {
 	slices.SortFunc(suspects, func(a, b *Queue) int { return a.probed.at.Compare(b.probed.at) })
 	for _, q := range suspects[:min(len(suspects), int(min(max(rested/probeEvery, leastProbes), maxProbes)))] {
 		// The witness does not know the receivers of other nodes.
 		known := s.engine.Nodes() == 1
-		q.probed = probed{at: now, oneReceiver: known && q.DeadHour >= diagnose.Few && s.witness.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
+		q.probed = probed{at: now, oneReceiver: known && q.DeadHour >= diagnose.Few && s.receiveLog.FailsAlone(q.Queue.ID, now.Add(-time.Hour))}
 		var err error
 		if q.mayBeBlocked(now) {
 			q.probed.blocked, err = s.blockedGroup(ctx, q.Queue)
@@ -144,17 +144,17 @@ func (s *Survey) probe(ctx context.Context, suspects []*Queue, now time.Time, re
 		case engine.ErrorCode(err) != engine.QueueNotFound: // one damaged queue must not hide all others
 			s.log.Warn("cannot inspect the messages of a queue", slog.String("queue", q.Queue.Name.Name), slog.Any("error", err))
 		}
-		s.judge(q, now)
+		s.classify(q, now)
 	}
 	return nil
 }
 
-func (s *Survey) open(ctx context.Context, name engine.QueueName) (engine.Grant, error) {
+func (s *Monitor) open(ctx context.Context, name engine.QueueName) (engine.Grant, error) {
 	return s.engine.Open(ctx, engine.Principal{Identity: auth.Reader{}}, engine.ActionInspect, name)
 }
 
 // blockedGroup returns the group that has waited longest, of those with the oldest heads.
-func (s *Survey) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnose.Group, error) {
+func (s *Monitor) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnose.Group, error) {
 	grant, err := s.open(ctx, q.Name)
 	if err != nil {
 		return nil, err

@@ -18,14 +18,14 @@ type Keys interface {
 	TroubleVersion() uint64
 }
 
-func (s *Survey) keysVersion() uint64 {
+func (s *Monitor) keysVersion() uint64 {
 	if s.Keys == nil {
 		return 0
 	}
 	return s.Keys.TroubleVersion()
 }
 
-func (s *Survey) lacking() uint64 {
+func (s *Monitor) lacking() uint64 {
 	if s.Keys == nil {
 		return 0
 	}
@@ -36,7 +36,7 @@ func (q *Queue) mayBeUnreadable() bool { return q.lacking != 0 && q.Counts.Visib
 
 // unreadable says why the oldest waiting message cannot be decrypted, if so. Only an empty
 // receive reports such a message, and a busy queue or a dead-letter queue has none.
-func (s *Survey) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
+func (s *Monitor) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
 	grant, err := s.open(ctx, q.Name)
 	if err != nil {
 		return "", err
@@ -48,7 +48,7 @@ func (s *Survey) unreadable(ctx context.Context, q *engine.Queue) (string, error
 	return res.Messages[0].KeyError.Error(), nil
 }
 
-func (s *Survey) keysOf(q *engine.Queue) (k diagnose.Keys) {
+func (s *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
 	if s.Keys == nil {
 		return k
 	}
@@ -63,7 +63,7 @@ func (s *Survey) keysOf(q *engine.Queue) (k diagnose.Keys) {
 }
 
 // reviewKeys makes the queues due whose keys have changed.
-func (s *Survey) reviewKeys(v *View) {
+func (s *Monitor) reviewKeys(v *View) {
 	lacking := s.lacking()
 	for i, q := range v.Queues {
 		if q.lacking != lacking || q.keys != s.keysOf(q.Queue) {

@@ -1,8 +1,8 @@
-// Package monitor judges all queues of a server: their rates, history, pace and
+// Package monitor classifies all queues of a server: their rates, history, pace and
 // notices. The admin API and the metrics both read it, so they say the same.
 //
-// A survey works only when somebody looks. It then asks the store for what changed since
-// the last look, and judges only those queues and the ones that time has changed. All
+// A monitor works only when somebody reads it. It then asks the store for what changed since
+// the last read, and classifies only those queues and the ones that time has changed. All
 // that it keeps can be read from the store again. It checks no permissions.
 package monitor
 
@@ -19,43 +19,43 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// Step is how often time alone may change a queue's figures.
+// Step is how often time alone may change a queue's statistics.
 const Step = 5 * time.Second
 
-// Witness knows what this node saw of a queue's receivers.
-type Witness interface {
+// ReceiveLog knows what this node saw of a queue's receivers.
+type ReceiveLog interface {
 	// LastAsked returns when somebody last asked for messages, even in vain.
 	LastAsked(engine.QueueID) time.Time
 	// FailsAlone reports whether all receives that failed since a time had one receiver.
 	FailsAlone(engine.QueueID, time.Time) bool
 }
 
-// Survey keeps the latest [View]. It is safe for concurrent use.
-type Survey struct {
-	// Keys may be set before the first look.
+// Monitor keeps the latest [View]. It is safe for concurrent use.
+type Monitor struct {
+	// Keys may be set before the first read.
 	Keys Keys
 
-	engine    *engine.Engine
-	witness   Witness
-	consumers func() []consumer.Status
-	log       *slog.Logger
+	engine     *engine.Engine
+	receiveLog ReceiveLog
+	consumers  func() []consumer.Status
+	log        *slog.Logger
 	// latest holds the view while nobody updates it. Others wait for that update
 	// rather than repeat its work.
 	latest chan *View
 }
 
-// New returns a survey that has not looked yet. It lists the consumers at each look.
-func New(e *engine.Engine, w Witness, consumers func() []consumer.Status, log *slog.Logger) *Survey {
-	s := &Survey{engine: e, witness: w, consumers: consumers, log: log, latest: make(chan *View, 1)}
+// New returns a monitor that has read nothing yet. It lists the consumers at each read.
+func New(e *engine.Engine, w ReceiveLog, consumers func() []consumer.Status, log *slog.Logger) *Monitor {
+	s := &Monitor{engine: e, receiveLog: w, consumers: consumers, log: log, latest: make(chan *View, 1)}
 	s.latest <- &View{}
 	return s
 }
 
-// Look returns a view that has every commit made before the call.
-func (s *Survey) Look(ctx context.Context) (*View, error) { return s.Recent(ctx, 0) }
+// Read returns a view that has every commit made before the call.
+func (s *Monitor) Read(ctx context.Context) (*View, error) { return s.Recent(ctx, 0) }
 
-// Recent is Look for callers that can share a view that is younger than maxAge.
-func (s *Survey) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
+// Recent is Read for callers that can share a view that is younger than maxAge.
+func (s *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, error) {
 	var v *View
 	select {
 	case v = <-s.latest:
@@ -73,7 +73,7 @@ func (s *Survey) Recent(ctx context.Context, maxAge time.Duration) (*View, error
 	return next, err
 }
 
-func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
+func (s *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	res, err := s.engine.OperatorStats(ctx, engine.StatsParams{Since: old.Revision, Minutes: true})
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s *Survey) update(ctx context.Context, old *View) (*View, error) {
 		if !q.due.After(v.Now) || v.targetChanged(q) {
 			q = v.own(i)
 			q.triage = v.triageOf(q)
-			if s.judge(q, v.Now); q.needsProbe(v.Now) {
+			if s.classify(q, v.Now); q.needsProbe(v.Now) {
 				q.due, suspects = nextStep(v.Now), append(suspects, q)
 			}
 		}

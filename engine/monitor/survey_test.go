@@ -32,7 +32,7 @@ func describe(v *monitor.View) string {
 	return b.String()
 }
 
-// An incrementally updated survey matches a fresh one, and never changes a view
+// An incrementally updated monitor matches a fresh one, and never changes a view
 // that it has returned.
 func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	t.Parallel()
@@ -41,8 +41,8 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: clock, MaxBytes: engine.ByteLimits{Account: 1000}}})
 	e := node.Engine
 	store := node.Store
-	look := func(s *monitor.Survey) *monitor.View {
-		v, err := s.Look(ctx)
+	look := func(s *monitor.Monitor) *monitor.View {
+		v, err := s.Read(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}

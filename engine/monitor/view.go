@@ -20,14 +20,14 @@ type View struct {
 	Revision engine.Revision
 	// Version is the same in two views only if Queues is.
 	Version uint64
-	// due is when the first queue must be judged again.
+	// due is when the first queue must be classified again.
 	due    time.Time
 	roster roster
 	// keys is [Keys.TroubleVersion].
 	keys uint64
 }
 
-// Queue is a queue with its figures and what follows from them.
+// Queue is a queue with its statistics and what follows from them.
 type Queue struct {
 	// QueueStats has no Minutes; see [Queue.Series].
 	engine.QueueStats
@@ -52,11 +52,11 @@ type Queue struct {
 	letters letters
 	account diagnose.Usage
 	keys    diagnose.Keys
-	// lacking is [Keys.Lacking] when it was last judged.
+	// lacking is [Keys.Lacking] when it was last classified.
 	lacking uint64
 	// triage is that of its dead-letter queue.
 	triage triage
-	// due is when it must be judged again, and owner the version of the view that made
+	// due is when it must be classified again, and owner the version of the view that made
 	// this copy.
 	due   time.Time
 	owner uint64

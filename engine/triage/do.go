@@ -16,15 +16,15 @@ import (
 // returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks, MoveInProgress while
 // the queue has a task, and NoTarget or TargetOfOtherKind for a target that was
 // named.
-func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Approval) (Plan, *Task, error) {
-	sorter, err := s.sorterFor(ctx, who, o)
+func (s *Service) Do(ctx context.Context, who engine.Principal, o Request, ok Approval) (Plan, *Task, error) {
+	selector, err := s.selectorFor(ctx, who, o)
 	if err != nil {
 		return Plan{}, nil, err
 	}
 	if o.Kind == Delete && len(o.Filter.Sequences) != 1 && ok.Name != o.Queue.Name {
 		return Plan{}, nil, ErrNotConfirmed
 	}
-	plan, err := newPlan(ctx, sorter.look, ok.Until)
+	plan, err := newPlan(ctx, selector.look, ok.Until)
 	if err != nil {
 		return Plan{}, nil, err
 	}
@@ -35,7 +35,7 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Appr
 		return Plan{}, nil, ctx.Err()
 	}
 	var first batch
-	err = s.count(ctx, sorter, &plan, func(it item) {
+	err = s.count(ctx, selector, &plan, func(it item) {
 		if !first.full() {
 			first.add(it)
 		}
@@ -44,10 +44,10 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Appr
 	case err != nil, plan.Complete() && n == 0:
 		return plan, nil, err
 	case !plan.Complete(), plan.Count > int64(n), o.Rate > 0 && n > o.Rate, o.First:
-		task, err := s.startTask(ctx, who, sorter, &plan, ok.Count)
+		task, err := s.startTask(ctx, who, selector, &plan, ok.Count)
 		return plan, task, err
 	}
-	res, err := sorter.commit(ctx, first, engine.EditParams{})
+	res, err := selector.commit(ctx, first, engine.EditParams{})
 	for i, edit := range res.Edits {
 		if edit.Err != nil {
 			plan.add(first.items[i], -1)
@@ -57,12 +57,12 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, o Order, ok Appr
 	return plan, nil, err
 }
 
-// sorterFor checks that a principal may give an order.
-func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) (*sorter, error) {
-	if len(encode(o)) > maxOrderBytes {
+// selectorFor checks that a principal may make a request.
+func (s *Service) selectorFor(ctx context.Context, who engine.Principal, o Request) (*selector, error) {
+	if len(encode(o)) > maxRequestBytes {
 		return nil, ErrTooLong
 	}
-	st := &sorter{Order: o, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
+	st := &selector{Request: o, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
 	st.open = func(name engine.QueueName) (engine.Grant, error) {
 		return s.engine.Open(ctx, who, engine.ActionSend, name)
 	}
@@ -75,7 +75,7 @@ func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) 
 	if o.Set != nil || o.To.Name != "" {
 		st.look, err = s.engine.Open(ctx, who, engine.ActionPeek, o.Queue)
 	} else {
-		st.look, err = s.engine.OpenToLook(ctx, who, o.Queue)
+		st.look, err = s.engine.OpenToPeek(ctx, who, o.Queue)
 	}
 	if err == nil {
 		err = o.Filter.Check(st.look)
@@ -97,30 +97,30 @@ func (s *Service) sorterFor(ctx context.Context, who engine.Principal, o Order) 
 }
 
 // startTask stores a new task.
-func (s *Service) startTask(ctx context.Context, who engine.Principal, sorter *sorter, plan *Plan, expected int64) (*Task, error) {
+func (s *Service) startTask(ctx context.Context, who engine.Principal, selector *selector, plan *Plan, expected int64) (*Task, error) {
 	r := record{
 		Task: Task{
-			ID: uuid.NewString(), Order: sorter.Order, Progress: newProgress(plan.Until),
+			ID: uuid.NewString(), Request: selector.Request, Progress: newProgress(plan.Until),
 			State: Running, Of: plan.Count, Started: s.clock.Now(),
 		},
-		QueueID: uuid.UUID(sorter.edit.ID), Starter: who.ID, SeesValues: sorter.look.SeesValues(), Due: s.clock.Now(),
+		QueueID: uuid.UUID(selector.edit.ID), Starter: who.ID, SeesValues: selector.look.SeesValues(), Due: s.clock.Now(),
 	}
 	if !plan.Complete() {
-		stats, err := s.stats(ctx, sorter.edit.ID)
+		stats, err := s.stats(ctx, selector.edit.ID)
 		if err != nil {
 			return nil, err
 		}
 		if r.Of = expected; expected == 0 {
 			r.Of = plan.Count + max(0, stats.Messages()-plan.Scanned)
 		}
-		if err := s.openSources(ctx, sorter); err != nil {
+		if err := s.openSources(ctx, selector); err != nil {
 			return nil, err
 		}
 	}
 	if r.First {
 		r.Of = 1
 	}
-	for name, g := range sorter.targets {
+	for name, g := range selector.targets {
 		r.Targets = append(r.Targets, Pinned{Name: name, ID: uuid.UUID(g.ID)})
 	}
 	defer s.kick() // also after an error: the outcome may be unknown
@@ -143,17 +143,17 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, sorter *s
 
 // openSources opens the queues whose dead letters may be among the messages that were
 // not counted. The starter's permissions cannot be asked for later.
-func (s *Service) openSources(ctx context.Context, sorter *sorter) error {
-	if sorter.Kind != Resend || sorter.To.Name != "" {
+func (s *Service) openSources(ctx context.Context, selector *selector) error {
+	if selector.Kind != Resend || selector.To.Name != "" {
 		return nil
 	}
-	g, err := s.engine.Reopen(ctx, engine.ActionListSources, sorter.Queue, sorter.edit.ID)
+	g, err := s.engine.Reopen(ctx, engine.ActionListSources, selector.Queue, selector.edit.ID)
 	if err != nil {
 		return err
 	}
 	sources, err := g.Sources(ctx, "", maxTargets)
 	for _, q := range sources.Queues {
-		if _, _, err := sorter.target(q.Name); err != nil {
+		if _, _, err := selector.target(q.Name); err != nil {
 			return err
 		}
 	}

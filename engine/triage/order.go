@@ -17,8 +17,8 @@ const (
 	Move Kind = "move"
 )
 
-// Order says what to do with which messages.
-type Order struct {
+// Request says what to do with which messages.
+type Request struct {
 	Kind   Kind             `json:"kind"`
 	Queue  engine.QueueName `json:"queue"`
 	Filter search.Filter    `json:"filter"`

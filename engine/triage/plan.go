@@ -109,12 +109,12 @@ func shorten(text string) string {
 // DryRun returns what an order would do, and changes nothing. The cursor is
 // empty, or the [Plan.Next] of the call before; until is as in [Approval]. It
 // requires the permissions of [Service.Do].
-func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, until *uint64, cursor string) (Plan, error) {
-	sorter, err := s.sorterFor(ctx, who, o)
+func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Request, until *uint64, cursor string) (Plan, error) {
+	selector, err := s.selectorFor(ctx, who, o)
 	if err != nil {
 		return Plan{}, err
 	}
-	plan, err := newPlan(ctx, sorter.look, until)
+	plan, err := newPlan(ctx, selector.look, until)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -124,30 +124,30 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, o Order, unt
 		}
 	}
 	for _, t := range plan.Targets { // they count towards maxTargets
-		if _, _, err := sorter.target(t.Queue); err != nil {
+		if _, _, err := selector.target(t.Queue); err != nil {
 			return Plan{}, err
 		}
 	}
-	err = s.count(ctx, sorter, &plan, func(item) {})
+	err = s.count(ctx, selector, &plan, func(item) {})
 	return plan, err
 }
 
 // count advances a plan and calls visit for each message that would leave the
 // queue.
-func (s *Service) count(ctx context.Context, sorter *sorter, plan *Plan, visit func(item)) error {
+func (s *Service) count(ctx context.Context, selector *selector, plan *Plan, visit func(item)) error {
 	end := s.clock.Now().Add(countTime)
 	for i := 0; i < countSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
-		done, err := sorter.step(ctx, &plan.Progress, 0, func(it item) bool {
+		done, err := selector.step(ctx, &plan.Progress, 0, func(it item) bool {
 			plan.add(it, 1)
 			visit(it)
-			return !sorter.First
+			return !selector.First
 		})
 		if err != nil {
 			return err
 		}
 		plan.Scanned += int64(done.Scanned)
 		plan.Skipped += int64(done.Skipped)
-		if sorter.First && plan.Count > 0 {
+		if selector.First && plan.Count > 0 {
 			plan.After = plan.Until
 		}
 	}

@@ -51,7 +51,7 @@ func TestLaterArrivalsStay(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, n := range []int{0, 3, 150} {
 			w.kill("work", numbered("%d", n)...)
-			o := Order{Kind: Delete, Queue: named("dead")}
+			o := Request{Kind: Delete, Queue: named("dead")}
 			dry, err := w.DryRun(w.t.Context(), operator, o, nil, "")
 			w.check(err)
 			w.kill("work", "late")
@@ -120,18 +120,18 @@ func TestMessagesThatChangeBeforeTheCommitAreNotCounted(t *testing.T) {
 
 func TestRefusedOrdersChangeNothing(t *testing.T) {
 	for name, c := range map[string]struct {
-		change func(*Order)
+		change func(*Request)
 		action engine.Action
 		queue  string
 		want   engine.Code
 	}{
-		"NoEdit":            {func(*Order) {}, engine.ActionEdit, "dead", engine.AccessDenied},
-		"NoSend":            {func(o *Order) { o.To = named("work") }, engine.ActionSend, "work", engine.AccessDenied},
-		"TargetWithoutPeek": {func(o *Order) { o.To = named("work") }, engine.ActionPeek, "dead", engine.AccessDenied},
-		"SetWithoutPeek":    {func(o *Order) { o.Set = &Set{Path: "p"} }, engine.ActionPeek, "dead", engine.AccessDenied},
-		"FindWithoutPeek":   {func(o *Order) { o.Filter.Text = "p" }, engine.ActionPeek, "dead", engine.AccessDenied},
-		"NoTarget":          {change: func(o *Order) { o.To = named("none") }, want: engine.NoTarget},
-		"OtherKind":         {change: func(o *Order) { o.To = named("q.fifo") }, want: engine.TargetOfOtherKind},
+		"NoEdit":            {func(*Request) {}, engine.ActionEdit, "dead", engine.AccessDenied},
+		"NoSend":            {func(o *Request) { o.To = named("work") }, engine.ActionSend, "work", engine.AccessDenied},
+		"TargetWithoutPeek": {func(o *Request) { o.To = named("work") }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"SetWithoutPeek":    {func(o *Request) { o.Set = &Set{Path: "p"} }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"FindWithoutPeek":   {func(o *Request) { o.Filter.Text = "p" }, engine.ActionPeek, "dead", engine.AccessDenied},
+		"NoTarget":          {change: func(o *Request) { o.To = named("none") }, want: engine.NoTarget},
+		"OtherKind":         {change: func(o *Request) { o.To = named("q.fifo") }, want: engine.TargetOfOtherKind},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -153,7 +153,7 @@ func TestRefusedOrdersChangeNothing(t *testing.T) {
 func TestDeletingSeveralTakesTheName(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.send("work", "a", "b")
-		o := Order{Kind: Delete, Queue: named("work"), InFlight: true}
+		o := Request{Kind: Delete, Queue: named("work"), InFlight: true}
 		_, _, err := w.Do(w.t.Context(), operator, o, Approval{Name: "dead"})
 		w.equal("error", ErrNotConfirmed, err)
 		o.Filter.Sequences = []uint64{w.receive("work", 1, time.Hour)[0].Sequence}

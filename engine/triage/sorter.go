@@ -13,9 +13,9 @@ import (
 
 // These bounds keep a task within [engine.MaxRecordBytes].
 const (
-	maxOrderBytes = 64 << 10
-	maxTargets    = 200
-	maxHeld       = 2000
+	maxRequestBytes = 64 << 10
+	maxTargets      = 200
+	maxHeld         = 2000
 )
 
 // batchBytes ends a batch, so that one commit does not keep others waiting.
@@ -63,9 +63,9 @@ type item struct {
 	group uint64
 }
 
-// sorter decides which of the chosen messages go, and where.
-type sorter struct {
-	Order
+// selector decides which of the chosen messages go, and where.
+type selector struct {
+	Request
 	search     *search.Searcher
 	look, edit engine.Grant
 	// sender becomes the sender of a changed body: the first one did not write it.
@@ -77,7 +77,7 @@ type sorter struct {
 
 // step sorts the next messages and passes those that go to take, until it returns
 // false. It returns how far the search came.
-func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item) bool) (search.Progress, error) {
+func (s *selector) step(ctx context.Context, p *Progress, want int, take func(item) bool) (search.Progress, error) {
 	q := search.Query{Filter: s.Filter, After: p.After, Until: p.Until, Want: want}
 	if s.Set != nil {
 		q.BodyBytes = engine.WholeBody
@@ -104,7 +104,7 @@ func (s *sorter) step(ctx context.Context, p *Progress, want int, take func(item
 }
 
 // sort returns what is to happen to a message, or why it stays.
-func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
+func (s *selector) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
 	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
 	if m.Large != nil {
 		it.inPieces = int(m.Large.Bytes)
@@ -132,7 +132,7 @@ func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reas
 	case why != "":
 	case it.target.MaxSize() > 0 && int64(it.bytes) > it.target.MaxSize():
 		why = TooLarge
-	case it.Content != nil && len(it.Content.Body) > engine.PieceBytes:
+	case it.Content != nil && len(it.Content.Body) > engine.ChunkBytes:
 		why = LargeBody
 	case held[it.group] || len(held) >= maxHeld:
 		why = BehindGroup
@@ -141,7 +141,7 @@ func (s *sorter) sort(m *engine.Peeked, held map[uint64]bool) (it item, why Reas
 }
 
 // change sets the item's new body, if the order changes it.
-func (s *sorter) change(it *item, m *engine.Peeked) Reason {
+func (s *selector) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""
 	}
@@ -168,7 +168,7 @@ func (s *sorter) change(it *item, m *engine.Peeked) Reason {
 var errNotPinned = errors.New("the queue is not among the task's targets")
 
 // target opens a queue to send to it, or says why nothing goes there.
-func (s *sorter) target(name engine.QueueName) (engine.Grant, Reason, error) {
+func (s *selector) target(name engine.QueueName) (engine.Grant, Reason, error) {
 	g, known := s.targets[name]
 	switch {
 	case known:
@@ -207,7 +207,7 @@ func (b *batch) add(it item) {
 func (b *batch) full() bool { return len(b.items) >= engine.MaxEdits || b.bytes >= batchBytes }
 
 // commit carries out a batch, with the record that p may have.
-func (s *sorter) commit(ctx context.Context, b batch, p engine.EditParams) (engine.EditResult, error) {
+func (s *selector) commit(ctx context.Context, b batch, p engine.EditParams) (engine.EditResult, error) {
 	p.InFlight = s.InFlight
 	var targets []engine.Grant
 	for _, it := range b.items {

@@ -14,7 +14,7 @@ const stepsPerSecond = 10
 
 // step takes one step of a task, and returns the task as it is stored then.
 func (s *Service) step(ctx context.Context, r record) (record, error) {
-	sorter, err := s.resume(ctx, &r)
+	selector, err := s.resume(ctx, &r)
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return s.fail(ctx, r, r.Queue)
 	}
@@ -22,7 +22,7 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 		return r, err
 	}
 	if r.To.Name != "" {
-		if _, why, err := sorter.target(r.To); err != nil {
+		if _, why, err := selector.target(r.To); err != nil {
 			return r, err
 		} else if why != "" {
 			return s.fail(ctx, r, r.To)
@@ -32,18 +32,18 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 	var b batch
 	limit := r.stepSize()
 	r.Progress = r.Progress.clone()
-	_, err = sorter.step(ctx, &r.Progress, limit, func(it item) bool {
+	_, err = selector.step(ctx, &r.Progress, limit, func(it item) bool {
 		b.add(it)
 		return len(b.items) < limit && !b.full()
 	})
 	if err == nil && r.First && len(b.items) > 0 {
-		r.Trial, err = s.newTrial(ctx, sorter.edit.ID, b.items[0].target)
+		r.Trial, err = s.newTrial(ctx, selector.edit.ID, b.items[0].target)
 	}
 	if err != nil {
 		return r, err
 	}
 	r.pace(s.clock.Now(), len(b.items))
-	res, err := sorter.commit(ctx, b, engine.EditParams{
+	res, err := selector.commit(ctx, b, engine.EditParams{
 		Record:      &engine.Record{Kind: recordKind, Key: r.key, Version: r.version},
 		RecordValue: func(edits []engine.Edited) []byte { return encode(r.after(b, edits)) },
 	})
@@ -55,9 +55,9 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 	return next, nil
 }
 
-// resume returns a sorter with the permissions that the task began with.
-func (s *Service) resume(ctx context.Context, r *record) (st *sorter, err error) {
-	st = &sorter{Order: r.Order, search: s.search, sender: r.Starter, targets: map[engine.QueueName]engine.Grant{}}
+// resume returns a selector with the permissions that the task began with.
+func (s *Service) resume(ctx context.Context, r *record) (st *selector, err error) {
+	st = &selector{Request: r.Request, search: s.search, sender: r.Starter, targets: map[engine.QueueName]engine.Grant{}}
 	st.open = func(name engine.QueueName) (engine.Grant, error) {
 		for _, t := range r.Targets {
 			if t.Name == name {

@@ -26,7 +26,7 @@ const (
 // shown, since they hold values of messages.
 type Task struct {
 	ID string `json:"id"`
-	Order
+	Request
 	Progress
 	State State `json:"state"`
 	// Failure is a sentence that says why the task failed.
@@ -172,6 +172,6 @@ func (s *Service) show(ctx context.Context, r record) (Task, error) {
 }
 
 func (r record) shown() Task {
-	r.Order = Order{Kind: r.Kind, Queue: r.Queue, To: r.To, Rate: r.Rate, First: r.First}
+	r.Request = Request{Kind: r.Kind, Queue: r.Queue, To: r.To, Rate: r.Rate, First: r.First}
 	return r.Task
 }

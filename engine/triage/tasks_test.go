@@ -81,7 +81,7 @@ func TestNodeTakesOverTheTaskOfANodeThatHasGone(t *testing.T) {
 		_, other := w.node()
 		w.after(0, w.start(resend(1)))
 		w.Close()
-		other.wakeups.Prompt(engine.Resuming)
+		other.wakeups.Wake(engine.Resuming)
 		time.Sleep(time.Minute)
 		w.equal("resent", []string{"a", "b", "c"}, w.bodies("work"))
 	})
@@ -159,7 +159,7 @@ func TestTaskKeepsTheOrderOfGroups(t *testing.T) {
 		w.create("to.fifo", "")
 		w.send("from.fifo", "a1", "b1", "b2", "b3", "a2", "b4")
 		w.receive("from.fifo", 1, 500*time.Millisecond) // a1 is back before it is the turn of a2
-		task := w.after(time.Minute, w.start(Order{Kind: Resend, Queue: named("from.fifo"), To: named("to.fifo"), Rate: 1}))
+		task := w.after(time.Minute, w.start(Request{Kind: Resend, Queue: named("from.fifo"), To: named("to.fifo"), Rate: 1}))
 		w.equal("left out", map[Reason]int64{InFlight: 1, BehindGroup: 1}, task.LeftOut)
 		w.equal("resent", []string{"b1", "b2", "b3", "b4"}, w.bodies("to.fifo"))
 	})
@@ -167,11 +167,11 @@ func TestTaskKeepsTheOrderOfGroups(t *testing.T) {
 
 func TestTasksAreBounded(t *testing.T) {
 	inWorld(t, func(w *world) {
-		var orders []Order
+		var orders []Request
 		for _, name := range numbered("q%d", maxRunning+1) {
 			w.create(name, "")
 			w.send(name, "a", "b", "c")
-			orders = append(orders, Order{Kind: Resend, Queue: named(name), To: named(name), Rate: 1})
+			orders = append(orders, Request{Kind: Resend, Queue: named(name), To: named(name), Rate: 1})
 		}
 		oldest := w.start(orders[0])
 		_, _, err := w.do(orders[0])
@@ -233,9 +233,9 @@ func TestMoveTasksAreListedAndCancelled(t *testing.T) {
 
 func TestLargestTaskFitsItsRecord(t *testing.T) {
 	inWorld(t, func(w *world) {
-		r := record{Task: Task{Order: resend(0), Progress: newProgress(1)}}
-		r.Filter.Text = strings.Repeat("x", maxOrderBytes)
-		_, _, err := w.do(r.Order)
+		r := record{Task: Task{Request: resend(0), Progress: newProgress(1)}}
+		r.Filter.Text = strings.Repeat("x", maxRequestBytes)
+		_, _, err := w.do(r.Request)
 		w.equal("error", ErrTooLong, err)
 		for i := range uint64(2 * maxHeld) {
 			r.leave(item{group: math.MaxUint64 - i}, InFlight)
@@ -246,7 +246,7 @@ func TestLargestTaskFitsItsRecord(t *testing.T) {
 }
 
 func TestLargeMessagesTakeSeveralCommits(t *testing.T) {
-	for name, o := range map[string]Order{
+	for name, o := range map[string]Request{
 		"delete": {Kind: Delete},
 		"resend": {Kind: Resend, To: named("large")},
 		"shrink": {Kind: Resend, To: named("large"), Set: &Set{"p", "small"}},

@@ -217,13 +217,13 @@ func numbered(format string, n int) (bodies []string) {
 }
 
 // resend sends all of "dead" back, at the given rate.
-func resend(rate int) Order { return Order{Kind: Resend, Queue: named("dead"), Rate: rate} }
+func resend(rate int) Request { return Request{Kind: Resend, Queue: named("dead"), Rate: rate} }
 
-func (w *world) do(o Order) (Plan, *Task, error) {
+func (w *world) do(o Request) (Plan, *Task, error) {
 	return w.Do(w.t.Context(), operator, o, Approval{Name: o.Queue.Name})
 }
 
-func (w *world) start(o Order) string {
+func (w *world) start(o Request) string {
 	w.t.Helper()
 	_, task, err := w.do(o)
 	if task == nil || err != nil {

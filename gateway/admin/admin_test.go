@@ -78,7 +78,7 @@ func TestReadinessTellsTheTroubleOfADatabaseButNotItsHost(t *testing.T) {
 	t.Parallel()
 	trouble := &engine.Error{Code: engine.Unavailable, Text: "the login is refused", Err: errors.New("db.internal")}
 	o := options()
-	o.Store = func() engine.StoreStatus { return engine.StoreStatus{Nodes: map[string]int{"1": 1}, Trouble: trouble} }
+	o.Store = func() engine.StoreStatus { return engine.StoreStatus{Nodes: map[string]int{"1": 1}, Err: trouble} }
 	if code, body := get(t, o, "GET", readyPath, "localhost"); code != 200 {
 		t.Errorf("after a check that succeeded: %d %+v", code, body)
 	}

@@ -29,7 +29,7 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 		// cause from an earlier one.
 		store := d.o.Store()
 		if database = store.Nodes != nil; database {
-			err = cmp.Or(store.Trouble, err)
+			err = cmp.Or(store.Err, err)
 		}
 	}
 	if err == nil && d.o.Stuck != nil {

@@ -216,7 +216,7 @@ func TestLargestPushIsVerified(t *testing.T) {
 	p := New(Options{})
 	defer p.Close()
 	b := sample()
-	b.Messages[0].Body = strings.Repeat(`"`, engine.DefaultMaxWhole)
+	b.Messages[0].Body = strings.Repeat(`"`, engine.DefaultMaxInline)
 	b.Messages[0].Attributes = []engine.Attribute{{Name: "a", Type: "String", Value: []byte(strings.Repeat(`"`, 1<<20))}}
 	for _, format := range []subscription.Format{subscription.FormatQueues, subscription.FormatLambda} {
 		sub := subscribed(s.URL, true)

@@ -137,11 +137,11 @@ type holed struct {
 	index int
 }
 
-func (s *holed) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+func (s *holed) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
 	if index == s.index {
 		return nil, nil
 	}
-	return s.Store.Piece(ctx, body, index)
+	return s.Store.Chunk(ctx, body, index)
 }
 
 func TestDamagedBodyIsCutOff(t *testing.T) {

@@ -45,7 +45,7 @@ func queues() scope {
 			`engine/handle.go:\d+ seal\n- \tb = s.mac\(b, b\)\n\+ \t\n`,
 			`engine/handle.go:\d+ open\n.*\n\+ \s*n := len\(b\) \+ handleMACBytes\n`,
 			`engine/wakeups.go:\d+ leave\n.*\n\+ .*!\(more \|\| x.woken\)`,
-			`engine/wakeups.go:\d+ look\n.*\n\+ \treturn x.deleted`,
+			`engine/wakeups.go:\d+ beginAttempt\n.*\n\+ \treturn x.deleted`,
 			`engine/settle.go:\d+ ChangeVisibility\n.*\n\+ .* len\(refs\) != 0`,
 		},
 	}

@@ -16,14 +16,14 @@ func (s *Server) openHandleKeys(ctx context.Context, wakeups *engine.Wakeups) (e
 	if s.credentials.keys == nil && s.credentials.encryptionKeys == nil {
 		return nil
 	}
-	changed := func() { wakeups.Tell(handlekey.News()) }
+	changed := func() { wakeups.Notify(handlekey.Topic()) }
 	if s.credentials.encryptionKeys != nil {
 		s.credentials.encryptionKeys.OnReload(changed)
 	}
 	if s.credentials.keys != nil {
 		s.credentials.keys.OnReload(changed)
 	}
-	ctx, cancel := engine.SeeThrough(ctx) // a stop during the start is no failure
+	ctx, cancel := engine.Detach(ctx) // a stop during the start is no failure
 	defer cancel()
 	s.handleKeys, err = handlekey.Start(ctx, s.engine, handlekey.Options{Material: s.credentials.handleMaterial, StoreSecret: s.store.Secret(), Log: s.log})
 	if err != nil {

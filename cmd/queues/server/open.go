@@ -77,7 +77,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 		QueueRates:    engine.QueueRates{Standard: c.StandardRate, FIFO: c.FIFORate},
 		MaxBytes:      engine.ByteLimits{Queue: int64(c.MaxQueueBytes), Account: int64(c.MaxAccountBytes)},
 		// Escaping can make a body take seven times its size in the memory budget.
-		MaxWhole: int64(min(c.MaxBody, c.MaxMemory/8)),
+		MaxInline: int64(min(c.MaxBody, c.MaxMemory/8)),
 	}
 	if s.credentials.authorizer != nil {
 		o.Authorizer = s.credentials.authorizer

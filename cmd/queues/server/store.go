@@ -163,7 +163,7 @@ func (s *Server) dataLocation() string {
 // openEncryption wraps the store in the encrypting layer. It does so even without a key
 // file, because the store may hold messages of a server that had one.
 func (s *Server) openEncryption(ctx context.Context, wakeups *engine.Wakeups) (err error) {
-	ctx, cancel := engine.SeeThrough(ctx) // a stop during the start is no failure
+	ctx, cancel := engine.Detach(ctx) // a stop during the start is no failure
 	defer cancel()
 	s.encrypted, err = encryption.Wrap(ctx, s.store, encryption.Options{Keys: s.credentials.encryptionKeys, Wakeups: wakeups, Log: s.log})
 	if err != nil {

@@ -37,9 +37,9 @@ type Service struct {
 	running sync.WaitGroup
 }
 
-// News is the topic that makes a service read its record and its material again. Tell it
+// Topic is the topic that makes a service read its record and its material again. Notify it
 // when either has changed.
-func News() engine.Topic { return engine.RecordsOf(recordKind) }
+func Topic() engine.Topic { return engine.RecordsOf(recordKind) }
 
 // Start gives the engine its keys, and follows them until Stop. Call it before the engine's
 // first receive. It fails only if the store cannot be read.
@@ -66,7 +66,7 @@ func (s *Service) Stop() {
 // Rotate replaces the key on all nodes. It returns when the last handle of an earlier key
 // stops working: in 12 hours, or 15 minutes later on a store that nodes share.
 func (s *Service) Rotate(ctx context.Context) (time.Time, error) {
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +118,7 @@ func (s *Service) use(keys []key) {
 // news returns what announces a change: of the record or the material, or a database that
 // comes back and may have lost commits.
 func (s *Service) news() [2]<-chan struct{} {
-	return [2]<-chan struct{}{records.Watch(s.engine), s.engine.News(engine.Vacancies)}
+	return [2]<-chan struct{}{records.Watch(s.engine), s.engine.Notified(engine.FreeLeases)}
 }
 
 // follow keeps the keys up to date. err is the result of the last attempt.

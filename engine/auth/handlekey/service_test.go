@@ -83,7 +83,7 @@ func (w *world) start(m Material) *node {
 func (w *world) tell() {
 	for range 2 {
 		for _, n := range w.nodes {
-			n.wakeups.Tell(News())
+			n.wakeups.Notify(Topic())
 		}
 		synctest.Wait()
 	}
@@ -240,7 +240,7 @@ func TestKeysThatTheStoreLacksAreStoredLater(t *testing.T) {
 		next := n.handle()
 		before.Version = w.record().Version
 		must(w.model.PutRecord(t.Context(), before))
-		n.wakeups.Tell(engine.Vacancies)
+		n.wakeups.Notify(engine.FreeLeases)
 		synctest.Wait()
 		w.clock.Advance(overlap)
 		restarted := w.start(accessKeys("a"))

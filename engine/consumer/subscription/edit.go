@@ -153,7 +153,7 @@ func (s *Service) store(ctx context.Context, q *engine.Queue, change func(entry)
 
 // update changes or removes a queue's record, and applies it to this node before returning.
 func (s *Service) update(ctx context.Context, q *engine.Queue, change func(entry) (*entry, error)) (entry, error) {
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	stored, err := subscriptions.Update(ctx, s.engine, q.ID.String(), func(e entry) (*entry, error) { return change(e.of(q)) })
 	if err != nil {

@@ -28,8 +28,8 @@ func (s *Service) Suspend(ctx context.Context, replace func() error) error {
 	return errors.Join(replaced, err)
 }
 
-// News is the topic of changes to subscriptions.
-func News() engine.Topic { return engine.RecordsOf(recordKind) }
+// Topic is the topic of changes to subscriptions.
+func Topic() engine.Topic { return engine.RecordsOf(recordKind) }
 
 // Disarm returns the subscriptions among some records in a form that is safe to give to
 // a stranger, and to take from one. Each is paused and untrusted, has a new secret, and

@@ -45,7 +45,7 @@ func (s *Service) supervise(first chan<- struct{}) {
 	defer s.engine.Clock().End()
 	for retry := firstRetry; ; {
 		records := subscriptions.Watch(s.engine)
-		queues := s.engine.News(engine.QueueChanges)
+		queues := s.engine.Notified(engine.QueueChanges)
 		count, err := s.pass(s.life)
 		if first != nil {
 			close(first)

@@ -71,7 +71,7 @@ func TestLostDataKeysAreStoredAgain(t *testing.T) {
 
 		n.send(q, "c")
 		check(t, n.loseDataKeys()) // as a failover may
-		n.o.Wakeups.Tell(engine.Vacancies)
+		n.o.Wakeups.Notify(engine.FreeLeases)
 		synctest.Wait()
 		n.beside(n.path).want(q, "c")
 	})

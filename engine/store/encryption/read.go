@@ -91,7 +91,7 @@ func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.R
 // giveBack hides damaged messages for a while, and undoes the receive of the others. A
 // damaged one keeps its receive, so that it becomes a dead letter like any that fails.
 func (s *Store) giveBack(ctx context.Context, queue engine.QueueID, damaged, undone []engine.Delivery) error {
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	hide := engine.ChangeVisibilityParams{Queue: queue}
 	for _, d := range damaged {

@@ -98,7 +98,7 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 		s.wake(s.o.Wakeups.Waiting()...)
 	}
 	if secret := r.commonSecret(); secret != nil && !bytes.Equal(secret, old.commonSecret()) {
-		s.o.Wakeups.Tell(engine.RecordsOf(subscriptionKind))
+		s.o.Wakeups.Notify(engine.RecordsOf(subscriptionKind))
 	}
 	return r
 }
@@ -115,7 +115,7 @@ func (s *Store) wake(queues ...engine.QueueID) {
 // news returns what announces a change of the data keys by others: another node's, or a
 // database that comes back and may have lost commits.
 func (s *Store) news() [2]<-chan struct{} {
-	return [2]<-chan struct{}{s.o.Wakeups.News(engine.RecordsOf(recordKind)), s.o.Wakeups.News(engine.Vacancies)}
+	return [2]<-chan struct{}{s.o.Wakeups.Notified(engine.RecordsOf(recordKind)), s.o.Wakeups.Notified(engine.FreeLeases)}
 }
 
 // The pauses after the data keys could not be read or stored.
@@ -157,7 +157,7 @@ func (s *Store) Replace(ctx context.Context, replace func() error) error {
 		s.change((*ring).replaced)
 		// The data is replaced whatever happens here. A send stores what it lacks.
 		if s.load(ctx) != nil || s.provide(ctx) != nil || s.sealSubscriptions(ctx) != nil {
-			s.o.Wakeups.Tell(engine.RecordsOf(recordKind))
+			s.o.Wakeups.Notify(engine.RecordsOf(recordKind))
 		}
 		return nil
 	})

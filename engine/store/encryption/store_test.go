@@ -17,7 +17,7 @@ func TestContentIsSealedAndComesBack(t *testing.T) {
 	t.Parallel()
 	n, ctx := start(t), t.Context()
 	q, m := n.queue("q.fifo", ""), fullMessage()
-	check(t, n.PutPiece(ctx, engine.PutPieceParams{Queue: q.ID, Body: m.Large.ID, Data: []byte("piece")}))
+	check(t, n.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: m.Large.ID, Data: []byte("piece")}))
 	given := []engine.NewMessage{{Message: m}}
 	must(n.Send(ctx, engine.SendParams{Queue: q.ID, Messages: given}))
 	stored := n.stored(q)[0].Message
@@ -152,7 +152,7 @@ func TestNodeWithoutAFileStoresNoPlainTextOnceAnotherHasOne(t *testing.T) {
 		check(t, bare.Health(ctx))
 
 		bare.beside(keyFile(t))
-		bare.o.Wakeups.Tell(engine.RecordsOf(recordKind))
+		bare.o.Wakeups.Notify(engine.RecordsOf(recordKind))
 		synctest.Wait()
 		wantCode(t, bare.Health(ctx), engine.KeyNotFound)
 		bare.refuses(own, engine.KeyNotFound)
@@ -211,7 +211,7 @@ func TestEncryptionBeginsDuringAnUpload(t *testing.T) {
 	must(g.SendStream(ctx, engine.NewMessage{}, engine.Stream{Reader: body, Length: -1}))
 	stored := n.stored(q)[0]
 	equal(t, stored.Key != 0 && stored.Large.Secret == "", true)
-	lacks(t, must(n.model.Piece(ctx, stored.Large.ID, 0)), "private")
+	lacks(t, must(n.model.Chunk(ctx, stored.Large.ID, 0)), "private")
 }
 
 func TestDeduplicationOutlivesEveryChange(t *testing.T) {

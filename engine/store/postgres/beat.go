@@ -46,7 +46,7 @@ func (h *heart) run(ctx context.Context) {
 	for pause := beatPause; ; {
 		var joined <-chan struct{}
 		if pause > beatPause && h.store.o.Wakeups != nil {
-			joined = h.store.o.Wakeups.Joined()
+			joined = h.store.o.Wakeups.FirstWaiter()
 		}
 		select {
 		case <-ctx.Done():
@@ -144,10 +144,10 @@ func (h *heart) takeOver() {
 	h.tokens, h.caughtUp = nil, ""
 	h.revisions.setSuspect(true)
 	if w := h.store.o.Wakeups; w != nil {
-		w.Prompt(engine.Sweeping)
-		w.Prompt(engine.Moving)
-		w.Prompt(engine.Resuming)
-		w.Tell(engine.Vacancies)
+		w.Wake(engine.Sweeping)
+		w.Wake(engine.Moving)
+		w.Wake(engine.Resuming)
+		w.Notify(engine.FreeLeases)
 	}
 }
 

@@ -119,11 +119,11 @@ func (s *Store) recheckRights(ctx context.Context, c *conn) error {
 func (s *Store) Status() engine.StoreStatus {
 	c := &s.condition
 	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1}
-	status.Nodes, status.Holdup = s.node.living.Load().versions, s.node.holdups.current.Load()
+	status.Nodes, status.VacuumBlocker = s.node.living.Load().versions, s.node.holdups.current.Load()
 	if err := cmp.Or(c.failed.Load(), c.trouble.Load()); err != nil {
-		status.Trouble = *err
+		status.Err = *err
 	} else if within(fullDiskMemory, c.full.Load()) {
-		status.Trouble = engine.ErrDiskFull
+		status.Err = engine.ErrDiskFull
 	}
 	if last := c.measured.Load(); !within(sizeAge, last) && c.measured.CompareAndSwap(last, new(time.Now())) {
 		s.pool.background(func(ctx context.Context) {

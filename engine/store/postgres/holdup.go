@@ -50,7 +50,7 @@ const (
 
 // holdups finds what keeps the database from reusing the space of deleted messages.
 type holdups struct {
-	current atomic.Pointer[engine.Holdup]
+	current atomic.Pointer[engine.VacuumBlocker]
 	// since records when each holder was first seen with its transaction id. That
 	// is the only known age of a slot, a standby or a session that this role may
 	// not inspect.
@@ -76,13 +76,13 @@ func (h *holdups) look(ctx context.Context, c *conn, now int64, log *slog.Logger
 	return nil
 }
 
-func (h *holdups) find(ctx context.Context, c *conn, now int64) (found *engine.Holdup, err error) {
+func (h *holdups) find(ctx context.Context, c *conn, now int64) (found *engine.VacuumBlocker, err error) {
 	rows, err := c.Query(ctx, holdersSQL)
 	if err != nil {
 		return nil, err
 	}
 	var (
-		holder engine.Holdup
+		holder engine.VacuumBlocker
 		xid    string
 		hidden bool
 		age    int64

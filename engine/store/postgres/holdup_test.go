@@ -35,11 +35,11 @@ func TestHoldupNamesItsHolder(t *testing.T) {
 			t.Errorf("a new %s: %s", kind, early)
 		}
 		log := look(holdupAge)
-		if h := p.Status().Holdup; h == nil || h.Kind != kind || !strings.Contains(log, who) || !strings.Contains(log, remedy) || look(holdupPause) != "" {
+		if h := p.Status().VacuumBlocker; h == nil || h.Kind != kind || !strings.Contains(log, who) || !strings.Contains(log, remedy) || look(holdupPause) != "" {
 			t.Fatalf("want one warning of a %s, got %+v and %s", kind, h, log)
 		}
 		end()
-		p.until("the warning ends", func() bool { return strings.Contains(look(0), "again") && p.Status().Holdup == nil })
+		p.until("the warning ends", func() bool { return strings.Contains(look(0), "again") && p.Status().VacuumBlocker == nil })
 	}
 	const snapshot = "begin isolation level repeatable read; select 1"
 	elsewhere := url + "&dbname=template1"

@@ -104,8 +104,8 @@ func (f *folder) contents(s engine.Store) map[engine.QueueID][]any {
 				large := m.Large
 				m.Large = nil // it would print as an address
 				all[id] = append(all[id], fmt.Sprintf("%+v", m), large)
-				for i := 0; large != nil && i < large.Pieces(); i++ {
-					data, err := s.Piece(ctx, large.ID, i)
+				for i := 0; large != nil && i < large.Chunks(); i++ {
+					data, err := s.Chunk(ctx, large.ID, i)
 					f.ok(err)
 					all[id] = append(all[id], crc32.ChecksumIEEE(data))
 				}

@@ -146,7 +146,7 @@ func (l *listener) hear(payload string) {
 		l.revisions.setSuspect(true)
 	}
 	if b.about&aboutLeases != 0 {
-		l.store.tellEngine(engine.Vacancies)
+		l.store.tellEngine(engine.FreeLeases)
 	}
 	if b.about&(aboutQueues|aboutNodes|aboutRecords) != 0 || l.revisions.wantScan(l.store.now()) {
 		l.hurry.ring()

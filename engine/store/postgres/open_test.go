@@ -146,7 +146,7 @@ func TestOpenAndHealthNoticeAMissingRight(t *testing.T) {
 	failWith(t, p.Health(t.Context()), engine.Unavailable, "insert on message")
 
 	p.check(Migrate(t.Context(), owner, Roles{Serve: "server"}))
-	p.until("the node is ready without a call", func() bool { return p.Status().Trouble == nil })
+	p.until("the node is ready without a call", func() bool { return p.Status().Err == nil })
 	p.hold(q, "a")
 }
 

@@ -48,11 +48,11 @@ func TestOutageLong(t *testing.T) {
 		}
 	}
 	failWith(t, p.Health(t.Context()), engine.Unavailable, "no connection")
-	failWith(t, p.Status().Trouble, engine.Unavailable, "")
+	failWith(t, p.Status().Err, engine.Unavailable, "")
 	failWith(t, openError(t, p.o), engine.Unavailable, "connection refused")
 
 	p.check(server.Start(t.Context()))
-	p.until("the node is ready without a call", func() bool { return p.Status().Trouble == nil })
+	p.until("the node is ready without a call", func() bool { return p.Status().Err == nil })
 	p.check(p.trySend(q, "b"))
 	p.check(<-waiting)
 	p.check(p.tryDelete(q, held))
@@ -85,7 +85,7 @@ func TestOutageBlackhole(t *testing.T) {
 		t.Errorf("the call hung for %v", took)
 	}
 	failWith(t, p.trySend(q, "refused"), engine.Unavailable, "no connection")
-	failWith(t, p.Status().Trouble, engine.Unavailable, "")
+	failWith(t, p.Status().Err, engine.Unavailable, "")
 	network.Heal()
 	p.awaitReady()
 	p.hold(q, "a")
@@ -200,7 +200,7 @@ func TestOutageOfDiskSpace(t *testing.T) {
 	q, large := p.create("q"), strings.Repeat("x", 100_000)
 	p.check(p.trySend(q, "a"))
 	free := fillDisk(t, server)
-	for _, err := range []error{p.trySend(q, large), p.Health(t.Context()), p.Status().Trouble} {
+	for _, err := range []error{p.trySend(q, large), p.Health(t.Context()), p.Status().Err} {
 		if !errors.Is(err, engine.ErrDiskFull) {
 			t.Errorf("got %v, want a full disk", err)
 		}
@@ -209,7 +209,7 @@ func TestOutageOfDiskSpace(t *testing.T) {
 	p.check(free())
 	p.hold(q, large)
 	p.condition.full.Store(new(time.Now().Add(-fullDiskMemory)))
-	p.check(errors.Join(p.Health(t.Context()), p.Status().Trouble))
+	p.check(errors.Join(p.Health(t.Context()), p.Status().Err))
 }
 
 func TestFrozenNodeLosesItsLocks(t *testing.T) {

@@ -38,9 +38,9 @@ func (o overdue) wake(s *Store, databaseTime int64, written bool) {
 		return
 	}
 	if min(o.alarm, o.upload) < o.now-overdueAfter || o.garbage < databaseTime-overdueAfter || elapsed(s.sweeps.litter.ended.Load(), o.now, fullLook) {
-		s.o.Wakeups.Prompt(engine.Sweeping)
+		s.o.Wakeups.Wake(engine.Sweeping)
 	}
 	if o.task < o.now-overdueAfter {
-		s.o.Wakeups.Prompt(engine.Moving)
+		s.o.Wakeups.Wake(engine.Moving)
 	}
 }

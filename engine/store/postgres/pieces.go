@@ -53,9 +53,9 @@ func inTurn[T any](ctx context.Context, s *Store, turns chan struct{}, fn func(c
 	}
 }
 
-// PutPiece adds the next piece to an upload. Its commit waits for the standby like any other,
+// PutChunk adds the next piece to an upload. Its commit waits for the standby like any other,
 // or the standby would fall behind, and all sends would wait for it.
-func (s *Store) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
+func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *entry, _ *struct{}) error {
 		if err := s.needUpgrade(ctx, "a large message"); err != nil {
 			return err
@@ -92,7 +92,7 @@ func errNotNext() error {
 
 // checkRoom takes no lock, so pieces that are written at the same time may pass a limit
 // together. The send checks again.
-func (s *Store) checkRoom(ctx context.Context, e *entry, p *engine.PutPieceParams) error {
+func (s *Store) checkRoom(ctx context.Context, e *entry, p *engine.PutChunkParams) error {
 	if p.Limits == (engine.ByteLimits{}) {
 		return nil
 	}
@@ -132,8 +132,8 @@ func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
 	return err
 }
 
-// Piece returns one piece of a message's body.
-func (s *Store) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+// Chunk returns one chunk of a message's body.
+func (s *Store) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
 	return inTurn(ctx, s, s.pieceReads, func(ctx context.Context, c *conn) (data []byte, err error) {
 		var size, at int
 		var slice pgtype.DriverBytes

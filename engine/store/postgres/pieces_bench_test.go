@@ -10,18 +10,18 @@ import (
 
 func BenchmarkPieces(t *testing.B) {
 	b := newBackstage(t)
-	q, data := b.create("q"), make([]byte, engine.PieceBytes)
-	p := engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID{1}, Data: data}
+	q, data := b.create("q"), make([]byte, engine.ChunkBytes)
+	p := engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: data}
 	t.Run("Put", func(t *testing.B) {
-		for t.SetBytes(engine.PieceBytes); t.Loop(); p.Index++ {
-			succeed(t, b.PutPiece(t.Context(), p))
+		for t.SetBytes(engine.ChunkBytes); t.Loop(); p.Index++ {
+			succeed(t, b.PutChunk(t.Context(), p))
 		}
 	})
-	b.ok(b.sendLarge(q, &engine.LargeBody{ID: p.Body, Bytes: int64(p.Index) * engine.PieceBytes}))
+	b.ok(b.sendLarge(q, &engine.LargeBody{ID: p.Body, Bytes: int64(p.Index) * engine.ChunkBytes}))
 	t.Run("Read", func(t *testing.B) {
-		t.SetBytes(engine.PieceBytes)
+		t.SetBytes(engine.ChunkBytes)
 		for i := 0; t.Loop(); i++ {
-			_, err := b.Piece(t.Context(), p.Body, i%p.Index)
+			_, err := b.Chunk(t.Context(), p.Body, i%p.Index)
 			succeed(t, err)
 		}
 	})

@@ -18,9 +18,9 @@ import (
 // upload stores a body whose pieces have one byte each: their index.
 func (b *backstage) upload(q *entry, pieces int) *engine.LargeBody {
 	b.t.Helper()
-	l := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(pieces) * engine.PieceBytes}
+	l := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(pieces) * engine.ChunkBytes}
 	for i := range pieces {
-		b.ok(b.PutPiece(b.t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
+		b.ok(b.PutChunk(b.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
 	}
 	return l
 }
@@ -84,7 +84,7 @@ func TestSendLosesToASweepWhoseClockIsAhead(t *testing.T) {
 	b.ok(err)
 	b.wantRows(1, "piece")
 	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
-	failWith(t, b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: l.Pieces(), Data: []byte{1}}), engine.BodyGone, "")
+	failWith(t, b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: l.Chunks(), Data: []byte{1}}), engine.BodyGone, "")
 }
 
 func TestSendWaitsForWhoEndsItsUpload(t *testing.T) {
@@ -122,14 +122,14 @@ func TestPiecesLeaveConnectionsToOthers(t *testing.T) {
 	var uploads sync.WaitGroup
 	for range 2 * sharedConnections {
 		uploads.Go(func() {
-			if err := b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID(uuid.New()), Data: []byte{1}}); err != nil {
+			if err := b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID(uuid.New()), Data: []byte{1}}); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	b.awaitRows(pieceWriters, "pg_locks where relation = 'piece'::regclass and not granted")
 	b.fill(q, 1, nil)
-	_, err := b.Piece(t.Context(), stored.ID, 0)
+	_, err := b.Chunk(t.Context(), stored.ID, 0)
 	_, peekErr := b.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1})
 	holder.do("rollback")
 	uploads.Wait()
@@ -160,7 +160,7 @@ func TestBodySurvivesALostAnswer(t *testing.T) {
 	direct.ok(direct.DropUpload(t.Context(), l.ID))
 	failWith(t, direct.sendLarge(q, l), engine.BodyGone, "")
 	direct.sweepAll()
-	if data, err := direct.Piece(t.Context(), l.ID, 1); err != nil || string(data) != "\x01" {
+	if data, err := direct.Chunk(t.Context(), l.ID, 1); err != nil || string(data) != "\x01" {
 		t.Errorf("the last piece is %q, %v", data, err)
 	}
 	direct.ok(Check(t.Context(), direct.o))
@@ -175,7 +175,7 @@ func TestUploadEndsWithItsLostPieces(t *testing.T) {
 	l := b.upload(q, 3)
 	b.sql.do("delete from piece where n = 2; update upload set pieces = 2")
 	failWith(t, b.sendLarge(q, l), engine.BodyGone, "")
-	failWith(t, b.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: l.ID, Index: 3, Data: []byte{3}}), engine.BodyGone, "")
+	failWith(t, b.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: 3, Data: []byte{3}}), engine.BodyGone, "")
 }
 
 func TestLongDedupWindowIsSweptAfterItsEnd(t *testing.T) {

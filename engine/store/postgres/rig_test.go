@@ -94,5 +94,5 @@ func (p *peer) tryDelete(q *engine.Queue, d engine.Delivery) error {
 
 func (p *peer) awaitReady() {
 	p.t.Helper()
-	p.until("the node is ready", func() bool { return p.Health(p.t.Context()) == nil && p.Status().Trouble == nil })
+	p.until("the node is ready", func() bool { return p.Health(p.t.Context()) == nil && p.Status().Err == nil })
 }

@@ -148,7 +148,7 @@ func TestSQLSendObeysTheTags(t *testing.T) {
 			p.Settings.MaxMessageBytes = 1500
 			p.Tags = map[string]string{engine.TagMaxDelay: value, engine.TagMaxSize: value, "a": "\x00é", `a,"` + engine.TagMaxSize: "3KiB"}
 		})
-		size, delay := min(q.MaxSize(), engine.PieceBytes), int64(q.MaxDelay()/time.Second)
+		size, delay := min(q.MaxSize(), engine.ChunkBytes), int64(q.MaxDelay()/time.Second)
 		for args, want := range map[[2]int64]string{{size, delay}: "", {size + 1, 0}: "22023", {1, delay + 1}: "22023"} {
 			if _, err := b.sql.Exec(t.Context(), "select send($1, repeat('x', $2), delay_seconds => $3)", q.Name.Name, args[0], args[1]); sqlState(err) != want {
 				t.Errorf("tags of %q, size and delay %v: got %v, want the code %q", value, args, err, want)

@@ -38,8 +38,8 @@ func TestUpgradeFromTheFirstVersion(t *testing.T) {
 	}
 	b.ok(Migrate(ctx, o, Roles{}))
 	failWith(t, putKey(), engine.Unavailable, "queues migrate")
-	failWith(t, b.PutPiece(ctx, engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID{1}, Data: []byte{1}}), engine.Unavailable, "queues migrate")
-	b.ok(b.Status().Trouble)
+	failWith(t, b.PutChunk(ctx, engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: []byte{1}}), engine.Unavailable, "queues migrate")
+	b.ok(b.Status().Err)
 
 	b.sql.do("delete from node where id = 1")
 	b.ok(Migrate(ctx, o, Roles{}))

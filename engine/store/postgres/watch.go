@@ -19,7 +19,7 @@ const (
 // tellEngine passes on news of other nodes.
 func (s *Store) tellEngine(t engine.Topic) {
 	if w := s.o.Wakeups; w != nil {
-		w.Tell(t)
+		w.Notify(t)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // hears fails the test unless news of the topic follows the deed.
 func (p *peer) hears(topic engine.Topic, deed func() error) {
 	p.t.Helper()
-	news := p.engine.News(topic)
+	news := p.engine.Notified(topic)
 	p.check(deed())
 	select {
 	case <-news:
@@ -29,7 +29,7 @@ func TestNodeHearsOfOthers(t *testing.T) {
 			o, ctx := peerOptions(t), t.Context()
 			o.NoListen = noListen
 			a, b := startPeer(t, o), startPeer(t, o)
-			other := b.engine.News(engine.RecordsOf("other"))
+			other := b.engine.Notified(engine.RecordsOf("other"))
 			for range 2 {
 				b.hears(engine.RecordsOf("kind"), func() error { // a record comes and goes
 					r, err := a.PutRecord(ctx, engine.Record{Kind: "kind", Key: "key", Value: []byte("v")})
@@ -43,12 +43,12 @@ func TestNodeHearsOfOthers(t *testing.T) {
 			b.hears(engine.QueueChanges, func() error { q = a.create("q"); return nil })
 			b.hears(engine.QueueChanges, func() error { return a.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID}) })
 			if !noListen {
-				b.hears(engine.Vacancies, func() error {
+				b.hears(engine.FreeLeases, func() error {
 					_, err := a.Lease(ctx, engine.LeaseParams{Name: "work", Holder: "a"})
 					return err
 				})
 			}
-			b.hears(engine.Vacancies, a.Close)
+			b.hears(engine.FreeLeases, a.Close)
 			select {
 			case <-other:
 				t.Error("news of a kind that nobody has changed")

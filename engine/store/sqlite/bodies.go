@@ -37,7 +37,7 @@ func (q *queue) checkUploads(t *tx, messages []packedMessage) error {
 			return err
 		}
 		same := func(o packedMessage) bool { return o.large != nil && o.large.ID == m.large.ID }
-		if pieces < 1 || pieces != m.large.Pieces() || slices.ContainsFunc(messages[:i], same) {
+		if pieces < 1 || pieces != m.large.Chunks() || slices.ContainsFunc(messages[:i], same) {
 			return errBodyGone()
 		}
 	}

@@ -18,7 +18,7 @@ var bodyRules = []rule{
 		OR b.due NOT BETWEEN 0 AND o.cut + ` + fmt.Sprint(spanMS(engine.UploadTimeout))},
 	{"a piece without its body", `SELECT DISTINCT 'body ' || hex(body) FROM pieces WHERE body NOT IN (SELECT id FROM bodies)`},
 	{"a message without its whole body", `SELECT 'message ' || m.id FROM messages AS m LEFT JOIN bodies AS b ON b.message = m.id
-		WHERE m.large IS NOT NULL AND (b.id IS NULL OR b.pieces <> 1 + (m.large - 1) / ` + fmt.Sprint(engine.PieceBytes) + `
+		WHERE m.large IS NOT NULL AND (b.id IS NULL OR b.pieces <> 1 + (m.large - 1) / ` + fmt.Sprint(engine.ChunkBytes) + `
 			OR (b.pieces, 0, b.pieces - 1, b.bytes) IS NOT (
 				SELECT count(*), min(number), max(number), sum(octet_length(data)) FROM pieces WHERE body = b.id))`},
 }

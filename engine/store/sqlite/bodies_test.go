@@ -17,10 +17,10 @@ import (
 // upload stores a body of short pieces, which a store takes for whole ones.
 func (f *fixture) upload(q *engine.Queue, pieces int) *engine.LargeBody {
 	f.t.Helper()
-	body := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(pieces) * engine.PieceBytes}
+	body := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(pieces) * engine.ChunkBytes}
 	for i := range pieces {
-		if err := f.PutPiece(f.t.Context(), engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: i, Data: fmt.Append(nil, "piece ", i)}); err != nil {
-			f.t.Fatalf("PutPiece: %v", err)
+		if err := f.PutChunk(f.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: fmt.Append(nil, "piece ", i)}); err != nil {
+			f.t.Fatalf("PutChunk: %v", err)
 		}
 	}
 	return body
@@ -29,8 +29,8 @@ func (f *fixture) upload(q *engine.Queue, pieces int) *engine.LargeBody {
 // wantPieces checks a body that upload made.
 func (f *fixture) wantPieces(body *engine.LargeBody) {
 	f.t.Helper()
-	for i := range body.Pieces() {
-		if got, err := f.Piece(f.t.Context(), body.ID, i); err != nil || string(got) != fmt.Sprint("piece ", i) {
+	for i := range body.Chunks() {
+		if got, err := f.Chunk(f.t.Context(), body.ID, i); err != nil || string(got) != fmt.Sprint("piece ", i) {
 			f.t.Errorf("piece %d: got %q, %v", i, got, err)
 		}
 	}

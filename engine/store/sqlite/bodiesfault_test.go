@@ -55,8 +55,8 @@ func TestFailingBodies(t *testing.T) {
 		return err
 	}
 	failEverywhere(t, newSealedStage, map[string]func(*sealedStage, context.Context) error{
-		"PutPiece": func(s *sealedStage, ctx context.Context) error {
-			return s.PutPiece(ctx, engine.PutPieceParams{Queue: s.q.ID, Body: s.pending.ID, Index: 1, Limits: engine.ByteLimits{Queue: 1 << 30}})
+		"PutChunk": func(s *sealedStage, ctx context.Context) error {
+			return s.PutChunk(ctx, engine.PutChunkParams{Queue: s.q.ID, Body: s.pending.ID, Index: 1, Limits: engine.ByteLimits{Queue: 1 << 30}})
 		},
 		"DropUpload": func(s *sealedStage, ctx context.Context) error { return s.DropUpload(ctx, s.pending.ID) },
 		"Send": func(s *sealedStage, ctx context.Context) error {

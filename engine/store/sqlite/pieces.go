@@ -33,8 +33,8 @@ func errBodyGone() error {
 	return &engine.Error{Code: engine.BodyGone, Text: "the large body is not there, or its upload has ended"}
 }
 
-// PutPiece adds the next piece to an upload.
-func (s *Store) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
+// PutChunk adds the next piece to an upload.
+func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	if err := s.enter(ctx); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (s *Store) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
 	}})
 }
 
-func (q *queue) putPiece(t *tx, p engine.PutPieceParams) error {
+func (q *queue) putPiece(t *tx, p engine.PutChunkParams) error {
 	if err := t.room(); err != nil {
 		return err
 	}
@@ -112,9 +112,9 @@ func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
 	}})
 }
 
-// Piece returns one piece of a message's body. Each is a read of its own, so a slow
+// Chunk returns one chunk of a message's body. Each is a read of its own, so a slow
 // download does not hold the WAL.
-func (s *Store) Piece(ctx context.Context, body engine.BodyID, index int) (data []byte, err error) {
+func (s *Store) Chunk(ctx context.Context, body engine.BodyID, index int) (data []byte, err error) {
 	found := false
 	err = s.look(ctx, func(r *reader) error {
 		return r.piece.Run(func(row sqlitedb.Row) error {

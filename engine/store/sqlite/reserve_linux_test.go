@@ -125,10 +125,10 @@ func TestUploadFillsTheDisk(t *testing.T) {
 	q := f.create("q")
 	f.sendAll(q, engine.Message{Large: f.upload(q, 2)})
 	fs.arm("reserve", syscall.ENOSPC)
-	p := engine.PutPieceParams{Queue: q.ID, Body: engine.BodyID{1}, Data: make([]byte, engine.PieceBytes)}
+	p := engine.PutChunkParams{Queue: q.ID, Body: engine.BodyID{1}, Data: make([]byte, engine.ChunkBytes)}
 	var err error
 	for ; err == nil && p.Index < 20; p.Index++ {
-		err = f.PutPiece(t.Context(), p)
+		err = f.PutChunk(t.Context(), p)
 	}
 	wantCode(t, "a piece", err, engine.Unavailable)
 	data, log := disk(t, f.path()), disk(t, f.path()+"-wal")
@@ -140,7 +140,7 @@ func TestUploadFillsTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.sweep()
-	if free := f.number("PRAGMA freelist_count") * pageSize; f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.PieceBytes {
+	if free := f.number("PRAGMA freelist_count") * pageSize; f.rows("pieces") > 0 || free < int64(p.Index-1)*engine.ChunkBytes {
 		t.Errorf("%d pieces are left, and %d bytes are free", f.rows("pieces"), free)
 	}
 	if f.number("PRAGMA page_count")*pageSize > data || walBytes(t, f) > log {

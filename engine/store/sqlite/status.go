@@ -16,9 +16,9 @@ func (s *Store) Status() engine.StoreStatus {
 		status.DataBytes = info.Size()
 	}
 	if err := cmp.Or(s.failed.Load(), s.damaged.Load(), s.lost.Load()); err != nil {
-		status.Trouble = *err
+		status.Err = *err
 	} else if s.scarce.Load() {
-		status.Trouble = engine.ErrDiskFull
+		status.Err = engine.ErrDiskFull
 	}
 	return status
 }

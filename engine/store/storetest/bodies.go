@@ -137,7 +137,7 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 	replace(other, other, nil, ok)
 	replace(other, other, n.Large, bodyGone)
 	e.wantSwept(n.Large)
-	if got := e.one(other, "b"); got.Large != nil || e.stats(other).Bytes >= engine.PieceBytes {
+	if got := e.one(other, "b"); got.Large != nil || e.stats(other).Bytes >= engine.ChunkBytes {
 		t.Errorf("the replaced body stays: %+v, %d bytes", got.Large, e.stats(other).Bytes)
 	}
 	e.expectBody(q, "x", foreign.Large)

@@ -29,8 +29,8 @@ func (b *modelBody) end(taken bool) { b.until, b.taken = time.Time{}, taken }
 // inlineSize returns the size of a message without its pieces.
 func inlineSize(m *engine.Message) int { return m.Size() - m.BodySize() + len(m.Body) }
 
-// PutPiece adds a piece to an upload.
-func (m *Model) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
+// PutChunk adds a piece to an upload.
+func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
 	q, now, err := m.queue(ctx, p.Queue)
@@ -72,7 +72,7 @@ func (w *world) checkUploads(q *modelQueue, messages []engine.NewMessage, now ti
 	for i := range messages {
 		if large := messages[i].Large; large != nil {
 			b := w.bodies[large.ID]
-			if !b.alive(q.ID, now) || len(b.pieces) != large.Pieces() || slices.Contains(seen, b) {
+			if !b.alive(q.ID, now) || len(b.pieces) != large.Chunks() || slices.Contains(seen, b) {
 				return fail(engine.BodyGone, "the body has no whole upload")
 			}
 			seen = append(seen, b)
@@ -92,8 +92,8 @@ func (m *Model) DropUpload(ctx context.Context, body engine.BodyID) error {
 	return err
 }
 
-// Piece returns one piece of a message's body.
-func (m *Model) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+// Chunk returns one chunk of a message's body.
+func (m *Model) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
 	m.world.mu.Lock()
 	defer m.world.mu.Unlock()
 	if _, err := m.begin(ctx); err != nil {

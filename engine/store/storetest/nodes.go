@@ -154,16 +154,16 @@ func (n *nodes) Lease(ctx context.Context, p engine.LeaseParams) (bool, error) {
 	return n.next().Lease(ctx, p)
 }
 
-func (n *nodes) PutPiece(ctx context.Context, p engine.PutPieceParams) error {
-	return n.next().PutPiece(ctx, p)
+func (n *nodes) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
+	return n.next().PutChunk(ctx, p)
 }
 
 func (n *nodes) DropUpload(ctx context.Context, body engine.BodyID) error {
 	return n.next().DropUpload(ctx, body)
 }
 
-func (n *nodes) Piece(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
-	return n.next().Piece(ctx, body, index)
+func (n *nodes) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
+	return n.next().Chunk(ctx, body, index)
 }
 
 func (n *nodes) Received(ctx context.Context, queue engine.QueueID, ref engine.Ref) (engine.Message, error) {

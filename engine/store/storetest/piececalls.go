@@ -17,7 +17,7 @@ const bodyGone = int(engine.BodyGone)
 // newBody describes a large body of that many pieces.
 func newBody(pieces int) *engine.LargeBody {
 	return &engine.LargeBody{
-		ID: engine.BodyID(uuid.New()), Bytes: int64(pieces)*engine.PieceBytes - 7, Text: true,
+		ID: engine.BodyID(uuid.New()), Bytes: int64(pieces)*engine.ChunkBytes - 7, Text: true,
 		Digest: strings.Repeat("\x00\xff", 16), Secret: strings.Repeat("\xfe\x00", 16),
 	}
 }
@@ -47,8 +47,8 @@ func (e *env) wantOutcome(call string, err error, want int) {
 func (e *env) putPiece(q *engine.Queue, body *engine.LargeBody, index, want int) {
 	e.t.Helper()
 	data := pieceOf(body, index)
-	err := e.store.PutPiece(e.t.Context(), engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
-	e.wantOutcome(fmt.Sprintf("PutPiece(%d)", index), err, want)
+	err := e.store.PutChunk(e.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: data})
+	e.wantOutcome(fmt.Sprintf("PutChunk(%d)", index), err, want)
 	if err == nil {
 		clear(data)
 	}
@@ -86,14 +86,14 @@ func (e *env) dropUpload(body *engine.LargeBody) {
 func (e *env) wantWhole(body *engine.LargeBody) {
 	e.t.Helper()
 	e.drain()
-	for i := range body.Pieces() {
-		got, err := e.store.Piece(e.t.Context(), body.ID, i)
+	for i := range body.Chunks() {
+		got, err := e.store.Chunk(e.t.Context(), body.ID, i)
 		if want := pieceOf(body, i); err != nil || !bytes.Equal(got, want) {
 			e.t.Fatalf("piece %d is %q (%v), want %q", i, got, err, want)
 		}
 		clear(got)
 	}
-	_, err := e.store.Piece(e.t.Context(), body.ID, body.Pieces())
+	_, err := e.store.Chunk(e.t.Context(), body.ID, body.Chunks())
 	e.wantCode("Piece after the last", err, engine.BodyGone)
 }
 
@@ -102,8 +102,8 @@ func (e *env) wantSwept(bodies ...*engine.LargeBody) {
 	e.t.Helper()
 	e.drain()
 	for _, body := range bodies {
-		for i := range body.Pieces() {
-			_, err := e.store.Piece(e.t.Context(), body.ID, i)
+		for i := range body.Chunks() {
+			_, err := e.store.Chunk(e.t.Context(), body.ID, i)
 			e.wantCode("Piece after the sweep", err, engine.BodyGone)
 		}
 	}

@@ -8,13 +8,13 @@ import (
 )
 
 // twoPieces is a limit that takes two whole pieces and a little more.
-const twoPieces = 5 * engine.PieceBytes / 2
+const twoPieces = 5 * engine.ChunkBytes / 2
 
 // putWithin puts a whole piece under limits, and wants an outcome.
 func (e *env) putWithin(limits engine.ByteLimits, q *engine.Queue, body *engine.LargeBody, index, want int) {
 	e.t.Helper()
-	p := engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: index, Data: make([]byte, engine.PieceBytes), Limits: limits}
-	e.wantOutcome("PutPiece", e.store.PutPiece(e.t.Context(), p), want)
+	p := engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: index, Data: make([]byte, engine.ChunkBytes), Limits: limits}
+	e.wantOutcome("PutChunk", e.store.PutChunk(e.t.Context(), p), want)
 }
 
 func testUploadQueueLimit(_ testing.TB, e *env) {

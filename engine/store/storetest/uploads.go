@@ -48,15 +48,15 @@ func testUploadOrder(_ testing.TB, e *env) {
 
 func testUploadWholePieces(t testing.TB, e *env) {
 	q, body := e.create("q"), newBody(2)
-	body.Bytes = engine.PieceBytes + 1
-	pieces := [][]byte{randomBytes(engine.PieceBytes + 28), {0}}
+	body.Bytes = engine.ChunkBytes + 1
+	pieces := [][]byte{randomBytes(engine.ChunkBytes + 28), {0}}
 	for i, data := range pieces {
-		e.wantOutcome("PutPiece", e.store.PutPiece(t.Context(), engine.PutPieceParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
+		e.wantOutcome("PutChunk", e.store.PutChunk(t.Context(), engine.PutChunkParams{Queue: q.ID, Body: body.ID, Index: i, Data: data}), ok)
 	}
 	e.sendBody(q, "", body, ok)
 	e.restart()
 	for i, want := range pieces {
-		if got, err := e.store.Piece(t.Context(), body.ID, i); err != nil || !bytes.Equal(got, want) {
+		if got, err := e.store.Chunk(t.Context(), body.ID, i); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("piece %d came back with %d of %d bytes, or other ones: %v", i, len(got), len(want), err)
 		}
 	}
@@ -67,12 +67,12 @@ func testUploadNeeded(_ testing.TB, e *env) {
 	body := e.upload(q, 2)
 	e.sendBody(q, "unknown", newBody(2), bodyGone)
 	e.sendBody(other, "foreign", body, bodyGone)
-	for _, body.Bytes = range []int64{engine.PieceBytes, 2*engine.PieceBytes + 1} {
+	for _, body.Bytes = range []int64{engine.ChunkBytes, 2*engine.ChunkBytes + 1} {
 		e.sendBody(q, "wrong", body, bodyGone)
 	}
 	e.wantTotals(q, engine.Totals{}, 0)
 	e.wantTotals(other, engine.Totals{}, 0)
-	body.Bytes = 2 * engine.PieceBytes
+	body.Bytes = 2 * engine.ChunkBytes
 	e.sendBody(q, "a", body, ok)
 	e.expectBody(q, "a", body)
 }
@@ -98,7 +98,7 @@ func testUploadBatch(_ testing.TB, e *env) {
 		e.wantTotals(q, engine.Totals{}, 0)
 		e.drain()
 		e.putPiece(q, c.Large, 1, ok)
-		e.sendWithin(engine.ByteLimits{Queue: engine.PieceBytes}, q, int(engine.QueueFull), a, b, c)
+		e.sendWithin(engine.ByteLimits{Queue: engine.ChunkBytes}, q, int(engine.QueueFull), a, b, c)
 		e.sendWithin(engine.ByteLimits{}, q, ok, a, b, c)
 		e.expect(q, "a1 a2 a3")
 		e.wantWhole(a.Large)
@@ -124,7 +124,7 @@ func testUploadDropped(t testing.TB, e *env) {
 
 func testUploadTimeout(t testing.TB, e *env) {
 	q, body := e.create("q"), newBody(3)
-	for i := range body.Pieces() {
+	for i := range body.Chunks() {
 		e.putPiece(q, body, i, ok)
 		e.wantNext(engine.UploadTimeout)
 		e.clock.Advance(engine.UploadTimeout - time.Millisecond)

@@ -34,7 +34,7 @@ func (w *walk) upload() {
 		w.uploads = append(w.uploads, u)
 		w.putPiece(u, 0)
 	}
-	for u.next < u.Pieces() && !w.chance(8) && w.putPiece(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
+	for u.next < u.Chunks() && !w.chance(8) && w.putPiece(u, u.next+pick(w, 0, 0, 0, 0, 0, 1)) {
 		continue
 	}
 	switch n := w.newMessage(u.queue); {
@@ -42,7 +42,7 @@ func (w *walk) upload() {
 		w.dropUpload(u)
 	case w.chance(4):
 	default:
-		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Pieces() {
+		if b := w.model.world.bodies[u.ID]; !b.alive(u.queue.model, w.e.clock.Now()) || u.next < u.Chunks() {
 			// Whether a duplicate without its upload is refused is open.
 			n.Dedup, n.OtherDedup = n.Body, ""
 		}
@@ -55,11 +55,11 @@ func (w *walk) upload() {
 // putPiece reports whether both stores took the piece.
 func (w *walk) putPiece(u *walkUpload, index int) bool {
 	w.t.Helper()
-	w.note("PutPiece %v, body%d, %d of %d", u.queue, u.number, index, u.Pieces())
-	p := engine.PutPieceParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: pieceOf(u.LargeBody, index)}
-	err := w.e.store.PutPiece(w.t.Context(), p)
+	w.note("PutChunk %v, body%d, %d of %d", u.queue, u.number, index, u.Chunks())
+	p := engine.PutChunkParams{Queue: u.queue.real, Body: u.ID, Index: index, Data: pieceOf(u.LargeBody, index)}
+	err := w.e.store.PutChunk(w.t.Context(), p)
 	p.Queue = u.queue.model
-	if !w.sameError(err, w.model.PutPiece(w.t.Context(), p)) {
+	if !w.sameError(err, w.model.PutChunk(w.t.Context(), p)) {
 		return false
 	}
 	u.next++
@@ -86,10 +86,10 @@ func (w *walk) checkBodies(uploads ...*walkUpload) {
 		if b := w.model.world.bodies[u.ID]; b != nil && !b.taken {
 			continue // whether an upload can be read is open
 		}
-		index := w.rng.IntN(u.Pieces())
+		index := w.rng.IntN(u.Chunks())
 		w.note("Piece body%d, %d", u.number, index)
-		got, err := w.e.store.Piece(w.t.Context(), u.ID, index)
-		want, wantErr := w.model.Piece(w.t.Context(), u.ID, index)
+		got, err := w.e.store.Chunk(w.t.Context(), u.ID, index)
+		want, wantErr := w.model.Chunk(w.t.Context(), u.ID, index)
 		if w.sameError(err, wantErr) && !bytes.Equal(got, want) {
 			w.failf("the piece is %q, want %q", got, want)
 		}

@@ -9,7 +9,7 @@ import (
 	"queues/engine/triage/internal/jsonfield"
 )
 
-// Opener opens a queue for the caller to look at, as [engine.Engine.OpenToLook] does.
+// Opener opens a queue for the caller to look at, as [engine.Engine.OpenToPeek] does.
 type Opener func(engine.QueueName) (engine.Grant, error)
 
 // A value is ordinary if ordinaryPercent of the messages that wait for their first receive

@@ -44,7 +44,7 @@ func TestSharedSamplesTheNewest(t *testing.T) {
 }
 
 func (w *world) look(name engine.QueueName) (engine.Grant, error) {
-	return w.engine.OpenToLook(w.t.Context(), engine.Principal{}, name)
+	return w.engine.OpenToPeek(w.t.Context(), engine.Principal{}, name)
 }
 
 func TestSharedLooksIntoAnEnvelope(t *testing.T) {

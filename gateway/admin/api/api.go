@@ -30,7 +30,7 @@ import (
 // Options configure an [API].
 type Options struct {
 	Engine *engine.Engine
-	Survey *monitor.Survey
+	Survey *monitor.Monitor
 	// Store returns the store's status. It must not block.
 	Store func() engine.StoreStatus
 	// Calls is the log of the API port.

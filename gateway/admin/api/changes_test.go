@@ -88,7 +88,7 @@ func TestChangesWithoutACommit(t *testing.T) {
 		var full atomic.Bool
 		e := setup{api: func(o *api.Options) {
 			o.Store = func() engine.StoreStatus {
-				return engine.StoreStatus{Trouble: map[bool]error{true: engine.ErrDiskFull}[full.Load()]}
+				return engine.StoreStatus{Err: map[bool]error{true: engine.ErrDiskFull}[full.Load()]}
 			}
 		}}.start(t)
 		e.create("q")

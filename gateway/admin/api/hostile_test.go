@@ -90,7 +90,7 @@ func TestLargeBodyEndsWithItsToken(t *testing.T) {
 			t.Parallel()
 			e, token := changingToken(t)
 			e.create("large", roomy)
-			e.send("large", strings.Repeat("x", engine.PieceBytes)+"secret")
+			e.send("large", strings.Repeat("x", engine.ChunkBytes)+"secret")
 			client := watchedClient{ResponseRecorder: httptest.NewRecorder(), read: func() { token.Store("removed") }}
 			defer func() {
 				if cut := recover(); cut != any(http.ErrAbortHandler) || strings.Contains(client.Body.String(), "secret") {

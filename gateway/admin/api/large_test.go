@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	longText = `{"a":"` + strings.Repeat("x", engine.PieceBytes-7) + `é\""}` + "\r\n\t"
+	longText = `{"a":"` + strings.Repeat("x", engine.ChunkBytes-7) + `é\""}` + "\r\n\t"
 	binary   = "\x00\xffbinary"
 )
 

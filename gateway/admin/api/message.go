@@ -98,7 +98,7 @@ func (r *request) whyNot(g engine.Grant, m *engine.Peeked, holder string, maxRec
 		return apitypes.WhyNot{}, err
 	}
 	// Anyone who may see the message may learn why it waits.
-	view, err := r.api.o.Survey.Look(r.ctx)
+	view, err := r.api.o.Survey.Read(r.ctx)
 	if err != nil {
 		return apitypes.WhyNot{}, err
 	}

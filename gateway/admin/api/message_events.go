@@ -29,7 +29,7 @@ func (r *request) knownReceives(g engine.Grant, m *engine.Peeked) map[int]apityp
 	// Name another queue's receivers only if the caller may look at that queue.
 	mayName := map[engine.QueueID]bool{g.ID: true}
 	if m.Source.Name != "" {
-		if source, err := r.api.engine.OpenToLook(r.ctx, r.who, m.Source); err == nil {
+		if source, err := r.api.engine.OpenToPeek(r.ctx, r.who, m.Source); err == nil {
 			mayName[source.ID] = true
 		}
 	}

@@ -214,7 +214,7 @@ func TestOnlyADismissalEndsANoticeWhoseCauseRemains(t *testing.T) {
 // noticeOnNewNode judges a queue with nothing but the store, as after a restart.
 func (e *env) noticeOnNewNode(name string) *diagnose.Notice {
 	e.t.Helper()
-	view, err := monitor.New(e.engine, requestlog.New(e.clock), e.consumers.List, slog.New(slog.DiscardHandler)).Look(e.t.Context())
+	view, err := monitor.New(e.engine, requestlog.New(e.clock), e.consumers.List, slog.New(slog.DiscardHandler)).Read(e.t.Context())
 	e.must(err)
 	return view.Find(named(name)).Notice
 }
@@ -298,7 +298,7 @@ func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 	t.Parallel()
 	var trouble error
 	e := setup{api: func(o *api.Options) {
-		o.Store = func() engine.StoreStatus { return engine.StoreStatus{Trouble: trouble} }
+		o.Store = func() engine.StoreStatus { return engine.StoreStatus{Err: trouble} }
 	}}.start(t)
 	for _, path := range []string{"/api/server", "/api/queues", "/api/changes?view=wiring"} {
 		trouble = nil
@@ -312,13 +312,13 @@ func TestStoreTroubleIsOnEveryPage(t *testing.T) {
 
 func TestTroubleOfADatabase(t *testing.T) {
 	t.Parallel()
-	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, Holdup: &engine.Holdup{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
+	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, VacuumBlocker: &engine.VacuumBlocker{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
 	e := setup{keys: true, api: func(o *api.Options) { o.Store = func() engine.StoreStatus { return status } }}.start(t)
 	operator, user := e.as("sqs:*", "queue:Operate"), e.as("sqs:*")
 	operator.get("/api/server").has("trouble.text",
 		"The database cannot reuse the space of deleted messages. A transaction has held it for over a minute: process 7. End it.")
 	user.get("/api/server").has("trouble", nil)
-	status.Trouble = errors.New("db.internal is read-only")
+	status.Err = errors.New("db.internal is read-only")
 	user.get("/api/server").has("trouble.text", "Nothing new can be stored: the database is away, or takes no writes. This node's log says why.")
 }
 

@@ -21,7 +21,7 @@ func (s *scene) row(q *monitor.Queue) apitypes.Queue {
 	}
 }
 
-func (s *scene) series(q *monitor.Queue, f monitor.Figure) []int64 {
+func (s *scene) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 	values := make([]int64, engine.KeptMinutes)
 	if q.Series(f, s.view.Now, values); slices.Max(values) == 0 {
 		return []int64{}

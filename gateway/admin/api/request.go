@@ -84,9 +84,9 @@ func (r *request) open(action engine.Action) (engine.Grant, error) {
 	return r.noteRead(r.api.engine.Open(r.ctx, r.who, action, r.queue()))
 }
 
-// openToLook is [engine.Engine.OpenToLook] for the caller.
+// openToLook is [engine.Engine.OpenToPeek] for the caller.
 func (r *request) openToLook(name engine.QueueName) (engine.Grant, error) {
-	return r.noteRead(r.api.engine.OpenToLook(r.ctx, r.who, name))
+	return r.noteRead(r.api.engine.OpenToPeek(r.ctx, r.who, name))
 }
 
 // noteRead has the request logged if it was granted to read bodies. It returns its arguments.

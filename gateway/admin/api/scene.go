@@ -20,7 +20,7 @@ type scene struct {
 	listed []*monitor.Queue
 }
 
-// scene looks at all queues; see [monitor.Survey.Recent].
+// scene looks at all queues; see [monitor.Monitor.Recent].
 func (r *request) scene(maxAge time.Duration) (*scene, error) {
 	view, err := r.api.o.Survey.Recent(r.ctx, maxAge)
 	return &scene{request: r, view: view}, err
@@ -99,10 +99,10 @@ func (s *scene) linked(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
 func (r *request) trouble() *apitypes.Notice {
 	var n *diagnose.Notice
 	status := r.api.o.Store()
-	switch full, h := errors.Is(status.Trouble, engine.ErrDiskFull), status.Holdup; {
-	case status.Trouble != nil && status.Nodes != nil:
+	switch full, h := errors.Is(status.Err, engine.ErrDiskFull), status.VacuumBlocker; {
+	case status.Err != nil && status.Nodes != nil:
 		n = diagnose.OfDatabase(full)
-	case status.Trouble != nil:
+	case status.Err != nil:
 		n = diagnose.OfStore(full)
 	case h != nil && r.operator:
 		n = diagnose.OfHoldup(h.Kind, h.Who, h.Remedy)

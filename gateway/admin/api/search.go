@@ -71,7 +71,7 @@ func (a *API) getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	openSource := func(name engine.QueueName) (engine.Grant, error) { return a.engine.OpenToLook(r.ctx, r.who, name) }
+	openSource := func(name engine.QueueName) (engine.Grant, error) { return a.engine.OpenToPeek(r.ctx, r.who, name) }
 	shared, err := a.o.Triage.Searcher().Shared(r.ctx, g, filter, openSource)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func (a *API) deleteMessages(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return a.carryOut(r, &in, triage.Order{Kind: triage.Delete})
+	return a.carryOut(r, &in, triage.Request{Kind: triage.Delete})
 }
 
 func (a *API) resendMessages(r *request) (any, error) {
@@ -26,7 +26,7 @@ func (a *API) resendMessages(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	o := triage.Order{Kind: triage.Resend, Rate: in.Rate, First: in.First}
+	o := triage.Request{Kind: triage.Resend, Rate: in.Rate, First: in.First}
 	if in.Rate < 0 || in.Rate > maxRate {
 		return nil, invalid("The rate must be from 1 to %d messages a second, or 0 for no limit.", maxRate)
 	}
@@ -61,7 +61,7 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 }
 
 // carryOut completes an order and runs it, dry or for real.
-func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Order) (any, error) {
+func (a *API) carryOut(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, error) {
 	if in.DryRun {
 		r.dryRun()
 	}

@@ -14,7 +14,7 @@ import (
 func (o *Options) server(s sink) {
 	status := o.Store()
 	keys := o.Encryption()
-	ready := status.Trouble == nil && keys.Missing == nil && !o.Front.Draining() && o.Front.Stuck() == nil
+	ready := status.Err == nil && keys.Missing == nil && !o.Front.Draining() && o.Front.Stuck() == nil
 	s.gauge("queues_ready", "0 while the store is full, damaged or away, its key is missing, requests are stuck, or the server stops.")(oneIf(ready))
 	s.gauge("queues_file_failing", "1 while the latest version of the file of --queues is not applied.")(oneIf(o.FileTrouble != nil && o.FileTrouble() != nil))
 	s.gauge("queues_encryption_keys_failing", "1 while the latest version of the file of --encryption-keys is refused.")(oneIf(keys.Stale))
@@ -39,7 +39,7 @@ func (o *Options) server(s sink) {
 	for version, n := range status.Nodes {
 		nodes(float64(n), version)
 	}
-	h := cmp.Or(status.Holdup, &engine.Holdup{})
+	h := cmp.Or(status.VacuumBlocker, &engine.VacuumBlocker{})
 	holdup := s.gauge("queues_store_holdup_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
 	holdup(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))
 }

@@ -98,7 +98,7 @@ func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message
 			return "", false, fmt.Errorf("the message %v is without its body: %w", m.ID, err)
 		}
 		r.Large++
-		r.Loose -= m.Large.Pieces()
+		r.Loose -= m.Large.Chunks()
 	}
 	key, altered = load.Key(m.Body)
 	if a := m.Attributes; r.engine != nil && !strings.HasPrefix(key, load.Ballast) {

@@ -46,7 +46,7 @@ func (s scope) has(n engine.QueueName) bool {
 func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues bool) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	defer s.prompt()
 	r := reset{scope: scope(name), keep: keepQueues}
@@ -148,11 +148,11 @@ func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) erro
 // prompt tells the background work of changes that did not pass through the engine.
 func (s *State) prompt() {
 	for _, work := range []engine.Work{engine.Sweeping, engine.Moving, engine.Resuming} {
-		s.Wakeups.Prompt(work)
+		s.Wakeups.Wake(work)
 	}
-	s.Wakeups.Tell(engine.QueueChanges)
-	s.Wakeups.Tell(subscription.News())
-	s.Wakeups.Tell(handlekey.News())
+	s.Wakeups.Notify(engine.QueueChanges)
+	s.Wakeups.Notify(subscription.Topic())
+	s.Wakeups.Notify(handlekey.Topic())
 }
 
 func (s *State) applyFile() error {

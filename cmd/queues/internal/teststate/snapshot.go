@@ -35,7 +35,7 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 	}
 	s.changing.Lock()
 	defer s.changing.Unlock()
-	ctx, cancel := engine.SeeThrough(ctx)
+	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	defer s.prompt()
 	replace := func(store engine.Store) (gone []engine.QueueID, err error) {

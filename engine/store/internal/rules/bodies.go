@@ -33,7 +33,7 @@ func (w *Window) checkUploads(messages []engine.NewMessage) error {
 	seen := make(map[engine.BodyID]bool)
 	for i, l := range bodies {
 		u := as[i].Upload
-		if u.Queue != w.Number || u.Until <= w.Now || u.Pieces != int64(l.Pieces()) || seen[l.ID] || w.tx.bodies[l.ID].Taken {
+		if u.Queue != w.Number || u.Until <= w.Now || u.Pieces != int64(l.Chunks()) || seen[l.ID] || w.tx.bodies[l.ID].Taken {
 			return refuse(engine.BodyGone, "the upload of the body has ended or is not complete")
 		}
 		seen[l.ID] = true
@@ -61,7 +61,7 @@ func (m *Message) keepsBody(content *engine.NewMessage) bool {
 	return l == nil || m.Large != nil && l.ID == m.Large.ID && l.Bytes == m.Large.Bytes
 }
 
-// Received returns the message of a delivery; see [engine.PieceStore]. It needs no lock and no Settle.
+// Received returns the message of a delivery; see [engine.ChunkStore]. It needs no lock and no Settle.
 func (w *Window) Received(ref engine.Ref) (engine.Message, error) {
 	m, err := w.resolve(ref, engine.StaleFails, false)
 	if err != nil {

@@ -27,7 +27,7 @@ func (a *audit) bodies() {
 			rule = "a body with several owners"
 		case messages == 0 && !upload:
 			rule = "a body without its message"
-		case messages == 1 && (!whole || pieces != int64(body.Pieces())):
+		case messages == 1 && (!whole || pieces != int64(body.Chunks())):
 			rule = "a message without its whole body"
 		case queue != 0 && (!whole || pieces != uploaded):
 			rule = "an upload that differs from its pieces"
