@@ -64,3 +64,6 @@ func signal(c chan<- struct{}) {
 	default:
 	}
 }
+
+// Embedded reports whether the store can have no other node.
+func (e *Engine) Embedded() bool { return e.options.Nodes == nil }

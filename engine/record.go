@@ -111,3 +111,8 @@ func (e *Engine) Reopen(ctx context.Context, action Action, name QueueName, id Q
 	}
 	return Grant{Queue: q, engine: e, action: action}, nil
 }
+
+// Lease acquires, renews or releases a lease; see [Store].
+func (e *Engine) Lease(ctx context.Context, p LeaseParams) (bool, error) {
+	return e.store.Lease(ctx, p)
+}

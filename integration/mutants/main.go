@@ -46,8 +46,18 @@ func queues() scope {
 			`engine/handle.go:\d+ open\n.*\n\+ \s*n := len\(b\) \+ handleMACBytes\n`,
 			`engine/wakeups.go:\d+ leave\n.*\n\+ .*!\(more \|\| x.woken\)`,
 			`engine/wakeups.go:\d+ beginAttempt\n.*\n\+ \treturn x.deleted`,
-			`engine/settle.go:\d+ ChangeVisibility\n.*\n\+ .* len\(refs\) != 0`,
+			`engine/visibility.go:\d+ ChangeVisibility\n.*\n\+ .* len\(refs\) != 0`,
 		},
+	}
+}
+
+// storeRules is the scope of the queue rules without SQL. Only the PostgreSQL store runs
+// them, so its tests need a server in QUEUES_TEST_POSTGRES.
+func storeRules() scope {
+	return scope{
+		changed: []string{"./engine/store/internal/rules"},
+		near:    []*program{{path: "engine/store/internal/rules"}},
+		far:     []*program{{path: "engine/store/postgres", tags: "postgres", suites: []string{"TestSuite", "TestSuiteTwoNodes"}}},
 	}
 }
 
@@ -71,6 +81,8 @@ type options struct {
 	which, in, only *regexp.Regexp
 	jobs            int
 	show, fixed     bool
+	// rules chooses [storeRules] in place of the usual scope.
+	rules bool
 }
 
 func parse(ctx context.Context, args []string, progress io.Writer) (options, error) {
@@ -83,6 +95,7 @@ func parse(ctx context.Context, args []string, progress io.Writer) (options, err
 	flags.IntVar(&o.jobs, "jobs", runtime.GOMAXPROCS(0), "how many tests run at a time")
 	flags.BoolVar(&o.show, "show", false, "print the sample and run nothing")
 	flags.BoolVar(&o.fixed, "fixed", false, "try a few fixed changes that the tests must notice, to see that this works")
+	flags.BoolVar(&o.rules, "rules", false, "change the queue rules of engine/store/internal/rules, and test them over PostgreSQL")
 	pattern := func(to **regexp.Regexp) func(string) error {
 		return func(s string) (err error) {
 			*to, err = regexp.Compile(s)
@@ -97,6 +110,12 @@ func parse(ctx context.Context, args []string, progress io.Writer) (options, err
 	}
 	if flags.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q", flags.Arg(0))
+	}
+	if o.rules && o.fixed {
+		return o, errors.New("-rules has no fixed changes")
+	}
+	if o.rules && !o.show && os.Getenv("QUEUES_TEST_POSTGRES") == "" {
+		return o, errors.New("-rules needs PostgreSQL: run .ci/postgres newest make mutants ARGS=-rules")
 	}
 	if o.seed == "" {
 		head, err := command(ctx, "git", "rev-parse", "HEAD")
@@ -113,6 +132,9 @@ func run(ctx context.Context, s scope, args []string, out, progress io.Writer) e
 	o, err := parse(ctx, args, progress)
 	if err != nil {
 		return err
+	}
+	if o.rules {
+		s = storeRules()
 	}
 	packages, err := load(ctx, s.changed)
 	if err != nil {

@@ -1,6 +1,6 @@
 -- The function send obeys the tags that lift limits, and refuses a queue that encrypts.
 
--- The value of a tag in seconds or bytes, as in engine/lifted.go; null if it is missing or
+-- The value of a tag in seconds or bytes, as in engine/extended_limits.go; null if it is missing or
 -- invalid. It looks at bytes, since other tags may have characters that jsonb refuses.
 create function send_limit(tags bytea, key text, units jsonb, low bigint, high bigint) returns bigint language plpgsql immutable as $$
 declare

@@ -1,9 +1,6 @@
 package engine
 
-import (
-	"context"
-	"time"
-)
+import "context"
 
 // SettleParams name deliveries to acknowledge by their handles.
 type SettleParams struct {
@@ -29,47 +26,6 @@ func (g Grant) Acknowledge(ctx context.Context, p SettleParams) ([]error, error)
 	})
 	if err == nil && g.observer != nil {
 		g.observer.Acknowledged(refs, outcomes)
-	}
-	return spread(results, at, outcomes, err)
-}
-
-// HandleChange is a new deadline for the delivery of one handle.
-type HandleChange struct {
-	Handle string
-	// Timeout counts from the commit; zero frees the message.
-	Timeout time.Duration
-}
-
-// HideParams are new deadlines for deliveries named by their handles.
-type HideParams struct {
-	Changes []HandleChange
-	Stale   StaleRule
-	// RefuseExpired refuses with ExpiredReceipt once the deadline has passed.
-	RefuseExpired bool
-	// MaxTotal bounds the whole time since the message's last receive. Zero for
-	// no limit.
-	MaxTotal time.Duration
-}
-
-// ChangeVisibility sets new deadlines. Result entries as for Acknowledge, and
-// VisibilityLimit.
-func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, error) {
-	if err := g.permits(ActionChangeVisibility); err != nil {
-		return nil, err
-	}
-	results, at, refs := g.engine.open(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
-	if len(refs) == 0 {
-		return results, nil
-	}
-	changes := make([]Change, len(refs))
-	for k, ref := range refs {
-		changes[k] = Change{Ref: ref, Timeout: p.Changes[at[k]].Timeout}
-	}
-	outcomes, err := g.engine.store.ChangeVisibility(ctx, ChangeVisibilityParams{
-		Queue: g.ID, Changes: changes, Stale: p.Stale, RefuseExpired: p.RefuseExpired, MaxTotal: p.MaxTotal,
-	})
-	if err == nil && g.observer != nil {
-		g.observer.Changed(changes, outcomes)
 	}
 	return spread(results, at, outcomes, err)
 }

@@ -81,11 +81,3 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	}
 	return res, err
 }
-
-// Lease acquires, renews or releases a lease; see [Store].
-func (e *Engine) Lease(ctx context.Context, p LeaseParams) (bool, error) {
-	return e.store.Lease(ctx, p)
-}
-
-// Embedded reports whether the store can have no other node.
-func (e *Engine) Embedded() bool { return e.options.Nodes == nil }

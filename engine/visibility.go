@@ -1,0 +1,47 @@
+package engine
+
+import (
+	"context"
+	"time"
+)
+
+// HandleChange is a new deadline for the delivery of one handle.
+type HandleChange struct {
+	Handle string
+	// Timeout counts from the commit; zero frees the message.
+	Timeout time.Duration
+}
+
+// HideParams are new deadlines for deliveries named by their handles.
+type HideParams struct {
+	Changes []HandleChange
+	Stale   StaleRule
+	// RefuseExpired refuses with ExpiredReceipt once the deadline has passed.
+	RefuseExpired bool
+	// MaxTotal bounds the whole time since the message's last receive. Zero for
+	// no limit.
+	MaxTotal time.Duration
+}
+
+// ChangeVisibility sets new deadlines. Result entries as for Acknowledge, and
+// VisibilityLimit.
+func (g Grant) ChangeVisibility(ctx context.Context, p HideParams) ([]error, error) {
+	if err := g.permits(ActionChangeVisibility); err != nil {
+		return nil, err
+	}
+	results, at, refs := g.engine.open(len(p.Changes), func(i int) string { return p.Changes[i].Handle })
+	if len(refs) == 0 {
+		return results, nil
+	}
+	changes := make([]Change, len(refs))
+	for k, ref := range refs {
+		changes[k] = Change{Ref: ref, Timeout: p.Changes[at[k]].Timeout}
+	}
+	outcomes, err := g.engine.store.ChangeVisibility(ctx, ChangeVisibilityParams{
+		Queue: g.ID, Changes: changes, Stale: p.Stale, RefuseExpired: p.RefuseExpired, MaxTotal: p.MaxTotal,
+	})
+	if err == nil && g.observer != nil {
+		g.observer.Changed(changes, outcomes)
+	}
+	return spread(results, at, outcomes, err)
+}
