@@ -23,7 +23,7 @@ import (
 // needs Linux, as does memory.
 func (p *process) cpu(t *testing.T) time.Duration {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func (p *process) cpu(t *testing.T) time.Duration {
 // memory returns how many bytes of memory a process holds.
 func (p *process) memory(t *testing.T) int64 {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 	var used float64
 	for deadline := time.Now().Add(patience); !t.Failed(); {
 		before := ended.Load()
-		all := countsAt(t, p.admin).Requests == polls
+		all := countsAt(t, p.Addresses().Admin).Requests == polls
 		if all {
 			// A long poll serves as the timer, since tests must not sleep.
 			e.receive(t, "beacon", waitFor(2))

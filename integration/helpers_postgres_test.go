@@ -98,11 +98,7 @@ func runOverStore(m *testing.M) (code int, err error) {
 		if failed != nil {
 			return 1, failed
 		}
-		defer func() {
-			if err = errors.Join(err, p.stop()); strings.Contains(p.text.String(), `"level":"ERROR"`) {
-				err = errors.Join(err, fmt.Errorf("a node logged an error:\n%s", p.text))
-			}
-		}()
+		defer func() { err = errors.Join(err, p.Stop(), p.LoggedError()) }()
 	}
 	*targetURL = d.URL()
 	skip := flag.Lookup("test.skip").Value

@@ -21,6 +21,7 @@ import (
 	"queues/cmd/queues/server"
 	"queues/engine"
 	"queues/engine/store/encryption"
+	"queues/integration/internal/harness"
 )
 
 const mebibyte = 1 << 20
@@ -171,7 +172,7 @@ func TestUploadIsRefusedBeforeItsBody(t *testing.T) {
 		req, _ := http.NewRequestWithContext(ctx, "POST", e.testServer.url+q.path+"/messages/bytes", bytes.NewReader(make([]byte, length)))
 		req.Header.Set("Expect", "100-continue")
 		req.Close = true
-		resp, err := (&http.Transport{ExpectContinueTimeout: startDeadline}).RoundTrip(req)
+		resp, err := (&http.Transport{ExpectContinueTimeout: harness.StartTimeout}).RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/integration/internal/harness"
 )
 
 type resendTask struct {
@@ -20,7 +22,7 @@ type resendTask struct {
 // startResend starts a task that resends messages of a queue.
 func (p *process) startResend(t *testing.T, queue, in, body string) resendTask {
 	t.Helper()
-	res, err := http.Post("http://"+p.admin+"/api/queues/"+queue+"/resend"+in, "application/json", strings.NewReader(body))
+	res, err := http.Post(p.AdminURL()+"/api/queues/"+queue+"/resend"+in, "application/json", strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +37,7 @@ func (p *process) startResend(t *testing.T, queue, in, body string) resendTask {
 // awaitMoved returns a task when it has moved more than n messages, or has ended.
 func (p *process) awaitMoved(t *testing.T, path string, n int) (task resendTask) {
 	t.Helper()
-	for end, poll := time.Now().Add(startDeadline), time.Tick(5*time.Millisecond); ; <-poll {
+	for end, poll := time.Now().Add(harness.StartTimeout), time.Tick(5*time.Millisecond); ; <-poll {
 		r := p.ask(t, "GET", path)
 		if json.Unmarshal([]byte(r.Body), &task) != nil || r.Status != http.StatusOK || time.Now().After(end) {
 			t.Fatalf("want more than %d moved, got %d %s", n, r.Status, r.Body)
@@ -101,7 +103,7 @@ func resendWithKills(t *testing.T, rate int) (outlived int) {
 	path := "/api/tasks/" + task.ID + in
 	for range restartRounds {
 		before := p.awaitMoved(t, path, task.Moved)
-		p.kill()
+		p.Kill()
 		p = startBinary(t, serveArgs(data)...)
 		if task = p.awaitMoved(t, path, -1); task.Moved < before.Moved {
 			t.Fatalf("want at least %d moved as before the kill, got %d", before.Moved, task.Moved)
@@ -118,7 +120,7 @@ func resendWithKills(t *testing.T, rate int) (outlived int) {
 			t.Errorf("%s (-want +got):\n%s", queue, diff)
 		}
 	}
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
 	t.Logf("the task outlived %d kills", outlived)

@@ -15,7 +15,7 @@ import (
 // reads the answer.
 func (p *process) ask(t *testing.T, method, path string, headers ...string) *reply {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.admin+path, nil)
+	req, err := http.NewRequestWithContext(t.Context(), method, p.AdminURL()+path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,18 +65,18 @@ func TestBackupThroughAProxy(t *testing.T) {
 func TestSQSOnTheAdminPort(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")
-	wrong := &testServer{url: "http://" + p.admin, host: p.admin}
+	wrong := &testServer{url: p.AdminURL(), host: p.Addresses().Admin}
 	for _, w := range wires {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, wrong, w)
 			_, err := e.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("q")})
-			if !typed[*types.InvalidAddress](err) && !w.query || err == nil || !strings.Contains(err.Error(), "Use the endpoint "+p.url+" instead.") {
+			if !typed[*types.InvalidAddress](err) && !w.query || err == nil || !strings.Contains(err.Error(), "Use the endpoint "+p.URL()+" instead.") {
 				t.Errorf("CreateQueue: %v", err)
 			}
 			// The largest message arrives there whole before the answer comes.
 			_, err = e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: aws.String("q"), MessageBody: aws.String(strings.Repeat("b", 1<<20))})
-			if err == nil || !strings.Contains(err.Error(), p.url) {
+			if err == nil || !strings.Contains(err.Error(), p.URL()) {
 				t.Errorf("SendMessage: %v", err)
 			}
 			e.call(t, "ListQueues", args{}).wantCode(t, "InvalidAddress")
@@ -92,17 +92,17 @@ func TestAdminPortTaken(t *testing.T) {
 		defer l.Close()
 	}
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0")
-	if r := p.ask(t, "GET", "/health/ready"); r.Status != 200 || p.admin == usual {
-		t.Errorf("at %s: status %d, want 200 at another port", p.admin, r.Status)
+	if r := p.ask(t, "GET", "/health/ready"); r.Status != 200 || p.Addresses().Admin == usual {
+		t.Errorf("at %s: status %d, want 200 at another port", p.Addresses().Admin, r.Status)
 	}
 	data := t.TempDir()
 	for name, args := range map[string][]string{
 		"Asked":   {"dev", "--listen=127.0.0.1:0", "--admin=" + usual},
 		"Serve":   {"serve", "--listen=127.0.0.1:0", "--data=" + data},
-		"APIPort": {"dev", "--listen=" + strings.TrimPrefix(p.url, "http://")},
+		"APIPort": {"dev", "--listen=" + p.Addresses().API},
 	} {
 		if other, err := start(args...); err == nil {
-			other.kill()
+			other.Kill()
 			t.Errorf("%s: it started", name)
 		} else if !strings.Contains(err.Error(), "is in use") || !strings.Contains(err.Error(), "choose another port") {
 			t.Errorf("%s: %v", name, err)
@@ -115,7 +115,7 @@ func TestAdminPortTaken(t *testing.T) {
 func TestBrowserAtTheAPI(t *testing.T) {
 	t.Parallel()
 	p := startBinary(t, "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, p.url+"/", nil)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, p.URL()+"/", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,9 +126,19 @@ func TestBrowserAtTheAPI(t *testing.T) {
 	}
 	defer res.Body.Close()
 	r := readReply(t, res)
-	for _, want := range []string{"Amazon SQS", "--endpoint-url " + p.url + " sqs", "http://" + p.admin + "/health/ready"} {
+	for _, want := range []string{"Amazon SQS", "--endpoint-url " + p.URL() + " sqs", p.AdminURL() + "/health/ready"} {
 		if r.Status != 200 || !strings.Contains(r.Body, want) {
 			t.Errorf("got %d %s, want %q in it", r.Status, r.Body, want)
 		}
 	}
+}
+
+// The torture tests find a server's ports in its banner.
+func TestBannerNamesBothPorts(t *testing.T) {
+	t.Parallel()
+	p := newProcess(binaryPath(t), "", "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")
+	p.Args = append(p.Args, "--log-format=text")
+	p.serve(t)
+	p.ask(t, "GET", "/health/ready").wantStatus(t, http.StatusOK)
+	newEnv(t, p.testServer(), wireJSON).create(t, nil)
 }

@@ -26,10 +26,10 @@ func TestBackupUnderLoad(t *testing.T) {
 	var copies []string
 	for i := range 3 {
 		copies = append(copies, filepath.Join(t.TempDir(), fmt.Sprint(i, ".db")))
-		queues(t, "backup", "--admin", p.admin, copies[i])
+		queues(t, "backup", "--admin", p.Addresses().Admin, copies[i])
 	}
 	<-l.reached
-	p.kill()
+	p.Kill()
 	<-done
 
 	for _, file := range copies {
@@ -46,7 +46,7 @@ func TestBackupUnderLoad(t *testing.T) {
 				t.Errorf("%q was never sent", *m.Body)
 			}
 		}
-		if err := p.stop(); err != nil {
+		if err := p.Stop(); err != nil {
 			t.Error(err)
 		}
 		queues(t, "check", data)
@@ -68,7 +68,7 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 			e.sendBatch(t, url, "held", "untouched")
 			held := e.receiveOne(t, url, upTo(1), hideFor(3600))
 			file := filepath.Join(t.TempDir(), "copy.db")
-			queues(t, "backup", "--admin", p.admin, file)
+			queues(t, "backup", "--admin", p.Addresses().Admin, file)
 
 			// The original goes on.
 			e.sendBatch(t, url, "since-1", "since-2", "since-3")
@@ -77,7 +77,7 @@ func TestHandlesFromBeforeARestore(t *testing.T) {
 				t.Fatalf("received %q, want 4 messages", bodies(since))
 			}
 			last := e.send(t, fifo, "last", inGroup("g"), as("last"))
-			if err := p.stop(); err != nil {
+			if err := p.Stop(); err != nil {
 				t.Fatal(err)
 			}
 

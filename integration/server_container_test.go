@@ -46,15 +46,15 @@ func TestSmallContainer(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			group := memoryGroup(t, test.memory)
-			p := startBinaryAfter(t, `echo $$ > "`+group+`/cgroup.procs"`, serveArgs(t.TempDir())...)
-			test.load.testServer = p.url
+			p := newProcess(binaryPath(t), `echo $$ > "`+group+`/cgroup.procs"`, serveArgs(t.TempDir())...).serve(t)
+			test.load.testServer = p.URL()
 			sent, received, wrong := test.load.run(t)
 			if text := readFile(t, filepath.Join(group, "memory.oom_control"), filepath.Join(group, "memory.events")); !strings.Contains(text, "oom_kill 0") {
 				t.Errorf("the server was killed for memory: %s", text)
 			}
 			select {
-			case <-p.log:
-				t.Fatalf("the server ended: %v\n%s", p.err, p.text)
+			case <-p.Done():
+				t.Fatalf("the server ended: %v\n%s", p.Err(), p.Log())
 			default:
 			}
 			if sent == 0 || received == 0 || wrong != "" {

@@ -16,12 +16,12 @@ import (
 // port does not take what the API needs. The soft limit does not count.
 func TestFewDescriptors(t *testing.T) {
 	t.Parallel()
-	p := startBinaryAfter(t, "ulimit -Sn 100 && ulimit -Hn 300", "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data="+t.TempDir())
+	p := newProcess(binaryPath(t), "ulimit -Sn 100 && ulimit -Hn 300", "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data="+t.TempDir()).serve(t)
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	post := func(form string) (int, time.Duration) {
 		t.Helper()
 		began := time.Now()
-		res, err := client.Post(p.url, "application/x-www-form-urlencoded", strings.NewReader(form))
+		res, err := client.Post(p.URL(), "application/x-www-form-urlencoded", strings.NewReader(form))
 		if err != nil {
 			t.Fatalf("a client that comes to the API: %v", err)
 		}
@@ -32,7 +32,7 @@ func TestFewDescriptors(t *testing.T) {
 	health := func() {
 		t.Helper()
 		began := time.Now()
-		res, err := client.Get("http://" + p.admin + "/health/ready")
+		res, err := client.Get(p.AdminURL() + "/health/ready")
 		if err != nil {
 			t.Fatalf("health: %v", err)
 		}
@@ -44,7 +44,7 @@ func TestFewDescriptors(t *testing.T) {
 	if status, _ := post("Action=CreateQueue&QueueName=few"); status != http.StatusOK {
 		t.Fatalf("CreateQueue: status %d", status)
 	}
-	for _, address := range []string{strings.TrimPrefix(p.url, "http://"), p.admin} {
+	for _, address := range []string{p.Addresses().API, p.Addresses().Admin} {
 		var idle []net.Conn
 		for range 1000 {
 			c, err := net.Dial("tcp", address)
@@ -55,7 +55,7 @@ func TestFewDescriptors(t *testing.T) {
 		}
 		served := 0
 		for end := time.Now().Add(patience); time.Now().Before(end) && served < 20; {
-			status, took := post("Action=SendMessage&QueueUrl=" + p.url + "/000000000000/few&MessageBody=m")
+			status, took := post("Action=SendMessage&QueueUrl=" + p.URL() + "/000000000000/few&MessageBody=m")
 			if status != http.StatusOK && status != http.StatusServiceUnavailable || took > 2*time.Second {
 				t.Errorf("beside idle connections to %s: status %d after %v, want 200 or 503 at once", address, status, took)
 			}
@@ -74,7 +74,7 @@ func TestFewDescriptors(t *testing.T) {
 			t.Errorf("after the idle connections to %s: status %d", address, status)
 		}
 	}
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
 }

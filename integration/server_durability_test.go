@@ -33,8 +33,8 @@ func startKept(t *testing.T, w wire) *kept {
 func (k *kept) again(t *testing.T, kill bool) {
 	t.Helper()
 	if kill {
-		k.p.kill()
-	} else if err := k.p.stop(); err != nil {
+		k.p.Kill()
+	} else if err := k.p.Stop(); err != nil {
 		t.Error(err)
 	}
 	k.p = startBinary(t, serveArgs(k.data)...)
@@ -94,7 +94,7 @@ var reportsOfDurability = []report{
 			}
 		}(k.env)
 		<-half
-		k.p.kill()
+		k.p.Kill()
 		<-ended
 		k.again(t, true)
 		if a, b := k.total(t, "q"), k.total(t, "dlq"); a+b != n {
@@ -196,7 +196,7 @@ var reportsOfDurability = []report{
 			}
 			k.delete(t, "order.fifo", locked[0])
 			wantBodies(t, k.receive(t, "order.fifo"), "g-2", "g-3")
-			if err := k.p.stop(); err != nil {
+			if err := k.p.Stop(); err != nil {
 				t.Error(err)
 			}
 		}

@@ -54,7 +54,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 
 			e.consume(t, url("served"), 1000)
 			held := e.receive(t, url("killed"))
-			p.kill()
+			p.Kill()
 			restart()
 			for _, m := range held {
 				e.delete(t, url("killed"), m)
@@ -65,7 +65,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 				continue // each comes once, and moves to the dead letters
 			}
 			e.deleteQueue(t, url("failing"))
-			if err := p.stop(); err != nil {
+			if err := p.Stop(); err != nil {
 				t.Fatal(err)
 			}
 			restart()
@@ -78,7 +78,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 			leave()
 			for deadline := time.Now().Add(30 * time.Second); !ready(t, p); time.Sleep(100 * time.Millisecond) {
 				if time.Now().After(deadline) {
-					t.Fatalf("the server is not ready with room on the disk:\n%s", p.text)
+					t.Fatalf("the server is not ready with room on the disk:\n%s", p.Log())
 				}
 			}
 			e.fillWith(t, url("served"), 1000)
@@ -97,7 +97,7 @@ func TestUpgradeOnFullDisk(t *testing.T) {
 	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.createNamed(t, "q", attrs{"VisibilityTimeout": "3600"})
 	e.fillWith(t, url, 1000)
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	file := filepath.Join(data, "queues.db")
@@ -234,7 +234,7 @@ func (e *env) consume(t *testing.T, url string, want int) {
 // ready reports whether a server's readiness check passes.
 func ready(t *testing.T, p *process) bool {
 	t.Helper()
-	res, err := http.Get("http://" + p.admin + "/health/ready")
+	res, err := http.Get(p.AdminURL() + "/health/ready")
 	if err != nil {
 		t.Fatal(err)
 	}

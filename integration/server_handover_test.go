@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -25,25 +24,6 @@ import (
 	"github.com/aws/smithy-go/middleware"
 )
 
-// restarted is a server that is started again and again on the same ports.
-type restarted struct {
-	cmd *exec.Cmd
-	// serving gets the URL of the server whenever one begins to serve, and ended is
-	// closed when the process has ended.
-	serving chan string
-	ended   chan struct{}
-	err     error
-	mu      sync.Mutex
-	log     strings.Builder
-}
-
-// text returns the log.
-func (r *restarted) text() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.log.String()
-}
-
 var upgradeFrom = flag.String("upgrade-from", "", "an older program for TestRestartsUnnoticed to begin with")
 
 // installed is the path of a program that gets replaced.
@@ -53,10 +33,7 @@ type installed string
 // or to the same if that is empty.
 func install(t *testing.T, first string) (built string, program installed) {
 	t.Helper()
-	built, err := builtBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	built = binaryPath(t)
 	program = installed(filepath.Join(t.TempDir(), "queues"))
 	program.replace(t, cmp.Or(first, built))
 	return built, program
@@ -70,51 +47,23 @@ func (p installed) replace(t *testing.T, with string) {
 }
 
 // start starts a server with ports that the test has opened, if any.
-func (p installed) start(t *testing.T, args []string, ports ...*os.File) *restarted {
+func (p installed) start(t *testing.T, args []string, ports ...*os.File) *process {
 	t.Helper()
-	setUp := "true"
+	setUp := ""
 	if len(ports) > 0 {
 		setUp = fmt.Sprintf("export LISTEN_PID=$$ LISTEN_FDS=%d LISTEN_FDNAMES=queues.socket:admin", len(ports))
 	}
-	r := &restarted{serving: make(chan string, 1), ended: make(chan struct{})}
-	args = append([]string{"-c", setUp + ` && exec "$0" "$@"`, string(p)}, args...)
-	r.cmd = exec.Command("sh", append(args, "--log-format=json")...)
-	r.cmd.ExtraFiles = ports
-	r.cmd.Env = append(os.Environ(), "GORACE=halt_on_error=1")
-	output, err := r.cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := r.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		defer close(r.ended)
-		for lines := bufio.NewScanner(output); lines.Scan(); {
-			r.mu.Lock()
-			fmt.Fprintln(&r.log, lines.Text())
-			r.mu.Unlock()
-			if url, _, ok := listening(lines.Text()); ok {
-				r.serving <- url
-			}
-		}
-		r.err = r.cmd.Wait()
-	}()
-	t.Cleanup(func() { _ = r.cmd.Process.Kill(); <-r.ended })
-	return r
+	r := newProcess(string(p), setUp, args...)
+	r.Files = ports
+	return r.serve(t)
 }
 
-// await waits until the server serves.
-func (r *restarted) await(t *testing.T) (url string) {
+// awaitRestart waits until the server serves again.
+func (p *process) awaitRestart(t *testing.T) {
 	t.Helper()
-	select {
-	case url = <-r.serving:
-	case <-r.ended:
-		t.Fatalf("the server ended: %v\n%s", r.err, r.text())
-	case <-time.After(startDeadline):
-		t.Fatal("the server does not serve")
+	if err := p.Await(); err != nil {
+		t.Fatal(err)
 	}
-	return url
 }
 
 // tally is what clients did and saw.
@@ -165,11 +114,11 @@ func TestRestartsUnnoticed(t *testing.T) {
 	for name, restart := range map[string]func(t *testing.T, program installed) (url string, again func()){
 		"Replaced": func(t *testing.T, program installed) (string, func()) {
 			r := program.start(t, serveArgs(t.TempDir()))
-			return r.await(t), func() {
-				if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
+			return r.URL(), func() {
+				if err := r.Signal(syscall.SIGUSR2); err != nil {
 					t.Fatal(err)
 				}
-				r.await(t)
+				r.awaitRestart(t)
 			}
 		},
 		"SocketActivated": func(t *testing.T, program installed) (string, func()) {
@@ -189,16 +138,11 @@ func TestRestartsUnnoticed(t *testing.T) {
 				ports = append(ports, port)
 			}
 			r := program.start(t, serveArgs(data), ports...)
-			return r.await(t), func() {
-				if err := r.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-					t.Fatal(err)
-				}
-				<-r.ended
-				if r.err != nil {
-					t.Errorf("the stop: %v\n%s", r.err, r.text())
+			return r.URL(), func() {
+				if err := r.Stop(); err != nil {
+					t.Error(err)
 				}
 				r = program.start(t, serveArgs(data), ports...)
-				r.await(t)
 			}
 		},
 	} {
@@ -278,10 +222,10 @@ func TestBrokenUpgrade(t *testing.T) {
 	}
 	writeKeys(keysFile(everybody))
 	r := program.start(t, append(serveArgs(t.TempDir()), "--keys", keys))
-	g := &guarded{testServer: &testServer{url: r.await(t)}}
+	g := &guarded{testServer: &testServer{url: r.URL()}}
 	restart := func() {
 		t.Helper()
-		if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
+		if err := r.Signal(syscall.SIGUSR2); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -291,11 +235,11 @@ func TestBrokenUpgrade(t *testing.T) {
 	} {
 		fault()
 		restart()
-		waitUntil(t, "the refusal", func() bool { return strings.Count(r.text(), "keeps running unchanged") > i })
+		waitUntil(t, "the refusal", func() bool { return strings.Count(r.Log(), "keeps running unchanged") > i })
 		g.do(t, g.sign(t, wireJSON, root, time.Now(), "CreateQueue", args{"QueueName": "jobs"})).wantOK(t)
 	}
 	writeKeys(keysFile(everybody))
 	restart()
-	r.await(t)
+	r.awaitRestart(t)
 	g.do(t, g.sign(t, wireJSON, root, time.Now(), "GetQueueUrl", args{"QueueName": "jobs"})).wantOK(t)
 }

@@ -1,57 +1,35 @@
 package integration
 
 import (
-	"bufio"
 	"database/sql"
 	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"queues/integration/internal/harness"
 )
 
 // startUnread runs a server whose log nobody reads once it has said where it
-// listens. The rest of the log is the test's to read, or to close.
-func startUnread(t *testing.T, args ...string) (p *process, log *bufio.Reader, hangUp func()) {
+// listens. The rest of its lines are the test's to take.
+func startUnread(t *testing.T, args ...string) (*process, <-chan string) {
 	t.Helper()
-	path, err := builtBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { r.Close() })
-	p = &process{cmd: exec.Command(path, append(args, "--log-format=json")...), log: make(chan struct{}), text: &strings.Builder{}}
-	p.cmd.Stderr = w
-	err = p.cmd.Start()
-	w.Close()
-	if err != nil {
-		t.Fatal(err)
-	}
-	go func() {
-		defer close(p.log)
-		p.err = p.cmd.Wait()
-	}()
-	t.Cleanup(p.kill)
-	log = bufio.NewReaderSize(r, 16) // takes nothing ahead
-	for {
-		line, err := log.ReadString('\n')
-		if err != nil {
-			t.Fatalf("the server did not start: %v", err)
+	lines := make(chan string)
+	p := newProcess(binaryPath(t), "", args...)
+	p.OnLine = func(line string) (keep bool) {
+		if p.Addresses().API == "" {
+			return true
 		}
-		if url, admin, ok := listening(line); ok {
-			p.url, p.admin = url, admin
-			return p, log, func() { r.Close() }
+		select {
+		case lines <- line:
+		case <-p.Exited():
 		}
+		return false
 	}
+	return p.serve(t), lines
 }
 
 // send makes total sends from 16 clients at once, and fails the test unless all
@@ -64,7 +42,7 @@ func (p *process) send(t *testing.T, total int) {
 	newClient := func() *http.Client { return &http.Client{Transport: &http.Transport{}, Timeout: patience} }
 	first := newClient()
 	defer first.CloseIdleConnections()
-	if err := callPlainly(first, p.url, "CreateQueue", `{"QueueName":"jobs"}`); err != nil {
+	if err := harness.Call(t.Context(), first, p.URL(), "CreateQueue", args{"QueueName": "jobs"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	var all sync.WaitGroup
@@ -73,7 +51,7 @@ func (p *process) send(t *testing.T, total int) {
 			client := newClient()
 			defer client.CloseIdleConnections()
 			for range total / clients {
-				if err := callPlainly(client, p.url, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"x"}`); err != nil {
+				if err := harness.Call(t.Context(), client, p.URL(), "SendMessage", args{"QueueUrl": "jobs", "MessageBody": "x"}, nil); err != nil {
 					t.Error(err)
 					return
 				}
@@ -83,31 +61,12 @@ func (p *process) send(t *testing.T, total int) {
 	all.Wait()
 }
 
-// callPlainly makes an unsigned call, which must succeed.
-func callPlainly(client *http.Client, url, action, body string) error {
-	req, err := http.NewRequest(http.MethodPost, url+"/", strings.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Content-Type", "application/x-amz-json-1.0")
-	req.Header.Set("X-Amz-Target", "AmazonSQS."+action)
-	res, err := client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	if answer, err := io.ReadAll(res.Body); err != nil || res.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %d %s %w", action, res.StatusCode, answer, err)
-	}
-	return nil
-}
-
 // health asks the admin port.
 func (p *process) health(t *testing.T, what string) (status int, reason string, took time.Duration) {
 	t.Helper()
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
 	begun := time.Now()
-	res, err := client.Get("http://" + p.admin + "/health/" + what)
+	res, err := client.Get(p.AdminURL() + "/health/" + what)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,15 +83,17 @@ func (p *process) health(t *testing.T, what string) (status int, reason string, 
 func TestLogThatHangs(t *testing.T) {
 	t.Parallel()
 	const sends = 8000 // some 2.5 MB of lines
-	for name, reader := range map[string]func(t *testing.T, p *process, log *bufio.Reader, hangUp func()){
-		"ToTheEnd": func(*testing.T, *process, *bufio.Reader, func()) {},
-		"Gone":     func(_ *testing.T, _ *process, _ *bufio.Reader, hangUp func()) { hangUp() },
-		"ForAWhile": func(t *testing.T, p *process, log *bufio.Reader, _ func()) {
+	for name, reader := range map[string]func(t *testing.T, p *process, log <-chan string){
+		"ToTheEnd": func(*testing.T, *process, <-chan string) {},
+		"Gone":     func(_ *testing.T, p *process, _ <-chan string) { p.CloseLog() },
+		"ForAWhile": func(t *testing.T, p *process, log <-chan string) {
 			lines, missing := 0, 0
 			for lines+missing < sends {
-				line, err := log.ReadString('\n')
-				if err != nil {
-					t.Fatalf("after %d lines and %d missing: %v", lines, missing, err)
+				var line string
+				select {
+				case line = <-log:
+				case <-p.Exited():
+					t.Fatalf("the server ended after %d lines and %d missing", lines, missing)
 				}
 				var l struct {
 					Msg, Action string
@@ -156,9 +117,9 @@ func TestLogThatHangs(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, log, hangUp := startUnread(t, "serve", "--sync=off", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-level=debug", "--data="+t.TempDir())
+			p, log := startUnread(t, "serve", "--sync=off", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-level=debug", "--data="+t.TempDir())
 			p.send(t, sends)
-			reader(t, p, log, hangUp)
+			reader(t, p, log)
 			p.send(t, 160)
 			for _, what := range []string{"ready", "live"} {
 				if status, reason, _ := p.health(t, what); status != http.StatusOK {
@@ -166,7 +127,7 @@ func TestLogThatHangs(t *testing.T) {
 				}
 			}
 			begun := time.Now()
-			if err := p.stop(); err != nil {
+			if err := p.Stop(); err != nil {
 				t.Error(err)
 			}
 			t.Logf("the stop took %v", time.Since(begun))
@@ -213,7 +174,7 @@ func TestReadinessOfAHungStore(t *testing.T) {
 			t.Fatalf("afterwards: %d %s", status, reason)
 		}
 	}
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
 }

@@ -247,7 +247,7 @@ var reportsOfLoad = []report{
 		if err != nil || info.Size() > 64<<20 {
 			t.Errorf("the log: %v, %v", info, err)
 		}
-		if err := k.p.stop(); err != nil {
+		if err := k.p.Stop(); err != nil {
 			t.Error(err)
 		}
 	}},

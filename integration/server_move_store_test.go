@@ -22,8 +22,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	move := []string{"move", "--from", data, "--to", store, schema}
 	refused := func(want string) {
 		t.Helper()
-		path, _ := builtBinary()
-		if out, err := exec.CommandContext(t.Context(), path, move...).CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
+		if out, err := exec.CommandContext(t.Context(), binaryPath(t), move...).CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
 			t.Fatalf("queues move: %v, %q, want %q", err, out, want)
 		}
 	}
@@ -37,7 +36,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	e.send(t, url, "delayed", delayed(900))
 	before := e.attributes(t, url, "All")
 	refused("in use")
-	p.kill()
+	p.Kill()
 	queues(t, move...)
 	refused("already has queues")
 	queues(t, "check", data)
@@ -49,7 +48,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	}
 
 	node := startBinary(t, append(serve, "--store", store, schema)...)
-	e, url = newEnv(t, node.testServer(), wireJSON), strings.Replace(url, p.url, node.url, 1)
+	e, url = newEnv(t, node.testServer(), wireJSON), strings.Replace(url, p.URL(), node.URL(), 1)
 	if d := cmp.Diff(before, e.attributes(t, url, "All")); d != "" {
 		t.Errorf("attributes (-before +after):\n%s", d)
 	}
@@ -57,7 +56,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 	if got := e.receiveOne(t, url); *got.MessageId != *held.MessageId || got.Attributes["ApproximateReceiveCount"] != "2" {
 		t.Errorf("got %s with %v, want the second receive of %s", *got.MessageId, got.Attributes, *held.MessageId)
 	}
-	if err := node.stop(); err != nil {
+	if err := node.Stop(); err != nil {
 		t.Error(err)
 	}
 }

@@ -32,7 +32,7 @@ func TestKilledServerKeepsOrder(t *testing.T) {
 	wantBodies(t, others, "h-1", "h-2")
 
 	for round := range restartRounds {
-		p.kill()
+		p.Kill()
 		p = startBinary(t, serveArgs(data)...)
 		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		url = e.url + "/" + e.account + "/order.fifo"
@@ -86,7 +86,7 @@ func TestKilledServerResumesAMoveTask(t *testing.T) {
 				t.Fatalf("the task does not go on: %+v", task)
 			}
 		}
-		p.kill()
+		p.Kill()
 		p = startBinary(t, serveArgs(data)...)
 		e = p.testServer().client(t, wires[round%2], e.account, e.region)
 		dlq, target = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/target"
@@ -129,7 +129,7 @@ func TestKilledServerKeepsDeadLetters(t *testing.T) {
 			e.delete(t, dlq, m)
 		}
 	}
-	p.kill()
+	p.Kill()
 	p = startBinary(t, serveArgs(data)...)
 	e = p.testServer().client(t, wireQuery, e.account, e.region)
 	dlq, url = e.url+"/"+e.account+"/dlq", e.url+"/"+e.account+"/origin"

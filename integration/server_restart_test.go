@@ -65,7 +65,7 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 		killAt := int64(50 + random.IntN(400))
 		done := l.run(t, p.testServer(), e, "load", killAt, random)
 		<-l.reached
-		p.kill()
+		p.Kill()
 		<-done
 
 		p = startBinary(t, serveArgs(data)...)
@@ -79,7 +79,7 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 		l.check(t, e, e.url+"/"+e.account+"/load")
 	}
 	t.Logf("%d sends and %d deletes were acknowledged", len(l.sent), len(l.deleted))
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
 }
@@ -112,8 +112,8 @@ func TestRestartChangesNothing(t *testing.T) {
 	e.deleteQueue(t, gone)
 	before := e.attributes(t, url, "All")
 
-	for _, end := range []func(){p.kill, func() {
-		if err := p.stop(); err != nil {
+	for _, end := range []func(){p.Kill, func() {
+		if err := p.Stop(); err != nil {
 			t.Error(err)
 		}
 	}} {
@@ -155,7 +155,7 @@ func TestSecondServerOnTheSameDataIsRefused(t *testing.T) {
 	url := e.create(t, nil)
 	second, err := start(serveArgs(data)...)
 	if err == nil {
-		second.kill()
+		second.Kill()
 		t.Fatal("a second server started on the same data")
 	}
 	if !strings.Contains(err.Error(), data) || !strings.Contains(err.Error(), "in use") && !strings.Contains(err.Error(), "another") {

@@ -119,10 +119,10 @@ func TestNoHandleInTheLog(t *testing.T) {
 		}
 		handles = append(handles, handle)
 	}
-	if err := p.stop(); err != nil {
+	if err := p.Stop(); err != nil {
 		t.Error(err)
 	}
-	log := p.text.String()
+	log := p.Log()
 	if !strings.Contains(log, "ReceiptHandleIsInvalid") {
 		t.Errorf("the errors are not in the log:\n%s", log)
 	}

@@ -61,8 +61,8 @@ func TestSubscriptionOnTwoNodes(t *testing.T) {
 func TestSubscriptionIsTakenOver(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*process) error{
-		"Stop": (*process).stop,
-		"Kill": func(p *process) error { p.kill(); return nil },
+		"Stop": (*process).Stop,
+		"Kill": func(p *process) error { p.Kill(); return nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -90,7 +90,7 @@ func TestMoveKeepsSubscriptions(t *testing.T) {
 	p := startBinary(t, "serve", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--data", data)
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())
-	p.kill()
+	p.Kill()
 	queues(t, "move", "--from", data, "--to", pgtest.URL(t), "--store-schema", schema)
 	u.resume(subscriptionNode(t, schema).testServer())
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	webhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"queues/integration/internal/harness"
 )
 
 // subscriber is a queue and its subscription's endpoint, which outlive servers.
@@ -86,7 +88,7 @@ func (u *subscriber) hold(body string) chan<- struct{} {
 			u.t.Fatalf("got %s, want the first delivery of %q", call.body, body)
 		}
 		return call.done
-	case <-time.After(startDeadline):
+	case <-time.After(harness.StartTimeout):
 		u.t.Fatalf("%q was not delivered", body)
 		return nil
 	}
@@ -100,7 +102,7 @@ func (u *subscriber) awaitCounts(s *testServer, visible int) {
 		var got struct{ Visible, InFlight int }
 		if c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got); got.Visible == visible && got.InFlight == 0 {
 			return
-		} else if time.Since(begun) > startDeadline {
+		} else if time.Since(begun) > harness.StartTimeout {
 			u.t.Fatalf("the queue has %+v, want %d visible and none in flight", got, visible)
 		}
 	}
@@ -128,7 +130,7 @@ func TestSubscriptionSurvivesAKill(t *testing.T) {
 	p := startBinary(t, args...)
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())
-	p.kill()
+	p.Kill()
 	u.resume(startBinary(t, args...).testServer())
 }
 
@@ -138,7 +140,7 @@ func TestBackupKeepsSubscriptions(t *testing.T) {
 	u := newSubscriber(t, p.testServer())
 	u.pause(p.testServer())
 	file, data := filepath.Join(t.TempDir(), "copy.db"), filepath.Join(t.TempDir(), "data")
-	queues(t, "backup", "--admin", p.admin, file)
+	queues(t, "backup", "--admin", p.Addresses().Admin, file)
 	queues(t, "restore", file, "--data", data)
 	u.resume(startBinary(t, serveArgs(data)...).testServer())
 }
@@ -148,7 +150,7 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 	p := startBinary(t, serveArgs(t.TempDir())...)
 	u := newSubscriber(t, p.testServer())
 	file := filepath.Join(t.TempDir(), "copy.db")
-	queues(t, "backup", "--admin", p.admin, file)
+	queues(t, "backup", "--admin", p.Addresses().Admin, file)
 	restore := func(flags ...string) *process {
 		data := filepath.Join(t.TempDir(), "data")
 		queues(t, append([]string{"restore", file, "--data", data}, flags...)...)
@@ -159,7 +161,7 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 	drill := restore()
 	u.send(drill.testServer(), "paid already")
 	u.wantState(drill.testServer(), "paused")
-	resp, err := http.Get("http://" + strings.TrimPrefix(drill.admin, "http://") + "/metrics")
+	resp, err := http.Get(drill.AdminURL() + "/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +170,7 @@ func TestRestorePausesSubscriptions(t *testing.T) {
 	if !strings.Contains(string(metrics), `code="consumer_paused"`) {
 		t.Errorf("the metrics have no notice of the pause: %s", metrics)
 	}
-	queues(t, "resume", "--restored", "--admin", drill.admin)
+	queues(t, "resume", "--restored", "--admin", drill.Addresses().Admin)
 	close(u.hold("paid already"))
 	u.awaitCounts(drill.testServer(), 0)
 }
@@ -178,21 +180,21 @@ func TestSubscriptionAcrossAHandover(t *testing.T) {
 	t.Parallel()
 	_, program := install(t, "")
 	r := program.start(t, serveArgs(t.TempDir()))
-	s := serverAt(t, r.await(t))
+	s := serverAt(t, r.URL())
 	u := newSubscriber(t, s)
 	u.send(s, "before")
 	answer := u.hold("before")
-	if err := r.cmd.Process.Signal(syscall.SIGUSR2); err != nil {
+	if err := r.Signal(syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}
-	for begun := time.Now(); !strings.Contains(r.text(), `"stopping"`); time.Sleep(5 * time.Millisecond) {
-		if time.Since(begun) > startDeadline {
-			t.Fatalf("the server does not stop:\n%s", r.text())
+	for begun := time.Now(); !strings.Contains(r.Log(), `"stopping"`); time.Sleep(5 * time.Millisecond) {
+		if time.Since(begun) > harness.StartTimeout {
+			t.Fatalf("the server does not stop:\n%s", r.Log())
 		}
 	}
 	u.send(s, "meanwhile")
 	close(answer)
 	close(u.hold("meanwhile"))
-	r.await(t)
+	r.awaitRestart(t)
 	u.awaitCounts(s, 0)
 }

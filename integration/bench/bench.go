@@ -186,7 +186,7 @@ func (b *bench) launchAs(ctx context.Context, name, dir string, argv func(addr s
 	}
 	b.started++
 	log := filepath.Join(b.dir, fmt.Sprintf("log-%d", b.started))
-	p, err := startProcess(ctx, program{name: name, argv: argv(addr), wire: loadgen.WireOptions{URL: "http://" + addr}, log: log, dir: dir})
+	p, err := startProcess(program{name: name, argv: argv(addr), wire: loadgen.WireOptions{URL: "http://" + addr}, log: log, dir: dir})
 	if err != nil {
 		return nil, err
 	}

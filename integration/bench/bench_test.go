@@ -18,8 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"queues/cmd/queues/loadgen"
 )
 
@@ -206,14 +204,6 @@ func TestServerThatDoesNotStart(t *testing.T) {
 	err := b.measured(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "no such flag") {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestSettingsOfTheEnvironmentAreLeftOut(t *testing.T) {
-	t.Parallel()
-	got := withoutSettings([]string{"PATH=/bin", "QUEUES_SYNC=off", "GOGC=50"})
-	if diff := cmp.Diff([]string{"PATH=/bin", "GOGC=50"}, got); diff != "" {
-		t.Error(diff)
 	}
 }
 

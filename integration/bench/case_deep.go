@@ -124,7 +124,7 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 		if err != nil {
 			return err
 		}
-		answers = append(answers, loadgen.Micros(time.Since(server.begun)))
+		answers = append(answers, loadgen.Micros(time.Since(server.child.Started())))
 		urls, err := server.urls(ctx, deepQueue)
 		if err != nil {
 			return err
@@ -133,7 +133,7 @@ func (b *bench) deepStarts(ctx context.Context, dir string) error {
 		if err := server.ask(ctx, "ReceiveMessage", args{"QueueUrl": urls[0]}, &got); err != nil {
 			return err
 		}
-		messages = append(messages, loadgen.Micros(time.Since(server.begun)))
+		messages = append(messages, loadgen.Micros(time.Since(server.child.Started())))
 		if len(got.Messages) != 1 {
 			return fmt.Errorf("%w at the deepest backlog", loadgen.ErrEmpty)
 		}

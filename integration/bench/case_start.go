@@ -18,7 +18,7 @@ func (b *bench) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		took = append(took, loadgen.Micros(time.Since(server.begun)))
+		took = append(took, loadgen.Micros(time.Since(server.child.Started())))
 		if err := b.stop(server); err != nil {
 			return err
 		}

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
 
+	"queues/integration/internal/harness"
 	"queues/integration/internal/results"
 )
 
@@ -158,11 +158,7 @@ func (b *bench) whole(ctx context.Context, commandLine string) (report []byte, e
 func buildServer(ctx context.Context, dir string, progress io.Writer) (string, error) {
 	_, _ = fmt.Fprintln(progress, "building the server")
 	binary := filepath.Join(dir, "queues")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", binary, "queues/cmd/queues")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build the server: %w\n%s", err, out)
-	}
-	return binary, nil
+	return binary, harness.Build(ctx, ".", binary)
 }
 
 // parseRows parses the flags and returns the compiled pattern; nil selects

@@ -155,7 +155,7 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 		return err
 	}
 	host := cmp.Or(e.host, "127.0.0.1")
-	p, err := startProcess(ctx, program{
+	p, err := startProcess(program{
 		name: e.name, argv: argv, env: []string{"NODE_ENV=production"}, dir: dir, foreign: !e.ours,
 		wire: loadgen.WireOptions{URL: "http://" + net.JoinHostPort(host, port), Protocol: e.wire},
 		log:  filepath.Join(r.dir, fmt.Sprintf("log-%d", r.started)),
@@ -177,8 +177,8 @@ func (r *peersRun) start(ctx context.Context, e *entry) error {
 // patiently runs one turn of a running server.
 func (r *peersRun) patiently(ctx context.Context, e *entry, c peerCase, round int) (loadgen.Measure, error) {
 	select {
-	case <-e.process.gone:
-		return loadgen.Measure{}, fmt.Errorf("it ended by itself: %s", e.process.cmd.ProcessState)
+	case <-e.process.child.Done():
+		return loadgen.Measure{}, fmt.Errorf("it ended by itself: %s", e.process.child.State())
 	default:
 		return c.turn(r, ctx, e, round)
 	}

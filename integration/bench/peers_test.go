@@ -102,7 +102,7 @@ func TestCommandTellsItsLastWords(t *testing.T) {
 // startForeign runs a command as a third-party server.
 func startForeign(t *testing.T, script string) *process {
 	t.Helper()
-	p, err := startProcess(t.Context(), program{
+	p, err := startProcess(program{
 		name: "foreign", argv: []string{"sh", "-c", script}, foreign: true,
 		wire: loadgen.WireOptions{URL: "http://127.0.0.1:1"}, log: filepath.Join(t.TempDir(), "log"),
 	})

@@ -3,47 +3,28 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"slices"
-	"strings"
-	"syscall"
 	"time"
 
 	"queues/cmd/queues/loadgen"
+	"queues/integration/internal/harness"
 )
 
 // process is a server that this program started.
 type process struct {
 	loadgen.Server
-	cmd *exec.Cmd
-	// log is the file with what the server wrote.
-	log string
+	child *harness.Process
 	// dir is removed once the process is gone; empty for none.
 	dir string
 	// admin is the address of its admin port and data its data folder; empty for
 	// servers without.
 	admin, data string
-	// begun is when it was started.
-	begun time.Time
-	// foreign marks a third-party server, whose exit status after a signal is
-	// ignored.
+	// foreign marks a third-party server, whose exit status is ignored.
 	foreign bool
-	gone    chan struct{}
-	// ended is how it ended, valid once gone is closed.
-	ended error
 }
-
-// startTimeout bounds the wait for a first answer, stopTimeout the wait for a
-// process to end after SIGTERM.
-const (
-	startTimeout = 30 * time.Second
-	stopTimeout  = 30 * time.Second
-)
 
 // program is what startProcess runs.
 type program struct {
@@ -62,53 +43,31 @@ type program struct {
 }
 
 // startProcess runs a server and does not wait for it to be ready.
-func startProcess(ctx context.Context, s program) (*process, error) {
-	out, err := os.Create(s.log)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = out.Close() }() // the process has it open itself
+func startProcess(s program) (*process, error) {
 	wire, err := loadgen.NewWire(s.wire)
 	if err != nil {
 		return nil, err
 	}
+	child := &harness.Process{Args: s.argv, Env: s.env, Group: s.foreign, LogFile: s.log}
+	if err := child.Start(); err != nil {
+		return nil, err
+	}
 	p := &process{
-		Server: loadgen.Server{Name: s.name, Wire: wire, Redials: s.foreign},
-		log:    s.log, dir: s.dir, foreign: s.foreign, gone: make(chan struct{}),
+		Server:  loadgen.Server{Name: s.name, Wire: wire, Redials: s.foreign, PID: child.PID()},
+		child:   child,
+		dir:     s.dir,
+		foreign: s.foreign,
 	}
-	// The context must not kill it: stop shuts it down gracefully.
-	p.cmd = exec.CommandContext(context.WithoutCancel(ctx), s.argv[0], s.argv[1:]...)
-	p.cmd.Stdout, p.cmd.Stderr = out, out
-	p.cmd.Env = append(withoutSettings(os.Environ()), s.env...)
-	// It must not survive us, however we end.
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: s.foreign}
-	p.begun = time.Now()
-	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("cannot start %s: %w", s.name, err)
-	}
-	p.PID = p.cmd.Process.Pid
 	if s.foreign {
 		p.CPU = func() (time.Duration, error) { return groupCPU(p.PID) }
 	}
-	go func() {
-		defer close(p.gone)
-		p.ended = p.cmd.Wait()
-		if p.foreign {
-			_ = p.signal(syscall.SIGKILL) // what is left of its group, usually nothing
-		}
-	}()
 	return p, nil
 }
 
-// withoutSettings removes the server's environment variables, so that only
-// flags and defaults apply.
-func withoutSettings(env []string) []string {
-	return slices.DeleteFunc(env, func(s string) bool { return strings.HasPrefix(s, "QUEUES_") })
-}
-
-// ready waits for the first answer 200.
+// ready waits for the first response 200. It needs nothing of the log, so it also fits
+// older revisions and other servers.
 func (p *process) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, harness.StartTimeout)
 	defer cancel()
 	// Asking more often than this would take the CPU from the start itself.
 	tick := time.NewTicker(500 * time.Microsecond)
@@ -120,8 +79,8 @@ func (p *process) ready(ctx context.Context) error {
 		}
 		select {
 		case <-tick.C:
-		case <-p.gone:
-			return p.failed(fmt.Errorf("%s ended at its start: %s", p.Name, p.cmd.ProcessState))
+		case <-p.child.Done():
+			return p.failed(fmt.Errorf("%s ended at its start: %s", p.Name, p.child.State()))
 		case <-ctx.Done():
 			return p.failed(fmt.Errorf("%s is not ready: %w", p.Name, err))
 		}
@@ -129,49 +88,21 @@ func (p *process) ready(ctx context.Context) error {
 }
 
 // failed adds the end of the server's log to an error.
-func (p *process) failed(err error) error {
-	const tail = 2000
-	text, readErr := os.ReadFile(p.log)
-	if readErr != nil || len(text) == 0 {
-		return err
-	}
-	return fmt.Errorf("%w\nits log ends with:\n%s", err, bytes.TrimSpace(text[max(0, len(text)-tail):]))
-}
+func (p *process) failed(err error) error { return p.child.WithLog(err) }
 
 // stop ends the process, gracefully at first, and removes its data.
 func (p *process) stop() error {
-	var errs []error
-	select {
-	case <-p.gone:
-		if !p.foreign {
-			errs = append(errs, p.failed(fmt.Errorf("%s ended by itself: %s", p.Name, p.cmd.ProcessState)))
-		}
-	default:
-		// It fails only for a process that has just ended by itself.
-		_ = p.signal(syscall.SIGTERM)
-		select {
-		case <-p.gone:
-			if p.ended != nil && !p.foreign {
-				errs = append(errs, p.failed(fmt.Errorf("%s did not end well: %w", p.Name, p.ended)))
-			}
-		case <-time.After(stopTimeout):
-			_ = p.signal(syscall.SIGKILL)
-			<-p.gone
-			errs = append(errs, p.failed(fmt.Errorf("%s did not end within %v of SIGTERM", p.Name, stopTimeout)))
-		}
+	err := p.child.Stop()
+	if p.foreign && !errors.Is(err, harness.ErrStopTimeout) {
+		err = nil
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: %w", p.Name, err)
 	}
 	if p.dir != "" {
-		errs = append(errs, os.RemoveAll(p.dir))
+		err = errors.Join(err, os.RemoveAll(p.dir))
 	}
-	return errors.Join(errs...)
-}
-
-// signal sends a signal to the process, or to its group if it has one.
-func (p *process) signal(s syscall.Signal) error {
-	if p.foreign {
-		return syscall.Kill(-p.PID, s)
-	}
-	return p.cmd.Process.Signal(s)
+	return err
 }
 
 // cpu is the CPU time that the process has used so far.

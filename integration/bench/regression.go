@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"queues/cmd/queues/loadgen"
+	"queues/integration/internal/harness"
 )
 
 // A regression needs both a median ratio above allowed and a costlier new
@@ -133,12 +134,7 @@ func buildRef(ctx context.Context, ref, dir string, progress io.Writer) (binary 
 	}
 	defer func() { err = errors.Join(err, git(context.WithoutCancel(ctx), "worktree", "remove", "--force", tree)) }()
 	binary = filepath.Join(dir, "queues-old")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/queues")
-	cmd.Dir = tree
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("cannot build %s: %w\n%s", ref, err, out)
-	}
-	return binary, nil
+	return binary, harness.Build(ctx, tree, binary)
 }
 
 const sideOld, sideNew = "old", "new"

@@ -154,7 +154,7 @@ func (p *program) serve(ctx context.Context, c client, home string, keys bool, r
 		r.fail(err.Error())
 		return
 	}
-	s, err := p.startNodes(ctx, work, keysFile)
+	s, err := p.startNodes(work, keysFile)
 	if err != nil {
 		r.fail(err.Error())
 		return

@@ -1,32 +1,32 @@
 package main
 
 import (
-	"context"
 	"crypto/rand"
 	"errors"
 	"path/filepath"
 	"strings"
 
 	"queues/integration/internal/balancer"
+	"queues/integration/internal/harness"
 )
 
 // nodes serve one client: a server over a folder, or two over a database that take its
 // requests in turns.
 type nodes struct {
 	url      string
-	servers  []*server
+	servers  []*harness.Process
 	balancer *balancer.Balancer
 }
 
 // startNodes starts them with their data below dir, or in a new schema. The keys file
 // is empty for none.
-func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, error) {
+func (p *program) startNodes(dir, keys string) (*nodes, error) {
 	if p.store == "" {
-		s, err := startServer(ctx, p.server, keys, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
+		s, err := startServer(p.server, keys, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
 		if err != nil {
 			return nil, err
 		}
-		return &nodes{url: s.url, servers: []*server{s}}, nil
+		return &nodes{url: s.URL(), servers: []*harness.Process{s}}, nil
 	}
 	d, err := balancer.New()
 	if err != nil {
@@ -34,7 +34,7 @@ func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, err
 	}
 	n, schema := &nodes{url: d.URL(), balancer: d}, "client_"+strings.ToLower(rand.Text())
 	for _, address := range d.Nodes() {
-		s, err := startServer(ctx, p.server, keys, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
+		s, err := startServer(p.server, keys, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
 		if err != nil {
 			return nil, errors.Join(err, n.stop())
 		}
@@ -43,12 +43,23 @@ func (p *program) startNodes(ctx context.Context, dir, keys string) (*nodes, err
 	return n, nil
 }
 
+// startServer starts the server with flags for its address and its data, as a user would, and
+// waits until it serves. The keys file is empty for none.
+func startServer(binary, keys string, flags ...string) (*harness.Process, error) {
+	s := &harness.Process{Args: append([]string{binary, "serve", "--admin=off", "--log-format=json"}, flags...)}
+	if keys != "" {
+		s.Args = append(s.Args, "--keys="+keys, "--log-level=debug")
+	}
+	return s, s.Serve()
+}
+
+// stop ends the servers. It is an error if one has ended badly or logged an error.
 func (n *nodes) stop() (err error) {
 	if n.balancer != nil {
 		err = n.balancer.Close()
 	}
 	for _, s := range n.servers {
-		err = errors.Join(err, s.stop())
+		err = errors.Join(err, s.Stop(), s.LoggedError())
 	}
 	return err
 }
@@ -57,7 +68,7 @@ func (n *nodes) stop() (err error) {
 func (n *nodes) log() string {
 	var all strings.Builder
 	for _, s := range n.servers {
-		all.WriteString(s.log.String())
+		all.WriteString(s.Log())
 	}
 	return all.String()
 }
@@ -65,7 +76,7 @@ func (n *nodes) log() string {
 // tail is the end of each log.
 func (n *nodes) tail() (lines []string) {
 	for _, s := range n.servers {
-		lines = append(lines, lastLines(s.log.String(), 6)...)
+		lines = append(lines, lastLines(s.Log(), 6)...)
 	}
 	return lines
 }

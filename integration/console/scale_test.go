@@ -121,7 +121,7 @@ const noCPU = 0.02
 func (s *process) wantCPU(t *testing.T, state string, limit float64) {
 	t.Helper()
 	used := func() time.Duration {
-		d, err := loadgen.CPUTime(s.pid)
+		d, err := loadgen.CPUTime(s.PID())
 		check(t, err)
 		return d
 	}

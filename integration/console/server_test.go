@@ -3,9 +3,7 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,6 +11,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/integration/console/world"
+	"queues/integration/internal/harness"
 	"queues/integration/internal/request"
 )
 
@@ -38,28 +37,27 @@ func inProcess(t *testing.T) (client, *world.Server) {
 // process is the built server.
 type process struct {
 	client
+	*harness.Process
 	data string
-	pid  int
-	kill func()
 }
 
 // start runs the built server over a data folder.
 func start(t *testing.T, data string, args ...string) *process {
 	t.Helper()
-	cmd := exec.Command(*binary, append([]string{"serve", "--log-format=json", "--data=" + data}, args...)...)
-	cmd.Env = []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}
-	line, kill, err := launch(cmd, `"msg":"serving"`)
-	t.Cleanup(kill)
-	check(t, err)
-	var at struct{ Listen, Admin string }
-	check(t, json.Unmarshal([]byte(line), &at))
-	return &process{client{t, world.Caller{Endpoint: "http://" + at.Listen, Name: "worker"}, "http://" + at.Admin}, data, cmd.Process.Pid, kill}
+	p := &harness.Process{
+		Args: append([]string{*binary, "serve", "--log-format=json", "--data=" + data}, args...),
+		Env:  []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort},
+	}
+	check(t, p.Serve())
+	t.Cleanup(p.Kill)
+	caller := world.Caller{Endpoint: p.URL(), Name: "worker"}
+	return &process{client: client{t: t, Caller: caller, console: p.AdminURL()}, Process: p, data: data}
 }
 
 // restart kills the server, and starts it again with the same data and console.
 func (s *process) restart(args ...string) {
 	s.t.Helper()
-	s.kill()
+	s.Kill()
 	*s = *start(s.t, s.data, append(args, "--admin="+strings.TrimPrefix(s.console, "http://"))...)
 }
 

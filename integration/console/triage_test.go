@@ -61,7 +61,7 @@ func TestResendThroughAKill(t *testing.T) {
 		}
 		return nil
 	})
-	s.kill()
+	s.Kill()
 	if t.Logf("killed after %d of 404", moved); moved == 404 {
 		t.Fatal("the kill came too late")
 	}

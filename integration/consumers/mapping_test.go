@@ -3,16 +3,15 @@
 package consumers
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/json"
 	"net/http"
-	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"queues/integration/internal/harness"
+	"queues/integration/internal/request"
 )
 
 const mappingPatience = time.Minute
@@ -20,7 +19,7 @@ const mappingPatience = time.Minute
 // mapping is the built server with one function, its queue and a dead-letter queue.
 type mapping struct {
 	t                      *testing.T
-	server                 *os.Process
+	server                 *harness.Process
 	queue, api, runtimeAPI string
 	// log has the lines of the server, and batches what the workers got.
 	log, batches chan string
@@ -36,35 +35,27 @@ func startMapping(t *testing.T, queue, settings string) *mapping {
 	if strings.HasSuffix(queue, ".fifo") {
 		attributes["FifoQueue"], attributes["ContentBasedDeduplication"] = "true", "true"
 	}
-	m.call("CreateQueue", map[string]any{"QueueName": "dead-" + queue, "Attributes": attributes})
+	m.call("CreateQueue", request.Args{"QueueName": "dead-" + queue, "Attributes": attributes})
 	attributes["RedrivePolicy"] = `{"maxReceiveCount":2,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead-` + queue + `"}`
-	m.call("CreateQueue", map[string]any{"QueueName": queue, "Attributes": attributes})
+	m.call("CreateQueue", request.Args{"QueueName": queue, "Attributes": attributes})
 	return m
 }
 
 // run starts a program for the rest of the test, and passes on its lines that have the prefix.
-func (m *mapping) run(prefix string, to chan<- string, command ...string) *os.Process {
-	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Env = append(os.Environ(), "AWS_LAMBDA_RUNTIME_API="+m.runtimeAPI, "no_proxy=127.0.0.1")
-	out, err := cmd.StdoutPipe()
-	if cmd.Stderr = cmd.Stdout; err == nil {
-		err = cmd.Start()
+func (m *mapping) run(prefix string, to chan<- string, command ...string) *harness.Process {
+	p := &harness.Process{Args: command, Env: []string{"AWS_LAMBDA_RUNTIME_API=" + m.runtimeAPI, "no_proxy=127.0.0.1"}}
+	p.OnLine = func(line string) bool {
+		m.t.Log(line)
+		if rest, ok := strings.CutPrefix(line, prefix); ok {
+			to <- rest
+		}
+		return false
 	}
-	if err != nil {
+	if err := p.Start(); err != nil {
 		m.t.Fatal(err)
 	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			m.t.Log(lines.Text())
-			if rest, ok := strings.CutPrefix(lines.Text(), prefix); ok {
-				to <- rest
-			}
-		}
-	}()
-	m.t.Cleanup(func() { cmd.Process.Kill(); <-ended; cmd.Wait() })
-	return cmd.Process
+	m.t.Cleanup(p.Kill)
+	return p
 }
 
 func (m *mapping) work(command ...string) { m.run("batch ", m.batches, command...) }
@@ -91,20 +82,13 @@ func (m *mapping) awaitServing() {
 	m.api, m.runtimeAPI = said.Endpoint, said.RuntimeAPI
 }
 
-// call calls SQS, and returns the attributes of the answer.
-func (m *mapping) call(action string, in map[string]any) map[string]string {
+// call calls SQS, and returns the attributes of the response.
+func (m *mapping) call(action string, in request.Args) map[string]string {
 	m.t.Helper()
-	body, _ := json.Marshal(in)
-	r, _ := http.NewRequest(http.MethodPost, m.api, bytes.NewReader(body))
-	r.Header, r.Close = http.Header{"X-Amz-Target": {"AmazonSQS." + action}, "Content-Type": {"application/x-amz-json-1.0"}}, true
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	defer answer.Body.Close()
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	var out struct{ Attributes map[string]string }
-	if err := json.NewDecoder(answer.Body).Decode(&out); err != nil || answer.StatusCode != http.StatusOK {
-		m.t.Fatalf("%s: %s, %v", action, answer.Status, err)
+	if err := harness.Call(m.t.Context(), client, m.api, action, in, &out); err != nil {
+		m.t.Fatal(err)
 	}
 	return out.Attributes
 }
@@ -113,12 +97,12 @@ func (m *mapping) url(queue string) string { return m.api + "/000000000000/" + q
 
 func (m *mapping) send(bodies ...string) {
 	for _, body := range bodies {
-		m.call("SendMessage", map[string]any{"QueueUrl": m.url(m.queue), "MessageBody": body, "MessageGroupId": "g"})
+		m.call("SendMessage", request.Args{"QueueUrl": m.url(m.queue), "MessageBody": body, "MessageGroupId": "g"})
 	}
 }
 
 func (m *mapping) count(queue string) int {
-	a := m.call("GetQueueAttributes", map[string]any{"QueueUrl": m.url(queue), "AttributeNames": []string{"All"}})
+	a := m.call("GetQueueAttributes", request.Args{"QueueUrl": m.url(queue), "AttributeNames": []string{"All"}})
 	visible, _ := strconv.Atoi(a["ApproximateNumberOfMessages"])
 	hidden, _ := strconv.Atoi(a["ApproximateNumberOfMessagesNotVisible"])
 	return visible + hidden

@@ -3,16 +3,14 @@
 package testbench
 
 import (
-	"bufio"
 	"encoding/json"
 	"flag"
-	"io"
 	"net/http"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
+
+	"queues/integration/internal/harness"
 )
 
 var realTime = flag.Bool("real-time", false, "also run the suites of skiptime/ without --skip-time, which takes two minutes")
@@ -88,25 +86,15 @@ func (s userSuite) run(t *testing.T, flags ...string) (took, moved time.Duration
 
 // startDev runs bin/queues until the test ends, and returns the URLs of its ports.
 func startDev(t *testing.T, flags []string) (endpoint, admin string) {
-	args := append([]string{"dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-format=json"}, flags...)
-	cmd := exec.CommandContext(t.Context(), "../../bin/queues", args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	log, err := cmd.StderrPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
+	t.Helper()
+	p := &harness.Process{Args: append([]string{"../../bin/queues", "dev", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}, flags...)}
+	if err := p.Serve(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { cmd.Wait() })
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		var line struct{ Msg, Endpoint, Admin string }
-		if json.Unmarshal(lines.Bytes(), &line) == nil && line.Msg == "serving" {
-			go io.Copy(io.Discard, log)
-			return line.Endpoint, "http://" + line.Admin
+	t.Cleanup(func() {
+		if err := p.Stop(); err != nil {
+			t.Error(err)
 		}
-		t.Log(lines.Text())
-	}
-	t.Fatal("the server did not start")
-	return "", ""
+	})
+	return p.URL(), p.AdminURL()
 }

@@ -20,26 +20,13 @@ const foreign = "queues:9325"
 // not its speed.
 const visitLimit = 30 * time.Second
 
-// adminURL is the URL of the admin port, which is logged right after the API's.
-func (s *server) adminURL() string {
-	for end := time.Now().Add(startLimit); time.Now().Before(end); time.Sleep(time.Millisecond) {
-		s.mu.Lock()
-		admin := s.admin
-		s.mu.Unlock()
-		if admin != "" {
-			return admin
-		}
-	}
-	return ""
-}
-
 // visitAdmin sends the admin port a health check under a foreign host name, and
 // a misdirected API call.
 func (s *surrounded) visitAdmin(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, visitLimit)
 	defer cancel()
-	admin := s.server.adminURL()
-	for _, wrong := range []string{healthByName(ctx, admin), strayCall(ctx, admin, s.server.url)} {
+	admin := s.server.AdminURL()
+	for _, wrong := range []string{healthByName(ctx, admin), strayCall(ctx, admin, s.server.URL())} {
 		if wrong != "" {
 			s.violated("%s: %s", name, wrong)
 		}

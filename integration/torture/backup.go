@@ -11,10 +11,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
+	"queues/integration/internal/harness"
 	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
@@ -49,7 +49,7 @@ func backups(ctx context.Context, t *torture) (err error) {
 	if err := c.start(); err != nil {
 		return err
 	}
-	defer func() { c.server.kill() }()
+	defer func() { c.server.Kill() }()
 	if err := errors.Join(c.load.Create(ctx), fillBallast(ctx, c.load.Client, c.ballast)); err != nil {
 		return err
 	}
@@ -94,22 +94,11 @@ func (c *copier) start() (err error) {
 	if c.server, err = c.startServer(c.data, nil, "--admin=127.0.0.1:0"); err != nil {
 		return err
 	}
-	if err := c.server.await(); err != nil {
+	if err := c.server.Await(); err != nil {
 		return err
 	}
-	c.load.Client.Use(c.server.url)
+	c.load.Client.Use(c.server.URL())
 	return c.leftovers()
-}
-
-// adminOf is the address of a server's admin port, which it logs last.
-func adminOf(s *server) (string, error) {
-	for deadline := time.Now().Add(startLimit); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		if _, rest, ok := strings.Cut(s.text(), "health  http://"); ok {
-			address, _, _ := strings.Cut(rest, "/")
-			return address, nil
-		}
-	}
-	return "", fmt.Errorf("the server does not tell its admin port: %s", s.text())
 }
 
 // leftovers finds what a start should have removed.
@@ -123,15 +112,12 @@ func (c *copier) leftovers() error {
 
 // once makes one copy, or begins to.
 func (c *copier) once(ctx context.Context, n int) error {
-	admin, err := adminOf(c.server)
-	if err != nil {
-		return err
-	}
+	admin := c.server.Addresses().Admin
 	time.Sleep(time.Duration(c.random.Int64N(int64(400 * time.Millisecond)))) // the clients get on
 	file := filepath.Join(c.copies, fmt.Sprintf("%d.db", n))
 	var said bytes.Buffer
 	client := exec.CommandContext(ctx, c.torture.server, "backup", "--admin="+admin, file)
-	client.Env, client.Stdout, client.Stderr = withoutSettings(os.Environ()), &said, &said
+	client.Env, client.Stdout, client.Stderr = harness.Environ(), &said, &said
 	client.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	before := c.load.History.Now()
 	begun := time.Now()
@@ -145,9 +131,10 @@ func (c *copier) once(ctx context.Context, n int) error {
 	if victim != "nobody" {
 		time.Sleep(time.Duration(c.random.Int64N(int64(c.usual) * 5 / 4)))
 	}
+	var err error
 	switch victim {
 	case "server":
-		c.server.kill()
+		c.server.Kill()
 	case "client":
 		err = client.Process.Kill()
 	case "client at its word":
@@ -210,7 +197,7 @@ func (c *copier) judge(ctx context.Context, file string, before, after time.Dura
 	}
 	for _, args := range [][]string{{"check", file}, {"restore", file, "--data=" + data}, {"check", data}} {
 		cmd := exec.CommandContext(ctx, c.torture.server, args...)
-		cmd.Env = withoutSettings(os.Environ())
+		cmd.Env = harness.Environ()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			c.violated("backup: queues %v: %v: %s", args, err, out)
 			return nil
@@ -249,7 +236,7 @@ func (c *copier) hasBallast(where string, found contents.Found) {
 func (c *copier) end(ctx context.Context) {
 	state, err := quiet(ctx, c.load)
 	if err == nil {
-		err = c.server.stop()
+		err = c.server.Stop()
 	}
 	if err == nil {
 		err = contents.Copy(c.data, filepath.Join(c.dir, "copy"))

@@ -68,10 +68,7 @@ func (b *backupTest) noteRemoval(key string) {
 // judge makes a copy, lets spoil do something to it, and returns the verdict.
 func (b *backupTest) judge(spoil func(data []byte) []byte) string {
 	b.Helper()
-	admin, err := adminOf(b.c.server)
-	if err != nil {
-		b.Fatal(err)
-	}
+	admin := b.c.server.Addresses().Admin
 	file := filepath.Join(b.c.copies, "copy.db")
 	if err := os.RemoveAll(file); err != nil {
 		b.Fatal(err)
@@ -108,7 +105,7 @@ func TestBackupCanFail(t *testing.T) {
 	if err := c.start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { c.server.kill() }()
+	defer func() { c.server.Kill() }()
 	b := &backupTest{T: t, c: c, out: out}
 	if err := load.Create(t.Context(), c.load.Client); err != nil {
 		t.Fatal(err)

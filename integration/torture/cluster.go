@@ -71,17 +71,17 @@ func (c *cluster) startNode(n *node) error {
 		return err
 	}
 	if n.server != nil {
-		c.logs.WriteString(n.text())
+		c.logs.WriteString(n.Log())
 	}
 	n.server = s
-	return n.await()
+	return n.Await()
 }
 
 // urls are those of all nodes but one, which may be nil.
 func (c *cluster) urls(but *node) (urls []string) {
 	for _, n := range c.nodes {
 		if n != but {
-			urls = append(urls, n.url)
+			urls = append(urls, n.URL())
 		}
 	}
 	return urls
@@ -128,7 +128,7 @@ func (c *cluster) dropPrimary() error {
 // keep writes the logs and the primary's data into a folder. It ends the primary.
 func (c *cluster) keep(dir string) error {
 	for _, n := range c.nodes {
-		c.logs.WriteString(n.text())
+		c.logs.WriteString(n.Log())
 	}
 	c.logs.WriteString(c.primary.Log())
 	return errors.Join(c.primary.Kill(), os.CopyFS(filepath.Join(dir, "data"), os.DirFS(c.primary.Dir())),
@@ -139,9 +139,9 @@ func (c *cluster) keep(dir string) error {
 func (c *cluster) alive(but *node) error {
 	for _, n := range c.nodes {
 		select {
-		case <-n.ended:
+		case <-n.Done():
 			if n != but {
-				return fmt.Errorf("a node ended by itself: %w\n%s", n.err, n.text())
+				return fmt.Errorf("a node ended by itself: %w\n%s", n.Err(), n.Log())
 			}
 		default:
 		}
@@ -152,7 +152,7 @@ func (c *cluster) alive(but *node) error {
 func (c *cluster) close() (err error) {
 	for _, n := range c.nodes {
 		if n.server != nil {
-			n.kill()
+			n.Kill()
 		}
 		for _, proxy := range n.wires {
 			err = errors.Join(err, proxy.Close())

@@ -39,7 +39,7 @@ func consumers(ctx context.Context, t *torture) error {
 	if err := c.start(ctx, nil); err != nil {
 		return err
 	}
-	defer func() { c.server.kill() }()
+	defer func() { c.server.Kill() }()
 	if err := c.rivals.Create(ctx, endpoint.URL); err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func consumers(ctx context.Context, t *torture) error {
 	if !t.broken() {
 		c.await(ctx, "the subscriptions do not empty", func() []string { return c.undrained(ctx) })
 	}
-	if err := c.server.stop(); err != nil {
+	if err := c.server.Stop(); err != nil {
 		t.violated("consumers: %v", err)
 	}
 	endpoint.Close() // waits for its handlers
@@ -75,11 +75,11 @@ func (c *contest) start(ctx context.Context, queues []string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.await(); err != nil {
+	if err := s.Await(); err != nil {
 		return err
 	}
 	c.server = s
-	c.rivals.Client.Use(s.url)
+	c.rivals.Client.Use(s.URL())
 	return nil
 }
 
@@ -92,7 +92,7 @@ func (c *contest) compete(ctx context.Context) error {
 	kills, wanted := 0, c.Kills
 	set(&wanted, 100, 8, c.Short)
 	for ; kills < wanted && !c.broken() && ctx.Err() == nil; kills++ {
-		c.server.kill()
+		c.server.Kill()
 		c.rivals.Shut()
 		c.rivals.Settle()
 		if err := c.start(ctx, load.Contested); err != nil {
@@ -119,7 +119,7 @@ func (c *contest) await(ctx context.Context, complaint string, missing func() []
 			return
 		}
 		if time.Since(begun) > stuckAfter {
-			c.violated("consumers: stuck: %s %s\n%s", complaint, strings.Join(left, ", "), c.server.text())
+			c.violated("consumers: stuck: %s %s\n%s", complaint, strings.Join(left, ", "), c.server.Log())
 			return
 		}
 	}

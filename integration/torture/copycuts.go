@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"queues/integration/internal/harness"
 	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
@@ -108,7 +109,7 @@ func (c *copyCutter) make(ctx context.Context) error {
 	if err := c.start(); err != nil {
 		return err
 	}
-	defer func() { c.server.kill() }()
+	defer func() { c.server.Kill() }()
 	if err := errors.Join(load.Create(ctx, c.load.Client), fillBallast(ctx, c.load.Client, c.ballast)); err != nil {
 		return err
 	}
@@ -144,14 +145,11 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 		return err
 	}
 	file := filepath.Join(one.dir, copyName)
-	admin, err := adminOf(c.server)
-	if err != nil {
-		return err
-	}
+	admin := c.server.Addresses().Admin
 	client := exec.CommandContext(ctx, c.torture.server, "backup", "--admin="+admin, file)
 	var said bytes.Buffer
 	client.Stdout, client.Stderr = &said, &said
-	client.Env = append(withoutSettings(os.Environ()),
+	client.Env = append(harness.Environ(),
 		"LD_PRELOAD="+c.library, "TORTURE_DATA="+one.dir, "TORTURE_LOG="+one.log, "TORTURE_FAULTS="+filepath.Join(c.dir, "faults"))
 	if n%4 == 1 { // as on a file system without links
 		if err := c.faults.Arm(powercut.Fault{Kind: powercut.Link, Error: syscall.EPERM, Times: powercut.Always}); err != nil {
@@ -170,7 +168,7 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 				break
 			}
 		}
-		c.server.kill()
+		c.server.Kill()
 	}
 	failure := client.Wait()
 	one.after, one.to = c.load.History.Now(), c.length()
@@ -181,6 +179,7 @@ func (c *copyCutter) copyOnce(ctx context.Context, n int, kill bool) error {
 			return err
 		}
 	}
+	var err error
 	one.data, err = os.ReadFile(file)
 	switch {
 	case failure == nil && err != nil:
@@ -277,7 +276,7 @@ func (c *copyCutter) refused(ctx context.Context, file, restored string) bool {
 	var failures []error
 	for _, args := range [][]string{{"check", file}, {"restore", file, "--data=" + restored}} {
 		cmd := exec.CommandContext(ctx, c.torture.server, args...)
-		cmd.Env = withoutSettings(os.Environ())
+		cmd.Env = harness.Environ()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			failures = append(failures, fmt.Errorf("%v: %w: %s", args, err, out))
 		}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"queues/integration/torture/load"
@@ -44,7 +45,7 @@ func crash(ctx context.Context, t *torture) error {
 	if err := c.start(); err != nil {
 		return err
 	}
-	defer func() { c.server.kill() }()
+	defer func() { c.server.Kill() }()
 	if err := c.load.Create(ctx); err != nil {
 		return err
 	}
@@ -100,18 +101,18 @@ func (c *crasher) start() error {
 			return err
 		}
 		time.Sleep(time.Duration(c.random.Int64N(int64(60 * time.Millisecond))))
-		s.kill()
+		s.Kill()
 		c.count("at the start")
 	}
 	var err error
 	if c.server, err = c.startServer(c.data, nil); err != nil {
 		return err
 	}
-	if err := c.server.await(); err != nil {
+	if err := c.server.Await(); err != nil {
 		return err
 	}
-	c.starts = append(c.starts, time.Since(c.server.begun))
-	c.load.Client.Use(c.server.url)
+	c.starts = append(c.starts, time.Since(c.server.Started()))
+	c.load.Client.Use(c.server.URL())
 	return nil
 }
 
@@ -142,7 +143,7 @@ func (c *crasher) killOnce() {
 		c.load.Watch(func(string) {
 			if answers.Add(1) == after {
 				reach()
-				c.server.signalKill() // here, where the answer has just been read
+				_ = c.server.Signal(syscall.SIGKILL) // here, where the answer has just been read
 			}
 		})
 	case "after a purge or deletion":
@@ -173,12 +174,12 @@ func (c *crasher) killOnce() {
 		time.Sleep(pause)
 	case <-time.After(most):
 		moment = "at any time"
-	case <-c.server.ended:
+	case <-c.server.Done():
 		if !done.Load() {
-			c.violated("crash: the server ended by itself: %v\n%s", c.server.err, c.server.text())
+			c.violated("crash: the server ended by itself: %v\n%s", c.server.Err(), c.server.Log())
 		}
 	}
-	c.server.kill()
+	c.server.Kill()
 	c.load.Watch(nil)
 	c.load.Shut()
 	c.load.Settle()
@@ -193,8 +194,8 @@ func (c *crasher) check(ctx context.Context) error {
 		return nil
 	}
 	if c.random.IntN(2) == 0 {
-		c.server.kill()
-	} else if err := c.server.stop(); err != nil {
+		c.server.Kill()
+	} else if err := c.server.Stop(); err != nil {
 		c.violated("crash: %v", err)
 		return nil
 	}

@@ -7,14 +7,15 @@ import (
 	"errors"
 	"io"
 	"net"
-	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"queues/integration/internal/harness"
 )
 
 // dial opens a connection with a small receive buffer.
 func (s *server) dial(ctx context.Context) (net.Conn, error) {
-	c, err := (&net.Dialer{Timeout: startLimit}).DialContext(ctx, "tcp", strings.TrimPrefix(s.url, "http://"))
+	c, err := (&net.Dialer{Timeout: harness.StartTimeout}).DialContext(ctx, "tcp", s.Addresses().API)
 	if err == nil {
 		err = c.(*net.TCPConn).SetReadBuffer(4 << 10)
 	}

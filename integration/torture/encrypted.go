@@ -116,8 +116,8 @@ func (t *torture) startServer(data string, env []string, args ...string) (*serve
 		}
 	}
 	s := newServer(t.server, data, env, append(args, "--encryption-keys="+string(t.keys), "--log-level=debug")...)
-	s.scan = t.scanner.scan
-	return s, s.launch()
+	s.watchLog(func(line string) { t.scanner.scan([]byte(line)) })
+	return s, s.Start()
 }
 
 // contentsOf reads a data folder that no process has open, and counts what it found.

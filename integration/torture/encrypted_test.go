@@ -33,12 +33,12 @@ func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.kill()
-	if err := s.await(); err != nil {
+	defer s.Kill()
+	if err := s.Await(); err != nil {
 		t.Fatal(err)
 	}
 	c := wire.New()
-	c.Use(s.url)
+	c.Use(s.URL())
 	const key = "huge-1-1"
 	for _, a := range []wire.Answer{
 		c.Call(t.Context(), "CreateQueue", wire.Args{

@@ -50,7 +50,7 @@ func breaking(ctx context.Context, t *torture) error {
 	if err := b.start(); err != nil {
 		return err
 	}
-	defer func() { b.server.kill() }()
+	defer func() { b.server.Kill() }()
 	if err := b.load.Create(ctx); err != nil {
 		return err
 	}
@@ -125,10 +125,10 @@ func (b *breaker) start() error {
 	if err := b.launch(); err != nil {
 		return err
 	}
-	if err := b.server.await(); err != nil {
+	if err := b.server.Await(); err != nil {
 		return err
 	}
-	b.load.Client.Use(b.server.url)
+	b.load.Client.Use(b.server.URL())
 	return nil
 }
 
@@ -158,7 +158,7 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 	case fired == 0 && !s.starting:
 		b.violated("faults: %s: the point was not reached", s.name)
 	case ended && !s.stops && !s.may:
-		b.violated("faults: %s: the server ended: %v\n%s", s.name, b.server.err, b.server.text())
+		b.violated("faults: %s: the server ended: %v\n%s", s.name, b.server.Err(), b.server.Log())
 	case !ended && s.stops && fired > 0:
 		b.violated("faults: %s: the server goes on", s.name)
 	case ended:
@@ -174,8 +174,8 @@ func (b *breaker) suffer(ctx context.Context, s scenario) error {
 // same, it is used for a while.
 func (b *breaker) sufferStart(s scenario) error {
 	if b.random.IntN(2) == 0 {
-		b.server.kill() // with a WAL to recover
-	} else if err := b.server.stop(); err != nil {
+		b.server.Kill() // with a WAL to recover
+	} else if err := b.server.Stop(); err != nil {
 		return err
 	}
 	if err := b.faults.Arm(s.fault); err != nil {
@@ -185,8 +185,8 @@ func (b *breaker) sufferStart(s scenario) error {
 		return err
 	}
 	// An exit is no error here. Its message is checked.
-	if b.server.await() == nil {
-		b.load.Client.Use(b.server.url)
+	if b.server.Await() == nil {
+		b.load.Client.Use(b.server.URL())
 		b.load.Open()
 		b.await(300*time.Millisecond, func() bool { return false })
 	}
@@ -198,7 +198,7 @@ func (b *breaker) sufferStart(s scenario) error {
 func (b *breaker) await(most time.Duration, so func() bool) {
 	for end := time.Now().Add(most); time.Now().Before(end) && !so(); {
 		select {
-		case <-b.server.ended:
+		case <-b.server.Done():
 			return
 		case <-time.After(5 * time.Millisecond):
 		}
@@ -211,7 +211,7 @@ func (b *breaker) ended(should bool) bool {
 		b.await(5*time.Second, func() bool { return false })
 	}
 	select {
-	case <-b.server.ended:
+	case <-b.server.Done():
 		return true
 	default:
 		return false
@@ -221,9 +221,9 @@ func (b *breaker) ended(should bool) bool {
 // checkEnd judges how the server ended: with status 1 and a message that says
 // why.
 func (b *breaker) checkEnd(s scenario) {
-	text := b.server.text()
-	if code := b.server.cmd.ProcessState.ExitCode(); code != 1 {
-		b.violated("faults: %s: the server ended with %v, want status 1\n%s", s.name, b.server.cmd.ProcessState, text)
+	text := b.server.Log()
+	if code := b.server.State().ExitCode(); code != 1 {
+		b.violated("faults: %s: the server ended with %v, want status 1\n%s", s.name, b.server.State(), text)
 	}
 	if !strings.Contains(text, "queues: ") {
 		b.violated("faults: %s: the server ended without a word: %q", s.name, text)
@@ -241,7 +241,7 @@ func (b *breaker) checkRecovery(s scenario) {
 	}
 	b.results["went on"]++
 	if got := b.changes.Load() - before; got < 20 {
-		b.violated("faults: %s: the server took %d changes in 20s after the fault was over\n%s", s.name, got, b.server.text())
+		b.violated("faults: %s: the server took %d changes in 20s after the fault was over\n%s", s.name, got, b.server.Log())
 	}
 }
 
@@ -249,12 +249,12 @@ func (b *breaker) checkRecovery(s scenario) {
 func (b *breaker) check(ctx context.Context, name string) error {
 	b.load.Shut()
 	select {
-	case <-b.server.ended:
+	case <-b.server.Done():
 	default:
 		b.load.Settle()
 		if b.random.IntN(2) == 0 {
-			b.server.kill()
-		} else if err := b.server.stop(); err != nil {
+			b.server.Kill()
+		} else if err := b.server.Stop(); err != nil {
 			b.violated("faults: %s: %v", name, err)
 		}
 	}
@@ -270,7 +270,7 @@ func (b *breaker) check(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	b.server.kill()
+	b.server.Kill()
 	if err := b.examine(ctx, b.load.History, state, b.data, filepath.Join(b.dir, "copy")); err != nil {
 		b.violated("faults: %s: %v", name, err)
 		return err

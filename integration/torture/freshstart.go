@@ -71,25 +71,25 @@ func (b *breaker) freshStart(ctx context.Context, fault powercut.Fault) (ended, 
 	if err != nil {
 		return false, false, err
 	}
-	failure := first.await()
+	failure := first.Await()
 	reached = b.faults.Fired() > 0
 	b.faults.Disarm()
-	first.kill()
-	if failure != nil && !strings.Contains(first.text(), "queues: ") {
+	first.Kill()
+	if failure != nil && !strings.Contains(first.Log(), "queues: ") {
 		return true, reached, fmt.Errorf("it ended without a word: %w", failure)
 	}
 	second, err := start()
 	if err != nil {
 		return failure != nil, reached, err
 	}
-	defer second.kill()
-	if err := second.await(); err != nil {
+	defer second.Kill()
+	if err := second.Await(); err != nil {
 		return failure != nil, reached, err
 	}
 	c := wire.New()
-	c.Use(second.url)
+	c.Use(second.URL())
 	if a := c.Call(ctx, "CreateQueue", wire.Args{"QueueName": "q"}); a.Outcome != history.Done {
 		return failure != nil, reached, fmt.Errorf("it does not take a queue afterwards: status %d %s", a.Status, a.Message)
 	}
-	return failure != nil, reached, second.stop()
+	return failure != nil, reached, second.Stop()
 }

@@ -42,7 +42,7 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 		return isFull
 	})
 	if !isFull {
-		b.violated("faults: %s: the disk did not run full (%d calls found no room)\n%s", name, b.faults.Refused(), b.server.text())
+		b.violated("faults: %s: the disk did not run full (%d calls found no room)\n%s", name, b.faults.Refused(), b.server.Log())
 	}
 	before := b.deletes.Load()
 	removed, receives := 0, 0
@@ -62,7 +62,7 @@ func (b *breaker) fillDisk(ctx context.Context) error {
 	b.await(10*time.Second, func() bool { return b.deletes.Load() >= before+50 })
 	receives = int(b.deletes.Load() - before)
 	if refused != "" || receives < 50 {
-		b.violated("faults: %s: %d purges, then %q; %d deletes by the clients, want 50\n%s", name, removed, refused, receives, b.server.text())
+		b.violated("faults: %s: %d purges, then %q; %d deletes by the clients, want 50\n%s", name, removed, refused, receives, b.server.Log())
 	}
 	still := b.load.Client.Call(ctx, "CreateQueue", wire.Args{"QueueName": "no-room"})
 	// The pieces of one refused or deleted body make room for many queues.

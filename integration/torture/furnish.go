@@ -57,7 +57,7 @@ func (s *surrounded) clear() error {
 		_ = s.disk.thaw() // which fails unless it is frozen
 	}
 	if s.server != nil {
-		s.server.kill()
+		s.server.Kill()
 	}
 	if s.neighbour != nil {
 		errs = append(errs, s.neighbour.end())
@@ -86,21 +86,16 @@ func (s *surrounded) start(m manner) error {
 		level = "info"
 	}
 	next := newServer(s.torture.server, s.data, nil, "--admin=localhost:0", "--log-level="+level)
-	cmd := next.cmd
-	cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", fmt.Sprintf(confine, fileLimit), group}, cmd.Args...)
-	output, err := cmd.StderrPipe()
-	if err != nil {
-		return err
-	}
-	s.listener = &listener{from: output, manner: m, server: next, gone: make(chan struct{})}
-	if err := next.start(s.listener); err != nil {
+	next.Args = append([]string{"/bin/sh", "-c", fmt.Sprintf(confine, fileLimit), group}, next.Args...)
+	s.listener = &listener{manner: m, server: next}
+	next.watchLog(s.listener.read)
+	if err := next.Start(); err != nil {
 		return err
 	}
 	s.server = next
-	go s.listener.await()
-	if err := s.server.await(); err != nil {
+	if err := s.server.Await(); err != nil {
 		return err
 	}
-	s.load.Client.Use(s.server.url)
+	s.load.Client.Use(s.server.URL())
 	return nil
 }

@@ -4,12 +4,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // manner is how somebody reads a server's log.
@@ -26,46 +23,32 @@ const (
 
 // listener reads the log of a server in its manner, as long as that runs.
 type listener struct {
-	from   io.ReadCloser
 	manner manner
 	server *server
-	// gone is closed when the process has ended.
-	gone chan struct{}
 	// text is the log read so far, in the manner reads.
 	text strings.Builder
 }
 
-// Read is called by the goroutine that follows the log.
-func (l *listener) Read(p []byte) (int, error) {
-	if l.server.url != "" && l.server.admin != "" {
-		switch l.manner {
-		case reads:
-			n, err := l.from.Read(p)
-			l.text.Write(p[:n])
-			return n, err
-		case hangs:
-			<-l.gone
-		case dawdles:
-			select {
-			case <-l.gone:
-			case <-time.After(50 * time.Millisecond):
-				p = p[:min(len(p), 2000)]
-			}
-		case leaves:
-			return 0, errors.Join(l.from.Close(), io.EOF)
-		}
-	}
-	return l.from.Read(p)
-}
+// dawdlePerByte makes a slow reader take 40 KB in a second.
+const dawdlePerByte = 25 * time.Microsecond
 
-// await closes gone when the process has ended, and leaves it to be waited for.
-func (l *listener) await() {
-	for {
-		err := unix.Waitid(unix.P_PID, l.server.cmd.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
-		if !errors.Is(err, unix.EINTR) {
-			close(l.gone)
-			return
+// read takes one line. The server's next line waits until it returns.
+func (l *listener) read(line string) {
+	if l.server.Addresses().API == "" {
+		return
+	}
+	switch l.manner {
+	case reads:
+		l.text.WriteString(line + "\n")
+	case hangs:
+		<-l.server.Exited()
+	case dawdles:
+		select {
+		case <-l.server.Exited():
+		case <-time.After(time.Duration(len(line)) * dawdlePerByte):
 		}
+	case leaves:
+		l.server.CloseLog()
 	}
 }
 

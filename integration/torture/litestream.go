@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/bench"
+	"queues/integration/internal/harness"
 	"queues/integration/torture/load"
 )
 
@@ -26,7 +27,7 @@ const replicaLag = 5 * time.Second
 // replicated is a server with Litestream beside it.
 type replicated struct {
 	*copier
-	litestream *server
+	litestream *harness.Process
 }
 
 // litestream runs the program of that name beside a server under load. The server must
@@ -47,9 +48,9 @@ func litestream(ctx context.Context, t *torture) error {
 		}
 		r := &replicated{copier: c}
 		err = trial(r, ctx)
-		r.server.kill()
+		r.server.Kill()
 		if r.litestream != nil {
-			r.litestream.kill()
+			r.litestream.Kill()
 		}
 		if err != nil || t.broken() {
 			return err
@@ -64,27 +65,22 @@ func litestream(ctx context.Context, t *torture) error {
 func (r *replicated) replica() string { return "file://" + filepath.Join(r.dir, "replica") }
 
 // replicate starts Litestream with its default settings.
-func (r *replicated) replicate(ctx context.Context) error {
-	cmd := exec.CommandContext(ctx, "litestream", "replicate", filepath.Join(r.data, "queues.db"), r.replica())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	output, err := cmd.StdoutPipe()
-	if err != nil {
-		return err
-	}
-	r.litestream = &server{cmd: cmd, ready: make(chan struct{}), ended: make(chan struct{})}
-	return r.litestream.start(output)
+func (r *replicated) replicate() error {
+	args := []string{"litestream", "replicate", filepath.Join(r.data, "queues.db"), r.replica()}
+	r.litestream = &harness.Process{Args: args, OnLine: keepBeginning()}
+	return r.litestream.Start()
 }
 
 // measure saturates the server alone, beside Litestream, and beside one that hangs.
 func (r *replicated) measure(ctx context.Context) error {
-	if err := errors.Join(r.saturate(ctx, "alone"), r.replicate(ctx)); err != nil {
+	if err := errors.Join(r.saturate(ctx, "alone"), r.replicate()); err != nil {
 		return err
 	}
 	if err := r.saturate(ctx, "beside it"); err != nil {
 		return err
 	}
 	time.Sleep(replicaLag)
-	return errors.Join(r.litestream.cmd.Process.Signal(syscall.SIGSTOP), r.saturate(ctx, "while it hangs"))
+	return errors.Join(r.litestream.Signal(syscall.SIGSTOP), r.saturate(ctx, "while it hangs"))
 }
 
 func (r *replicated) saturate(ctx context.Context, name string) error {
@@ -92,7 +88,7 @@ func (r *replicated) saturate(ctx context.Context, name string) error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		out, err = exec.CommandContext(ctx, r.torture.server, "bench", "--json", "--duration=15s", "--endpoint="+r.server.url).Output()
+		out, err = exec.CommandContext(ctx, r.torture.server, "bench", "--json", "--duration=15s", "--endpoint="+r.server.URL()).Output()
 		done <- err
 	}()
 	var wal int64
@@ -117,7 +113,7 @@ func (r *replicated) saturate(ctx context.Context, name string) error {
 
 // disturb ends one program or the other under load, and restores the replica each time.
 func (r *replicated) disturb(ctx context.Context) error {
-	if err := errors.Join(load.Create(ctx, r.load.Client), fillBallast(ctx, r.load.Client, r.ballast), r.replicate(ctx)); err != nil {
+	if err := errors.Join(load.Create(ctx, r.load.Client), fillBallast(ctx, r.load.Client, r.ballast), r.replicate()); err != nil {
 		return err
 	}
 	working, stop := context.WithCancel(ctx)
@@ -132,7 +128,7 @@ func (r *replicated) disturb(ctx context.Context) error {
 	}
 	stop()
 	r.load.Wait()
-	r.litestream.kill()
+	r.litestream.Kill()
 	if err := os.RemoveAll(filepath.Join(r.data, ".queues.db-litestream")); err != nil {
 		return err
 	}
@@ -149,14 +145,14 @@ func (r *replicated) round(ctx context.Context, event string) (err error) {
 	work()
 	switch event {
 	case "kill litestream":
-		r.litestream.kill()
+		r.litestream.Kill()
 		work() // the server resets its WAL meanwhile
-		err = r.replicate(ctx)
+		err = r.replicate()
 	case "kill the server":
-		r.server.kill()
+		r.server.Kill()
 		err = r.restart(ctx)
 	case "stop the server":
-		err = errors.Join(r.server.stop(), r.restart(ctx))
+		err = errors.Join(r.server.Stop(), r.restart(ctx))
 	}
 	if err != nil {
 		return err
@@ -195,7 +191,7 @@ func (r *replicated) restoreReplica(ctx context.Context, before time.Duration) (
 func (r *replicated) restart(ctx context.Context) error {
 	r.load.Shut()
 	r.load.Settle()
-	if err := r.litestream.stop(); err != nil {
+	if err := r.litestream.Stop(); err != nil {
 		r.say("litestream: its stop failed: %.200v", err)
 	}
 	err := r.start()
@@ -204,5 +200,5 @@ func (r *replicated) restart(ctx context.Context) error {
 		r.say("litestream: it removed the killed server's WAL, and the server refused to start")
 		err = errors.Join(os.Remove(filepath.Join(r.data, "lock")), r.start())
 	}
-	return errors.Join(err, r.replicate(ctx))
+	return errors.Join(err, r.replicate())
 }

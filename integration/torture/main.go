@@ -4,12 +4,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"slices"
@@ -19,6 +17,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"queues/integration/internal/harness"
 	"queues/integration/internal/results"
 )
 
@@ -260,9 +259,5 @@ func (t *torture) broken() bool { return len(t.violations) > t.before }
 // build builds the real binary into dir.
 func build(ctx context.Context, dir string) (string, error) {
 	binary := filepath.Join(dir, "queues")
-	out, err := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-w", "-o", binary, "queues/cmd/queues").CombinedOutput()
-	if err != nil {
-		return "", errors.Join(fmt.Errorf("cannot build the server: %s", out), err)
-	}
-	return binary, nil
+	return binary, harness.Build(ctx, ".", binary, "-trimpath")
 }

@@ -91,7 +91,7 @@ func (w *wrecker) killDatabase(ctx context.Context) error {
 // killNode also demands that the other nodes go on without the dead one.
 func (w *wrecker) killNode(ctx context.Context) error {
 	n := w.moment(ctx)
-	n.kill()
+	n.Kill()
 	if err := w.work(ctx, n); err != nil {
 		return err
 	}
@@ -101,12 +101,12 @@ func (w *wrecker) killNode(ctx context.Context) error {
 // freezeNode sends new calls elsewhere, so the node wakes up in a changed world.
 func (w *wrecker) freezeNode(ctx context.Context) error {
 	n := w.moment(ctx)
-	if err := n.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := n.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
 	w.load.Client.Use(w.urls(n)...)
 	w.endure()
-	return n.cmd.Process.Signal(syscall.SIGCONT)
+	return n.Signal(syscall.SIGCONT)
 }
 
 // silenceNode lets a node's statements arrive after the others have gone on.

@@ -91,12 +91,12 @@ func (t *torture) attack(ctx context.Context, a attack, data string) (err error)
 	if o.server, err = startServer(t.server, data, nil, append([]string{"--admin=localhost:0"}, a.args...)...); err != nil {
 		return err
 	}
-	defer func() { o.server.kill() }()
-	if err := o.server.await(); err != nil {
+	defer func() { o.server.Kill() }()
+	if err := o.server.Await(); err != nil {
 		return err
 	}
-	o.client.Use(o.server.url)
-	if o.honest, err = newHonest(ctx, o.server.url); err != nil {
+	o.client.Use(o.server.URL())
+	if o.honest, err = newHonest(ctx, o.server.URL()); err != nil {
 		return err
 	}
 	disk, err := newYardstick(ctx, t.dir)
@@ -118,8 +118,8 @@ func (t *torture) attack(ctx context.Context, a attack, data string) (err error)
 	o.look(ctx)
 	o.client.Use("")
 	select {
-	case <-o.server.ended:
-		t.violated("overload: %s: the server ended by itself: %v\n%s", a.name, o.server.err, o.server.text())
+	case <-o.server.Done():
+		t.violated("overload: %s: the server ended by itself: %v\n%s", a.name, o.server.Err(), o.server.Log())
 		return nil
 	default:
 	}
@@ -141,7 +141,7 @@ func (t *torture) attack(ctx context.Context, a attack, data string) (err error)
 	if o.most.log > a.log {
 		t.violated("overload: %s: the write-ahead log reached %.1f MB", a.name, mega(o.most.log))
 	}
-	if err := o.server.stop(); err != nil {
+	if err := o.server.Stop(); err != nil {
 		t.violated("overload: %s: %v", a.name, err)
 	}
 	return nil

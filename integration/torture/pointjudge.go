@@ -17,7 +17,7 @@ import (
 func (p *pointer) judge(ctx context.Context, s *script, states []map[string]int, answered int) string {
 	server, client, err := p.serve(p.data, nil)
 	if server != nil {
-		defer server.kill()
+		defer server.Kill()
 	}
 	if err != nil {
 		return err.Error()
@@ -30,7 +30,7 @@ func (p *pointer) judge(ctx context.Context, s *script, states []map[string]int,
 	}
 	counts, err := s.counts(ctx, client, states)
 	if err == nil {
-		err = server.stop()
+		err = server.Stop()
 	}
 	if err != nil {
 		return err.Error()

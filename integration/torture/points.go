@@ -135,7 +135,7 @@ func (p *pointer) prepare(ctx context.Context, s *script) (*base, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer server.kill()
+	defer server.Kill()
 	before := &scribe{ctx: ctx, client: client, stored: make(map[string][]string)}
 	if s.prepare(before); before.err != nil {
 		return nil, before.err
@@ -167,11 +167,11 @@ func (p *pointer) serve(data string, env []string) (*server, *wire.Client, error
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := server.await(); err != nil {
+	if err := server.Await(); err != nil {
 		return server, nil, err
 	}
 	client := wire.New()
-	client.Use(server.url)
+	client.Use(server.URL())
 	return server, client, nil
 }
 
@@ -194,7 +194,7 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 	if server == nil {
 		return 0, false, err
 	}
-	defer server.kill()
+	defer server.Kill()
 	answered := 0
 	if client != nil {
 		if !s.starting {
@@ -208,7 +208,7 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 		}
 	}
 	calls, reached = p.faults.Seen(), p.faults.Fired() > 0
-	server.kill()
+	server.Kill()
 	where := fmt.Sprintf("points: %s, killed at call %d", s.name, after)
 	if client == nil && !reached {
 		p.violated("%s: %v", where, err)
@@ -224,8 +224,8 @@ func (p *pointer) killOnce(ctx context.Context, s *script, b *base, after int) (
 		if err != nil {
 			return calls, reached, err
 		}
-		_ = second.await() // it has ended, or serves and is killed here
-		second.kill()
+		_ = second.Await() // it has ended, or serves and is killed here
+		second.Kill()
 		p.again++
 	}
 	p.faults.Disarm()
@@ -260,7 +260,7 @@ func (p *pointer) settled(ctx context.Context, data string, server *server) erro
 			return nil
 		}
 		select {
-		case <-server.ended:
+		case <-server.Done():
 			return errors.New("the server has ended")
 		case <-ctx.Done():
 			return ctx.Err()

@@ -106,13 +106,13 @@ func TestPointsCanFail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer server.kill()
+	defer server.Kill()
 	a := client.Call(t.Context(), "ReceiveMessage", wire.Args{"QueueUrl": wire.QueueURL("source")})
 	if len(a.Messages) != 1 {
 		t.Fatalf("%+v", a)
 	}
 	a = client.Call(t.Context(), "DeleteMessage", wire.Args{"QueueUrl": wire.QueueURL("source"), "ReceiptHandle": a.Messages[0].ReceiptHandle})
-	if err := server.stop(); err != nil || a.Outcome != history.Done {
+	if err := server.Stop(); err != nil || a.Outcome != history.Done {
 		t.Fatalf("%v, %+v", err, a)
 	}
 	if _, _, err := p.killOnce(t.Context(), &s, b, 10); err != nil {

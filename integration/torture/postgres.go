@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/integration/internal/harness"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
 	"queues/integration/torture/wire"
@@ -212,7 +212,7 @@ func (w *wrecker) judge(ctx context.Context) ([]history.Violation, error) {
 		return nil, err
 	}
 	check := exec.CommandContext(ctx, w.server, "check", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)
-	check.Env = withoutSettings(os.Environ())
+	check.Env = harness.Environ()
 	if out, err := check.CombinedOutput(); err != nil {
 		w.violated("postgres: queues check: %v\n%s", err, out)
 	}

@@ -101,10 +101,10 @@ func (r *recording) start() (err error) {
 	if err != nil {
 		return err
 	}
-	if err := r.server.await(); err != nil {
+	if err := r.server.Await(); err != nil {
 		return err
 	}
-	r.load.Client.Use(r.server.url)
+	r.load.Client.Use(r.server.URL())
 	return nil
 }
 
@@ -133,7 +133,7 @@ func (r *recording) record(ctx context.Context) error {
 	if err := r.start(); err != nil {
 		return err
 	}
-	defer func() { r.server.kill() }()
+	defer func() { r.server.Kill() }()
 	if err := r.load.Create(ctx); err != nil {
 		return err
 	}
@@ -180,8 +180,8 @@ func (r *recording) work(ctx context.Context, end func() error) error {
 	r.load.Open()
 	select {
 	case <-time.After(spell):
-	case <-r.server.ended:
-		return fmt.Errorf("the server ended by itself: %w\n%s", r.server.err, r.server.text())
+	case <-r.server.Done():
+		return fmt.Errorf("the server ended by itself: %w\n%s", r.server.Err(), r.server.Log())
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -193,10 +193,10 @@ func (r *recording) work(ctx context.Context, end func() error) error {
 	return nil
 }
 
-func (r *recording) stopNow() error { return r.server.stop() }
+func (r *recording) stopNow() error { return r.server.Stop() }
 
 func (r *recording) killNow() error {
-	r.server.kill()
+	r.server.Kill()
 	return nil
 }
 
@@ -209,11 +209,11 @@ func (r *recording) failSync(class powercut.Class) func() error {
 		}
 		defer r.faults.Disarm()
 		select {
-		case <-r.server.ended:
+		case <-r.server.Done():
 			return nil
 		case <-time.After(20 * time.Second):
 			r.violated("power: a failed sync did not end the server (%d failed)", r.faults.Fired())
-			r.server.kill()
+			r.server.Kill()
 			return nil
 		}
 	}

@@ -52,11 +52,11 @@ func soak(ctx context.Context, t *torture) error {
 	if s.server, err = startServer(t.server, s.data, nil, "--admin=localhost:0"); err != nil {
 		return err
 	}
-	defer func() { s.server.kill() }()
-	if err := s.server.await(); err != nil {
+	defer func() { s.server.Kill() }()
+	if err := s.server.Await(); err != nil {
 		return err
 	}
-	s.client.Use(s.server.url)
+	s.client.Use(s.server.URL())
 	if err := load.Create(ctx, s.client); err != nil {
 		return err
 	}
@@ -86,12 +86,12 @@ func (s *soaker) round(ctx context.Context, until time.Time, last bool) error {
 	l.Round = s.rounds
 	working, stop := context.WithDeadline(ctx, until)
 	defer stop()
-	s.guests = newGuests(working, s.server.url)
+	s.guests = newGuests(working, s.server.URL())
 	l.Start(working)
 	l.Open()
 	err := s.watch(working, l)
 	if err != nil && s.ended() {
-		s.violated("soak: the server ended by itself: %v\n%s", s.server.err, s.server.text())
+		s.violated("soak: the server ended by itself: %v\n%s", s.server.Err(), s.server.Log())
 		err = nil
 	}
 	stop()
@@ -117,7 +117,7 @@ func (s *soaker) round(ctx context.Context, until time.Time, last bool) error {
 
 func (s *soaker) ended() bool {
 	select {
-	case <-s.server.ended:
+	case <-s.server.Done():
 		return true
 	default:
 		return false
@@ -133,7 +133,7 @@ func (s *soaker) watch(ctx context.Context, l *load.Load) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-s.server.ended:
+		case <-s.server.Done():
 			return errors.New("the server has ended")
 		case <-tick.C:
 		}
@@ -163,7 +163,7 @@ func (s *soaker) check(ctx context.Context, l *load.Load, last bool) error {
 	copied := filepath.Join(s.dir, "copy")
 	source := s.data
 	if last {
-		if err := s.server.stop(); err != nil {
+		if err := s.server.Stop(); err != nil {
 			s.violated("soak: %v", err)
 			return nil
 		}

@@ -76,7 +76,7 @@ func surroundings(ctx context.Context, t *torture) (err error) {
 	if err := load.Create(ctx, s.load.Client); err != nil {
 		return err
 	}
-	s.server.kill()
+	s.server.Kill()
 	s.load.Large, s.load.Look, s.load.Patience = largeClients, s.look, 300*time.Millisecond
 	working, stop := context.WithCancel(ctx)
 	defer s.load.Wait()
@@ -146,7 +146,7 @@ func (s *surrounded) round(ctx context.Context, n int) error {
 			return err
 		}
 	}
-	s.witness = newWitness(ctx, s.server.adminURL(), s.page)
+	s.witness = newWitness(ctx, s.server.AdminURL(), s.page)
 	s.witness.record.stalled, s.witness.record.suspended = t.stalls, t.suspends
 	s.load.Open()
 	s.visitAdmin(ctx, name)
@@ -154,7 +154,7 @@ func (s *surrounded) round(ctx context.Context, n int) error {
 	case hangs:
 		s.chat(ctx)
 	case reads:
-		if err := mistakeRegion(ctx, s.server.url); err != nil {
+		if err := mistakeRegion(ctx, s.server.URL()); err != nil {
 			s.violated("%s: a call for another region: %v", name, err)
 		}
 	}
@@ -199,7 +199,7 @@ func (s *surrounded) round(ctx context.Context, n int) error {
 // rest waits while the server runs.
 func (s *surrounded) rest(ctx context.Context, d time.Duration) {
 	select {
-	case <-s.server.ended:
+	case <-s.server.Done():
 	case <-ctx.Done():
 	case <-time.After(d):
 	}
@@ -223,21 +223,21 @@ func (s *surrounded) finish(name string, orderly bool) {
 	}
 	s.shown = max(s.shown, seen.shown())
 	select {
-	case <-s.server.ended:
-		s.violated("%s: the server ended by itself: %v\n%s", name, s.server.err, s.server.text())
+	case <-s.server.Done():
+		s.violated("%s: the server ended by itself: %v\n%s", name, s.server.Err(), s.server.Log())
 	default:
 	}
 	if orderly {
 		begun := time.Now()
-		_ = s.server.cmd.Process.Signal(syscall.SIGTERM) // it may have exited already
+		_ = s.server.Signal(syscall.SIGTERM) // it may have exited already
 		select {
-		case <-s.server.ended:
+		case <-s.server.Done():
 			s.ended = max(s.ended, time.Since(begun))
 		case <-time.After(endWithin + seen.slack()):
 			s.violated("%s: the server runs %v after SIGTERM", name, endWithin)
 		}
 	}
-	s.server.kill()
+	s.server.Kill()
 	if s.memory == nil {
 		return
 	}
@@ -261,7 +261,7 @@ func (s *surrounded) check(ctx context.Context, n int) error {
 		s.violated("surroundings: after %d rounds: %v", n, err)
 		return nil
 	}
-	s.server.kill()
+	s.server.Kill()
 	if err := s.examine(ctx, s.load.History, state, s.data, filepath.Join(s.dir, "copy")); err != nil {
 		s.violated("surroundings: after %d rounds: %v", n, err)
 		return nil

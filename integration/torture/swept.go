@@ -21,7 +21,7 @@ func (c *crasher) awaitSweep(ctx context.Context) error {
 	copied := filepath.Join(c.dir, "copy")
 	for idle := 100 * time.Millisecond; ; idle *= 4 {
 		time.Sleep(min(idle, sweepLimit))
-		c.server.kill()
+		c.server.Kill()
 		if err := contents.Copy(c.data, copied); err != nil {
 			return err
 		}

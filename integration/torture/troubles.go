@@ -54,7 +54,7 @@ func troubles() []trouble {
 func nothing(context.Context, *surrounded) (func() error, error) { return nil, nil }
 
 func suspend(_ context.Context, s *surrounded) (func() error, error) {
-	process := s.server.cmd.Process
+	process := s.server
 	return func() error { return ignoreEnded(process.Signal(syscall.SIGCONT)) }, ignoreEnded(process.Signal(syscall.SIGSTOP))
 }
 

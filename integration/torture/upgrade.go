@@ -180,10 +180,8 @@ func (u *upgrader) killStarts(ctx context.Context, name string, data []byte, wan
 				return err
 			}
 			time.Sleep(time.Duration(u.random.Int64N(int64(usual) + 1)))
-			s.kill()
-			select {
-			case <-s.ready:
-			default:
+			s.Kill()
+			if s.Addresses().API == "" {
 				u.killed++
 			}
 		}
@@ -191,12 +189,12 @@ func (u *upgrader) killStarts(ctx context.Context, name string, data []byte, wan
 		if err != nil {
 			return err
 		}
-		if err := s.await(); err != nil {
+		if err := s.Await(); err != nil {
 			u.violated("upgrade: %s, round %d: %v", name, round, err)
 			return nil
 		}
-		usual = time.Since(s.begun)
-		if err := s.stop(); err != nil {
+		usual = time.Since(s.Started())
+		if err := s.Stop(); err != nil {
 			u.violated("upgrade: %s, round %d: %v", name, round, err)
 			return nil
 		}
@@ -229,8 +227,8 @@ func (u *upgrader) cutMigration(ctx context.Context, name string, data []byte, w
 	if err != nil {
 		return 0, err
 	}
-	err = s.await()
-	s.kill()
+	err = s.Await()
+	s.Kill()
 	if err != nil {
 		return 0, err
 	}

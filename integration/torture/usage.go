@@ -32,7 +32,7 @@ const usageTimeout = 10 * time.Second
 // port.
 func (s *server) usage(ctx context.Context, data string) (usage, error) {
 	u := usage{at: time.Now()}
-	proc := filepath.Join("/proc", strconv.Itoa(s.cmd.Process.Pid))
+	proc := filepath.Join("/proc", strconv.Itoa(s.PID()))
 	status, err := os.ReadFile(filepath.Join(proc, "status"))
 	if err != nil {
 		return u, err
@@ -56,13 +56,10 @@ func (s *server) usage(ctx context.Context, data string) (usage, error) {
 		}
 		*to = info.Size()
 	}
-	s.mu.Lock()
-	admin := s.admin
-	s.mu.Unlock()
-	if admin == "" {
+	if s.Addresses().Admin == "" {
 		return u, nil
 	}
-	err = u.readCounts(ctx, admin)
+	err = u.readCounts(ctx, s.AdminURL())
 	return u, err
 }
 
