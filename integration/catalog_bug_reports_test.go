@@ -107,7 +107,26 @@ var reportIDs = [kindsOfReports]string{
 	"B185 B187 B188 B190 B191",
 }
 
-// Every report of the collection is a test, once, under its own kind.
+// reportsOnFacts are the reports whose test would add nothing to the facts. A fact
+// carries each of these numbers.
+var reportsOnFacts = strings.Fields("B007 B009 B017 B019 B024 B070 B079 B081 B086 B099 B107 B118 B120 B122 B128 B156 B176 B178")
+
+// kindOfReport returns the kind of a report; 0 if the collection lacks it.
+func kindOfReport(id string) int {
+	return 1 + slices.IndexFunc(reportIDs[:], func(ids string) bool { return slices.Contains(strings.Fields(ids), id) })
+}
+
+// reportOnFact returns KindNN/Bnnn, by which the report of compatibility counts a bug
+// report that a fact tests.
+func reportOnFact(t *testing.T, id string) string {
+	t.Helper()
+	if !slices.Contains(reportsOnFacts, id) {
+		t.Errorf("%s is missing from reportsOnFacts", id)
+	}
+	return fmt.Sprintf("Kind%02d/%s", kindOfReport(id), id)
+}
+
+// Every report of the collection is a test or on a fact, once, under its own kind.
 func TestReportsAreComplete(t *testing.T) {
 	t.Parallel()
 	want, got := map[string]int{}, map[string]int{}
@@ -118,6 +137,9 @@ func TestReportsAreComplete(t *testing.T) {
 		for _, id := range strings.Fields(ids) {
 			want[id] = i + 1
 		}
+	}
+	for _, id := range reportsOnFacts {
+		got[id] = kindOfReport(id)
 	}
 	form, number := regexp.MustCompile(`^[A-Z][A-Za-z0-9]+$`), regexp.MustCompile(`^B[0-9]{3}$`)
 	for _, r := range allReports() {

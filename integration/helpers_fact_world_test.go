@@ -149,7 +149,7 @@ func fill(value any, known *strings.Replacer) any {
 // and that it changes nothing. See world for the words in its arguments; they
 // stand in the text too.
 func refused(action, name string, in args, code, text string) fact {
-	return fact{action, name, "", func(t *testing.T, e *env) {
+	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 		filled := e.world(t, action, in)
 		before := e.everything(t)
 		want := strings.NewReplacer("%ACCOUNT", e.account, "%ARN", "arn:aws:sqs:us-east-1:"+e.account+":q").Replace(text)
@@ -162,14 +162,10 @@ func refused(action, name string, in args, code, text string) fact {
 
 // accepted is the fact that a call is answered with 200.
 func accepted(action, name string, in args) fact {
-	return fact{action, name, "", func(t *testing.T, e *env) { e.call(t, action, e.world(t, action, in)).wantOK(t) }}
+	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+		e.call(t, action, e.world(t, action, in)).wantOK(t)
+	}}
 }
-
-// about returns the fact filed under another action, or under all.
-func (f fact) about(action, name string) fact { f.action, f.name = action, name; return f }
-
-// only is a fact of one protocol alone.
-func (f fact) only(in wireName) fact { f.in = in; return f }
 
 // everything is all attributes of all queues, by URL.
 func (e *env) everything(t *testing.T) map[string]attrs {

@@ -18,6 +18,10 @@ type fact struct {
 	in wireName
 	// run checks it. It is called once for each protocol, in a bubble.
 	run func(t *testing.T, e *env)
+	// report is the number of a bug report that the fact tests; empty for none.
+	report string
+	// onBinary runs it against the binary too.
+	onBinary bool
 }
 
 // anyAction groups the facts that are not about one action.
@@ -31,27 +35,62 @@ const (
 	onlyQuery wireName = "Query"
 )
 
-// runFacts runs facts as subtests named ACTION/NAME/Bubble/PROTOCOL. The
+// about returns the fact filed under another action, or under all.
+func (f fact) about(action, name string) fact {
+	f.action = action
+	f.name = name
+	return f
+}
+
+// only returns the fact for one protocol alone.
+func (f fact) only(in wireName) fact {
+	f.in = in
+	return f
+}
+
+// reportedAs returns the fact as the test of a bug report. See reportsOnFacts.
+func (f fact) reportedAs(id string) fact {
+	f.report = id
+	return f
+}
+
+// alsoOnBinary returns a fact that runs against the binary too. It must not sleep.
+func (f fact) alsoOnBinary() fact {
+	f.onBinary = true
+	return f
+}
+
+// places returns where the fact runs.
+func (f fact) places() []place {
+	if f.onBinary {
+		return places()
+	}
+	return []place{inBubble}
+}
+
+// runFacts runs facts as subtests named ACTION/NAME/PLACE/PROTOCOL. The
 // report of compatibility reads those names, so a fact is counted by being
 // here and by nothing else.
 func runFacts(t *testing.T, facts []fact) {
 	t.Helper()
 	t.Parallel()
 	seen := map[string]bool{}
-	for i, f := range facts {
+	for _, f := range facts {
 		path := f.action + "/" + f.name
 		if seen[path] {
 			t.Errorf("%s is there twice", path)
 		}
 		seen[path] = true
-		in := wires
-		switch {
-		case f.in != "":
-			in = wiresNamed(t, f.in)
-		case testing.Short(): // the protocols take turns
-			in = wires[i%len(wires):][:1]
-		}
-		t.Run(path, func(t *testing.T) { eachWire(t, []place{inBubble}, in, f.run) })
+		t.Run(path, func(t *testing.T) {
+			if f.report != "" {
+				t.Attr("report", reportOnFact(t, f.report))
+			}
+			in := wiresInTurn(t)
+			if f.in != "" {
+				in = wiresNamed(t, f.in)
+			}
+			eachWire(t, f.places(), in, f.run)
+		})
 	}
 }
 
@@ -70,7 +109,7 @@ func wiresNamed(t *testing.T, name wireName) []wire {
 // answers is the fact that a call is answered with exactly a JSON body and
 // exactly an XML result; an empty result means that the answer has none.
 func answers(action, name string, in args, jsonBody, xmlResult string) fact {
-	return fact{action, name, "", func(t *testing.T, e *env) {
+	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 		e.call(t, action, e.world(t, action, in)).wantOK(t).wantAnswer(t, e, action, jsonBody, xmlResult)
 	}}
 }
@@ -78,7 +117,7 @@ func answers(action, name string, in args, jsonBody, xmlResult string) fact {
 // entryFails is the fact that one entry of a batch fails by itself, with a code
 // and a text, beside one that goes well.
 func entryFails(action, name string, bad args, code, text string) fact {
-	return fact{action, name, "", func(t *testing.T, e *env) {
+	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 		with := maps.Clone(bad)
 		with["Id"] = "bad"
 		good := batches[action]("good", "%HANDLE")

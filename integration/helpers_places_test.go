@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"hash/crc32"
 	"net"
 	"testing"
 	"testing/synctest"
@@ -78,6 +79,16 @@ func forServers(t *testing.T, body func(t *testing.T, s *testServer)) {
 			p.run(t, body)
 		})
 	}
+}
+
+// wiresInTurn are the protocols of a test that is one among many of its kind. With
+// -short the tests take turns, and each always gets the same protocol.
+func wiresInTurn(t *testing.T) []wire {
+	if !testing.Short() {
+		return wires
+	}
+	turn := crc32.ChecksumIEEE([]byte(t.Name())) % uint32(len(wires))
+	return wires[turn : turn+1]
 }
 
 // binaryWires are the protocols in which a test speaks to the binary: with

@@ -20,7 +20,7 @@ func TestFactsOfAttributeFilters(t *testing.T) {
 		sent[name] = args{"DataType": "String", "StringValue": "v"}
 	}
 	filter := func(name, want string, filters ...any) fact {
-		return fact{"ReceiveMessage", "Filter" + name, "", func(t *testing.T, e *env) {
+		return fact{action: "ReceiveMessage", name: "Filter" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageAttributes": maps.Clone(sent)}).wantOK(t)
 			in := args{}
@@ -48,7 +48,7 @@ func TestFactsOfAttributeFilters(t *testing.T) {
 		filter("IllegalBesideGood", "World", "AWS.", "World"),
 		filter("Union", "Hello Help.Me World", "Hel.*", "World", "World"),
 	}
-	facts = append(facts, fact{"ReceiveMessage", "FilterEmptyList", "", func(t *testing.T, e *env) {
+	facts = append(facts, fact{action: "ReceiveMessage", name: "FilterEmptyList", run: func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageAttributes": sent}).wantOK(t)
 		if m := e.pullOne(t, url, args{"MessageAttributeNames": list{}}); m.MessageAttributes != nil || m.MD5OfMessageAttributes != "" {
@@ -156,12 +156,6 @@ var reportsOfSelection = []report{
 			}
 		}
 	}, nil},
-	{7, "B070", "NoNamesNoAttributes", func(t *testing.T, e *env) {
-		r := e.call(t, "GetQueueAttributes", args{"QueueUrl": e.create(t, nil)}).wantOK(t)
-		if e.wire.query && !strings.Contains(r.Body, "<GetQueueAttributesResult/>") || !e.wire.query && r.Body != "{}" {
-			t.Errorf("%s", r.Body)
-		}
-	}, nil},
 }
 
 func TestOnlySelectedMessageAttributesAreReturned(t *testing.T) {
@@ -237,20 +231,4 @@ func TestOnlySelectedSystemAttributesAreReturned(t *testing.T) {
 			})
 		})
 	}
-}
-
-// In the JSON protocol the two lists are two members, and both count. In Query
-// they were one parameter once, so clients differ; each by itself works.
-func TestBothListsOfSystemAttributesCount(t *testing.T) {
-	eachWire(t, places(), []wire{wireJSON}, func(t *testing.T, e *env) {
-		url := e.create(t, nil)
-		e.send(t, url, "b")
-		m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) {
-			in.MessageSystemAttributeNames = []types.MessageSystemAttributeName{"SenderId"}
-			in.AttributeNames = []types.QueueAttributeName{"SentTimestamp"} //nolint:staticcheck // old clients send it
-		})
-		if diff := cmp.Diff([]string{"SenderId", "SentTimestamp"}, names(m.Attributes)); diff != "" {
-			t.Errorf("system attributes (-want +got):\n%s", diff)
-		}
-	})
 }

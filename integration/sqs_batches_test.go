@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 // batches gives the three batch actions, each with a function that makes an
@@ -45,30 +44,30 @@ func TestFactsOfBatches(t *testing.T) {
 			facts, empty,
 			refused(action, "WithoutEntries", args{}, noParam, "The request must contain the parameter Entries.").only(onlyJSON),
 			refused(action, "WithoutEntriesInAForm", args{}, batchPrefix+"EmptyBatchRequest", one+action+"RequestEntry in the request.").only(onlyQuery),
-			fact{action, "AnEmptyListOfEntriesInAForm", onlyQuery, func(t *testing.T, e *env) {
+			fact{action: action, name: "AnEmptyListOfEntriesInAForm", in: onlyQuery, run: func(t *testing.T, e *env) {
 				e.world(t, action, args{})
 				for _, form := range []string{"&Entries=", "&" + action + "RequestEntry="} {
 					e.query(t, "Action="+action+"&QueueUrl=q"+form).wantRefusal(t, e, batchPrefix+"EmptyBatchRequest", one+action+"RequestEntry in the request.")
 				}
 			}},
 			accepted(action, "TenEntries", with(ids(10)...)),
-			refused(action, "ElevenEntries", with(ids(11)...), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11."),
+			refused(action, "ElevenEntries", with(ids(11)...), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11.").reportedAs("B079"),
 			refused(action, "AnEntryWithoutAnId", args{"Entries": list{entry("a", "%HANDLE"), withoutID}}, noParam, "The request must contain the parameter "+action+"RequestEntry.2.Id."),
 			refused(action, "AnEmptyEntryId", with(""), batchPrefix+"InvalidBatchEntryId", badID),
 			refused(action, "AnEntryIdWithAnExclamationMark", with("good", "bad!"), batchPrefix+"InvalidBatchEntryId", badID),
 			refused(action, "AnEntryIdWithAnAccent", with("é"), batchPrefix+"InvalidBatchEntryId", badID),
 			refused(action, "AnEntryIdOf81", with(strings.Repeat("i", 81)), batchPrefix+"InvalidBatchEntryId", badID),
 			refused(action, "EntryIdsBeforeHandles", args{"Entries": list{garbage}}, batchPrefix+"InvalidBatchEntryId", badID),
-			refused(action, "ARepeatedEntryId", with("1", "2", "2", "1"), batchPrefix+"BatchEntryIdsNotDistinct", "Id 2 repeated."),
+			refused(action, "ARepeatedEntryId", with("1", "2", "2", "1"), batchPrefix+"BatchEntryIdsNotDistinct", "Id 2 repeated.").reportedAs("B081"),
 			refused(action, "TheNumberBeforeTheIds", with("1", "1", "!", "", "5", "6", "7", "8", "9", "10", "11"), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11."),
 			refused(action, "TheQueueBeforeTheEntries", args{"QueueUrl": "nowhere", "Entries": list{}}, noQueue, ""),
-			fact{action, "EntryIdsComeBackVerbatim", "", func(t *testing.T, e *env) {
+			fact{action: action, name: "EntryIdsComeBackVerbatim", run: func(t *testing.T, e *env) {
 				want := []string{"msg-id-1", "_", "0", "00", strings.Repeat("Z", 80)}
 				in := with("msg-id-1", "_", "0", "00", strings.Repeat("Z", 80))
 				ok, failed := e.call(t, action, e.world(t, action, in)).batch(t, e, action)
 				wantList(t, ok, strings.Join(want, " "))
 				wantEntries(t, failed)
-			}},
+			}}.reportedAs("B086"),
 		)
 	}
 	runFacts(t, facts)
@@ -78,42 +77,6 @@ func TestFactsOfBatches(t *testing.T) {
 func sendEntry(id, body string) args { return args{"Id": id, "MessageBody": body} }
 
 var reportsOfBatches = []report{
-	{9, "B079", "WholeBatches", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.send(t, u, "b")
-		h := *e.receiveOne(t, u).ReceiptHandle
-		for action, entry := range batches {
-			eleven := list{}
-			for i := range 11 {
-				eleven = append(eleven, entry(fmt.Sprint(i), h))
-			}
-			for _, tt := range []struct {
-				code, text string
-				entries    list
-			}{
-				{"EmptyBatchRequest", "There should be at least one ", list{}},
-				{"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11.", eleven},
-				{"BatchEntryIdsNotDistinct", "Id a repeated.", list{entry("a", h), entry("a", h)}},
-				{"InvalidBatchEntryId", "", list{entry("bad!id", h)}},
-				{"InvalidBatchEntryId", "", list{entry("good", h), entry(strings.Repeat("i", 81), h)}},
-				{"InvalidBatchEntryId", "", list{entry("", h), entry("good", h)}},
-			} {
-				e.call(t, action, args{"QueueUrl": u, "Entries": tt.entries}).wantStatus(t, 400).wantCode(t, "AWS.SimpleQueueService."+tt.code).
-					wantShape(t, sqsShape+tt.code).wantText(t, tt.text)
-			}
-			e.wantCounts(t, u, counts{"0", "1", "0"})
-		}
-	}, nil},
-	{9, "B081", "SameIdDeletesNothing", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.sendBatch(t, u, "1", "2")
-		ms := e.receive(t, u)
-		e.call(t, "DeleteMessageBatch", args{"QueueUrl": u, "Entries": list{
-			args{"Id": "x", "ReceiptHandle": *ms[0].ReceiptHandle}, args{"Id": "x", "ReceiptHandle": *ms[1].ReceiptHandle},
-		}}).wantStatus(t, 400).wantCode(t, "AWS.SimpleQueueService.BatchEntryIdsNotDistinct")
-		time.Sleep(30 * time.Second)
-		wantBodies(t, e.receive(t, u), "1", "2")
-	}, nil},
 	{9, "B082", "OneBadHandle", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.send(t, u, "b")
@@ -136,16 +99,6 @@ var reportsOfBatches = []report{
 		small := e.create(t, attrs{"MaximumMessageSize": "2048"})
 		e.call(t, "SendMessageBatch", args{"QueueUrl": small, "Entries": list{sendEntry("a", half[:2048]), sendEntry("b", "x")}}).wantOutcome(t, both)
 		e.wantCounts(t, small, counts{"2", "0", "0"})
-	}, nil},
-	{9, "B086", "IdsVerbatim", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.sendBatch(t, u, "1", "2", "3")
-		ids, entries := []string{"msg-id-1", "_", "0"}, list{}
-		for i, m := range e.receive(t, u) {
-			entries = append(entries, args{"Id": ids[i], "ReceiptHandle": *m.ReceiptHandle})
-		}
-		e.call(t, "DeleteMessageBatch", args{"QueueUrl": u, "Entries": entries}).wantOutcome(t, outcome{OK: ids})
-		e.wantCounts(t, u, counts{"0", "0", "0"})
 	}, nil},
 	{9, "B087", "NumbersOutOfOrder", func(t *testing.T, e *env) {
 		u := e.create(t, nil)

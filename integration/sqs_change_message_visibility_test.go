@@ -20,7 +20,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 	}
 	// tooLong is the fact that a timeout is past the twelve hours after a while.
 	tooLong := func(name string, after time.Duration, seconds int) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "43200")
 			time.Sleep(after)
 			e.call(t, action, change(url, handle, seconds)).wantRefusal(t, e, badParam, "Value "+decimal(seconds)+" for parameter VisibilityTimeout is invalid. Reason: "+total)
@@ -36,16 +36,16 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 		refused(action, "ATimeoutOf43201", args{"ReceiptHandle": "%HANDLE", "VisibilityTimeout": 43201}, badParam, "Value 43201 for parameter VisibilityTimeout is invalid. Reason: Must be between 0 and 43200."),
 		refused(action, "TheRangeBeforeTheHandle", args{"ReceiptHandle": "garbage", "VisibilityTimeout": 43201}, badParam, "Value 43201 for parameter VisibilityTimeout is invalid. Reason: Must be between 0 and 43200."),
 		refused(action, "AMalformedHandle", args{"ReceiptHandle": "garbage", "VisibilityTimeout": 1}, badHandle, `The input receipt handle "garbage" is not a valid receipt handle.`),
-		{action, "AHandleOfAnotherQueue", "", func(t *testing.T, e *env) {
+		{action: action, name: "AHandleOfAnotherQueue", run: func(t *testing.T, e *env) {
 			_, handle := held(t, e, "30")
 			e.call(t, action, change(e.create(t, nil), handle, 1)).wantRefusal(t, e, badHandle, `The receipt handle "`+handle+`" is not valid for this queue.`)
 		}},
-		{action, "ADeletedMessage", "", func(t *testing.T, e *env) {
+		{action: action, name: "ADeletedMessage", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "30")
 			e.call(t, "DeleteMessage", args{"QueueUrl": url, "ReceiptHandle": handle}).wantOK(t)
 			e.call(t, action, change(url, handle, 1)).wantRefusal(t, e, badParam, "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: "+gone)
 		}},
-		{action, "AHandleFromBeforeAPurge", "", func(t *testing.T, e *env) {
+		{action: action, name: "AHandleFromBeforeAPurge", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "30")
 			e.purge(t, url)
 			e.call(t, action, change(url, handle, 1)).wantRefusal(t, e, badParam, "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: "+gone)
@@ -53,14 +53,14 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 		tooLong("TwelveHoursAfterASecond", time.Second, 43200),
 		tooLong("OneSecondLessAfterTwo", 2*time.Second, 43199),
 		tooLong("TenSecondsNearTheEnd", 43191*time.Second, 10),
-		{action, "TwelveHoursCountFromTheReceive", "", func(t *testing.T, e *env) {
+		{action: action, name: "TwelveHoursCountFromTheReceive", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "43200")
 			time.Sleep(43199 * time.Second)
 			e.call(t, action, change(url, handle, 1)).wantOK(t)
 			time.Sleep(2 * time.Second)
 			e.call(t, action, change(url, *e.receiveOne(t, url).ReceiptHandle, 43190)).wantOK(t)
 		}},
-		{action, "AMessageThatIsVisibleAgain", "", func(t *testing.T, e *env) {
+		{action: action, name: "AMessageThatIsVisibleAgain", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "1")
 			time.Sleep(2 * time.Second)
 			e.call(t, action, change(url, handle, 30)).wantOK(t)
@@ -69,7 +69,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			e.receiveOne(t, url)
 		}},
-		{action, "AnOlderHandleActsOnTheMessageAsItIs", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnOlderHandleActsOnTheMessageAsItIs", run: func(t *testing.T, e *env) {
 			url, first := held(t, e, "1")
 			time.Sleep(2 * time.Second)
 			e.receiveOne(t, url, hideFor(600))
@@ -78,7 +78,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 				t.Errorf("receive count %s, want 3", receiveCount(m))
 			}
 		}},
-		{action, "FIFOAMessageThatIsVisibleAgain", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOAMessageThatIsVisibleAgain", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 			e.put(t, url, "g-1")
 			handle := *e.receiveOne(t, url).ReceiptHandle
@@ -86,7 +86,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 			e.call(t, action, change(url, handle, 30)).wantRefusal(t, e, badParam, anyText)
 			e.receiveOne(t, url)
 		}},
-		{action, "ItCountsFromTheCall", "", func(t *testing.T, e *env) {
+		{action: action, name: "ItCountsFromTheCall", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "2")
 			for range 8 {
 				time.Sleep(time.Second)
@@ -100,7 +100,7 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 				t.Errorf("receive count %s, want 2: extensions are no receives", receiveCount(again))
 			}
 		}},
-		{action, "ItHoldsForThisReceiveOnly", "", func(t *testing.T, e *env) {
+		{action: action, name: "ItHoldsForThisReceiveOnly", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "2")
 			e.call(t, action, change(url, handle, 50)).wantOK(t)
 			time.Sleep(50 * time.Second)
@@ -109,13 +109,13 @@ func TestFactsOfChangeMessageVisibility(t *testing.T) {
 			e.receiveOne(t, url, waitFor(20))
 			e.took(t, start, 2*time.Second)
 		}},
-		{action, "ZeroMakesVisibleAtOnce", "", func(t *testing.T, e *env) {
+		{action: action, name: "ZeroMakesVisibleAtOnce", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "30")
 			e.call(t, action, change(url, handle, 0)).wantOK(t)
 			e.wantCounts(t, url, counts{"1", "0", "0"})
 			e.receiveOne(t, url)
 		}},
-		{action, "ItMayShortenToo", "", func(t *testing.T, e *env) {
+		{action: action, name: "ItMayShortenToo", run: func(t *testing.T, e *env) {
 			url, handle := held(t, e, "600")
 			e.call(t, action, change(url, handle, 5)).wantOK(t)
 			start := time.Now()
@@ -135,7 +135,7 @@ func TestFactsOfChangeMessageVisibilityBatch(t *testing.T) {
 		entryFails(action, "WithoutATimeout", args{"ReceiptHandle": "%HANDLE"}, noParam, "The request must contain the parameter ChangeMessageVisibilityBatchRequestEntry.2.VisibilityTimeout."),
 		entryFails(action, "ATimeoutOf43201", args{"ReceiptHandle": "%HANDLE", "VisibilityTimeout": 43201}, badParam, "Value 43201 for parameter VisibilityTimeout is invalid. Reason: VisibilityTimeout must be an integer between 0 and 43200."),
 		entryFails(action, "ANegativeTimeout", args{"ReceiptHandle": "%HANDLE", "VisibilityTimeout": -1}, badParam, "Value -1 for parameter VisibilityTimeout is invalid. Reason: VisibilityTimeout must be an integer between 0 and 43200."),
-		{action, "DeletedMessagesAndTotalsFailAlone", "", func(t *testing.T, e *env) {
+		{action: action, name: "DeletedMessagesAndTotalsFailAlone", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.sendBatch(t, url, "1", "2", "3")
 			ms := e.receive(t, url)

@@ -38,7 +38,7 @@ func TestFactsOfQueueNames(t *testing.T) {
 		refused(action, "ABlankInTheName", named("a b", nil), badParam, badQueueName),
 		refused(action, "ASlashInTheName", named("a/b", nil), badParam, badQueueName),
 		refused(action, "ADotInTheName", named("a.b", nil), badParam, badQueueName),
-		refused(action, "AnExclamationMarkInTheName", named("a!", nil), badParam, badQueueName),
+		refused(action, "AnExclamationMarkInTheName", named("a!", nil), badParam, badQueueName).reportedAs("B017"),
 		refused(action, "AnAccentedLetter", named("é", nil), badParam, badQueueName),
 		refused(action, "AnEmptyName", named("", nil), badParam, noEmptyQueueName),
 		refused(action, "WithoutAName", args{}, badParam, noQueueName),
@@ -47,7 +47,7 @@ func TestFactsOfQueueNames(t *testing.T) {
 		refused(action, "FIFOEightyOneWithTheSuffix", named(long[:76]+".fifo", fifo), badParam, badFIFOName),
 		refused(action, "FIFOOnlyTheSuffix", named(".fifo", fifo), badParam, badFIFOName),
 		refused(action, "FIFOTwoDots", named("a.b.fifo", fifo), badParam, badFIFOName),
-		{action, "NamesAreCaseSensitive", "", func(t *testing.T, e *env) {
+		{action: action, name: "NamesAreCaseSensitive", run: func(t *testing.T, e *env) {
 			lower, upper := e.createNamed(t, "orders", attrs{"DelaySeconds": "1"}), e.createNamed(t, "Orders", attrs{"DelaySeconds": "2"})
 			if lower == upper {
 				t.Errorf("both are %s", lower)
@@ -61,7 +61,7 @@ func TestFactsOfCreateQueue(t *testing.T) {
 	const action = "CreateQueue"
 	// again is the fact about creating a queue of some attributes once more.
 	again := func(name string, first, second attrs, differs ...string) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "again", first)
 			in := args{"QueueName": "again"}
 			if second != nil {
@@ -92,20 +92,20 @@ func TestFactsOfCreateQueue(t *testing.T) {
 		again("AgainWithOneOfTwoDifferent", attrs{"DelaySeconds": "5"}, attrs{"DelaySeconds": "5", "VisibilityTimeout": "31"}, "VisibilityTimeout"),
 		again("AgainWithTwoDifferent", attrs{"DelaySeconds": "5"}, attrs{"DelaySeconds": "6", "VisibilityTimeout": "31"}, "DelaySeconds", "VisibilityTimeout"),
 		again("AgainWithBooleansInCapitals", attrs{"SqsManagedSseEnabled": "False"}, attrs{"SqsManagedSseEnabled": "false"}),
-		{action, "AgainComparesWithTheValuesInForce", "", func(t *testing.T, e *env) {
+		{action: action, name: "AgainComparesWithTheValuesInForce", run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "again", attrs{"VisibilityTimeout": "40"})
 			e.setAttributes(t, url, attrs{"VisibilityTimeout": "41"})
 			e.createNamed(t, "again", attrs{"VisibilityTimeout": "41"})
 			e.call(t, action, args{"QueueName": "again", "Attributes": attrs{"VisibilityTimeout": "40"}}).wantRefusal(t, e, alreadyThere, otherValue+"VisibilityTimeout")
 		}},
-		{action, "AgainOfAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: action, name: "AgainOfAFIFOQueue", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			in := args{"QueueName": "q.fifo", "Attributes": attrs{"FifoQueue": "true"}}
 			e.call(t, action, in).wantOK(t)
 			in["Attributes"] = attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}
 			e.call(t, action, in).wantRefusal(t, e, alreadyThere, otherValue+"ContentBasedDeduplication")
 		}},
-		{action, "AgainTouchesNoMessage", "", func(t *testing.T, e *env) {
+		{action: action, name: "AgainTouchesNoMessage", run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "again", nil)
 			e.sendBatch(t, url, "0", "1", "2", "3", "4")
 			e.send(t, url, "later", delayed(600))
@@ -115,12 +115,12 @@ func TestFactsOfCreateQueue(t *testing.T) {
 			e.delete(t, url, held[0])
 			e.wantCounts(t, url, counts{"3", "1", "1"})
 		}},
-		{action, "AgainWithOtherTagsKeepsTheTags", "", func(t *testing.T, e *env) {
+		{action: action, name: "AgainWithOtherTagsKeepsTheTags", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "again", "tags": attrs{"k": "v"}}).wantOK(t)
 			e.call(t, action, args{"QueueName": "again", "tags": attrs{"k": "w", "l": "m"}}).wantOK(t)
 			e.wantTags(t, "again", attrs{"k": "v"})
 		}},
-		{action, "ADeletedNameRestsForAMinute", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "ADeletedNameRestsForAMinute", run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "rests", nil)
 			e.deleteQueue(t, url)
 			time.Sleep(59 * time.Second)
@@ -128,26 +128,26 @@ func TestFactsOfCreateQueue(t *testing.T) {
 			e.createNamed(t, "other", nil)
 			time.Sleep(time.Second)
 			e.createNamed(t, "rests", nil)
-		}},
-		{action, "ARecreatedQueueIsNew", "", recreated},
-		{action, "TheURLEndsWithTheName", "", func(t *testing.T, e *env) {
+		}}.reportedAs("B107"),
+		{action: action, name: "ARecreatedQueueIsNew", run: recreated},
+		{action: action, name: "TheURLEndsWithTheName", run: func(t *testing.T, e *env) {
 			if got, want := e.createNamed(t, "q", nil), e.url+"/"+e.account+"/q"; got != want {
 				t.Errorf("the URL is %s, want %s", got, want)
 			}
 		}},
-		{action, "TagsInLowerCase", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "TagsInLowerCase", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "tagged", "tags": attrs{"k1": "v1", "k2": ""}}).wantOK(t)
 			e.wantTags(t, "tagged", attrs{"k1": "v1", "k2": ""})
-		}},
+		}}.reportedAs("B007").alsoOnBinary(),
 		// Programs write this spelling too.
-		{action, "TagsInUpperCase", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "TagsInUpperCase", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"QueueName": "tagged", "Tags": attrs{"k1": "v1", "k2": ""}}).wantOK(t)
 			e.wantTags(t, "tagged", attrs{"k1": "v1", "k2": ""})
-		}},
+		}}.alsoOnBinary(),
 		refused(action, "BadTags", args{"QueueName": "tagged", "tags": attrs{"aws:k": "v"}}, badParam, anyText),
 	}
 	for i, given := range []string{"True", "true"} {
-		facts = append(facts, fact{action, fmt.Sprint("ABooleanInSpelling", i+1), "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: fmt.Sprint("ABooleanInSpelling", i+1), run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "b.fifo", attrs{"FifoQueue": given, "ContentBasedDeduplication": given})
 			if a := e.attributes(t, url, "All"); a["FifoQueue"] != "true" || a["ContentBasedDeduplication"] != "true" {
 				t.Errorf("attributes are %v", a)

@@ -11,7 +11,7 @@ import (
 func TestFactsOfRedrive(t *testing.T) {
 	const receive = "ReceiveMessage"
 	facts := []fact{
-		{receive, "MovedWhenReceivedOnceTooOften", "", func(t *testing.T, e *env) {
+		{action: receive, name: "MovedWhenReceivedOnceTooOften", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 3)
 			e.send(t, url, "b")
@@ -25,7 +25,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 			e.wantCounts(t, dlq, counts{"1", "0", "0"})
 		}},
-		{receive, "WhatIsKeptOfADeadLetter", "", func(t *testing.T, e *env) {
+		{action: receive, name: "WhatIsKeptOfADeadLetter", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			e.call(t, "SendMessage", args{
@@ -45,7 +45,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			}
 			got.checkDigests(t)
 		}},
-		{receive, "ByTimeoutsToo", "", func(t *testing.T, e *env) {
+		{action: receive, name: "ByTimeoutsToo", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.create(t, attrs{"VisibilityTimeout": "5", "RedrivePolicy": redriveTo(e.arn(t, dlq), 2)})
 			e.send(t, url, "b")
@@ -58,7 +58,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			e.took(t, start, 3*time.Second)
 			wantTaken(t, e.pull(t, dlq, all), "b")
 		}},
-		{receive, "OthersAreReceivedBesideTheMoved", "", func(t *testing.T, e *env) {
+		{action: receive, name: "OthersAreReceivedBesideTheMoved", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			e.send(t, url, "1")
@@ -67,7 +67,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			wantTaken(t, e.pull(t, url, all), "2")
 			wantTaken(t, e.pull(t, dlq, all), "1")
 		}},
-		{receive, "ANewPolicyCountsTheReceivesThatWere", "", func(t *testing.T, e *env) {
+		{action: receive, name: "ANewPolicyCountsTheReceivesThatWere", run: func(t *testing.T, e *env) {
 			dlq, url := e.create(t, nil), e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			for range 5 {
@@ -79,7 +79,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				t.Errorf("it came with %v", m.Attributes)
 			}
 		}},
-		{receive, "NoPolicyNoMove", "", func(t *testing.T, e *env) {
+		{action: receive, name: "NoPolicyNoMove", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			e.send(t, url, "b")
@@ -89,7 +89,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			}
 			e.wantCounts(t, dlq, counts{"0", "0", "0"})
 		}},
-		{receive, "DeadLettersHaveTheirSource", "", func(t *testing.T, e *env) {
+		{action: receive, name: "DeadLettersHaveTheirSource", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			a, b := e.deadLettered(t, dlq, "a"), e.deadLettered(t, dlq, "b")
 			e.send(t, dlq, "straight")
@@ -101,12 +101,12 @@ func TestFactsOfRedrive(t *testing.T) {
 				}
 			}
 		}},
-		{receive, "TheDelayOfTheDeadLetterQueueDoesNotCount", "", func(t *testing.T, e *env) {
+		{action: receive, name: "TheDelayOfTheDeadLetterQueueDoesNotCount", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, attrs{"DelaySeconds": "900"})
 			e.deadLettered(t, dlq, "b")
 			wantTaken(t, e.pull(t, dlq, all), "b")
 		}},
-		{receive, "ADeletedDeadLetterQueueHoldsNothingBack", "", func(t *testing.T, e *env) {
+		{action: receive, name: "ADeletedDeadLetterQueueHoldsNothingBack", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			e.send(t, url, "b")
@@ -115,7 +115,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				wantTaken(t, e.pull(t, url, all), "b")
 			}
 		}},
-		{receive, "DeadLetterQueuesOfDeadLetterQueues", "", func(t *testing.T, e *env) {
+		{action: receive, name: "DeadLetterQueuesOfDeadLetterQueues", run: func(t *testing.T, e *env) {
 			last := e.create(t, nil)
 			middle := e.withDeadLetters(t, last, 2)
 			url := e.withDeadLetters(t, middle, 1)
@@ -131,7 +131,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				t.Errorf("in the last it came with %v", m.Attributes)
 			}
 		}},
-		{receive, "AQueueCanBeItsOwnDeadLetterQueue", "", func(t *testing.T, e *env) {
+		{action: receive, name: "AQueueCanBeItsOwnDeadLetterQueue", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.call(t, "SetQueueAttributes", args{"QueueUrl": url, "Attributes": attrs{"RedrivePolicy": redriveTo(e.arn(t, url), 1)}}).wantVoid(t, "SetQueueAttributes")
 			e.send(t, url, "b")
@@ -141,7 +141,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				t.Errorf("it came with %v", m.Attributes)
 			}
 		}},
-		{receive, "RetentionOfStandardDeadLettersGoesOn", "", func(t *testing.T, e *env) {
+		{action: receive, name: "RetentionOfStandardDeadLettersGoesOn", run: func(t *testing.T, e *env) {
 			day := 24 * time.Hour
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
@@ -154,7 +154,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			time.Sleep(time.Second)
 			e.wantCounts(t, dlq, counts{"0", "0", "0"})
 		}},
-		{receive, "RetentionOfFIFODeadLettersBeginsAnew", "", func(t *testing.T, e *env) {
+		{action: receive, name: "RetentionOfFIFODeadLettersBeginsAnew", run: func(t *testing.T, e *env) {
 			day := 24 * time.Hour
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1")
@@ -166,7 +166,7 @@ func TestFactsOfRedrive(t *testing.T) {
 			time.Sleep(time.Second)
 			e.wantCounts(t, dlq, counts{"0", "0", "0"})
 		}},
-		{receive, "FIFODeadLettersAreDeduplicatedByTheirId", "", func(t *testing.T, e *env) {
+		{action: receive, name: "FIFODeadLettersAreDeduplicatedByTheirId", run: func(t *testing.T, e *env) {
 			dlq := e.createFIFO(t, nil)
 			policy := attrs{"VisibilityTimeout": "0", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)}
 			var ids []string
@@ -184,7 +184,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				}
 			}
 		}},
-		{receive, "FIFODeadLettersHaveNewSequenceNumbers", "", func(t *testing.T, e *env) {
+		{action: receive, name: "FIFODeadLettersHaveNewSequenceNumbers", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1", "g-2")
 			was := e.pull(t, url, all)
@@ -196,7 +196,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				t.Errorf("numbers %s and %s, were %s and %s", a, b, was[0].Attributes["SequenceNumber"], was[1].Attributes["SequenceNumber"])
 			}
 		}},
-		{receive, "AllOfAFIFODeadLetter", "", func(t *testing.T, e *env) {
+		{action: receive, name: "AllOfAFIFODeadLetter", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1")
 			e.pull(t, url, all)
@@ -208,7 +208,7 @@ func TestFactsOfRedrive(t *testing.T) {
 				t.Errorf("it came with %v", m.Attributes)
 			}
 		}},
-		{receive, "AGroupKeepsItsOrderInTheDeadLetterQueue", "", func(t *testing.T, e *env) {
+		{action: receive, name: "AGroupKeepsItsOrderInTheDeadLetterQueue", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1", "h-1", "g-2", "h-2", "g-3")
 			for range 6 {
@@ -225,14 +225,14 @@ func TestFactsOfRedrive(t *testing.T) {
 			wantList(t, g, "g-1 g-2 g-3")
 			wantList(t, h, "h-1 h-2")
 		}},
-		{receive, "AGroupGoesOnAfterItsDeadLetter", "", func(t *testing.T, e *env) {
+		{action: receive, name: "AGroupGoesOnAfterItsDeadLetter", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1", "g-2")
 			wantTaken(t, e.pull(t, url, most(1, 0)), "g-1")
 			wantTaken(t, e.pull(t, url, most(1, 30)), "g-2")
 			wantTaken(t, e.pull(t, dlq, all), "g-1")
 		}},
-		{"SetQueueAttributes", "CyclesOfDeadLetterQueues", "", func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: "CyclesOfDeadLetterQueues", run: func(t *testing.T, e *env) {
 			a := e.create(t, attrs{"VisibilityTimeout": "0"})
 			b := e.withDeadLetters(t, a, 1)
 			e.setAttributes(t, a, attrs{"RedrivePolicy": redriveTo(e.arn(t, b), 1)})
@@ -247,7 +247,7 @@ func TestFactsOfRedrive(t *testing.T) {
 		}},
 	}
 	for _, n := range []int{2, 4, 10} {
-		facts = append(facts, fact{receive, fmt.Sprintf("%dMessagesIn%dSingleReceives", n, 2*n), "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: receive, name: fmt.Sprintf("%dMessagesIn%dSingleReceives", n, 2*n), run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			for i := range n {

@@ -94,17 +94,6 @@ var reportsOfPrecedence = []report{
 		e.receiveOne(t, u)
 		e.wantNothing(t, u)
 	}, nil},
-	{14, "B128", "WaitOfTheQueue", func(t *testing.T, e *env) {
-		u := e.create(t, attrs{"ReceiveMessageWaitTimeSeconds": "3"})
-		for _, tt := range []struct {
-			in   args
-			want time.Duration
-		}{{args{"QueueUrl": u}, 3 * time.Second}, {args{"QueueUrl": u, "WaitTimeSeconds": 0}, 0}, {args{"QueueUrl": u, "WaitTimeSeconds": 1}, time.Second}} {
-			start := time.Now()
-			e.call(t, "ReceiveMessage", tt.in).wantOK(t)
-			e.took(t, start, tt.want)
-		}
-	}, nil},
 	{14, "B130", "ZeroDelay", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, nil)
 		in := func(id string, delay int) args {

@@ -11,7 +11,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 	handled := func(url, handle string) args { return args{"QueueUrl": url, "ReceiptHandle": handle} }
 	// forged is the fact that a handle made of a good one is nobody's.
 	forged := func(name string, change func(string) string) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
 			e.call(t, action, handled("q", change(in["ReceiptHandle"].(string)))).wantRefusal(t, e, badHandle, anyText)
 			e.wantCounts(t, "q", counts{"0", "1", "0"})
@@ -27,7 +27,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 		forged("AHandleWithOneCharacterChanged", tampered),
 		forged("AHandleCutOff", func(h string) string { return h[:len(h)-1] }),
 		forged("AHandleWithMoreAfterIt", func(h string) string { return h + "AAAA" }),
-		{action, "AHandleOfAnotherQueue", "", func(t *testing.T, e *env) {
+		{action: action, name: "AHandleOfAnotherQueue", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			other := e.create(t, nil)
 			e.send(t, other, "b")
@@ -35,21 +35,21 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.call(t, action, handled("q", handle)).wantRefusal(t, e, badHandle, `The receipt handle "`+handle+`" is not valid for this queue.`)
 			e.wantCounts(t, other, counts{"0", "1", "0"})
 		}},
-		{action, "AMessageMayBeDeletedManyTimes", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "AMessageMayBeDeletedManyTimes", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
 			for range 4 {
 				e.call(t, action, in).wantOK(t)
 			}
 			e.wantCounts(t, "q", counts{"0", "0", "0"})
-		}},
-		{action, "AMessageThatHasExpired", "", func(t *testing.T, e *env) {
+		}}.reportedAs("B122"),
+		{action: action, name: "AMessageThatHasExpired", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 			e.send(t, url, "b")
 			m := e.receiveOne(t, url)
 			time.Sleep(61 * time.Second)
 			e.call(t, action, handled(url, *m.ReceiptHandle)).wantOK(t)
 		}},
-		{action, "AfterTheTimeout", "", func(t *testing.T, e *env) {
+		{action: action, name: "AfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "1"})
 			e.send(t, url, "b")
 			m := e.receiveOne(t, url)
@@ -57,7 +57,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.call(t, action, handled(url, *m.ReceiptHandle)).wantOK(t)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{action, "AHandleFromBeforeTheLastReceive", "", func(t *testing.T, e *env) {
+		{action: action, name: "AHandleFromBeforeTheLastReceive", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "1"})
 			e.send(t, url, "b")
 			first := e.receiveOne(t, url)
@@ -66,15 +66,15 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.call(t, action, handled(url, *first.ReceiptHandle)).wantOK(t)
 			e.wantCounts(t, url, counts{"0", "1", "0"})
 		}},
-		{action, "FIFOAfterTheTimeout", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "FIFOAfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 			e.put(t, url, "g-1")
 			handle := *e.receiveOne(t, url).ReceiptHandle
 			time.Sleep(2 * time.Second)
 			e.call(t, action, handled(url, handle)).wantRefusal(t, e, badParam, "Value "+handle+" for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.")
 			e.wantCounts(t, url, counts{"1", "0", "0"})
-		}},
-		{action, "FIFOWithinAnExtendedTimeout", "", func(t *testing.T, e *env) {
+		}}.reportedAs("B118"),
+		{action: action, name: "FIFOWithinAnExtendedTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 			e.put(t, url, "g-1")
 			m := e.receiveOne(t, url)
@@ -83,7 +83,7 @@ func TestFactsOfDeleteMessage(t *testing.T) {
 			e.call(t, action, handled(url, *m.ReceiptHandle)).wantOK(t)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{action, "AHandleFromBeforeAPurge", "", func(t *testing.T, e *env) {
+		{action: action, name: "AHandleFromBeforeAPurge", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"ReceiptHandle": "%HANDLE"})
 			e.purge(t, "q")
 			e.call(t, action, in).wantOK(t)
@@ -102,13 +102,13 @@ func TestFactsOfDeleteMessageBatch(t *testing.T) {
 		entryFails(action, "AMalformedHandle", args{"ReceiptHandle": "garbage"}, badHandle, `The input receipt handle "garbage" is not a valid receipt handle.`),
 		entryFails(action, "WithoutAHandle", args{}, noParam, "The request must contain the parameter ReceiptHandle."),
 		entryFails(action, "AnEmptyHandle", args{"ReceiptHandle": ""}, noParam, "The request must contain the parameter ReceiptHandle."),
-		{action, "TheSameHandleTwice", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheSameHandleTwice", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"Entries": list{args{"Id": "a", "ReceiptHandle": "%HANDLE"}, args{"Id": "b", "ReceiptHandle": "%HANDLE"}}})
 			ok, failed := e.call(t, action, in).batch(t, e, action)
 			wantList(t, ok, "a b")
 			wantEntries(t, failed)
 		}},
-		{action, "FIFOAfterTheTimeout", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOAfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "1"})
 			e.put(t, url, "g-1")
 			handle := *e.receiveOne(t, url).ReceiptHandle
@@ -118,7 +118,7 @@ func TestFactsOfDeleteMessageBatch(t *testing.T) {
 			wantEntries(t, failed, batchEntry{"a", badParam, "Value " + handle + " for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.", true})
 			e.wantCounts(t, url, counts{"1", "0", "0"})
 		}},
-		{action, "HandlesOfAnotherQueueFailAlone", "", func(t *testing.T, e *env) {
+		{action: action, name: "HandlesOfAnotherQueueFailAlone", run: func(t *testing.T, e *env) {
 			url, elsewhere := e.create(t, nil), e.create(t, nil)
 			e.sendBatch(t, url, "1", "2", "3")
 			e.send(t, elsewhere, "4")
@@ -137,7 +137,7 @@ func TestFactsOfDeleteMessageBatch(t *testing.T) {
 func TestFactsOfDeletes(t *testing.T) {
 	const del = "DeleteMessage"
 	runFacts(t, []fact{
-		{del, "OlderHandleDeletesAMessageThatNobodyHolds", "", func(t *testing.T, e *env) {
+		{action: del, name: "OlderHandleDeletesAMessageThatNobodyHolds", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			first := e.hold(t, url, 0)
@@ -145,7 +145,7 @@ func TestFactsOfDeletes(t *testing.T) {
 			e.remove(t, url, first).wantVoid(t, del)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{del, "OlderHandleOnAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: del, name: "OlderHandleOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			first := e.hold(t, url, 1)
@@ -155,14 +155,14 @@ func TestFactsOfDeletes(t *testing.T) {
 			e.wantCounts(t, url, counts{"0", "1", "0"})
 			e.remove(t, url, second).wantVoid(t, del)
 		}},
-		{del, "DeletedOnAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: del, name: "DeletedOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			handle := e.hold(t, url, 30)
 			e.remove(t, url, handle).wantOK(t)
 			e.remove(t, url, handle).wantVoid(t, del)
 		}},
-		{"ChangeMessageVisibilityBatch", "EntryByEntryOnAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: "ChangeMessageVisibilityBatch", name: "EntryByEntryOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1", "h-1")
 			ms := e.pull(t, url, all)

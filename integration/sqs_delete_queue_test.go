@@ -12,14 +12,14 @@ func TestFactsOfDeleteQueue(t *testing.T) {
 	const action = "DeleteQueue"
 	runFacts(t, []fact{
 		answers(action, "ItsAnswerIsEmpty", args{}, "", ""),
-		{action, "WithMessagesInEveryState", "", func(t *testing.T, e *env) {
+		{action: action, name: "WithMessagesInEveryState", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{})
 			e.sendBatch(t, "q", "1", "2")
 			e.send(t, "q", "3", delayed(9))
 			e.receiveOne(t, "q", upTo(1))
 			e.call(t, action, in).wantOK(t)
 		}},
-		{action, "ItIsGoneAtOnceInEveryAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "ItIsGoneAtOnceInEveryAnswer", run: func(t *testing.T, e *env) {
 			witness, url := e.create(t, nil), e.createNamed(t, "gone", nil)
 			e.send(t, url, "b")
 			e.deleteQueue(t, url)
@@ -36,17 +36,17 @@ func TestFactsOfDeleteQueue(t *testing.T) {
 			}
 			e.call(t, "GetQueueUrl", args{"QueueName": "gone"}).wantRefusal(t, e, noQueue, "")
 		}},
-		{action, "Twice", "", func(t *testing.T, e *env) {
+		{action: action, name: "Twice", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{})
 			e.call(t, action, in).wantOK(t)
 			e.call(t, action, in).wantRefusal(t, e, noQueue, "")
 		}},
-		{action, "ByGetOnTheQueuesPath", "", func(t *testing.T, e *env) {
+		{action: action, name: "ByGetOnTheQueuesPath", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.get(t, "/"+e.account+"/q?Action=DeleteQueue", nil).wantOK(t)
 			e.call(t, "GetQueueUrl", args{"QueueName": "q"}).wantRefusal(t, e, noQueue, "")
 		}},
-		{action, "ADeadLetterQueueOfAnother", "", func(t *testing.T, e *env) {
+		{action: action, name: "ADeadLetterQueueOfAnother", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			policy := redriveTo("arn:aws:sqs:us-east-1:"+e.account+":q", 1)
 			source := e.create(t, attrs{"VisibilityTimeout": "0", "RedrivePolicy": policy})

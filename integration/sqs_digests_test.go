@@ -22,7 +22,7 @@ func TestFactsOfDigests(t *testing.T) {
 	traceparent := append([]byte("traceparent\x1e"), "00-774062d6c37081a5a0b9b5b88e30627c-2d2482211f6489da-01"...)
 	// given is the fact of the digest of attributes, sent and received.
 	given := func(name, want string, a map[string]messageAttribute) fact {
-		return fact{"SendMessage", "DigestOf" + name, "", func(t *testing.T, e *env) {
+		return fact{action: "SendMessage", name: "DigestOf" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = a })
 			got := e.receiveOne(t, url)
@@ -33,7 +33,7 @@ func TestFactsOfDigests(t *testing.T) {
 	}
 	// chosen is the fact of the digest of the attributes that were asked for.
 	chosen := func(name, want string, ask ...string) fact {
-		return fact{"ReceiveMessage", "DigestOf" + name, "", func(t *testing.T, e *env) {
+		return fact{action: "ReceiveMessage", name: "DigestOf" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = recorded })
 			m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) { in.MessageAttributeNames = ask })
@@ -43,7 +43,7 @@ func TestFactsOfDigests(t *testing.T) {
 		}}
 	}
 	body := func(name, body, want string) fact {
-		return fact{"SendMessage", "DigestOfBody" + name, "", func(t *testing.T, e *env) {
+		return fact{action: "SendMessage", name: "DigestOfBody" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			if sent, got := e.send(t, url, body), e.receiveOne(t, url); *sent.MD5OfMessageBody != want || *got.MD5OfBody != want {
 				t.Errorf("digests are %s and %s, want %s", *sent.MD5OfMessageBody, *got.MD5OfBody, want)
@@ -74,7 +74,7 @@ func TestFactsOfDigests(t *testing.T) {
 		body("Hello", "hello", "5d41402abc4b2a76b9719d911017c592"),
 		body("A1", "a1", "8a8bb7cd343aa2ad99b7d762030857a2"),
 		body("Polish", "Zażółć", "f1607cd9abc293d131af748f41dc9556"),
-		{"SendMessage", "DigestOfSystemAttributes", "", func(t *testing.T, e *env) {
+		fact{action: "SendMessage", name: "DigestOfSystemAttributes", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := e.send(t, url, "b", func(in *sqs.SendMessageInput) {
 				in.MessageAttributes = of{"timestamp": text("Number", "1493147359900")}
@@ -83,8 +83,8 @@ func TestFactsOfDigests(t *testing.T) {
 			if aws.ToString(sent.MD5OfMessageSystemAttributes) != traceDigest || aws.ToString(sent.MD5OfMessageAttributes) != userDigest {
 				t.Errorf("digests are %v and %v", aws.ToString(sent.MD5OfMessageSystemAttributes), aws.ToString(sent.MD5OfMessageAttributes))
 			}
-		}},
-		{"SendMessageBatch", "DigestOfSystemAttributes", "", func(t *testing.T, e *env) {
+		}}.alsoOnBinary(),
+		fact{action: "SendMessageBatch", name: "DigestOfSystemAttributes", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			user := of{"timestamp": text("Number", "1493147359900")}
 			out, err := e.sqs.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &url, Entries: []types.SendMessageBatchRequestEntry{
@@ -97,8 +97,8 @@ func TestFactsOfDigests(t *testing.T) {
 			if a, b := out.Successful[0], out.Successful[1]; aws.ToString(a.MD5OfMessageSystemAttributes) != traceDigest || b.MD5OfMessageSystemAttributes != nil || aws.ToString(b.MD5OfMessageAttributes) != userDigest {
 				t.Errorf("digests are %v, then %v", a, b)
 			}
-		}},
-		{"ReceiveMessage", "ContentBasedIdIsSHA256OfTheBody", "", func(t *testing.T, e *env) {
+		}}.alsoOnBinary(),
+		{action: "ReceiveMessage", name: "ContentBasedIdIsSHA256OfTheBody", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true"})
 			e.send(t, url, "same", inGroup("g"))
 			if got := e.receiveOne(t, url).Attributes["MessageDeduplicationId"]; got != "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5" {

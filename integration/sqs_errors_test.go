@@ -26,7 +26,7 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 	runFacts(t, []fact{
 		refused("SendMessage", "", args{"QueueUrl": "nowhere"}, noQueue, "").about(anyAction, "QueueDoesNotExist"),
 		refused("CreateQueue", "", args{"QueueName": "q", "Attributes": attrs{"DelaySeconds": "1"}}, alreadyThere, otherValue+"DelaySeconds").about(anyAction, "QueueNameExists"),
-		{anyAction, "QueueDeletedRecently", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "QueueDeletedRecently", run: func(t *testing.T, e *env) {
 			e.deleteQueue(t, e.createNamed(t, "gone", nil))
 			e.call(t, "CreateQueue", args{"QueueName": "gone"}).wantRefusal(t, e, batchPrefix+"QueueDeletedRecently", deletedRecently)
 		}},
@@ -34,7 +34,7 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 		refused("SetQueueAttributes", "", args{"Attributes": attrs{"VisibilityTimeout": "99999"}}, badAttr, "Invalid value for the parameter VisibilityTimeout.").about(anyAction, "InvalidAttributeValue"),
 		refused("SendMessage", "", args{"MessageBody": "a\x08b"}, "InvalidMessageContents", badBody).about(anyAction, "InvalidMessageContents"),
 		refused("SendMessage", "", listed, unsupported, listValues).about(anyAction, "UnsupportedOperation").only(onlyJSON),
-		{anyAction, "UnsupportedOperationInAForm", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "UnsupportedOperationInAForm", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody=b&MessageAttribute.1.Name=a&MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value.StringListValue.1=x").
 				wantRefusal(t, e, unsupported, listValues)
@@ -45,7 +45,7 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 		refused("DeleteMessageBatch", "", args{"Entries": list{args{"Id": "a!", "ReceiptHandle": "h"}}}, batchPrefix+"InvalidBatchEntryId", anyText).about(anyAction, "InvalidBatchEntryId"),
 		refused("SendMessageBatch", "", send(strings.Repeat("x", 1<<20), "x"), batchPrefix+"BatchRequestTooLong", anyText).about(anyAction, "BatchRequestTooLong"),
 		refused("DeleteMessage", "", args{"ReceiptHandle": "garbage"}, badHandle, anyText).about(anyAction, "ReceiptHandleIsInvalid"),
-		{anyAction, "PurgeQueueInProgress", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "PurgeQueueInProgress", run: func(t *testing.T, e *env) {
 			e.world(t, "PurgeQueue", args{})
 			e.purge(t, "q")
 			e.call(t, "PurgeQueue", args{"QueueUrl": "q"}).wantRefusal(t, e, batchPrefix+"PurgeQueueInProgress", "Only one PurgeQueue operation on q is allowed every 60 seconds.")
@@ -56,7 +56,7 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 		refused("SendMessage", "", args{}, noParam, anyText).about(anyAction, "MissingRequiredParameterException"),
 		refused("ReceiveMessage", "", args{"WaitTimeSeconds": list{}}, malformed, anyText).about(anyAction, "SerializationException").only(onlyJSON),
 		refused("FooBar", "", args{}, "InvalidAction", anyText).about(anyAction, "UnknownOperationException"),
-		{anyAction, "AccessDeniedException", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "AccessDeniedException", run: func(t *testing.T, e *env) {
 			h, body := jsonHeader("ListQueues"), "{}"
 			if e.wire.query {
 				h, body = formHeader.Clone(), "Action=ListQueues"
@@ -75,7 +75,7 @@ func TestFactsOfTheErrorTable(t *testing.T) {
 func TestFactsOfErrors(t *testing.T) {
 	failing := func(t *testing.T, e *env) *reply { return e.call(t, "GetQueueUrl", args{"QueueName": "nowhere"}) }
 	runFacts(t, []fact{
-		{anyAction, "TheWholeErrorInJSON", onlyJSON, func(t *testing.T, e *env) {
+		{action: anyAction, name: "TheWholeErrorInJSON", in: onlyJSON, run: func(t *testing.T, e *env) {
 			r := failing(t, e)
 			if want := `{"__type":"com.amazonaws.sqs#QueueDoesNotExist","message":"The specified queue does not exist."}`; r.Body != want {
 				t.Errorf("the body is %s, want %s", r.Body, want)
@@ -89,7 +89,7 @@ func TestFactsOfErrors(t *testing.T) {
 				t.Errorf("x-amzn-errortype is %q, __type %q", got, r.Shape)
 			}
 		}},
-		{anyAction, "TheWholeErrorInXML", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "TheWholeErrorInXML", in: onlyQuery, run: func(t *testing.T, e *env) {
 			r := failing(t, e)
 			want := `<?xml version="1.0"?><ErrorResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/"><Error><Type>Sender</Type><Code>AWS.SimpleQueueService.NonExistentQueue</Code><Message>The specified queue does not exist for this wsdl version.</Message><Detail/></Error><RequestId>` +
 				r.Header.Get("X-Amzn-Requestid") + `</RequestId></ErrorResponse>`
@@ -97,7 +97,7 @@ func TestFactsOfErrors(t *testing.T) {
 				t.Errorf("the body is\n%s, want\n%s", r.Body, want)
 			}
 		}},
-		{anyAction, "TheQueryErrorComesUnaskedToo", onlyJSON, func(t *testing.T, e *env) {
+		{action: anyAction, name: "TheQueryErrorComesUnaskedToo", in: onlyJSON, run: func(t *testing.T, e *env) {
 			for _, mode := range []string{"", "true"} {
 				h := jsonHeader("GetQueueUrl")
 				if mode != "" {
@@ -108,26 +108,26 @@ func TestFactsOfErrors(t *testing.T) {
 				}
 			}
 		}},
-		{anyAction, "EveryErrorHasARequestIdOfItsOwn", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "EveryErrorHasARequestIdOfItsOwn", run: func(t *testing.T, e *env) {
 			if a, b := failing(t, e).Header.Get("X-Amzn-Requestid"), failing(t, e).Header.Get("X-Amzn-Requestid"); a == b || len(a) != 36 {
 				t.Errorf("the ids are %q and %q", a, b)
 			}
 		}},
-		{anyAction, "LineBreaksInTextsAreLiteral", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "LineBreaksInTextsAreLiteral", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			r := e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody=b&DelaySeconds=1%0A2")
 			if r.Status != 400 || strings.Contains(r.Body, "&#") {
 				t.Errorf("%d %s", r.Status, r.Body)
 			}
 		}},
-		{anyAction, "MarkupInTextsIsEscaped", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "MarkupInTextsIsEscaped", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "DeleteMessage", args{})
 			r := e.query(t, "Action=DeleteMessage&QueueUrl=q&ReceiptHandle=%3Ca%3E%26%22")
 			if want := `<Message>The input receipt handle &quot;&lt;a&gt;&amp;&quot;&quot; is not a valid receipt handle.</Message>`; !strings.Contains(r.Body, want) {
 				t.Errorf("%s is not in %s", want, r.Body)
 			}
 		}},
-		{anyAction, "AfterAnErrorTheConnectionServesOn", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "AfterAnErrorTheConnectionServesOn", run: func(t *testing.T, e *env) {
 			failing(t, e)
 			start := time.Now()
 			e.call(t, "ListQueues", args{}).wantOK(t)
@@ -161,12 +161,6 @@ var reportsOfErrors = []report{
 	{2, "B016", "SchemaOfErrorsInXML", func(t *testing.T, e *env) {
 		e.query(t, "Action=ReceiveMessage&QueueUrl=nope").wantStatus(t, 400).wantCode(t, noQueue).wantForm(t, wireQuery)
 	}, nil},
-	{2, "B017", "TextsForPeople", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.call(t, "CreateQueue", args{"QueueName": "bad name!"}).wantCode(t, "InvalidParameterValue").
-			wantMessage(t, "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length")
-		e.call(t, "SendMessage", args{"QueueUrl": u}).wantCode(t, "MissingParameter").wantMessage(t, "The request must contain the parameter MessageBody.")
-	}, nil},
 	{2, "B018", "ErrorsNameTheTrueFault", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
 		e.query(t, "Action=SendMessage&MessageBody=x").wantStatus(t, 400).wantCode(t, noQueue)
@@ -181,14 +175,6 @@ var reportsOfErrors = []report{
 				t.Errorf("another parameter is blamed: %s", r.Message)
 			}
 		}
-	}, nil},
-	{2, "B019", "MissingGroup", func(t *testing.T, e *env) {
-		u := e.createFIFO(t, nil)
-		e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "b"}).wantStatus(t, 400).wantCode(t, "MissingParameter").
-			wantShape(t, coralShape+"MissingRequiredParameterException").wantMessage(t, "The request must contain the parameter MessageGroupId.").wantForm(t, e.wire)
-		e.call(t, "SendMessage", args{"QueueUrl": u, "MessageBody": "b", "MessageGroupId": "a b", "MessageDeduplicationId": "d"}).wantStatus(t, 400).
-			wantCode(t, "InvalidParameterValue").wantShape(t, coralShape+"InvalidParameterValueException").wantForm(t, e.wire)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
 	}, nil},
 	{2, "B020", "UnknownAndMisplacedActions", func(t *testing.T, e *env) {
 		e.createNamed(t, "q", nil)

@@ -19,7 +19,7 @@ func (e *env) flight(t *testing.T, url, group string, n int) {
 func TestFactsOfFairQueues(t *testing.T) {
 	const receive = "ReceiveMessage"
 	runFacts(t, []fact{
-		{receive, "QuietGroupsBeforeANoisyOne", "", func(t *testing.T, e *env) {
+		{action: receive, name: "QuietGroupsBeforeANoisyOne", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flight(t, url, "noisy", 40)
 			e.flood(t, url, "noisy", 20)
@@ -28,7 +28,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 			wantTaken(t, e.pull(t, url, most(3, 30)), "quiet0 quiet1 of-nobody")
 			wantTaken(t, e.pull(t, url, most(2, 30)), "noisy0 noisy1")
 		}},
-		{receive, "ANoisyGroupIsServedWhenNobodyElseWaits", "", func(t *testing.T, e *env) {
+		{action: receive, name: "ANoisyGroupIsServedWhenNobodyElseWaits", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flight(t, url, "noisy", 100)
 			e.flood(t, url, "noisy", 30)
@@ -38,21 +38,21 @@ func TestFactsOfFairQueues(t *testing.T) {
 				}
 			}
 		}},
-		{receive, "FewerThan30InFlightAreNotNoisy", "", func(t *testing.T, e *env) {
+		{action: receive, name: "FewerThan30InFlightAreNotNoisy", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flight(t, url, "a", 29)
 			e.flood(t, url, "a", 1)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(2, 30)), "a0 b0")
 		}},
-		{receive, "30InFlightAreNoisy", "", func(t *testing.T, e *env) {
+		{action: receive, name: "30InFlightAreNoisy", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flight(t, url, "a", 30)
 			e.flood(t, url, "a", 1)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(1, 30)), "b0")
 		}},
-		{receive, "ATenthOfWhatIsInFlightIsNotNoisy", "", func(t *testing.T, e *env) {
+		{action: receive, name: "ATenthOfWhatIsInFlightIsNotNoisy", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			for range 27 {
 				e.sendBatch(t, url, strings.Split("0123456789", "")...)
@@ -63,7 +63,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(1, 30)), "a0")
 		}},
-		{receive, "MessagesWithoutAGroupAreNobodysNeighbours", "", func(t *testing.T, e *env) {
+		{action: receive, name: "MessagesWithoutAGroupAreNobodysNeighbours", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			for range 5 {
 				e.sendBatch(t, url, strings.Split("0123456789", "")...)
@@ -73,7 +73,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(2, 30)), "of-nobody b0")
 		}},
-		{receive, "NoisyNoMoreAfterItsDeletes", "", func(t *testing.T, e *env) {
+		{action: receive, name: "NoisyNoMoreAfterItsDeletes", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flood(t, url, "a", 30)
 			var held []string
@@ -89,7 +89,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 			}
 			wantTaken(t, e.pull(t, url, most(2, 30)), "a0 b0")
 		}},
-		{receive, "NoisyNoMoreAfterItsTimeouts", "", func(t *testing.T, e *env) {
+		{action: receive, name: "NoisyNoMoreAfterItsTimeouts", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flood(t, url, "a", 30)
 			for range 3 {
@@ -99,14 +99,14 @@ func TestFactsOfFairQueues(t *testing.T) {
 			time.Sleep(time.Second)
 			wantTaken(t, e.pull(t, url, most(3, 30)), "a0 a1 a2")
 		}},
-		{receive, "GroupsOfAStandardQueueLockNothing", "", func(t *testing.T, e *env) {
+		{action: receive, name: "GroupsOfAStandardQueueLockNothing", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flood(t, url, "a", 3)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(2, 30)), "a0 a1")
 			wantTaken(t, e.pull(t, url, most(10, 30)), "a2 b0")
 		}},
-		{"SendMessage", "GroupsOfAStandardQueueAreNotDeduplicated", "", func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "GroupsOfAStandardQueueAreNotDeduplicated", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			in := args{"MessageBody": "b", "MessageGroupId": "g"}
 			if first, again := e.sendTo(t, url, in), e.sendTo(t, url, in); first.MessageId == again.MessageId || first.SequenceNumber != "" {

@@ -31,14 +31,14 @@ func TestFactsOfDeduplication(t *testing.T) {
 	content := attrs{"ContentBasedDeduplication": "true"}
 	ofContent := func(body, group string) args { return args{"MessageBody": body, "MessageGroupId": group} }
 	runFacts(t, []fact{
-		{send, "ADuplicateIsAnsweredWithTheFirst", "", func(t *testing.T, e *env) {
+		{action: send, name: "ADuplicateIsAnsweredWithTheFirst", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			first := e.sendTo(t, url, grouped("1", "g", "d"))
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("1", "g", "d")), "1")
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("another body", "g", "d")), "another body")
 			wantTaken(t, e.pull(t, url, all), "1")
 		}},
-		{send, "FiveMinutesFromTheFirst", "", func(t *testing.T, e *env) {
+		{action: send, name: "FiveMinutesFromTheFirst", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			first := e.sendTo(t, url, grouped("1", "g", "d"))
 			// What became of the first does not matter, nor how often it is repeated.
@@ -54,27 +54,27 @@ func TestFactsOfDeduplication(t *testing.T) {
 			}
 			wantTaken(t, e.pull(t, url, all), "3")
 		}},
-		{send, "AcrossGroupsInTheScopeOfTheQueue", "", func(t *testing.T, e *env) {
+		{action: send, name: "AcrossGroupsInTheScopeOfTheQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			first := e.sendTo(t, url, grouped("1", "g", "d"))
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("2", "h", "d")), "2")
 			wantTaken(t, e.pull(t, url, all), "1")
 		}},
-		{send, "ByGroupInTheScopeOfTheGroup", "", func(t *testing.T, e *env) {
+		{action: send, name: "ByGroupInTheScopeOfTheGroup", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DeduplicationScope": "messageGroup"})
 			first := e.sendTo(t, url, grouped("1", "g", "d"))
 			e.sendTo(t, url, grouped("2", "h", "d"))
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("3", "g", "d")), "3")
 			wantTaken(t, e.pull(t, url, all), "1 2")
 		}},
-		{send, "ByGroupAndContentInTheScopeOfTheGroup", "", func(t *testing.T, e *env) {
+		{action: send, name: "ByGroupAndContentInTheScopeOfTheGroup", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId", "ContentBasedDeduplication": "true"})
 			first := e.sendTo(t, url, ofContent("b", "g"))
 			e.sendTo(t, url, ofContent("b", "h"))
 			wantDuplicate(t, first, e.sendTo(t, url, ofContent("b", "g")), "b")
 			e.wantCounts(t, url, counts{"2", "0", "0"})
 		}},
-		{send, "ContentIsTheSHA256OfTheBody", "", func(t *testing.T, e *env) {
+		{action: send, name: "ContentIsTheSHA256OfTheBody", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, content)
 			first := e.sendTo(t, url, ofContent("same", "g"))
 			withAttributes := ofContent("same", "h")
@@ -84,7 +84,7 @@ func TestFactsOfDeduplication(t *testing.T) {
 				t.Errorf("it came with %v", m.Attributes)
 			}
 		}},
-		{send, "AnExplicitIdCountsBeforeTheContent", "", func(t *testing.T, e *env) {
+		{action: send, name: "AnExplicitIdCountsBeforeTheContent", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, content)
 			e.sendTo(t, url, ofContent("same", "g"))
 			e.sendTo(t, url, grouped("same", "g", "own"))
@@ -94,12 +94,12 @@ func TestFactsOfDeduplication(t *testing.T) {
 				t.Errorf("it came with %v", got[1].Attributes)
 			}
 		}},
-		{send, "AnExplicitIdEqualToAHash", "", func(t *testing.T, e *env) {
+		fact{action: send, name: "AnExplicitIdEqualToAHash", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, content)
 			first := e.sendTo(t, url, ofContent("same", "g"))
 			wantDuplicate(t, first, e.sendTo(t, url, grouped("other", "g", hashOf("same"))), "other")
-		}},
-		{"SetQueueAttributes", "ContentBasedDeduplicationLater", "", func(t *testing.T, e *env) {
+		}}.reportedAs("B156"),
+		{action: "SetQueueAttributes", name: "ContentBasedDeduplicationLater", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			in := ofContent("b", "g")
 			in["QueueUrl"] = url
@@ -109,7 +109,7 @@ func TestFactsOfDeduplication(t *testing.T) {
 			wantDuplicate(t, first, e.sendTo(t, url, ofContent("b", "g")), "b")
 			wantTaken(t, e.pull(t, url, all), "b")
 		}},
-		{"DeleteQueue", "ForgetsDeduplicationIds", "", func(t *testing.T, e *env) {
+		{action: "DeleteQueue", name: "ForgetsDeduplicationIds", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.sendTo(t, url, grouped("1", "g", "d"))
 			e.deleteQueue(t, url)
@@ -118,7 +118,7 @@ func TestFactsOfDeduplication(t *testing.T) {
 			e.sendTo(t, url, grouped("2", "g", "d"))
 			wantTaken(t, e.pull(t, url, all), "2")
 		}},
-		{send, "TheWindowCountsFromTheSendNotTheDelay", "", func(t *testing.T, e *env) {
+		{action: send, name: "TheWindowCountsFromTheSendNotTheDelay", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DelaySeconds": "200"})
 			first := e.sendTo(t, url, grouped("1", "g", "d"))
 			time.Sleep(299 * time.Second)
@@ -163,18 +163,6 @@ var reportsOfDuplicates = []report{
 			if got := bodies(e.receive(t, u)); fmt.Sprint(got) != want {
 				t.Errorf("%v: received %q, want %s", a, got, want)
 			}
-		}
-	}, nil},
-	{17, "B156", "HashOfTheBody", func(t *testing.T, e *env) {
-		const hash = "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"
-		u := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true"})
-		first := e.send(t, u, "hello", inGroup("g"))
-		again := e.send(t, u, "x", inGroup("g"), as(hash))
-		if *again.MessageId != *first.MessageId || *again.SequenceNumber != *first.SequenceNumber {
-			t.Error("it is no duplicate")
-		}
-		if m := e.receiveOne(t, u); *m.Body != "hello" || m.Attributes["MessageDeduplicationId"] != hash {
-			t.Errorf("%s with %v", *m.Body, m.Attributes)
 		}
 	}, nil},
 	{17, "B157", "PlainDuplicates", func(t *testing.T, e *env) {

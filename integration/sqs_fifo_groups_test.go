@@ -9,7 +9,7 @@ import (
 // turns makes a fact of a recorded sequence of receives on a FIFO queue, whose
 // timeout is an hour.
 func turns(name string, run func(t *testing.T, e *env, url string)) fact {
-	return fact{"ReceiveMessage", name, "", func(t *testing.T, e *env) {
+	return fact{action: "ReceiveMessage", name: name, run: func(t *testing.T, e *env) {
 		run(t, e, e.createFIFO(t, attrs{"VisibilityTimeout": "3600"}))
 	}}
 }
@@ -130,7 +130,7 @@ func TestFactsOfGroups(t *testing.T) {
 			}
 			wantList(t, got, strings.Join(want, " "))
 		}),
-		{"ReceiveMessage", "ADelayedMessageHoldsBackLaterOnes", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "ADelayedMessageHoldsBackLaterOnes", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DelaySeconds": "10"})
 			e.put(t, url, "g-1")
 			time.Sleep(5 * time.Second)
@@ -150,7 +150,7 @@ func TestFactsOfGroups(t *testing.T) {
 			e.put(t, url, "g-3")
 			wantTaken(t, e.pull(t, url, most(10, 3600)), "g-3")
 		}),
-		{"ReceiveMessage", "AnExpiredMessageUnlocksItsGroup", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AnExpiredMessageUnlocksItsGroup", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"MessageRetentionPeriod": "60"})
 			e.put(t, url, "g-1")
 			e.pull(t, url, most(1, 3600))
@@ -160,7 +160,7 @@ func TestFactsOfGroups(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			wantTaken(t, e.pull(t, url, most(10, 3600)), "g-2")
 		}},
-		{"ReceiveMessage", "AnExpiringMessageWakesItsGroup", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AnExpiringMessageWakesItsGroup", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"MessageRetentionPeriod": "60"})
 			e.put(t, url, "g-1")
 			e.pull(t, url, most(1, 3600))

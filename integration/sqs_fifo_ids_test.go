@@ -10,7 +10,7 @@ import (
 func TestFactsOfFIFOIds(t *testing.T) {
 	const send = "SendMessage"
 	runFacts(t, []fact{
-		{send, "EveryCharacterOfIds", "", func(t *testing.T, e *env) {
+		{action: send, name: "EveryCharacterOfIds", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			const marks = "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
 			for _, id := range []string{marks, "azAZ09", strings.Repeat("x", 128), "a"} {
@@ -21,7 +21,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 				}
 			}
 		}},
-		{send, "ControlCharacterInAnId", "", func(t *testing.T, e *env) {
+		{action: send, name: "ControlCharacterInAnId", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			for member, in := range map[string]args{"MessageGroupId": grouped("b", "a\bb", "d"), "MessageDeduplicationId": grouped("b", "g", "a\bb")} {
 				in["QueueUrl"] = url
@@ -30,7 +30,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 			}
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{send, "SequenceNumbers", "", func(t *testing.T, e *env) {
+		{action: send, name: "SequenceNumbers", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			last := ""
 			for _, group := range []string{"a", "b", "a", "c"} {
@@ -41,7 +41,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 				last = got
 			}
 		}},
-		{"ReceiveMessage", "SameAttemptSameMessages", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "SameAttemptSameMessages", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1", "g-2", "g-3", "h-1")
 			attempt := args{"ReceiveRequestAttemptId": "a", "MaxNumberOfMessages": 2, "VisibilityTimeout": 30}
@@ -59,7 +59,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 			e.wantCounts(t, url, counts{"2", "2", "0"})
 			wantTaken(t, e.pull(t, url, args{"ReceiveRequestAttemptId": "other", "MaxNumberOfMessages": 10}), "h-1")
 		}},
-		{"ReceiveMessage", "AttemptsEndAfterFiveMinutes", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AttemptsEndAfterFiveMinutes", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			attempt := args{"ReceiveRequestAttemptId": "a", "VisibilityTimeout": 3600}
@@ -71,7 +71,7 @@ func TestFactsOfFIFOIds(t *testing.T) {
 			time.Sleep(301 * time.Second)
 			wantTaken(t, e.pull(t, url, attempt), "")
 		}},
-		{"ReceiveMessage", "NoAttemptIdIsNoAttempt", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NoAttemptIdIsNoAttempt", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			wantTaken(t, e.pull(t, url, nil), "g-1")

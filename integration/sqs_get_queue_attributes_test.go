@@ -13,7 +13,7 @@ func TestFactsOfGetQueueAttributes(t *testing.T) {
 	const action = "GetQueueAttributes"
 	// given is the fact of which attributes a fresh standard queue answers with.
 	given := func(name string, ask []types.QueueAttributeName, want ...string) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			if got := names(e.attributes(t, e.create(t, nil), ask...)); !slices.Equal(got, want) {
 				t.Errorf("attributes (-want +got):\n%s", cmp.Diff(want, got))
 			}
@@ -21,7 +21,7 @@ func TestFactsOfGetQueueAttributes(t *testing.T) {
 	}
 	type of = []types.QueueAttributeName
 	runFacts(t, []fact{
-		answers(action, "WithoutNames", args{}, "{}", "<GetQueueAttributesResult/>"),
+		answers(action, "WithoutNames", args{}, "{}", "<GetQueueAttributesResult/>").reportedAs("B070"),
 		answers(action, "NoNamesInTheList", args{"AttributeNames": list{}}, "{}", "<GetQueueAttributesResult/>"),
 		answers(action, "TheFormOfItsAnswer", args{"AttributeNames": list{"DelaySeconds"}}, `{"Attributes":{"DelaySeconds":"0"}}`,
 			"<GetQueueAttributesResult><Attribute><Name>DelaySeconds</Name><Value>0</Value></Attribute></GetQueueAttributesResult>"),
@@ -32,13 +32,13 @@ func TestFactsOfGetQueueAttributes(t *testing.T) {
 		given("OneTwice", of{"DelaySeconds", "DelaySeconds"}, "DelaySeconds"),
 		given("OneWithAndOneWithoutAValue", of{"Policy", "DelaySeconds"}, "DelaySeconds"),
 		given("All", of{"All"}, standardAttributes...),
-		given("AllAndOne", of{"All", "QueueArn"}, standardAttributes...),
+		given("AllAndOne", of{"All", "QueueArn"}, standardAttributes...).reportedAs("B009"),
 		refused(action, "AnUnknownName", args{"AttributeNames": list{"Foobar"}}, badName, "Unknown Attribute Foobar."),
 		refused(action, "AllInLowerCase", args{"AttributeNames": list{"all"}}, badName, "Unknown Attribute all."),
 		refused(action, "AllAndAnUnknownName", args{"AttributeNames": list{"All", "Foobar"}}, badName, "Unknown Attribute Foobar."),
 		refused(action, "AnEmptyName", args{"AttributeNames": list{""}}, badName, "Unknown Attribute ."),
 		refused(action, "AllAndAnEmptyName", args{"AttributeNames": list{"All", ""}}, badName, "Unknown Attribute ."),
-		{action, "ChangesShowAtOnce", "", func(t *testing.T, e *env) {
+		{action: action, name: "ChangesShowAtOnce", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.setAttributes(t, url, attrs{"DelaySeconds": "7"})
 			e.send(t, url, "b")

@@ -11,12 +11,12 @@ func TestFactsOfGetQueueUrl(t *testing.T) {
 	const action = "GetQueueUrl"
 	const foreign = "210987654321"
 	runFacts(t, []fact{
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{"QueueName": "q"})
 			url := e.url + "/" + e.account + "/q"
 			e.call(t, action, in).wantOK(t).wantAnswer(t, e, action, `{"QueueUrl":"`+url+`"}`, "<GetQueueUrlResult><QueueUrl>"+url+"</QueueUrl></GetQueueUrlResult>")
 		}},
-		{action, "OneURLEverywhere", "", func(t *testing.T, e *env) {
+		{action: action, name: "OneURLEverywhere", run: func(t *testing.T, e *env) {
 			created := e.createNamed(t, "one", nil)
 			found, err := e.sqs.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: aws.String("one")})
 			if err != nil || *found.QueueUrl != created {
@@ -36,7 +36,7 @@ func TestFactsOfGetQueueUrl(t *testing.T) {
 		refused(action, "AnotherCase", args{"QueueName": "Q"}, noQueue, ""),
 		refused(action, "BadCharactersAreNotThere", args{"QueueName": "a b!"}, noQueue, ""),
 		refused(action, "AQueueOfAnotherAccountThatIsNotThere", args{"QueueName": "q", "QueueOwnerAWSAccountId": foreign}, noQueue, anyText),
-		{action, "ByGetOnAnotherQueuesPath", onlyQuery, func(t *testing.T, e *env) {
+		{action: action, name: "ByGetOnAnotherQueuesPath", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			url := e.url + "/" + e.account + "/q"
 			e.get(t, "/"+e.account+"/q.fifo?Action=GetQueueUrl&QueueName=q", nil).wantOK(t).wantAnswer(t, e, action, "", "<GetQueueUrlResult><QueueUrl>"+url+"</QueueUrl></GetQueueUrlResult>")

@@ -22,12 +22,12 @@ func TestFactsOfListDeadLetterSourceQueues(t *testing.T) {
 	}
 	runFacts(t, []fact{
 		answers(action, "WithoutSources", args{}, "{}", "<ListDeadLetterSourceQueuesResult/>"),
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			urls := sources(t, e, 2)
 			e.call(t, action, args{"QueueUrl": "q"}).wantOK(t).wantAnswer(t, e, action, `{"queueUrls":["`+urls[0]+`","`+urls[1]+`"]}`,
 				"<ListDeadLetterSourceQueuesResult><QueueUrl>"+urls[0]+"</QueueUrl><QueueUrl>"+urls[1]+"</QueueUrl></ListDeadLetterSourceQueuesResult>")
 		}},
-		{action, "Pages", "", func(t *testing.T, e *env) {
+		{action: action, name: "Pages", run: func(t *testing.T, e *env) {
 			urls := sources(t, e, 5)
 			var got []string
 			in := &sqs.ListDeadLetterSourceQueuesInput{QueueUrl: aws.String("q"), MaxResults: aws.Int32(2)}
@@ -45,7 +45,7 @@ func TestFactsOfListDeadLetterSourceQueues(t *testing.T) {
 				t.Errorf("sources (-want +got):\n%s", diff)
 			}
 		}},
-		{action, "ARemovedPolicyIsNoSource", "", func(t *testing.T, e *env) {
+		{action: action, name: "ARemovedPolicyIsNoSource", run: func(t *testing.T, e *env) {
 			e.setAttributes(t, sources(t, e, 1)[0], attrs{"RedrivePolicy": ""})
 			e.call(t, action, args{"QueueUrl": "q"}).wantOK(t).wantAnswer(t, e, action, "{}", "<ListDeadLetterSourceQueuesResult/>")
 		}},

@@ -36,19 +36,19 @@ func TestFactsOfListQueues(t *testing.T) {
 	}
 	facts := []fact{
 		answers(action, "NoMatch", args{"QueueNamePrefix": "none"}, "{}", "<ListQueuesResult/>"),
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{})
 			urls := []string{e.url + "/" + e.account + "/q", e.url + "/" + e.account + "/q.fifo"}
 			e.call(t, action, in).wantOK(t).wantAnswer(t, e, action, `{"QueueUrls":["`+urls[0]+`","`+urls[1]+`"]}`,
 				"<ListQueuesResult><QueueUrl>"+urls[0]+"</QueueUrl><QueueUrl>"+urls[1]+"</QueueUrl></ListQueuesResult>")
 		}},
-		{action, "PrefixesAreCaseSensitiveAndListsInOrder", "", func(t *testing.T, e *env) {
+		{action: action, name: "PrefixesAreCaseSensitiveAndListsInOrder", run: func(t *testing.T, e *env) {
 			want := ten(t, e)
 			if got, token := page(t, e, "p-", 0, nil); !slices.Equal(got, want) || token != nil {
 				t.Errorf("token %v (-want +got):\n%s", token, cmp.Diff(want, got))
 			}
 		}},
-		{action, "ThePageSizeMayChange", "", func(t *testing.T, e *env) {
+		{action: action, name: "ThePageSizeMayChange", run: func(t *testing.T, e *env) {
 			want := ten(t, e)
 			first, token := page(t, e, "p-", 2, nil)
 			rest, token := page(t, e, "p-", 10, token)
@@ -56,13 +56,13 @@ func TestFactsOfListQueues(t *testing.T) {
 				t.Errorf("%d and %d, then token %v: %v", len(first), len(rest), token, got)
 			}
 		}},
-		{action, "MaxResultsOfZeroIsNone", "", func(t *testing.T, e *env) {
+		{action: action, name: "MaxResultsOfZeroIsNone", run: func(t *testing.T, e *env) {
 			ten(t, e)
 			if r := e.call(t, action, args{"QueueNamePrefix": "p-", "MaxResults": 0}).wantOK(t); strings.Count(r.Body, "/p-") != 10 || strings.Contains(r.Body, "NextToken") {
 				t.Errorf("the answer is %s", r.Body)
 			}
 		}},
-		{action, "AThousandAtMost", "", func(t *testing.T, e *env) {
+		{action: action, name: "AThousandAtMost", run: func(t *testing.T, e *env) {
 			for i := range 1001 {
 				e.createNamed(t, fmt.Sprintf("many-%04d", i), nil)
 			}
@@ -73,19 +73,19 @@ func TestFactsOfListQueues(t *testing.T) {
 				}
 			}
 		}},
-		{action, "ATokenWithAnotherPrefix", "", func(t *testing.T, e *env) {
+		{action: action, name: "ATokenWithAnotherPrefix", run: func(t *testing.T, e *env) {
 			ten(t, e)
 			_, token := page(t, e, "p-", 2, nil)
 			e.call(t, action, args{"QueueNamePrefix": "P", "MaxResults": 2, "NextToken": *token}).
 				wantRefusal(t, e, badParam, "Invalid NextToken value. If you are passing in NextToken, you must not change the other request parameters.")
 		}},
-		{action, "AccountsAndRegionsAreSeparate", "", separate},
+		{action: action, name: "AccountsAndRegionsAreSeparate", run: separate},
 		refused(action, "MaxResultsOf1001", args{"MaxResults": 1001}, badParam, badMost),
 		refused(action, "MaxResultsNegative", args{"MaxResults": -1}, badParam, badMost),
 		refused(action, "ATokenOfNobody", args{"NextToken": "garbage", "MaxResults": 1}, badParam, "Invalid or expired next token."),
 	}
 	for _, size := range []int32{1, 3, 5, 10, 11} {
-		facts = append(facts, fact{action, fmt.Sprint("PagesOf", size), "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: fmt.Sprint("PagesOf", size), run: func(t *testing.T, e *env) {
 			want := ten(t, e)
 			var got []string
 			var token *string

@@ -71,7 +71,7 @@ var wakes = map[string]func(t *testing.T, e *env, url string) func(){
 // lasts makes a fact of how long a poll lasts that finds nothing, at a queue
 // whose own wait is 3 seconds.
 func lasts(name string, in args, want time.Duration) fact {
-	return fact{"ReceiveMessage", name, "", func(t *testing.T, e *env) {
+	return fact{action: "ReceiveMessage", name: name, run: func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"ReceiveMessageWaitTimeSeconds": "3"})
 		start := time.Now()
 		wantTaken(t, e.pull(t, url, in), "")
@@ -81,25 +81,25 @@ func lasts(name string, in args, want time.Duration) fact {
 
 func TestFactsOfPolls(t *testing.T) {
 	facts := []fact{
-		lasts("WaitOfTheQueue", nil, 3*time.Second),
+		lasts("WaitOfTheQueue", nil, 3*time.Second).reportedAs("B128"),
 		lasts("NoWaitOfTheRequest", args{"WaitTimeSeconds": 0}, 0),
 		lasts("WaitOfTheRequest", args{"WaitTimeSeconds": 1}, time.Second),
 		lasts("LongestWait", args{"WaitTimeSeconds": 20}, 20*time.Second),
-		{"ReceiveMessage", "DoesNotWaitToFillUp", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "DoesNotWaitToFillUp", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.sendBatch(t, url, "1", "2")
 			start := time.Now()
 			wantTaken(t, e.pull(t, url, args{"WaitTimeSeconds": 20, "MaxNumberOfMessages": 10}), "1 2")
 			e.took(t, start, 0)
 		}},
-		{"ReceiveMessage", "AShortPollFindsWhateverIsThere", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AShortPollFindsWhateverIsThere", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			for range 20 {
 				e.send(t, url, "b")
 				wantTaken(t, e.pull(t, url, args{"WaitTimeSeconds": 0}), "b")
 			}
 		}},
-		{"ReceiveMessage", "WokenByADeleteThatUnlocksTheGroup", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "WokenByADeleteThatUnlocksTheGroup", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1", "g-2")
 			m := e.receiveOne(t, url, upTo(1))
@@ -110,7 +110,7 @@ func TestFactsOfPolls(t *testing.T) {
 			wantBodies(t, (<-poll).messages, "g-2")
 			e.took(t, start, time.Second)
 		}},
-		{"ReceiveMessage", "OneMessageForOneOfTheWaiting", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "OneMessageForOneOfTheWaiting", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			start := time.Now()
 			results := make(chan []types.Message)
@@ -132,7 +132,7 @@ func TestFactsOfPolls(t *testing.T) {
 			wantBodies(t, <-results)
 			e.took(t, start, 10*time.Second)
 		}},
-		{"ReceiveMessage", "TheLongestWaitingIsServedFirst", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheLongestWaitingIsServedFirst", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			start := time.Now()
 			first := e.poll(t, url, waitFor(10))
@@ -147,7 +147,7 @@ func TestFactsOfPolls(t *testing.T) {
 			wantBodies(t, (<-second).messages, "2")
 			e.took(t, start, 2001*time.Millisecond)
 		}},
-		{"ReceiveMessage", "ABatchWakesSeveralPolls", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "ABatchWakesSeveralPolls", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			start := time.Now()
 			var polls []<-chan polled
@@ -167,7 +167,7 @@ func TestFactsOfPolls(t *testing.T) {
 				t.Errorf("the polls got %v, want all ten", names(seen))
 			}
 		}},
-		{"ReceiveMessage", "APollEndsWithItsQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "APollEndsWithItsQueue", run: func(t *testing.T, e *env) {
 			name := freshName()
 			url := e.createNamed(t, name, nil)
 			start := time.Now()
@@ -186,7 +186,7 @@ func TestFactsOfPolls(t *testing.T) {
 				t.Errorf("received %q for the %s. time", *m.Body, receiveCount(m))
 			}
 		}},
-		{"ReceiveMessage", "APollOutlivesAPurge", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "APollOutlivesAPurge", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			start := time.Now()
 			poll := e.poll(t, url, waitFor(20))
@@ -197,7 +197,7 @@ func TestFactsOfPolls(t *testing.T) {
 			wantBodies(t, (<-poll).messages, "after")
 			e.took(t, start, 2*time.Second)
 		}},
-		{"ReceiveMessage", "WhoHangsUpReceivesNothing", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "WhoHangsUpReceivesNothing", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			abort, got := e.abortable(t, url)
 			time.Sleep(time.Second)
@@ -211,7 +211,7 @@ func TestFactsOfPolls(t *testing.T) {
 		}},
 	}
 	for name, prepare := range wakes {
-		facts = append(facts, fact{"ReceiveMessage", "WokenBy" + name, "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: "ReceiveMessage", name: "WokenBy" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			act := prepare(t, e, url)
 			start := time.Now()

@@ -100,7 +100,7 @@ func TestFactsOfMessageAttributes(t *testing.T) {
 			"A.b-c_1": text("String", "1"), "a2": text("Number", "2"), "a3": blob("Binary", 3), "a4": text("String.x", "4"), "a5": text("Number.int", "5"),
 			"a6": blob("Binary.y", 6), "a7": text("String", " "), "a8": text("Number", "-8.8E-8"), "Z": text("String", "9"), "a": text("String", "10"),
 		}),
-		fact{"ReceiveMessage", "AttributesHaveOnlyTheirValuesMember", "", func(t *testing.T, e *env) {
+		fact{action: "ReceiveMessage", name: "AttributesHaveOnlyTheirValuesMember", run: func(t *testing.T, e *env) {
 			e.call(t, action, e.world(t, action, one(value("String", "v")))).wantOK(t)
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": "q", "MessageAttributeNames": list{"a"}}).wantOK(t)
 			if strings.Contains(r.Body, "Binary") || strings.Contains(r.Body, "List") {
@@ -113,7 +113,7 @@ func TestFactsOfMessageAttributes(t *testing.T) {
 
 // comesBack is the fact that attributes come back as they were sent.
 func comesBack(name string, a map[string]messageAttribute) fact {
-	return fact{"ReceiveMessage", "AttributeComesBack" + name, "", func(t *testing.T, e *env) {
+	return fact{action: "ReceiveMessage", name: "AttributeComesBack" + name, run: func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		sent := e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = a })
 		got := e.receiveOne(t, url)

@@ -39,7 +39,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 	const action = "SendMessage"
 	var facts []fact
 	for name, tt := range texts {
-		facts = append(facts, fact{"ReceiveMessage", "BodyComesBack" + name, "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: "ReceiveMessage", name: "BodyComesBack" + name, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := e.send(t, url, tt.body)
 			got := e.receiveOne(t, url)
@@ -60,7 +60,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 	}
 	facts = append(
 		facts,
-		fact{action, "BodyWithALoneSurrogate", onlyJSON, func(t *testing.T, e *env) {
+		fact{action: action, name: "BodyWithALoneSurrogate", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			for _, body := range []string{`\ud83d`, `\ude80x`, `\ud83d\ud83d`} {
 				if r := e.post(t, "/", jsonHeader(action), `{"QueueUrl":"q","MessageBody":"`+body+`"}`); r.Status != 400 || r.Code != "InvalidMessageContents" && r.Code != malformed {
@@ -69,7 +69,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 			}
 			e.wantCounts(t, "q", counts{"0", "0", "0"})
 		}},
-		fact{action, "BodyWithASurrogatePair", onlyJSON, func(t *testing.T, e *env) {
+		fact{action: action, name: "BodyWithASurrogatePair", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.post(t, "/", jsonHeader(action), `{"QueueUrl":"q","MessageBody":"\ud83d\ude80"}`).wantOK(t)
 			wantBodies(t, e.receive(t, "q"), "🚀")

@@ -19,15 +19,15 @@ func TestFactsOfMessageSize(t *testing.T) {
 		sized("NameTypeAndValue", 1016, one(value("String", "x")), true), sized("NameTypeAndValueOneMore", 1017, one(value("String", "x")), false),
 		sized("LabelsCount", 1014, one(value("String.a", "x")), true), sized("LabelsCountOneMore", 1015, one(value("String.a", "x")), false),
 		sized("BinaryIsItsBytes", 1014, one(args{"DataType": "Binary", "BinaryValue": "AAEC"}), true), sized("BinaryIsItsBytesOneMore", 1015, one(args{"DataType": "Binary", "BinaryValue": "AAEC"}), false),
-		{action, "SizeWithoutGroups", "", func(t *testing.T, e *env) {
+		{action: action, name: "SizeWithoutGroups", run: func(t *testing.T, e *env) {
 			u := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			e.call(t, action, args{"QueueUrl": u, "MessageBody": strings.Repeat("x", 1024), "MessageGroupId": strings.Repeat("g", 128)}).wantOK(t)
 		}},
-		{action, "SizeWithoutIds", "", func(t *testing.T, e *env) {
+		{action: action, name: "SizeWithoutIds", run: func(t *testing.T, e *env) {
 			u := e.createFIFO(t, attrs{"MaximumMessageSize": "1024"})
 			e.call(t, action, toFIFO(args{"QueueUrl": u, "MessageBody": strings.Repeat("x", 1024), "MessageDeduplicationId": strings.Repeat("d", 128)})).wantOK(t)
 		}},
-		{"ReceiveMessage", "TheLargestMessages", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheLargestMessages", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			for _, body := range []string{strings.Repeat(`"`, 1<<20), strings.Repeat("🚀", 1<<18)} {
 				e.send(t, url, body)
@@ -43,7 +43,7 @@ func TestFactsOfMessageSize(t *testing.T) {
 
 // bodySized is the fact of whether a message fits.
 func bodySized(name, body string, with map[string]args, fits bool) fact {
-	return fact{"SendMessage", "Size" + name, "", func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: "Size" + name, run: func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 		in := args{"QueueUrl": url, "MessageBody": body}
 		if with != nil {

@@ -46,7 +46,7 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 	const badRate = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must enter a number that's between 1 and 500."
 	// started is the fact about starting a task of a dead-letter queue.
 	started := func(name string, with args, code, text string) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			in := args{"SourceArn": e.moving(t, 0)}
 			for k, v := range e.world(t, action, with) {
 				in[k] = v
@@ -59,7 +59,7 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 		}}
 	}
 	runFacts(t, []fact{
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			r := e.call(t, action, args{"SourceArn": e.moving(t, 0)}).wantOK(t)
 			_, handle, _ := strings.Cut(r.Body, "TaskHandle")
 			handle = strings.FieldsFunc(handle, func(c rune) bool { return strings.ContainsRune(`<>":`, c) })[0]
@@ -77,12 +77,12 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 		started("ARateOf501", args{"MaxNumberOfMessagesPerSecond": 501}, badParam, badRate),
 		started("ARateOfOne", args{"MaxNumberOfMessagesPerSecond": 1}, "", ""),
 		started("ARateOf500", args{"MaxNumberOfMessagesPerSecond": 500}, "", ""),
-		{action, "WhileOneIsRunning", "", func(t *testing.T, e *env) {
+		{action: action, name: "WhileOneIsRunning", run: func(t *testing.T, e *env) {
 			in := args{"SourceArn": e.moving(t, 3), "MaxNumberOfMessagesPerSecond": 1}
 			e.call(t, action, in).wantOK(t)
 			e.call(t, action, in).wantRefusal(t, e, badParam, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
 		}},
-		{action, "AfterOneHasEnded", "", func(t *testing.T, e *env) {
+		{action: action, name: "AfterOneHasEnded", run: func(t *testing.T, e *env) {
 			in := args{"SourceArn": e.moving(t, 1)}
 			e.call(t, action, in).wantOK(t)
 			e.ended(t, in["SourceArn"].(string))
@@ -94,7 +94,7 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 	const action = "CancelMessageMoveTask"
 	runFacts(t, []fact{
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 3)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond)
@@ -102,7 +102,7 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 			e.call(t, action, args{"TaskHandle": handle}).wantOK(t).wantAnswer(t, e, action, `{"ApproximateNumberOfMessagesMoved":`+moved+`}`,
 				"<CancelMessageMoveTaskResult><ApproximateNumberOfMessagesMoved>"+moved+"</ApproximateNumberOfMessagesMoved></CancelMessageMoveTaskResult>")
 		}},
-		{action, "MovedMessagesStayMoved", "", func(t *testing.T, e *env) {
+		{action: action, name: "MovedMessagesStayMoved", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 5)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond)
@@ -119,19 +119,19 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 		refused(action, "AHandleThatHoldsNothing", args{"TaskHandle": "foobared"}, badParam, badTask),
 		refused(action, "AHandleThatIsNoBase64", args{"TaskHandle": "%%%"}, badParam, badTask),
 		refused(action, "AHandleOfOtherJSON", args{"TaskHandle": base64.StdEncoding.EncodeToString([]byte(`{"a":1}`))}, badParam, badTask),
-		{action, "AnUnknownQueue", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnUnknownQueue", run: func(t *testing.T, e *env) {
 			for _, account := range []string{e.account, "999999999999"} {
 				e.call(t, action, args{"TaskHandle": taskHandle("arn:aws:sqs:us-east-1:" + account + ":nowhere")}).wantRefusal(t, e, unknownARN, noSource)
 			}
 		}},
-		{action, "AnUnknownTask", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnUnknownTask", run: func(t *testing.T, e *env) {
 			e.call(t, action, args{"TaskHandle": taskHandle(e.moving(t, 0))}).wantRefusal(t, e, unknownARN, noTask)
 		}},
-		{action, "AnUnknownTaskOfNoDeadLetterQueue", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnUnknownTaskOfNoDeadLetterQueue", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.call(t, action, args{"TaskHandle": taskHandle("arn:aws:sqs:us-east-1:" + e.account + ":q")}).wantRefusal(t, e, unknownARN, noTask)
 		}},
-		{action, "ATaskThatHasEnded", "", func(t *testing.T, e *env) {
+		{action: action, name: "ATaskThatHasEnded", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 1)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
 			e.ended(t, source)
@@ -150,7 +150,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 		refused(action, "AnUnknownSource", args{"SourceArn": nobodysARN}, unknownARN, noSource),
 		refused(action, "MaxResultsOfZero", args{"SourceArn": "%ARN", "MaxResults": 0}, badParam, badMost),
 		refused(action, "MaxResultsOf11", args{"SourceArn": "%ARN", "MaxResults": 11}, badParam, badMost),
-		{action, "TheFormOfARunningTask", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfARunningTask", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 3)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: aws.String(e.arn(t, "source")), MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond) // between two steps, where the count stands still
@@ -160,7 +160,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 			r.wantAnswer(t, e, action, `{"Results":[{"TaskHandle":"`+handle+`","Status":"RUNNING","SourceArn":"`+source+`","DestinationArn":"`+to+`","MaxNumberOfMessagesPerSecond":1,"ApproximateNumberOfMessagesMoved":`+moved+`,"ApproximateNumberOfMessagesToMove":3,"StartedTimestamp":946684800000}]}`,
 				"<ListMessageMoveTasksResult><ListMessageMoveTasksResultEntry><TaskHandle>"+handle+"</TaskHandle><Status>RUNNING</Status><SourceArn>"+source+"</SourceArn><DestinationArn>"+to+"</DestinationArn><MaxNumberOfMessagesPerSecond>1</MaxNumberOfMessagesPerSecond><ApproximateNumberOfMessagesMoved>"+moved+"</ApproximateNumberOfMessagesMoved><ApproximateNumberOfMessagesToMove>3</ApproximateNumberOfMessagesToMove><StartedTimestamp>946684800000</StartedTimestamp></ListMessageMoveTasksResultEntry></ListMessageMoveTasksResult>")
 		}},
-		{action, "TheFormOfATaskThatHasEnded", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfATaskThatHasEnded", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 2)
 			e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
 			e.ended(t, source)
@@ -168,7 +168,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 				`{"Results":[{"Status":"COMPLETED","SourceArn":"`+source+`","ApproximateNumberOfMessagesMoved":2,"ApproximateNumberOfMessagesToMove":2,"StartedTimestamp":946684800000}]}`,
 				"<ListMessageMoveTasksResult><ListMessageMoveTasksResultEntry><Status>COMPLETED</Status><SourceArn>"+source+"</SourceArn><ApproximateNumberOfMessagesMoved>2</ApproximateNumberOfMessagesMoved><ApproximateNumberOfMessagesToMove>2</ApproximateNumberOfMessagesToMove><StartedTimestamp>946684800000</StartedTimestamp></ListMessageMoveTasksResultEntry></ListMessageMoveTasksResult>")
 		}},
-		{action, "OneUnlessToldOtherwiseAndTheNewestFirst", "", func(t *testing.T, e *env) {
+		{action: action, name: "OneUnlessToldOtherwiseAndTheNewestFirst", run: func(t *testing.T, e *env) {
 			source := e.moving(t, 0)
 			for range 12 {
 				e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})

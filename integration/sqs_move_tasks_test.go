@@ -17,7 +17,7 @@ import (
 func TestFactsOfMoveTasks(t *testing.T) {
 	const start = "StartMessageMoveTask"
 	runFacts(t, []fact{
-		{start, "BackToEachSource", "", func(t *testing.T, e *env) {
+		{action: start, name: "BackToEachSource", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			a, b := e.deadLettered(t, dlq, "a1", "a2"), e.deadLettered(t, dlq, "b1", "b2")
 			source := e.arn(t, dlq)
@@ -27,7 +27,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTaken(t, e.pull(t, a, all), "a1 a2")
 			wantTaken(t, e.pull(t, b, all), "b1 b2")
 		}},
-		{start, "ToTheDestination", "", func(t *testing.T, e *env) {
+		{action: start, name: "ToTheDestination", run: func(t *testing.T, e *env) {
 			dlq, target := e.create(t, nil), e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2")
 			e.send(t, dlq, "straight")
@@ -36,7 +36,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTask(t, e.over(t, source), task{Status: "COMPLETED", DestinationArn: to, MaxNumberOfMessagesPerSecond: 500, ApproximateNumberOfMessagesMoved: new(3), ApproximateNumberOfMessagesToMove: new(3)})
 			wantTaken(t, e.pull(t, target, all), "1 2 straight")
 		}},
-		{start, "MovedMessagesAreNew", "", func(t *testing.T, e *env) {
+		{action: start, name: "MovedMessagesAreNew", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.create(t, attrs{"VisibilityTimeout": "0", "MessageRetentionPeriod": "3600", "RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})
 			e.send(t, url, "b")
@@ -52,7 +52,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			}
 			wantNames(t, m.Attributes, "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "SenderId", "SentTimestamp")
 		}},
-		{start, "FullRetentionAgain", "", func(t *testing.T, e *env) {
+		{action: start, name: "FullRetentionAgain", run: func(t *testing.T, e *env) {
 			dlq, target := e.create(t, nil), e.create(t, attrs{"MessageRetentionPeriod": "3600"})
 			e.deadLettered(t, dlq, "b")
 			time.Sleep(2 * time.Hour)
@@ -63,7 +63,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			time.Sleep(time.Minute)
 			e.wantCounts(t, target, counts{"0", "0", "0"})
 		}},
-		{start, "OldestFirst", "", func(t *testing.T, e *env) {
+		{action: start, name: "OldestFirst", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.deadLettered(t, dlq, "1", "2", "3", "4", "5")
 			e.move(t, args{"SourceArn": e.arn(t, dlq), "MaxNumberOfMessagesPerSecond": 1})
@@ -75,7 +75,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("received [%s]", got)
 			}
 		}},
-		{start, "OnlyVisibleMessagesAreMoved", "", func(t *testing.T, e *env) {
+		{action: start, name: "OnlyVisibleMessagesAreMoved", run: func(t *testing.T, e *env) {
 			dlq, target := e.create(t, nil), e.create(t, nil)
 			e.deadLettered(t, dlq, "held", "visible")
 			e.send(t, dlq, "delayed", delayed(900))
@@ -88,7 +88,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTaken(t, e.pull(t, target, all), "visible")
 			e.wantCounts(t, dlq, counts{"0", "1", "1"})
 		}},
-		{start, "TheRateIsKept", "", func(t *testing.T, e *env) {
+		{action: start, name: "TheRateIsKept", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
 			began := time.Now()
@@ -100,7 +100,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			wantTask(t, got, task{Status: "COMPLETED", MaxNumberOfMessagesPerSecond: 1, ApproximateNumberOfMessagesMoved: new(4), ApproximateNumberOfMessagesToMove: new(4)})
 			e.wantCounts(t, dlq, counts{"0", "0", "0"})
 		}},
-		{start, "WithoutASourceItFails", "", func(t *testing.T, e *env) {
+		{action: start, name: "WithoutASourceItFails", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			e.deadLettered(t, dlq)
 			e.send(t, dlq, "straight")
@@ -110,7 +110,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			}
 			wantTaken(t, e.pull(t, dlq, all), "straight")
 		}},
-		{start, "ADeletedDestinationFailsIt", "", func(t *testing.T, e *env) {
+		{action: start, name: "ADeletedDestinationFailsIt", run: func(t *testing.T, e *env) {
 			dlq, target := e.create(t, nil), e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
 			source, to := e.arn(t, dlq), e.arn(t, target)
@@ -128,7 +128,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("%d are left after %d moved", n, moved)
 			}
 		}},
-		{start, "FIFOQueuesKeepTheirOrder", "", func(t *testing.T, e *env) {
+		{action: start, name: "FIFOQueuesKeepTheirOrder", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1", "g-2", "g-3")
 			e.pull(t, url, all)
@@ -143,7 +143,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("it came with %v", got[0].Attributes)
 			}
 		}},
-		{start, "FIFOGroupsAcrossARate", "", func(t *testing.T, e *env) {
+		{action: start, name: "FIFOGroupsAcrossARate", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1", "h-1", "g-2", "h-2")
 			for range 6 {
@@ -164,7 +164,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("received %v", got)
 			}
 		}},
-		{start, "ALockedGroupTakesWhatIsMoved", "", func(t *testing.T, e *env) {
+		{action: start, name: "ALockedGroupTakesWhatIsMoved", run: func(t *testing.T, e *env) {
 			url, dlq := e.fifoDeadLetters(t, 1)
 			e.put(t, url, "g-1")
 			e.pull(t, url, all)
@@ -179,7 +179,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			e.remove(t, url, held.ReceiptHandle).wantOK(t)
 			wantTaken(t, e.pull(t, url, all), "g-1")
 		}},
-		{start, "OneTaskForEachSource", "", func(t *testing.T, e *env) {
+		{action: start, name: "OneTaskForEachSource", run: func(t *testing.T, e *env) {
 			dlq, other := e.create(t, nil), e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
 			e.deadLettered(t, other, "1")
@@ -190,7 +190,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 			e.over(t, e.arn(t, dlq))
 			e.move(t, source)
 		}},
-		{start, "TheHandleHoldsTwoMembers", "", func(t *testing.T, e *env) {
+		{action: start, name: "TheHandleHoldsTwoMembers", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			e.deadLettered(t, dlq, "1")
 			handle := e.move(t, args{"SourceArn": e.arn(t, dlq)})
@@ -200,7 +200,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				t.Errorf("the handle holds %q, %v", raw, err)
 			}
 		}},
-		{"ListMessageMoveTasks", "ARunningTask", "", func(t *testing.T, e *env) {
+		{action: "ListMessageMoveTasks", name: "ARunningTask", run: func(t *testing.T, e *env) {
 			dlq, target := e.create(t, nil), e.create(t, nil)
 			e.deadLettered(t, dlq, "1", "2", "3", "4")
 			source, to := e.arn(t, dlq), e.arn(t, target)
@@ -212,7 +212,7 @@ func TestFactsOfMoveTasks(t *testing.T) {
 				ApproximateNumberOfMessagesMoved: new(1), ApproximateNumberOfMessagesToMove: new(4), StartedTimestamp: began,
 			})
 		}},
-		{"CancelMessageMoveTask", "TheRestStays", "", func(t *testing.T, e *env) {
+		{action: "CancelMessageMoveTask", name: "TheRestStays", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.deadLettered(t, dlq, "1", "2", "3", "4", "5", "6", "7", "8", "9", "10")
 			source := e.arn(t, dlq)

@@ -50,7 +50,7 @@ func TestFactsOfAddPermission(t *testing.T) {
 		accepted(action, "TheOwnersOwnAccount", permission(args{"AWSAccountIds": list{"%ACCOUNT"}})),
 		accepted(action, "TheOwnersAccountAndAnother", permission(args{"AWSAccountIds": list{"%ACCOUNT", "222222222222"}})),
 		refused(action, "EightActions", permission(args{"Actions": list{"SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage"}}), "OverLimit", "8 Actions were found, maximum allowed is 7."),
-		{action, "ALabelInUse", "", func(t *testing.T, e *env) {
+		{action: action, name: "ALabelInUse", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, permission(nil))
 			e.call(t, action, in).wantOK(t)
 			const text = "Value l for parameter Label is invalid. Reason: Already exists."
@@ -58,7 +58,7 @@ func TestFactsOfAddPermission(t *testing.T) {
 			in["AWSAccountIds"] = list{"333333333333"}
 			e.call(t, action, in).wantRefusal(t, e, badParam, text)
 		}},
-		{action, "TwentyOneStatements", "", func(t *testing.T, e *env) {
+		{action: action, name: "TwentyOneStatements", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, permission(nil))
 			for i := range 20 {
 				in["Label"] = fmt.Sprint("l", i)
@@ -67,10 +67,10 @@ func TestFactsOfAddPermission(t *testing.T) {
 			in["Label"] = "more"
 			e.call(t, action, in).wantRefusal(t, e, "OverLimit", "21 Statements were found, maximum allowed is 20.")
 		}},
-		{action, "PermissionsAreStatementsOfThePolicy", "", permissionsComeAndGo},
+		{action: action, name: "PermissionsAreStatementsOfThePolicy", run: permissionsComeAndGo},
 	}
 	for _, a := range grantable {
-		facts = append(facts, fact{action, "Grants" + word(a), "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: "Grants" + word(a), run: func(t *testing.T, e *env) {
 			e.call(t, action, e.world(t, action, permission(args{"Actions": list{a}}))).wantOK(t)
 			arn := "arn:aws:sqs:us-east-1:" + e.account + ":q"
 			want := `{"Version":"2008-10-17","Id":"` + arn + `/SQSDefaultPolicy","Statement":[{"Sid":"l","Effect":"Allow","Principal":{"AWS":"arn:aws:iam::111111111111:root"},"Action":"SQS:` + a + `","Resource":"` + arn + `"}]}`
@@ -140,10 +140,10 @@ func TestFactsOfRemovePermission(t *testing.T) {
 		return args{"QueueUrl": "q", "Label": "l"}
 	}
 	runFacts(t, []fact{
-		{action, "ItsAnswerIsEmpty", "", func(t *testing.T, e *env) {
+		{action: action, name: "ItsAnswerIsEmpty", run: func(t *testing.T, e *env) {
 			e.call(t, action, granted(t, e)).wantOK(t).wantAnswer(t, e, action, "", "")
 		}},
-		{action, "TheLastStatementTakesThePolicyAlong", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheLastStatementTakesThePolicyAlong", run: func(t *testing.T, e *env) {
 			in := granted(t, e)
 			e.call(t, action, in).wantOK(t)
 			if p, ok := e.attributes(t, "q", "All")["Policy"]; ok {
@@ -151,12 +151,12 @@ func TestFactsOfRemovePermission(t *testing.T) {
 			}
 			e.call(t, action, in).wantRefusal(t, e, badParam, "Value l for parameter Label is invalid. Reason: can't find label.")
 		}},
-		{action, "AnUnknownLabelBesideOthers", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnUnknownLabelBesideOthers", run: func(t *testing.T, e *env) {
 			in := granted(t, e)
 			in["Label"] = "x"
 			e.call(t, action, in).wantRefusal(t, e, badParam, "Value x for parameter Label is invalid. Reason: can't find label on existing policy.")
 		}},
-		{action, "StatementsOfSetQueueAttributesToo", "", func(t *testing.T, e *env) {
+		{action: action, name: "StatementsOfSetQueueAttributesToo", run: func(t *testing.T, e *env) {
 			in := granted(t, e)
 			e.setAttributes(t, "q", attrs{"Policy": `{"Statement":[{"Sid":"mine","Effect":"Deny","Principal":"*","Action":"sqs:*","Resource":"*"}]}`})
 			in["Label"] = "mine"

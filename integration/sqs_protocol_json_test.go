@@ -10,7 +10,7 @@ import (
 
 // jsonSays is the fact that a JSON body for an action is malformed, with a text.
 func jsonSays(name, action, body, text string) fact {
-	return fact{anyAction, name, onlyJSON, func(t *testing.T, e *env) {
+	return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
 		e.world(t, action, args{})
 		e.post(t, "/", jsonHeader(action), body).wantRefusal(t, e, malformed, text)
 		e.wantCounts(t, "q", counts{"0", "0", "0"})
@@ -19,7 +19,7 @@ func jsonSays(name, action, body, text string) fact {
 
 // jsonStores is the fact that a JSON body for SendMessage stores "b".
 func jsonStores(name, body string) fact {
-	return fact{"SendMessage", name, onlyJSON, func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		e.post(t, "/", jsonHeader("SendMessage"), body).wantOK(t)
 		wantBodies(t, e.receive(t, "q"), "b")
@@ -31,7 +31,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 	const send = `{"QueueUrl":"q","MessageBody":"b","MessageAttributes":{"a":`
 	// with is the fact that a request with another header is served.
 	with := func(name, contentType, path string) fact {
-		return fact{anyAction, name, onlyJSON, func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			h := jsonHeader("GetQueueAttributes")
 			h.Set("Content-Type", contentType)
@@ -42,7 +42,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 		}}
 	}
 	nullIn := func(name, action, body string) fact {
-		return fact{action, name, onlyJSON, func(t *testing.T, e *env) {
+		return fact{action: action, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "TagQueue", args{})
 			state := func() string {
 				return fmt.Sprint(e.everything(t), e.call(t, "ListQueueTags", args{"QueueUrl": "q"}).Body)
@@ -55,7 +55,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 		}}
 	}
 	target := func(name, target string) fact {
-		return fact{anyAction, name, onlyJSON, func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
 			h := http.Header{"Content-Type": {"application/x-amz-json-1.0"}}
 			if target != "" {
 				h.Set("X-Amz-Target", target)
@@ -93,33 +93,33 @@ func TestFactsOfJSONRequests(t *testing.T) {
 		nullIn("ANullAsAnAttribute", "SendMessageBatch", `{"QueueUrl":"q","Entries":[{"Id":"a","MessageBody":"b","MessageAttributes":{"a":null}}]}`),
 		jsonStores("UnknownMembersAreIgnored", `{"QueueUrl":"q","MessageBody":"b","Future":{"a":[1,{}]},"messagebody":"no"}`),
 		jsonStores("EscapesOfPHP", `{"QueueUrl":"http:\/\/x\/q","MessageBody":"\u0062"}`),
-		{"SendMessage", "MemberNamesAreCaseSensitive", onlyJSON, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "MemberNamesAreCaseSensitive", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.post(t, "/", jsonHeader("SendMessage"), `{"QueueUrl":"q","messageBody":"b"}`).wantRefusal(t, e, noParam, "The request must contain the parameter MessageBody.")
 		}},
-		{"SendMessage", "ANumberAsBodyIsItsText", onlyJSON, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "ANumberAsBodyIsItsText", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			for _, body := range []string{"12", "true"} {
 				e.post(t, "/", jsonHeader("SendMessage"), `{"QueueUrl":"q","MessageBody":`+body+`}`).wantOK(t)
 			}
 			wantBodies(t, e.receive(t, "q"), "12", "true")
 		}},
-		{"SendMessageBatch", "ANumberAsIdIsItsText", onlyJSON, func(t *testing.T, e *env) {
+		{action: "SendMessageBatch", name: "ANumberAsIdIsItsText", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessageBatch", args{})
 			ok, _ := e.post(t, "/", jsonHeader("SendMessageBatch"), `{"QueueUrl":"q","Entries":[{"Id":7,"MessageBody":"b"}]}`).batch(t, e, "SendMessageBatch")
 			wantList(t, ok, "7")
 		}},
-		{"SetQueueAttributes", "NumbersAndBooleansAreTheirTexts", onlyJSON, func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: "NumbersAndBooleansAreTheirTexts", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SetQueueAttributes", args{})
 			e.post(t, "/", jsonHeader("SetQueueAttributes"), `{"QueueUrl":"q","Attributes":{"DelaySeconds":7,"SqsManagedSseEnabled":false}}`).wantOK(t)
 			if a := e.attributes(t, "q", "All"); a["DelaySeconds"] != "7" || a["SqsManagedSseEnabled"] != "false" {
 				t.Errorf("attributes are %v", a)
 			}
 		}},
-		{"ReceiveMessage", "AnEmptyBodyIsNoMembers", onlyJSON, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AnEmptyBodyIsNoMembers", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.post(t, "/", jsonHeader("ReceiveMessage"), ``).wantRefusal(t, e, noQueue, "")
 		}},
-		{"SendMessage", "BinaryIsPaddedBase64", onlyJSON, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "BinaryIsPaddedBase64", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.post(t, "/", jsonHeader("SendMessage"), send+`{"DataType":"Binary","BinaryValue":"AQ=="}}}`).wantOK(t)
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": "q", "MessageAttributeNames": list{"All"}}).wantOK(t)
@@ -127,7 +127,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 				t.Errorf("%s is not in %s", want, r.Body)
 			}
 		}},
-		{"SendMessage", "TheLongestSpellingOfTheLargestBody", "", func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "TheLongestSpellingOfTheLargestBody", run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			const limit = 1 << 20
 			if e.wire.query {
@@ -153,7 +153,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 
 func TestFactsOfJSONAnswers(t *testing.T) {
 	runFacts(t, []fact{
-		{anyAction, "AnswersAreCompactAndNeverCompressed", onlyJSON, func(t *testing.T, e *env) {
+		{action: anyAction, name: "AnswersAreCompactAndNeverCompressed", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			h := jsonHeader("GetQueueAttributes")
 			h.Set("Accept-Encoding", "gzip")
@@ -162,14 +162,14 @@ func TestFactsOfJSONAnswers(t *testing.T) {
 				t.Errorf("header %v, body %s", r.Header, r.Body)
 			}
 		}},
-		{anyAction, "EmptyAnswersHaveTypeAndLength", onlyJSON, func(t *testing.T, e *env) {
+		{action: anyAction, name: "EmptyAnswersHaveTypeAndLength", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "PurgeQueue", args{})
 			r := e.call(t, "PurgeQueue", args{"QueueUrl": "q"}).wantOK(t)
 			if r.Header.Get("Content-Length") != "0" || r.Header.Get("Content-Type") != "application/x-amz-json-1.0" || r.Body != "" {
 				t.Errorf("header %v, body %q", r.Header, r.Body)
 			}
 		}},
-		{anyAction, "RequestIdsAreUUIDsAndDiffer", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "RequestIdsAreUUIDsAndDiffer", run: func(t *testing.T, e *env) {
 			seen := map[string]bool{"00000000-0000-0000-0000-000000000000": true}
 			for range 5 {
 				id := e.call(t, "ListQueues", args{}).wantOK(t).Header.Get("X-Amzn-Requestid")
@@ -179,7 +179,7 @@ func TestFactsOfJSONAnswers(t *testing.T) {
 				seen[id] = true
 			}
 		}},
-		{"ReceiveMessage", "NoNullsAndNoEmptyMembers", onlyJSON, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NoNullsAndNoEmptyMembers", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.send(t, "q", "b")
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": "q", "MessageAttributeNames": list{"All"}}).wantOK(t)

@@ -14,7 +14,7 @@ import (
 
 // asked is the fact of the attributes that a form's list of names asks for.
 func asked(name, form string, want ...string) fact {
-	return fact{"GetQueueAttributes", name, onlyQuery, func(t *testing.T, e *env) {
+	return fact{action: "GetQueueAttributes", name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
 		e.world(t, "GetQueueAttributes", args{})
 		r := e.query(t, "Action=GetQueueAttributes&QueueUrl=q&"+form).wantOK(t)
 		for _, n := range want {
@@ -30,7 +30,7 @@ func asked(name, form string, want ...string) fact {
 
 // formStores is the fact that a form for SendMessage stores a body.
 func formStores(name, form, body string) fact {
-	return fact{"SendMessage", name, onlyQuery, func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		e.query(t, "Action=SendMessage&QueueUrl=q&"+form).wantOK(t)
 		wantBodies(t, e.receive(t, "q"), body)
@@ -41,7 +41,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 	// noAction is the fact that a request without an action is 404 with a bare
 	// element, whatever it accepts.
 	noAction := func(name, method, path, body string) fact {
-		return fact{anyAction, name, onlyQuery, func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			for _, accept := range []string{"", "application/json"} {
 				h := formHeader.Clone()
@@ -54,28 +54,28 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		}}
 	}
 	onPath := func(action, query, text string) fact {
-		return fact{action, "OnAQueuesPath", onlyQuery, func(t *testing.T, e *env) {
+		return fact{action: action, name: "OnAQueuesPath", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.get(t, "/"+e.account+"/q?Action="+action+query, nil).wantRefusal(t, e, "InvalidAction", text)
 		}}
 	}
 	facts := []fact{
-		{anyAction, "ByGetAtTheRoot", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "ByGetAtTheRoot", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.get(t, "/?Action=SendMessage&QueueUrl=q&MessageBody=b+c&Version=2012-11-05", nil).wantOK(t)
 			wantBodies(t, e.receive(t, "q"), "b c")
 		}},
-		{anyAction, "ByGetOnTheQueuesPathWithoutAVersion", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "ByGetOnTheQueuesPathWithoutAVersion", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.get(t, "/"+e.account+"/q?Action=SendMessage&MessageBody=b", nil).wantOK(t)
 			wantBodies(t, e.receive(t, "q"), "b")
 		}},
-		{anyAction, "TheActionInTheQueryStringOfAPost", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "TheActionInTheQueryStringOfAPost", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.post(t, "/?Action=SendMessage", formHeader, "QueueUrl=q&MessageBody=b").wantOK(t)
 			wantBodies(t, e.receive(t, "q"), "b")
 		}},
-		{anyAction, "TheQueueURLWinsOverThePath", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "TheQueueURLWinsOverThePath", run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"],"QueueUrl":"q"}`
 			if e.wire.query {
@@ -101,7 +101,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		asked("NamesOutOfOrder", "AttributeName.10=QueueArn&AttributeName.9=DelaySeconds", "QueueArn", "DelaySeconds"),
 		asked("AnEmptyListByTheModelsName", "AttributeNames="),
 		asked("UnknownParametersAreIgnored", "AttributeName.1=DelaySeconds&Unknown.1=x&Foo=", "DelaySeconds"),
-		{"SetQueueAttributes", "AttributesWithoutANumber", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: "AttributesWithoutANumber", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SetQueueAttributes", args{})
 			e.query(t, "Action=SetQueueAttributes&QueueUrl=q&Attribute.Name=DelaySeconds&Attribute.Value=1").wantOK(t)
 			e.query(t, "Action=SetQueueAttributes&QueueUrl=q&Attribute.3.Name=VisibilityTimeout&Attribute.3.Value=7").wantOK(t)
@@ -110,11 +110,11 @@ func TestFactsOfQueryRequests(t *testing.T) {
 				t.Errorf("attributes (-want +got):\n%s", diff)
 			}
 		}},
-		{"ReceiveMessage", "EmptyListsByTheModelsNames", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "EmptyListsByTheModelsNames", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "ReceiveMessage", args{})
 			e.query(t, "Action=ReceiveMessage&QueueUrl=q&AttributeNames=&MessageAttributeNames=&MessageSystemAttributeNames=").wantOK(t)
 		}},
-		{"SendMessageBatch", "EntriesAreOrderedByNumber", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SendMessageBatch", name: "EntriesAreOrderedByNumber", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessageBatch", args{})
 			form := "Action=SendMessageBatch&QueueUrl=q"
 			for _, n := range []int{2, 10, 1, 7} {
@@ -124,7 +124,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 			wantList(t, ok, "i1 i2 i7 i10")
 			wantBodies(t, e.receive(t, "q"), "b1", "b2", "b7", "b10")
 		}},
-		{"SendMessageBatch", "AllMembersOfEntries", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SendMessageBatch", name: "AllMembersOfEntries", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessageBatch", args{})
 			const n = "&SendMessageBatchRequestEntry.1."
 			e.query(t, "Action=SendMessageBatch&QueueUrl=q"+n+"Id=a"+n+"MessageBody=b"+n+"DelaySeconds=0"+n+"MessageGroupId=g"+
@@ -135,12 +135,12 @@ func TestFactsOfQueryRequests(t *testing.T) {
 				t.Errorf("received %v %v", m.Attributes, m.MessageAttributes)
 			}
 		}},
-		{"TagQueue", "AnEmptyValueIsAValue", onlyQuery, func(t *testing.T, e *env) {
+		{action: "TagQueue", name: "AnEmptyValueIsAValue", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "TagQueue", args{})
 			e.query(t, "Action=TagQueue&QueueUrl=q&Tag.1.Key=k&Tag.1.Value=").wantOK(t)
 			e.wantTags(t, "q", attrs{"k": ""})
 		}},
-		{"SetQueueAttributes", "AnEmptyValueIsAValue", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: "AnEmptyValueIsAValue", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SetQueueAttributes", args{})
 			e.setAttributes(t, "q", attrs{"KmsMasterKeyId": "k"})
 			e.query(t, "Action=SetQueueAttributes&QueueUrl=q&Attribute.1.Name=KmsMasterKeyId&Attribute.1.Value=").wantOK(t)
@@ -148,13 +148,13 @@ func TestFactsOfQueryRequests(t *testing.T) {
 				t.Errorf("attributes are %v", a)
 			}
 		}},
-		{"ReceiveMessage", "NoNumberWhereOneBelongs", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NoNumberWhereOneBelongs", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "ReceiveMessage", args{})
 			if r := e.query(t, "Action=ReceiveMessage&QueueUrl=q&MaxNumberOfMessages=abc"); r.Status != 400 {
 				t.Errorf("status %d", r.Status)
 			}
 		}},
-		{"ReceiveMessage", "OldClientsSendBothListsAsOne", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "OldClientsSendBothListsAsOne", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{"MessageBody": "b"})
 			e.send(t, "q", "b")
 			for form, want := range map[string][]string{
@@ -179,7 +179,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		formStores("PercentCodesInEitherCase", "MessageBody=a%2Bb+c%2520d%26e%3df", "a+b c%20d&e=f"),
 		formStores("ADelayOfZero", "MessageBody=b&DelaySeconds=0", "b"),
 		formStores("TheLastActionOfAForm", "MessageBody=b&Version=2012-11-05", "b"),
-		{"SendMessage", "BrokenPercentCodes", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "BrokenPercentCodes", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			for _, bad := range []string{"%zz", "%4", "%ff%fe"} {
 				if r := e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody="+bad); r.Status != 400 {
@@ -188,7 +188,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 			}
 			e.wantCounts(t, "q", counts{"0", "0", "0"})
 		}},
-		{"SendMessage", "BinaryIsBase64ThenPercentCoded", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "BinaryIsBase64ThenPercentCoded", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody=b&MessageAttribute.1.Name=x&MessageAttribute.1.Value.DataType=Binary&MessageAttribute.1.Value.BinaryValue=%2B%2F%2B%2FAA%3D%3D").wantOK(t)
 			if got := e.receiveOne(t, "q").MessageAttributes["x"].BinaryValue; base64.StdEncoding.EncodeToString(got) != "+/+/AA==" {
@@ -197,7 +197,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		}},
 	}
 	for _, method := range []string{http.MethodPut, http.MethodDelete, http.MethodPatch, http.MethodOptions} {
-		facts = append(facts, fact{anyAction, "Method" + method, onlyQuery, func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: anyAction, name: "Method" + method, in: onlyQuery, run: func(t *testing.T, e *env) {
 			r := e.raw(t, method+" / HTTP/1.1\r\nHost: "+e.host+"\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
 			if r.StatusCode != 404 && r.StatusCode != 405 {
 				t.Errorf("status %d", r.StatusCode)
@@ -211,7 +211,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 	asJSON := formHeader.Clone()
 	asJSON.Set("Accept", "application/json")
 	runFacts(t, []fact{
-		{"ReceiveMessage", "TheOrderOfAMessagesElements", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheOrderOfAMessagesElements", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody=b&MessageAttribute.1.Name=x&MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value.StringValue=v").wantOK(t)
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": "q", "MessageAttributeNames": list{"All"}, "AttributeNames": list{"SenderId"}}).wantOK(t)
@@ -227,7 +227,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 				at = next
 			}
 		}},
-		{"ReceiveMessage", "CarriageReturnsAreSpelledLineFeedsAndTabsAreNot", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "CarriageReturnsAreSpelledLineFeedsAndTabsAreNot", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.query(t, "Action=SendMessage&QueueUrl=q&MessageBody=a%0D%0A%09b%3C%26%3E%22&MessageAttribute.1.Name=x&MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value.StringValue=c%0D%0A%09d").wantOK(t)
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": "q", "MessageAttributeNames": list{"All"}}).wantOK(t)
@@ -237,14 +237,14 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 				}
 			}
 		}},
-		{anyAction, "XMLHasNoWhiteSpaceBetweenElements", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "XMLHasNoWhiteSpaceBetweenElements", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "GetQueueAttributes", args{})
 			r := e.call(t, "GetQueueAttributes", args{"QueueUrl": "q", "AttributeNames": list{"All"}}).wantOK(t)
 			if strings.Contains(r.Body, "> <") || strings.Contains(r.Body, ">\n<") || !strings.HasPrefix(r.Body, `<?xml version="1.0"?><GetQueueAttributesResponse xmlns="http://queue.amazonaws.com/doc/2012-11-05/">`) {
 				t.Errorf("the answer is %s", r.Body)
 			}
 		}},
-		{"GetQueueAttributes", "AcceptingJSON", onlyQuery, func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "AcceptingJSON", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "GetQueueAttributes", args{})
 			r := e.post(t, "/", asJSON, "Action=GetQueueAttributes&QueueUrl=q&AttributeName.1=DelaySeconds").wantOK(t)
 			want := `{"GetQueueAttributesResponse":{"GetQueueAttributesResult":{"Attributes":[{"Name":"DelaySeconds","Value":"0"}]},"ResponseMetadata":{"RequestId":"` + r.Header.Get("X-Amzn-Requestid") + `"}}}`
@@ -252,7 +252,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 				t.Errorf("the answer is %s, want %s", r.Body, want)
 			}
 		}},
-		{"SendMessage", "AcceptingJSONAbsentMembersAreNull", onlyQuery, func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "AcceptingJSONAbsentMembersAreNull", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			r := e.post(t, "/", asJSON, "Action=SendMessage&MessageBody=b&QueueUrl=q").wantOK(t)
 			want := `{"SendMessageResponse":{"ResponseMetadata":{"RequestId":"` + r.Header.Get("X-Amzn-Requestid") + `"},"SendMessageResult":{"MD5OfMessageAttributes":null,"MD5OfMessageBody":"92eb5ffee6ae2fec3ad71c777531578f","MD5OfMessageSystemAttributes":null,"MessageId":"` +
@@ -261,7 +261,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 				t.Errorf("the answer is %s, want %s", r.Body, want)
 			}
 		}},
-		{"ReceiveMessage", "AcceptingJSONTheListIsInLowerCase", onlyQuery, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AcceptingJSONTheListIsInLowerCase", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			e.send(t, "q", "b")
 			r := e.post(t, "/", asJSON, "Action=ReceiveMessage&QueueUrl=q").wantOK(t)
@@ -274,7 +274,7 @@ func TestFactsOfQueryAnswers(t *testing.T) {
 				t.Errorf("%v: %s", err, r.Body)
 			}
 		}},
-		{anyAction, "AcceptingJSONErrors", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "AcceptingJSONErrors", in: onlyQuery, run: func(t *testing.T, e *env) {
 			r := e.post(t, "/", asJSON, "Action=FooBar")
 			if !strings.Contains(r.Body, `"Error":{"Code":"InvalidAction","Message":"The action FooBar is not valid for this endpoint."`) || r.Status != 400 {
 				t.Errorf("%d %s", r.Status, r.Body)

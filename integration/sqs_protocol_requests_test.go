@@ -63,24 +63,6 @@ var reportsOfDecoding = []report{
 			}
 		}
 	}, nil},
-	{1, "B007", "TagsOfCreateQueue", func(t *testing.T, e *env) {
-		want := attrs{"k1": "v1", "k2": "v2"}
-		e.call(t, "CreateQueue", args{"QueueName": "t", "tags": want}).wantOK(t)
-		e.wantTags(t, "t", want)
-		e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"upper","Tags":{"k1":"v1","k2":"v2"}}`).wantOK(t)
-		e.wantTags(t, "upper", want)
-		e.query(t, "Action=CreateQueue&QueueName=form&Tag.1.Key=k1&Tag.1.Value=v1&Tag.2.Key=k2&Tag.2.Value=v2").wantOK(t)
-		e.wantTags(t, "form", want)
-	}, nil},
-	{1, "B009", "AllAttributes", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		for _, ask := range []list{{"All"}, {"All", "QueueArn"}} {
-			r := e.call(t, "GetQueueAttributes", args{"QueueUrl": u, "AttributeNames": ask}).wantOK(t)
-			if diff := cmp.Diff(standardAttributes, names(r.attributes(t))); diff != "" {
-				t.Errorf("%v: (-want +got):\n%s", ask, diff)
-			}
-		}
-	}, nil},
 	{1, "B010", "NumbersAsTextAndTextAsNumbers", func(t *testing.T, e *env) {
 		e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"n","Attributes":{"VisibilityTimeout":20,"FifoQueue":true}}`).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
 		e.post(t, "/", jsonHeader("CreateQueue"), `{"QueueName":"n.fifo","Attributes":{"VisibilityTimeout":20,"FifoQueue":true}}`).wantOK(t)

@@ -9,7 +9,7 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 	const action = "PurgeQueue"
 	runFacts(t, []fact{
 		answers(action, "ItsAnswerIsEmpty", args{}, "", ""),
-		{action, "MessagesInEveryStateAtOnceAndForGood", "", func(t *testing.T, e *env) {
+		{action: action, name: "MessagesInEveryStateAtOnceAndForGood", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.sendBatch(t, url, "in flight", "visible")
 			e.send(t, url, "delayed", delayed(5))
@@ -22,7 +22,7 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 			e.wantNothing(t, url)
 		}},
-		{action, "WhatIsSentAfterItIsKept", "", func(t *testing.T, e *env) {
+		{action: action, name: "WhatIsSentAfterItIsKept", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "before")
 			e.purge(t, url)
@@ -31,14 +31,14 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			e.wantCounts(t, url, counts{"0", "1", "0"})
 		}},
-		{action, "FIFOIdsAreForgotten", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOIdsAreForgotten", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			e.purge(t, url)
 			e.put(t, url, "g-1")
 			wantBodies(t, e.receive(t, url), "g-1")
 		}},
-		{action, "TwiceWithinAMinute", "", func(t *testing.T, e *env) {
+		fact{action: action, name: "TwiceWithinAMinute", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{})
 			e.call(t, action, in).wantOK(t)
 			e.send(t, "q", "b")
@@ -48,6 +48,6 @@ func TestFactsOfPurgeQueue(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			e.call(t, action, in).wantOK(t)
 			e.wantCounts(t, "q", counts{"0", "0", "0"})
-		}},
+		}}.reportedAs("B178"),
 	})
 }

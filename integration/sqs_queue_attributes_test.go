@@ -52,7 +52,7 @@ func keptBoth(name string, fifo bool, given, want attrs) []fact {
 		}
 	}
 	return []fact{
-		{"CreateQueue", name, "", func(t *testing.T, e *env) {
+		{action: "CreateQueue", name: name, run: func(t *testing.T, e *env) {
 			given := e.world(t, "CreateQueue", args{"a": given})["a"].(attrs)
 			queue := "new"
 			if fifo {
@@ -64,7 +64,7 @@ func keptBoth(name string, fifo bool, given, want attrs) []fact {
 				t.Errorf("created again it is %s, it was %s", again, url)
 			}
 		}},
-		{"SetQueueAttributes", name, "", func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: name, run: func(t *testing.T, e *env) {
 			given := e.world(t, "SetQueueAttributes", args{"a": given})["a"].(attrs)
 			url := "q"
 			if fifo {
@@ -139,7 +139,7 @@ func TestFactsOfAttributeNames(t *testing.T) {
 
 // fresh is the fact of all that a fresh queue has.
 func fresh(name, queue string, want attrs) fact {
-	return fact{"GetQueueAttributes", name, "", func(t *testing.T, e *env) {
+	return fact{action: "GetQueueAttributes", name: name, run: func(t *testing.T, e *env) {
 		e.world(t, "GetQueueAttributes", args{})
 		got := e.attributes(t, queue, "All")
 		all := attrs{
@@ -160,7 +160,7 @@ func fresh(name, queue string, want attrs) fact {
 func TestFactsOfAttributeDefaults(t *testing.T) {
 	runFacts(t, []fact{
 		fresh("AllOfAFreshStandardQueue", "q", nil),
-		fresh("AllOfAFreshFIFOQueue", "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}),
+		fresh("AllOfAFreshFIFOQueue", "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}).reportedAs("B099"),
 	})
 }
 
@@ -182,7 +182,7 @@ func TestFactsOfBooleansAndChoices(t *testing.T) {
 		keptBoth("HighThroughput", true, high, nil),
 		keptBoth("ScopeMessageGroupWithLimitPerQueue", true, attrs{"DeduplicationScope": "messageGroup", limit: "perQueue"}, nil),
 	)
-	runFacts(t, append(facts, fact{"SetQueueAttributes", "ScopeBackToQueueUnderHighThroughput", "", func(t *testing.T, e *env) {
+	runFacts(t, append(facts, fact{action: "SetQueueAttributes", name: "ScopeBackToQueueUnderHighThroughput", run: func(t *testing.T, e *env) {
 		url := e.createFIFO(t, high)
 		e.call(t, "SetQueueAttributes", args{"QueueUrl": url, "Attributes": attrs{"DeduplicationScope": "queue"}}).wantRefusal(t, e, badAttr, both)
 		e.setAttributes(t, url, attrs{"DeduplicationScope": "queue", limit: "perQueue"})

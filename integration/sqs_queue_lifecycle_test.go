@@ -73,18 +73,6 @@ var reportsOfLifecycle = []report{
 		}
 		wantBodies(t, e.receive(t, fifo), "new")
 	}, nil},
-	{11, "B107", "RestOfANameEndsAfterAMinute", func(t *testing.T, e *env) {
-		e.deleteQueue(t, e.createNamed(t, "q", nil))
-		time.Sleep(time.Second)
-		e.call(t, "CreateQueue", args{"QueueName": "q"}).wantStatus(t, 400).wantCode(t, "AWS.SimpleQueueService.QueueDeletedRecently").wantShape(t, sqsShape+"QueueDeletedRecently").
-			wantMessage(t, "You must wait 60 seconds after deleting a queue before you can create another with the same name.")
-		time.Sleep(60 * time.Second)
-		e.createNamed(t, "q", nil)
-	}, func(t *testing.T, w wire) { // dev mode has the rule off
-		e := newEnv(t, shared.get(t), w)
-		e.deleteQueue(t, e.createNamed(t, "q", nil))
-		e.createNamed(t, "q", nil)
-	}},
 	{11, "B108", "DeletedIsNotListed", func(t *testing.T, e *env) {
 		dlq := e.createNamed(t, "dlq", nil)
 		u := e.createNamed(t, "q", attrs{"RedrivePolicy": redriveTo(e.arn(t, dlq), 1)})

@@ -42,7 +42,7 @@ func TestFactsOfPolicies(t *testing.T) {
 		refused("CreateQueue", "PolicyAboveItsSize", args{"QueueName": "new", "Attributes": large}, badParam, tooLarge),
 		refused("SetQueueAttributes", "PolicyOf22Statements", args{"Attributes": attrs{"Policy": statements(22)}}, "OverLimit", tooMany),
 		refused("CreateQueue", "PolicyOf22Statements", args{"QueueName": "new", "Attributes": attrs{"Policy": statements(22)}}, badParam, tooMany),
-		fact{"GetQueueAttributes", "PolicyByItsName", "", func(t *testing.T, e *env) {
+		fact{action: "GetQueueAttributes", name: "PolicyByItsName", run: func(t *testing.T, e *env) {
 			policy := one(`{"Effect":"Allow",` + rest + `}`)
 			if got := e.attributes(t, e.create(t, attrs{"Policy": policy}), "Policy"); len(got) != 1 || !sameValue(got["Policy"], policy) {
 				t.Errorf("attributes are %v", got)
@@ -55,7 +55,7 @@ func TestFactsOfPolicies(t *testing.T) {
 // removes is the fact that an empty value removes an attribute, also when there
 // is none.
 func removes(name, value string) fact {
-	return fact{"SetQueueAttributes", name + "EmptyRemovesIt", "", func(t *testing.T, e *env) {
+	return fact{action: "SetQueueAttributes", name: name + "EmptyRemovesIt", run: func(t *testing.T, e *env) {
 		e.world(t, "SetQueueAttributes", args{})
 		value := strings.Replace(value, "%ARN", "arn:aws:sqs:us-east-1:"+e.account+":q", 1)
 		url := e.create(t, attrs{name: value})
@@ -107,21 +107,21 @@ func TestFactsOfRedrivePolicies(t *testing.T) {
 	runFacts(t, append(
 		facts, removes("RedrivePolicy", want),
 		accepted("SetQueueAttributes", "RedrivePolicyToItself", args{"Attributes": attrs{"RedrivePolicy": target("%ARN")}}),
-		fact{"SetQueueAttributes", "RedrivePolicyToOneThatDeniesAll", "", func(t *testing.T, e *env) {
+		fact{action: "SetQueueAttributes", name: "RedrivePolicyToOneThatDeniesAll", run: func(t *testing.T, e *env) {
 			closed, url := e.create(t, attrs{"RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`}), e.create(t, nil)
 			in := args{"QueueUrl": url, "Attributes": attrs{"RedrivePolicy": redriveTo(e.arn(t, closed), 1)}}
 			e.call(t, "SetQueueAttributes", in).wantRefusal(t, e, badParam, anyText)
 			e.setAttributes(t, closed, attrs{"RedriveAllowPolicy": ""})
 			e.call(t, "SetQueueAttributes", in).wantOK(t)
 		}},
-		fact{"SetQueueAttributes", "RedrivePolicyToOneThatAllowsByQueue", "", func(t *testing.T, e *env) {
+		fact{action: "SetQueueAttributes", name: "RedrivePolicyToOneThatAllowsByQueue", run: func(t *testing.T, e *env) {
 			mine, other := e.create(t, nil), e.create(t, nil)
 			open := e.create(t, attrs{"RedriveAllowPolicy": `{"redrivePermission":"byQueue","sourceQueueArns":["` + e.arn(t, mine) + `"]}`})
 			policy := attrs{"RedrivePolicy": redriveTo(e.arn(t, open), 1)}
 			e.call(t, "SetQueueAttributes", args{"QueueUrl": other, "Attributes": policy}).wantRefusal(t, e, badParam, anyText)
 			e.setAttributes(t, mine, policy)
 		}},
-		fact{"SetQueueAttributes", "RedrivePolicyInACycle", "", func(t *testing.T, e *env) {
+		fact{action: "SetQueueAttributes", name: "RedrivePolicyInACycle", run: func(t *testing.T, e *env) {
 			a, b := e.create(t, nil), e.create(t, nil)
 			e.setAttributes(t, a, attrs{"RedrivePolicy": redriveTo(e.arn(t, b), 1)})
 			e.setAttributes(t, b, attrs{"RedrivePolicy": redriveTo(e.arn(t, a), 1)})
@@ -158,7 +158,7 @@ func TestFactsOfRedriveAllowPolicies(t *testing.T) {
 	)
 	runFacts(t, append(
 		facts, removes("RedriveAllowPolicy", `{"redrivePermission":"denyAll"}`),
-		fact{"SetQueueAttributes", "RedriveAllowPolicyDeniesNoEarlierSource", "", func(t *testing.T, e *env) {
+		fact{action: "SetQueueAttributes", name: "RedriveAllowPolicyDeniesNoEarlierSource", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			source := e.withDeadLetters(t, dlq, 1)
 			e.setAttributes(t, dlq, attrs{"RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`})

@@ -14,7 +14,7 @@ import (
 func TestFactsOfQueueURLs(t *testing.T) {
 	// reaches is the fact that a QueueUrl names "q".
 	reaches := func(name, form string) fact {
-		return fact{anyAction, "QueueURL" + name, "", func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "QueueURL" + name, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			given := strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form)
 			e.send(t, given, "b")
@@ -24,7 +24,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	}
 	// path is the fact that requests to a path are about "q".
 	path := func(name, form string) fact {
-		return fact{anyAction, "Path" + name, "", func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "Path" + name, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"]}`
 			if e.wire.query {
@@ -38,7 +38,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	}
 	// nowhere is the fact that requests to a path are about no queue.
 	nowhere := func(name, path string) fact {
-		return fact{anyAction, "PathOfNoQueue" + name, "", func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "PathOfNoQueue" + name, run: func(t *testing.T, e *env) {
 			header, body := jsonHeader("SendMessage"), `{"MessageBody":"b"}`
 			if e.wire.query {
 				header, body = formHeader, "Action=SendMessage&MessageBody=b"
@@ -50,7 +50,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 		reaches("BareName", "q"), reaches("SlashName", "/q"), reaches("AccountAndName", "ACCOUNT/q"), reaches("Path", "/ACCOUNT/q"),
 		reaches("TrailingSlash", "http://HOST/ACCOUNT/q/"), reaches("HostWithoutPort", "http://localhost/ACCOUNT/q"),
 		reaches("OtherPort", "http://other:1/ACCOUNT/q"), reaches("OtherScheme", "https://HOST/ACCOUNT/q"),
-		reaches("OfAWS", "https://sqs.us-east-1.amazonaws.com/ACCOUNT/q"), reaches("OfAWSInAnotherRegion", "https://sqs.eu-west-1.amazonaws.com/ACCOUNT/q"),
+		reaches("OfAWS", "https://sqs.us-east-1.amazonaws.com/ACCOUNT/q").reportedAs("B024"), reaches("OfAWSInAnotherRegion", "https://sqs.eu-west-1.amazonaws.com/ACCOUNT/q"),
 		reaches("LegacyOfAWS", "https://queue.amazonaws.com/ACCOUNT/q"), reaches("LegacyOfAWSWithARegion", "https://us-east-1.queue.amazonaws.com/ACCOUNT/q"),
 		reaches("OfOtherServers", "http://sqs.us-east-1.localhost.localstack.cloud:4566/queue/us-east-1/ACCOUNT/q"),
 		reaches("WithoutAccount", "http://HOST/q"), reaches("UnderQueue", "http://HOST/queue/q"), reaches("DoubleSlash", "http://HOST//ACCOUNT/q"),
@@ -60,7 +60,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 		nowhere("Dots", "/.."), nowhere("EncodedDots", "/%2e%2e/%2f"), nowhere("VeryLong", "/"+strings.Repeat("x", 3000)),
 	}
 	for _, action := range []string{"GetQueueUrl", "CreateQueue", "ListQueues"} {
-		facts = append(facts, fact{action, "URLsCarryTheCallersHost", "", func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: "URLsCarryTheCallersHost", run: func(t *testing.T, e *env) {
 			e.createNamed(t, "q", nil)
 			port := e.host[strings.LastIndexByte(e.host, ':')+1:]
 			for given, host := range map[string]string{
@@ -78,7 +78,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 			}
 		}})
 	}
-	facts = append(facts, fact{anyAction, "ABareNameReachesNoOtherAccount", "", func(t *testing.T, e *env) {
+	facts = append(facts, fact{action: anyAction, name: "ABareNameReachesNoOtherAccount", run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		newEnv(t, e.testServer, e.wire).call(t, "SendMessage", args{"QueueUrl": "q", "MessageBody": "b"}).wantRefusal(t, e, noQueue, "")
 	}})
@@ -126,7 +126,7 @@ func TestFactsOfTheQueueOfARequest(t *testing.T) {
 			refused(action, "AURLOfNoQueue", at("http://%HOST"), noQueue, ""),
 			refused(action, "TheQueueBeforeOtherMembers", args{"QueueUrl": "nowhere"}, noQueue, ""),
 			refused(action, "TypesBeforeTheQueue", args{"QueueUrl": list{"nowhere"}}, malformed, anyText).only(onlyJSON),
-			fact{action, "OfADeletedQueue", "", func(t *testing.T, e *env) {
+			fact{action: action, name: "OfADeletedQueue", run: func(t *testing.T, e *env) {
 				url := e.create(t, nil)
 				e.deleteQueue(t, url)
 				e.call(t, action, at(url)).wantRefusal(t, e, noQueue, "")
@@ -170,13 +170,6 @@ var reportsOfURLs = []report{
 				t.Errorf("URL %s", u)
 			}
 		}
-	}, nil},
-	{3, "B024", "UrlsOfAnyHost", func(t *testing.T, e *env) {
-		e.createNamed(t, "q", nil)
-		for _, base := range []string{"http://localhost", "https://sqs.us-east-1.amazonaws.com", "http://other:1"} {
-			e.call(t, "SendMessage", args{"QueueUrl": base + "/" + e.account + "/q", "MessageBody": base}).wantOK(t)
-		}
-		wantBodies(t, e.receive(t, "q"), "http://localhost", "https://sqs.us-east-1.amazonaws.com", "http://other:1")
 	}, nil},
 	{3, "B025", "PostsToTheQueuesPath", func(t *testing.T, e *env) {
 		u := e.createNamed(t, "q", nil)

@@ -15,7 +15,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 		" for parameter VisibilityTimeout is invalid. Reason: Must be >= 0 and <= 43200, if provided."
 	// received is the fact of how many of eleven messages one call gives.
 	received := func(name string, in args, want int) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, in)
 			e.sendBatch(t, "q", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10")
 			e.send(t, "q", "11")
@@ -26,7 +26,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 	}
 	// plain is the fact that a message comes without any attribute.
 	plain := func(name string, in args) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, in)
 			sent := e.send(t, "q", "b")
 			r := e.call(t, action, in)
@@ -55,7 +55,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 		accepted(action, "ATimeoutOf43200", args{"VisibilityTimeout": 43200}),
 		accepted(action, "ATimeoutOfZero", args{"VisibilityTimeout": 0}),
 		accepted(action, "AWaitOf20", args{"WaitTimeSeconds": 20}),
-		{action, "AnAttemptIdOnAStandardQueueIsIgnored", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnAttemptIdOnAStandardQueueIsIgnored", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.sendBatch(t, url, "1", "2")
 			for range 2 {
@@ -71,7 +71,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 
 func TestFactsOfReceive(t *testing.T) {
 	runFacts(t, []fact{
-		{"ReceiveMessage", "NeverMoreThanAsked", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NeverMoreThanAsked", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.flood(t, url, "g", 30)
 			for n := 1; n <= 7; n++ {
@@ -80,7 +80,7 @@ func TestFactsOfReceive(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "InTheOrderOfTheSends", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "InTheOrderOfTheSends", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			var want []string
 			for i := range 100 {
@@ -93,7 +93,7 @@ func TestFactsOfReceive(t *testing.T) {
 			}
 			wantList(t, got, strings.Join(want, " "))
 		}},
-		{"ReceiveMessage", "BackAtItsPlaceAfterTheTimeout", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "BackAtItsPlaceAfterTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "1")
 			e.pull(t, url, args{"VisibilityTimeout": 1})
@@ -101,7 +101,7 @@ func TestFactsOfReceive(t *testing.T) {
 			time.Sleep(time.Second)
 			wantTaken(t, e.pull(t, url, all), "1 2")
 		}},
-		{"ReceiveMessage", "DelayOfTheMessageElseOfTheQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "DelayOfTheMessageElseOfTheQueue", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "5"})
 			for body, delay := range map[string]any{"own": 2, "none": 0, "queue's": nil} {
 				e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": body, "DelaySeconds": delay}).wantOK(t)
@@ -112,7 +112,7 @@ func TestFactsOfReceive(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			wantTaken(t, e.pull(t, url, all), "queue's")
 		}},
-		{"ReceiveMessage", "ExpiredMessagesAreGone", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "ExpiredMessagesAreGone", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 			e.send(t, url, "waiting")
 			held := e.pullOne(t, url, args{"VisibilityTimeout": 600})
@@ -123,7 +123,7 @@ func TestFactsOfReceive(t *testing.T) {
 			wantTaken(t, e.pull(t, url, all), "")
 			e.call(t, "DeleteMessage", args{"QueueUrl": url, "ReceiptHandle": held.ReceiptHandle}).wantVoid(t, "DeleteMessage")
 		}},
-		{"ReceiveMessage", "TheRetentionCountsFromTheSend", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheRetentionCountsFromTheSend", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 			e.send(t, url, "b")
 			time.Sleep(59 * time.Second)
@@ -131,7 +131,7 @@ func TestFactsOfReceive(t *testing.T) {
 			time.Sleep(time.Second)
 			wantTaken(t, e.pull(t, url, nil), "")
 		}},
-		{"ReceiveMessage", "AHandleForEachReceive", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AHandleForEachReceive", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			seen := map[string]string{}
@@ -143,7 +143,7 @@ func TestFactsOfReceive(t *testing.T) {
 				seen[m.ReceiptHandle] = m.MessageId
 			}
 		}},
-		{"ReceiveMessage", "TheCountRisesWithTheReceiveNotTheTimeout", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheCountRisesWithTheReceiveNotTheTimeout", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "1"})
 			e.send(t, url, "b")
 			e.pull(t, url, nil)
@@ -152,7 +152,7 @@ func TestFactsOfReceive(t *testing.T) {
 				t.Errorf("it came with %v", m.Attributes)
 			}
 		}},
-		{"GetQueueAttributes", "CountersFollowTheStates", "", func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "CountersFollowTheStates", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "1", "VisibilityTimeout": "1"})
 			e.send(t, url, "b")
 			e.wantCounts(t, url, counts{"0", "0", "1"})
@@ -165,13 +165,13 @@ func TestFactsOfReceive(t *testing.T) {
 			e.delete(t, url, m)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{"GetQueueAttributes", "MessagesOfALockedGroupCountAsVisible", "", func(t *testing.T, e *env) {
+		fact{action: "GetQueueAttributes", name: "MessagesOfALockedGroupCountAsVisible", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1", "g-2", "g-3")
 			wantTaken(t, e.pull(t, url, nil), "g-1")
 			e.wantCounts(t, url, counts{"2", "1", "0"})
 			wantTaken(t, e.pull(t, url, all), "")
-		}},
+		}}.reportedAs("B176"),
 	})
 }
 

@@ -18,20 +18,20 @@ var uuids = regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}
 func TestFactsOfValueForms(t *testing.T) {
 	hex := regexp.MustCompile(`^[0-9a-f]{32}$`)
 	runFacts(t, []fact{
-		{"GetQueueAttributes", "TimestampsAreSeconds", "", func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "TimestampsAreSeconds", run: func(t *testing.T, e *env) {
 			a := e.attributes(t, e.create(t, nil), "All")
 			if a["CreatedTimestamp"] != "946684800" || a["LastModifiedTimestamp"] != "946684800" {
 				t.Errorf("attributes are %v", a)
 			}
 		}},
-		{"ReceiveMessage", "TimestampsAreMilliseconds", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TimestampsAreMilliseconds", run: func(t *testing.T, e *env) {
 			u := e.create(t, nil)
 			e.send(t, u, "b")
 			if a := e.receiveOne(t, u).Attributes; a["SentTimestamp"] != "946684800000" || a["ApproximateFirstReceiveTimestamp"] != "946684800000" {
 				t.Errorf("attributes are %v", a)
 			}
 		}},
-		{"GetQueueAttributes", "AllValuesAreStrings", onlyJSON, func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "AllValuesAreStrings", in: onlyJSON, run: func(t *testing.T, e *env) {
 			e.world(t, "GetQueueAttributes", args{})
 			r := e.call(t, "GetQueueAttributes", args{"QueueUrl": "q.fifo", "AttributeNames": list{"All"}}).wantOK(t)
 			for _, want := range []string{`"ApproximateNumberOfMessages":"0"`, `"FifoQueue":"true"`, `"DelaySeconds":"0"`} {
@@ -40,7 +40,7 @@ func TestFactsOfValueForms(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "CountsAndNumbersAreStrings", onlyJSON, func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "CountsAndNumbersAreStrings", in: onlyJSON, run: func(t *testing.T, e *env) {
 			u := e.createFIFO(t, nil)
 			e.put(t, u, "g-1")
 			r := e.call(t, "ReceiveMessage", args{"QueueUrl": u, "AttributeNames": list{"All"}}).wantOK(t)
@@ -48,13 +48,13 @@ func TestFactsOfValueForms(t *testing.T) {
 				t.Errorf("the answer is %s", r.Body)
 			}
 		}},
-		{"SendMessage", "IdsAreUUIDsAndDigestsAreHex", "", func(t *testing.T, e *env) {
+		{action: "SendMessage", name: "IdsAreUUIDsAndDigestsAreHex", run: func(t *testing.T, e *env) {
 			sent := e.send(t, e.create(t, nil), "b")
 			if !uuids.MatchString(*sent.MessageId) || !hex.MatchString(*sent.MD5OfMessageBody) {
 				t.Errorf("id %s, digest %s", *sent.MessageId, *sent.MD5OfMessageBody)
 			}
 		}},
-		{"ReceiveMessage", "HandlesAreShortAndNew", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "HandlesAreShortAndNew", run: func(t *testing.T, e *env) {
 			u := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, u, "b")
 			seen := map[string]bool{}
@@ -66,7 +66,7 @@ func TestFactsOfValueForms(t *testing.T) {
 				seen[h] = true
 			}
 		}},
-		{"GetQueueAttributes", "TheQueuesARN", "", func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "TheQueuesARN", run: func(t *testing.T, e *env) {
 			for _, name := range []string{"q", "q.fifo"} {
 				in := e.world(t, "GetQueueAttributes", args{"QueueUrl": name})
 				if got, want := e.arn(t, fmt.Sprint(in["QueueUrl"])), "arn:aws:sqs:us-east-1:"+e.account+":"+name; got != want {
@@ -74,7 +74,7 @@ func TestFactsOfValueForms(t *testing.T) {
 				}
 			}
 		}},
-		{"GetQueueAttributes", "PartitionsOfOtherRegions", "", func(t *testing.T, e *env) {
+		{action: "GetQueueAttributes", name: "PartitionsOfOtherRegions", run: func(t *testing.T, e *env) {
 			for region, partition := range map[string]string{
 				"eu-west-1": "aws", "cn-north-1": "aws-cn", "us-gov-west-1": "aws-us-gov", "eusc-de-east-1": "aws-eusc",
 				"us-iso-east-1": "aws-iso", "us-isob-east-1": "aws-iso-b", "us-isof-east-1": "aws-iso-f", "eu-isoe-west-1": "aws-iso-e",

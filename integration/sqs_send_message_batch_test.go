@@ -29,13 +29,13 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 	}
 	const idForm = " can only include alphanumeric and punctuation characters. 1 to 128 in length"
 	runFacts(t, []fact{
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			r := e.call(t, action, e.world(t, action, in(sized("a", "b"))))
 			id := *e.receiveOne(t, "q").MessageId
 			r.wantAnswer(t, e, action, `{"Successful":[{"Id":"a","MessageId":"`+id+`","MD5OfMessageBody":"92eb5ffee6ae2fec3ad71c777531578f"}]}`,
 				"<SendMessageBatchResult><SendMessageBatchResultEntry><Id>a</Id><MessageId>"+id+"</MessageId><MD5OfMessageBody>92eb5ffee6ae2fec3ad71c777531578f</MD5OfMessageBody></SendMessageBatchResultEntry></SendMessageBatchResult>")
 		}},
-		{action, "EveryEntryHasItsOwnIdAndDigest", "", func(t *testing.T, e *env) {
+		{action: action, name: "EveryEntryHasItsOwnIdAndDigest", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			var want []string
 			for i := range 10 {
@@ -61,13 +61,13 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 		refused(action, "OneEntryAboveTheSum", in(sized("a", half+half+"x")), batchPrefix+"BatchRequestTooLong", tooLong(1<<20+1)),
 		refused(action, "AttributesCountInTheSum", in(sized("a", half), args{"Id": "b", "MessageBody": half[8:], "MessageAttributes": map[string]args{"ab": {"DataType": "String", "StringValue": "v"}}}), batchPrefix+"BatchRequestTooLong", tooLong(1<<20+1)),
 		accepted(action, "ExactlyTheMostInSum", in(sized("a", half), sized("b", half))),
-		{action, "AnEntryAboveTheQueuesMostFailsAlone", "", func(t *testing.T, e *env) {
+		{action: action, name: "AnEntryAboveTheQueuesMostFailsAlone", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			ok, failed := e.call(t, action, args{"QueueUrl": url, "Entries": list{sized("a", half[:1024]), sized("b", half[:1025])}}).batch(t, e, action)
 			wantList(t, ok, "a")
 			wantEntries(t, failed, batchEntry{"b", badParam, "One or more parameters cannot be validated. Reason: Message must be shorter than 1024 bytes.", true})
 		}},
-		{action, "TheSumMayBeAboveTheQueuesMost", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheSumMayBeAboveTheQueuesMost", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			e.call(t, action, args{"QueueUrl": url, "Entries": list{sized("a", half[:1024]), sized("b", half[:1024])}}).wantOK(t)
 			e.wantCounts(t, url, counts{"2", "0", "0"})
@@ -81,13 +81,13 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 		entryFails(action, "ADelayOf901", body(args{"DelaySeconds": 901}), badParam, "Value 901 for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900."),
 		entryFails(action, "ABadAttribute", body(args{"MessageAttributes": map[string]args{"x": {"DataType": "Text", "StringValue": "v"}}}), badParam, "The type of message (user) attribute 'x' is invalid. You must use only the following supported type prefixes: Binary, Number, String."),
 		entryFails(action, "AnEmptyAttribute", body(args{"MessageAttributes": map[string]args{"piyo": {"DataType": "String", "StringValue": ""}}}), badParam, "Message (user) attribute 'piyo' must contain a non-empty value of type 'String'."),
-		{action, "AllMayFail", "", func(t *testing.T, e *env) {
+		{action: action, name: "AllMayFail", run: func(t *testing.T, e *env) {
 			r := e.call(t, action, e.world(t, action, in(sized("a", ""), sized("b", "")))).wantOK(t)
 			if ok, failed := r.batch(t, e, action); len(ok) != 0 || len(failed) != 2 || strings.Contains(r.Body, "Successful") {
 				t.Errorf("the answer is %s", r.Body)
 			}
 		}},
-		{action, "SuccessesAndFailuresKeepTheirOrder", "", func(t *testing.T, e *env) {
+		{action: action, name: "SuccessesAndFailuresKeepTheirOrder", run: func(t *testing.T, e *env) {
 			ok, failed := e.call(t, action, e.world(t, action, in(sized("1", "b"), sized("2", ""), sized("3", "b"), sized("4", ""), sized("0", "b")))).batch(t, e, action)
 			wantList(t, ok, "1 3 0")
 			if len(failed) != 2 || failed[0].ID != "2" || failed[1].ID != "4" {
@@ -95,7 +95,7 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 			}
 		}},
 		accepted(action, "AGroupOnAStandardQueue", in(body(args{"Id": "a", "MessageGroupId": "g"}))),
-		{action, "DelaysOfEntries", "", func(t *testing.T, e *env) {
+		{action: action, name: "DelaysOfEntries", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "10"})
 			e.call(t, action, args{"QueueUrl": url, "Entries": list{body(args{"Id": "a", "DelaySeconds": 0}), body(args{"Id": "b", "DelaySeconds": 4}), body(args{"Id": "c"})}}).wantOK(t)
 			e.wantCounts(t, url, counts{"1", "0", "2"})
@@ -107,7 +107,7 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 		whole("ABadGroup", args{"MessageGroupId": "a b"}, anyText),
 		whole("ABadId", args{"MessageDeduplicationId": "a b"}, anyText),
 		whole("ABadAttribute", args{"MessageAttributes": map[string]args{"x": {"DataType": "Text", "StringValue": "v"}}}, anyText),
-		{action, "FIFOTheOrderOfEntries", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOTheOrderOfEntries", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true"})
 			entries := list{}
 			for _, b := range []string{"3", "1", "2"} {
@@ -116,7 +116,7 @@ func TestFactsOfSendMessageBatch(t *testing.T) {
 			e.call(t, action, args{"QueueUrl": url, "Entries": entries}).wantOK(t)
 			wantBodies(t, e.receive(t, url), "3", "1", "2")
 		}},
-		{action, "FIFOADuplicateInside", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOADuplicateInside", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			entries := list{args{"Id": "a", "MessageBody": "1", "MessageGroupId": "g", "MessageDeduplicationId": "d"}, args{"Id": "b", "MessageBody": "2", "MessageGroupId": "g", "MessageDeduplicationId": "d"}}
 			ok, failed := e.call(t, action, args{"QueueUrl": "q.fifo", "Entries": entries}).batch(t, e, action)

@@ -44,7 +44,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 	body := func(with args) args { with["MessageBody"] = "b"; return with }
 	// shows is the fact of the optional members that an answer has.
 	shows := func(name string, in args, members ...string) fact {
-		return fact{action, name, "", func(t *testing.T, e *env) {
+		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
 			r := e.call(t, action, e.world(t, action, in)).wantOK(t)
 			for _, m := range append([]string{"MessageId", "MD5OfMessageBody"}, members...) {
 				if !strings.Contains(r.Body, m) {
@@ -64,7 +64,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		shows("WithSystemAttributes", body(args{"MessageSystemAttributes": map[string]args{"AWSTraceHeader": {"DataType": "String", "StringValue": trace}}}), "MD5OfMessageSystemAttributes"),
 		shows("NoSequenceNumberForGroupsOnAStandardQueue", body(args{"MessageGroupId": "g"})),
 		shows("FIFOWithASequenceNumber", toFIFO(nil), "SequenceNumber"),
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			r := e.call(t, action, e.world(t, action, body(args{})))
 			id := *e.receiveOne(t, "q").MessageId
 			r.wantAnswer(t, e, action, `{"MD5OfMessageBody":"92eb5ffee6ae2fec3ad71c777531578f","MessageId":"`+id+`"}`,
@@ -74,7 +74,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		refused(action, "AnEmptyBody", args{"MessageBody": ""}, noParam, noBody),
 		refused(action, "FIFOWithoutABody", toFIFO(args{"MessageBody": nil}), noParam, noBody),
 		refused(action, "AnIllegalCharacterInTheBody", args{"MessageBody": "a\x01b"}, "InvalidMessageContents", badBody),
-		refused(action, "FIFOWithoutAGroup", toFIFO(args{"MessageGroupId": nil}), noParam, noGroup),
+		refused(action, "FIFOWithoutAGroup", toFIFO(args{"MessageGroupId": nil}), noParam, noGroup).reportedAs("B019"),
 		refused(action, "FIFOWithoutGroupAndId", toFIFO(args{"MessageGroupId": nil, "MessageDeduplicationId": nil}), noParam, noGroup),
 		refused(action, "FIFOAnEmptyGroup", toFIFO(args{"MessageGroupId": ""}), badParam, badID("", "MessageGroupId")),
 		refused(action, "FIFOAGroupWithABlank", toFIFO(args{"MessageGroupId": "a b"}), badParam, badID("a b", "MessageGroupId")),
@@ -84,7 +84,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		refused(action, "AnEmptyGroupOnAStandardQueue", body(args{"MessageGroupId": ""}), badParam, badID("", "MessageGroupId")),
 		refused(action, "ABlankInAGroupOnAStandardQueue", body(args{"MessageGroupId": "a b"}), badParam, badID("a b", "MessageGroupId")),
 		refused(action, "AGroupOf129OnAStandardQueue", body(args{"MessageGroupId": long}), badParam, badID(long, "MessageGroupId")),
-		{action, "AGroupOnAStandardQueueIsALabel", "", func(t *testing.T, e *env) {
+		{action: action, name: "AGroupOnAStandardQueueIsALabel", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, body(args{"MessageGroupId": "tenant-1"}))
 			for range 2 {
 				e.call(t, action, in).wantOK(t)
@@ -97,7 +97,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 			}
 		}},
 		refused(action, "FIFOWithoutAnId", toFIFO(args{"MessageDeduplicationId": nil}), badParam, noDedup),
-		{action, "FIFOWithoutAnIdByContent", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOWithoutAnIdByContent", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"ContentBasedDeduplication": "true"})
 			e.call(t, action, toFIFO(args{"QueueUrl": url, "MessageDeduplicationId": nil})).wantOK(t)
 			e.call(t, action, toFIFO(args{"QueueUrl": url, "MessageDeduplicationId": ""})).wantRefusal(t, e, badParam, badID("", "MessageDeduplicationId"))
@@ -107,7 +107,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		refused(action, "FIFOAnIdOf129", toFIFO(args{"MessageDeduplicationId": long}), badParam, badID(long, "MessageDeduplicationId")),
 		refused(action, "AnIdOnAStandardQueue", body(args{"MessageDeduplicationId": "d"}), badParam, "Value d for parameter MessageDeduplicationId is invalid. Reason: "+notForFIFO),
 		refused(action, "FIFOADelay", toFIFO(args{"DelaySeconds": 2}), badParam, "Value 2 for parameter DelaySeconds is invalid. Reason: "+notForFIFO),
-		{action, "FIFOADelayOfZeroIsTheQueues", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFOADelayOfZeroIsTheQueues", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DelaySeconds": "5"})
 			e.call(t, action, toFIFO(args{"QueueUrl": url, "DelaySeconds": 0})).wantOK(t)
 			e.wantCounts(t, url, counts{"0", "0", "1"})
@@ -115,7 +115,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		refused(action, "ADelayOf901", body(args{"DelaySeconds": 901}), badParam, "Value 901"+delay),
 		refused(action, "ANegativeDelay", body(args{"DelaySeconds": -1}), badParam, "Value -1"+delay),
 		accepted(action, "ADelayOf900", body(args{"DelaySeconds": 900})),
-		{action, "ADelayOfZeroInPlaceOfTheQueues", "", func(t *testing.T, e *env) {
+		{action: action, name: "ADelayOfZeroInPlaceOfTheQueues", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "10"})
 			e.call(t, action, body(args{"QueueUrl": url, "DelaySeconds": 0})).wantOK(t)
 			e.send(t, url, "queue's")
@@ -123,7 +123,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 		}},
 		refused(action, "AListOfTexts", body(args{"MessageAttributes": map[string]args{"a": {"DataType": "String", "StringListValues": list{"x"}}}}), unsupported, listValues).only(onlyJSON),
 		refused(action, "AListOfBytes", body(args{"MessageAttributes": map[string]args{"a": {"DataType": "Binary", "BinaryListValues": list{"AA=="}}}}), unsupported, listValues).only(onlyJSON),
-		{action, "AListInAForm", onlyQuery, func(t *testing.T, e *env) {
+		{action: action, name: "AListInAForm", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			const form = "Action=SendMessage&QueueUrl=q&MessageBody=b&MessageAttribute.1.Name=a&MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value."
 			e.query(t, form+"StringListValue.1=x").wantRefusal(t, e, unsupported, listValues)
@@ -131,13 +131,13 @@ func TestFactsOfSendMessage(t *testing.T) {
 		}},
 		refused(action, "OneByteTooMany", args{"MessageBody": strings.Repeat("x", 1<<20+1)}, badParam, tooLong),
 		accepted(action, "ExactlyTheMost", args{"MessageBody": strings.Repeat("x", 1<<20)}),
-		{action, "TheQueuesOwnMost", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheQueuesOwnMost", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			e.call(t, action, args{"QueueUrl": url, "MessageBody": strings.Repeat("x", 1024)}).wantOK(t)
 			e.call(t, action, args{"QueueUrl": url, "MessageBody": strings.Repeat("x", 1025)}).
 				wantRefusal(t, e, badParam, "One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.")
 		}},
-		{action, "TheTraceOfTheRequestBecomesTheMessages", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheTraceOfTheRequestBecomesTheMessages", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			header, text := jsonHeader(action), `{"QueueUrl":"q","MessageBody":"b"}`
 			if e.wire.query {
@@ -149,7 +149,7 @@ func TestFactsOfSendMessage(t *testing.T) {
 				t.Errorf("AWSTraceHeader is %q, want %q", got, trace)
 			}
 		}},
-		{action, "MD5OfTheSentIsThatOfTheReceived", "", func(t *testing.T, e *env) {
+		{action: action, name: "MD5OfTheSentIsThatOfTheReceived", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			sent := e.send(t, "q", "b", func(in *sqs.SendMessageInput) {
 				in.MessageAttributes = map[string]messageAttribute{"a": text("String", "v")}

@@ -2,7 +2,6 @@ package integration
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +17,7 @@ func TestFactsOfSetQueueAttributes(t *testing.T) {
 		answers(action, "ItsAnswerIsEmpty", set("q", attrs{"DelaySeconds": "1"}), "", ""),
 		refused(action, "WithoutAttributes", args{}, noParam, noName),
 		refused(action, "NoAttributesInTheMap", set("q", attrs{}), noParam, noName),
-		{action, "ANameWithoutAValueInAForm", onlyQuery, func(t *testing.T, e *env) {
+		{action: action, name: "ANameWithoutAValueInAForm", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.query(t, "Action=SetQueueAttributes&QueueUrl=q&Attribute.1.Name=DelaySeconds").wantRefusal(t, e, noParam, "The request must contain the parameter Attribute.Value.")
 		}},
@@ -28,7 +27,7 @@ func TestFactsOfSetQueueAttributes(t *testing.T) {
 		refused(action, "FIFOQueueFalseOnAFIFOQueue", set("q.fifo", attrs{"FifoQueue": "false"}), badAttr, "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported."),
 		refused(action, "OneBadOfTwoChangesNothing", set("q", attrs{"DelaySeconds": "7", "VisibilityTimeout": "43201"}), badAttr, "Invalid value for the parameter VisibilityTimeout."),
 		refused(action, "OneUnknownOfTwoChangesNothing", set("q", attrs{"DelaySeconds": "7", "Bogus": "1"}), badName, "Unknown Attribute Bogus."),
-		{action, "LastModifiedTimestampMoves", "", func(t *testing.T, e *env) {
+		{action: action, name: "LastModifiedTimestampMoves", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			before := e.attributes(t, url, "All")
 			time.Sleep(7 * time.Second)
@@ -48,7 +47,7 @@ func TestFactsOfSetQueueAttributes(t *testing.T) {
 func TestFactsOfChangedAttributes(t *testing.T) {
 	const action = "SetQueueAttributes"
 	runFacts(t, []fact{
-		{action, "DelaySecondsIsForNewMessages", "", func(t *testing.T, e *env) {
+		{action: action, name: "DelaySecondsIsForNewMessages", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"DelaySeconds": "10"})
 			e.send(t, url, "old")
 			e.setAttributes(t, url, attrs{"DelaySeconds": "0"})
@@ -58,13 +57,13 @@ func TestFactsOfChangedAttributes(t *testing.T) {
 			wantBodies(t, e.receive(t, url, waitFor(20)), "old")
 			e.took(t, start, 10*time.Second)
 		}},
-		{action, "FIFODelaySecondsIsForMessagesThatWaitToo", "", func(t *testing.T, e *env) {
+		{action: action, name: "FIFODelaySecondsIsForMessagesThatWaitToo", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"DelaySeconds": "10"})
 			e.put(t, url, "g-1")
 			e.setAttributes(t, url, attrs{"DelaySeconds": "0"})
 			wantBodies(t, e.receive(t, url), "g-1")
 		}},
-		{action, "VisibilityTimeoutIsForLaterReceives", "", func(t *testing.T, e *env) {
+		{action: action, name: "VisibilityTimeoutIsForLaterReceives", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "5"})
 			e.send(t, url, "b")
 			e.receiveOne(t, url)
@@ -75,7 +74,7 @@ func TestFactsOfChangedAttributes(t *testing.T) {
 			time.Sleep(49 * time.Second)
 			e.wantNothing(t, url)
 		}},
-		{action, "MessageRetentionPeriodIsForStoredMessagesToo", "", func(t *testing.T, e *env) {
+		{action: action, name: "MessageRetentionPeriodIsForStoredMessagesToo", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			time.Sleep(61 * time.Second)
@@ -83,7 +82,7 @@ func TestFactsOfChangedAttributes(t *testing.T) {
 			e.wantNothing(t, url)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
 		}},
-		{action, "MaximumMessageSizeIsForLaterSends", "", func(t *testing.T, e *env) {
+		{action: action, name: "MaximumMessageSizeIsForLaterSends", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			body := strings.Repeat("x", 2000)
 			e.send(t, url, body)
@@ -169,19 +168,6 @@ var reportsOfQueueAttributes = []report{
 		if diff := cmp.Diff(before, e.attributes(t, u, "All")); diff != "" {
 			t.Errorf("(-before +after):\n%s", diff)
 		}
-	}, nil},
-	{10, "B099", "TheSetOfAll", func(t *testing.T, e *env) {
-		if diff := cmp.Diff(standardAttributes, names(e.attributes(t, e.create(t, nil), "All"))); diff != "" {
-			t.Errorf("standard (-want +got):\n%s", diff)
-		}
-		more := attrs{"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}
-		u := e.createFIFO(t, nil)
-		want := append(names(more), standardAttributes...)
-		slices.Sort(want)
-		if diff := cmp.Diff(want, names(e.attributes(t, u, "All"))); diff != "" {
-			t.Errorf("FIFO (-want +got):\n%s", diff)
-		}
-		e.wantAttributes(t, u, more)
 	}, nil},
 	{10, "B100", "FifoQueueOnAnExistingQueue", func(t *testing.T, e *env) {
 		set := func(u string, a attrs) *reply {

@@ -10,7 +10,7 @@ import (
 // sure that the message lands in the queue of the account and region given, in
 // which ACCOUNT stands for the account of the test.
 func signed(name, account, region string, headers ...string) fact {
-	return fact{anyAction, name, "", func(t *testing.T, e *env) {
+	return fact{action: anyAction, name: name, run: func(t *testing.T, e *env) {
 		if account != "ACCOUNT" {
 			e = e.client(t, e.wire, account, e.region)
 		}
@@ -56,7 +56,7 @@ func TestFactsOfSignatures(t *testing.T) {
 		signed("MalformedCredential", nobody, "us-east-1", "Authorization", "AWS4-HMAC-SHA256 Credential=bogus"),
 		signed("AnotherScheme", nobody, "us-east-1", "Authorization", "Bearer x"),
 		signed("PayloadHash", "ACCOUNT", "us-east-1", "Authorization", "AWS4-HMAC-SHA256 Credential=ACCOUNT/20260101/us-east-1/sqs/aws4_request"+rest, "X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD"),
-		{anyAction, "PresignedURL", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "PresignedURL", in: onlyQuery, run: func(t *testing.T, e *env) {
 			abroad := e.client(t, e.wire, e.account, "ap-south-1")
 			abroad.createNamed(t, "q", nil)
 			presigned := url.Values{
@@ -67,12 +67,12 @@ func TestFactsOfSignatures(t *testing.T) {
 			e.get(t, "/"+e.account+"/q?"+presigned.Encode(), http.Header{"Authorization": nil}).wantOK(t)
 			wantBodies(t, abroad.receive(t, e.url+"/"+e.account+"/q"), "b")
 		}},
-		{anyAction, "SignatureVersion2", onlyQuery, func(t *testing.T, e *env) {
+		{action: anyAction, name: "SignatureVersion2", in: onlyQuery, run: func(t *testing.T, e *env) {
 			e.createNamed(t, "q", nil)
 			e.get(t, "/"+e.account+"/q?AWSAccessKeyId="+e.account+"&Action=SendMessage&Expires=2026-01-01T00%3A00%3A00Z&MessageBody=b&SignatureMethod=HmacSHA256&SignatureVersion=2&Version=2011-10-01&Signature=AAAA", http.Header{"Authorization": nil}).wantOK(t)
 			wantBodies(t, e.receive(t, e.url+"/"+e.account+"/q"), "b")
 		}},
-		{anyAction, "TwoRegionsTwoQueues", "", func(t *testing.T, e *env) {
+		{action: anyAction, name: "TwoRegionsTwoQueues", run: func(t *testing.T, e *env) {
 			abroad := e.client(t, e.wire, e.account, "eu-west-1")
 			here := e.createNamed(t, "q", nil)
 			abroad.call(t, "GetQueueUrl", args{"QueueName": "q"}).wantCode(t, "AWS.SimpleQueueService.NonExistentQueue")

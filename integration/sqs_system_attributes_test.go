@@ -6,10 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/sqs"
-	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
 func TestFactsOfMessageSystemAttributes(t *testing.T) {
@@ -18,22 +14,22 @@ func TestFactsOfMessageSystemAttributes(t *testing.T) {
 		return args{"MessageBody": "b", "MessageSystemAttributes": map[string]args{name: a}}
 	}
 	runFacts(t, []fact{
-		refused(action, "SystemAttributeOfAnotherName", system("SenderId", value("String", "x")), badParam, "Message system attribute name 'SenderId' is invalid."),
-		refused(action, "SystemAttributeOfAnotherType", system("AWSTraceHeader", value("Number", "1")), badParam, anyText),
+		refused(action, "SystemAttributeOfAnotherName", system("SenderId", value("String", "x")), badParam, "Message system attribute name 'SenderId' is invalid.").alsoOnBinary(),
+		refused(action, "SystemAttributeOfAnotherType", system("AWSTraceHeader", value("Number", "1")), badParam, anyText).alsoOnBinary(),
 		refused(action, "SystemAttributeWithoutAValue", system("AWSTraceHeader", value("String", "")), badParam, "Message (system) attribute 'AWSTraceHeader' must contain a non-empty value of type 'String'."),
 		accepted(action, "SystemAttributeIsAnyText", system("AWSTraceHeader", value("String", "no trace at all"))),
-		{action, "SystemAttributesAreNotPartOfTheSize", "", func(t *testing.T, e *env) {
+		{action: action, name: "SystemAttributesAreNotPartOfTheSize", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 			in := system("AWSTraceHeader", value("String", trace))
 			in["QueueUrl"], in["MessageBody"] = url, strings.Repeat("x", 1024)
 			e.call(t, action, in).wantOK(t)
 		}},
-		{"ReceiveMessage", "TheTraceComesBack", "", func(t *testing.T, e *env) {
+		fact{action: "ReceiveMessage", name: "TheTraceComesBack", run: func(t *testing.T, e *env) {
 			e.call(t, action, e.world(t, action, system("AWSTraceHeader", value("String", trace)))).wantOK(t)
 			if got := e.receiveOne(t, "q"); got.Attributes["AWSTraceHeader"] != trace || got.MD5OfMessageAttributes != nil {
 				t.Errorf("received %v, digest %v", got.Attributes, got.MD5OfMessageAttributes)
 			}
-		}},
+		}}.alsoOnBinary(),
 	})
 }
 
@@ -50,12 +46,12 @@ func (e *env) labelled(t *testing.T, url string) {
 func TestFactsOfSystemAttributes(t *testing.T) {
 	standard := []string{"ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "SenderId", "SentTimestamp"}
 	runFacts(t, []fact{
-		{"ReceiveMessage", "AllOfAStandardQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AllOfAStandardQueue", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			wantNames(t, e.pullOne(t, url, all).Attributes, standard...)
 		}},
-		{"ReceiveMessage", "AllOfEverythingSent", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AllOfEverythingSent", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.labelled(t, url)
 			m := e.pullOne(t, url, all)
@@ -64,7 +60,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				t.Errorf("they are %v", m.Attributes)
 			}
 		}},
-		{"ReceiveMessage", "AllOfAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "AllOfAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			sent := e.send(t, url, "b", inGroup("g"), as("d"))
 			for _, count := range []string{"1", "2", "3"} {
@@ -75,7 +71,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "TimesInMilliseconds", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TimesInMilliseconds", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := time.Now()
 			e.send(t, url, "b")
@@ -89,7 +85,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		}},
-		{"ReceiveMessage", "TheSenderHasAUserId", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TheSenderHasAUserId", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			// Each access key is a user, and the same one every time.
@@ -102,14 +98,14 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				t.Errorf("the senders are %q, %q and %q", a, b, c)
 			}
 		}},
-		{"ReceiveMessage", "NotAskedNotReturned", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NotAskedNotReturned", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.labelled(t, url)
 			if m := e.pullOne(t, url, nil); m.Attributes != nil || m.MessageAttributes != nil {
 				t.Errorf("it came with %v", m)
 			}
 		}},
-		{"ReceiveMessage", "EachByItsName", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "EachByItsName", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.labelled(t, url)
 			for _, member := range []string{"AttributeNames", "MessageSystemAttributeNames"} {
@@ -118,7 +114,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "EachByItsNameOfAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "EachByItsNameOfAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
 			e.put(t, url, "g-1")
 			for name, want := range map[string]string{"SequenceNumber": "", "MessageGroupId": "g", "MessageDeduplicationId": "g-1"} {
@@ -129,7 +125,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "WhatDoesNotApplyIsLeftOut", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "WhatDoesNotApplyIsLeftOut", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			for _, name := range []string{"SequenceNumber", "DeadLetterQueueSourceArn", "MessageDeduplicationId", "MessageGroupId", "AWSTraceHeader"} {
@@ -139,7 +135,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "NamesOfQueueAttributesHaveNoEffect", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NamesOfQueueAttributesHaveNoEffect", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			for _, name := range []string{"Policy", "VisibilityTimeout", "QueueArn", "SqsManagedSseEnabled"} {
@@ -148,68 +144,18 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 				}
 			}
 		}},
-		{"ReceiveMessage", "BothListsAreTheirUnion", onlyJSON, func(t *testing.T, e *env) {
+		fact{action: "ReceiveMessage", name: "BothListsAreTheirUnion", in: onlyJSON, run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
 			e.send(t, url, "b")
 			wantNames(t, e.pullOne(t, url, args{"AttributeNames": list{"SenderId"}, "MessageSystemAttributeNames": list{"SentTimestamp"}}).Attributes, "SenderId", "SentTimestamp")
 			for _, in := range []args{{"AttributeNames": list{"SenderId"}, "MessageSystemAttributeNames": list{"All"}}, {"AttributeNames": list{"All"}, "MessageSystemAttributeNames": list{"SenderId"}}} {
 				wantNames(t, e.pullOne(t, url, in).Attributes, standard...)
 			}
-		}},
+		}}.alsoOnBinary(),
 	})
 }
 
 const trace = "Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1"
-
-func TestTraceHeaderHasADigestOfItsOwn(t *testing.T) {
-	const systemDigest, userDigest = "5ae4d5d7636402d80f4eb6d213245a88", "235c5c510d26fb653d073faed50ae77c"
-	user := map[string]messageAttribute{"timestamp": text("Number", "1493147359900")}
-	system := map[string]types.MessageSystemAttributeValue{"AWSTraceHeader": {DataType: aws.String("String"), StringValue: aws.String(trace)}}
-	forEach(t, func(t *testing.T, e *env) {
-		url := e.create(t, nil)
-		sent := e.send(t, url, "with", func(in *sqs.SendMessageInput) {
-			in.MessageAttributes, in.MessageSystemAttributes = user, system
-		})
-		if got := aws.ToString(sent.MD5OfMessageSystemAttributes); got != systemDigest {
-			t.Errorf("the system digest is %q, want %q", got, systemDigest)
-		}
-		if got := aws.ToString(sent.MD5OfMessageAttributes); got != userDigest {
-			t.Errorf("the user digest is %q, want %q", got, userDigest)
-		}
-		m := e.receiveOne(t, url)
-		if m.Attributes["AWSTraceHeader"] != trace || aws.ToString(m.MD5OfMessageAttributes) != userDigest {
-			t.Errorf("received %v with user digest %q", m.Attributes, aws.ToString(m.MD5OfMessageAttributes))
-		}
-		batch, err := e.sqs.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &url, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: aws.String("a"), MessageBody: aws.String("a"), MessageAttributes: user, MessageSystemAttributes: system},
-			{Id: aws.String("b"), MessageBody: aws.String("b"), MessageAttributes: user},
-		}})
-		if err != nil || len(batch.Successful) != 2 {
-			t.Fatalf("batch: %v, %v", batch, err)
-		}
-		if got := aws.ToString(batch.Successful[0].MD5OfMessageSystemAttributes); got != systemDigest {
-			t.Errorf("in a batch the system digest is %q, want %q", got, systemDigest)
-		}
-		if got := batch.Successful[1].MD5OfMessageSystemAttributes; got != nil {
-			t.Errorf("a system digest of nothing: %q", *got)
-		}
-	})
-}
-
-func TestOtherSystemAttributesAreRefused(t *testing.T) {
-	forEach(t, func(t *testing.T, e *env) {
-		url := e.create(t, nil)
-		for name, system := range map[string]map[string]args{
-			"UnknownName": {"SenderId": {"DataType": "String", "StringValue": "x"}},
-			"OtherType":   {"AWSTraceHeader": {"DataType": "Number", "StringValue": "1"}},
-		} {
-			t.Log(name)
-			e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageSystemAttributes": system}).
-				wantCode(t, "InvalidParameterValue")
-		}
-		e.wantCounts(t, url, counts{"0", "0", "0"})
-	})
-}
 
 func TestTimestampsAndCountsOfMessages(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {

@@ -11,7 +11,7 @@ func TestFactsOfListQueueTags(t *testing.T) {
 	const action = "ListQueueTags"
 	runFacts(t, []fact{
 		answers(action, "WithoutTags", args{}, "{}", "<ListQueueTagsResult/>"),
-		{action, "TheFormOfItsAnswer", "", func(t *testing.T, e *env) {
+		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
 			in := e.world(t, action, args{})
 			e.call(t, "TagQueue", args{"QueueUrl": "q", "Tags": attrs{"k": "v"}}).wantOK(t)
 			e.call(t, action, in).wantOK(t).wantAnswer(t, e, action, `{"Tags":{"k":"v"}}`, "<ListQueueTagsResult><Tag><Key>k</Key><Value>v</Value></Tag></ListQueueTagsResult>")
@@ -24,7 +24,7 @@ func TestFactsOfTagQueue(t *testing.T) {
 	runFacts(t, []fact{
 		answers(action, "ItsAnswerIsEmpty", args{"Tags": attrs{"k": "v"}}, "", ""),
 		refused(action, "WithoutTags", args{}, noParam, "The request must contain the parameter Tags."),
-		{action, "RefusedTagsAreNotThere", "", func(t *testing.T, e *env) {
+		{action: action, name: "RefusedTagsAreNotThere", run: func(t *testing.T, e *env) {
 			e.call(t, action, e.world(t, action, args{"Tags": attrs{"good": "v", "k#": "v"}})).wantCode(t, badParam)
 			e.wantTags(t, "q", nil)
 		}},
@@ -36,7 +36,7 @@ func TestFactsOfUntagQueue(t *testing.T) {
 	runFacts(t, []fact{
 		answers(action, "ItsAnswerIsEmpty", args{"TagKeys": list{"k"}}, "", ""),
 		refused(action, "WithoutKeys", args{}, noParam, "The request must contain the parameter TagKeys."),
-		{action, "OnlyTheNamedKeys", "", func(t *testing.T, e *env) {
+		{action: action, name: "OnlyTheNamedKeys", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.call(t, "TagQueue", args{"QueueUrl": "q", "Tags": attrs{"a": "1", "b": "2", "B": "3", "c d": "4"}}).wantOK(t)
 			e.call(t, action, args{"QueueUrl": "q", "TagKeys": list{"b", "c d", "unknown"}}).wantOK(t)
@@ -69,16 +69,5 @@ func TestTagsAreSetChangedAndRemoved(t *testing.T) {
 		e.wantTags(t, url, attrs{"k2": "new", "K1": "other case", "empty": ""})
 		e.createNamed(t, name, nil)
 		e.wantTags(t, url, attrs{"k2": "new", "K1": "other case", "empty": ""})
-	})
-}
-
-// The JSON protocol spells this one member in lower case; programs write both.
-func TestCreateQueueTakesTagsInBothSpellings(t *testing.T) {
-	forEach(t, func(t *testing.T, e *env) {
-		for _, spelling := range []string{"tags", "Tags"} {
-			name := freshName()
-			e.call(t, "CreateQueue", args{"QueueName": name, spelling: attrs{"k1": "v1", "k2": "v2"}}).wantOK(t)
-			e.wantTags(t, e.createNamed(t, name, nil), attrs{"k1": "v1", "k2": "v2"})
-		}
 	})
 }

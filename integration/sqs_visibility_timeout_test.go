@@ -23,13 +23,13 @@ func (r *reply) wantHandleRefused(t *testing.T, handle, reason string) {
 func TestFactsOfVisibility(t *testing.T) {
 	const change = "ChangeMessageVisibility"
 	runFacts(t, []fact{
-		{change, "HandleTooLong", "", func(t *testing.T, e *env) {
+		{action: change, name: "HandleTooLong", run: func(t *testing.T, e *env) {
 			r := e.call(t, change, args{"QueueUrl": e.create(t, nil), "ReceiptHandle": strings.Repeat("A", 1025), "VisibilityTimeout": 1})
 			if r.Status != 404 || r.Code != "ReceiptHandleIsInvalid" {
 				t.Errorf("%d %s", r.Status, r.Code)
 			}
 		}},
-		{change, "FreedByZeroItsHandleStillDeletes", "", func(t *testing.T, e *env) {
+		fact{action: change, name: "FreedByZeroItsHandleStillDeletes", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			handle := e.hold(t, url, 100)
@@ -38,8 +38,8 @@ func TestFactsOfVisibility(t *testing.T) {
 			// Its handle still deletes it.
 			e.remove(t, url, handle).wantOK(t)
 			e.wantCounts(t, url, counts{"0", "0", "0"})
-		}},
-		{change, "ReceivedForTwelveHours", "", func(t *testing.T, e *env) {
+		}}.reportedAs("B120").alsoOnBinary(),
+		{action: change, name: "ReceivedForTwelveHours", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			e.hold(t, url, 43200)
@@ -48,7 +48,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			time.Sleep(time.Second)
 			e.receiveOne(t, url)
 		}},
-		{change, "RecordedOlderHandleFreesANewerReceive", "", func(t *testing.T, e *env) {
+		{action: change, name: "RecordedOlderHandleFreesANewerReceive", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			first := e.hold(t, url, 0)
@@ -57,14 +57,14 @@ func TestFactsOfVisibility(t *testing.T) {
 			e.change(t, url, first, 0).wantOK(t)
 			e.receiveOne(t, url)
 		}},
-		{change, "Expired", "", func(t *testing.T, e *env) {
+		{action: change, name: "Expired", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"MessageRetentionPeriod": "60"})
 			e.send(t, url, "b")
 			handle := e.hold(t, url, 90)
 			time.Sleep(61 * time.Second)
 			e.change(t, url, handle, 1).wantHandleRefused(t, handle, goneText)
 		}},
-		{change, "DeadLettered", "", func(t *testing.T, e *env) {
+		{action: change, name: "DeadLettered", run: func(t *testing.T, e *env) {
 			dlq := e.create(t, nil)
 			url := e.withDeadLetters(t, dlq, 1)
 			e.send(t, url, "b")
@@ -74,7 +74,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			e.remove(t, url, handle).wantVoid(t, "DeleteMessage")
 			e.wantCounts(t, dlq, counts{"1", "0", "0"})
 		}},
-		{change, "OlderHandleOnAFIFOQueue", "", func(t *testing.T, e *env) {
+		{action: change, name: "OlderHandleOnAFIFOQueue", run: func(t *testing.T, e *env) {
 			url := e.createFIFO(t, nil)
 			e.put(t, url, "g-1")
 			first := e.hold(t, url, 0)
@@ -84,7 +84,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			e.change(t, url, second, 0).wantOK(t)
 			e.receiveOne(t, url)
 		}},
-		{"ReceiveMessage", "TimeoutOfTheQueue", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TimeoutOfTheQueue", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "2"})
 			e.send(t, url, "b")
 			e.receiveOne(t, url)
@@ -94,7 +94,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			e.receiveOne(t, url)
 		}},
-		{"ReceiveMessage", "TimeoutOfTheRequestFirst", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "TimeoutOfTheRequestFirst", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "100"})
 			e.send(t, url, "b")
 			e.hold(t, url, 5)
@@ -108,7 +108,7 @@ func TestFactsOfVisibility(t *testing.T) {
 			time.Sleep(time.Second)
 			e.receiveOne(t, url)
 		}},
-		{"ReceiveMessage", "NoTimeoutLeavesItVisible", "", func(t *testing.T, e *env) {
+		{action: "ReceiveMessage", name: "NoTimeoutLeavesItVisible", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b")
 			first := e.pullOne(t, url, args{"VisibilityTimeout": 0})
@@ -166,39 +166,6 @@ var reportsOfVisibility = []report{
 		e.wantNothing(t, u)
 		time.Sleep(time.Second)
 		e.receiveOne(t, u)
-	}, nil},
-	{13, "B118", "LateDelete", func(t *testing.T, e *env) {
-		u, fifo := e.create(t, nil), e.createFIFO(t, nil)
-		e.send(t, u, "b")
-		e.put(t, fifo, "g-1")
-		m, f := e.receiveOne(t, u, hideFor(1)), e.receiveOne(t, fifo, hideFor(1))
-		time.Sleep(2 * time.Second)
-		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
-		e.call(t, "DeleteMessage", args{"QueueUrl": fifo, "ReceiptHandle": *f.ReceiptHandle}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue").
-			wantShape(t, coralShape+"InvalidParameterValueException").
-			wantMessage(t, "Value "+*f.ReceiptHandle+" for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.")
-		e.wantCounts(t, fifo, counts{"1", "0", "0"})
-		e.delete(t, fifo, e.receiveOne(t, fifo))
-	}, nil},
-	{13, "B120", "ReleaseThenDelete", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.send(t, u, "b")
-		m := e.receiveOne(t, u)
-		e.changeVisibility(t, u, m, 0)
-		e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
-		e.wantCounts(t, u, counts{"0", "0", "0"})
-	}, nil},
-	{13, "B122", "DeleteThreeTimes", func(t *testing.T, e *env) {
-		u := e.create(t, nil)
-		e.send(t, u, "b")
-		m := e.receiveOne(t, u)
-		for range 3 {
-			e.call(t, "DeleteMessage", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle}).wantOK(t)
-		}
-		e.call(t, "ChangeMessageVisibility", args{"QueueUrl": u, "ReceiptHandle": *m.ReceiptHandle, "VisibilityTimeout": 1}).wantStatus(t, 400).
-			wantCode(t, "InvalidParameterValue").wantShape(t, coralShape+"InvalidParameterValueException").
-			wantMessage(t, "Value "+*m.ReceiptHandle+" for parameter ReceiptHandle is invalid. Reason: Message does not exist or is not available for visibility timeout change.")
 	}, nil},
 	{13, "B124", "NoTimeout", func(t *testing.T, e *env) {
 		u := e.createFIFO(t, attrs{"VisibilityTimeout": "0"})
@@ -271,18 +238,5 @@ func TestNoMessageStandsTwiceInAnAnswer(t *testing.T) {
 		if m := e.receiveOne(t, url); receiveCount(m) != "21" {
 			t.Errorf("receive count %s, want 21", receiveCount(m))
 		}
-	})
-}
-
-func TestVisibilityZeroGivesAMessageBack(t *testing.T) {
-	forEach(t, func(t *testing.T, e *env) {
-		url := e.create(t, nil)
-		e.send(t, url, "b")
-		m := e.receiveOne(t, url)
-		e.changeVisibility(t, url, m, 0)
-		e.wantCounts(t, url, counts{"1", "0", "0"})
-		e.delete(t, url, m)
-		e.wantCounts(t, url, counts{"0", "0", "0"})
-		e.wantNothing(t, url)
 	})
 }

@@ -41,14 +41,15 @@ type report struct {
 var (
 	// kinds and cases are parts of the names of bug reports' tests.
 	kindName   = regexp.MustCompile(`^Kind([0-9]{2})$`)
-	caseName   = regexp.MustCompile(`^(B[0-9]+)[A-Z]`)
+	caseName   = regexp.MustCompile(`^(B[0-9]+)([A-Z]|$)`)
 	diffName   = regexp.MustCompile(`^TestDiff([0-9]{2})`)
 	demandName = regexp.MustCompile(`^Demand[0-9]`)
 )
 
 // take sorts the tests of a run into the report. A test that did not pass or
 // occurs twice is an error. The test of a bug report may say the name of its
-// kind as its attribute "kind".
+// kind as its attribute "kind". A fact may say that it tests a bug report, as its
+// attribute "report": KindNN/Bnnn.
 func (r *report) take(ended outcomes, said attributes) error {
 	r.facts, r.cases, r.kinds = map[string]map[string]cover{}, map[int]map[string]cover{}, map[int]string{}
 	r.demands, r.forms = nil, map[string]int{}
@@ -69,6 +70,9 @@ func (r *report) take(ended outcomes, said attributes) error {
 			}
 			from[fact] = parts[0]
 			note(r.facts, parts[1], parts[2], last)
+			if bugReport := said[parts[0]+"/"+fact]["report"]; bugReport != "" {
+				errs = append(errs, r.takeCase(strings.Split(parts[0]+"/"+bugReport+"/"+last, "/"), said))
+			}
 		case strings.HasPrefix(name, "TestReports") && inProtocol:
 			if err := r.takeCase(parts, said); err != nil {
 				errs = append(errs, err)

@@ -22,7 +22,7 @@ const aRun = `{"Action":"start","Package":"p"}
 {"Action":"attr","Package":"p","Test":"TestReports/Kind02/B014Name","Key":"kind","Value":"errors"}
 {"Action":"pass","Package":"p","Test":"TestReports/Kind02/B014Name/Bubble/JSON"}
 {"Action":"pass","Package":"p","Test":"TestReports/Kind02/B014Name/Binary/JSON"}
-{"Action":"pass","Package":"p","Test":"TestReports/Kind11/B101Name/Bubble/Query"}
+{"Action":"attr","Package":"p","Test":"TestFactsOfA/SendMessage/OnlyQuery","Key":"report","Value":"Kind11/B101"}
 {"Action":"pass","Package":"p","Test":"TestDiff02Policy"}
 {"Action":"pass","Package":"p","Test":"TestDiff02Policy/Bubble/JSON"}
 {"Action":"pass","Package":"p","Test":"TestDiff14Versions"}
