@@ -50,7 +50,7 @@ func TestReports(t *testing.T) {
 			t.Parallel()
 			t.Attr("kind", kindNames[r.kind-1])
 			if r.run != nil {
-				for _, w := range wires {
+				for _, w := range wiresInTurn(t) {
 					t.Run(inBubble.name+"/"+w.name, func(t *testing.T) {
 						t.Parallel()
 						inBubble.run(t, func(t *testing.T, s *testServer) { r.run(t, newEnv(t, s, w)) })

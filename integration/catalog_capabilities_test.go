@@ -38,7 +38,7 @@ func TestCapability(t *testing.T) {
 	for _, one := range allCapabilities() {
 		t.Run(one.number+"_"+one.name, func(t *testing.T) {
 			t.Parallel()
-			run := func(t *testing.T) { one.run(&capClient{t: t, token: "any", config: server.Config{Data: t.TempDir()}}) }
+			run := func(t *testing.T) { one.run(&capClient{t: t, token: "any", config: server.Config{Data: emptyData(t)}}) }
 			if slices.Contains(capabilitiesInRealTime, one.number) {
 				run(t)
 			} else {

@@ -10,7 +10,7 @@ import (
 	"queues/engine"
 )
 
-func (e *env) setTag(t *testing.T, url, key, value string) *reply {
+func setTag(t *testing.T, e *env, url, key, value string) *reply {
 	t.Helper()
 	return e.call(t, "TagQueue", args{"QueueUrl": url, "Tags": attrs{key: value}})
 }
@@ -23,10 +23,10 @@ func TestLiftedDelayOfAMessage(t *testing.T) {
 			r := e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "no", "DelaySeconds": seconds})
 			r.wantCode(t, badParam).wantText(t, "DelaySeconds must be >= 0 and <= "+most+".")
 		}
-		e.setTag(t, url, engine.TagMaxDelay, "2d").wantOK(t)
+		setTag(t, e, url, engine.TagMaxDelay, "2d").wantOK(t)
 		refuses(172801, "172800")
 		e.send(t, url, "late", delayed(172800))
-		e.setTag(t, url, engine.TagMaxDelay, "14d").wantOK(t)
+		setTag(t, e, url, engine.TagMaxDelay, "14d").wantOK(t)
 		refuses(345600, "345599") // it would expire unseen
 		e.call(t, "SendMessageBatch", args{"QueueUrl": url, "Entries": list{args{"Id": "a", "MessageBody": "last", "DelaySeconds": 345599}}}).wantOK(t)
 		e.call(t, "UntagQueue", args{"QueueUrl": url, "TagKeys": []string{engine.TagMaxDelay}}).wantOK(t)
@@ -51,7 +51,7 @@ func TestLiftedDelayOfAQueue(t *testing.T) {
 		create("1h").wantExactly(t, 400, badParam, needs)
 		create("3h").wantOK(t)
 		url := e.createNamed(t, name, settings) // finds it without the tag
-		e.setTag(t, url, engine.TagMaxDelay, "1h").wantExactly(t, 400, badParam, needs)
+		setTag(t, e, url, engine.TagMaxDelay, "1h").wantExactly(t, 400, badParam, needs)
 		e.call(t, "UntagQueue", args{"QueueUrl": url, "TagKeys": []string{engine.TagMaxDelay}}).wantExactly(t, 400, badParam, needs)
 		e.call(t, "SetQueueAttributes", args{"QueueUrl": url, "Attributes": attrs{"MessageRetentionPeriod": "7200"}}).wantExactly(t, 400, badParam, needs)
 
@@ -67,7 +67,7 @@ func TestLiftedDedupWindow(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		for value, window := range map[string]time.Duration{"1": time.Second, "1h": time.Hour} {
 			url := e.createFIFO(t, nil)
-			e.setTag(t, url, engine.TagDedupWindow, value).wantOK(t)
+			setTag(t, e, url, engine.TagDedupWindow, value).wantOK(t)
 			e.send(t, url, "first", inGroup("g"), as("d"))
 			time.Sleep(window - time.Millisecond)
 			e.send(t, url, "duplicate", inGroup("g"), as("d"))
@@ -81,14 +81,14 @@ func TestLiftedDedupWindow(t *testing.T) {
 func TestLiftedSizeBoundsMessagesAndBatches(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"MaximumMessageSize": "1024"})
-		e.setTag(t, url, engine.TagMaxSize, "2KiB").wantOK(t)
+		setTag(t, e, url, engine.TagMaxSize, "2KiB").wantOK(t)
 		e.send(t, url, strings.Repeat("a", 2048))
 		e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": strings.Repeat("a", 2049)}).wantCode(t, badParam).wantText(t, "shorter than 2048 bytes")
 		if got := e.attributes(t, url, "MaximumMessageSize")["MaximumMessageSize"]; got != "1024" {
 			t.Errorf("MaximumMessageSize is %s, want 1024 as it was set", got)
 		}
 
-		e.setTag(t, url, engine.TagMaxSize, "1025KiB").wantOK(t)
+		setTag(t, e, url, engine.TagMaxSize, "1025KiB").wantOK(t)
 		batch := func(size int) *reply {
 			return e.call(t, "SendMessageBatch", args{"QueueUrl": url, "Entries": list{
 				args{"Id": "a", "MessageBody": strings.Repeat("a", 1<<20)}, args{"Id": "b", "MessageBody": strings.Repeat("b", size)},
@@ -106,15 +106,15 @@ func TestLiftedTagsAreChecked(t *testing.T) {
 		name := freshName()
 		e.call(t, "CreateQueue", args{"QueueName": name, "tags": attrs{engine.TagMaxSize: "huge"}}).wantExactly(t, 400, badParam, text)
 		url := e.createNamed(t, name, nil)
-		e.setTag(t, url, engine.TagMaxSize, "3GiB").wantExactly(t, 400, badParam, text)
-		e.setTag(t, url, "queues:owner", "an ordinary tag").wantOK(t)
+		setTag(t, e, url, engine.TagMaxSize, "3GiB").wantExactly(t, 400, badParam, text)
+		setTag(t, e, url, "queues:owner", "an ordinary tag").wantOK(t)
 	})
 }
 
 func TestLiftedLimitsInTheQueuesAPI(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := &capClient{t: t, token: "any", config: server.Config{Data: t.TempDir()}}
+		c := &capClient{t: t, token: "any", config: server.Config{Data: emptyData(t)}}
 		q := c.queue(`delaySeconds: 3600, tags: {"queues:max-delay": 2h}`)
 		q.api("PUT /tags", `tags: {"queues:dedup-window": 2h}`).is(capInvalid)
 		q.api("DELETE /tags?key=queues:max-delay", "").is(capInvalid)

@@ -43,7 +43,7 @@ func startFaulty(t *testing.T, w wire) faulty {
 	}
 	t.Cleanup(func() { log.Close() })
 	api, admin := newPipeListener(), newPipeListener()
-	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: t.TempDir(), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	stop := runApp(t, server.Config{Dev: true, TestBench: true, Data: emptyData(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.dial, bubble: true}, w)
 	return faulty{
 		e, admin, e.createNamed(t, "q", nil), e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),

@@ -149,9 +149,9 @@ type failedEntry struct {
 	SenderFault       bool
 }
 
-// entries sends a batch and gives the ids that succeeded and the entries that
+// callBatch sends a batch and gives the ids that succeeded and the entries that
 // failed, both in the order of the answer.
-func (e *env) entries(t *testing.T, action, url string, in ...args) (ok []string, failed []failedEntry) {
+func callBatch(t *testing.T, e *env, action, url string, in ...args) (ok []string, failed []failedEntry) {
 	t.Helper()
 	var l list
 	for _, x := range in {

@@ -174,8 +174,8 @@ func (r *reply) messages(t *testing.T) []message {
 // formHeader is the header of a Query request by POST.
 var formHeader = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
 
-// hosted posts a call under a Host of the caller's choice.
-func (e *env) hosted(t *testing.T, host, action, jsonBody, form string) *reply {
+// callUnderHost posts a call under a Host of the caller's choice.
+func callUnderHost(t *testing.T, e *env, host, action, jsonBody, form string) *reply {
 	t.Helper()
 	header, body := jsonHeader(action), jsonBody
 	if e.wire.query {

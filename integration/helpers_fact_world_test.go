@@ -149,7 +149,7 @@ func fill(value any, known *strings.Replacer) any {
 // and that it changes nothing. See world for the words in its arguments; they
 // stand in the text too.
 func refused(action, name string, in args, code, text string) fact {
-	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+	return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 		filled := e.world(t, action, in)
 		before := e.everything(t)
 		want := strings.NewReplacer("%ACCOUNT", e.account, "%ARN", "arn:aws:sqs:us-east-1:"+e.account+":q").Replace(text)
@@ -162,7 +162,7 @@ func refused(action, name string, in args, code, text string) fact {
 
 // accepted is the fact that a call is answered with 200.
 func accepted(action, name string, in args) fact {
-	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+	return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 		e.call(t, action, e.world(t, action, in)).wantOK(t)
 	}}
 }

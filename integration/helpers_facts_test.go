@@ -16,12 +16,15 @@ type fact struct {
 	name string
 	// in is the protocol that the fact is about; zero means both.
 	in wireName
-	// run checks it. It is called once for each protocol, in a bubble.
+	// run checks it. It is called once for each place and protocol.
 	run func(t *testing.T, e *env)
 	// report is the number of a bug report that the fact tests; empty for none.
 	report string
 	// onBinary runs it against the binary too.
 	onBinary bool
+	// timeless says that it neither waits nor reads the clock, and stays in its own account.
+	// With -short it uses the shared binary: a server of its own costs more than the fact.
+	timeless bool
 }
 
 // anyAction groups the facts that are not about one action.
@@ -62,10 +65,19 @@ func (f fact) alsoOnBinary() fact {
 
 // places returns where the fact runs.
 func (f fact) places() []place {
-	if f.onBinary {
+	switch {
+	case f.onBinary:
 		return places()
+	case f.timeless && testing.Short() && *targetURL == "":
+		return []place{asBinary}
 	}
 	return []place{inBubble}
+}
+
+// waiting returns a fact that needs the time of a bubble after all.
+func (f fact) waiting() fact {
+	f.timeless = false
+	return f
 }
 
 // runFacts runs facts as subtests named ACTION/NAME/PLACE/PROTOCOL. The
@@ -86,8 +98,11 @@ func runFacts(t *testing.T, facts []fact) {
 				t.Attr("report", reportOnFact(t, f.report))
 			}
 			in := wiresInTurn(t)
-			if f.in != "" {
+			switch {
+			case f.in != "":
 				in = wiresNamed(t, f.in)
+			case f.onBinary:
+				in = wires
 			}
 			eachWire(t, f.places(), in, f.run)
 		})
@@ -109,7 +124,7 @@ func wiresNamed(t *testing.T, name wireName) []wire {
 // answers is the fact that a call is answered with exactly a JSON body and
 // exactly an XML result; an empty result means that the answer has none.
 func answers(action, name string, in args, jsonBody, xmlResult string) fact {
-	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+	return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 		e.call(t, action, e.world(t, action, in)).wantOK(t).wantAnswer(t, e, action, jsonBody, xmlResult)
 	}}
 }
@@ -117,7 +132,7 @@ func answers(action, name string, in args, jsonBody, xmlResult string) fact {
 // entryFails is the fact that one entry of a batch fails by itself, with a code
 // and a text, beside one that goes well.
 func entryFails(action, name string, bad args, code, text string) fact {
-	return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+	return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 		with := maps.Clone(bad)
 		with["Id"] = "bad"
 		good := batches[action]("good", "%HANDLE")

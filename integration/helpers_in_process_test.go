@@ -128,13 +128,13 @@ func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func
 var makeEmptyData sync.Once
 
 // emptyData returns a data folder without queues. Call it at the start of a bubble.
-// With -short the folder is a copy, since creating the schema is most of a server's start.
+// The folder is a copy, since creating the schema is most of a server's start.
 func emptyData(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	// The copy stores the time of its first caller, and every later server would go on from it.
 	inBubble := time.Now().UTC().Year() == 2000
-	if !testing.Short() || *storeURL != "" || !inBubble {
+	if *storeURL != "" || !inBubble {
 		return dir
 	}
 	original := filepath.Join(binaryDir, "empty")

@@ -33,7 +33,8 @@ type lambdaRig struct {
 func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaRig {
 	t.Helper()
 	port := newPipeListener()
-	c.Data, c.Cooldowns = t.TempDir(), "off"
+	c.Data = emptyData(t)
+	c.Cooldowns = "off"
 	c.Lambda, c.LambdaListeners = []string{"fn=" + queue + "@127.0.0.1:0" + settings}, []net.Listener{port}
 	s, stop := startInProcessWith(t, c)
 	return &lambdaRig{env: s.client(t, wireJSON, "000000000000", "us-east-1"), t: t, port: port, stop: stop, data: c.Data}

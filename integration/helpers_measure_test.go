@@ -143,6 +143,14 @@ func idle(t *testing.T, w wire, queues, polls int) float64 {
 	return used
 }
 
+// fullOrShort returns a number of rounds or messages: full, or short with -short.
+func fullOrShort(full, short int) int {
+	if testing.Short() {
+		return short
+	}
+	return full
+}
+
 // scaled returns a number of rounds or messages: all of it, or a tenth in the
 // short form, and where the race detector makes everything slow and no
 // measurement means much.
@@ -153,9 +161,9 @@ func scaled(n int) int {
 	return n
 }
 
-// fill sends n messages to a FIFO queue in the given number of groups, with
+// fillGroups sends n messages to a FIFO queue in the given number of groups, with
 // several batches in progress.
-func (e *env) fill(t *testing.T, url string, n, groups int) {
+func fillGroups(t *testing.T, e *env, url string, n, groups int) {
 	t.Helper()
 	var work sync.WaitGroup
 	const senders = 4
@@ -176,8 +184,8 @@ func (e *env) fill(t *testing.T, url string, n, groups int) {
 	work.Wait()
 }
 
-// take receives and deletes batches of ten messages.
-func (e *env) take(t *testing.T, url string, tens int) {
+// takeBatches receives and deletes batches of ten messages.
+func takeBatches(t *testing.T, e *env, url string, tens int) {
 	t.Helper()
 	for range tens {
 		ms := e.receive(t, url)

@@ -92,7 +92,7 @@ func wiresInTurn(t *testing.T) []wire {
 }
 
 // binaryWires are the protocols in which a test speaks to the binary: with
-// -short the first of them, as bubbles have all.
+// -short the first of them.
 func binaryWires(in []wire) []wire {
 	if testing.Short() {
 		return in[:1]
@@ -106,8 +106,11 @@ func eachWire(t *testing.T, at []place, in []wire, body func(t *testing.T, e *en
 	t.Parallel()
 	for _, p := range at {
 		in := in
-		if p.name == asBinary.name {
+		switch {
+		case p.name == asBinary.name:
 			in = binaryWires(in)
+		case testing.Short() && len(at) > 1:
+			in = in[len(in)-1:] // the binary has the first
 		}
 		for _, w := range in {
 			t.Run(p.name+"/"+w.name, func(t *testing.T) {

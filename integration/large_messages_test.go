@@ -36,8 +36,8 @@ func (c apiClient) createLarge(t *testing.T, kind string) apiQueue {
 	return c.create(t, args{"name": freshName(), "type": kind, "tags": attrs{engine.TagMaxSize: "32MiB"}})
 }
 
-// exchange makes a call with plain bytes. header has pairs of a name and a value.
-func (e *env) exchange(t *testing.T, method, path string, body io.Reader, header ...string) apiAnswer {
+// exchangeRaw makes a call with plain bytes. header has pairs of a name and a value.
+func exchangeRaw(t *testing.T, e *env, method, path string, body io.Reader, header ...string) apiAnswer {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, e.testServer.url+path, body)
 	if err != nil {
@@ -58,24 +58,24 @@ func (e *env) exchange(t *testing.T, method, path string, body io.Reader, header
 	return apiAnswer{resp.StatusCode, resp.Header, read}
 }
 
-// upload sends in chunks, with curl's Content-Type and without a token.
-func (e *env) upload(t *testing.T, q apiQueue, query, body string) apiAnswer {
+// uploadBody sends in chunks, with curl's Content-Type and without a token.
+func uploadBody(t *testing.T, e *env, q apiQueue, query, body string) apiAnswer {
 	t.Helper()
-	return e.exchange(t, "POST", q.path+"/messages/bytes"+query, io.MultiReader(strings.NewReader(body)), "Content-Type", "application/x-www-form-urlencoded")
+	return exchangeRaw(t, e, "POST", q.path+"/messages/bytes"+query, io.MultiReader(strings.NewReader(body)), "Content-Type", "application/x-www-form-urlencoded")
 }
 
-func (e *env) fetch(t *testing.T, handle string) apiAnswer {
+func fetchBody(t *testing.T, e *env, handle string) apiAnswer {
 	t.Helper()
-	return e.exchange(t, "GET", "/live/v1/body", nil, "Queues-Receipt-Handle", handle)
+	return exchangeRaw(t, e, "GET", "/live/v1/body", nil, "Queues-Receipt-Handle", handle)
 }
 
 // wantPointer checks that a received body points to want, and that the handle fetches that.
-func (e *env) wantPointer(t *testing.T, body, handle, want string) {
+func wantPointer(t *testing.T, e *env, body, handle, want string) {
 	t.Helper()
 	if pointer := fmt.Sprintf(`{"queuesLargeBody":{"size":%d,"sha256":"%x","url":"%s/live/v1/body"}}`, len(want), sha256.Sum256([]byte(want)), e.testServer.url); body != pointer {
 		t.Errorf("got %.300s, want %s", body, pointer)
 	}
-	if got := e.fetch(t, handle); string(got.body) != want {
+	if got := fetchBody(t, e, handle); string(got.body) != want {
 		t.Errorf("fetched %d %.100q, want %d bytes", got.status, got.body, len(want))
 	}
 }
@@ -95,12 +95,12 @@ func TestLargeMessagesOverSQS(t *testing.T) {
 		if wantMD5(t, m); *m.Body != text {
 			t.Errorf("got %d bytes, want the %d that were sent", len(*m.Body), len(text))
 		}
-		e.upload(t, q, "", binary).want(t, 200, nil)
+		uploadBody(t, e, q, "", binary).want(t, 200, nil)
 		m = e.receiveOne(t, q.SQS.URL)
 		wantMD5(t, m)
-		e.wantPointer(t, *m.Body, *m.ReceiptHandle, binary)
+		wantPointer(t, e, *m.Body, *m.ReceiptHandle, binary)
 		e.delete(t, q.SQS.URL, m)
-		e.fetch(t, *m.ReceiptHandle).fails(t, 409, "receipt_handle_stale")
+		fetchBody(t, e, *m.ReceiptHandle).fails(t, 409, "receipt_handle_stale")
 	})
 }
 
@@ -111,12 +111,12 @@ func TestLargestMessageOverSQS(t *testing.T) {
 	eachWire(t, []place{inBubble}, wires[:1], func(t *testing.T, e *env) {
 		q, text := e.api().createLarge(t, "standard"), strings.Repeat("x", 16*mebibyte-1024)
 		e.send(t, q.SQS.URL, text)
-		e.upload(t, q, "", text+text[:1025]).want(t, 200, nil)
+		uploadBody(t, e, q, "", text+text[:1025]).want(t, 200, nil)
 		got := e.receive(t, q.SQS.URL, upTo(10))
 		if len(got) != 2 || *got[0].Body != text {
 			t.Fatalf("got %d messages, want the whole text and a pointer", len(got))
 		}
-		e.wantPointer(t, *got[1].Body, *got[1].ReceiptHandle, text+text[:1025])
+		wantPointer(t, e, *got[1].Body, *got[1].ReceiptHandle, text+text[:1025])
 	})
 }
 
@@ -148,7 +148,7 @@ func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 		q := e.api().createLarge(t, "fifo")
 		sent := []string{strings.Repeat(`"`, most), textOf("b", most), textOf("c", most+1)}
 		for i, body := range sent {
-			e.upload(t, q, fmt.Sprint("?groupId=g&dedupId=", i), body).want(t, 200, nil)
+			uploadBody(t, e, q, fmt.Sprint("?groupId=g&dedupId=", i), body).want(t, 200, nil)
 		}
 		m := e.receiveOne(t, q.SQS.URL, upTo(10))
 		if e.delete(t, q.SQS.URL, m); *m.Body != sent[0] {
@@ -158,7 +158,7 @@ func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 		if len(last) != 2 || last[0].Body != sent[1] || last[1].ReceiveCount != 1 {
 			t.Fatalf("got %d messages, want the last two for the first time", len(last))
 		}
-		e.wantPointer(t, last[1].Body, last[1].ReceiptHandle, sent[2])
+		wantPointer(t, e, last[1].Body, last[1].ReceiptHandle, sent[2])
 	})
 }
 
@@ -191,11 +191,11 @@ func TestAHangUpFreesTheRoomOfItsUpload(t *testing.T) {
 		c, _ := s.dial(t.Context(), "", "")
 		fmt.Fprintf(c, "POST %s/messages/bytes HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", q.path, len(body)+1, body)
 		synctest.Wait()
-		e.upload(t, q, "", body[:mebibyte+1]).fails(t, 429, "storage_limit")
+		uploadBody(t, e, q, "", body[:mebibyte+1]).fails(t, 429, "storage_limit")
 		c.Close()
 		synctest.Wait()
 		e.wantNothing(t, q.SQS.URL)
-		e.upload(t, q, "", body).want(t, 200, nil)
+		uploadBody(t, e, q, "", body).want(t, 200, nil)
 	})
 }
 
@@ -204,7 +204,7 @@ func TestHandleOfSQSFetchesOnAServerWithKeys(t *testing.T) {
 	e := startGuarded(t).as(t, wireJSON, ann)
 	url := e.create(t, nil)
 	e.send(t, url, "short")
-	if got := e.fetch(t, *e.receiveOne(t, url).ReceiptHandle); string(got.body) != "short" {
+	if got := fetchBody(t, e, *e.receiveOne(t, url).ReceiptHandle); string(got.body) != "short" {
 		t.Errorf("got %d %s", got.status, got.body)
 	}
 }
@@ -229,26 +229,26 @@ func TestLargeBodyFollowsItsKey(t *testing.T) {
 	e, body := start(true), textOf("\x00", mebibyte+1)
 	q := e.api().createLarge(t, "standard")
 	e.setAttributes(t, q.SQS.URL, attrs{"KmsMasterKeyId": "own"})
-	e.upload(t, q, "", body).want(t, 200, nil)
+	uploadBody(t, e, q, "", body).want(t, 200, nil)
 	m := e.receiveOne(t, q.SQS.URL)
 	e = start(false)
-	e.fetch(t, *m.ReceiptHandle).fails(t, 403, "encryption_key_unavailable")
-	e.upload(t, q, "", "\x00").fails(t, 403, "encryption_key_unavailable")
-	start(true).wantPointer(t, *m.Body, *m.ReceiptHandle, body)
+	fetchBody(t, e, *m.ReceiptHandle).fails(t, 403, "encryption_key_unavailable")
+	uploadBody(t, e, q, "", "\x00").fails(t, 403, "encryption_key_unavailable")
+	wantPointer(t, start(true), *m.Body, *m.ReceiptHandle, body)
 }
 
 func TestLargeMessagesArePushed(t *testing.T) {
 	for _, format := range []string{"queues", "lambda", "sqsd"} {
 		t.Run(format, func(t *testing.T) {
 			withPush(t, "standard", args{"format": format, "batchSize": 1}, func(t *testing.T, r *pushRig) {
-				r.client.setTag(t, r.queue.SQS.URL, engine.TagMaxSize, "8MiB").wantOK(t)
+				setTag(t, r.client.env, r.queue.SQS.URL, engine.TagMaxSize, "8MiB").wantOK(t)
 				text := textOf("text", mebibyte+1)
 				for _, body := range []string{text, "\x00"} {
-					r.client.upload(t, r.queue, "", body).want(t, 200, nil)
+					uploadBody(t, r.client.env, r.queue, "", body).want(t, 200, nil)
 					p := r.next()
 					m := append(append(p.Messages, p.Records...), apiMessage{Body: string(p.body), ReceiptHandle: p.header.Get("Queues-Receipt-Handle")})[0]
 					if body != text {
-						r.client.wantPointer(t, m.Body, m.ReceiptHandle, body)
+						wantPointer(t, r.client.env, m.Body, m.ReceiptHandle, body)
 					} else if m.Body != text {
 						t.Errorf("got %.100s, want the whole text", m.Body)
 					}
@@ -262,7 +262,7 @@ func TestLargeMessagesArePushed(t *testing.T) {
 
 func TestLargeMessagesReachAFunction(t *testing.T) {
 	withLambda(t, "jobs", `,filter={"body":{"keep":[true]}}`, func(t *testing.T, r *lambdaRig, url string) {
-		r.setTag(t, url, engine.TagMaxSize, "8MiB").wantOK(t)
+		setTag(t, r.env, url, engine.TagMaxSize, "8MiB").wantOK(t)
 		object := func(keep bool, filler string) string {
 			text, _ := json.Marshal(args{"keep": keep, "rest": filler})
 			return string(text)
@@ -275,7 +275,7 @@ func TestLargeMessagesReachAFunction(t *testing.T) {
 		w.post(w.ask().take(`{"keep":tr#1`), "response", "")
 		r.send(t, url, tooLong)
 		call := w.ask().take(`{"queuesLa#1`)
-		r.wantPointer(t, call.Records[0].Body, call.Records[0].ReceiptHandle, tooLong)
+		wantPointer(t, r.env, call.Records[0].Body, call.Records[0].ReceiptHandle, tooLong)
 		w.post(call, "response", "")
 		r.wantLeft(url, 0, 0)
 	})

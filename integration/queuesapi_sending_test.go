@@ -67,11 +67,11 @@ var capsOfSending = []capability{
 	{"45", "AQueueMayTakeLargeBodies", func(c *capClient) {
 		q, body := c.queue(), strings.Repeat("\x00", 1<<20+1)
 		at := apiQueue{path: capQueues + "/" + q.id}
-		c.env().upload(c.t, at, "", body[:256<<10+1]).fails(c.t, 413, "message_too_large")
+		uploadBody(c.t, c.env(), at, "", body[:256<<10+1]).fails(c.t, 413, "message_too_large")
 		q.api("PUT /tags", "tags: {'queues:max-size': 2GiB}").ok()
-		c.env().upload(c.t, at, "", body).want(c.t, 200, nil)
+		uploadBody(c.t, c.env(), at, "", body).want(c.t, 200, nil)
 		m := q.receive().has("messages: [{largeBody: {size: %d}}]", len(body))
-		c.env().wantPointer(c.t, m.text("messages.0.body"), m.text("messages.0.receiptHandle"), body)
+		wantPointer(c.t, c.env(), m.text("messages.0.body"), m.text("messages.0.receiptHandle"), body)
 	}},
 	{"46", "AMessageKeepsItsId", capBoth(func(c *capClient) {
 		q, dead := c.withDead(2, "visibilityTimeoutSeconds: 0")

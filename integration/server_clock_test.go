@@ -49,16 +49,18 @@ var jumps = map[string]time.Duration{
 func TestClockJumps(t *testing.T) {
 	t.Parallel()
 	for name, jump := range jumps {
-		for _, w := range wires {
-			t.Run(name+"/"+w.name, func(t *testing.T) {
-				t.Parallel()
-				synctest.Test(t, func(t *testing.T) {
-					wrong := newWrongClock()
-					s, _ := startInProcessWith(t, server.Config{Data: t.TempDir(), Clock: wrong.clock()})
-					jumped(t, newEnv(t, s, w), func() { wrong.set(jump) }, jump)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for _, w := range wiresInTurn(t) {
+				t.Run(w.name, func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						wrong := newWrongClock()
+						s, _ := startInProcessWith(t, server.Config{Data: t.TempDir(), Clock: wrong.clock()})
+						jumped(t, newEnv(t, s, w), func() { wrong.set(jump) }, jump)
+					})
 				})
-			})
-		}
+			}
+		})
 	}
 }
 

@@ -41,8 +41,8 @@ func (k *kept) again(t *testing.T, kill bool) {
 	k.env = k.p.testServer().client(t, k.wire, k.account, k.region)
 }
 
-// total returns how many messages a queue holds.
-func (e *env) total(t *testing.T, url string) int {
+// totalMessages returns how many messages a queue holds.
+func totalMessages(t *testing.T, e *env, url string) int {
 	t.Helper()
 	n := 0
 	for _, v := range e.attributes(t, url, "ApproximateNumberOfMessages", "ApproximateNumberOfMessagesNotVisible", "ApproximateNumberOfMessagesDelayed") {
@@ -97,7 +97,7 @@ var reportsOfDurability = []report{
 		k.p.Kill()
 		<-ended
 		k.again(t, true)
-		if a, b := k.total(t, "q"), k.total(t, "dlq"); a+b != n {
+		if a, b := totalMessages(t, k.env, "q"), totalMessages(t, k.env, "dlq"); a+b != n {
 			t.Errorf("%d and %d messages, want %d in all", a, b, n)
 		}
 	}},

@@ -23,6 +23,7 @@ import (
 // other has gone, all is as before.
 func TestNeighbourFillsDisk(t *testing.T) {
 	t.Parallel()
+	messages := fullOrShort(1000, 100)
 	systems := []string{"ext4", "tmpfs"}
 	if testing.Short() {
 		systems = systems[:1]
@@ -41,25 +42,25 @@ func TestNeighbourFillsDisk(t *testing.T) {
 			url := func(name string) string { return e.url + "/" + e.account + "/" + name }
 			for _, name := range []string{"served", "killed", "stopped", "purged"} {
 				e.createNamed(t, name, attrs{"VisibilityTimeout": "3600"})
-				e.fillWith(t, url(name), 1000)
+				sendKilobytes(t, e, url(name), messages)
 			}
 			e.createNamed(t, "letters", nil)
 			e.createNamed(t, "failing", attrs{
 				"VisibilityTimeout": "0",
 				"RedrivePolicy":     redriveTo(e.arn(t, url("letters")), 1),
 			})
-			e.fillWith(t, url("failing"), 1000)
+			sendKilobytes(t, e, url("failing"), messages)
 			leave := neighbour(t, filepath.Join(disk, "other"))
-			e.untilFull(t, url("purged"))
+			sendUntilFull(t, e, url("purged"))
 
-			e.consume(t, url("served"), 1000)
+			consumeAll(t, e, url("served"), messages)
 			held := e.receive(t, url("killed"))
 			p.Kill()
 			restart()
 			for _, m := range held {
 				e.delete(t, url("killed"), m)
 			}
-			e.consume(t, url("killed"), 1000-len(held))
+			consumeAll(t, e, url("killed"), messages-len(held))
 			e.purge(t, url("purged"))
 			for len(e.receive(t, url("failing"))) > 0 {
 				continue // each comes once, and moves to the dead letters
@@ -69,8 +70,8 @@ func TestNeighbourFillsDisk(t *testing.T) {
 				t.Fatal(err)
 			}
 			restart()
-			e.consume(t, url("stopped"), 1000)
-			e.consume(t, url("letters"), 1000)
+			consumeAll(t, e, url("stopped"), messages)
+			consumeAll(t, e, url("letters"), messages)
 			for _, name := range []string{"served", "killed", "stopped", "purged", "letters"} {
 				e.wantCounts(t, url(name), counts{"0", "0", "0"})
 			}
@@ -81,7 +82,7 @@ func TestNeighbourFillsDisk(t *testing.T) {
 					t.Fatalf("the server is not ready with room on the disk:\n%s", p.Log())
 				}
 			}
-			e.fillWith(t, url("served"), 1000)
+			sendKilobytes(t, e, url("served"), messages)
 		})
 	}
 }
@@ -91,12 +92,13 @@ func TestNeighbourFillsDisk(t *testing.T) {
 // delete everything.
 func TestUpgradeOnFullDisk(t *testing.T) {
 	t.Parallel()
+	messages := fullOrShort(1000, 200)
 	disk := smallDisk(t, "tmpfs")
 	data := filepath.Join(disk, "data")
 	p := startBinary(t, serveArgs(data)...)
 	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.createNamed(t, "q", attrs{"VisibilityTimeout": "3600"})
-	e.fillWith(t, url, 1000)
+	sendKilobytes(t, e, url, messages)
 	if err := p.Stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +119,7 @@ func TestUpgradeOnFullDisk(t *testing.T) {
 	}
 	p = startBinary(t, serveArgs(data)...)
 	e = p.testServer().client(t, wireJSON, e.account, e.region)
-	e.consume(t, url, 1000)
+	consumeAll(t, e, url, messages)
 }
 
 // smallDisk mounts a small file system until the end of the test.
@@ -186,8 +188,8 @@ func neighbour(t *testing.T, path string) (leave func()) {
 	return leave
 }
 
-// fillWith sends n messages of 1 KB.
-func (e *env) fillWith(t *testing.T, url string, n int) {
+// sendKilobytes sends n messages of 1 KB.
+func sendKilobytes(t *testing.T, e *env, url string, n int) {
 	t.Helper()
 	bodies := make([]string, 10)
 	for i := range bodies {
@@ -198,8 +200,8 @@ func (e *env) fillWith(t *testing.T, url string, n int) {
 	}
 }
 
-// untilFull sends until nothing new is stored any more.
-func (e *env) untilFull(t *testing.T, url string) {
+// sendUntilFull sends until nothing new is stored any more.
+func sendUntilFull(t *testing.T, e *env, url string) {
 	t.Helper()
 	for range 1000 {
 		r := e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": strings.Repeat("x", 200_000)})
@@ -210,8 +212,8 @@ func (e *env) untilFull(t *testing.T, url string) {
 	t.Fatal("the server goes on storing on a full disk")
 }
 
-// consume receives and deletes everything, which must be want messages.
-func (e *env) consume(t *testing.T, url string, want int) {
+// consumeAll receives and deletes everything, which must be want messages.
+func consumeAll(t *testing.T, e *env, url string, want int) {
 	t.Helper()
 	for got := 0; got < want; {
 		messages := e.receive(t, url)

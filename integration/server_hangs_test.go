@@ -82,7 +82,8 @@ func (p *process) health(t *testing.T, what string) (status int, reason string, 
 // of the server, and what is missing in it is counted.
 func TestLogThatHangs(t *testing.T) {
 	t.Parallel()
-	const sends = 8000 // some 2.5 MB of lines
+	// A line has some 300 bytes. The pipe holds 64 KB of them, and the server 1 MB more.
+	sends := fullOrShort(8000, 4800)
 	for name, reader := range map[string]func(t *testing.T, p *process, log <-chan string){
 		"ToTheEnd": func(*testing.T, *process, <-chan string) {},
 		"Gone":     func(_ *testing.T, p *process, _ <-chan string) { p.CloseLog() },
@@ -118,7 +119,11 @@ func TestLogThatHangs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p, log := startUnread(t, "serve", "--sync=off", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--log-level=debug", "--data="+t.TempDir())
-			p.send(t, sends)
+			if testing.Short() && name == "ToTheEnd" {
+				p.send(t, 800) // "ForAWhile" fills the server too
+			} else {
+				p.send(t, sends)
+			}
 			reader(t, p, log)
 			p.send(t, 160)
 			for _, what := range []string{"ready", "live"} {

@@ -26,14 +26,14 @@ var reportsOfLoad = []report{
 		u := e.createFIFO(t, nil)
 		var sizes []int64
 		for range 6 {
-			for i := range 100 {
+			for i := range fullOrShort(100, 30) {
 				entries := list{}
 				for j := range 10 {
 					id := fmt.Sprint(i, "-", j)
 					entries = append(entries, args{"Id": id, "MessageBody": id, "MessageGroupId": "g", "MessageDeduplicationId": id})
 				}
 				e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": entries}).wantOK(t)
-				e.take(t, u, 1)
+				takeBatches(t, e, u, 1)
 			}
 			// By then the deduplication ids have expired, and background work such as
 			// checkpoints is done.
@@ -55,9 +55,9 @@ var reportsOfLoad = []report{
 		e.createNamed(t, "q", nil)
 		var held []int64
 		for range 6 {
-			for range max(50, scaled(150)) {
+			for range scaled(150) {
 				e.sendBatch(t, "q", "0", "1", "2", "3", "4", "5", "6", "7", "8", "9")
-				e.take(t, "q", 1)
+				takeBatches(t, e, "q", 1)
 			}
 			held = append(held, p.memory(t))
 		}
@@ -71,7 +71,7 @@ var reportsOfLoad = []report{
 	{22, "B188", "DepthCostsNothing", nil, func(t *testing.T, w wire) {
 		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
 		e := newEnv(t, p.testServer(), w)
-		const tens = 100
+		tens := fullOrShort(100, 20)
 		deep := scaled(30_000)
 		shapes := map[int]int{1: 0, 100: 20} // groups, and the receives that hold some of them
 		if w.query {
@@ -80,13 +80,13 @@ var reportsOfLoad = []report{
 		cost := func(queue string) time.Duration {
 			t.Helper()
 			from := p.cpu(t)
-			e.take(t, queue, tens)
+			takeBatches(t, e, queue, tens)
 			return p.cpu(t) - from
 		}
 		queue := func(kind string, n, groups int) string {
 			t.Helper()
 			url := e.createNamed(t, fmt.Sprint(kind, groups, ".fifo"), attrs{"FifoQueue": "true", "VisibilityTimeout": "3600"})
-			e.fill(t, url, n, groups)
+			fillGroups(t, e, url, n, groups)
 			return url
 		}
 		base := map[int]time.Duration{}
@@ -113,7 +113,8 @@ var reportsOfLoad = []report{
 		u := e.create(t, attrs{"VisibilityTimeout": "5", "RedrivePolicy": redriveTo(e.arn(t, dlq), 100)})
 		var work sync.WaitGroup
 		var mu sync.Mutex
-		const producers, each = 4, 25
+		const producers = 4
+		each := fullOrShort(25, 8)
 		sent, seen, done := map[string]bool{}, map[string]bool{}, map[string]int{}
 		for p := range producers {
 			work.Go(func() {

@@ -44,7 +44,7 @@ func (s *stalled) goOn() { s.resumed.Do(func() { close(s.resume) }) }
 // requests are stored once the disk resumes.
 func TestTooMuchWaitsForTheDisk(t *testing.T) {
 	t.Parallel()
-	for _, w := range wires { // one after the other: it is much for a busy machine
+	for _, w := range wiresInTurn(t) { // one after the other: it is much for a busy machine
 		t.Run(w.name, func(t *testing.T) {
 			// Large messages may use 48 of the 64 MiB. Each one here is 1 MiB plus
 			// overhead.

@@ -60,9 +60,9 @@ func TestKilledServerKeepsItsPromises(t *testing.T) {
 	e.send(t, held, "delayed", delayed(900))
 
 	l := newLedger()
-	for round := range restartRounds {
+	for round := range fullOrShort(restartRounds, 2) {
 		// The kill comes after a number of calls, not after a time.
-		killAt := int64(50 + random.IntN(400))
+		killAt := int64(50 + random.IntN(fullOrShort(400, 100)))
 		done := l.run(t, p.testServer(), e, "load", killAt, random)
 		<-l.reached
 		p.Kill()

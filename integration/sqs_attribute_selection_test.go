@@ -20,7 +20,7 @@ func TestFactsOfAttributeFilters(t *testing.T) {
 		sent[name] = args{"DataType": "String", "StringValue": "v"}
 	}
 	filter := func(name, want string, filters ...any) fact {
-		return fact{action: "ReceiveMessage", name: "Filter" + name, run: func(t *testing.T, e *env) {
+		return fact{action: "ReceiveMessage", name: "Filter" + name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageAttributes": maps.Clone(sent)}).wantOK(t)
 			in := args{}
@@ -48,7 +48,7 @@ func TestFactsOfAttributeFilters(t *testing.T) {
 		filter("IllegalBesideGood", "World", "AWS.", "World"),
 		filter("Union", "Hello Help.Me World", "Hel.*", "World", "World"),
 	}
-	facts = append(facts, fact{action: "ReceiveMessage", name: "FilterEmptyList", run: func(t *testing.T, e *env) {
+	facts = append(facts, fact{action: "ReceiveMessage", name: "FilterEmptyList", timeless: true, run: func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": "b", "MessageAttributes": sent}).wantOK(t)
 		if m := e.pullOne(t, url, args{"MessageAttributeNames": list{}}); m.MessageAttributes != nil || m.MD5OfMessageAttributes != "" {

@@ -44,7 +44,7 @@ func TestFactsOfBatches(t *testing.T) {
 			facts, empty,
 			refused(action, "WithoutEntries", args{}, noParam, "The request must contain the parameter Entries.").only(onlyJSON),
 			refused(action, "WithoutEntriesInAForm", args{}, batchPrefix+"EmptyBatchRequest", one+action+"RequestEntry in the request.").only(onlyQuery),
-			fact{action: action, name: "AnEmptyListOfEntriesInAForm", in: onlyQuery, run: func(t *testing.T, e *env) {
+			fact{action: action, name: "AnEmptyListOfEntriesInAForm", in: onlyQuery, timeless: true, run: func(t *testing.T, e *env) {
 				e.world(t, action, args{})
 				for _, form := range []string{"&Entries=", "&" + action + "RequestEntry="} {
 					e.query(t, "Action="+action+"&QueueUrl=q"+form).wantRefusal(t, e, batchPrefix+"EmptyBatchRequest", one+action+"RequestEntry in the request.")
@@ -61,7 +61,7 @@ func TestFactsOfBatches(t *testing.T) {
 			refused(action, "ARepeatedEntryId", with("1", "2", "2", "1"), batchPrefix+"BatchEntryIdsNotDistinct", "Id 2 repeated.").reportedAs("B081"),
 			refused(action, "TheNumberBeforeTheIds", with("1", "1", "!", "", "5", "6", "7", "8", "9", "10", "11"), batchPrefix+"TooManyEntriesInBatchRequest", "Maximum number of entries per request are 10. You have sent 11."),
 			refused(action, "TheQueueBeforeTheEntries", args{"QueueUrl": "nowhere", "Entries": list{}}, noQueue, ""),
-			fact{action: action, name: "EntryIdsComeBackVerbatim", run: func(t *testing.T, e *env) {
+			fact{action: action, name: "EntryIdsComeBackVerbatim", timeless: true, run: func(t *testing.T, e *env) {
 				want := []string{"msg-id-1", "_", "0", "00", strings.Repeat("Z", 80)}
 				in := with("msg-id-1", "_", "0", "00", strings.Repeat("Z", 80))
 				ok, failed := e.call(t, action, e.world(t, action, in)).batch(t, e, action)

@@ -42,7 +42,8 @@ func (h *holders) give(id string, deleted bool) {
 // Many producers and consumers in both protocols on one queue: every message
 // that was acknowledged is deleted once, and never has two holders.
 func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
-	const producers, consumers, perProducer = 4, 8, 60
+	const producers, consumers = 4, 8
+	perProducer := fullOrShort(60, 20)
 	forServers(t, func(t *testing.T, s *testServer) {
 		base := newEnv(t, s, wireJSON)
 		url := base.create(t, attrs{"VisibilityTimeout": "600"})
@@ -85,7 +86,7 @@ func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
 						t.Error(err)
 						return
 					}
-					e.work(t, url, h, out.Messages, n+c, &deleted)
+					settleReceived(t, e, url, h, out.Messages, n+c, &deleted)
 				}
 			})
 		}
@@ -102,8 +103,8 @@ func TestEveryMessageHasOneHolderAtATime(t *testing.T) {
 	})
 }
 
-// work deletes what a consumer received, or gives it back now and then.
-func (e *env) work(t *testing.T, url string, h *holders, ms []types.Message, turn int, deleted *atomic.Int64) {
+// settleReceived deletes what a consumer received, or gives it back now and then.
+func settleReceived(t *testing.T, e *env, url string, h *holders, ms []types.Message, turn int, deleted *atomic.Int64) {
 	for _, m := range ms {
 		h.take(t, *m.MessageId)
 	}
@@ -153,7 +154,7 @@ func TestMixedLoadNeverFails(t *testing.T) {
 		for c := range 16 {
 			e := base.speaking(t, wires[c%2])
 			work.Go(func() {
-				for i := range 25 {
+				for i := range fullOrShort(25, 6) {
 					url := urls[(c+i)%len(urls)]
 					e.send(t, url, fmt.Sprint(c, i), func(in *sqs.SendMessageInput) { in.DelaySeconds = int32(i % 2) })
 					for _, m := range e.receive(t, url, upTo(2)) {
@@ -169,13 +170,13 @@ func TestMixedLoadNeverFails(t *testing.T) {
 		}
 		work.Wait()
 		for _, url := range urls {
-			base.empty(t, url)
+			emptyQueue(t, base, url)
 		}
 	})
 }
 
-// empty deletes what is in a queue until its counters are zero.
-func (e *env) empty(t *testing.T, url string) {
+// emptyQueue deletes what is in a queue until its counters are zero.
+func emptyQueue(t *testing.T, e *env, url string) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
 		for _, m := range e.receive(t, url, waitFor(2)) {
@@ -196,7 +197,7 @@ func TestManyPollsWaitAtOnce(t *testing.T) {
 		e := newEnv(t, s, wireJSON)
 		url := e.create(t, nil)
 		start := time.Now()
-		polls := make([]<-chan polled, 500)
+		polls := make([]<-chan polled, fullOrShort(500, 200))
 		for i := range polls {
 			polls[i] = e.poll(t, url, waitFor(20), upTo(1))
 		}

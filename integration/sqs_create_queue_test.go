@@ -61,7 +61,7 @@ func TestFactsOfCreateQueue(t *testing.T) {
 	const action = "CreateQueue"
 	// again is the fact about creating a queue of some attributes once more.
 	again := func(name string, first, second attrs, differs ...string) fact {
-		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.createNamed(t, "again", first)
 			in := args{"QueueName": "again"}
 			if second != nil {

@@ -167,7 +167,7 @@ func TestFactsOfDeletes(t *testing.T) {
 			e.put(t, url, "g-1", "h-1")
 			ms := e.pull(t, url, all)
 			e.remove(t, url, ms[0].ReceiptHandle).wantOK(t)
-			ok, failed := e.entries(t, "ChangeMessageVisibilityBatch", url,
+			ok, failed := callBatch(t, e, "ChangeMessageVisibilityBatch", url,
 				args{"Id": "gone", "ReceiptHandle": ms[0].ReceiptHandle, "VisibilityTimeout": 0}, args{"Id": "free", "ReceiptHandle": ms[1].ReceiptHandle, "VisibilityTimeout": 0})
 			wantList(t, ok, "free")
 			if len(failed) != 1 || failed[0].Id != "gone" || !failed[0].SenderFault {

@@ -22,7 +22,7 @@ func TestFactsOfDigests(t *testing.T) {
 	traceparent := append([]byte("traceparent\x1e"), "00-774062d6c37081a5a0b9b5b88e30627c-2d2482211f6489da-01"...)
 	// given is the fact of the digest of attributes, sent and received.
 	given := func(name, want string, a map[string]messageAttribute) fact {
-		return fact{action: "SendMessage", name: "DigestOf" + name, run: func(t *testing.T, e *env) {
+		return fact{action: "SendMessage", name: "DigestOf" + name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = a })
 			got := e.receiveOne(t, url)
@@ -33,7 +33,7 @@ func TestFactsOfDigests(t *testing.T) {
 	}
 	// chosen is the fact of the digest of the attributes that were asked for.
 	chosen := func(name, want string, ask ...string) fact {
-		return fact{action: "ReceiveMessage", name: "DigestOf" + name, run: func(t *testing.T, e *env) {
+		return fact{action: "ReceiveMessage", name: "DigestOf" + name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = recorded })
 			m := e.receiveOne(t, url, func(in *sqs.ReceiveMessageInput) { in.MessageAttributeNames = ask })
@@ -43,7 +43,7 @@ func TestFactsOfDigests(t *testing.T) {
 		}}
 	}
 	body := func(name, body, want string) fact {
-		return fact{action: "SendMessage", name: "DigestOfBody" + name, run: func(t *testing.T, e *env) {
+		return fact{action: "SendMessage", name: "DigestOfBody" + name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			if sent, got := e.send(t, url, body), e.receiveOne(t, url); *sent.MD5OfMessageBody != want || *got.MD5OfBody != want {
 				t.Errorf("digests are %s and %s, want %s", *sent.MD5OfMessageBody, *got.MD5OfBody, want)

@@ -21,7 +21,7 @@ func TestFactsOfEncryption(t *testing.T) {
 	const key, period, sse = "KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds", "SqsManagedSseEnabled"
 	// after is the fact of what a change makes of a queue created in some way.
 	after := func(name string, first, second, want attrs) fact {
-		return fact{action: "SetQueueAttributes", name: name, run: func(t *testing.T, e *env) {
+		return fact{action: "SetQueueAttributes", name: name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, first)
 			e.setAttributes(t, url, second)
 			got := e.attributes(t, url, key, period, sse)

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// flight sends so many messages of a group and receives them, which leaves
+// putInFlight sends so many messages of a group and receives them, which leaves
 // them in flight for an hour.
-func (e *env) flight(t *testing.T, url, group string, n int) {
+func putInFlight(t *testing.T, e *env, url, group string, n int) {
 	t.Helper()
 	e.flood(t, url, group, n)
 	for left := n; left > 0; left -= min(10, left) {
@@ -21,7 +21,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 	runFacts(t, []fact{
 		{action: receive, name: "QuietGroupsBeforeANoisyOne", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.flight(t, url, "noisy", 40)
+			putInFlight(t, e, url, "noisy", 40)
 			e.flood(t, url, "noisy", 20)
 			e.flood(t, url, "quiet", 2)
 			e.send(t, url, "of-nobody")
@@ -30,7 +30,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 		}},
 		{action: receive, name: "ANoisyGroupIsServedWhenNobodyElseWaits", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.flight(t, url, "noisy", 100)
+			putInFlight(t, e, url, "noisy", 100)
 			e.flood(t, url, "noisy", 30)
 			for range 3 {
 				if got := e.pull(t, url, most(10, 30)); len(got) != 10 {
@@ -40,14 +40,14 @@ func TestFactsOfFairQueues(t *testing.T) {
 		}},
 		{action: receive, name: "FewerThan30InFlightAreNotNoisy", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.flight(t, url, "a", 29)
+			putInFlight(t, e, url, "a", 29)
 			e.flood(t, url, "a", 1)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(2, 30)), "a0 b0")
 		}},
 		{action: receive, name: "30InFlightAreNoisy", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.flight(t, url, "a", 30)
+			putInFlight(t, e, url, "a", 30)
 			e.flood(t, url, "a", 1)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(1, 30)), "b0")
@@ -58,7 +58,7 @@ func TestFactsOfFairQueues(t *testing.T) {
 				e.sendBatch(t, url, strings.Split("0123456789", "")...)
 				e.pull(t, url, most(10, 3600))
 			}
-			e.flight(t, url, "a", 30) // of 300
+			putInFlight(t, e, url, "a", 30) // of 300
 			e.flood(t, url, "a", 1)
 			e.flood(t, url, "b", 1)
 			wantTaken(t, e.pull(t, url, most(1, 30)), "a0")

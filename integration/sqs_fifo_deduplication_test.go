@@ -184,7 +184,7 @@ var reportsOfDuplicates = []report{
 		}
 		wantBodies(t, e.receive(t, u), "1", "4")
 		race := e.createFIFO(t, nil)
-		const rounds = 200
+		rounds := fullOrShort(200, 20)
 		for i := range rounds {
 			var got [2]*string
 			var both sync.WaitGroup

@@ -19,7 +19,7 @@ var reportsOfGroups = []report{
 			body := fmt.Sprint("g-", i)
 			ten = append(ten, args{"Id": body, "MessageBody": body, "MessageGroupId": "g", "MessageDeduplicationId": body})
 		}
-		for round := range 100 {
+		for round := range fullOrShort(100, 20) {
 			u := e.createFIFO(t, nil)
 			e.call(t, "SendMessageBatch", args{"QueueUrl": u, "Entries": ten}).wantOK(t)
 			var got [2][]sqsMessage
@@ -124,7 +124,7 @@ var reportsOfGroups = []report{
 			},
 		} {
 			u := e.createFIFO(t, attrs{"VisibilityTimeout": "600"})
-			for i := range 50 {
+			for i := range fullOrShort(50, 10) {
 				body := fmt.Sprint("g-", i)
 				e.put(t, u, body)
 				m := e.receiveOne(t, u, waitFor(1))
@@ -239,7 +239,7 @@ func TestFIFOGroupsTakeTurns(t *testing.T) {
 func TestDiff16NoThroughputQuota(t *testing.T) {
 	forEachInBubble(t, func(t *testing.T, e *env) {
 		url := e.createFIFO(t, attrs{"FifoThroughputLimit": "perQueue"})
-		for range 1000 { // in one second of the bubble's time, which stands still
+		for range fullOrShort(1000, 301) { // in one second of the bubble's time, which stands still
 			e.wantNothing(t, url)
 		}
 	})

@@ -13,7 +13,7 @@ func TestFactsOfGetQueueAttributes(t *testing.T) {
 	const action = "GetQueueAttributes"
 	// given is the fact of which attributes a fresh standard queue answers with.
 	given := func(name string, ask []types.QueueAttributeName, want ...string) fact {
-		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 			if got := names(e.attributes(t, e.create(t, nil), ask...)); !slices.Equal(got, want) {
 				t.Errorf("attributes (-want +got):\n%s", cmp.Diff(want, got))
 			}
@@ -38,7 +38,7 @@ func TestFactsOfGetQueueAttributes(t *testing.T) {
 		refused(action, "AllAndAnUnknownName", args{"AttributeNames": list{"All", "Foobar"}}, badName, "Unknown Attribute Foobar."),
 		refused(action, "AnEmptyName", args{"AttributeNames": list{""}}, badName, "Unknown Attribute ."),
 		refused(action, "AllAndAnEmptyName", args{"AttributeNames": list{"All", ""}}, badName, "Unknown Attribute ."),
-		{action: action, name: "ChangesShowAtOnce", run: func(t *testing.T, e *env) {
+		{action: action, name: "ChangesShowAtOnce", timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.setAttributes(t, url, attrs{"DelaySeconds": "7"})
 			e.send(t, url, "b")

@@ -83,7 +83,7 @@ func TestPollsAbortedAllAtOnceTakeNothing(t *testing.T) {
 func TestAbortRacingWithASendLosesNothing(t *testing.T) {
 	forEach(t, func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"VisibilityTimeout": "1"})
-		for range 30 {
+		for range fullOrShort(30, 10) {
 			abort, got := e.abortable(t, url)
 			if e.bubble {
 				synctest.Wait() // the poll is parked
@@ -125,7 +125,7 @@ func TestUnreachableClientsTakeNothing(t *testing.T) {
 			request = e.lines(name, "Action=ReceiveMessage&QueueUrl=%QUEUE&WaitTimeSeconds=20", "POST / HTTP/1.1", "Host: %HOST",
 				"Content-Type: application/x-www-form-urlencoded", scope)
 		}
-		for range 100 {
+		for range fullOrShort(100, 10) {
 			c, vanish := e.vanishing()
 			if _, err := c.Write([]byte(request)); err != nil {
 				t.Fatal(err)

@@ -113,7 +113,7 @@ func TestFactsOfMessageAttributes(t *testing.T) {
 
 // comesBack is the fact that attributes come back as they were sent.
 func comesBack(name string, a map[string]messageAttribute) fact {
-	return fact{action: "ReceiveMessage", name: "AttributeComesBack" + name, run: func(t *testing.T, e *env) {
+	return fact{action: "ReceiveMessage", name: "AttributeComesBack" + name, timeless: true, run: func(t *testing.T, e *env) {
 		url := e.create(t, nil)
 		sent := e.send(t, url, "b", func(in *sqs.SendMessageInput) { in.MessageAttributes = a })
 		got := e.receiveOne(t, url)
@@ -129,10 +129,10 @@ func comesBack(name string, a map[string]messageAttribute) fact {
 
 var reportsOfMessageAttributes = []report{
 	{6, "B050", "CustomLabelIsHashed", func(t *testing.T, e *env) {
-		e.roundTrip(t, "b", "", map[string]messageAttribute{"ts": text("Number.java.lang.Long", "1")}, "c87e5c97ccd59d6b9bd1aaeaf34b4aa6")
+		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{"ts": text("Number.java.lang.Long", "1")}, "c87e5c97ccd59d6b9bd1aaeaf34b4aa6")
 	}, nil},
 	{6, "B051", "DigestOfAttributes", func(t *testing.T, e *env) {
-		e.roundTrip(t, "b", "", map[string]messageAttribute{"content-encoding": text("String", "lz4")}, "d5b1c8868f6406a7a6a8f4cebc4fcc94")
+		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{"content-encoding": text("String", "lz4")}, "d5b1c8868f6406a7a6a8f4cebc4fcc94")
 	}, nil},
 	{6, "B053", "NoDigestOfNothing", func(t *testing.T, e *env) {
 		u := e.create(t, nil)
@@ -174,7 +174,8 @@ var reportsOfMessageAttributes = []report{
 		}
 	}, nil},
 	{6, "B056", "BinaryOverQuery", func(t *testing.T, e *env) {
-		const senders, each = 20, 50
+		const senders = 20
+		each := fullOrShort(50, 5)
 		u := e.create(t, nil)
 		var work sync.WaitGroup
 		for range senders {
@@ -202,11 +203,11 @@ var reportsOfMessageAttributes = []report{
 		}
 	}, nil},
 	{6, "B058", "NumbersStayText", func(t *testing.T, e *env) {
-		e.roundTrip(t, "b", "", map[string]messageAttribute{
+		wantRoundTrip(t, e, "b", "", map[string]messageAttribute{
 			"big": text("Number", "12345678901234567890123456789012345678"), "f": text("Number", "230.000000000000000001"),
 		}, "b7cb2c225008d7c7bc15e3e7cf649919")
 		odd := map[string]messageAttribute{"a": text("Number", "1e3"), "b": text("Number", "007"), "c": text("Number", "-0")}
-		e.roundTrip(t, "b", "", odd, attributeDigest(odd))
+		wantRoundTrip(t, e, "b", "", odd, attributeDigest(odd))
 	}, nil},
 	{6, "B060", "DigestOfSystemAttributes", func(t *testing.T, e *env) {
 		const system, user = "5ae4d5d7636402d80f4eb6d213245a88", "235c5c510d26fb653d073faed50ae77c"

@@ -39,7 +39,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 	const action = "SendMessage"
 	var facts []fact
 	for name, tt := range texts {
-		facts = append(facts, fact{action: "ReceiveMessage", name: "BodyComesBack" + name, run: func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: "ReceiveMessage", name: "BodyComesBack" + name, timeless: true, run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			sent := e.send(t, url, tt.body)
 			got := e.receiveOne(t, url)
@@ -60,7 +60,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 	}
 	facts = append(
 		facts,
-		fact{action: action, name: "BodyWithALoneSurrogate", in: onlyJSON, run: func(t *testing.T, e *env) {
+		fact{action: action, name: "BodyWithALoneSurrogate", in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			for _, body := range []string{`\ud83d`, `\ude80x`, `\ud83d\ud83d`} {
 				if r := e.post(t, "/", jsonHeader(action), `{"QueueUrl":"q","MessageBody":"`+body+`"}`); r.Status != 400 || r.Code != "InvalidMessageContents" && r.Code != malformed {
@@ -69,7 +69,7 @@ func TestFactsOfMessageBodies(t *testing.T) {
 			}
 			e.wantCounts(t, "q", counts{"0", "0", "0"})
 		}},
-		fact{action: action, name: "BodyWithASurrogatePair", in: onlyJSON, run: func(t *testing.T, e *env) {
+		fact{action: action, name: "BodyWithASurrogatePair", in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.post(t, "/", jsonHeader(action), `{"QueueUrl":"q","MessageBody":"\ud83d\ude80"}`).wantOK(t)
 			wantBodies(t, e.receive(t, "q"), "🚀")
@@ -78,9 +78,9 @@ func TestFactsOfMessageBodies(t *testing.T) {
 	runFacts(t, facts)
 }
 
-// roundTrip sends a body and reads it back in both protocols. An empty digest
+// wantRoundTrip sends a body and reads it back in both protocols. An empty digest
 // is that of the body as UTF-8.
-func (e *env) roundTrip(t *testing.T, body, digest string, attributes map[string]messageAttribute, attributesDigest string) {
+func wantRoundTrip(t *testing.T, e *env, body, digest string, attributes map[string]messageAttribute, attributesDigest string) {
 	t.Helper()
 	if digest == "" {
 		digest = bodyDigest(body)
@@ -105,18 +105,18 @@ func (e *env) roundTrip(t *testing.T, body, digest string, attributes map[string
 
 var reportsOfText = []report{
 	{5, "B041", "NonAsciiBodies", func(t *testing.T, e *env) {
-		e.roundTrip(t, "Toolbox – reset", "47eabceba6e365fa68b699c79d3c4584", nil, "")
-		e.roundTrip(t, "héllo – 世界 🚀", "0ad8b7968ab46ae1fe60656ff1e9fcc6", nil, "")
+		wantRoundTrip(t, e, "Toolbox – reset", "47eabceba6e365fa68b699c79d3c4584", nil, "")
+		wantRoundTrip(t, e, "héllo – 世界 🚀", "0ad8b7968ab46ae1fe60656ff1e9fcc6", nil, "")
 	}, nil},
 	{5, "B043", "CarriageReturns", func(t *testing.T, e *env) {
 		crlf := map[string]messageAttribute{"x": text("String", "a\r\nb")}
-		e.roundTrip(t, "a\r\nb", "65d5f03c46e62e3f2babbe712d2ce464", crlf, attributeDigest(crlf))
+		wantRoundTrip(t, e, "a\r\nb", "65d5f03c46e62e3f2babbe712d2ce464", crlf, attributeDigest(crlf))
 	}, nil},
 	{5, "B044", "Markup", func(t *testing.T, e *env) {
 		markup := map[string]messageAttribute{"x": text("String", "<&>")}
-		e.roundTrip(t, `<a>&"'</a>`, "d272f11d37883acbe615a88510a14bc0", markup, attributeDigest(markup))
-		e.roundTrip(t, `]]>`, "", nil, "")
-		e.roundTrip(t, `<?xml version="1.0" encoding="UTF-8"?><a b="c">&amp;</a>`, "", nil, "")
+		wantRoundTrip(t, e, `<a>&"'</a>`, "d272f11d37883acbe615a88510a14bc0", markup, attributeDigest(markup))
+		wantRoundTrip(t, e, `]]>`, "", nil, "")
+		wantRoundTrip(t, e, `<?xml version="1.0" encoding="UTF-8"?><a b="c">&amp;</a>`, "", nil, "")
 		u := e.create(t, nil)
 		// AWS's tags hold no markup, so that there is nothing to escape in them.
 		e.call(t, "TagQueue", args{"QueueUrl": u, "Tags": attrs{"k": "<&>"}}).wantStatus(t, 400).wantCode(t, "InvalidParameterValue")
@@ -153,7 +153,7 @@ var reportsOfText = []report{
 		}
 	}, nil},
 	{5, "B049", "UnusualCodePoints", func(t *testing.T, e *env) {
-		e.roundTrip(t, "\u007f\u0080\u009f", "fcd82c11e3ccf6d09b20b7a8099f4cc9", nil, "")
-		e.roundTrip(t, "\u007f\u0080\u009f Ã", "", nil, "")
+		wantRoundTrip(t, e, "\u007f\u0080\u009f", "fcd82c11e3ccf6d09b20b7a8099f4cc9", nil, "")
+		wantRoundTrip(t, e, "\u007f\u0080\u009f Ã", "", nil, "")
 	}, nil},
 }

@@ -43,7 +43,7 @@ func TestFactsOfMessageSize(t *testing.T) {
 
 // bodySized is the fact of whether a message fits.
 func bodySized(name, body string, with map[string]args, fits bool) fact {
-	return fact{action: "SendMessage", name: "Size" + name, run: func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: "Size" + name, timeless: true, run: func(t *testing.T, e *env) {
 		url := e.create(t, attrs{"MaximumMessageSize": "1024"})
 		in := args{"QueueUrl": url, "MessageBody": body}
 		if with != nil {

@@ -25,9 +25,9 @@ func taskHandle(arn string) string {
 	return base64.StdEncoding.EncodeToString([]byte(`{"taskId":"10f57157-fb1b-4ac1-8b09-6d8e43fa5a7e","sourceArn":"` + arn + `"}`))
 }
 
-// moving makes "q" the dead-letter queue of "source", brings some messages into
+// fillDeadLetterQueue makes "q" the dead-letter queue of "source", brings some messages into
 // it and gives its ARN.
-func (e *env) moving(t *testing.T, n int) string {
+func fillDeadLetterQueue(t *testing.T, e *env, n int) string {
 	t.Helper()
 	e.world(t, "ListQueues", args{})
 	arn := "arn:aws:sqs:us-east-1:" + e.account + ":q"
@@ -47,7 +47,7 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 	// started is the fact about starting a task of a dead-letter queue.
 	started := func(name string, with args, code, text string) fact {
 		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
-			in := args{"SourceArn": e.moving(t, 0)}
+			in := args{"SourceArn": fillDeadLetterQueue(t, e, 0)}
 			for k, v := range e.world(t, action, with) {
 				in[k] = v
 			}
@@ -60,7 +60,7 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 	}
 	runFacts(t, []fact{
 		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
-			r := e.call(t, action, args{"SourceArn": e.moving(t, 0)}).wantOK(t)
+			r := e.call(t, action, args{"SourceArn": fillDeadLetterQueue(t, e, 0)}).wantOK(t)
 			_, handle, _ := strings.Cut(r.Body, "TaskHandle")
 			handle = strings.FieldsFunc(handle, func(c rune) bool { return strings.ContainsRune(`<>":`, c) })[0]
 			r.wantAnswer(t, e, action, `{"TaskHandle":"`+handle+`"}`, "<StartMessageMoveTaskResult><TaskHandle>"+handle+"</TaskHandle></StartMessageMoveTaskResult>")
@@ -78,12 +78,12 @@ func TestFactsOfStartMessageMoveTask(t *testing.T) {
 		started("ARateOfOne", args{"MaxNumberOfMessagesPerSecond": 1}, "", ""),
 		started("ARateOf500", args{"MaxNumberOfMessagesPerSecond": 500}, "", ""),
 		{action: action, name: "WhileOneIsRunning", run: func(t *testing.T, e *env) {
-			in := args{"SourceArn": e.moving(t, 3), "MaxNumberOfMessagesPerSecond": 1}
+			in := args{"SourceArn": fillDeadLetterQueue(t, e, 3), "MaxNumberOfMessagesPerSecond": 1}
 			e.call(t, action, in).wantOK(t)
 			e.call(t, action, in).wantRefusal(t, e, badParam, "There is already a task running. Only one active task is allowed for a source queue arn at a given time.")
 		}},
 		{action: action, name: "AfterOneHasEnded", run: func(t *testing.T, e *env) {
-			in := args{"SourceArn": e.moving(t, 1)}
+			in := args{"SourceArn": fillDeadLetterQueue(t, e, 1)}
 			e.call(t, action, in).wantOK(t)
 			e.ended(t, in["SourceArn"].(string))
 			e.call(t, action, in).wantOK(t)
@@ -95,7 +95,7 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 	const action = "CancelMessageMoveTask"
 	runFacts(t, []fact{
 		{action: action, name: "TheFormOfItsAnswer", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 3)
+			source := fillDeadLetterQueue(t, e, 3)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond)
 			moved := decimal(int(e.moveTasks(t, source)[0].ApproximateNumberOfMessagesMoved))
@@ -103,7 +103,7 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 				"<CancelMessageMoveTaskResult><ApproximateNumberOfMessagesMoved>"+moved+"</ApproximateNumberOfMessagesMoved></CancelMessageMoveTaskResult>")
 		}},
 		{action: action, name: "MovedMessagesStayMoved", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 5)
+			source := fillDeadLetterQueue(t, e, 5)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond)
 			e.call(t, action, args{"TaskHandle": handle}).wantOK(t)
@@ -125,14 +125,14 @@ func TestFactsOfCancelMessageMoveTask(t *testing.T) {
 			}
 		}},
 		{action: action, name: "AnUnknownTask", run: func(t *testing.T, e *env) {
-			e.call(t, action, args{"TaskHandle": taskHandle(e.moving(t, 0))}).wantRefusal(t, e, unknownARN, noTask)
+			e.call(t, action, args{"TaskHandle": taskHandle(fillDeadLetterQueue(t, e, 0))}).wantRefusal(t, e, unknownARN, noTask)
 		}},
 		{action: action, name: "AnUnknownTaskOfNoDeadLetterQueue", run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.call(t, action, args{"TaskHandle": taskHandle("arn:aws:sqs:us-east-1:" + e.account + ":q")}).wantRefusal(t, e, unknownARN, noTask)
 		}},
 		{action: action, name: "ATaskThatHasEnded", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 1)
+			source := fillDeadLetterQueue(t, e, 1)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
 			e.ended(t, source)
 			e.call(t, action, args{"TaskHandle": handle}).wantRefusal(t, e, badParam, "Only active tasks can be cancelled.")
@@ -151,7 +151,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 		refused(action, "MaxResultsOfZero", args{"SourceArn": "%ARN", "MaxResults": 0}, badParam, badMost),
 		refused(action, "MaxResultsOf11", args{"SourceArn": "%ARN", "MaxResults": 11}, badParam, badMost),
 		{action: action, name: "TheFormOfARunningTask", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 3)
+			source := fillDeadLetterQueue(t, e, 3)
 			handle := e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source, DestinationArn: aws.String(e.arn(t, "source")), MaxNumberOfMessagesPerSecond: aws.Int32(1)})
 			time.Sleep(1500 * time.Millisecond) // between two steps, where the count stands still
 			r := e.call(t, action, args{"SourceArn": source}).wantOK(t)
@@ -161,7 +161,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 				"<ListMessageMoveTasksResult><ListMessageMoveTasksResultEntry><TaskHandle>"+handle+"</TaskHandle><Status>RUNNING</Status><SourceArn>"+source+"</SourceArn><DestinationArn>"+to+"</DestinationArn><MaxNumberOfMessagesPerSecond>1</MaxNumberOfMessagesPerSecond><ApproximateNumberOfMessagesMoved>"+moved+"</ApproximateNumberOfMessagesMoved><ApproximateNumberOfMessagesToMove>3</ApproximateNumberOfMessagesToMove><StartedTimestamp>946684800000</StartedTimestamp></ListMessageMoveTasksResultEntry></ListMessageMoveTasksResult>")
 		}},
 		{action: action, name: "TheFormOfATaskThatHasEnded", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 2)
+			source := fillDeadLetterQueue(t, e, 2)
 			e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
 			e.ended(t, source)
 			e.call(t, action, args{"SourceArn": source}).wantOK(t).wantAnswer(t, e, action,
@@ -169,7 +169,7 @@ func TestFactsOfListMessageMoveTasks(t *testing.T) {
 				"<ListMessageMoveTasksResult><ListMessageMoveTasksResultEntry><Status>COMPLETED</Status><SourceArn>"+source+"</SourceArn><ApproximateNumberOfMessagesMoved>2</ApproximateNumberOfMessagesMoved><ApproximateNumberOfMessagesToMove>2</ApproximateNumberOfMessagesToMove><StartedTimestamp>946684800000</StartedTimestamp></ListMessageMoveTasksResultEntry></ListMessageMoveTasksResult>")
 		}},
 		{action: action, name: "OneUnlessToldOtherwiseAndTheNewestFirst", run: func(t *testing.T, e *env) {
-			source := e.moving(t, 0)
+			source := fillDeadLetterQueue(t, e, 0)
 			for range 12 {
 				e.startMove(t, &sqs.StartMessageMoveTaskInput{SourceArn: &source})
 				e.ended(t, source)
@@ -315,7 +315,7 @@ var reportsOfMoveTasks = []report{
 // DIFFERENCES 23: an account may have more than 100 move tasks at once. That
 // none is ended after 36 hours is not shown: it would take a message a second.
 func TestDiff23AnyNumberOfMoveTasks(t *testing.T) {
-	forEachInBubble(t, func(t *testing.T, e *env) {
+	eachWire(t, []place{inBubble}, wiresInTurn(t), func(t *testing.T, e *env) {
 		target := e.create(t, nil)
 		var sources []string
 		for range 101 {

@@ -50,7 +50,7 @@ func TestFactsOfAddPermission(t *testing.T) {
 		accepted(action, "TheOwnersOwnAccount", permission(args{"AWSAccountIds": list{"%ACCOUNT"}})),
 		accepted(action, "TheOwnersAccountAndAnother", permission(args{"AWSAccountIds": list{"%ACCOUNT", "222222222222"}})),
 		refused(action, "EightActions", permission(args{"Actions": list{"SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage", "SendMessage"}}), "OverLimit", "8 Actions were found, maximum allowed is 7."),
-		{action: action, name: "ALabelInUse", run: func(t *testing.T, e *env) {
+		{action: action, name: "ALabelInUse", timeless: true, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, permission(nil))
 			e.call(t, action, in).wantOK(t)
 			const text = "Value l for parameter Label is invalid. Reason: Already exists."
@@ -58,7 +58,7 @@ func TestFactsOfAddPermission(t *testing.T) {
 			in["AWSAccountIds"] = list{"333333333333"}
 			e.call(t, action, in).wantRefusal(t, e, badParam, text)
 		}},
-		{action: action, name: "TwentyOneStatements", run: func(t *testing.T, e *env) {
+		{action: action, name: "TwentyOneStatements", timeless: true, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, permission(nil))
 			for i := range 20 {
 				in["Label"] = fmt.Sprint("l", i)
@@ -70,7 +70,7 @@ func TestFactsOfAddPermission(t *testing.T) {
 		{action: action, name: "PermissionsAreStatementsOfThePolicy", run: permissionsComeAndGo},
 	}
 	for _, a := range grantable {
-		facts = append(facts, fact{action: action, name: "Grants" + word(a), run: func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: "Grants" + word(a), timeless: true, run: func(t *testing.T, e *env) {
 			e.call(t, action, e.world(t, action, permission(args{"Actions": list{a}}))).wantOK(t)
 			arn := "arn:aws:sqs:us-east-1:" + e.account + ":q"
 			want := `{"Version":"2008-10-17","Id":"` + arn + `/SQSDefaultPolicy","Statement":[{"Sid":"l","Effect":"Allow","Principal":{"AWS":"arn:aws:iam::111111111111:root"},"Action":"SQS:` + a + `","Resource":"` + arn + `"}]}`

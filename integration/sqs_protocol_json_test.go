@@ -10,7 +10,7 @@ import (
 
 // jsonSays is the fact that a JSON body for an action is malformed, with a text.
 func jsonSays(name, action, body, text string) fact {
-	return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
+	return fact{action: anyAction, name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, action, args{})
 		e.post(t, "/", jsonHeader(action), body).wantRefusal(t, e, malformed, text)
 		e.wantCounts(t, "q", counts{"0", "0", "0"})
@@ -19,7 +19,7 @@ func jsonSays(name, action, body, text string) fact {
 
 // jsonStores is the fact that a JSON body for SendMessage stores "b".
 func jsonStores(name, body string) fact {
-	return fact{action: "SendMessage", name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		e.post(t, "/", jsonHeader("SendMessage"), body).wantOK(t)
 		wantBodies(t, e.receive(t, "q"), "b")
@@ -31,7 +31,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 	const send = `{"QueueUrl":"q","MessageBody":"b","MessageAttributes":{"a":`
 	// with is the fact that a request with another header is served.
 	with := func(name, contentType, path string) fact {
-		return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			h := jsonHeader("GetQueueAttributes")
 			h.Set("Content-Type", contentType)
@@ -42,7 +42,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 		}}
 	}
 	nullIn := func(name, action, body string) fact {
-		return fact{action: action, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "TagQueue", args{})
 			state := func() string {
 				return fmt.Sprint(e.everything(t), e.call(t, "ListQueueTags", args{"QueueUrl": "q"}).Body)
@@ -55,7 +55,7 @@ func TestFactsOfJSONRequests(t *testing.T) {
 		}}
 	}
 	target := func(name, target string) fact {
-		return fact{action: anyAction, name: name, in: onlyJSON, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyJSON, timeless: true, run: func(t *testing.T, e *env) {
 			h := http.Header{"Content-Type": {"application/x-amz-json-1.0"}}
 			if target != "" {
 				h.Set("X-Amz-Target", target)

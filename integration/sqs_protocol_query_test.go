@@ -14,7 +14,7 @@ import (
 
 // asked is the fact of the attributes that a form's list of names asks for.
 func asked(name, form string, want ...string) fact {
-	return fact{action: "GetQueueAttributes", name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
+	return fact{action: "GetQueueAttributes", name: name, in: onlyQuery, timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, "GetQueueAttributes", args{})
 		r := e.query(t, "Action=GetQueueAttributes&QueueUrl=q&"+form).wantOK(t)
 		for _, n := range want {
@@ -30,7 +30,7 @@ func asked(name, form string, want ...string) fact {
 
 // formStores is the fact that a form for SendMessage stores a body.
 func formStores(name, form, body string) fact {
-	return fact{action: "SendMessage", name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
+	return fact{action: "SendMessage", name: name, in: onlyQuery, timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		e.query(t, "Action=SendMessage&QueueUrl=q&"+form).wantOK(t)
 		wantBodies(t, e.receive(t, "q"), body)
@@ -41,7 +41,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 	// noAction is the fact that a request without an action is 404 with a bare
 	// element, whatever it accepts.
 	noAction := func(name, method, path, body string) fact {
-		return fact{action: anyAction, name: name, in: onlyQuery, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: name, in: onlyQuery, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			for _, accept := range []string{"", "application/json"} {
 				h := formHeader.Clone()
@@ -54,7 +54,7 @@ func TestFactsOfQueryRequests(t *testing.T) {
 		}}
 	}
 	onPath := func(action, query, text string) fact {
-		return fact{action: action, name: "OnAQueuesPath", in: onlyQuery, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: "OnAQueuesPath", in: onlyQuery, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, action, args{})
 			e.get(t, "/"+e.account+"/q?Action="+action+query, nil).wantRefusal(t, e, "InvalidAction", text)
 		}}

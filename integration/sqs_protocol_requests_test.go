@@ -105,14 +105,14 @@ var demandsOfRequests = []demand{
 	}},
 	{3, "QueueURLsAreOnTheCallersHost", "JavaScript v2, Perl, Ruby, PHP, Java v1, Terraform", func(t *testing.T, e *env) {
 		want := "http://queues.example:4566/" + e.account + "/jobs"
-		if got := e.createFor(t, "jobs", "queues.example:4566"); !strings.Contains(got.Body, want) {
+		if got := createUnderHost(t, e, "jobs", "queues.example:4566"); !strings.Contains(got.Body, want) {
 			t.Errorf("the answer is %s, want %s in it", got.Body, want)
 		}
 	}},
 	{4, "AHostWithoutPortGetsTheListeners", "Perl, fog, Ruby v1", func(t *testing.T, e *env) {
 		host, _, _ := strings.Cut(e.host, ":")
 		want := "http://" + e.host + "/" + e.account + "/jobs"
-		if got := e.createFor(t, "jobs", host); !strings.Contains(got.Body, want) {
+		if got := createUnderHost(t, e, "jobs", host); !strings.Contains(got.Body, want) {
 			t.Errorf("the answer is %s, want %s in it", got.Body, want)
 		}
 	}},
@@ -165,8 +165,8 @@ var demandsOfRequests = []demand{
 // path is the path of a queue's URL.
 func (e *env) path(url string) string { return strings.TrimPrefix(url, e.url) }
 
-// createFor makes a queue by a request that names a host of its own.
-func (e *env) createFor(t *testing.T, name, host string) *reply {
+// createUnderHost makes a queue by a request that names a host of its own.
+func createUnderHost(t *testing.T, e *env, name, host string) *reply {
 	t.Helper()
 	header, body := jsonHeader("CreateQueue"), `{"QueueName":"`+name+`"}`
 	if e.wire.query {

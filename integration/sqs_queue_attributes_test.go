@@ -52,7 +52,7 @@ func keptBoth(name string, fifo bool, given, want attrs) []fact {
 		}
 	}
 	return []fact{
-		{action: "CreateQueue", name: name, run: func(t *testing.T, e *env) {
+		{action: "CreateQueue", name: name, timeless: true, run: func(t *testing.T, e *env) {
 			given := e.world(t, "CreateQueue", args{"a": given})["a"].(attrs)
 			queue := "new"
 			if fifo {
@@ -64,7 +64,7 @@ func keptBoth(name string, fifo bool, given, want attrs) []fact {
 				t.Errorf("created again it is %s, it was %s", again, url)
 			}
 		}},
-		{action: "SetQueueAttributes", name: name, run: func(t *testing.T, e *env) {
+		{action: "SetQueueAttributes", name: name, timeless: true, run: func(t *testing.T, e *env) {
 			given := e.world(t, "SetQueueAttributes", args{"a": given})["a"].(attrs)
 			url := "q"
 			if fifo {

@@ -55,7 +55,7 @@ func TestFactsOfPolicies(t *testing.T) {
 // removes is the fact that an empty value removes an attribute, also when there
 // is none.
 func removes(name, value string) fact {
-	return fact{action: "SetQueueAttributes", name: name + "EmptyRemovesIt", run: func(t *testing.T, e *env) {
+	return fact{action: "SetQueueAttributes", name: name + "EmptyRemovesIt", timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, "SetQueueAttributes", args{})
 		value := strings.Replace(value, "%ARN", "arn:aws:sqs:us-east-1:"+e.account+":q", 1)
 		url := e.create(t, attrs{name: value})

@@ -14,7 +14,7 @@ import (
 func TestFactsOfQueueURLs(t *testing.T) {
 	// reaches is the fact that a QueueUrl names "q".
 	reaches := func(name, form string) fact {
-		return fact{action: anyAction, name: "QueueURL" + name, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "QueueURL" + name, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			given := strings.NewReplacer("HOST", e.host, "ACCOUNT", e.account).Replace(form)
 			e.send(t, given, "b")
@@ -24,7 +24,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	}
 	// path is the fact that requests to a path are about "q".
 	path := func(name, form string) fact {
-		return fact{action: anyAction, name: "Path" + name, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "Path" + name, timeless: true, run: func(t *testing.T, e *env) {
 			e.world(t, "SendMessage", args{})
 			header, body := jsonHeader("GetQueueAttributes"), `{"AttributeNames":["QueueArn"]}`
 			if e.wire.query {
@@ -38,7 +38,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 	}
 	// nowhere is the fact that requests to a path are about no queue.
 	nowhere := func(name, path string) fact {
-		return fact{action: anyAction, name: "PathOfNoQueue" + name, run: func(t *testing.T, e *env) {
+		return fact{action: anyAction, name: "PathOfNoQueue" + name, timeless: true, run: func(t *testing.T, e *env) {
 			header, body := jsonHeader("SendMessage"), `{"MessageBody":"b"}`
 			if e.wire.query {
 				header, body = formHeader, "Action=SendMessage&MessageBody=b"
@@ -60,7 +60,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 		nowhere("Dots", "/.."), nowhere("EncodedDots", "/%2e%2e/%2f"), nowhere("VeryLong", "/"+strings.Repeat("x", 3000)),
 	}
 	for _, action := range []string{"GetQueueUrl", "CreateQueue", "ListQueues"} {
-		facts = append(facts, fact{action: action, name: "URLsCarryTheCallersHost", run: func(t *testing.T, e *env) {
+		facts = append(facts, fact{action: action, name: "URLsCarryTheCallersHost", timeless: true, run: func(t *testing.T, e *env) {
 			e.createNamed(t, "q", nil)
 			port := e.host[strings.LastIndexByte(e.host, ':')+1:]
 			for given, host := range map[string]string{
@@ -78,7 +78,7 @@ func TestFactsOfQueueURLs(t *testing.T) {
 			}
 		}})
 	}
-	facts = append(facts, fact{action: anyAction, name: "ABareNameReachesNoOtherAccount", run: func(t *testing.T, e *env) {
+	facts = append(facts, fact{action: anyAction, name: "ABareNameReachesNoOtherAccount", timeless: true, run: func(t *testing.T, e *env) {
 		e.world(t, "SendMessage", args{})
 		newEnv(t, e.testServer, e.wire).call(t, "SendMessage", args{"QueueUrl": "q", "MessageBody": "b"}).wantRefusal(t, e, noQueue, "")
 	}})
@@ -126,7 +126,7 @@ func TestFactsOfTheQueueOfARequest(t *testing.T) {
 			refused(action, "AURLOfNoQueue", at("http://%HOST"), noQueue, ""),
 			refused(action, "TheQueueBeforeOtherMembers", args{"QueueUrl": "nowhere"}, noQueue, ""),
 			refused(action, "TypesBeforeTheQueue", args{"QueueUrl": list{"nowhere"}}, malformed, anyText).only(onlyJSON),
-			fact{action: action, name: "OfADeletedQueue", run: func(t *testing.T, e *env) {
+			fact{action: action, name: "OfADeletedQueue", timeless: true, run: func(t *testing.T, e *env) {
 				url := e.create(t, nil)
 				e.deleteQueue(t, url)
 				e.call(t, action, at(url)).wantRefusal(t, e, noQueue, "")
@@ -141,9 +141,9 @@ var reportsOfURLs = []report{
 		for _, host := range []string{"mq.internal:18080", "10.1.2.3:99", "queues:80"} {
 			want := "http://" + host + "/" + e.account + "/q"
 			for _, r := range []*reply{
-				e.hosted(t, host, "CreateQueue", `{"QueueName":"q"}`, "QueueName=q"),
-				e.hosted(t, host, "GetQueueUrl", `{"QueueName":"q"}`, "QueueName=q"),
-				e.hosted(t, host, "ListQueues", `{}`, ""),
+				callUnderHost(t, e, host, "CreateQueue", `{"QueueName":"q"}`, "QueueName=q"),
+				callUnderHost(t, e, host, "GetQueueUrl", `{"QueueName":"q"}`, "QueueName=q"),
+				callUnderHost(t, e, host, "ListQueues", `{}`, ""),
 			} {
 				if b := r.wantOK(t).Body; !strings.Contains(b, `"`+want+`"`) && !strings.Contains(b, ">"+want+"<") {
 					t.Errorf("under %s: %s", host, b)

@@ -15,7 +15,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 		" for parameter VisibilityTimeout is invalid. Reason: Must be >= 0 and <= 43200, if provided."
 	// received is the fact of how many of eleven messages one call gives.
 	received := func(name string, in args, want int) fact {
-		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, in)
 			e.sendBatch(t, "q", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10")
 			e.send(t, "q", "11")
@@ -26,7 +26,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 	}
 	// plain is the fact that a message comes without any attribute.
 	plain := func(name string, in args) fact {
-		return fact{action: action, name: name, run: func(t *testing.T, e *env) {
+		return fact{action: action, name: name, timeless: true, run: func(t *testing.T, e *env) {
 			in := e.world(t, action, in)
 			sent := e.send(t, "q", "b")
 			r := e.call(t, action, in)
@@ -54,7 +54,7 @@ func TestFactsOfReceiveMessage(t *testing.T) {
 		refused(action, "ANegativeTimeout", args{"VisibilityTimeout": -1}, badParam, "Value -1"+hidden),
 		accepted(action, "ATimeoutOf43200", args{"VisibilityTimeout": 43200}),
 		accepted(action, "ATimeoutOfZero", args{"VisibilityTimeout": 0}),
-		accepted(action, "AWaitOf20", args{"WaitTimeSeconds": 20}),
+		accepted(action, "AWaitOf20", args{"WaitTimeSeconds": 20}).waiting(),
 		{action: action, name: "AnAttemptIdOnAStandardQueueIsIgnored", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
 			e.sendBatch(t, url, "1", "2")

@@ -33,9 +33,9 @@ func TestFactsOfMessageSystemAttributes(t *testing.T) {
 	})
 }
 
-// labelled sends a message that has something for every system attribute but
+// sendLabelled sends a message that has something for every system attribute but
 // those of FIFO queues and dead letters, to a standard queue with a label.
-func (e *env) labelled(t *testing.T, url string) {
+func sendLabelled(t *testing.T, e *env, url string) {
 	t.Helper()
 	e.call(t, "SendMessage", args{
 		"QueueUrl": url, "MessageBody": "b", "MessageGroupId": "g",
@@ -53,7 +53,7 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 		}},
 		{action: "ReceiveMessage", name: "AllOfEverythingSent", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.labelled(t, url)
+			sendLabelled(t, e, url)
 			m := e.pullOne(t, url, all)
 			wantNames(t, m.Attributes, "AWSTraceHeader", "ApproximateFirstReceiveTimestamp", "ApproximateReceiveCount", "MessageGroupId", "SenderId", "SentTimestamp")
 			if m.Attributes["AWSTraceHeader"] != trace || m.Attributes["MessageGroupId"] != "g" {
@@ -100,14 +100,14 @@ func TestFactsOfSystemAttributes(t *testing.T) {
 		}},
 		{action: "ReceiveMessage", name: "NotAskedNotReturned", run: func(t *testing.T, e *env) {
 			url := e.create(t, nil)
-			e.labelled(t, url)
+			sendLabelled(t, e, url)
 			if m := e.pullOne(t, url, nil); m.Attributes != nil || m.MessageAttributes != nil {
 				t.Errorf("it came with %v", m)
 			}
 		}},
 		{action: "ReceiveMessage", name: "EachByItsName", run: func(t *testing.T, e *env) {
 			url := e.create(t, attrs{"VisibilityTimeout": "0"})
-			e.labelled(t, url)
+			sendLabelled(t, e, url)
 			for _, member := range []string{"AttributeNames", "MessageSystemAttributeNames"} {
 				for _, name := range append([]string{"AWSTraceHeader", "MessageGroupId"}, standard...) {
 					wantNames(t, e.pullOne(t, url, args{member: list{name}}).Attributes, name)

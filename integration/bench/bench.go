@@ -97,7 +97,7 @@ func (b *bench) measured(ctx context.Context) error {
 		}
 		b.say("%s", c.title)
 		begun := time.Now()
-		err := c.run(b, ctx)
+		err := c.run(ctx, b)
 		// A case leaves no server behind that would disturb the next one.
 		if err = errors.Join(err, b.stopAll()); err != nil {
 			return fmt.Errorf("%s: %w", c.title, err)

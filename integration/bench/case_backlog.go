@@ -9,9 +9,9 @@ import (
 	"queues/cmd/queues/loadgen"
 )
 
-// backlog compares receives at two depths, and memory with a backlog and
+// measureBacklog compares receives at two depths, and memory with a backlog and
 // without.
-func (b *bench) backlog(ctx context.Context) error {
+func measureBacklog(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err
@@ -95,8 +95,8 @@ func costRow(title string, t target, s, base series) row {
 // never has to take the one that was just sent.
 const standing = 4
 
-// busyQueues compares the full cycle over many queues with that over one.
-func (b *bench) busyQueues(ctx context.Context) error {
+// measureBusyQueues compares the full cycle over many queues with that over one.
+func measureBusyQueues(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

@@ -25,9 +25,9 @@ const (
 	checkpointLook = 5 * time.Millisecond
 )
 
-// checkpoints compares the slowest sends during repeated checkpoints with the
+// measureCheckpoints compares the slowest sends during repeated checkpoints with the
 // slowest bare disk syncs.
-func (b *bench) checkpoints(ctx context.Context) error {
+func measureCheckpoints(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

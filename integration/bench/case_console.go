@@ -16,9 +16,9 @@ import (
 	"queues/engine"
 )
 
-// console measures what the console's first page costs a server with very many queues
+// measureConsole measures what the console's first page costs a server with very many queues
 // and the deepest backlog.
-func (b *bench) console(ctx context.Context) (err error) {
+func measureConsole(ctx context.Context, b *bench) (err error) {
 	dir := filepath.Join(b.dir, "console")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(dir)) }()
 	names := make([]string, b.many)

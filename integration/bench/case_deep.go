@@ -23,13 +23,13 @@ const maxDeepStarts = 5
 // deepQueue is the name of the queue with the backlog, on each server.
 const deepQueue = "backlog"
 
-// veryDeep compares sends, receives and deletes of small messages at the
+// measureVeryDeep compares sends, receives and deletes of small messages at the
 // deepest backlog with those at a shallow one, and the memory after them, each
 // on a server of its own: part of a deep queue's cost may come from the size of
 // its store. Part of the backlog is in flight. Another part was received and
 // has returned; it comes first, and covers all that a turn takes from the
 // shallow queue.
-func (b *bench) veryDeep(ctx context.Context) (err error) {
+func measureVeryDeep(ctx context.Context, b *bench) (err error) {
 	shallow, deep := filepath.Join(b.dir, "shallow"), filepath.Join(b.dir, "deep")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(shallow), os.RemoveAll(deep)) }()
 	// The turns work off some of it.

@@ -11,8 +11,8 @@ import (
 	"queues/engine/store/encryption"
 )
 
-// encryptedSends compares the sends of a server with a key file and of one without.
-func (b *bench) encryptedSends(ctx context.Context) error {
+// measureEncryptedSends compares the sends of a server with a key file and of one without.
+func measureEncryptedSends(ctx context.Context, b *bench) error {
 	keys := filepath.Join(b.dir, "encryption.yaml")
 	if err := encryption.AddKey(keys, encryption.NewKey{}); err != nil {
 		return err

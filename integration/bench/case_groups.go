@@ -28,9 +28,9 @@ func (b *bench) standingGroups(ctx context.Context, p *process, queue string, fi
 	return err
 }
 
-// groups compares the full cycle on a FIFO queue, and on a standard queue whose
+// measureGroups compares the full cycle on a FIFO queue, and on a standard queue whose
 // messages have groups, with that on a plain standard queue.
-func (b *bench) groups(ctx context.Context) error {
+func measureGroups(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err
@@ -69,9 +69,9 @@ func (b *bench) groups(ctx context.Context) error {
 	return nil
 }
 
-// lockedGroup compares the full cycle on a FIFO queue behind a locked group of
+// measureLockedGroup compares the full cycle on a FIFO queue behind a locked group of
 // many messages with that on one without.
-func (b *bench) lockedGroup(ctx context.Context) error {
+func measureLockedGroup(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

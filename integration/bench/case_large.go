@@ -22,8 +22,8 @@ import (
 	"queues/engine/store/encryption"
 )
 
-// largeBodies measures what one very large body costs the server.
-func (b *bench) largeBodies(ctx context.Context) error {
+// measureLargeBodies measures what one very large body costs the server.
+func measureLargeBodies(ctx context.Context, b *bench) error {
 	keys := filepath.Join(b.dir, "large-keys.yaml")
 	if err := encryption.AddKey(keys, encryption.NewKey{}); err != nil {
 		return err

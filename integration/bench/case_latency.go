@@ -29,8 +29,8 @@ type latencyRow struct {
 	at     []series
 }
 
-// latency measures each action at several numbers of connections.
-func (b *bench) latency(ctx context.Context) error {
+// measureLatency measures each action at several numbers of connections.
+func measureLatency(ctx context.Context, b *bench) error {
 	if err := b.messageLatency(ctx); err != nil {
 		return err
 	}

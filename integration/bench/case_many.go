@@ -15,9 +15,9 @@ import (
 // listed is how many queues the lists that are compared have.
 const listed = 100
 
-// veryManyQueues compares a server that has very many queues, all of them at
+// measureVeryManyQueues compares a server that has very many queues, all of them at
 // work, with one that has few.
-func (b *bench) veryManyQueues(ctx context.Context) (err error) {
+func measureVeryManyQueues(ctx context.Context, b *bench) (err error) {
 	dirs := []string{filepath.Join(b.dir, "few"), filepath.Join(b.dir, "many")}
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(dirs[0]), os.RemoveAll(dirs[1])) }()
 	var servers []*process

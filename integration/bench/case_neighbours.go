@@ -27,9 +27,9 @@ const (
 // neighbourActions are what a neighbour does.
 var neighbourActions = []loadgen.Action{loadgen.SendMessage, loadgen.ReceiveMessage, loadgen.DeleteMessage}
 
-// neighbours measures one queue's latency with and without a big job on another
+// measureNeighbours measures one queue's latency with and without a big job on another
 // queue. Each job has a store of its own.
-func (b *bench) neighbours(ctx context.Context) error {
+func measureNeighbours(ctx context.Context, b *bench) error {
 	for _, j := range jobs {
 		if !b.wants(j.row) {
 			continue

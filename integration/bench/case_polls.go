@@ -24,8 +24,8 @@ const (
 	maxWait = 20 * time.Second
 )
 
-// idlePolls watches a server with nothing but waiting receives.
-func (b *bench) idlePolls(ctx context.Context) error {
+// measureIdlePolls watches a server with nothing but waiting receives.
+func measureIdlePolls(ctx context.Context, b *bench) error {
 	polls := b.allowFiles(b.polls)
 	server, err := b.serve(ctx)
 	if err != nil {

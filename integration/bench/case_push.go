@@ -53,8 +53,8 @@ func (p *process) emptied(ctx context.Context, queue string) error {
 	}
 }
 
-// pushCost compares the server's CPU for pushing a backlog with that for pulling it.
-func (b *bench) pushCost(ctx context.Context) error {
+// measurePushCost compares the server's CPU for pushing a backlog with that for pulling it.
+func measurePushCost(ctx context.Context, b *bench) error {
 	var pushed atomic.Int64
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err == nil && r.Header.Get("Queues-Message-Count") == strconv.Itoa(batchSize) {

@@ -9,9 +9,9 @@ import (
 	"queues/cmd/queues/loadgen"
 )
 
-// sendLoad compares durable single sends with the null handler and with our
+// measureSendLoad compares durable single sends with the null handler and with our
 // own handler over a store that answers at once.
-func (b *bench) sendLoad(ctx context.Context) error {
+func measureSendLoad(ctx context.Context, b *bench) error {
 	null, err := b.helper(ctx, "null")
 	if err != nil {
 		return err
@@ -69,9 +69,9 @@ func (b *bench) checkNull(null, sends series) {
 	}
 }
 
-// sendOne compares the latency of a send on one connection with a bare write
+// measureSendOne compares the latency of a send on one connection with a bare write
 // and sync.
-func (b *bench) sendOne(ctx context.Context) error {
+func measureSendOne(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err
@@ -111,8 +111,8 @@ func (b *bench) sendOne(ctx context.Context) error {
 	return nil
 }
 
-// sendBatches compares messages by ten with messages one by one.
-func (b *bench) sendBatches(ctx context.Context) error {
+// measureSendBatches compares messages by ten with messages one by one.
+func measureSendBatches(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err
@@ -143,9 +143,9 @@ func againstSingle(title string, batch, single series) row {
 	}
 }
 
-// signedSends compares sends with real signatures against sends with
+// measureSignedSends compares sends with real signatures against sends with
 // well-formed dummy ones.
-func (b *bench) signedSends(ctx context.Context) error {
+func measureSignedSends(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

@@ -19,8 +19,8 @@ const (
 	maxInFlight = 100_000
 )
 
-// settleBatches compares receives and deletes of ten with those of one.
-func (b *bench) settleBatches(ctx context.Context) error {
+// measureSettleBatches compares receives and deletes of ten with those of one.
+func measureSettleBatches(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

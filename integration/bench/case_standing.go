@@ -68,10 +68,10 @@ func (b *bench) states() (bases, states []state) {
 	return bases, states
 }
 
-// standingState compares a full cycle on queues that hold many groups, delayed
+// measureStandingState compares a full cycle on queues that hold many groups, delayed
 // messages or messages in flight with one on queues without, and the memory of
 // a server that has them all with one that has none.
-func (b *bench) standingState(ctx context.Context) (err error) {
+func measureStandingState(ctx context.Context, b *bench) (err error) {
 	dir := filepath.Join(b.dir, "standing")
 	defer func() { err = errors.Join(err, b.stopAll(), os.RemoveAll(dir)) }()
 	bases, states := b.states()

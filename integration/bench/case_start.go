@@ -10,8 +10,8 @@ import (
 	"queues/cmd/queues/loadgen"
 )
 
-// start measures the time from the start of the process to its first answer.
-func (b *bench) start(ctx context.Context) error {
+// measureStart measures the time from the start of the process to its first answer.
+func measureStart(ctx context.Context, b *bench) error {
 	var took []float64
 	for range b.starts {
 		server, err := b.serve(ctx)
@@ -35,8 +35,8 @@ func (b *bench) start(ctx context.Context) error {
 	return nil
 }
 
-// idle watches a server that has a queue with messages and nobody connected.
-func (b *bench) idle(ctx context.Context) error {
+// measureIdle watches a server that has a queue with messages and nobody connected.
+func measureIdle(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

@@ -49,8 +49,8 @@ func (s *subscribers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// manySubscriptions measures healthy subscriptions, alone and then beside two in trouble.
-func (b *bench) manySubscriptions(ctx context.Context) error {
+// measureManySubscriptions measures healthy subscriptions, alone and then beside two in trouble.
+func measureManySubscriptions(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx)
 	if err != nil {
 		return err

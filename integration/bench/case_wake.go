@@ -14,8 +14,8 @@ import (
 // parkTime is how long a poll gets to start waiting.
 const parkTime = 5 * time.Millisecond
 
-// wakeUp measures the time from a send to the answer of a waiting receive.
-func (b *bench) wakeUp(ctx context.Context) error {
+// measureWakeUp measures the time from a send to the answer of a waiting receive.
+func measureWakeUp(ctx context.Context, b *bench) error {
 	server, err := b.serve(ctx, "--sync=off")
 	if err != nil {
 		return err

@@ -71,39 +71,39 @@ const (
 type benchCase struct {
 	title string
 	rows  []string
-	run   func(b *bench, ctx context.Context) error
+	run   func(ctx context.Context, b *bench) error
 }
 
 // cases are in the order of the table.
 var cases = []benchCase{
-	{"single sends under load", []string{rowSendRate, rowSendCPU, rowSendInstant}, (*bench).sendLoad},
-	{"single sends on one connection", []string{rowSendOne}, (*bench).sendOne},
-	{"signed sends", []string{rowSigned}, (*bench).signedSends},
-	{"encrypted sends", []string{rowEncrypted}, (*bench).encryptedSends},
-	{"sends by ten", []string{rowSendBatch}, (*bench).sendBatches},
-	{"receives and deletes by ten", []string{rowReceiveBatch, rowDeleteBatch}, (*bench).settleBatches},
-	{"latencies", []string{rowLatency}, (*bench).latency},
-	{"backlog", []string{rowDepth, rowMemory}, (*bench).backlog},
-	{"the deepest backlog", []string{rowDeepSend, rowDeepReceive, rowDeepDelete, rowDeepMemory, rowDeepStart}, (*bench).veryDeep},
-	{"many busy queues", []string{rowQueues}, (*bench).busyQueues},
-	{"very many queues", []string{rowManyQueues, rowManyCounts, rowManyList, rowManyMemory}, (*bench).veryManyQueues},
-	{"the console", []string{rowConsoleClosed, rowConsoleOpen, rowConsoleBusy}, (*bench).console},
-	{"groups", []string{rowFIFO, rowGrouped}, (*bench).groups},
-	{"a locked group", []string{rowLocked}, (*bench).lockedGroup},
+	{"single sends under load", []string{rowSendRate, rowSendCPU, rowSendInstant}, measureSendLoad},
+	{"single sends on one connection", []string{rowSendOne}, measureSendOne},
+	{"signed sends", []string{rowSigned}, measureSignedSends},
+	{"encrypted sends", []string{rowEncrypted}, measureEncryptedSends},
+	{"sends by ten", []string{rowSendBatch}, measureSendBatches},
+	{"receives and deletes by ten", []string{rowReceiveBatch, rowDeleteBatch}, measureSettleBatches},
+	{"latencies", []string{rowLatency}, measureLatency},
+	{"backlog", []string{rowDepth, rowMemory}, measureBacklog},
+	{"the deepest backlog", []string{rowDeepSend, rowDeepReceive, rowDeepDelete, rowDeepMemory, rowDeepStart}, measureVeryDeep},
+	{"many busy queues", []string{rowQueues}, measureBusyQueues},
+	{"very many queues", []string{rowManyQueues, rowManyCounts, rowManyList, rowManyMemory}, measureVeryManyQueues},
+	{"the console", []string{rowConsoleClosed, rowConsoleOpen, rowConsoleBusy}, measureConsole},
+	{"groups", []string{rowFIFO, rowGrouped}, measureGroups},
+	{"a locked group", []string{rowLocked}, measureLockedGroup},
 	{
 		"groups, delayed messages and messages in flight that stand",
 		[]string{rowManyFIFO, rowManyFair, rowManyDelayed, rowManyInFlight, rowManyHeld},
-		(*bench).standingState,
+		measureStandingState,
 	},
-	{"checkpoints", []string{rowCheckpoint}, (*bench).checkpoints},
-	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesideSearch, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, (*bench).neighbours},
-	{"push against pull", []string{rowPushCPU}, (*bench).pushCost},
-	{"many subscriptions", []string{rowPushDelay, rowPushMemory, rowPushConns}, (*bench).manySubscriptions},
-	{"a large body", []string{rowLarge, rowLargeEncrypted}, (*bench).largeBodies},
-	{"idle long polls", []string{rowPollCPU, rowPollMemory}, (*bench).idlePolls},
-	{"wake-up of a long poll", []string{rowWakeUp}, (*bench).wakeUp},
-	{"start", []string{rowStart}, (*bench).start},
-	{"idle server", []string{rowIdle}, (*bench).idle},
+	{"checkpoints", []string{rowCheckpoint}, measureCheckpoints},
+	{"a neighbour of big jobs", []string{rowBesideBackup, rowBesideSearch, rowBesidePurge, rowBesideDelete, rowBesideExpiry, rowBesideDrain}, measureNeighbours},
+	{"push against pull", []string{rowPushCPU}, measurePushCost},
+	{"many subscriptions", []string{rowPushDelay, rowPushMemory, rowPushConns}, measureManySubscriptions},
+	{"a large body", []string{rowLarge, rowLargeEncrypted}, measureLargeBodies},
+	{"idle long polls", []string{rowPollCPU, rowPollMemory}, measureIdlePolls},
+	{"wake-up of a long poll", []string{rowWakeUp}, measureWakeUp},
+	{"start", []string{rowStart}, measureStart},
+	{"idle server", []string{rowIdle}, measureIdle},
 }
 
 // chosen reports whether run matches one of the rows.
