@@ -156,7 +156,7 @@ var capsOfOperation = []capability{
 		q.put("b c")
 		c.pass(9)
 		page := clientOf(admin).get(c.t, "/metrics", map[string][]string{"Authorization": nil}).Body
-		for name, n := range map[string]int{"messages_waiting": 2, "oldest_message_age_seconds": 9, "messages_dead_lettered_total": 1, "messages_sent_total": 3} {
+		for name, n := range map[string]int{"messages_visible": 2, "oldest_message_age_seconds": 9, "messages_dead_lettered_total": 1, "messages_sent_total": 3} {
 			line := fmt.Sprintf("queues_%s{account=%q,queue=%q,region=\"us-east-1\"} %d\n", name, capAccount, q.name, n)
 			c.want(strings.Contains(page, line), "the metrics lack %s", line)
 		}

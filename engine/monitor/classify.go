@@ -22,9 +22,9 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 	}
 	f := diagnose.Queue{
 		FIFO: q.Queue.Kind == engine.FIFO, OnHold: q.Queue.OnHold, HasDeadLetters: len(q.Sources) > 0,
-		Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
+		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: s.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
-		Minute: q.Minute, WaitingBefore: q.waitingBefore(now), OneReceiver: q.probed.oneReceiver,
+		Minute: q.Minute, VisibleBefore: q.visibleBefore(now), OneReceiver: q.probed.oneReceiver,
 		Bytes: q.Bytes, MaxBytes: s.engine.MaxBytes().Queue, Account: q.account,
 		Letters: q.knownLetters(), Expired: q.Totals.Expired - q.Queue.Dismissed.Expired, AbsenceDismissed: q.Queue.Dismissed.NobodyReceives,
 	}
@@ -54,7 +54,7 @@ func (s *Monitor) classify(q *Queue, now time.Time) {
 	}
 	f.Blocked = q.probed.blocked
 	// Receivers who get nothing, as behind a blocked group, are still there.
-	if f.Waiting > 0 && now.Sub(f.LastReceive) >= diagnose.Long {
+	if f.Visible > 0 && now.Sub(f.LastReceive) >= diagnose.Long {
 		if asked := s.receiveLog.LastAsked(q.Queue.ID); asked.After(f.LastReceive) {
 			f.LastReceive = asked
 		}
@@ -86,7 +86,7 @@ func (q *Queue) dateNotice(inFlightLimit int64) {
 	case n.Code == diagnose.InFlightLimit:
 		n.Since = q.hour.since(func(m *minute) bool { return int64(m.of[InFlight]) >= inFlightLimit })
 	case n.Code == diagnose.TooSlow:
-		n.Since = q.hour.since(func(m *minute) bool { return m.of[Waiting] > m.of[waitingBefore] })
+		n.Since = q.hour.since(func(m *minute) bool { return m.of[Visible] > m.of[visibleBefore] })
 	}
 }
 

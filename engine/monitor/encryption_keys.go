@@ -34,7 +34,7 @@ func (s *Monitor) lacking() uint64 {
 
 func (q *Queue) mayBeUnreadable() bool { return q.lacking != 0 && q.Counts.Visible > 0 }
 
-// unreadable says why the oldest waiting message cannot be decrypted, if so. Only an empty
+// unreadable says why the oldest visible message cannot be decrypted, if so. Only an empty
 // receive reports such a message, and a busy queue or a dead-letter queue has none.
 func (s *Monitor) unreadable(ctx context.Context, q *engine.Queue) (string, error) {
 	grant, err := s.open(ctx, q.Name)

@@ -10,7 +10,7 @@ import (
 // Statistic is a per-minute statistic.
 type Statistic int
 
-// The statistics. Waiting and InFlight are levels at the minute's end; the others count
+// The statistics. Visible and InFlight are levels at the minute's end; the others count
 // what happened in it.
 const (
 	Sent Statistic = iota
@@ -20,9 +20,9 @@ const (
 	Died
 	Arrived
 	removed // by an operator
-	Waiting
+	Visible
 	InFlight
-	waitingBefore
+	visibleBefore
 	inFlightBefore
 	figures
 )
@@ -54,7 +54,7 @@ func (h hour) merge(news []engine.Minute) hour {
 		m := minute{number: numberOf(n.Start)}
 		for f, value := range [figures]int64{
 			Sent: n.Sent, Received: n.Delivered(), Deleted: n.Deleted, Returned: n.Returned, Died: n.DeadLettered, Arrived: n.DeadArrived,
-			Waiting: n.Visible, InFlight: n.InFlight, waitingBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
+			Visible: n.Visible, InFlight: n.InFlight, visibleBefore: n.Before.Visible, inFlightBefore: n.Before.InFlight,
 			// No total counts these: they are what the totals leave unexplained.
 			removed: max(0, n.Before.Visible+n.Before.InFlight+n.Sent+n.DeadArrived-n.Deleted-n.DeadLettered-n.Expired-n.Visible-n.InFlight),
 		} {
@@ -90,13 +90,13 @@ func (h hour) since(pass func(*minute) bool) time.Time {
 
 // Series fills into with a statistic of consecutive minutes. The last is the running one.
 func (q *Queue) Series(f Statistic, now time.Time, into []int64) {
-	quiet := [figures]int64{Waiting: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
+	quiet := [figures]int64{Visible: q.Counts.Visible, InFlight: q.Counts.InFlight}[f]
 	h, number := q.hour, numberOf(now)
 	for i := len(into) - 1; i >= 0; i, number = i-1, number-1 {
 		into[i] = quiet
 		if last := len(h) - 1; last >= 0 && h[last].number >= number {
-			if into[i] = int64(h[last].of[f]); f >= Waiting {
-				quiet = int64(h[last].of[f-Waiting+waitingBefore])
+			if into[i] = int64(h[last].of[f]); f >= Visible {
+				quiet = int64(h[last].of[f-Visible+visibleBefore])
 			}
 			h = h[:last]
 		}
@@ -117,14 +117,14 @@ func (q *Queue) lastMinute(f Statistic, now time.Time) int64 {
 	return n
 }
 
-// waitingBefore estimates how many messages waited 11 to 1 minutes before now.
-func (q *Queue) waitingBefore(now time.Time) []int64 {
+// visibleBefore estimates how many messages waited 11 to 1 minutes before now.
+func (q *Queue) visibleBefore(now time.Time) []int64 {
 	if len(q.hour) == 0 {
 		return nil
 	}
 	const minutes = 11
 	ends := make([]int64, minutes+2)
-	q.Series(Waiting, now, ends)
+	q.Series(Visible, now, ends)
 	for i := range minutes {
 		ends[i] += (ends[i+1] - ends[i]) * (now.Unix() % 60) / 60
 	}

@@ -23,10 +23,10 @@ func describe(v *monitor.View) string {
 	var b strings.Builder
 	for space := range v.Namespaces() {
 		for _, q := range v.In(space) {
-			var waiting, sent [60]int64
-			q.Series(monitor.Waiting, v.Now, waiting[:])
+			var visible, sent [60]int64
+			q.Series(monitor.Visible, v.Now, visible[:])
 			q.Series(monitor.Sent, v.Now, sent[:])
-			fmt.Fprintln(&b, q.Queue.Name, q.Counts, q.Minute, q.DeadHour, q.ArrivedHour, q.Notice.Rank(), q.Pace, q.Sources, v.Fault(q), waiting, sent)
+			fmt.Fprintln(&b, q.Queue.Name, q.Counts, q.Minute, q.DeadHour, q.ArrivedHour, q.Notice.Rank(), q.Pace, q.Sources, v.Fault(q), visible, sent)
 		}
 	}
 	return b.String()

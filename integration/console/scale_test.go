@@ -83,7 +83,7 @@ func TestScale(t *testing.T) {
 		shows("wiring", "deep")
 		p.visit("/q/deep")
 		shows("deep queue", "In flight 120,000", "A-00000100")
-		p.click("link", "Waiting .*")
+		p.click("link", "Visible .*")
 		shows("first that waits", "A-00120001")
 		last = fmt.Sprintf("A-%08d", *manyMessages)
 		p.fill("searchbox", "Find in bodies and attributes", last)

@@ -50,7 +50,7 @@ func TestFiguresOfAQueueSurviveARestart(t *testing.T) {
 	want := map[string]float64{}
 	for name, value := range map[string]float64{
 		"messages_sent_total": 17, "messages_received_total": 9, "messages_deleted_total": 2, "messages_returned_total": 3,
-		"messages_dead_lettered_total": 3, "messages_expired_total": 1, "messages_waiting": 1, "messages_in_flight": 4, "messages_delayed": 6,
+		"messages_dead_lettered_total": 3, "messages_expired_total": 1, "messages_visible": 1, "messages_in_flight": 4, "messages_delayed": 6,
 		"sent_bytes_total": 17 * each, "stored_bytes": 11 * each, "oldest_message_age_seconds": 40, "on_hold": 1,
 		"last_send_timestamp_seconds": sent, "last_receive_timestamp_seconds": sent + 40,
 	} {
@@ -114,7 +114,7 @@ func TestTheStoreIsMeasured(t *testing.T) {
 	}
 	s.onDisk(failAt(syscall.ENOSPC, "commit", "reserve"))
 	s.try("SendMessage", "orders", `"MessageBody":"x"`)
-	s.scrape().has(t, map[string]float64{"queues_ready": 0, "queues_messages_waiting" + orders: 1})
+	s.scrape().has(t, map[string]float64{"queues_ready": 0, "queues_messages_visible" + orders: 1})
 }
 
 func TestQueuesAreLeftOutByTheRule(t *testing.T) {
@@ -214,7 +214,7 @@ func TestTheGuideIsWhatTheServerSays(t *testing.T) {
 		metrics = append(metrics, "queues_store_disk_free_bytes gauge")
 	}
 	sameSet(t, "metrics", metrics, all("^\\| `(queues_\\w+)` \\| (\\w+)", guide))
-	sameSet(t, "the example", all(`^(queues_messages_waiting.*"orders".*)`, got), all(`^(queues_.*)`, guide))
+	sameSet(t, "the example", all(`^(queues_messages_visible.*"orders".*)`, got), all(`^(queues_.*)`, guide))
 	sameSet(t, "alerts", all(`alert: (\w+)`, shipped("package/alerts.yml")), all("^\\| `(Queue\\w+)`", guide))
 	for _, name := range all(`\b(queues_\w+?)(?:_bucket|_sum|_count)?\b`, guide+shipped("package/alerts.yml")+shipped("package/dashboard.json")) {
 		if !slices.ContainsFunc(metrics, func(m string) bool { return strings.HasPrefix(m, name+" ") }) {

@@ -84,7 +84,7 @@ func TestSendLinesOfASlowWriter(t *testing.T) {
 	}
 	p.interrupt()
 	p.ends(1, "with 2 messages sent")
-	w.wantWaiting("jobs", 2)
+	w.wantVisible("jobs", 2)
 }
 
 // An interrupted send or a lost response never understates what was sent.
@@ -98,7 +98,7 @@ func TestInterruptedSend(t *testing.T) {
 	p.ends(1, "stopped after line 10, with 10 messages sent")
 	w.bend.Store(new(func(r *http.Response) { w.bend.Store(nil); r.Body.Close(); panic(http.ErrAbortHandler) }))
 	w.run(piped(""), "send jobs x").ends(1, "may have been carried out")
-	w.wantWaiting("jobs", 11)
+	w.wantVisible("jobs", 11)
 }
 
 func TestRedriveAsks(t *testing.T) {
@@ -111,7 +111,7 @@ func TestRedriveAsks(t *testing.T) {
 	w.run(piped(""), "redrive dead --yes --find stray").ends(1, "--to")
 	w.run(typed("\n"), "redrive dead").ends(1, "nothing was resent")
 	w.run(typed(""), "redrive dead").ends(1, "without an answer")
-	w.wantWaiting("dead", 5)
+	w.wantVisible("dead", 5)
 
 	env := typed("")
 	in, keys := io.Pipe()
@@ -145,14 +145,14 @@ func TestRedriveTriesOneFirst(t *testing.T) {
 			p := w.run(typed(test.keys), "redrive dead "+test.flags)
 			var got []received
 			gatewaytest.WaitFor(t, "the first message", func() bool { got = w.receive("jobs"); return got != nil })
-			w.wantWaiting("dead", 2)
+			w.wantVisible("dead", 2)
 			if test.deletes {
 				w.sqs("DeleteMessage", `{"QueueUrl":"jobs","ReceiptHandle":%q}`, got[0].ReceiptHandle)
 			} else {
 				w.clock.Advance(time.Minute)
 			}
 			p.ends(test.code, test.says)
-			w.wantWaiting("dead", test.left)
+			w.wantVisible("dead", test.left)
 		})
 	}
 	w := withDeadLetters(t, 2)
@@ -167,7 +167,7 @@ func TestRedriveTask(t *testing.T) {
 	p.out.Wait(t, "Ctrl-C stops")
 	p.interrupt()
 	p.ends(1, "cancelled after")
-	left := w.waiting("dead")
+	left := w.visible("dead")
 
 	p = w.run(typed(""), "redrive dead --yes --rate 100")
 	p.out.Wait(t, "Ctrl-C stops")
@@ -175,9 +175,9 @@ func TestRedriveTask(t *testing.T) {
 	p.err.Wait(t, "No answer since")
 	w.start()
 	p.err.Wait(t, fmt.Sprintf(" of %d moved, 100 a second", left))
-	gatewaytest.WaitFor(t, "the task", func() bool { w.clock.Advance(time.Second); return w.waiting("dead") == 0 })
+	gatewaytest.WaitFor(t, "the task", func() bool { w.clock.Advance(time.Second); return w.visible("dead") == 0 })
 	p.ends(0, "░", fmt.Sprintf("Resent %d messages.", left))
-	w.wantWaiting("jobs", 150)
+	w.wantVisible("jobs", 150)
 }
 
 func TestPurge(t *testing.T) {
@@ -196,10 +196,10 @@ func TestPurge(t *testing.T) {
 	}))
 	w.run(piped(""), "purge jobs --confirm jobs --save cut").ends(1, "not saved, so they stay")
 	w.bend.Store(nil)
-	w.wantWaiting("jobs", 1)
+	w.wantVisible("jobs", 1)
 
 	w.run(typed("\njobs\n"), "purge jobs").ends(0, "purged unsaved", "Saved 1 message to jobs-", "Purged jobs.")
-	w.wantWaiting("jobs", 0)
+	w.wantVisible("jobs", 0)
 	w.send("jobs", "other")
 	files, _ := filepath.Glob("*")
 	if len(files) != 1 {
@@ -210,5 +210,5 @@ func TestPurge(t *testing.T) {
 		t.Errorf("saved %s, %v; want the first message", got, err)
 	}
 	w.run(piped(""), "purge jobs --confirm jobs").ends(0, `"messages":1,"purged":true`)
-	w.wantWaiting("jobs", 0)
+	w.wantVisible("jobs", 0)
 }

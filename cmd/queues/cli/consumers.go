@@ -120,7 +120,7 @@ func (s *session) printConsumers(ctx context.Context) error {
 			s.out.object(k)
 		} else {
 			rows = append(rows, row{note: s.notice(c.Notice), cells: []string{
-				c.Queue, c.Name, stateWords(c.State, c.Reason), number(c.Waiting), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
+				c.Queue, c.Name, stateWords(c.State, c.Reason), number(c.Visible), number(c.Busy), number(c.Totals.Acked), number(c.Totals.Retried), c.Target,
 			}})
 		}
 	}
@@ -129,7 +129,7 @@ func (s *session) printConsumers(ctx context.Context) error {
 			{head: "Queue"},
 			{head: "Consumer"},
 			{head: "State"},
-			{head: "Waiting", right: true},
+			{head: "Visible", right: true},
 			{head: "Busy", right: true, spare: 3},
 			{head: "Done", right: true, spare: 1},
 			{head: "Retried", right: true, spare: 2},
@@ -160,8 +160,8 @@ func (s *session) printConsumer(c *apitypes.ConsumerDetail) {
 			messages(set.BatchSize), period(set.BatchTimeoutSeconds), period(set.RequestTimeoutSeconds), number(set.MaxConcurrency))),
 		cells("Retry delay", retryDelayText(set)),
 		cells("Batches", fmt.Sprintf("%s under way, %s ended, %s of them failed", number(c.Busy), number(sum.Batches), number(sum.FailedBatches))),
-		cells("Messages", fmt.Sprintf("%s waiting, %s done, %s retried, %s dead-lettered, %s filtered",
-			number(c.Waiting), number(sum.Acked), number(sum.Retried), number(sum.DeadLettered), number(sum.Filtered))),
+		cells("Messages", fmt.Sprintf("%s visible, %s done, %s retried, %s dead-lettered, %s filtered",
+			number(c.Visible), number(sum.Acked), number(sum.Retried), number(sum.DeadLettered), number(sum.Filtered))),
 		cells("Last error", strings.TrimSpace(s.clock(c.LastErrorAt.Time)+" "+c.LastError)),
 		cells("Run with", c.Run),
 	}

@@ -41,7 +41,7 @@ type delivery struct {
 	relay.Settled
 	// Receives is the highest receive count of the messages that failed.
 	Receives    int      `json:"receives,omitempty"`
-	MaxReceives int      `json:"max_receives,omitempty"`
+	MaxReceives int      `json:"maxReceiveCount,omitempty"`
 	Bodies      []string `json:"bodies,omitempty"`
 	// exhausted counts the messages that failed on their last receive.
 	exhausted int64

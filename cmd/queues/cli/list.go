@@ -24,7 +24,7 @@ type List struct {
 	Flags
 	Find  string  `arg:"" optional:"" name:"text" help:"Only queues with this in their name."`
 	Only  string  `enum:"all,need-you,fifo,on-hold,idle" default:"all" placeholder:"WHICH" help:"need-you, fifo, on-hold or idle (${default})."`
-	Order string  `enum:"worst,name,waiting,oldest,sent" default:"worst" placeholder:"BY" help:"worst, name, waiting, oldest or sent (${default})."`
+	Order string  `enum:"worst,name,visible,oldest,sent" default:"worst" placeholder:"BY" help:"worst, name, visible, oldest or sent (${default})."`
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum queues to list, 0 for all (40 in a table on a terminal, else all)."`
 }
 
@@ -124,7 +124,7 @@ func (s *session) firstSteps(ctx context.Context) error {
 var flowColumns = []column{
 	{over: "Sent", head: "a min", right: true, spare: 3},
 	{head: "Delayed", right: true, spare: 5},
-	{head: "Waiting", right: true},
+	{head: "Visible", right: true},
 	{head: "Oldest", right: true},
 	{head: "Pace", spare: 2},
 	{over: "In", head: "flight", right: true, spare: 1},
@@ -138,5 +138,5 @@ func (w words) flow(q *apitypes.Queue) []string {
 	if q.DeadLetters == nil && q.DiedHour == 0 {
 		died = none
 	}
-	return []string{number(q.Sent), number(q.Delayed), number(q.Waiting), w.age(q.Oldest.Time), q.Pace.Text, number(q.InFlight), number(q.Deleted), died}
+	return []string{number(q.Sent), number(q.Delayed), number(q.Visible), w.age(q.Oldest.Time), q.Pace.Text, number(q.InFlight), number(q.Deleted), died}
 }

@@ -20,7 +20,7 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 	w, h := withDeadLetters(t, 0), newHandler(t)
 	w.sqs("SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"RedrivePolicy":%q}}`, `{"maxReceiveCount":5,"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead"}`)
 	w.sendAll("jobs", "a", "b", "c")
-	p := w.run(piped(""), "listen --table jobs -H X-Key:1 --to "+h.URL).says("jobs: 3 waiting, posting to " + h.URL)
+	p := w.run(piped(""), "listen --table jobs -H X-Key:1 --to "+h.URL).says("jobs: 3 visible, posting to " + h.URL)
 	c := h.next(`"body":"c"`)
 	if _, err := verify.Push(c.Request, secret.FindString(p.err.String()), verify.DefaultMaxBytes); err != nil || c.Header.Get("X-Key") != "1" {
 		t.Errorf("got %v with %v", err, c.Header)
@@ -34,7 +34,7 @@ func TestListenShowsWhatAnswersDid(t *testing.T) {
 	w.clock.Advance(5 * time.Second)
 	h.next(`"receiveCount":3`).answer(200, `{"results":[{"messageId":FIRST,"outcome":"deadLetter"}]}`)
 	p.says("#3").stop().goldenWithout("listen", `\d\d:\d\d:\d\d|[\d,]+ ms`)
-	w.wantWaiting("dead", 2)
+	w.wantVisible("dead", 2)
 	w.wantLeft("jobs", "")
 	w.run(typed(""), "consumers").ends(0, "No subscriptions")
 }
@@ -71,12 +71,12 @@ func TestListenCostsNoReceivesWhileTheEndpointIsDownOrAtCtrlC(t *testing.T) {
 
 	w.sendAll("jobs", "a", "b")
 	p := w.run(typed(""), "listen jobs --grace 0s --to "+l.Addr().String()).says("Nothing is received until")
-	w.wantWaiting("jobs", 2)
+	w.wantVisible("jobs", 2)
 	w.must(syscall.Listen(fd, 8))
 	go http.Serve(l, h.Config.Handler)
 	h.next(`"receiveCount":1`)
 	p.stop("Gave back 2 messages.")
-	w.wantWaiting("jobs", 2)
+	w.wantVisible("jobs", 2)
 	w.wantLeft("jobs", "a:0 b:0")
 }
 

@@ -76,7 +76,7 @@ func TestShowFindsAndReceivesNothing(t *testing.T) {
 	const quoted = "00000000-0000-4000-8000-000000000000"
 	w.send("jobs", "about "+quoted, "--delay=60")
 	m := w.send("jobs", "needle")
-	for _, flags := range []string{"--find needle", "--state waiting", "--newest -n1"} {
+	for _, flags := range []string{"--find needle", "--state visible", "--newest -n1"} {
 		var view struct{ Messages []sent }
 		if w.run(piped(""), "show jobs "+flags).ends(0).decode(&view); len(view.Messages) != 1 || view.Messages[0] != m {
 			t.Errorf("%s: got %v, want %v", flags, view.Messages, m)
@@ -128,7 +128,7 @@ func TestTailSurvivesARestart(t *testing.T) {
 	if got := p.ends(0).out.String(); strings.Count(got, "\n") != 2 {
 		t.Errorf("want each message once, got\n%s", got)
 	}
-	w.wantWaiting("jobs", 2)
+	w.wantVisible("jobs", 2)
 }
 
 func TestTailTellsOfOtherNodes(t *testing.T) {

@@ -39,8 +39,8 @@ func (c *Purge) run(ctx context.Context, s *session) error {
 	if err := s.get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
-	s.story().say(plain, "A purge of %s deletes %s for good: %s delayed, %s waiting, %s in flight.",
-		q.Name, messages(q.Messages()), number(q.Delayed), number(q.Waiting), number(q.InFlight))
+	s.story().say(plain, "A purge of %s deletes %s for good: %s delayed, %s visible, %s in flight.",
+		q.Name, messages(q.Messages()), number(q.Delayed), number(q.Visible), number(q.InFlight))
 	result := &purged{Queue: q.Name, Messages: q.Messages()}
 	if s.json {
 		defer s.out.object(result)

@@ -44,6 +44,7 @@ var settings = []struct {
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *server.Config) { c.MaxConnections = 7 }},
 	{"--max-waiting", "QUEUES_MAX_WAITING", "7", func(c *server.Config) { c.MaxWaiting = 7 }},
 	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "0", func(c *server.Config) { c.PushAutoPause = new(time.Duration) }},
+	{"--push-auto-pause", "QUEUES_PUSH_AUTO_PAUSE", "3d", func(c *server.Config) { c.PushAutoPause = new(72 * time.Hour) }},
 	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *server.Config) { c.MetricsQueues = 7 }},
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *server.Config) { c.MaxQueues = 7 }},
 	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *server.Config) { c.MaxQueueBytes = 2 << 30 }},

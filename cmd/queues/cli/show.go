@@ -29,7 +29,7 @@ type Show struct {
 	Name string `arg:"" help:"The queue."`
 	ID   string `arg:"" optional:"" help:"One message, by its ID in the list or its MessageId."`
 	Filter
-	State  string `enum:",waiting,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are waiting, in-flight or delayed."`
+	State  string `enum:",visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Only messages that are visible, in-flight or delayed."`
 	Newest bool   `help:"List the newest messages, not the oldest."`
 	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
 }

@@ -238,11 +238,11 @@ func (w *worker) leave(ctx context.Context) {
 // greet prints the queue that the command consumes, and its other consumers.
 func (w *worker) greet(ctx context.Context, doing string) {
 	var q apitypes.QueueDetail
-	waiting := ""
+	visible := ""
 	if w.api.get(ctx, queuePath(w.joined.Queue), nil, &q) == nil { // without it the greeting is only shorter
-		waiting = number(q.Waiting) + " waiting, "
+		visible = number(q.Visible) + " visible, "
 	}
-	w.feed.say(strong, "%s: %s%s", w.joined.Queue, waiting, doing)
+	w.feed.say(strong, "%s: %s%s", w.joined.Queue, visible, doing)
 	w.feed.say(soft, "Region %s. Up to %s and %s for each batch. Ctrl-C stops.", w.joined.Region, messages(int64(w.joined.BatchSize)), period(w.joined.RequestTimeoutSeconds))
 	if q.OnHold {
 		w.feed.say(warn, "The queue is on hold: nothing is delivered.")

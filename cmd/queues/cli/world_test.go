@@ -136,20 +136,20 @@ func withDeadLetters(t *testing.T, n int) *world {
 	w.run(piped(lines+`{"provider": "it's other"}`), "send jobs --lines -a app=shop").ends(0)
 	w.receive("jobs")
 	w.clock.Advance(3 * time.Minute)
-	gatewaytest.WaitFor(t, "the dead letters", func() bool { w.receive("jobs"); return w.waiting("dead") == n+1 })
+	gatewaytest.WaitFor(t, "the dead letters", func() bool { w.receive("jobs"); return w.visible("dead") == n+1 })
 	return w
 }
 
-func (w *world) waiting(queue string) int {
+func (w *world) visible(queue string) int {
 	w.t.Helper()
-	var view struct{ Queue struct{ Waiting int } }
+	var view struct{ Queue struct{ Visible int } }
 	w.run(piped(""), "show -n0 "+queue).ends(0).decode(&view)
-	return view.Queue.Waiting
+	return view.Queue.Visible
 }
 
-func (w *world) wantWaiting(queue string, want int) {
+func (w *world) wantVisible(queue string, want int) {
 	w.t.Helper()
-	if got := w.waiting(queue); got != want {
+	if got := w.visible(queue); got != want {
 		w.t.Errorf("%d wait in %s, want %d", got, queue, want)
 	}
 }

@@ -66,9 +66,9 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	for _, page := range [][2]string{
 		{"/", "<html"},
 		{"/health/ready", "ok"},
-		{"/api/queues/jobs", `"waiting":1`},
+		{"/api/queues/jobs", `"visible":1`},
 		{"/api/queues/jobs/messages", "hello"},
-		{"/metrics", `queues_messages_waiting{account="000000000000",queue="jobs",region="us-east-1"} 1`},
+		{"/metrics", `queues_messages_visible{account="000000000000",queue="jobs",region="us-east-1"} 1`},
 		{"/metrics", fmt.Sprintf("queues_nodes{version=%q} 2", Version())},
 	} {
 		b.wantPage(t, page[0], http.StatusOK, page[1])

@@ -51,15 +51,15 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return &Notice{Code: code, Consumer: c.Name, Since: since, Text: c.Title + " " + fmt.Sprintf(format, args...)}
 	}
 	paused := func(why string) *Notice {
-		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", clock(c.Since), why, wait(q.Waiting))
+		return say(ConsumerPaused, c.Since, "paused itself at %s: %s. %s until you resume it.", clock(c.Since), why, wait(q.Visible))
 	}
 	switch {
 	case q.OnHold || c.Condition == PausedByHand:
 		return nil
 	case c.Condition == PausedAsRestored:
-		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Waiting))
+		return say(ConsumerPaused, c.Since, `is paused, because the data was restored from a backup. %s until you resume it. "queues resume --restored" resumes all.`, wait(q.Visible))
 	case c.Condition == PausedAsUnreadable:
-		return say(ConsumerPaused, c.Since, "delivers nothing, because this node cannot read it. It may need a key of --encryption-keys, or a newer version. %s.", wait(q.Waiting))
+		return say(ConsumerPaused, c.Since, "delivers nothing, because this node cannot read it. It may need a key of --encryption-keys, or a newer version. %s.", wait(q.Visible))
 	case c.Condition == PausedAsGone:
 		return paused("its endpoint answered 410 Gone")
 	case c.Condition == PausedAsFailing:
@@ -67,7 +67,7 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 	case c.Condition == PausedAsStopped:
 		return paused("too many groups have stopped")
 	case c.Condition == Probes:
-		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", clock(c.Since), wait(q.Waiting))
+		return say(ConsumerFailing, c.Since, "has been failing since %s, and only probes until that ends. %s.", clock(c.Since), wait(q.Visible))
 	case len(c.Stopped) > 0:
 		first := slices.MinFunc(c.Stopped, func(a, b Group) int { return a.Since.Compare(b.Since) })
 		groups := first.Name
@@ -75,8 +75,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			groups += " and others"
 		}
 		return say(GroupStopped, first.Since, "has stopped the group %s: the first message has no retries left. Retry it, or remove it.", groups)
-	case c.Condition == Unstaffed && q.Waiting > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
-		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Waiting))
+	case c.Condition == Unstaffed && q.Visible > 0 && !now.Before(unservedSince(q).Add(workerGrace)):
+		return say(NoWorkers, unservedSince(q), "has no workers. %s.", wait(q.Visible))
 	case c.Condition == Delivers && !c.Succeeds && fails(q):
 		return say(Failing, time.Time{}, "fails: %s of the last %s messages that were delivered came back.",
 			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))

@@ -9,7 +9,7 @@ type Keys struct {
 func keyUnavailable(q Queue) *Notice {
 	const passed = "Receives pass messages by, and those expire as usual. "
 	k := q.Keys
-	if q.Waiting == 0 {
+	if q.Visible == 0 {
 		k.Receives = ""
 	}
 	var text string

@@ -68,7 +68,7 @@ type Queue struct {
 	Damaged bool
 	// HasDeadLetters is true when other queues send their dead letters here.
 	HasDeadLetters             bool
-	Waiting, InFlight, Delayed int64
+	Visible, InFlight, Delayed int64
 	// InFlightLimit is the most that can be in flight.
 	InFlightLimit int64
 	// Bytes is the size of the messages, and MaxBytes its limit; zero for none.
@@ -99,9 +99,9 @@ type Queue struct {
 	// failing minute. It is zero unless resent dead letters can explain the
 	// improvement since.
 	ReturnedBeforeResend int64
-	// WaitingBefore is how many messages were waiting at times a minute apart. The last
+	// VisibleBefore is how many messages were visible at times a minute apart. The last
 	// is a minute ago.
-	WaitingBefore []int64
+	VisibleBefore []int64
 	// Blocked is a message group that is stuck; nil for none.
 	Blocked *Group
 	// Consumers are its subscription and functions.
@@ -244,7 +244,7 @@ func damaged(q Queue) *Notice {
 // full ignores a dead-letter queue's own limit: dead letters are never refused.
 // But they count towards the account's limit.
 func full(q Queue) *Notice {
-	own := Usage{Messages: q.Waiting + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
+	own := Usage{Messages: q.Visible + q.InFlight + q.Delayed, Bytes: q.Bytes, MaxBytes: q.MaxBytes}
 	switch all := q.Account; {
 	case all.full():
 		return &Notice{Code: Full, Text: fmt.Sprintf(
@@ -319,7 +319,7 @@ func expired(q Queue, _ time.Time) *Notice {
 
 // lacksReceivers leaves a queue with consumers to their notices, which know the cause.
 func lacksReceivers(q Queue, now time.Time) bool {
-	if q.Waiting == 0 || len(q.Consumers) > 0 {
+	if q.Visible == 0 || len(q.Consumers) > 0 {
 		return false
 	}
 	waited := now.Sub(q.Oldest) - q.Delay
@@ -336,10 +336,10 @@ func nobodyReceives(q Queue, now time.Time) *Notice {
 		return nil
 	case q.LastReceive.IsZero():
 		return &Notice{Code: NobodyReceives, Since: q.Oldest, Text: fmt.Sprintf(
-			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Waiting))}
+			"Nobody receives: no message was ever received from this queue. %s.", wait(q.Visible))}
 	}
 	return &Notice{Code: NobodyReceives, Since: q.LastReceive, Text: fmt.Sprintf(
-		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Waiting))}
+		"Nobody receives: the last receive was at %s, %s ago. %s.", clock(q.LastReceive), Age(now.Sub(q.LastReceive)), wait(q.Visible))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {
@@ -372,11 +372,11 @@ func inFlightLimit(q Queue, _ time.Time) *Notice {
 }
 
 func tooSlow(q Queue, now time.Time) *Notice {
-	n := len(q.WaitingBefore)
+	n := len(q.VisibleBefore)
 	if q.LastReceive.IsZero() || q.Oldest.IsZero() || now.Sub(q.Oldest) < q.Delay+Long || n <= growing || allPaused(q) || lacksReceivers(q, now) {
 		return nil
 	}
-	before := q.WaitingBefore[n-growing-1:]
+	before := q.VisibleBefore[n-growing-1:]
 	for i := range growing {
 		if before[i+1] < before[i] {
 			return nil

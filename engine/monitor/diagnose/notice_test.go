@@ -12,9 +12,9 @@ func ago(d time.Duration) time.Time { return now.Add(-d) }
 // busy is a queue without a fault.
 func busy() Queue {
 	return Queue{
-		Waiting: 20, InFlight: 5, InFlightLimit: 120_000, Oldest: ago(time.Second), Retention: 4 * 24 * time.Hour,
+		Visible: 20, InFlight: 5, InFlightLimit: 120_000, Oldest: ago(time.Second), Retention: 4 * 24 * time.Hour,
 		LastReceive: ago(time.Second), Minute: Activity{Sent: 100, Received: 100, Deleted: 99},
-		WaitingBefore: make([]int64, 60),
+		VisibleBefore: make([]int64, 60),
 	}
 }
 
@@ -53,7 +53,7 @@ func TestJudge(t *testing.T) {
 			}, Expiring,
 			"Messages are lost from 2026-03-04T04:10:31Z on: the oldest has been here for 3 d 23 h.",
 		},
-		"an hour before the end is early enough": {func(q *Queue) { q.Oldest = ago(94 * time.Hour); q.WaitingBefore = nil }, "", ""},
+		"an hour before the end is early enough": {func(q *Queue) { q.Oldest = ago(94 * time.Hour); q.VisibleBefore = nil }, "", ""},
 		"a queue that keeps messages for a minute": {
 			func(q *Queue) { q.Retention, q.Oldest = time.Minute, ago(30*time.Second) }, "", "",
 		},
@@ -69,12 +69,12 @@ func TestJudge(t *testing.T) {
 		},
 		"nobody receives": {
 			func(q *Queue) {
-				q.Waiting, q.Oldest, q.LastReceive = 2641, ago(12*time.Minute), ago(12*time.Minute+19*time.Second)
+				q.Visible, q.Oldest, q.LastReceive = 2641, ago(12*time.Minute), ago(12*time.Minute+19*time.Second)
 			}, NobodyReceives,
 			"Nobody receives: the last receive was at 2026-03-04T03:00:12Z, 12 min ago. 2,641 messages wait.",
 		},
 		"nobody receives one message": {
-			func(q *Queue) { q.Waiting, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
+			func(q *Queue) { q.Visible, q.Oldest, q.LastReceive = 1, ago(5*time.Minute), ago(5*time.Minute) }, NobodyReceives,
 			"Nobody receives: the last receive was at 2026-03-04T03:07:31Z, 5 min ago. 1 message waits.",
 		},
 		"a message that has just come":      {func(q *Queue) { q.LastReceive = ago(time.Hour) }, "", ""},
@@ -88,7 +88,7 @@ func TestJudge(t *testing.T) {
 		"absent receivers are not slow": {
 			func(q *Queue) {
 				q.Oldest, q.LastReceive, q.AbsenceDismissed = ago(time.Hour), ago(48*time.Hour), ago(time.Minute)
-				q.WaitingBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
+				q.VisibleBefore, q.Minute = growth(100, 31), Activity{Sent: 31}
 			}, "", "",
 		},
 		"nobody receives on hold": {
@@ -119,16 +119,16 @@ func TestJudge(t *testing.T) {
 		},
 		"receivers are too slow": {
 			func(q *Queue) {
-				q.Oldest, q.WaitingBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Received: 180, Deleted: 180}
+				q.Oldest, q.VisibleBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Received: 180, Deleted: 180}
 			}, TooSlow, "Receivers are too slow: 211 messages come in a minute, 180 get done.",
 		},
 		"a queue that shrank once in ten minutes": {
 			func(q *Queue) {
-				q.Oldest, q.WaitingBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Deleted: 180}
-				q.WaitingBefore[5] = 99
+				q.Oldest, q.VisibleBefore, q.Minute = ago(6*time.Minute), growth(100, 31), Activity{Sent: 211, Deleted: 180}
+				q.VisibleBefore[5] = 99
 			}, "", "",
 		},
-		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.WaitingBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
+		"a queue that stays as it is": {func(q *Queue) { q.Oldest, q.VisibleBefore = ago(6*time.Minute), growth(100, 0) }, "", ""},
 		"the worst comes first": {
 			func(q *Queue) { q.Letters.Count, q.Minute = 50, Activity{Received: 12, Returned: 12} }, Failing,
 			"Messages fail: 12 of the last 12 receives ended by timeout, not by a delete.",
@@ -158,18 +158,18 @@ func TestPace(t *testing.T) {
 		"keeps up": {func(*Queue) {}, Pace{State: KeepsUp}},
 		"on hold":  {func(q *Queue) { q.OnHold = true }, Pace{State: OnHold}},
 		"idle":     {func(q *Queue) { q.Minute = Activity{} }, Pace{State: Idle}},
-		"behind":   {func(q *Queue) { q.Waiting, q.WaitingBefore = 790, []int64{0, 665, 690, 715, 740, 765} }, Pace{State: Behind, Growth: 25}},
-		"emptying": {func(q *Queue) { q.Waiting, q.WaitingBefore = 900, []int64{1400, 1300} }, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
+		"behind":   {func(q *Queue) { q.Visible, q.VisibleBefore = 790, []int64{0, 665, 690, 715, 740, 765} }, Pace{State: Behind, Growth: 25}},
+		"emptying": {func(q *Queue) { q.Visible, q.VisibleBefore = 900, []int64{1400, 1300} }, Pace{State: Emptying, EmptyIn: 216 * time.Second}},
 		"fails":    {func(q *Queue) { q.Minute.Returned = 100 }, Pace{State: Fails}},
 		"empties because messages die": {
-			func(q *Queue) { q.Waiting, q.WaitingBefore, q.Minute.Returned = 900, []int64{1400}, 100 }, Pace{State: Fails},
+			func(q *Queue) { q.Visible, q.VisibleBefore, q.Minute.Returned = 900, []int64{1400}, 100 }, Pace{State: Fails},
 		},
-		"fails and grows":             {func(q *Queue) { q.Waiting, q.Minute.Returned = 500, 100 }, Pace{State: Behind, Growth: 100}},
-		"a trickle that nobody takes": {func(q *Queue) { q.Waiting, q.Minute = 3, Activity{Sent: 1} }, Pace{State: Behind, Growth: 1}},
+		"fails and grows":             {func(q *Queue) { q.Visible, q.Minute.Returned = 500, 100 }, Pace{State: Behind, Growth: 100}},
+		"a trickle that nobody takes": {func(q *Queue) { q.Visible, q.Minute = 3, Activity{Sent: 1} }, Pace{State: Behind, Growth: 1}},
 		"a new queue with much": {
-			func(q *Queue) { q.Waiting, q.WaitingBefore = 900, nil }, Pace{State: KeepsUp},
+			func(q *Queue) { q.Visible, q.VisibleBefore = 900, nil }, Pace{State: KeepsUp},
 		},
-		"much, but as much as before": {func(q *Queue) { q.Waiting, q.WaitingBefore = 900, growth(900, 0) }, Pace{State: KeepsUp}},
+		"much, but as much as before": {func(q *Queue) { q.Visible, q.VisibleBefore = 900, growth(900, 0) }, Pace{State: KeepsUp}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

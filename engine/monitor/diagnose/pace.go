@@ -21,7 +21,7 @@ const (
 // Pace is whether receivers keep up with senders.
 type Pace struct {
 	State State
-	// Growth is how many more messages are waiting each minute, for [Behind].
+	// Growth is how many more messages are visible each minute, for [Behind].
 	Growth int64
 	// EmptyIn is when the queue will be empty, for [Emptying].
 	EmptyIn time.Duration
@@ -56,19 +56,19 @@ func PaceOf(q Queue) Pace {
 	case fails(q): // few wait because they are in flight or die, not because they get done
 		return Pace{State: Fails}
 	case growth < 0:
-		return Pace{State: Emptying, EmptyIn: time.Duration(q.Waiting) * time.Minute / time.Duration(-growth)}
+		return Pace{State: Emptying, EmptyIn: time.Duration(q.Visible) * time.Minute / time.Duration(-growth)}
 	}
 	return Pace{State: KeepsUp}
 }
 
 // growthOf returns how many more messages wait each minute.
 func growthOf(q Queue) int64 {
-	minutes := min(paceMinutes, len(q.WaitingBefore))
-	if minutes == 0 || q.Waiting <= q.Minute.Deleted { // less than a minute's work
+	minutes := min(paceMinutes, len(q.VisibleBefore))
+	if minutes == 0 || q.Visible <= q.Minute.Deleted { // less than a minute's work
 		return 0
 	}
-	more := q.Waiting - q.WaitingBefore[len(q.WaitingBefore)-minutes]
-	if more > 0 && q.Minute.Deleted == 0 && q.Waiting > q.Minute.Sent { // a trickle piles up too
+	more := q.Visible - q.VisibleBefore[len(q.VisibleBefore)-minutes]
+	if more > 0 && q.Minute.Deleted == 0 && q.Visible > q.Minute.Sent { // a trickle piles up too
 		return max(1, more/int64(minutes))
 	}
 	return more / int64(minutes)

@@ -84,7 +84,7 @@ func (s *scene) consumerRow(q *monitor.Queue, c monitor.Consumer) apitypes.Consu
 	row := apitypes.Consumer{
 		Queue: c.Queue.Name, Name: c.Label(), Kind: string(c.Kind), Target: c.Address, State: string(c.State), Reason: c.Reason, Since: stamp(c.Since),
 		Elsewhere: !c.Here && s.api.engine.Nodes() > 1 && (c.State == consumer.Active || c.State == consumer.Failing || c.Reason == consumer.ReasonOtherNode),
-		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Waiting: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
+		Workers:   c.Workers, Busy: c.Busy, Concurrency: c.Window, Visible: q.Counts.Visible, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Totals: apitypes.ConsumerTotals{
 			Batches: c.Batches(), FailedBatches: c.Batches() - c.Totals.Batches[consumer.Answered],
 			Outcomes: outcomesOf(c.Totals.Tally), Filtered: c.Totals.Filtered,

@@ -84,10 +84,10 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		e.send("q", "m")
 		e.do("POST", subscriptionOfQ+"/test", nil).status(200).has("result", "answered", "test", true)
 		e.letConsume(time.Minute)
-		e.get(subscriptionOfQ).has("waiting", 1, "totals.batches", 0)
+		e.get(subscriptionOfQ).has("visible", 1, "totals.batches", 0)
 		e.do("POST", subscriptionOfQ+"/resume", nil).status(200)
 		e.letConsume(time.Second)
-		shown := e.get("/api/queues/q").has("waiting", 0, "consumers.0.totals.acked", 1, "consumers.0.deliveries.0.acked", 1).Body.String() +
+		shown := e.get("/api/queues/q").has("visible", 0, "consumers.0.totals.acked", 1, "consumers.0.deliveries.0.acked", 1).Body.String() +
 			e.get("/api/consumers").has("consumers.0.target", "https://example.com/answered").Body.String() + e.log.String()
 		if strings.Contains(shown, "hunter2") || strings.Contains(shown, "whsec_") {
 			t.Errorf("a secret is shown: %s", shown)

@@ -30,7 +30,7 @@ func filterOf(s *apitypes.Selection) (search.Filter, error) {
 	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
 	switch {
 	case state < 0:
-		return f, invalid("The state must be waiting, in_flight or delayed.")
+		return f, invalid("The state must be visible, in_flight or delayed.")
 	case s.IDs != nil && len(s.IDs) == 0, len(s.IDs) > engine.MaxPeek:
 		return f, invalid("Give 1 to %d ids, or choose by a filter.", engine.MaxPeek)
 	case len(s.Except) > engine.MaxPeek:

@@ -48,7 +48,7 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 func TestSearchCountsTheBodiesThatItSkips(t *testing.T) {
 	t.Parallel()
 	e, _ := withLarge(t)
-	for query, want := range map[string]any{"find=xxx": 2, "where=a%3Db": 2, "where=attribute:k%3Dother": nil, "find=g": nil, "state=waiting": nil} {
+	for query, want := range map[string]any{"find=xxx": 2, "where=a%3Db": 2, "where=attribute:k%3Dother": nil, "find=g": nil, "state=visible": nil} {
 		e.get("/api/queues/q/messages?"+query).has("skipped", want)
 	}
 }

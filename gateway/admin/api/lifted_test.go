@@ -28,6 +28,6 @@ func TestALongDelayIsNoTrouble(t *testing.T) {
 	e.consume("q", 1)
 	e.elapse(time.Hour)
 	e.send("q", "just sent")
-	e.get("/api/queues/q").has("waiting", 1, "notice", nil)
+	e.get("/api/queues/q").has("visible", 1, "notice", nil)
 	e.do("PATCH", "/api/queues/q", `{"settings":{"retentionSeconds":86400},"dry_run":true}`).has("effects.0.warning", true)
 }

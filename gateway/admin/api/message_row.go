@@ -12,7 +12,7 @@ import (
 // startBytes is how much of a body a list shows.
 const startBytes = 1 << 10
 
-var stateNames = []string{engine.StateVisible: "waiting", engine.StateInFlight: "in_flight", engine.StateDelayed: "delayed"}
+var stateNames = []string{engine.StateVisible: "visible", engine.StateInFlight: "in_flight", engine.StateDelayed: "delayed"}
 
 // rowOf returns a row without Body and Attributes.
 func rowOf(m *engine.Peeked) apitypes.Message {

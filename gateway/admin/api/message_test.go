@@ -118,7 +118,7 @@ func TestTimeLineGuessesNothing(t *testing.T) {
 	e.create("q", redrive("dead", 5))
 	path := pathOf("q", e.as("sqs:SendMessage").post("q", `{"body":"a"}`).at("results.0.id"))
 	e.timeOut("q", 3)
-	e.get(path).has("events.*.what", "[sent received not_kept received came_back expires]", "max_receives", 5, "events.0.who", "AIDAJORDAN")
+	e.get(path).has("events.*.what", "[sent received not_kept received came_back expires]", "maxReceiveCount", 5, "events.0.who", "AIDAJORDAN")
 	e.workerReceives("q")
 	e.get(path).has("events.0.who", "worker", "events.3.ended", nil, "events.4.what", "comes_back", "events.4.at", "2026-03-04T03:02:00.000Z")
 	e.clock.Advance(30 * time.Second)

@@ -335,7 +335,7 @@ func TestTheLastMinute(t *testing.T) {
 	e.create("one")
 	e.create("steady")
 	e.send("one", "m")
-	e.get("/api/queues/one").has("sent", 1, "history.sent.59", 1, "history.waiting.58", 0, "history.deleted", "[]")
+	e.get("/api/queues/one").has("sent", 1, "history.sent.59", 1, "history.visible.58", 0, "history.deleted", "[]")
 	for i := range 15 {
 		if i >= 6 {
 			e.get("/api/queues/steady").has("sent", 12, "received", 12, "deleted", 12, "pace.text", "keeps up")
@@ -344,7 +344,7 @@ func TestTheLastMinute(t *testing.T) {
 		e.consume("steady", 2)
 		e.clock.Advance(10 * time.Second)
 	}
-	e.get("/api/queues/one").has("sent", 0, "history.sent.57", 1, "history.sent.59", 0, "history.waiting.56", 0, "history.waiting.58", 1)
+	e.get("/api/queues/one").has("sent", 0, "history.sent.57", 1, "history.sent.59", 0, "history.visible.56", 0, "history.visible.58", 1)
 }
 
 func TestTheLastMinuteHasAllOfAFirstBurst(t *testing.T) {
@@ -389,7 +389,7 @@ func TestTheRestOfABatchIsNotBlamedForItsFirstMessage(t *testing.T) {
 			}
 			e.get(q).has("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[0].Sequence))
 			test.remove(e, sent[0].Sequence)
-			e.get(q).has("notice", nil, "in_flight", 0, "waiting", 3)
+			e.get(q).has("notice", nil, "in_flight", 0, "visible", 3)
 			e.receive("q.fifo", 3)
 			e.elapse(10 * time.Second)
 			e.get(q).has("notice", nil, "in_flight", 3)

@@ -466,7 +466,7 @@ paths:
       summary: What messages have in common
       description: >-
         Compares up to 2,000 of the newest messages. Without queue:Peek it reports only where they came from.
-        It leaves out the envelope of an SNS notification and, if you may read the source queue, values that its waiting messages share too.
+        It leaves out the envelope of an SNS notification and, if you may read the source queue, values that its visible messages share too.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -695,7 +695,7 @@ components:
     in: {name: in, in: query, schema: {type: string}, description: "REGION or REGION,ACCOUNT. The default is the server's region and the caller's account."}
     find: {name: find, in: query, schema: {type: string}, description: "Text to search for, ignoring case."}
     show: {name: show, in: query, schema: {type: string, enum: [all, main, need_you, fifo, on_hold, idle]}, description: "`main`, `fifo` and `idle` leave out dead-letter queues that need no attention. The default is `all`."}
-    order: {name: order, in: query, schema: {type: string, enum: [worst, name, waiting, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
+    order: {name: order, in: query, schema: {type: string, enum: [worst, name, visible, oldest, sent]}, description: "The default is `worst`: by notice, then age of the oldest message, then name."}
     after: {name: after, in: query, schema: {type: string}, description: "The `next` of the last answer."}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
     wait: {name: wait, in: query, schema: {type: integer, minimum: 0, maximum: 25, default: 0}, description: Seconds to wait for a change.}
@@ -716,7 +716,7 @@ components:
 
   schemas:
     Sequence: {type: string, pattern: '^[0-9]{1,20}$'}
-    State: {type: string, enum: [waiting, in_flight, delayed]}
+    State: {type: string, enum: [visible, in_flight, delayed]}
     Kind: {type: string, enum: [standard, fifo]}
     WorkerJoin:
       type: object
@@ -758,7 +758,7 @@ components:
     WorkerBatch:
       type: object
       additionalProperties: false
-      required: [id, queue, queue_id, queue_slug, fifo, timeout_ms, waiting, messages]
+      required: [id, queue, queue_id, queue_slug, fifo, timeout_ms, visible, messages]
       properties:
         id: {type: string}
         queue_id: {type: string}
@@ -766,9 +766,9 @@ components:
         queue: {$ref: '#/components/schemas/WorkerQueue'}
         fifo: {type: boolean}
         test: {type: boolean}
-        max_receives: {type: integer}
+        maxReceiveCount: {type: integer}
         timeout_ms: {type: integer}
-        waiting: {type: integer}
+        visible: {type: integer}
         oldest_ms: {type: integer}
         messages: {type: array, items: {$ref: '#/components/schemas/WorkerMessage'}}
     WorkerMessage:
@@ -982,13 +982,13 @@ components:
       description: "`sent`, `received`, `deleted`, `returned` and `died` count the last minute."
       type: object
       additionalProperties: false
-      required: [name, kind, on_hold, is_dead_letter_queue, waiting, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace]
+      required: [name, kind, on_hold, is_dead_letter_queue, visible, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace]
       properties: &queue
         name: {type: string}
         kind: {$ref: '#/components/schemas/Kind'}
         on_hold: {type: boolean}
         is_dead_letter_queue: {type: boolean}
-        waiting: {type: integer}
+        visible: {type: integer}
         delayed: {type: integer}
         in_flight: {type: integer}
         oldest: {type: string, format: date-time, description: "When the oldest message was sent, plus the queue's delay. Absent if none waits or is in flight."}
@@ -1003,12 +1003,12 @@ components:
         dead_letters: {$ref: '#/components/schemas/Target'}
         notice: {$ref: '#/components/schemas/Notice'}
     History:
-      description: "Lists have `waiting` only."
+      description: "Lists have `visible` only."
       type: object
       additionalProperties: false
-      required: [waiting]
+      required: [visible]
       properties:
-        waiting: {$ref: '#/components/schemas/Series'}
+        visible: {$ref: '#/components/schemas/Series'}
         sent: {$ref: '#/components/schemas/Series'}
         in_flight: {$ref: '#/components/schemas/Series'}
         deleted: {$ref: '#/components/schemas/Series'}
@@ -1018,16 +1018,16 @@ components:
       description: Where the dead letters of a queue go.
       type: object
       additionalProperties: false
-      required: [queue, max_receives, count]
+      required: [queue, maxReceiveCount, count]
       properties:
         queue: {type: string}
-        max_receives: {type: integer}
+        maxReceiveCount: {type: integer}
         count: {type: integer}
         missing: {type: boolean, description: There is no such queue.}
     QueueDetail:
       type: object
       additionalProperties: false
-      required: [name, kind, on_hold, is_dead_letter_queue, waiting, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace, settings, tags, url, arn, created, bytes, sources, arrived_hour, callers, rev, can]
+      required: [name, kind, on_hold, is_dead_letter_queue, visible, delayed, in_flight, sent, received, deleted, returned, died, died_hour, history, pace, settings, tags, url, arn, created, bytes, sources, arrived_hour, callers, rev, can]
       properties:
         <<: *queue
         settings: {$ref: '#/components/schemas/Settings'}
@@ -1197,11 +1197,11 @@ components:
     Wire:
       type: object
       additionalProperties: false
-      required: [name, on_hold, waiting, sent, received, died, died_hour, senders, receivers]
+      required: [name, on_hold, visible, sent, received, died, died_hour, senders, receivers]
       properties:
         name: {type: string}
         on_hold: {type: boolean}
-        waiting: {type: integer}
+        visible: {type: integer}
         sent: {type: integer}
         received: {type: integer}
         died: {type: integer}
@@ -1302,7 +1302,7 @@ components:
         state: {$ref: '#/components/schemas/State'}
         size: {type: integer}
         receives: {type: integer}
-        max_receives: {type: integer}
+        maxReceiveCount: {type: integer}
         body: {type: string}
         large_body: {$ref: '#/components/schemas/LargeBody'}
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
@@ -1497,7 +1497,7 @@ components:
     Consumer:
       type: object
       additionalProperties: false
-      required: [queue, name, kind, state, workers, busy, concurrency, waiting, totals]
+      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals]
       properties: &consumer
         queue: {type: string}
         name: {type: string}
@@ -1510,7 +1510,7 @@ components:
         workers: {type: integer}
         busy: {type: integer, description: Batches in flight.}
         concurrency: {type: integer, description: How many batches may be in flight now.}
-        waiting: {type: integer, description: Messages in the queue.}
+        visible: {type: integer, description: Messages in the queue.}
         oldest: {type: string, format: date-time}
         totals: {$ref: '#/components/schemas/ConsumerTotals'}
         last_error: {type: string, description: "A handler's error may quote a message, so it needs queue:Peek or sqs:ReceiveMessage."}
@@ -1532,7 +1532,7 @@ components:
     ConsumerDetail:
       type: object
       additionalProperties: false
-      required: [queue, name, kind, state, workers, busy, concurrency, waiting, totals, settings, connected, deliveries, stopped_groups, can_manage]
+      required: [queue, name, kind, state, workers, busy, concurrency, visible, totals, settings, connected, deliveries, stopped_groups, can_manage]
       properties:
         <<: *consumer
         settings: {$ref: '#/components/schemas/ConsumerSettings'}

@@ -14,7 +14,7 @@ import (
 const managing = "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed sqs:ReceiveMessage@pushed sqs:DeleteMessage@pushed"
 
 // matrix has a request for each operation and the least that it needs. In the request
-// ID is a waiting message of q, HELD one in flight, and TASK a running task.
+// ID is a visible message of q, HELD one in flight, and TASK a running task.
 var matrix = map[string]struct{ request, needs string }{
 	"getOpenAPI":         {"GET /openapi.yaml", ""},
 	"createSession":      {"POST /session", ""},
@@ -120,7 +120,7 @@ func TestPermissionMatrix(t *testing.T) {
 			for i := range needs {
 				e.as(slices.Concat(needs[:i], needs[i+1:], []string{"*@other"})...).do(method, path, body).status(refusal)
 			}
-			e.get("/api/queues/q").has("waiting", 1, "in_flight", 1, "on_hold", false, "tags", "map[]")
+			e.get("/api/queues/q").has("visible", 1, "in_flight", 1, "on_hold", false, "tags", "map[]")
 
 			got := e.as(needs...).do(method, path, body)
 			if got.Code/100 != 2 {

@@ -32,7 +32,7 @@ func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	h.Sent, h.InFlight, h.Deleted = s.series(q, monitor.Sent), s.series(q, monitor.InFlight), s.series(q, monitor.Deleted)
 	h.Arrived, h.Dead = s.series(q, monitor.Arrived), []int64{}
 	if target := s.view.Target(q); s.sees(target) {
-		h.Dead = s.series(target, monitor.Waiting)
+		h.Dead = s.series(target, monitor.Visible)
 	}
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		d.Callers = append(d.Callers, apitypes.Caller{

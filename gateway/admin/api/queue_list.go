@@ -48,7 +48,7 @@ func orderKeys(q *monitor.Queue, order string, now time.Time) (first, second int
 		return int64(q.Notice.Rank()), oldest
 	case "oldest":
 		return oldest, 0
-	case "waiting":
+	case "visible":
 		return -q.Counts.Visible, 0
 	case "sent":
 		return -q.Minute.Sent, 0
@@ -69,7 +69,7 @@ func (a *API) listQueues(r *request) (any, error) {
 func (r *request) queuesPage() (page, error) {
 	empty, badPage := r.pager()
 	show, badShow := r.choice("show", showNames[:]...)
-	order, badOrder := r.choice("order", "worst", "name", "waiting", "oldest", "sent")
+	order, badOrder := r.choice("order", "worst", "name", "visible", "oldest", "sent")
 	return func(s *scene, c *renderedPage) {
 		p, tab := empty, slices.Index(showNames[:], show)
 		for _, q := range s.queues() {

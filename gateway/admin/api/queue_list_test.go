@@ -29,7 +29,7 @@ func TestQueuesAreOrderedAndFiltered(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                      "[pay left old dlq Busy a.fifo held]",
 		"order=name":            "[Busy a.fifo dlq held left old pay]",
-		"order=waiting&limit=3": "[Busy dlq left]",
+		"order=visible&limit=3": "[Busy dlq left]",
 		"order=oldest&limit=3":  "[old left dlq]",
 		"order=sent&limit=2":    "[Busy pay]",
 		"show=main":             "[pay left old Busy a.fifo held]",

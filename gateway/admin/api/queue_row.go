@@ -14,9 +14,9 @@ var kindNames = [...]string{engine.Standard: "standard", engine.FIFO: "fifo"}
 func (s *scene) row(q *monitor.Queue) apitypes.Queue {
 	return apitypes.Queue{
 		Name: q.Queue.Name.Name, Kind: kindNames[q.Queue.Kind], OnHold: q.Queue.OnHold, IsDeadLetterQueue: len(q.Sources) > 0,
-		Waiting: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
+		Visible: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Deleted: q.Minute.Deleted, Returned: q.Minute.Returned, Died: q.Minute.Dead,
-		DiedHour: q.DeadHour, History: apitypes.History{Waiting: s.series(q, monitor.Waiting)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),
+		DiedHour: q.DeadHour, History: apitypes.History{Visible: s.series(q, monitor.Visible)}, DeadLetters: s.target(q), Notice: s.noticeOf(q),
 		Pace: apitypes.Pace{State: q.Pace.State, Text: q.Pace.String(), Growth: q.Pace.Growth, EmptyIn: int64(q.Pace.EmptyIn / time.Second)},
 	}
 }

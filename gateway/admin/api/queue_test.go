@@ -58,7 +58,7 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 		t.Error("a queue on hold delivered")
 	}
 	e.do("PATCH", "/api/queues/q", `{"on_hold":false,"tags":{"team":null},"settings":{"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":2}}}`).status(200).
-		has("queue.tags", "map[]", "queue.dead_letters.queue", "dlq", "queue.dead_letters.max_receives", 2)
+		has("queue.tags", "map[]", "queue.dead_letters.queue", "dlq", "queue.dead_letters.maxReceiveCount", 2)
 	if got := e.receive("q", 2); len(got) != 1 || got[0].Body != "new" {
 		t.Errorf("got %v, want the new message", got)
 	}
@@ -98,8 +98,8 @@ func TestPurgeAndDeleteNeedTheName(t *testing.T) {
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"Q"}`).fails(400, "not_confirmed")
 	e.do("DELETE", "/api/queues/q", nil).fails(400, "not_confirmed")
 	e.do("DELETE", "/api/queues/q?confirm=q", `{"dry_run":true}`).fails(400, "invalid")
-	e.get("/api/queues/q").has("waiting", 1)
-	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).status(200).has("waiting", 0)
+	e.get("/api/queues/q").has("visible", 1)
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).status(200).has("visible", 0)
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).fails(409, "purged_recently")
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).fails(404, "queue_not_found")

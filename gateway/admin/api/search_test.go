@@ -30,7 +30,7 @@ func TestMessagesAreListedAndFound(t *testing.T) {
 	sent := e.send("q", "one", `{"n":2}`, "x"+strings.Repeat("ä", 600)+"needle")
 	e.receive("q", 1)
 	const path = "/api/queues/q/messages?"
-	first := e.get(path+"limit=2").has("messages.*.start", `[one {"n":2}]`, "messages.*.state", "[in_flight waiting]", "scanned", 2, "of", 3)
+	first := e.get(path+"limit=2").has("messages.*.start", `[one {"n":2}]`, "messages.*.state", "[in_flight visible]", "scanned", 2, "of", 3)
 	e.get(path+"limit=1&after="+first.at("next")).has("messages.0.start", "x"+strings.Repeat("ä", 511), "messages.0.size", 1207, "next", nil)
 	for query, want := range map[string]int{
 		"order=newest&limit=1": 2, "find=NEEDLE": 2, "state=in_flight": 0, "where=n%3D2": 1, "find=" + sent[1].ID.String(): 1,

@@ -118,7 +118,7 @@ func TestExceptionsAreNeverDroppedAndGrantNothing(t *testing.T) {
 	editor.do("POST", path, `{"ids":["`+id+`"],`+except+`}`).status(200).has("count", 0)
 	editor.do("POST", path, `{"find":"other","dry_run":true,`+except+`}`).fails(403, "forbidden")
 	editor.do("GET", export+id, nil).fails(403, "forbidden")
-	e.get("/api/queues/q").has("waiting", 2)
+	e.get("/api/queues/q").has("visible", 2)
 
 	most := export + id + strings.Repeat("&except=0", engine.MaxPeek-1)
 	e.do("GET", most+"&except=0", nil).fails(400, "invalid")
@@ -133,7 +133,7 @@ func TestWrongResendsChangeNothing(t *testing.T) {
 	e.payments(1)
 	const path = "/api/queues/dlq/resend"
 	editor := e.as("sqs:*", "queue:Peek", "queue:Edit")
-	for _, body := range []string{`{}`, `{"find":""}`, `{"ids":[],"state":"waiting"}`, `{"ids":["x"]}`} {
+	for _, body := range []string{`{}`, `{"find":""}`, `{"ids":[],"state":"visible"}`, `{"ids":["x"]}`} {
 		editor.do("POST", path, body).fails(400, "invalid")
 	}
 	for _, more := range []string{

@@ -80,7 +80,7 @@ func (s *scene) wire(q *monitor.Queue) apitypes.Wire {
 		receives[c.Label()] += c.Totals.Acked + c.Totals.Retried
 	}
 	return apitypes.Wire{
-		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Waiting: q.Counts.Visible,
+		Name: q.Queue.Name.Name, OnHold: q.Queue.OnHold, Visible: q.Counts.Visible,
 		Sent: q.Minute.Sent, Received: q.Minute.Received, Died: q.Minute.Dead, DiedHour: q.DeadHour, LastReceive: stamp(q.LastReceive),
 		Senders: busiestFirst(sends), Receivers: busiestFirst(receives), Target: s.target(q), Notice: s.noticeOf(q),
 	}

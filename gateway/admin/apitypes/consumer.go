@@ -19,7 +19,7 @@ type Consumer struct {
 	Workers     int            `json:"workers"`
 	Busy        int            `json:"busy"`
 	Concurrency int            `json:"concurrency"`
-	Waiting     int64          `json:"waiting"`
+	Visible     int64          `json:"visible"`
 	Oldest      Time           `json:"oldest,omitzero"`
 	Totals      ConsumerTotals `json:"totals"`
 	LastError   string         `json:"last_error,omitempty"`

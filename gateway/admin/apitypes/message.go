@@ -41,7 +41,7 @@ type LargeBody struct {
 type MessageDetail struct {
 	Message
 	Sequence      string      `json:"sequence"`
-	MaxReceives   int         `json:"max_receives,omitempty"`
+	MaxReceives   int         `json:"maxReceiveCount,omitempty"`
 	Attributes    []Attribute `json:"attributes"`
 	Sender        string      `json:"sender,omitempty"`
 	Dedup         string      `json:"dedup,omitempty"`

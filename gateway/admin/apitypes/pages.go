@@ -79,7 +79,7 @@ type Wiring struct {
 type Wire struct {
 	Name        string   `json:"name"`
 	OnHold      bool     `json:"on_hold"`
-	Waiting     int64    `json:"waiting"`
+	Visible     int64    `json:"visible"`
 	Sent        int64    `json:"sent"`
 	Received    int64    `json:"received"`
 	Died        int64    `json:"died"`

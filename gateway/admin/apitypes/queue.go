@@ -11,7 +11,7 @@ type Queue struct {
 	Kind              string  `json:"kind"`
 	OnHold            bool    `json:"on_hold"`
 	IsDeadLetterQueue bool    `json:"is_dead_letter_queue"`
-	Waiting           int64   `json:"waiting"`
+	Visible           int64   `json:"visible"`
 	Delayed           int64   `json:"delayed"`
 	InFlight          int64   `json:"in_flight"`
 	Oldest            Time    `json:"oldest,omitzero"`
@@ -28,11 +28,11 @@ type Queue struct {
 }
 
 // Messages returns how many messages the queue holds.
-func (q *Queue) Messages() int64 { return q.Delayed + q.Waiting + q.InFlight }
+func (q *Queue) Messages() int64 { return q.Delayed + q.Visible + q.InFlight }
 
 // History has series of 60 minutes. A series of zeros is empty.
 type History struct {
-	Waiting  []int64 `json:"waiting"`
+	Visible  []int64 `json:"visible"`
 	Sent     []int64 `json:"sent,omitzero"`
 	InFlight []int64 `json:"in_flight,omitzero"`
 	Deleted  []int64 `json:"deleted,omitzero"`
@@ -51,7 +51,7 @@ type Pace struct {
 // Target is where the dead letters of a queue go.
 type Target struct {
 	Queue       string `json:"queue"`
-	MaxReceives int    `json:"max_receives"`
+	MaxReceives int    `json:"maxReceiveCount"`
 	Count       int64  `json:"count"`
 	Missing     bool   `json:"missing,omitempty"`
 }

@@ -53,7 +53,7 @@ func (o *Options) queues(s sink) {
 	total("queues_messages_dead_lettered_total", "Messages that left for the dead-letter queue.", func(q queue) int64 { return q.Totals.DeadLettered })
 	total("queues_messages_expired_total", "Messages lost at the end of their retention.", func(q queue) int64 { return q.Totals.Expired })
 	total("queues_sent_bytes_total", "Size of the sent messages as stored.", func(q queue) int64 { return q.Totals.SentBytes })
-	gauge("queues_messages_waiting", "Messages that wait for a receiver.", func(q queue) float64 { return float64(q.Counts.Visible) })
+	gauge("queues_messages_visible", "Messages that can be received.", func(q queue) float64 { return float64(q.Counts.Visible) })
 	gauge("queues_messages_in_flight", "Messages that a receiver holds.", func(q queue) float64 { return float64(q.Counts.InFlight) })
 	gauge("queues_messages_delayed", "Messages whose delay has not ended.", func(q queue) float64 { return float64(q.Counts.Delayed) })
 	gauge("queues_stored_bytes", "Size of the messages in the queue.", func(q queue) float64 { return float64(q.Bytes) })

@@ -16,9 +16,9 @@ type Batch struct {
 	QueueID     uuid.UUID `json:"queue_id"`
 	QueueSlug   string    `json:"queue_slug"`
 	FIFO        bool      `json:"fifo"`
-	MaxReceives int       `json:"max_receives,omitempty"`
+	MaxReceives int       `json:"maxReceiveCount,omitempty"`
 	TimeoutMS   int64     `json:"timeout_ms"`
-	Waiting     int64     `json:"waiting"`
+	Visible     int64     `json:"visible"`
 	OldestMS    int64     `json:"oldest_ms,omitempty"`
 	Test        bool      `json:"test,omitempty"`
 	Messages    []message `json:"messages"`
@@ -66,7 +66,7 @@ func Pack(b consumer.Batch) Batch {
 	q := b.Queue
 	out := Batch{
 		ID: b.ID, Queue: nameOf(q.Name), QueueID: uuid.UUID(q.ID), QueueSlug: q.Slug, FIFO: q.Kind == engine.FIFO,
-		TimeoutMS: b.Deadline.Sub(b.Sent).Milliseconds(), Waiting: b.Backlog.Visible, Test: b.Test,
+		TimeoutMS: b.Deadline.Sub(b.Sent).Milliseconds(), Visible: b.Backlog.Visible, Test: b.Test,
 	}
 	if q.Redrive != nil {
 		out.MaxReceives = q.Redrive.MaxReceives
@@ -103,7 +103,7 @@ func (b Batch) PointingTo(endpoint string) Batch {
 func (b Batch) Unpack(now time.Time) consumer.Batch {
 	out := consumer.Batch{
 		ID: b.ID, Queue: &engine.Queue{ID: engine.QueueID(b.QueueID), Slug: b.QueueSlug, Name: b.Queue.full(), Kind: engine.Standard},
-		Sent: now, Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond), Backlog: engine.Counts{Visible: b.Waiting}, Test: b.Test,
+		Sent: now, Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond), Backlog: engine.Counts{Visible: b.Visible}, Test: b.Test,
 	}
 	if b.FIFO {
 		out.Queue.Kind = engine.FIFO

@@ -2,7 +2,7 @@
 
 const SHAPES = {
   sent: { line: 'M3 8h9.5M9 4.5 12.5 8 9 11.5' },
-  waiting: { line: 'M6.75 3.75h2.5v8.5h-2.5z', solid: 'M7 4h2v8H7z' },
+  visible: { line: 'M6.75 3.75h2.5v8.5h-2.5z', solid: 'M7 4h2v8H7z' },
   delayed: { line: 'M6.25 3.25h3.5v9.5h-3.5z' },
   in_flight: { line: 'M5.75 4v8l5.5-4z', solid: 'M5.75 4v8l5.5-4z' },
   deleted: { line: 'm3.5 8.75 3 2.75 6-7' },

@@ -99,7 +99,7 @@ function Top({ consumer }: { consumer: Consumer }) {
       </Head>
       <p class="above-1">
         From <QueueLink name={queue} /> to {targetOf(consumer)}.{' '}
-        {!notice && `${count(consumer.waiting, 'message waits', 'messages wait')}.`}
+        {!notice && `${count(consumer.visible, 'message waits', 'messages wait')}.`}
       </p>
       {notice ? (
         <p class="note above-2">

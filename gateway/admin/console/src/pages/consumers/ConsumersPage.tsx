@@ -17,7 +17,7 @@ import { consumerHref, State, targetOf } from './parts'
 const Columns = () => (
   <>
     <th>Queue</th>
-    <th class="num">Waiting</th>
+    <th class="num">Visible</th>
     <th class="num not-phone">Oldest</th>
     <th class="target not-phone">Goes to</th>
     <th class="state">State</th>
@@ -99,7 +99,7 @@ function Row({ consumer }: { consumer: Schema['Consumer'] }) {
           </a>
         </td>
         <td class="num">
-          <Figure n={consumer.waiting} />
+          <Figure n={consumer.visible} />
         </td>
         <td class="num not-phone">{oldest ? <Age at={oldest} /> : <None />}</td>
         <td class="target not-phone">{targetOf(consumer)}</td>

@@ -29,14 +29,14 @@ function entryOf(event: Event, message: Message): Entry {
       return {
         icon: 'in_flight',
         tone: 'flight',
-        title: `Received, ${message.max_receives ? `${n} of ${message.max_receives}` : `number ${n}`}`,
+        title: `Received, ${message.maxReceiveCount ? `${n} of ${message.maxReceiveCount}` : `number ${n}`}`,
         detail: holds ? `${who ?? 'somebody'} holds it` : [who, end].filter(Boolean).join(', '),
       }
     }
     case 'not_kept':
       return { icon: 'in_flight', title: `${count(n, 'more receive')}, details not kept` }
     case 'came_back':
-      return { icon: 'waiting', tone: 'ink', title: 'Came back' }
+      return { icon: 'visible', tone: 'ink', title: 'Came back' }
     case 'died':
       return {
         icon: 'dead',
@@ -47,7 +47,7 @@ function entryOf(event: Event, message: Message): Entry {
     case 'due':
       return { icon: 'delayed', title: 'The delay ends' }
     case 'comes_back':
-      return { icon: 'waiting', title: 'Comes back', detail: 'unless it is deleted' }
+      return { icon: 'visible', title: 'Comes back', detail: 'unless it is deleted' }
     case 'expires': {
       const kept = Math.round((Date.parse(message.expires) - Date.parse(message.sent)) / 1000)
       return {

@@ -17,7 +17,7 @@ import { QueueTable } from './QueueTable'
 const ORDERS = {
   worst: 'Worst first',
   name: 'By name',
-  waiting: 'Most waiting',
+  visible: 'Most visible',
   oldest: 'Oldest first',
   sent: 'Most sent',
 }

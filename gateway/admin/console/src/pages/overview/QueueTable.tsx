@@ -49,8 +49,8 @@ function Columns() {
       <th class="num desktop-only" title={AWS.delayed}>
         Delayed
       </th>
-      <th class="num" title={AWS.waiting}>
-        Waiting
+      <th class="num" title={AWS.visible}>
+        Visible
       </th>
       <th class="history desktop-only">{at === undefined ? 'in the last hour' : `at ${minuteAt(at)}`}</th>
       <th class="num" title={AWS.oldest}>
@@ -90,13 +90,13 @@ function Row({ queue }: { queue: Queue }) {
           <Figure n={queue.delayed} />
         </td>
         <td class="num">
-          <Figure n={queue.waiting} />
+          <Figure n={queue.visible} />
         </td>
         <td class="history desktop-only">
           <Chart
             tells
-            values={queue.history.waiting}
-            label={`Waiting in the last hour, now ${exact(queue.waiting)}`}
+            values={queue.history.visible}
+            label={`Visible in the last hour, now ${exact(queue.visible)}`}
             least={Math.max(10, queue.sent)}
             tone={tone === 'soft' && !notice ? 'quiet' : ''}
           />

@@ -45,7 +45,7 @@ export function About({ queue }: { queue: Queue }) {
           <dt title="MaximumMessageSize">Largest message{owned(queue, 'MaximumMessageSize')}</dt>
           <dd>{size(lifted?.max_size ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead letters{owned(queue, 'RedrivePolicy')}</dt>
-          <dd>{dead_letters ? `after ${count(dead_letters.max_receives, 'receive')}` : 'none'}</dd>
+          <dd>{dead_letters ? `after ${count(dead_letters.maxReceiveCount, 'receive')}` : 'none'}</dd>
           {queue.encrypted_by && (
             <>
               <dt title="KmsMasterKeyId">Encrypted by</dt>

@@ -8,7 +8,7 @@ import { AWS, type Queue } from './queue'
 
 const STAGES = {
   sent: { label: 'Sent', tone: '', bars: true },
-  waiting: { label: 'Waiting', tone: 'ink', bars: false },
+  visible: { label: 'Visible', tone: 'ink', bars: false },
   in_flight: { label: 'In flight', tone: 'flight', bars: false },
   deleted: { label: 'Deleted', tone: '', bars: true },
   dead: { label: 'Dead letters', tone: 'dead', bars: false },
@@ -22,7 +22,7 @@ export function Flow({ queue }: { queue: Queue }) {
       <Stage queue={queue} name="sent">
         a minute
       </Stage>
-      <Stage queue={queue} name="waiting">
+      <Stage queue={queue} name="visible">
         {queue.oldest && (
           <>
             oldest <Age at={queue.oldest} />

@@ -11,8 +11,8 @@ import { sizeOf, type Queue } from './queue'
 import { useMessages, type Page, type Row } from './useMessages'
 import { useTail } from './useTail'
 
-const STATES = { waiting: 'Waiting', in_flight: 'In flight', delayed: 'Delayed' }
-const TONES = { waiting: '', in_flight: 'flight', delayed: 'soft' }
+const STATES = { visible: 'Visible', in_flight: 'In flight', delayed: 'Delayed' }
+const TONES = { visible: '', in_flight: 'flight', delayed: 'soft' }
 const ORDERS = { oldest: 'Oldest first', newest: 'Newest first', time: 'From a time …' }
 const NO_FILTER = { find: '', state: '', sent_from: '' }
 const NO_ROWS: Row[] = []
@@ -134,7 +134,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           <>
             {hasGroups && <td class="not-phone soft cut">{row.group}</td>}
             <td class="received">
-              {row.gone ? 'gone' : <Receives n={row.receives} max={queue.dead_letters?.max_receives} />}
+              {row.gone ? 'gone' : <Receives n={row.receives} max={queue.dead_letters?.maxReceiveCount} />}
             </td>
             <td class="num soft">
               <Time short at={row.sent} />

@@ -54,8 +54,8 @@ export function QueuePage({ name, id, consumer }: { name: string; id?: string; c
   )
 }
 
-const inShort = ({ waiting, in_flight, dead_letters }: Queue) =>
-  `${figure(waiting)} waiting, ${figure(in_flight)} in flight` +
+const inShort = ({ visible, in_flight, dead_letters }: Queue) =>
+  `${figure(visible)} visible, ${figure(in_flight)} in flight` +
   (dead_letters ? `, ${count(dead_letters.count, 'dead letter')}` : '')
 
 function Top({ queue }: { queue: Queue }) {

@@ -14,7 +14,7 @@ export const MAX_RECEIVES = 5
 export const AWS = {
   sent: 'NumberOfMessagesSent',
   delayed: 'ApproximateNumberOfMessagesDelayed',
-  waiting: 'ApproximateNumberOfMessages',
+  visible: 'ApproximateNumberOfMessages',
   oldest: 'ApproximateAgeOfOldestMessage',
   in_flight: 'ApproximateNumberOfMessagesNotVisible',
   deleted: 'NumberOfMessagesDeleted',
@@ -36,7 +36,7 @@ export const DURATIONS = [
   },
 ] as const
 
-export const sizeOf = (queue: Schema['Queue']) => queue.waiting + queue.in_flight + queue.delayed
+export const sizeOf = (queue: Schema['Queue']) => queue.visible + queue.in_flight + queue.delayed
 
 export const nounOf = (queue: Schema['Queue']) => (queue.is_dead_letter_queue ? 'dead letter' : 'message')
 

@@ -42,7 +42,7 @@ export function Trial({ task }: { task: Task }) {
     case 'in_flight':
       return (
         <li class="point">
-          <Icon name={task.outcome} tone="flight" />
+          <Icon name={task.outcome === 'waiting' ? 'visible' : 'in_flight'} tone="flight" />
           <p>
             One {task.outcome === 'waiting' ? 'waits' : 'is in flight'} in {queue}. If it is deleted, the
             others can follow.

@@ -12,7 +12,7 @@ type Wire = Schema['Wire']
 const Columns = () => (
   <>
     <th class="not-phone">Sends</th>
-    <th>Queue, messages waiting</th>
+    <th>Queue, messages visible</th>
     <th class="num not-phone">Receives</th>
     <th class="failures">
       <span class="not-phone">failed too often</span>
@@ -63,7 +63,7 @@ export const Wires = ({ queues, source }: { queues: Wire[]; source: unknown }) =
                 <a class="node row-link" href={href(queuePath(queue.name))}>
                   <span class="label grow">{queue.name}</span>{' '}
                   {queue.notice && <Icon name="warning" tone="warn" label="needs you" />}
-                  <span class={queue.notice ? 'warn' : 'soft'}>{figure(queue.waiting)}</span>
+                  <span class={queue.notice ? 'warn' : 'soft'}>{figure(queue.visible)}</span>
                 </a>
               </td>
               <td class="not-phone">
