@@ -1,10 +1,10 @@
 package gateway
 
-// advice suggests a fix for each refusal, for the list of recent calls.
+// advice suggests a fix for each rejection, for the list of recent calls.
 var advice = map[Reason]string{
 	Internal:            "This is a fault of the server. Its log has the cause; report it.",
 	Stopping:            "The server was stopping. Nothing was done, and SDKs retry by themselves.",
-	Full:                "Let clients reuse their connections, or raise --max-connections.",
+	TooManyConnections:  "Let clients reuse their connections, or raise --max-connections.",
 	NoMemory:            "Too many large messages are in transit at once. Use smaller batches, or raise --max-memory.",
 	Busy:                "Calls come faster than the disk or the key's rate limit allows. Slow down, or use batches.",
 	SlowBody:            "The client stopped in the middle of its request. Check the network and any proxy between.",
@@ -12,8 +12,8 @@ var advice = map[Reason]string{
 	TooLarge:            "The request is over --max-body. Store large content elsewhere and send a reference to it.",
 	LongURL:             "Let the client use POST instead of GET.",
 	BadHost:             "Check the client's endpoint, and the Host header that a proxy passes on.",
-	ForeignPage:         "A browser sent this for a web page. If the page is yours, name its origin with --allow-origin.",
-	Exposed:             "The server runs with --require-tls. Use https://, and name a proxy that ends TLS with --trusted-proxies.",
+	CrossSite:           "A browser sent this for a web page. If the page is yours, name its origin with --allow-origin.",
+	TLSRequired:         "The server runs with --require-tls. Use https://, and name a proxy that ends TLS with --trusted-proxies.",
 	Unavailable:         "The store is refusing writes. Check the free disk space and the server's log.",
 	IncompleteSignature: "Check that key id and secret are not swapped and contain no spaces.",
 	WrongSignature:      "Check the secret key. If a proxy changes the Host, set --public-url or --trusted-proxies.",

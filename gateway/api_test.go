@@ -14,7 +14,7 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-// paths is a door whose paths say how it behaves.
+// paths is an API whose paths say how it behaves.
 type paths struct{ name string }
 
 func (d paths) Serve(x *gateway.Exchange) {
@@ -47,9 +47,9 @@ func (d paths) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	x.Write(gateway.Response{Status: r.Status, Body: []byte(d.name + ": " + r.Text)})
 }
 
-// Doors share a port and may stream. A panic fails one response, and aborts it if it
+// APIs share a port and may stream. A panic fails one response, and aborts it if it
 // has begun, so that it cannot pass for complete.
-func TestDoors(t *testing.T) {
+func TestAPIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log gatewaytest.Log
 		a, b := paths{"a"}, paths{"b"}

@@ -27,7 +27,7 @@ func benchRequest() string {
 }
 
 // BenchmarkSend compares the whole gateway over a service that answers at once,
-// without and with its log, with a plain handler that reads the body and answers
+// without and with its log, with a plain handler that reads the body and responds
 // a constant, all over real connections, client included.
 func BenchmarkSend(b *testing.B) {
 	id, md5 := "00000000-0000-0000-0000-000000000000", "00000000000000000000000000000000"

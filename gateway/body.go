@@ -9,44 +9,44 @@ import (
 )
 
 const (
-	// firstRoom is the initial size of a body's buffer, in bytes. Most bodies fit.
-	firstRoom = 8 << 10
-	// largeBody is the size, in bytes, from which a body may be refused unread.
-	largeBody = 64 << 10
-	// mostPayload is the most of a body that waits for the store at once, in bytes. The
-	// rest is encoding overhead, or follows piece by piece.
-	mostPayload = 1 << 20
-	// lingerTimeout bounds the reading of a body after its request was refused.
+	// firstBufferBytes is the initial size of a body's buffer. Most bodies fit.
+	firstBufferBytes = 8 << 10
+	// largeBodyBytes is the size from which a body may be rejected unread.
+	largeBodyBytes = 64 << 10
+	// maxPayloadBytes is the most of a body that waits for the store at once. The rest is
+	// encoding overhead, or follows in chunks.
+	maxPayloadBytes = 1 << 20
+	// lingerTimeout bounds the reading of a body after its request was rejected.
 	lingerTimeout = 5 * time.Second
-	// maxUnheld is the largest response, in bytes, that is sent even over the memory
-	// budget.
-	maxUnheld = 64 << 10
+	// maxUnreservedBytes is the largest response that is sent even over the memory budget.
+	maxUnreservedBytes = 64 << 10
 )
 
-// Body reads the whole body. Doors must call it even for a request without one, because
+// Body reads the whole body. APIs must call it even for a request without one, because
 // it marks the start of the server's work. Only the first call returns the body, so
 // that it can be freed after decoding.
 func (x *Exchange) Body() ([]byte, *Rejection) {
-	body, refusal := x.Peek()
+	body, rejection := x.Peek()
 	x.body = nil
-	return body, refusal
+	return body, rejection
 }
 
 // Peek is like Body but leaves the body for a later call. It is meant for routing. A
-// refused request has no body.
+// rejected request has no body.
 func (x *Exchange) Peek() ([]byte, *Rejection) {
-	if x.read || x.refusal != nil {
-		return x.body, x.refusal
+	if x.read || x.rejection != nil {
+		return x.body, x.rejection
 	}
-	body, refusal := x.readBody()
-	if refusal == nil {
-		refusal = x.verify(body)
+	body, rejection := x.readBody()
+	if rejection == nil {
+		rejection = x.verify(body)
 	}
-	if x.refusal = refusal; refusal == nil {
+	x.rejection = rejection
+	if rejection == nil {
 		x.body, x.read = body, true
 		x.Waiting(false)
 	}
-	return x.body, refusal
+	return x.body, rejection
 }
 
 // readBody reads the whole body. It reserves memory in growing steps ahead of each
@@ -61,14 +61,14 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 	}
 	// Reject early. Reading and decoding a megabyte on every retry would take CPU from
 	// other requests.
-	if isBusy := x.s.o.Busy; length > largeBody && isBusy != nil && isBusy(min(length, mostPayload)) {
+	if length > largeBodyBytes && x.s.o.Busy != nil && x.s.o.Busy(min(length, maxPayloadBytes)) {
 		return nil, busy
 	}
 	if !x.s.o.APIChecksOrigin && x.Caller.Identity() == nil {
 		// Stalled bodies must not use up all connections. A signature is no help: it cannot be
 		// verified without the body, and key ids are not secret.
 		x.AllowEviction()
-		defer x.conn.stay()
+		defer x.PreventEviction()
 	}
 	rc := http.NewResponseController(x.w)
 	_ = rc.SetReadDeadline(time.Now().Add(x.s.limits.BodyTimeout))
@@ -83,18 +83,18 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 	return body, nil
 }
 
-// isStranger reports whether the port authenticates callers and this one has sent no
+// isAnonymous reports whether the port authenticates callers and this one has sent no
 // credentials.
-func (x *Exchange) isStranger() bool {
+func (x *Exchange) isAnonymous() bool {
 	return (x.s.o.Signatures != nil || x.s.o.Tokens != nil) && x.Caller.proof == nil
 }
 
 // readAll reads a body of known length, or of at most limit bytes when the length is
 // negative. The buffer's memory stays reserved until the request ends.
 func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
-	most := length
+	maxBytes := length
 	if length < 0 {
-		most = limit + 1 // the extra byte detects an oversized body
+		maxBytes = limit + 1 // the extra byte detects an oversized body
 	}
 	unverified := x.isUnverified()
 	var body []byte
@@ -110,23 +110,23 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 	}
 	for n := int64(0); ; {
 		if n == int64(len(body)) {
-			room := min(most, max(firstRoom, 4*n))
+			needed := min(maxBytes, max(firstBufferBytes, 4*n))
 			var fits bool
 			switch {
 			case !unverified, length > 0 && x.reservation != nil:
-				fits = count(room)
+				fits = count(needed)
 			case n == 0:
 				// Like the headers, the first buffer is bounded by the connections. It counts
 				// only once it is complete, so small calls never compete with stalled ones.
 				fits = true
 			default:
 				// Take the whole length at once, or half-read bodies would wait for each other.
-				fits = x.reserveUnverified(max(room, length)) && count(room)
+				fits = x.reserveUnverified(max(needed, length)) && count(needed)
 			}
 			if !fits {
 				return nil, noMemory
 			}
-			body = append(make([]byte, 0, room), body...)[:room]
+			body = append(make([]byte, 0, needed), body...)[:needed]
 		}
 		m, err := x.Request.Body.Read(body[n:])
 		n += int64(m)
@@ -146,47 +146,49 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 	}
 }
 
-// Skip discards up to most bytes of the remaining body. Many clients read the response
+// Skip discards up to maxBytes of the remaining body. Many clients read the response
 // only after sending everything, and would lose it if the connection closed early.
-func (x *Exchange) Skip(most int64) { x.skip(most, x.s.limits.BodyTimeout) }
+func (x *Exchange) Skip(maxBytes int64) { x.skip(maxBytes, x.s.limits.BodyTimeout) }
 
-func (x *Exchange) skip(most int64, within time.Duration) {
+func (x *Exchange) skip(maxBytes int64, within time.Duration) {
 	if !x.unread {
 		return
 	}
 	rc := http.NewResponseController(x.w)
 	_ = rc.SetReadDeadline(time.Now().Add(within))
-	if _, err := io.CopyN(io.Discard, x.Request.Body, most); errors.Is(err, io.EOF) {
+	if _, err := io.CopyN(io.Discard, x.Request.Body, maxBytes); errors.Is(err, io.EOF) {
 		_ = rc.SetReadDeadline(time.Time{})
 		x.unread = false
 	}
 }
 
-// linger is Skip after the answer.
+// linger is Skip after the response.
 func (x *Exchange) linger() {
-	if most := 4 * x.s.limits.MaxBody; x.Request.Header.Get("Expect") == "" && x.Request.ContentLength <= most {
-		x.skip(most, min(lingerTimeout, x.s.limits.BodyTimeout))
+	maxBytes := 4 * x.s.limits.MaxBody
+	awaitsContinue := x.Request.Header.Get("Expect") != ""
+	if !awaitsContinue && x.Request.ContentLength <= maxBytes {
+		x.skip(maxBytes, min(lingerTimeout, x.s.limits.BodyTimeout))
 	}
 }
 
-// answerCopies is the number of copies of a response's messages in memory at once: as
+// responseCopies is the number of copies of a response's messages in memory at once: as
 // read, as encoded, and an allowance for growth and escaping.
-const answerCopies = 3
+const responseCopies = 3
 
 // Take reserves memory for a response's messages before they are read. It returns false
 // if the budget is exhausted or the request has ended.
 func (x *Exchange) Take(size int64) bool {
-	x.room.Lock()
-	defer x.room.Unlock()
+	x.memoryMu.Lock()
+	defer x.memoryMu.Unlock()
 	if x.ended {
 		return false
 	}
-	room := answerCopies * size
-	if !x.s.memory.reserve(room) {
+	needed := responseCopies * size
+	if !x.s.memory.reserve(needed) {
 		return false
 	}
-	x.held += room
-	x.prepaid += room - size
+	x.held += needed
+	x.prepaid += needed - size
 	return true
 }
 
@@ -198,17 +200,17 @@ func (x *Exchange) ReserveResponse(size int) *Rejection {
 	if x.hold(int64(size)) {
 		return nil
 	}
-	x.takeBack()
-	x.refusal = noMemory
+	x.undo()
+	x.rejection = noMemory
 	return noMemory
 }
 
 // hold takes the lock because a store may still call Take for a receive that was abandoned.
 func (x *Exchange) hold(size int64) bool {
-	x.room.Lock()
-	defer x.room.Unlock()
+	x.memoryMu.Lock()
+	defer x.memoryMu.Unlock()
 	n := max(0, size-x.prepaid)
-	if n <= maxUnheld || x.Undo == nil {
+	if n <= maxUnreservedBytes || x.Undo == nil {
 		x.s.memory.force(n)
 	} else if !x.s.memory.reserve(n) {
 		return false
@@ -221,7 +223,7 @@ func (x *Exchange) hold(size int64) bool {
 // Borrow reserves n bytes of the memory budget until Return.
 func (x *Exchange) Borrow(n int64) *Rejection {
 	if !x.s.memory.reserve(n) {
-		x.refusal = noMemory
+		x.rejection = noMemory
 		return noMemory
 	}
 	x.held += n

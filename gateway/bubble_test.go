@@ -157,7 +157,7 @@ func TestSlowPeers(t *testing.T) {
 	}
 }
 
-// A client that does not read its answer loses it, and the claim is given back.
+// A client that does not read its response loses it, and the claim is given back.
 func TestSlowReader(t *testing.T) {
 	body := strings.Repeat("m", 1<<20)
 	var undone atomic.Bool

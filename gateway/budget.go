@@ -2,7 +2,7 @@ package gateway
 
 import "sync/atomic"
 
-// budget counts the bytes of bodies and answers in memory.
+// budget counts the bytes of bodies and responses in memory.
 type budget struct {
 	limit int64
 	used  atomic.Int64
@@ -14,7 +14,7 @@ func (b *budget) reserve(n int64) bool { return b.reserveWithin(b.limit, n) }
 // reserveBody is like reserve, but large bodies may use only half the limit. Otherwise
 // busy senders would starve receives and deletes, and queues would only grow.
 func (b *budget) reserveBody(n int64) bool {
-	if n > largeBody {
+	if n > largeBodyBytes {
 		return b.reserveWithin(b.limit/2, n)
 	}
 	return b.reserve(n)

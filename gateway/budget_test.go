@@ -7,11 +7,11 @@ import (
 // Large bodies leave half of the memory to others.
 func TestLargeBodiesLeaveRoom(t *testing.T) {
 	t.Parallel()
-	b := budget{limit: 10 * largeBody}
-	if !b.reserveBody(4*largeBody) || b.reserveBody(2*largeBody) {
+	b := budget{limit: 10 * largeBodyBytes}
+	if !b.reserveBody(4*largeBodyBytes) || b.reserveBody(2*largeBodyBytes) {
 		t.Error("large bodies take too little or more than half")
 	}
-	if !b.reserveBody(largeBody) || !b.reserve(5*largeBody) || b.reserve(1) {
+	if !b.reserveBody(largeBodyBytes) || !b.reserve(5*largeBodyBytes) || b.reserve(1) {
 		t.Error("a small body or an answer does not get what is left")
 	}
 }

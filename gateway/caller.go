@@ -72,7 +72,7 @@ func (x *Exchange) callerOf(c credential) Caller {
 }
 
 // SignedForm reads a Signature Version 2 access key from a form, unless the caller is
-// already known. A server that verifies signatures refuses such a form.
+// already known. A server that verifies signatures rejects such a form.
 func (x *Exchange) SignedForm(form []byte) *Rejection {
 	if x.Caller.Signed {
 		return nil

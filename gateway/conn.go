@@ -15,16 +15,17 @@ import (
 
 // countedConn is a connection that counts against the limit until closed.
 //
-// It sets deadlines lazily. net/http and the front ask for about ten per request. Each
+// It sets deadlines lazily. net/http and the server ask for about ten per request. Each
 // would move a timer, yet most never matter because the data has already arrived. So a
 // read deadline is applied only when a read starts, and one write deadline covers many
 // responses.
 type countedConn struct {
 	net.Conn
 	conns *connections
-	// over is true for a spare connection. Only its own requests change it, under conns.mu.
-	over   bool
-	closed sync.Once
+	// isSpare is true for a connection over the limit. Only its own requests change it,
+	// under conns.mu.
+	isSpare bool
+	closed  sync.Once
 	// remote is the peer's address without its port.
 	remote string
 	// writeTimeout is the minimum time allowed for a write. writeBy is the current
@@ -47,20 +48,20 @@ type countedConn struct {
 	since    atomic.Int64
 	checking atomic.Bool
 	// idle is when the connection became idle, in nanoseconds after opened. It is zero
-	// during a request, negated after giveWay, and the constant unused before the first
+	// during a request, negated after allowEviction, and the constant unused before the first
 	// request.
 	idle atomic.Int64
-	// servedStranger is true if the last request came without valid credentials to a port
+	// servedUnverified is true if the last request came without valid credentials to a port
 	// that checks them.
-	servedStranger atomic.Bool
+	servedUnverified atomic.Bool
 	// cancel cancels the contexts of the connection's requests. Close calls it, because
 	// there may be no reader to notice the close.
 	cancel context.CancelFunc
 	// life is the context that cancel ends.
 	life context.Context
 
-	// noteFirst, if set, receives the result of the first read.
-	noteFirst func(remote string, read []byte, err error)
+	// onFirstRead, if set, receives the result of the first read.
+	onFirstRead func(remote string, read []byte, err error)
 
 	// inHead is true while request headers are expected, and lines counts them. They need
 	// no lock: reads are sequential, and no headers are read during a request.
@@ -68,8 +69,8 @@ type countedConn struct {
 	lines  int
 
 	mu sync.Mutex
-	// heard is true once the first read has ended.
-	heard bool
+	// started is true once the first read has ended.
+	started bool
 	// reading counts the reads in progress. readBy is the requested deadline, and readSet
 	// is the one applied to the socket.
 	reading         int
@@ -85,8 +86,8 @@ const maxLines = 256
 
 var errManyLines = errors.New("the request has too many header lines")
 
-func newConn(c net.Conn, l *limitedListener, over bool) *countedConn {
-	conn := &countedConn{Conn: c, conns: l.conns, over: over, writeTimeout: l.writeTimeout, opened: time.Now(), noteFirst: l.noteFirst, inHead: true}
+func newConn(c net.Conn, l *limitedListener, isSpare bool) *countedConn {
+	conn := &countedConn{Conn: c, conns: l.conns, isSpare: isSpare, writeTimeout: l.writeTimeout, opened: time.Now(), onFirstRead: l.onFirstRead, inHead: true}
 	if addr := c.RemoteAddr(); addr != nil {
 		conn.remote = hostOf(addr.String())
 	}
@@ -112,11 +113,11 @@ func (c *countedConn) Read(p []byte) (int, error) {
 	}
 	c.mu.Lock()
 	c.reading--
-	first := !c.heard
-	c.heard = true
+	first := !c.started
+	c.started = true
 	c.mu.Unlock()
-	if first && c.noteFirst != nil {
-		c.noteFirst(c.remote, p[:n], err)
+	if first && c.onFirstRead != nil {
+		c.onFirstRead(c.remote, p[:n], err)
 	}
 	return n, err
 }
@@ -187,7 +188,7 @@ func (c *countedConn) evict() {
 	}
 }
 
-// CloseWrite lets net/http end a connection without cutting off an answer that
+// CloseWrite lets net/http end a connection without cutting off a response that
 // is still on its way.
 func (c *countedConn) CloseWrite() error {
 	if w, ok := c.Conn.(interface{ CloseWrite() error }); ok {

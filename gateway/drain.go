@@ -7,28 +7,28 @@ import (
 )
 
 const (
-	// partAfter is how long a connection must be idle before a stopping server closes it.
+	// drainIdle is how long a connection must be idle before a stopping server closes it.
 	// An active client sends its next request sooner.
-	partAfter = 100 * time.Millisecond
-	// partTimeout limits the total wait for connections to go idle.
-	partTimeout = time.Second
+	drainIdle = 100 * time.Millisecond
+	// drainTimeout limits the total wait for connections to go idle.
+	drainTimeout = time.Second
 )
 
 // KeepPort declares that the port stays open for a successor when this server stops.
-// New clients wait for the successor. Shutdown then refuses no requests: it serves one
+// New clients wait for the successor. Shutdown then rejects no requests: it serves one
 // more on each connection and closes it.
-func (s *Server) KeepPort() { s.portStays.Store(true) }
+func (s *Server) KeepPort() { s.keepsPort.Store(true) }
 
-// part gives active clients time to send one more request, whose response closes the
+// drain gives active clients time to send one more request, whose response closes the
 // connection. Closing it under a request, with the port closed too, would leave the
 // client with an unhelpful network error.
-func (s *Server) part(ctx context.Context) {
-	if l := s.listener.Load(); l != nil && s.portStays.Load() {
-		l.part()
+func (s *Server) drain(ctx context.Context) {
+	if l := s.listener.Load(); l != nil && s.keepsPort.Load() {
+		l.handOver()
 	}
-	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
-	tick := time.NewTicker(partAfter / 10)
+	tick := time.NewTicker(drainIdle / 10)
 	defer tick.Stop()
 	for s.conns.open.Load() > 0 {
 		select {
@@ -36,7 +36,7 @@ func (s *Server) part(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if !s.conns.mayBeUsed(partAfter) {
+		if !s.conns.mayBeUsed(drainIdle) {
 			return
 		}
 	}
@@ -55,25 +55,25 @@ func (c *connections) mayBeUsed(within time.Duration) bool {
 	return false
 }
 
-// part closes the port without telling net/http, which would also close connections.
-func (l *limitedListener) part() {
-	l.parted.Store(true)
+// handOver closes the port without telling net/http, which would also close connections.
+func (l *limitedListener) handOver() {
+	l.handedOver.Store(true)
 	_ = l.Listener.Close() // another descriptor keeps the port open
 }
 
 // Close unblocks Accept.
 func (l *limitedListener) Close() error {
 	l.once.Do(func() { close(l.closed) })
-	if l.parted.Load() {
+	if l.handedOver.Load() {
 		return nil
 	}
 	return l.Listener.Close()
 }
 
-// acceptError returns Accept's error. After part it blocks until Close, when net/http
+// acceptError returns Accept's error. After handOver it blocks until Close, when net/http
 // expects one.
 func (l *limitedListener) acceptError(err error) error {
-	if l.parted.Load() {
+	if l.handedOver.Load() {
 		<-l.closed
 		return net.ErrClosed
 	}

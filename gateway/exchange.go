@@ -27,12 +27,12 @@ type Exchange struct {
 	ID string
 	// Caller identifies the sender.
 	Caller Caller
-	// Entry is the request's log entry. The door fills it in.
+	// Entry is the request's log entry. The API fills it in.
 	Entry Entry
 	// Undo, if set, releases the request's claim when the response cannot be written.
 	// Irreversible steps, such as deleting a message, belong after Write.
 	Undo func(context.Context)
-	// State lets the door pass its own data from Serve to Reject.
+	// State lets the API pass its own data from Serve to Reject.
 	State any
 
 	s *Server
@@ -41,18 +41,18 @@ type Exchange struct {
 	conn  *countedConn
 	start time.Time
 	peer  peer
-	// refusal is set once the front has refused the request.
-	refusal *Rejection
+	// rejection is set once the server has rejected the request.
+	rejection *Rejection
 	// body is what Peek has read and Body has not returned.
 	body []byte
 	// resumed is when work on the request last resumed. worked is the total working time
 	// before that.
 	resumed, worked time.Duration
-	// room guards held, prepaid and ended. A store may call Take after the request has
+	// memoryMu guards held, prepaid and ended. A store may call Take after the request has
 	// ended, because a receive can briefly outlive its client.
-	room sync.Mutex
+	memoryMu sync.Mutex
 	// held is how many bytes of the memory budget the request holds, and prepaid how
-	// many of them are for the encoded answer.
+	// many of them are for the encoded response.
 	held, prepaid int64
 	// reservation is nil unless the body has counted against Server.unverified.
 	reservation *reservation
@@ -78,8 +78,8 @@ type Exchange struct {
 	written, gone bool
 	// ended is true once held has been released. Later calls to Take fail.
 	ended bool
-	// losesAnswer makes Write close the connection, and undo nothing.
-	losesAnswer bool
+	// dropsResponse makes Write close the connection, and undo nothing.
+	dropsResponse bool
 }
 
 // ServeHTTP takes every request through the same steps, whatever its path.
@@ -95,21 +95,21 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		unread: r.ContentLength != 0,
 	}
 	defer x.finish()
-	defer x.rescue()
+	defer x.recoverPanic()
 	x.peer = s.peerOf(r)
 	if s.o.Signatures == nil {
 		x.Caller = x.callerOf(credentialOf(r))
 	}
-	refusal := x.admit()
+	rejection := x.admit()
 	switch {
-	case refusal != nil:
+	case rejection != nil:
 	case s.o.Signatures != nil:
-		refusal = s.readSignature(x)
+		rejection = s.readSignature(x)
 	case s.o.Tokens != nil:
-		refusal = s.readToken(x)
+		rejection = s.readToken(x)
 	}
-	if refusal != nil {
-		x.refuse(refusal)
+	if rejection != nil {
+		x.reject(rejection)
 		return
 	}
 	s.o.API.Serve(x)
@@ -120,34 +120,34 @@ func (x *Exchange) admit() *Rejection {
 	s := x.s
 	if !s.o.APIChecksOrigin {
 		if !x.admitOrigin() && !followsLink(x.Request) {
-			return foreignPage
+			return crossSite
 		}
 		if !IsHost(x.peer.host) {
 			return badHost
 		}
 	}
-	if s.draining.Load() && !s.portStays.Load() {
+	if s.draining.Load() && !s.keepsPort.Load() {
 		return stopping
 	}
-	if c := x.conn; c != nil && c.over && !s.conns.admit(c) {
+	if c := x.conn; c != nil && c.isSpare && !s.conns.admit(c) {
 		x.w.Header().Set("Connection", "close")
-		return full
+		return tooManyConnections
 	}
 	if len(x.Request.RequestURI) > s.limits.MaxHeader {
 		return longURL(s.limits.MaxHeader)
 	}
-	if x.isExposed() {
-		return exposed
+	if x.lacksRequiredTLS() {
+		return tlsRequired
 	}
 	if s.o.APIChecksOrigin {
 		return nil
 	}
-	return x.checkUnlabeled() // last, because a door may overrule it
+	return (*unlabeledCheck)(x).run() // last, because an API may overrule it
 }
 
-// refuse has the door write the refusal.
-func (x *Exchange) refuse(r *Rejection) {
-	x.refusal = r
+// reject has the API write the rejection.
+func (x *Exchange) reject(r *Rejection) {
+	x.rejection = r
 	x.s.o.API.Reject(x, r)
 }
 
@@ -184,31 +184,31 @@ func (x *Exchange) Unwatch() {
 }
 
 // AllowEviction lets a new connection evict this request's connection as if it were idle.
-func (x *Exchange) AllowEviction() { x.conn.giveWay() }
+func (x *Exchange) AllowEviction() { x.conn.allowEviction() }
 
 // PreventEviction ends AllowEviction.
-func (x *Exchange) PreventEviction() { x.conn.stay() }
+func (x *Exchange) PreventEviction() { x.conn.preventEviction() }
 
-// takeBack undoes what the request claimed, once.
-func (x *Exchange) takeBack() {
-	undo := x.Undo
-	if undo == nil {
+// undo calls Undo, at most once.
+func (x *Exchange) undo() {
+	release := x.Undo
+	if release == nil {
 		return
 	}
 	x.Undo = nil
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), undoTimeout)
 	defer cancel()
-	undo(ctx)
+	release(ctx)
 }
 
-// rescue turns a panic into one failed request.
-func (x *Exchange) rescue() {
+// recoverPanic turns a panic into one failed request.
+func (x *Exchange) recoverPanic() {
 	v := recover()
 	if v == nil {
 		return
 	}
-	if err, ok := v.(error); ok && errors.Is(err, http.ErrAbortHandler) { // the door cuts its own answer off
-		x.takeBack()
+	if err, ok := v.(error); ok && errors.Is(err, http.ErrAbortHandler) { // the API aborts its own response
+		x.undo()
 		panic(v)
 	}
 	x.s.log.LogAttrs(context.WithoutCancel(x.Request.Context()), slog.LevelError, "request panicked",
@@ -218,26 +218,26 @@ func (x *Exchange) rescue() {
 		slog.String("account", x.Caller.Account),
 		slog.Any("panic", v),
 		slog.String("stack", string(debug.Stack())))
-	// A second panic, in the undo or the refusal, is left to net/http, which closes the
+	// A second panic, in the undo or the rejection, is left to net/http, which closes the
 	// connection.
-	x.takeBack()
+	x.undo()
 	if x.written {
 		panic(http.ErrAbortHandler)
 	}
-	x.refuse(internal)
+	x.reject(internal)
 }
 
 // finish releases the request's resources and logs it.
 func (x *Exchange) finish() {
 	x.conn.watch()
 	x.Waiting(true) // in case a panic skipped Write
-	x.room.Lock()
+	x.memoryMu.Lock()
 	x.ended = true
 	x.s.memory.release(x.held)
-	x.room.Unlock()
+	x.memoryMu.Unlock()
 	x.s.unverified.release(x.reservation)
 	x.record()
-	x.log()
+	(*logLine)(x).write()
 	if x.gone {
 		// Otherwise net/http would send an empty 200, which a half-closed client would take
 		// for success.

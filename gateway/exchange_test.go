@@ -24,9 +24,9 @@ import (
 	"queues/protocol/sqs"
 )
 
-// An answer has its protocol's type, a request id that body and header agree
+// A response has its protocol's type, a request id that body and header agree
 // on, a right Date and a length.
-func TestAnswerHeaders(t *testing.T) {
+func TestResponseHeaders(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{})
 	for name, test := range map[string]struct {
@@ -116,7 +116,7 @@ func TestExpectContinue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a := gatewaytest.ReadAnswer(t, resp); a.StatusCode != 200 {
+		if a := gatewaytest.ReadResponse(t, resp); a.StatusCode != 200 {
 			t.Errorf("status %d, want 200: %s", a.StatusCode, a.Text)
 		}
 	})
@@ -128,13 +128,13 @@ func TestExpectContinue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a := gatewaytest.ReadAnswer(t, resp); a.StatusCode != 400 || !strings.Contains(a.Text, "InvalidParameterValueException") {
+		if a := gatewaytest.ReadResponse(t, resp); a.StatusCode != 400 || !strings.Contains(a.Text, "InvalidParameterValueException") {
 			t.Errorf("got %d %s, want 400 InvalidParameterValueException", a.StatusCode, a.Text)
 		}
 	})
 }
 
-// A small answer is one write on the connection: some clients stop reading
+// A small response is one write on the connection: some clients stop reading
 // when head and body come apart.
 func TestOneWrite(t *testing.T) {
 	t.Parallel()
@@ -149,7 +149,7 @@ func TestOneWrite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := gatewaytest.ReadAnswer(t, resp); a.StatusCode != 200 {
+	if a := gatewaytest.ReadResponse(t, resp); a.StatusCode != 200 {
 		t.Fatalf("status %d: %s", a.StatusCode, a.Text)
 	}
 	if n := counted.writes.Load(); n != 1 {

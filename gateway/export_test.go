@@ -12,8 +12,8 @@ const (
 	MaxLoggedName = maxLoggedName
 	SlowCall      = slowCall
 	StuckAfter    = stuckAfter
-	RestedFor     = minIdle
-	LargeBody     = largeBody
+	MinIdle       = minIdle
+	LargeBody     = largeBodyBytes
 )
 
 // ServePlain serves connections as they are.
@@ -38,8 +38,8 @@ func (c *countedConn) HungUp() bool { return c.hungUp() }
 // Watched reports whether the next request would be watched.
 func (c *countedConn) Watched() bool { return !c.unwatched.Load() && c.since.Load() == 0 }
 
-// TellConns sends each new connection to a channel. Call it before Serve.
-func (s *Server) TellConns(to chan<- *Conn) {
+// NotifyConns sends each new connection to a channel. Call it before Serve.
+func (s *Server) NotifyConns(to chan<- *Conn) {
 	s.http.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		to <- c.(*Conn)
 		return connContext(ctx, c)

@@ -7,7 +7,7 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// FaultyAPI exposes the calls of a door to injected faults.
+// FaultyAPI exposes the calls of an API to injected faults.
 type FaultyAPI struct {
 	API
 	Faults *fault.Injector
@@ -15,7 +15,7 @@ type FaultyAPI struct {
 	PartialSends bool
 }
 
-// Serve lets the door serve the request.
+// Serve lets the API serve the request.
 func (d FaultyAPI) Serve(x *Exchange) {
 	if d.Faults.Armed() {
 		x.Request = x.Request.WithContext(fault.WithCall(x.Request.Context(), fault.Call{Client: x, PartialSends: d.PartialSends}))
@@ -32,5 +32,5 @@ func (x *Exchange) Injected(kind fault.Kind) {
 		x.injected.Faults = append(x.injected.Faults, string(kind))
 	}
 	x.injected.Failed = x.injected.Failed || kind.Fails()
-	x.losesAnswer = x.losesAnswer || kind == fault.LostAnswer
+	x.dropsResponse = x.dropsResponse || kind == fault.LostAnswer
 }

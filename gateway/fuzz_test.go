@@ -54,12 +54,12 @@ func FuzzHost(f *testing.F) {
 	})
 }
 
-// proved is a door that records the verified identity.
+// proved is an API that records the verified identity.
 type proved struct{ who *Identity }
 
 func (p *proved) Serve(x *Exchange) {
-	if _, refusal := x.Body(); refusal != nil {
-		p.Reject(x, refusal)
+	if _, rejection := x.Body(); rejection != nil {
+		p.Reject(x, rejection)
 		return
 	}
 	p.who = x.Caller.Identity()
@@ -77,9 +77,9 @@ func FuzzSignature(f *testing.F) {
 	f.Add("/", "AWS4-HMAC-SHA256 Credential="+scope+", SignedHeaders=host;x-amz-date, Signature=00", date, "{}")
 	f.Add("/?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential="+scope+"&X-Amz-Date="+date+"&X-Amz-SignedHeaders=host&X-Amz-Signature=00", "", "", "")
 	f.Add("/a/../b", "Bearer KEY", "", "AWSAccessKeyId=KEY")
-	var door proved
+	var api proved
 	key := sigv4.NewKey("a secret that nobody finds by chance", &Identity{Account: "000000000000", ID: "AIDA", ARN: "arn"})
-	s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1", API: &door, Signatures: &sigv4.Verifier{
+	s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1", API: &api, Signatures: &sigv4.Verifier{
 		Services: []string{"sqs"}, IsRegion: IsRegion, Key: func(string) *sigv4.Key { return key },
 	}})
 	f.Fuzz(func(t *testing.T, target, authorization, date, body string) {
@@ -93,10 +93,10 @@ func FuzzSignature(f *testing.F) {
 		if authorization != "" {
 			r.Header.Set("Authorization", authorization)
 		}
-		door.who = nil
+		api.who = nil
 		w := httptest.NewRecorder()
-		if s.ServeHTTP(w, r); door.who != nil || w.Code >= 500 {
-			t.Errorf("status %d for %+v", w.Code, door.who)
+		if s.ServeHTTP(w, r); api.who != nil || w.Code >= 500 {
+			t.Errorf("status %d for %+v", w.Code, api.who)
 		}
 	})
 }

@@ -29,8 +29,10 @@ type Identity struct {
 }
 
 // Token returns the request's bearer token.
-func (x *Exchange) Token() (token string, sent bool) {
-	return strings.CutPrefix(x.Request.Header.Get("Authorization"), "Bearer ")
+func (x *Exchange) Token() (token string, sent bool) { return bearerToken(x.Request) }
+
+func bearerToken(r *http.Request) (token string, sent bool) {
+	return strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
 // readToken identifies the caller by token or session, if the request has one.
@@ -56,22 +58,26 @@ func (x *Exchange) RequireToken() *Rejection {
 	if _, sent := x.Token(); !sent {
 		return noToken
 	}
-	if refusal := x.s.readToken(x); refusal != nil {
-		return refusal
+	if rejection := x.s.readToken(x); rejection != nil {
+		return rejection
 	}
 	id := x.Caller.Identity()
-	refusal := x.s.throttle(id.ARN, id.Rate)
-	if refusal != nil {
-		refusal.Text = fmt.Sprintf("The tokens of %s are over their limit of %d requests a second%s.", id.ARN, id.Rate.PerSecond, x.s.keyRates.Sharing())
+	rejection := x.s.throttle(id.ARN, id.Rate)
+	if rejection != nil {
+		rejection.Text = fmt.Sprintf("The tokens of %s are over their limit of %d requests a second%s.", id.ARN, id.Rate.PerSecond, x.s.keyRates.Sharing())
 	}
-	return refusal
+	return rejection
 }
 
 // Reidentify reports whether the token or session of a long-running request is still
 // valid, and refreshes the caller.
 func (x *Exchange) Reidentify() bool {
 	before := x.Caller.proof
-	return before == nil || x.s.readToken(x) == nil && x.Caller.proof != before
+	if before == nil {
+		return true
+	}
+	// A session that has ended is not rejected, but yields no new proof.
+	return x.s.readToken(x) == nil && x.Caller.proof != before
 }
 
 // identify makes the owner of a token or a session the caller.
@@ -160,8 +166,8 @@ func hasDots(path string) bool {
 	return false
 }
 
-// signatureFaults are the refusals of signatures.
-var signatureFaults = map[sigv4.Code]Rejection{
+// signatureRejections has the rejection for each error of a signature.
+var signatureRejections = map[sigv4.Code]Rejection{
 	sigv4.Incomplete:   {Reason: IncompleteSignature, Status: http.StatusBadRequest},
 	sigv4.Invalid:      {Reason: WrongSignature, Status: http.StatusForbidden},
 	sigv4.UnknownKey:   {Reason: UnknownKey, Status: http.StatusForbidden},
@@ -173,9 +179,9 @@ var signatureFaults = map[sigv4.Code]Rejection{
 // anything longer may be a misplaced secret.
 const maxUnknownKey = 20
 
-// badSignature returns the refusal for a bad signature. key appears in the log.
+// badSignature returns the rejection for a bad signature. key appears in the log.
 func badSignature(err *sigv4.Error, key string) *Rejection {
-	r := signatureFaults[err.Code]
+	r := signatureRejections[err.Code]
 	switch {
 	case err.WrongService:
 		r.mistake = requestlog.WrongService

@@ -46,7 +46,7 @@ func TestStrangersMakeRoom(t *testing.T) {
 						go io.Copy(io.Discard, c)
 					}
 				}
-				time.Sleep(2 * gateway.RestedFor)
+				time.Sleep(2 * gateway.MinIdle)
 				c := l.dial()
 				defer c.Close()
 				io.WriteString(c, receive)

@@ -19,12 +19,12 @@ type Limits struct {
 	MaxMemory int64
 	// MaxConnections limits the open connections. At the limit, a new connection evicts a
 	// long-idle one. If none is idle, up to [SpareConnections] more are accepted. Their
-	// requests evict a connection without a verified caller, or else are refused. Any
+	// requests evict a connection without a verified caller, or else are rejected. Any
 	// beyond those are closed immediately.
 	MaxConnections int
 	// EvictAnyIdle lets a new connection over MaxConnections evict any idle one, however
 	// briefly idle, starting with those already served. No spare connections are
-	// accepted. Use it for a port that must answer short probes under any load.
+	// accepted. Use it for a port that must serve short probes under any load.
 	EvictAnyIdle bool
 	// MaxHeader bounds the request line and headers, in bytes. A GET carries
 	// its parameters there.

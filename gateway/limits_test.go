@@ -20,7 +20,7 @@ import (
 
 const jsonHead = "POST / HTTP/1.1\nHost: h:1\nContent-Type: application/x-amz-json-1.0\nX-Amz-Target: AmazonSQS."
 
-// A body over the limit is refused in the protocol's form with an error that no SDK
+// A body over the limit is rejected in the protocol's form with an error that no SDK
 // retries, and without being read; one at the limit is taken.
 func TestBodyLimit(t *testing.T) {
 	t.Parallel()
@@ -54,8 +54,8 @@ func TestBodyLimit(t *testing.T) {
 	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
 }
 
-// A client that sends everything before it reads sees the answer all the same.
-func TestRefusedWhileSending(t *testing.T) {
+// A client that sends everything before it reads sees the response all the same.
+func TestRejectedWhileSending(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 2 << 20}})
 	size := 6 << 20
@@ -72,7 +72,7 @@ func TestLongURL(t *testing.T) {
 	for name, test := range map[string]struct{ length, status int }{
 		"Fits":    {8000, 200},
 		"TooLong": {9000, 400},
-		// net/http refuses this one itself.
+		// net/http rejects this one itself.
 		"FarTooLong": {40000, 431},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestLongURL(t *testing.T) {
 	}
 }
 
-// Each header line costs memory before authentication, so too many are refused early.
+// Each header line costs memory before authentication, so too many are rejected early.
 // The limit applies per request.
 func TestManyHeaders(t *testing.T) {
 	inBubble(t, sleeper(0), func(t *testing.T, l *pipeListener) {
@@ -119,7 +119,7 @@ func TestManyHeaders(t *testing.T) {
 	})
 }
 
-// The bodies of all requests together have a limit, and past it a request is refused
+// The bodies of all requests together have a limit, and past it a request is rejected
 // before its body is read, with an error that every SDK retries.
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()
@@ -134,7 +134,7 @@ func TestMemoryLimit(t *testing.T) {
 			return compat.Result{}, nil
 		}),
 	})
-	first := make(chan gatewaytest.Answer, 1)
+	first := make(chan gatewaytest.Response, 1)
 	held := `{"QueueUrl":"` + strings.Repeat("q", 45) + `"}`
 	request := b.JSON(t, "DeleteQueue", held)
 	go func() {
@@ -144,7 +144,7 @@ func TestMemoryLimit(t *testing.T) {
 			close(first)
 			return
 		}
-		first <- gatewaytest.ReadAnswer(t, resp)
+		first <- gatewaytest.ReadResponse(t, resp)
 	}()
 	<-entered
 	for name, test := range map[string]struct {
@@ -170,7 +170,7 @@ func TestMemoryLimit(t *testing.T) {
 	gatewaytest.WaitFor(t, "an empty budget", func() bool { return b.Reserved() == 0 })
 }
 
-// Under overload a large body is refused unread, with an error that all SDKs retry.
+// Under overload a large body is rejected unread, with an error that all SDKs retry.
 // Even a client that sends everything before reading sees it. Small bodies are served.
 func TestLargeWhileBusy(t *testing.T) {
 	t.Parallel()
@@ -231,8 +231,8 @@ func TestIdleUploads(t *testing.T) {
 	}
 }
 
-// A large answer without room is refused, and its claim given back.
-func TestMemoryLimitOfAnswers(t *testing.T) {
+// A large response without room is rejected, and its claim given back.
+func TestMemoryLimitOfResponses(t *testing.T) {
 	t.Parallel()
 	undone := make(chan struct{})
 	body := strings.Repeat("m", 100<<10)
@@ -282,7 +282,7 @@ func TestMemoryLimitOfMessages(t *testing.T) {
 	}
 }
 
-// While all connections are busy, one over the limit gets a refusal. Closing others
+// While all connections are busy, one over the limit gets a rejection. Closing others
 // frees the slots.
 func TestConnectionLimit(t *testing.T) {
 	t.Parallel()
@@ -300,33 +300,33 @@ func TestConnectionLimit(t *testing.T) {
 		t.Helper()
 		io.WriteString(c, strings.ReplaceAll(jsonHead, "\n", "\r\n")+action+"\r\nContent-Length: 16\r\n\r\n{\"QueueUrl\":\"q\"}")
 	}
-	hear := func(c io.Reader) gatewaytest.Answer {
+	hear := func(c io.Reader) gatewaytest.Response {
 		t.Helper()
 		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return gatewaytest.ReadAnswer(t, resp)
+		return gatewaytest.ReadResponse(t, resp)
 	}
 	one, two := b.Dial(t), b.Dial(t)
 	say(one, "DeleteQueue")
 	say(two, "DeleteQueue")
 	gatewaytest.WaitFor(t, "two at work", func() bool { return b.Running() == 2 })
-	refused := func(c io.ReadWriter) {
+	rejected := func(c io.ReadWriter) {
 		t.Helper()
 		say(c, "GetQueueAttributes")
 		if a := hear(c); a.StatusCode != 503 || !a.Close || !strings.Contains(a.Text, `"__type":"com.amazon.coral.service#ServiceUnavailable"`) {
 			t.Errorf("over the limit: got %d, closed %t, %s; want 503 ServiceUnavailable and closed", a.StatusCode, a.Close, a.Text)
 		}
 	}
-	refused(b.Dial(t))
+	rejected(b.Dial(t))
 	gatewaytest.WaitFor(t, "the third connection to go", func() bool { return b.Connections() == 2 })
 
-	// Any number of silent connections does not keep a request from getting its refusal.
+	// Any number of silent connections does not keep a request from getting its rejection.
 	for range gateway.SpareConnections + 10 {
 		b.Dial(t)
 	}
-	refused(b.Dial(t))
+	rejected(b.Dial(t))
 	if n := b.Connections(); n > 2+gateway.SpareConnections {
 		t.Errorf("%d connections are open", n)
 	}
@@ -360,7 +360,7 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 		}
 		worked := make(chan int)
 		go func() { worked <- ask(working) }()
-		time.Sleep(gateway.RestedFor)
+		time.Sleep(gateway.MinIdle)
 		if got := ask(l.dial()); got != 200 {
 			t.Errorf("a new connection beside idle ones: got %d, want 200", got)
 		}

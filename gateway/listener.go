@@ -10,8 +10,8 @@ import (
 )
 
 // SpareConnections is the number of connections accepted over the limit. Their requests
-// are refused unless another connection gives way. A refused client backs off and retries
-// instead of hanging.
+// are rejected unless another connection can be evicted. A rejected client backs off and
+// retries instead of hanging.
 const SpareConnections = 64
 
 // minIdle is how long a connection must be idle before a new one may evict it. Active
@@ -28,12 +28,12 @@ type limitedListener struct {
 	// handshake.
 	tls              *tls.Config
 	handshakeTimeout time.Duration
-	// parted is true once part has released the port. Close closes the channel closed.
-	parted atomic.Bool
-	closed chan struct{}
-	once   sync.Once
-	// noteFirst, if set, receives the result of each connection's first read.
-	noteFirst func(remote string, read []byte, err error)
+	// handedOver is true once handOver has released the port. Close closes the channel closed.
+	handedOver atomic.Bool
+	closed     chan struct{}
+	once       sync.Once
+	// onFirstRead, if set, receives the result of each connection's first read.
+	onFirstRead func(remote string, read []byte, err error)
 }
 
 // connections are the open connections of a server.
@@ -42,10 +42,10 @@ type connections struct {
 	max, spare int64
 	// minIdle is the minimum idle time for eviction while spare connections remain.
 	minIdle time.Duration
-	// answeredFirst evicts connections that were already served first. The others may be
+	// servedFirst evicts connections that were already served first. The others may be
 	// about to send a request.
-	answeredFirst bool
-	open          atomic.Int64
+	servedFirst bool
+	open        atomic.Int64
 
 	mu  sync.Mutex
 	all map[*countedConn]struct{}
@@ -56,7 +56,7 @@ type connections struct {
 func newConnections(l Limits) *connections {
 	c := &connections{max: int64(l.MaxConnections), spare: SpareConnections, minIdle: minIdle, all: make(map[*countedConn]struct{})}
 	if l.EvictAnyIdle {
-		c.spare, c.minIdle, c.answeredFirst = 0, 0, true
+		c.spare, c.minIdle, c.servedFirst = 0, 0, true
 	}
 	return c
 }
@@ -65,7 +65,7 @@ func (c *connections) add(conn *countedConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all[conn] = struct{}{}
-	if !conn.over {
+	if !conn.isSpare {
 		c.admitted++
 	}
 }
@@ -75,18 +75,18 @@ func (c *connections) remove(conn *countedConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.all, conn)
-	if !conn.over {
+	if !conn.isSpare {
 		c.admitted--
 	}
 }
 
 // admit finds a place within the limit for a spare connection that has brought a request,
-// and reports whether it did. It takes the place of a connection that has rested, or that
-// has no verified caller however new it is.
+// and reports whether it did. It takes the place of a connection that has been idle for
+// minIdle, or that has no verified caller however new it is.
 func (c *connections) admit(conn *countedConn) bool {
 	for !c.takeFreePlace(conn) {
 		evicted := c.closeLongestIdle(func(other *countedConn, idle time.Duration) bool {
-			return !other.over && (idle >= c.minIdle || other.isUnverified())
+			return !other.isSpare && (idle >= c.minIdle || other.isUnverified())
 		})
 		if !evicted {
 			return false
@@ -106,7 +106,7 @@ func (c *connections) takeFreePlace(conn *countedConn) bool {
 		return false
 	}
 	c.admitted++
-	conn.over = false
+	conn.isSpare = false
 	return true
 }
 
@@ -133,17 +133,20 @@ func (c *connections) closeUnverified() bool {
 func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle time.Duration) bool) bool {
 	var found *countedConn
 	var longest time.Duration
-	var foundAnswered bool
+	var foundServed bool
 	c.mu.Lock()
-	looked := 0
+	sampled := 0
 	for conn := range c.all {
-		idle, answered := conn.idleFor()
-		answered = answered && c.answeredFirst
-		better := answered && !foundAnswered || answered == foundAnswered && idle >= longest
-		if idle > 0 && better && eligible(conn, idle) {
-			found, longest, foundAnswered = conn, idle, answered
+		idle, served := conn.idleFor()
+		served = served && c.servedFirst
+		better := idle >= longest
+		if served != foundServed {
+			better = served
 		}
-		if looked++; looked == evictionSample {
+		if idle > 0 && better && eligible(conn, idle) {
+			found, longest, foundServed = conn, idle, served
+		}
+		if sampled++; sampled == evictionSample {
 			break
 		}
 	}
@@ -173,7 +176,7 @@ func (c *connections) closeUnused() {
 
 // idleFor returns how long the connection has been idle, or zero during a request, and
 // whether it has been served before.
-func (c *countedConn) idleFor() (waited time.Duration, answered bool) {
+func (c *countedConn) idleFor() (waited time.Duration, served bool) {
 	since := time.Duration(c.idle.Load())
 	if since == 0 {
 		return 0, false
@@ -181,18 +184,18 @@ func (c *countedConn) idleFor() (waited time.Duration, answered bool) {
 	return time.Since(c.opened) - since.Abs(), since > 0
 }
 
-// isUnverified reports whether the connection has brought no request yet, gives way during
-// one, or last served a stranger.
-func (c *countedConn) isUnverified() bool { return c.idle.Load() < 0 || c.servedStranger.Load() }
+// isUnverified reports whether the connection has brought no request yet, allows eviction
+// during one, or last served an unverified caller.
+func (c *countedConn) isUnverified() bool { return c.idle.Load() < 0 || c.servedUnverified.Load() }
 
-// noteState is the ConnState hook. It tracks the start and end of requests.
-func noteState(c net.Conn, state http.ConnState) {
+// trackState is the ConnState hook. It tracks the start and end of requests.
+func trackState(c net.Conn, state http.ConnState) {
 	if conn, ok := c.(*countedConn); ok {
 		switch state {
 		case http.StateActive:
 			conn.inHead = false
 			conn.idle.Store(0)
-			conn.servedStranger.Store(false)
+			conn.servedUnverified.Store(false)
 		case http.StateIdle:
 			conn.inHead, conn.lines = true, 0
 			conn.idle.Store(max(1, int64(time.Since(conn.opened))))
@@ -200,15 +203,15 @@ func noteState(c net.Conn, state http.ConnState) {
 	}
 }
 
-// giveWay marks the connection as idle during a request, so that it can be evicted.
-func (c *countedConn) giveWay() {
+// allowEviction marks the connection as idle during a request, so that it can be evicted.
+func (c *countedConn) allowEviction() {
 	if c != nil {
 		c.idle.Store(min(unused-1, -int64(time.Since(c.opened))))
 	}
 }
 
-// stay ends giveWay.
-func (c *countedConn) stay() {
+// preventEviction ends allowEviction.
+func (c *countedConn) preventEviction() {
 	if c != nil {
 		c.idle.Store(0)
 	}

@@ -19,7 +19,7 @@ func (l offered) Addr() net.Addr            { return &net.UnixAddr{} }
 
 // With EvictAnyIdle, a served connection is evicted before a new one, which may carry
 // a health check.
-func TestAnsweredMakeRoomFirst(t *testing.T) {
+func TestServedMakeRoomFirst(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const most = 32
@@ -44,8 +44,8 @@ func TestAnsweredMakeRoomFirst(t *testing.T) {
 		}
 		_, freshPeer := accept()
 		answered, answeredPeer := accept()
-		noteState(answered, http.StateActive)
-		noteState(answered, http.StateIdle)
+		trackState(answered, http.StateActive)
+		trackState(answered, http.StateIdle)
 		for range most - 1 {
 			accept()
 		}

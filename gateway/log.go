@@ -45,69 +45,72 @@ type Entry struct {
 	// Hint optionally returns details that are costly to compute. It is called only when
 	// a line is written.
 	Hint func() string
-	// Changes marks a request that changes a queue. Unless refused, it is always logged.
+	// Changes marks a request that changes a queue. Unless rejected, it is always logged.
 	Changes bool
 	// ReadsBodies marks a request that may show messages without receiving them. Unless
-	// refused, it is logged at every level. Repeats are counted, and logged once a minute.
+	// rejected, it is logged at every level. Repeats are counted, and logged once a minute.
 	ReadsBodies bool
 	// Unlogged marks requests that are neither logged nor counted, such as probes. It does
 	// not affect ReadsBodies.
 	Unlogged bool
 }
 
-// log logs the request. Changes to queues always get a line, and at debug level so does
+// logLine is the view of a finished exchange that writes its line to the log.
+type logLine Exchange
+
+// write logs the request. Changes to queues always get a line, and at debug level so does
 // every request. Otherwise successes are summarized, and each distinct error or slow
 // call is logged once a minute.
-func (x *Exchange) log() {
-	if x.Entry.ReadsBodies && !x.Entry.Changes && x.status < http.StatusBadRequest {
-		x.logOnce(x.s.reads, slog.LevelInfo)
+func (l *logLine) write() {
+	if l.Entry.ReadsBodies && !l.Entry.Changes && l.status < http.StatusBadRequest {
+		l.writeOnce(l.s.reads, slog.LevelInfo)
 		return
 	}
-	if x.Entry.Unlogged {
+	if l.Entry.Unlogged {
 		return
 	}
-	log, sum, ctx := x.s.log, x.s.summary, x.Request.Context()
-	isError := x.Entry.Code != ""
-	failed, slow := isError || x.gone, x.worked >= slowCall
-	// A refusal changes nothing, and must not crowd real changes out of the log.
-	change := x.Entry.Changes && (!isError || x.status >= 500)
-	if x.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
-		sum.succeeded(x.Entry.Action, x.worked)
+	log, sum, ctx := l.s.log, l.s.summary, l.Request.Context()
+	isError := l.Entry.Code != ""
+	failed, slow := isError || l.gone, l.worked >= slowCall
+	// A rejection changes nothing, and must not crowd real changes out of the log.
+	change := l.Entry.Changes && (!isError || l.status >= 500)
+	if l.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
+		sum.succeeded(l.Entry.Action, l.worked)
 	}
-	if x.gone && !change { // for a change, the real status matters more
-		x.status = statusGone
+	if l.gone && !change { // for a change, the real status matters more
+		l.status = statusGone
 	}
-	level := x.level(failed, slow)
+	level := l.level(failed, slow)
 	switch {
 	case change:
-		writeLine(x.s.audit, max(level, slog.LevelInfo), "request", append(x.attrs(x.event()), x.details()...))
+		writeLine(l.s.audit, max(level, slog.LevelInfo), "request", append(l.attrs(l.event()), l.details()...))
 	case log.Enabled(ctx, slog.LevelDebug):
-		writeLine(log, level, "request", append(x.attrs(x.event()), x.details()...))
+		writeLine(log, level, "request", append(l.attrs(l.event()), l.details()...))
 	case (failed || slow) && log.Enabled(ctx, level):
-		x.logOnce(sum, level)
+		l.writeOnce(sum, level)
 	}
 }
 
-// logOnce logs the request, unless it repeats a recent one. Then sum only counts it.
-func (x *Exchange) logOnce(sum *summary, level slog.Level) {
-	e := x.event()
-	r := sum.first(e, x.ID)
+// writeOnce logs the request, unless it repeats a recent one. Then sum only counts it.
+func (l *logLine) writeOnce(sum *summary, level slog.Level) {
+	e := l.event()
+	r := sum.first(e, l.ID)
 	if r == nil {
 		return
 	}
-	attrs := x.attrs(e.clone()) // they outlive the request
+	attrs := l.attrs(e.clone()) // they outlive the request
 	sum.keep(r, level, attrs)
-	writeLine(sum.log, level, "request", append(attrs, x.details()...))
+	writeLine(sum.log, level, "request", append(attrs, l.details()...))
 }
 
 // level returns the request's log level.
-func (x *Exchange) level(failed, slow bool) slog.Level {
+func (l *logLine) level(failed, slow bool) slog.Level {
 	switch {
-	case x.injected.ExplainsError():
+	case l.injected.ExplainsError():
 		return slog.LevelInfo
-	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
+	case l.status >= 500 && l.status != http.StatusServiceUnavailable:
 		return slog.LevelError
-	case x.status >= 500, slow:
+	case l.status >= 500, slow:
 		return slog.LevelWarn
 	case failed:
 		return slog.LevelInfo
@@ -122,30 +125,30 @@ type event struct {
 	code       string
 	slow, gone bool
 	injected   string
-	// cause tells errors of the same code apart; see gist.
+	// cause tells errors of the same code apart; see fingerprint.
 	cause uint32
 	// many marks an event that merges callers and queues; see maxRepeats.
 	many                                      bool
 	queue, region, account, principal, remote string
 }
 
-func (x *Exchange) event() event {
+func (l *logLine) event() event {
 	e := event{
-		action: x.Entry.Action, code: x.Entry.Code, slow: x.worked >= slowCall, gone: x.gone, injected: x.injected.String(),
-		region: x.Caller.Region, account: x.Caller.Account, principal: x.Caller.Name(), remote: x.s.remote(x.Request),
+		action: l.Entry.Action, code: l.Entry.Code, slow: l.worked >= slowCall, gone: l.gone, injected: l.injected.String(),
+		region: l.Caller.Region, account: l.Caller.Account, principal: l.Caller.Name(), remote: l.s.remote(l.Request),
 	}
-	if x.Entry.Queue != nil {
-		e.queue = clip(x.Entry.Queue.String(), maxLoggedName)
+	if l.Entry.Queue != nil {
+		e.queue = clip(l.Entry.Queue.String(), maxLoggedName)
 	}
-	if x.Entry.Cause != nil {
-		e.cause = gist(x.Entry.Cause.Error())
+	if l.Entry.Cause != nil {
+		e.cause = fingerprint(l.Entry.Cause.Error())
 	}
 	return e
 }
 
-// gist returns a checksum of a cause without its numbers, times and hashes, which
+// fingerprint returns a checksum of a cause without its numbers, times and hashes, which
 // differ each time that the same thing goes wrong.
-func gist(cause string) uint32 {
+func fingerprint(cause string) uint32 {
 	const shortestHash = 40
 	var words []byte
 	for word := range strings.FieldsFuncSeq(clip(cause, maxLoggedCause), func(r rune) bool { return strings.ContainsRune(` ('":`, r) }) {
@@ -165,44 +168,44 @@ func (e event) clone() event {
 }
 
 // attrs returns the log attributes that all repeats of an event share.
-func (x *Exchange) attrs(e event) []slog.Attr {
+func (l *logLine) attrs(e event) []slog.Attr {
 	attrs := make([]slog.Attr, 0, 16) // with the details
 	attrs = append(attrs,
 		slog.String("action", e.action),
-		slog.String("protocol", x.Entry.Protocol),
+		slog.String("protocol", l.Entry.Protocol),
 		slog.String("queue", e.queue),
 		slog.String("region", e.region),
 		slog.String("account", e.account),
 		slog.String("principal", e.principal),
 		slog.String("remote", e.remote),
-		slog.Int("status", x.status))
-	if e.gone && x.status != statusGone {
+		slog.Int("status", l.status))
+	if e.gone && l.status != statusGone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
 	}
 	if e.injected != "" {
 		attrs = append(attrs, slog.String("injected", e.injected))
 	}
-	if x.Entry.ReadsBodies {
+	if l.Entry.ReadsBodies {
 		attrs = append(attrs, slog.Bool("reads_bodies", true))
 	}
 	if e.slow {
 		attrs = append(attrs, slog.Bool("slow", true))
 	}
 	if e.code == "" {
-		if warning := x.Entry.Cause; warning != nil {
+		if warning := l.Entry.Cause; warning != nil {
 			attrs = append(attrs, slog.String("warning", clip(warning.Error(), maxLoggedCause)))
 		}
-		if x.Entry.Hint != nil {
-			attrs = append(attrs, slog.String("detail", clip(x.Entry.Hint(), maxLoggedCause)))
+		if l.Entry.Hint != nil {
+			attrs = append(attrs, slog.String("detail", clip(l.Entry.Hint(), maxLoggedCause)))
 		}
 		return attrs
 	}
 	attrs = append(attrs, slog.String("code", e.code))
-	if cause := x.Entry.Cause; cause != nil {
+	if cause := l.Entry.Cause; cause != nil {
 		attrs = append(attrs, slog.String("cause", clip(cause.Error(), maxLoggedCause)))
 	}
-	if x.Entry.Hint != nil {
-		if hint := x.Entry.Hint(); hint != "" {
+	if l.Entry.Hint != nil {
+		if hint := l.Entry.Hint(); hint != "" {
 			attrs = append(attrs, slog.String("hint", hint))
 		}
 	}
@@ -210,11 +213,11 @@ func (x *Exchange) attrs(e event) []slog.Attr {
 }
 
 // details returns the log attributes specific to this request.
-func (x *Exchange) details() []slog.Attr {
+func (l *logLine) details() []slog.Attr {
 	return []slog.Attr{
-		milliseconds("duration_ms", time.Since(x.start)),
-		milliseconds("worked_ms", x.worked),
-		slog.String("request_id", x.ID),
+		milliseconds("duration_ms", time.Since(l.start)),
+		milliseconds("worked_ms", l.worked),
+		slog.String("request_id", l.ID),
 	}
 }
 
@@ -229,7 +232,7 @@ func writeLine(log *slog.Logger, level slog.Level, text string, attrs []slog.Att
 	_ = log.Handler().Handle(context.Background(), line) // nowhere to report an error
 }
 
-// clip truncates text to most bytes of valid UTF-8.
-func clip(text string, most int) string {
-	return strings.ToValidUTF8(text[:min(len(text), most)], "")
+// clip truncates text to maxBytes of valid UTF-8.
+func clip(text string, maxBytes int) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxBytes)], "")
 }

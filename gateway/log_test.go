@@ -159,9 +159,9 @@ func TestSummary(t *testing.T) {
 	})
 }
 
-// The log says why the gateway itself refused a request, and where health checks
+// The log says why the gateway itself rejected a request, and where health checks
 // are when somebody looks for them here.
-func TestRefusalsSayWhy(t *testing.T) {
+func TestRejectionsSayWhy(t *testing.T) {
 	t.Parallel()
 	withLog(t, slog.LevelInfo, answers, func(s *logged) {
 		for _, test := range []struct{ request, cause, hint string }{
@@ -354,13 +354,13 @@ func TestChangesHaveLines(t *testing.T) {
 	})
 }
 
-// A refused change is logged as an ordinary error, not in the audit log.
-func TestRefusedChanges(t *testing.T) {
+// A rejected change is logged as an ordinary error, not in the audit log.
+func TestRejectedChanges(t *testing.T) {
 	t.Parallel()
-	refuse := func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
+	reject := func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 		return compat.Result{}, sqs.QueueDoesNotExist.New("")
 	}
-	withLog(t, slog.LevelInfo, refuse, func(s *logged) {
+	withLog(t, slog.LevelInfo, reject, func(s *logged) {
 		for range 5 {
 			s.call("DeleteQueue", `{"QueueUrl":"jobs"}`, "us-east-1")
 		}
@@ -426,12 +426,12 @@ func TestStuck(t *testing.T) {
 	})
 }
 
-// Refusals of one client have a line each when their causes differ by more than numbers.
-func TestDifferentRefusalsHaveLines(t *testing.T) {
-	refuse := func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+// Rejections of one client have a line each when their causes differ by more than numbers.
+func TestDifferentRejectionsHaveLines(t *testing.T) {
+	reject := func(_ context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 		return compat.Result{}, &protocol.Error{Kind: protocol.InvalidSignature, Cause: errors.New(*call.Input.(*sqs.SendMessageInput).MessageBody)}
 	}
-	withLog(t, slog.LevelInfo, refuse, func(s *logged) {
+	withLog(t, slog.LevelInfo, reject, func(s *logged) {
 		for _, cause := range []string{"key AKIA2: no match", "key AKIA3: no match", "key AKIA3: expired (20260101T000000Z)", "key AKIA3: expired (20260101T000001Z)"} {
 			s.call("SendMessage", `{"QueueUrl":"q","MessageBody":"`+cause+`"}`, "us-east-1")
 		}

@@ -8,7 +8,7 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-// Cross-site pages are refused, with any method or headers. Our own pages and
+// Cross-site pages are rejected, with any method or headers. Our own pages and
 // non-browser clients are served.
 func TestCrossSite(t *testing.T) {
 	t.Parallel()
@@ -73,7 +73,7 @@ func TestCrossSite(t *testing.T) {
 	}
 }
 
-// A preflight is answered for listed origins and refused for all others.
+// A preflight is answered for listed origins and rejected for all others.
 func TestPreflight(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{AllowOrigins: []string{"https://app.example.com/"}})
@@ -110,7 +110,7 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-// Without --allow-origin no answer carries a CORS header.
+// Without --allow-origin no response carries a CORS header.
 func TestNoCORS(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{})
@@ -171,7 +171,7 @@ func TestReboundName(t *testing.T) {
 }
 
 // Over plain HTTP, a browser's GET has neither Origin nor Sec-Fetch-Site unless it goes to
-// localhost. It is refused all the same, and programs are served.
+// localhost. It is rejected all the same, and programs are served.
 func TestUnlabeledPages(t *testing.T) {
 	t.Parallel()
 	const (

@@ -26,7 +26,7 @@ func FuzzPeer(f *testing.F) {
 		}
 		p := s.peerOf(r)
 		if !IsHost(p.host) {
-			return // refused
+			return // rejected
 		}
 		base := s.baseURL(p)
 		u, err := url.Parse(base + "/000000000000/q")

@@ -137,7 +137,7 @@ func TestBaseURLOfConnection(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, want := gatewaytest.ReadAnswer(t, resp).Text, "<QueueUrl>"+test.want+"/000000000000/q</QueueUrl>"; !strings.Contains(got, want) {
+		if got, want := gatewaytest.ReadResponse(t, resp).Text, "<QueueUrl>"+test.want+"/000000000000/q</QueueUrl>"; !strings.Contains(got, want) {
 			t.Errorf("after %q got %s, want %s", test.headers, got, want)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// Observer lets the engine tell [Options.Calls] what the request does.
+// Observer lets the engine report to [Options.Calls] what the request does.
 func (i *requestInfo) Observer() engine.Observer {
 	if i.s.o.Calls == nil {
 		return nil
@@ -51,9 +51,9 @@ func (x *Exchange) record() {
 		if e.Cause != nil {
 			failure.Cause = engine.ErrorCode(e.Cause)
 		}
-		if x.refusal != nil {
-			failure.Advice = advice[x.refusal.Reason]
-			failure.Mistake = x.refusal.mistake
+		if x.rejection != nil {
+			failure.Advice = advice[x.rejection.Reason]
+			failure.Mistake = x.rejection.mistake
 		}
 	}
 	x.traced().Injected = x.injected

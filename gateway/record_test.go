@@ -15,7 +15,7 @@ import (
 )
 
 // The reasons are read from the source, so that a new one cannot be forgotten.
-func TestEveryRefusalHasAdvice(t *testing.T) {
+func TestEveryRejectionHasAdvice(t *testing.T) {
 	t.Parallel()
 	file, err := parser.ParseFile(token.NewFileSet(), "rejection.go", nil, 0)
 	if err != nil {

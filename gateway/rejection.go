@@ -8,7 +8,7 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// Reason is why the front refuses a request.
+// Reason is why the server rejects a request.
 type Reason int
 
 // The reasons. Temporary ones map to 503 or 429, which clients retry. Permanent ones
@@ -18,8 +18,8 @@ const (
 	Internal Reason = iota
 	// Stopping means the server is shutting down.
 	Stopping
-	// Full means there are too many connections.
-	Full
+	// TooManyConnections means there are too many connections.
+	TooManyConnections
 	// NoMemory means the request or its response does not fit the memory budget.
 	NoMemory
 	// Busy means too much work is waiting, or a key is over its rate.
@@ -32,11 +32,11 @@ const (
 	LongURL
 	// BadHost means the Host header is malformed.
 	BadHost
-	// ForeignPage means a browser sent the request for another site's page.
-	ForeignPage
-	// Exposed means a plaintext request arrived where TLS is required.
-	Exposed
-	// Unavailable means the server cannot store anything. The front never refuses for
+	// CrossSite means a browser sent the request for another site's page.
+	CrossSite
+	// TLSRequired means a plaintext request arrived where TLS is required.
+	TLSRequired
+	// Unavailable means the server cannot store anything. The server never rejects for
 	// this reason itself.
 	Unavailable
 	// IncompleteSignature and the following reject a signature. In order: a part is
@@ -49,7 +49,7 @@ const (
 	OutdatedSignature
 )
 
-// Rejection describes, independently of any API, why the front refused a request.
+// Rejection describes, independently of any API, why the server rejected a request.
 type Rejection struct {
 	Reason Reason
 	// Status is the default HTTP status. An API may use its own.
@@ -60,61 +60,61 @@ type Rejection struct {
 	Detail string
 	// RetryAfter is how long the client should wait; zero if unknown.
 	RetryAfter time.Duration
-	// Precaution is true if the front only cannot rule the reason out. A door may then
-	// still answer a health check.
+	// Precaution is true if the server suspects the reason but cannot confirm it. An API
+	// may then still serve a health check.
 	Precaution bool
 	// mistake refines Reason for the advice of [Options.Calls].
 	mistake requestlog.Mistake
 }
 
-// Refusals without a limit in their text.
+// Rejections without a limit in their text.
 var (
-	internal    = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "The server has failed."}
-	stopping    = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
-	cutOff      = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
-	full        = &Rejection{Reason: Full, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
-	noMemory    = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server holds too many bytes of requests and answers. Try again."}
-	busy        = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
-	slowBody    = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
-	brokenBody  = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
-	emptyBody   = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
-	badHost     = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
-	foreignPage = &Rejection{Reason: ForeignPage, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
+	internal           = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "The server has failed."}
+	stopping           = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
+	transferAborted    = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
+	tooManyConnections = &Rejection{Reason: TooManyConnections, Status: http.StatusServiceUnavailable, Text: "The server has too many open connections. Try again."}
+	noMemory           = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server holds too many bytes of requests and answers. Try again."}
+	busy               = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
+	slowBody           = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
+	brokenBody         = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
+	emptyBody          = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
+	badHost            = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
+	crossSite          = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
 		"which may not use this server. The server's --allow-origin option lists the origins that may."}
-	noToken = &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
-	exposed = &Rejection{Reason: Exposed, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
+	noToken     = &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues keys new NAME --token" makes one.`}
+	tlsRequired = &Rejection{Reason: TLSRequired, Status: http.StatusForbidden, Text: "The server takes requests over TLS only: use https:// in the endpoint."}
 )
 
-// Refusals of a GET that does not say which page, if any, has sent it.
+// Rejections of a GET that does not say which page, if any, has sent it.
 var (
 	unlabeledPage = &Rejection{
-		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
 		Text: "The request comes from a browser that does not say which web page sent it. " +
 			"Use localhost in the address, or call from a page that the server's --allow-origin option lists.",
 	}
-	typedChange = &Rejection{
-		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+	addressBarChange = &Rejection{
+		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
 		Text: "From a browser's address bar, only Get and List actions work, because another site could redirect there. " +
 			"Use curl or an SDK.",
 	}
 	publicHost = &Rejection{
-		Reason: ForeignPage, Status: http.StatusForbidden, Precaution: true,
+		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
 		Text: "The Host is a public name, which a web page could point at this server. " +
 			"Use POST or the server's address, or give the server that name with --public-url.",
 	}
 )
 
-// tooLarge refuses a body over the limit.
+// tooLarge rejects a body over the limit.
 func tooLarge(limit int64) *Rejection {
 	return &Rejection{Reason: TooLarge, Status: http.StatusRequestEntityTooLarge, Text: fmt.Sprintf("The request must be shorter than %d bytes.", limit+1)}
 }
 
-// longURL refuses a request line over the limit.
+// longURL rejects a request line over the limit.
 func longURL(limit int) *Rejection {
 	return &Rejection{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
 }
 
-// overRate refuses a request over its key's rate limit.
+// overRate rejects a request over its key's rate limit.
 func overRate(key string, limit int, sharing string, wait time.Duration) *Rejection {
 	return &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
 		"The access key %s is over its limit of %d requests a second%s. Wait a short while and then retry the operation.", key, limit, sharing)}

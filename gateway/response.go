@@ -10,7 +10,7 @@ import (
 // Response is a complete response, except for API-specific headers.
 type Response struct {
 	Status int
-	// ContentType is empty for an answer without a body.
+	// ContentType is empty for a response without a body.
 	ContentType string
 	Body        []byte
 }
@@ -29,38 +29,36 @@ func (x *Exchange) SetHeader(name, value string) {
 
 // Write sends a complete response. If the client is gone, it undoes the request's
 // claim. It cannot detect a client that disconnects between this write and its own
-// read. If there is no memory for the response, it calls the door's Reject instead.
-func (x *Exchange) Write(a Response) {
-	if x.refusal == nil { // a refusal is short, and its connection may linger
-		if refusal := x.ReserveResponse(len(a.Body)); refusal != nil {
-			x.refuse(refusal)
+// read. If there is no memory for the response, it calls the API's Reject instead.
+func (x *Exchange) Write(r Response) {
+	if x.rejection == nil { // a rejection is short, and its connection may linger
+		if rejection := x.ReserveResponse(len(r.Body)); rejection != nil {
+			x.reject(rejection)
 			return
 		}
 	}
 	x.Waiting(true) // now waiting for the client
 	if x.isUnverified() && x.conn != nil {
 		x.AllowEviction() // a client that never reads or keeps sending holds a connection too
-		x.conn.servedStranger.Store(true)
+		x.conn.servedUnverified.Store(true)
 	}
-	x.status = a.Status
-	if x.losesAnswer {
+	x.status = r.Status
+	if x.dropsResponse {
 		x.gone = true
 		return
 	}
-	// A body timeout also cancels the context, though the client is still there. If
-	// messages were claimed, it is worth checking the socket too.
-	if x.Request.Context().Err() != nil && x.refusal != slowBody && x.refusal != cutOff || x.Undo != nil && x.conn.hungUp() {
+	if x.clientIsGone() {
 		x.gone = true
-		x.takeBack()
+		x.undo()
 		return
 	}
-	if a.Status != http.StatusNoContent {
-		x.SetHeader("Content-Length", strconv.Itoa(len(a.Body)))
+	if r.Status != http.StatusNoContent {
+		x.SetHeader("Content-Length", strconv.Itoa(len(r.Body)))
 	}
-	if a.ContentType != "" {
-		x.SetHeader("Content-Type", a.ContentType)
+	if r.ContentType != "" {
+		x.SetHeader("Content-Type", r.ContentType)
 	}
-	x.addRetryAfter(a.Status)
+	x.addRetryAfter(r.Status)
 	rc := http.NewResponseController(x.w)
 	if x.unread {
 		// Respond without waiting for the body. The connection cannot be reused, because
@@ -71,10 +69,10 @@ func (x *Exchange) Write(a Response) {
 		x.SetHeader("Connection", "close")
 	}
 	x.written = true
-	x.w.WriteHeader(a.Status)
+	x.w.WriteHeader(r.Status)
 	var err error
-	if len(a.Body) > 0 && x.Request.Method != http.MethodHead {
-		_, err = x.w.Write(a.Body)
+	if len(r.Body) > 0 && x.Request.Method != http.MethodHead {
+		_, err = x.w.Write(r.Body)
 	}
 	// net/http buffers small responses until the handler returns, which is too late to
 	// notice a failed write.
@@ -83,13 +81,24 @@ func (x *Exchange) Write(a Response) {
 	}
 	if err != nil {
 		x.gone = true
-		x.takeBack()
+		x.undo()
 		return
 	}
 	x.Undo = nil
-	if x.unread && x.refusal != cutOff {
+	if x.unread && x.rejection != transferAborted {
 		x.linger()
 	}
+}
+
+// clientIsGone reports whether the client has disconnected. Asking the socket costs a system
+// call, which is worth it only if the request has something to undo.
+func (x *Exchange) clientIsGone() bool {
+	// A body timeout also cancels the context, though the client is still there.
+	bodyTimedOut := x.rejection == slowBody || x.rejection == transferAborted
+	if x.Request.Context().Err() != nil && !bodyTimedOut {
+		return true
+	}
+	return x.Undo != nil && x.conn.hungUp()
 }
 
 // Stream returns a writer for a streamed response, which does not count against the
@@ -108,7 +117,7 @@ type stream struct {
 	x *Exchange
 }
 
-// WriteHeader begins the answer.
+// WriteHeader begins the response.
 func (s *stream) WriteHeader(status int) {
 	if !s.x.written && status >= http.StatusOK {
 		s.x.addRetryAfter(status)
@@ -128,7 +137,7 @@ func (s *stream) Write(p []byte) (int, error) {
 // Unwrap is for [http.ResponseController].
 func (s *stream) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
-// EntryOf returns the log entry of the request that w answers, or nil if w does not come
+// EntryOf returns the log entry of the request that w responds to, or nil if w does not come
 // from [Exchange.Stream].
 func EntryOf(w http.ResponseWriter) *Entry {
 	if s, ok := w.(*stream); ok {

@@ -10,12 +10,12 @@ import (
 // retryDelays holds the range of retry delays for each reason. Each client gets a
 // random delay, so they do not all return at once. AWS SDKs wait at most 5 s.
 var retryDelays = map[Reason][2]time.Duration{
-	Stopping:    {time.Second, 3 * time.Second}, // another server has to start
-	Full:        {time.Second, 3 * time.Second},
-	NoMemory:    {100 * time.Millisecond, time.Second},
-	Busy:        {100 * time.Millisecond, time.Second},
-	SlowBody:    {100 * time.Millisecond, time.Second},
-	Unavailable: {time.Second, 5 * time.Second}, // somebody has to make room on the disk
+	Stopping:           {time.Second, 3 * time.Second}, // another server has to start
+	TooManyConnections: {time.Second, 3 * time.Second},
+	NoMemory:           {100 * time.Millisecond, time.Second},
+	Busy:               {100 * time.Millisecond, time.Second},
+	SlowBody:           {100 * time.Millisecond, time.Second},
+	Unavailable:        {time.Second, 5 * time.Second}, // somebody has to make room on the disk
 }
 
 // RetryAfter sets the response's retry headers. If after is zero, it picks a delay that
@@ -38,10 +38,13 @@ func (x *Exchange) RetryAfter(r Reason, after time.Duration) {
 
 // addRetryAfter sets the retry headers on a 503 or 429 response that lacks them.
 func (x *Exchange) addRetryAfter(status int) {
+	retryable := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
+	if !retryable || x.w.Header()["Retry-After"] != nil {
+		return
+	}
 	switch {
-	case status != http.StatusServiceUnavailable && status != http.StatusTooManyRequests || x.w.Header()["Retry-After"] != nil:
-	case x.refusal != nil:
-		x.RetryAfter(x.refusal.Reason, x.refusal.RetryAfter)
+	case x.rejection != nil:
+		x.RetryAfter(x.rejection.Reason, x.rejection.RetryAfter)
 	case x.s.draining.Load():
 		x.RetryAfter(Stopping, 0)
 	default:

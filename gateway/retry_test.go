@@ -60,8 +60,8 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-// The refusals of the front say so too.
-func TestRetryAfterRefusal(t *testing.T) {
+// The rejections of the server say so too.
+func TestRetryAfterRejection(t *testing.T) {
 	t.Parallel()
 	b := gatewaytest.Start(t, gatewaytest.Options{Busy: func(int64) bool { return true }})
 	a := b.Raw(t, http.MethodPost, jsonHead+"SendMessage\nContent-Length: 100000", "")

@@ -17,14 +17,14 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// Options configure a [Server]. Door and Log are required. So are Account and Region if
-// the door uses Exchange.Caller.
+// Options configure a [Server]. API and Log are required. So are Account and Region if
+// the API uses Exchange.Caller.
 type Options struct {
-	// API is the API that the port serves.
+	// API is what the port serves.
 	API API
-	// APIChecksOrigin leaves the checks of Origin and Host to the door. Otherwise the
-	// front refuses cross-site requests and malformed hosts. Such a door also decides
-	// itself whether a request gives way while its body arrives; see [Exchange.AllowEviction].
+	// APIChecksOrigin leaves the checks of Origin and Host to the API. Otherwise the server
+	// rejects cross-site requests and malformed hosts. Such an API also decides whether a
+	// request may be evicted while its body arrives; see [Exchange.AllowEviction].
 	APIChecksOrigin bool
 	Log             *slog.Logger
 	// Audit logs changes to queues and reads of bodies, which Log's level must not hide. It
@@ -49,7 +49,7 @@ type Options struct {
 	PublicURL string
 	// Certificate lets the port speak TLS. Nil for plain HTTP.
 	Certificate Certificate
-	// RequireTLS refuses requests that the client sent in plaintext, directly or through
+	// RequireTLS rejects requests that the client sent in plaintext, directly or through
 	// a trusted proxy.
 	RequireTLS bool
 	// TrustedProxies are the addresses whose X-Forwarded-Proto, -Host and -For
@@ -62,21 +62,21 @@ type Options struct {
 	// Drain, if set, is called by Shutdown. It ends waiting receives with no messages and
 	// keeps later ones from waiting.
 	Drain func()
-	// Busy, if set, reports whether a payload of this size would now be refused for
-	// overload. Large bodies are then refused unread. It must not block.
+	// Busy, if set, reports whether a payload of this size would now be rejected for
+	// overload. Large bodies are then rejected unread. It must not block.
 	Busy func(bytes int64) bool
 	// Nodes share the rate of each access key equally.
 	Nodes engine.NodeCount
 }
 
-// Server is the front of one port. Make one with [New].
+// Server serves one port. Make one with [New].
 type Server struct {
 	o       Options
 	log     *slog.Logger
 	audit   *slog.Logger
 	summary *summary
-	// reads has its own summary, so that the errors of strangers cannot crowd out who read
-	// message bodies.
+	// reads has its own summary, so that the errors of anonymous callers cannot crowd out
+	// who read message bodies.
 	reads   *summary
 	work    work
 	limits  Limits
@@ -90,13 +90,13 @@ type Server struct {
 	port string
 
 	draining atomic.Bool
-	// portStays is true when the port outlives the server; see KeepPort.
-	portStays atomic.Bool
+	// keepsPort is true when the port outlives the server; see KeepPort.
+	keepsPort atomic.Bool
 	listener  atomic.Pointer[limitedListener]
 	running   atomic.Int64
 	// transfers ends when a stopping server can wait no longer for streamed bodies.
-	transfers    context.Context
-	cutTransfers context.CancelFunc
+	transfers      context.Context
+	abortTransfers context.CancelFunc
 	// ended gets a value when the last running request ended while draining.
 	ended chan struct{}
 	// keyRates counts the requests of access keys, by their ids.
@@ -120,19 +120,19 @@ func New(o Options) *Server {
 	for _, origin := range o.AllowOrigins {
 		s.origins[strings.ToLower(strings.TrimRight(origin, "/"))] = true
 	}
-	s.transfers, s.cutTransfers = context.WithCancel(context.Background())
+	s.transfers, s.abortTransfers = context.WithCancel(context.Background())
 	s.keyRates.Nodes = o.Nodes
 	s.memory.limit = s.limits.MaxMemory
 	s.unverified = newUnverifiedBudget(s.limits.MaxMemory / 8)
 	s.conns = newConnections(s.limits)
 	s.http = &http.Server{
 		Handler: s,
-		// Leave a margin, so that the door can refuse a long URL in its own format.
+		// Leave a margin, so that the API can reject a long URL in its own format.
 		MaxHeaderBytes:               s.limits.MaxHeader + s.limits.MaxHeader/4,
 		ReadHeaderTimeout:            s.limits.HeaderTimeout,
 		IdleTimeout:                  s.limits.IdleTimeout,
 		ConnContext:                  connContext,
-		ConnState:                    noteState,
+		ConnState:                    trackState,
 		ErrorLog:                     slog.NewLogLogger(s.log.Handler(), slog.LevelWarn),
 		DisableGeneralOptionsHandler: true,
 	}
@@ -140,12 +140,12 @@ func New(o Options) *Server {
 	return s
 }
 
-// Serve answers requests on l until Shutdown or Close, and then returns nil. It
+// Serve handles requests on l until Shutdown or Close, and then returns nil. It
 // closes l. It must be called once.
 func (s *Server) Serve(l net.Listener) error {
 	limited := &limitedListener{
 		Listener: l, closed: make(chan struct{}), conns: s.conns, writeTimeout: s.limits.WriteTimeout,
-		handshakeTimeout: s.limits.HeaderTimeout, noteFirst: s.noteFirst,
+		handshakeTimeout: s.limits.HeaderTimeout, onFirstRead: s.onFirstRead,
 	}
 	implied := 80
 	if s.o.Certificate != nil {
@@ -172,7 +172,7 @@ func (s *Server) Connections() int64 { return s.conns.open.Load() }
 // Reserved returns how many bytes of Limits.MaxMemory are in use.
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
-// Shutdown stops the server gracefully. It refuses new requests with 503, ends waiting
+// Shutdown stops the server gracefully. It rejects new requests with 503, ends waiting
 // receives with no messages, and lets other requests finish. Streamed bodies get half the
 // time. If ctx ends or Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
 // requests that ignore their context can outlive it.
@@ -183,8 +183,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, s.limits.StopTimeout)
 	defer cancel()
-	defer time.AfterFunc(s.limits.StopTimeout/2, s.cutTransfers).Stop()
-	s.part(limited)
+	defer time.AfterFunc(s.limits.StopTimeout/2, s.abortTransfers).Stop()
+	s.drain(limited)
 	err := s.http.Shutdown(limited)
 	if err != nil {
 		_ = s.http.Close() // ends the contexts of the requests still running

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// foreignSession refuses a session that is not used by the server's own page.
-var foreignSession = &Rejection{Reason: ForeignPage, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
+// crossSiteSession rejects a session that is not used by the server's own page.
+var crossSiteSession = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
 	`Programs send "Authorization: Bearer TOKEN".`}
 
 // SessionCookie returns the cookie that carries a session, without path and age.
@@ -32,7 +32,7 @@ func (s *Server) readSession(x *Exchange) *Rejection {
 			continue
 		}
 		if !x.isFromOwnPage() {
-			return foreignSession
+			return crossSiteSession
 		}
 		x.identify(id)
 		break

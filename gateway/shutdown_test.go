@@ -16,7 +16,7 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-// Shutdown answers the receives that wait, empty, refuses what comes after on
+// Shutdown answers the receives that wait, empty, rejects what comes after on
 // open connections, and closes the port.
 func TestShutdown(t *testing.T) {
 	t.Parallel()
@@ -37,7 +37,7 @@ func TestShutdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := gatewaytest.ReadAnswer(t, resp)
+	a := gatewaytest.ReadResponse(t, resp)
 	if a.StatusCode != 503 || !a.Close || !strings.Contains(a.Text, "#ServiceUnavailable") {
 		t.Errorf("while draining: got %d, closed %t, %s; want 503 ServiceUnavailable and closed", a.StatusCode, a.Close, a.Text)
 	}
@@ -53,7 +53,7 @@ func TestShutdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := gatewaytest.ReadAnswer(t, resp); a.StatusCode != 200 || !a.Close {
+	if a := gatewaytest.ReadResponse(t, resp); a.StatusCode != 200 || !a.Close {
 		t.Errorf("the waiting receive: got %d, closed %t; want 200 and closed", a.StatusCode, a.Close)
 	}
 	if err := waitRecv(t, "the end", stopped); err != nil {
@@ -130,7 +130,7 @@ func TestShutdownSeesClientsOff(t *testing.T) {
 				defer c.Close()
 				answers := bufio.NewReader(c)
 				io.WriteString(c, send)
-				discardAnswer(t, answers)
+				discardResponse(t, answers)
 				stopped := make(chan error, 1)
 				go func() { stopped <- b.Shutdown(context.Background()) }()
 				time.Sleep(50 * time.Millisecond)
@@ -139,7 +139,7 @@ func TestShutdownSeesClientsOff(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if a := gatewaytest.ReadAnswer(t, resp); a.StatusCode != want || !a.Close {
+				if a := gatewaytest.ReadResponse(t, resp); a.StatusCode != want || !a.Close {
 					t.Errorf("got %d, closed %t; want %d and closed", a.StatusCode, a.Close, want)
 				}
 				if err := <-stopped; err != nil {

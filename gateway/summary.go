@@ -65,8 +65,8 @@ type repeat struct {
 	began time.Time
 	level slog.Level
 	attrs []slog.Attr // nil until keep
-	// again counts the repeats since the last line. last is the latest request's id.
-	again int
+	// count is the number of repeats since the last line. last is the latest request's id.
+	count int
 	last  string
 }
 
@@ -95,7 +95,7 @@ func (s *summary) first(e event, id string) *repeat {
 		r = s.repeats[e]
 	}
 	if r != nil {
-		r.again++
+		r.count++
 		r.last = id
 		return nil
 	}
@@ -172,7 +172,7 @@ func (s *summary) take() (lines []summaryLine) {
 		}})
 	}
 	for e, r := range s.repeats {
-		if r.again == 0 {
+		if r.count == 0 {
 			if time.Since(r.began) >= summaryEvery {
 				delete(s.repeats, e)
 			}
@@ -182,8 +182,8 @@ func (s *summary) take() (lines []summaryLine) {
 			continue // its first line is being written
 		}
 		lines = append(lines, summaryLine{r.level, "request", append(r.attrs[:len(r.attrs):len(r.attrs)],
-			slog.Int("repeated", r.again), seconds, slog.String("request_id", r.last))})
-		r.again = 0
+			slog.Int("repeated", r.count), seconds, slog.String("request_id", r.last))})
+		r.count = 0
 	}
 	if len(s.repeats) > 0 {
 		s.arm() // until they stop repeating for a minute

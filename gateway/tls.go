@@ -36,8 +36,8 @@ func newTLSConfig(certificate Certificate) *tls.Config {
 type secureConn struct {
 	*tls.Conn
 	raw *rawConn
-	// heard is true once the first byte has arrived. plain is true if it was not TLS.
-	heard, plain bool
+	// started is true once the first byte has arrived. plain is true if it was not TLS.
+	started, plain bool
 }
 
 func newSecureConn(c net.Conn, config *tls.Config) *secureConn {
@@ -47,11 +47,11 @@ func newSecureConn(c net.Conn, config *tls.Config) *secureConn {
 
 // Read reads TLS or plaintext, depending on the connection's first byte.
 func (c *secureConn) Read(p []byte) (int, error) {
-	if !c.heard {
+	if !c.started {
 		if err := c.raw.peekFirst(); err != nil {
 			return 0, err
 		}
-		c.heard, c.plain = true, c.raw.first != handshakeRecord
+		c.started, c.plain = true, c.raw.first != handshakeRecord
 	}
 	if c.plain {
 		return c.raw.Read(p)
@@ -125,33 +125,39 @@ func (c *countedConn) isSecure() bool {
 	return ok && !secure.plain
 }
 
-// isExposed reports whether a plaintext request reached a server that requires TLS. It
+// lacksRequiredTLS reports whether a plaintext request reached a server that requires TLS. It
 // honors the scheme that a trusted proxy forwards.
-func (x *Exchange) isExposed() bool {
+func (x *Exchange) lacksRequiredTLS() bool {
 	if x.peer.scheme == "https" {
 		return false
 	}
-	return x.s.o.RequireTLS || x.s.o.Certificate != nil && !x.conn.isSecure()
+	plainOnTLSPort := x.s.o.Certificate != nil && !x.conn.isSecure()
+	return x.s.o.RequireTLS || plainOnTLSPort
 }
 
-// noteFirst logs TLS problems in a connection's first read. The client's own error
+// onFirstRead logs TLS problems in a connection's first read. The client's own error
 // rarely explains them.
-func (s *Server) noteFirst(remote string, read []byte, err error) {
+func (s *Server) onFirstRead(remote string, read []byte, err error) {
 	var alert *net.OpError
 	switch {
 	case s.o.Certificate == nil && len(read) > 0 && read[0] == handshakeRecord:
-		s.noteFault(remote, errors.New("the client speaks TLS, and this port does not"),
+		s.logTLSError(remote, errors.New("the client speaks TLS, and this port does not"),
 			"use http:// in the client's endpoint, or give the server a certificate with --tls-cert and --tls-key")
-	case s.o.Certificate == nil || err == nil || errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET):
+	case s.o.Certificate == nil, err == nil, isDisconnect(err):
 	case errors.As(err, &alert) && alert.Op == "remote error":
-		s.noteFault(remote, err, "the client does not accept the certificate: it must match the name in the client's endpoint, and come from a CA that the client trusts")
+		s.logTLSError(remote, err, "the client does not accept the certificate: it must match the name in the client's endpoint, and come from a CA that the client trusts")
 	default:
-		s.noteFault(remote, err, "the client may not trust the certificate, or the client and the server have no version of TLS in common")
+		s.logTLSError(remote, err, "the client may not trust the certificate, or the client and the server have no version of TLS in common")
 	}
 }
 
-// noteFault logs why no request could be read from a connection.
-func (s *Server) noteFault(remote string, cause error, hint string) {
+// isDisconnect reports whether a read failed only because the connection ended or fell silent.
+func isDisconnect(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.ECONNRESET)
+}
+
+// logTLSError logs why no request could be read from a connection.
+func (s *Server) logTLSError(remote string, cause error, hint string) {
 	e := event{code: "TLS", remote: remote}
 	r := s.summary.first(e, "")
 	if r == nil {

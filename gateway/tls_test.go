@@ -14,10 +14,10 @@ import (
 // Hang-ups, limits and deadlines are the same when the port speaks TLS.
 func TestOverTLS(t *testing.T) {
 	for name, test := range map[string]func(*testing.T){
-		"AnswerHeaders":            TestAnswerHeaders,
+		"ResponseHeaders":          TestResponseHeaders,
 		"BodyLimit":                TestBodyLimit,
 		"ChunkedBody":              TestChunkedBody,
-		"ClientGoneBeforeAnswer":   TestClientGoneBeforeAnswer,
+		"ClientGoneBeforeResponse": TestClientGoneBeforeResponse,
 		"ClientGoneThisMoment":     TestClientGoneThisMoment,
 		"ClientGoneWhileWaiting":   TestClientGoneWhileWaiting,
 		"CloseEndsSends":           TestCloseEndsSends,
@@ -31,12 +31,12 @@ func TestOverTLS(t *testing.T) {
 		"LongURL":                  TestLongURL,
 		"ManyHeaders":              TestManyHeaders,
 		"MemoryLimit":              TestMemoryLimit,
-		"MemoryLimitOfAnswers":     TestMemoryLimitOfAnswers,
+		"MemoryLimitOfResponses":   TestMemoryLimitOfResponses,
 		"MemoryLimitOfMessages":    TestMemoryLimitOfMessages,
 		"NoRoomAfterTheEnd":        TestNoRoomAfterTheEnd,
-		"NoUndoOfAnswered":         TestNoUndoOfAnswered,
+		"NoUndoOfServed":           TestNoUndoOfServed,
 		"Pipelined":                TestPipelined,
-		"RefusedWhileSending":      TestRefusedWhileSending,
+		"RejectedWhileSending":     TestRejectedWhileSending,
 		"Shutdown":                 TestShutdown,
 		"ShutdownSeesClientsOff":   TestShutdownSeesClientsOff,
 		"ShutdownTimeout":          TestShutdownTimeout,
@@ -50,7 +50,7 @@ func TestOverTLS(t *testing.T) {
 	}
 }
 
-// A plaintext request to a TLS server is refused in its own protocol. A trusted proxy's
+// A plaintext request to a TLS server is rejected in its own protocol. A trusted proxy's
 // forwarded scheme is honored.
 func TestExposed(t *testing.T) {
 	t.Parallel()

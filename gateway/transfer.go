@@ -11,47 +11,47 @@ import (
 	"queues/engine"
 )
 
-// transferRoom is the memory of one streamed body: a piece, and the store's copy of it.
-const transferRoom = 2 * engine.ChunkBytes
+// transferBytes is the memory of one streamed body: a chunk, and the store's copy of it.
+const transferBytes = 2 * engine.ChunkBytes
 
 // ErrRejected is what the reader of [Exchange.Upload] fails with. [Exchange.Rejection] says why.
-var ErrRejected = errors.New("the front has refused the request")
+var ErrRejected = errors.New("the server has rejected the request")
 
-// Rejection returns why the front has refused the request; nil if it has not.
-func (x *Exchange) Rejection() *Rejection { return x.refusal }
+// Rejection returns why the server has rejected the request; nil if it has not.
+func (x *Exchange) Rejection() *Rejection { return x.rejection }
 
 // BeginTransfer reserves the memory to stream a body of that length in either direction;
 // negative if it is unknown. It takes the place of Body, and must follow authentication:
 // nothing checks a signature over a streamed body.
 func (x *Exchange) BeginTransfer(length int64) *Rejection {
-	room := int64(transferRoom)
+	needed := int64(transferBytes)
 	if length >= 0 {
-		room = 2 * min(length, engine.ChunkBytes)
+		needed = 2 * min(length, engine.ChunkBytes)
 	}
-	if x.refusal == nil && !x.s.memory.reserveBody(room) {
-		x.refusal = noMemory
+	if x.rejection == nil && !x.s.memory.reserveBody(needed) {
+		x.rejection = noMemory
 	}
-	if x.refusal == nil {
-		x.held += room
+	if x.rejection == nil {
+		x.held += needed
 		x.Waiting(false)
 	}
-	return x.refusal
+	return x.rejection
 }
 
 // Upload returns the body as a stream of one byte or more. The client has
-// Limits.BodyTimeout for each MiB. The first read answers "Expect: 100-continue". Call done
+// Limits.BodyTimeout for each MiB. The first read responds to "Expect: 100-continue". Call done
 // before responding.
 func (x *Exchange) Upload() (body io.Reader, done func()) {
 	u := &upload{x: x, control: http.NewResponseController(x.w)}
-	return u, x.onCut(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
+	return u, x.onAbort(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
 }
 
-// onCut calls cut if a stopping server ends its transfers before done is called.
-func (x *Exchange) onCut(cut func()) (done func()) {
+// onAbort calls abort if a stopping server ends its transfers before done is called.
+func (x *Exchange) onAbort(abort func()) (done func()) {
 	called := make(chan struct{})
 	stop := context.AfterFunc(x.s.transfers, func() {
 		defer close(called)
-		cut()
+		abort()
 	})
 	return func() {
 		if !stop() {
@@ -75,16 +75,22 @@ func (u *upload) Read(p []byte) (int, error) {
 		return 0, u.end()
 	}
 	_ = u.control.SetReadDeadline(began.Add(x.s.limits.BodyTimeout - u.waited))
-	n, err := 0, x.s.transfers.Err() // after the deadline is set, or it would undo a cut
+	n := 0
+	err := x.s.transfers.Err() // check after setting the deadline, which could undo an abort
 	if err == nil {
 		x.Waiting(true)
 		n, err = x.Request.Body.Read(p)
 		x.Waiting(false)
 	}
-	if u.bytes, u.waited = u.bytes+n, u.waited+time.Since(began); u.bytes >= 1<<20 {
-		u.bytes, u.waited, x.worked = 0, 0, 0 // a transfer is not slow for being long
+	u.begun = u.begun || n > 0
+	u.bytes += n
+	u.waited += time.Since(began)
+	if u.bytes >= 1<<20 {
+		u.bytes = 0
+		u.waited = 0
+		x.worked = 0 // a transfer is not slow for being long
 	}
-	switch u.begun = u.begun || n > 0; {
+	switch {
 	case err == nil:
 		return n, nil
 	case errors.Is(err, io.EOF):
@@ -92,11 +98,11 @@ func (u *upload) Read(p []byte) (int, error) {
 		x.unread = false
 		return n, u.end()
 	case x.s.transfers.Err() != nil:
-		x.refusal = cutOff
+		x.rejection = transferAborted
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		x.refusal = slowBody
+		x.rejection = slowBody
 	default:
-		x.refusal = brokenBody
+		x.rejection = brokenBody
 	}
 	return n, ErrRejected
 }
@@ -106,16 +112,16 @@ func (u *upload) end() error {
 	if u.begun {
 		return io.EOF
 	}
-	u.x.refusal = emptyBody
+	u.x.rejection = emptyBody
 	return ErrRejected
 }
 
 // Download streams a response that write produces, in writes of up to a MiB. The client has
 // Limits.WriteTimeout for each. The first write calls begin, which sets the headers and
-// returns the status. An error before that is returned, so that the door can answer it. A
-// later one cuts the connection, and Download does not return.
+// returns the status. An error before that is returned, so that the API can report it. A
+// later one closes the connection, and Download does not return.
 func (x *Exchange) Download(begin func() (status int), write func(io.Writer) error) error {
-	defer x.onCut(func() {
+	defer x.onAbort(func() {
 		if x.conn != nil {
 			_ = x.conn.Close()
 		}

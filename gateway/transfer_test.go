@@ -21,8 +21,8 @@ const mebibyte = 1 << 20
 type transfers struct{}
 
 func (d transfers) Serve(x *gateway.Exchange) {
-	if refusal := x.BeginTransfer(-1); refusal != nil {
-		d.Reject(x, refusal)
+	if rejection := x.BeginTransfer(-1); rejection != nil {
+		d.Reject(x, rejection)
 		return
 	}
 	if x.Request.Method == http.MethodGet {
@@ -70,7 +70,7 @@ func withTransfers(t *testing.T, test func(t *testing.T, s *gateway.Server, begi
 	})
 }
 
-func wantAnswer(t *testing.T, c net.Conn, status int, text string) {
+func wantResponse(t *testing.T, c net.Conn, status int, text string) {
 	t.Helper()
 	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
@@ -92,7 +92,7 @@ func TestSteadyUploadHasTime(t *testing.T) {
 			}
 			c.Write(make([]byte, mebibyte))
 		}
-		wantAnswer(t, c, 200, "5242880")
+		wantResponse(t, c, 200, "5242880")
 	})
 }
 
@@ -103,7 +103,7 @@ func TestTricklingUploadEnds(t *testing.T) {
 			time.Sleep(7 * time.Second)
 			c.Write(make([]byte, 1000))
 		}
-		if wantAnswer(t, c, 503, "in time"); time.Since(began) != 30*time.Second {
+		if wantResponse(t, c, 503, "in time"); time.Since(began) != 30*time.Second {
 			t.Errorf("it ended after %v, want 30s", time.Since(began))
 		}
 	})
@@ -113,7 +113,7 @@ func TestUnreadDownloadsEndAndLeaveRoom(t *testing.T) {
 	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
 		begin("GET")
 		begin("GET")
-		wantAnswer(t, begin("GET"), 503, "too many bytes")
+		wantResponse(t, begin("GET"), 503, "too many bytes")
 		time.Sleep(time.Minute - time.Second)
 		if err := s.Stuck(); err != nil || s.Reserved() != 4*mebibyte {
 			t.Errorf("got %v with %d bytes, want half of the budget", err, s.Reserved())
@@ -126,7 +126,7 @@ func TestShutdownEndsTransfers(t *testing.T) {
 	withTransfers(t, func(t *testing.T, s *gateway.Server, begin func(string) net.Conn) {
 		up, _, began, stopped := begin("POST"), begin("GET"), time.Now(), make(chan error)
 		go func() { stopped <- s.Shutdown(t.Context()) }()
-		wantAnswer(t, up, 503, "shutting down")
+		wantResponse(t, up, 503, "shutting down")
 		if err := <-stopped; err != nil || time.Since(began).Truncate(5*time.Second) != 5*time.Second {
 			t.Errorf("got %v after %v, want none after 5s", err, time.Since(began))
 		}

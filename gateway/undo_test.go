@@ -85,7 +85,7 @@ func TestClientGoneWhileWaiting(t *testing.T) {
 }
 
 // Messages claimed for a disconnected client are released, under a separate context.
-func TestClientGoneBeforeAnswer(t *testing.T) {
+func TestClientGoneBeforeResponse(t *testing.T) {
 	t.Parallel()
 	s := newReceiver()
 	s.deaf = true
@@ -132,7 +132,7 @@ func TestWriteFails(t *testing.T) {
 }
 
 // A delivered response keeps its claim.
-func TestNoUndoOfAnswered(t *testing.T) {
+func TestNoUndoOfServed(t *testing.T) {
 	t.Parallel()
 	s := newReceiver()
 	close(s.claim)

@@ -15,9 +15,9 @@ const evictAfter = time.Second
 // the body, so an honest request looks like a forged one until its last byte.
 type unverifiedBudget struct {
 	limit int64
-	// turn admits one reservation at a time, in the order of arrival.
-	turn chan struct{}
-	// freed wakes the request that has the turn.
+	// semaphore admits one reservation at a time, in the order of arrival.
+	semaphore chan struct{}
+	// freed wakes the request that holds the semaphore.
 	freed chan struct{}
 
 	mu   sync.Mutex
@@ -37,7 +37,7 @@ type reservation struct {
 }
 
 func newUnverifiedBudget(limit int64) *unverifiedBudget {
-	return &unverifiedBudget{limit: limit, turn: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
+	return &unverifiedBudget{limit: limit, semaphore: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
 }
 
 // reserve raises r to total bytes, or to the whole budget if that is less. It evicts the
@@ -45,8 +45,8 @@ func newUnverifiedBudget(limit int64) *unverifiedBudget {
 // returns false if ctx ends first.
 func (b *unverifiedBudget) reserve(ctx context.Context, r *reservation, total int64) bool {
 	select {
-	case b.turn <- struct{}{}:
-		defer func() { <-b.turn }()
+	case b.semaphore <- struct{}{}:
+		defer func() { <-b.semaphore }()
 	case <-ctx.Done():
 		return false
 	}
@@ -123,7 +123,7 @@ func (x *Exchange) isUnverified() bool {
 // callers. Only a signed body may be larger than the budget, and then has it alone.
 func (x *Exchange) reserveUnverified(size int64) bool {
 	b := x.s.unverified
-	if size > b.limit && x.isStranger() {
+	if size > b.limit && x.isAnonymous() {
 		return false
 	}
 	if x.reservation == nil {

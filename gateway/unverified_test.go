@@ -44,7 +44,7 @@ func receiveOfSize(size int, secret string) string {
 		head, date, scope, names, key, body)
 }
 
-// statusOf sends a request and returns the status of its answer; zero for none.
+// statusOf sends a request and returns the status of its response; zero for none.
 func statusOf(c net.Conn, request string) int {
 	go io.WriteString(c, request)
 	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
@@ -78,9 +78,9 @@ func withKeyedServer(t *testing.T, limits gateway.Limits, test func(t *testing.T
 	})
 }
 
-// Bodies that stall before they are verified keep to an eighth of the memory, and give way
+// Bodies that stall before they are verified keep to an eighth of the memory, and are evicted
 // to valid calls of any size.
-func TestStalledBodiesGiveWay(t *testing.T) {
+func TestStalledBodiesAreEvicted(t *testing.T) {
 	t.Parallel()
 	const memory = 8 * mebibyte
 	for _, secret := range []string{"", "a wrong secret"} {
@@ -146,7 +146,7 @@ func TestVerifiedBodiesLeaveTheShare(t *testing.T) {
 
 // However many connections have no verified caller, and however new they are, valid calls
 // get every place. Only those make the server full.
-func TestUnverifiedConnectionsGiveWay(t *testing.T) {
+func TestUnverifiedConnectionsAreEvicted(t *testing.T) {
 	t.Parallel()
 	const places = 8
 	for name, misbehave := range map[string]func(c net.Conn){
@@ -181,8 +181,8 @@ func TestUnverifiedConnectionsGiveWay(t *testing.T) {
 	}
 }
 
-// When memory or connections run out, the request that has taken longest gives way, and no other.
-func TestSlowestGivesWayFirst(t *testing.T) {
+// When memory or connections run out, the request that has taken longest is evicted, and no other.
+func TestSlowestIsEvictedFirst(t *testing.T) {
 	t.Parallel()
 	const stalled, size = 4, 64 << 10
 	for name, o := range map[string]gatewaytest.Options{

@@ -78,7 +78,7 @@ func knowingVectors(rate engine.Rate) gatewaytest.Options {
 	}
 }
 
-// send sends the changed vector, checks the code of the answer and returns its headers.
+// send sends the changed vector, checks the code of the response and returns its headers.
 func (v vector) send(t *testing.T, l *pipeListener, c change) http.Header {
 	t.Helper()
 	header, body := http.Header{}, *cmp.Or(c.Body, &v.Body)
@@ -103,17 +103,17 @@ func (v vector) send(t *testing.T, l *pipeListener, c change) http.Header {
 	}
 	want := c.Expect
 	if v.Name == "GetEmptyValue" && (want == "ok" || want == "AccessDenied") {
-		want = "InvalidParameterValue" // past the signature, its empty number is refused
+		want = "InvalidParameterValue" // past the signature, its empty number is rejected
 	} else if want == "ok" {
 		want = sqs.QueueDoesNotExist.QueryCode
 	}
-	if a := gatewaytest.ReadAnswer(t, resp); a.Header.Get("x-amzn-query-error") != want+";Sender" && !strings.Contains(a.Text, "<Code>"+want+"</Code>") {
+	if a := gatewaytest.ReadResponse(t, resp); a.Header.Get("x-amzn-query-error") != want+";Sender" && !strings.Contains(a.Text, "<Code>"+want+"</Code>") {
 		t.Errorf("%s, %s: got %s, want %s", v.Name, c.Name, a.Text, want)
 	}
 	return resp.Header
 }
 
-// The vectors of package sigv4 get AWS's answers as bytes on a connection too.
+// The vectors of package sigv4 get AWS's responses as bytes on a connection too.
 func TestVectorsOnTheWire(t *testing.T) {
 	t.Parallel()
 	for _, v := range loadVectors(t) {

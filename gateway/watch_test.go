@@ -73,7 +73,7 @@ func TestWatched(t *testing.T) {
 					ctx := <-s.contexts
 					if i < len(test.requests)-1 {
 						s.goOn <- struct{}{}
-						discardAnswer(t, answers)
+						discardResponse(t, answers)
 						continue
 					}
 					synctest.Wait()
@@ -89,7 +89,7 @@ func TestWatched(t *testing.T) {
 	}
 }
 
-// Requests that are sent before the answer to the first has come are answered
+// Requests that are sent before the response to the first has come are answered
 // one after the other.
 func TestPipelined(t *testing.T) {
 	for name, requests := range map[string][]string{
@@ -107,14 +107,14 @@ func TestPipelined(t *testing.T) {
 				}()
 				answers := bufio.NewReader(c)
 				for range requests {
-					discardAnswer(t, answers)
+					discardResponse(t, answers)
 				}
 			})
 		})
 	}
 }
 
-func discardAnswer(t *testing.T, from *bufio.Reader) {
+func discardResponse(t *testing.T, from *bufio.Reader) {
 	t.Helper()
 	resp, err := http.ReadResponse(from, nil)
 	if err != nil {
@@ -162,7 +162,7 @@ func TestLongSendOfGoneClient(t *testing.T) {
 	}
 	s.goOn <- struct{}{}
 	s.goOn <- struct{}{}
-	discardAnswer(t, bufio.NewReader(stays))
+	discardResponse(t, bufio.NewReader(stays))
 }
 
 // No watch state carries over to the connection's next request, whatever net/http has
@@ -177,7 +177,7 @@ func TestUnwatchedIsOver(t *testing.T) {
 		}
 		b := gatewaytest.New(gatewaytest.Options{})
 		conns := make(chan *gateway.Conn, 1)
-		b.TellConns(conns)
+		b.NotifyConns(conns)
 		go b.Serve(l)
 		defer b.Close()
 		c, err := net.Dial("tcp", l.Addr().String())

@@ -209,11 +209,11 @@ func (d *door) Serve(x *gateway.Exchange) {
 func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
-	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.Exposed || hasToken):
+	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
 		api.Refused(r).Write(x)
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
-		r.Reason == gateway.Exposed && (isHealth(x.Request) || isLocal(x.Request)):
+		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request)):
 		d.Serve(x)
 		return
 	case r.Reason == gateway.UnknownKey:

@@ -37,7 +37,7 @@ func errorOf(r *gateway.Rejection) *protocol.Error {
 	switch r.Reason {
 	case gateway.Internal:
 		return protocol.InternalFailure.New("")
-	case gateway.ForeignPage:
+	case gateway.CrossSite:
 		return protocol.AccessDenied.New(r.Text)
 	case gateway.TooLarge, gateway.LongURL:
 		// Mimic AWS's error for an oversized message. SQS clients do not expect a 413.
@@ -46,7 +46,7 @@ func errorOf(r *gateway.Rejection) *protocol.Error {
 		return loggedError(protocol.InvalidParameterValue, r.Text)
 	case gateway.BrokenBody:
 		return loggedError(protocol.Serialization, r.Text)
-	case gateway.Exposed:
+	case gateway.TLSRequired:
 		return loggedError(sqs.InvalidSecurity, r.Text)
 	case gateway.Busy:
 		e := loggedError(sqs.RequestThrottled, r.Text)

@@ -70,7 +70,7 @@ func stsKindOf(r *gateway.Rejection) *protocol.Kind {
 	switch {
 	case signatureKinds[r.Reason] != nil:
 		return signatureKinds[r.Reason]
-	case r.Reason == gateway.ForeignPage:
+	case r.Reason == gateway.CrossSite:
 		return protocol.AccessDenied
 	case r.Reason == gateway.Busy:
 		return sts.Throttling

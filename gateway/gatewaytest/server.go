@@ -1,5 +1,4 @@
-// Package gatewaytest runs the SQS API behind the front of a port, for tests of
-// both.
+// Package gatewaytest runs the SQS API on a gateway.Server, for tests of both.
 package gatewaytest
 
 import (
@@ -28,7 +27,7 @@ import (
 // Patience is the timeout for expected events. It allows for a heavily loaded machine.
 const Patience = 2 * time.Minute
 
-// Service answers every call by a function of the test.
+// Service handles every call with a function of the test.
 type Service func(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error)
 
 // Do calls the function.
@@ -36,8 +35,7 @@ func (f Service) Do(ctx context.Context, c compat.Caller, call protocol.Call) (c
 	return f(ctx, c, call)
 }
 
-// Echo answers GetQueueUrl with the caller's queue URL, and all else with
-// nothing.
+// Echo responds to GetQueueUrl with the caller's queue URL, and to all else with nothing.
 func Echo(_ context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 	if in, ok := call.Input.(*sqs.GetQueueURLInput); ok && in.QueueName != nil {
 		url := c.BaseURL + "/" + c.Account + "/" + *in.QueueName
@@ -46,7 +44,7 @@ func Echo(_ context.Context, c compat.Caller, call protocol.Call) (compat.Result
 	return compat.Result{}, nil
 }
 
-// Options are those of the front and of the door that tests set.
+// Options are the options of the server and the API that tests set.
 type Options struct {
 	// Service is [Echo] unless set.
 	Service        awsapi.Service
@@ -125,31 +123,31 @@ func Start(t *testing.T, o Options) *Server {
 	return s
 }
 
-// Answer is a response read whole.
-type Answer struct {
+// Response is a response with its body read.
+type Response struct {
 	*http.Response
 	Text string
 }
 
-// ReadAnswer reads a response whole.
-func ReadAnswer(t *testing.T, resp *http.Response) Answer {
+// ReadResponse reads and closes the body of a response.
+func ReadResponse(t *testing.T, resp *http.Response) Response {
 	t.Helper()
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Answer{resp, string(body)}
+	return Response{resp, string(body)}
 }
 
-// Do sends a request and reads the answer.
-func (s *Server) Do(t *testing.T, r *http.Request) Answer {
+// Do sends a request and reads the response.
+func (s *Server) Do(t *testing.T, r *http.Request) Response {
 	t.Helper()
 	resp, err := s.Client.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return ReadAnswer(t, resp)
+	return ReadResponse(t, resp)
 }
 
 // JSON makes a request in AWS JSON.
@@ -191,9 +189,9 @@ func (s *Server) Dial(t *testing.T) net.Conn {
 	return c
 }
 
-// Raw sends text over a connection of its own and reads one answer. Lines end
+// Raw sends text over a connection of its own and reads one response. Lines end
 // in LF in the text and in CRLF on the wire.
-func (s *Server) Raw(t *testing.T, method, head, body string) Answer {
+func (s *Server) Raw(t *testing.T, method, head, body string) Response {
 	t.Helper()
 	c := s.Dial(t)
 	if _, err := io.WriteString(c, strings.ReplaceAll(head, "\n", "\r\n")+"\r\n\r\n"+body); err != nil {
@@ -203,5 +201,5 @@ func (s *Server) Raw(t *testing.T, method, head, body string) Answer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return ReadAnswer(t, resp)
+	return ReadResponse(t, resp)
 }

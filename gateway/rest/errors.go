@@ -139,13 +139,13 @@ func refused(r *gateway.Rejection) *apiError {
 		e.Code = "internal"
 	case gateway.Stopping, gateway.SlowBody, gateway.Unavailable:
 		e.Code = "unavailable"
-	case gateway.Full, gateway.NoMemory, gateway.Busy:
+	case gateway.TooManyConnections, gateway.NoMemory, gateway.Busy:
 		if e.Code = "throttled"; r.RetryAfter == 0 { // only rate limits set RetryAfter
 			e.status, e.Code = http.StatusServiceUnavailable, "overloaded"
 		}
 	case gateway.TooLarge:
 		e.Code = "batch_too_large"
-	case gateway.ForeignPage, gateway.Exposed:
+	case gateway.CrossSite, gateway.TLSRequired:
 		e.Code = "access_denied"
 	case gateway.BrokenBody, gateway.LongURL, gateway.BadHost:
 		e.status, e.Code = http.StatusBadRequest, "invalid_request"

@@ -158,7 +158,7 @@ func TestFunctionWaitsForItsQueueAlsoAfterAReset(t *testing.T) {
 
 	reset, err := w.proxy.Client().Post(w.proxy.URL+"/test/reset", "application/json", nil)
 	w.must(err)
-	if answer := gatewaytest.ReadAnswer(t, reset); answer.StatusCode != http.StatusNoContent {
+	if answer := gatewaytest.ReadResponse(t, reset); answer.StatusCode != http.StatusNoContent {
 		t.Fatalf("the reset failed: %s", answer.Text)
 	}
 	gatewaytest.WaitFor(t, "the command to miss its queue", func() bool { return strings.Count(p.err.String(), "Waiting for it") > 1 })

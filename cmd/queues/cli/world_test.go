@@ -104,7 +104,7 @@ func (w *world) sqs(action, format string, args ...any) []received {
 	req.Close, req.Header = true, http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	resp, err := w.proxy.Client().Do(req)
 	w.must(err)
-	a := gatewaytest.ReadAnswer(w.t, resp)
+	a := gatewaytest.ReadResponse(w.t, resp)
 	if a.StatusCode != http.StatusOK {
 		w.t.Fatalf("%s: %s", action, a.Text)
 	}

@@ -54,7 +54,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := gatewaytest.ReadAnswer(t, resp).Text; resp.StatusCode != http.StatusOK {
+	if text := gatewaytest.ReadResponse(t, resp).Text; resp.StatusCode != http.StatusOK {
 		t.Errorf("signed by the wall clock: got %s %s", resp.Status, text)
 	}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err != nil || time.Since(date).Abs() > time.Hour {

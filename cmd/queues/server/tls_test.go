@@ -47,7 +47,7 @@ func TestServeTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return gatewaytest.ReadAnswer(t, resp).Text
+		return gatewaytest.ReadResponse(t, resp).Text
 	}
 	if got, want := get("https://"+r.Addr()+"/?Action=CreateQueue&QueueName=jobs"), "<QueueUrl>https://"+r.Addr()+"/000000000000/jobs</QueueUrl>"; !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
