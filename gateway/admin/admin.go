@@ -25,6 +25,7 @@ import (
 	"queues/gateway/admin/api"
 	"queues/gateway/admin/testbench"
 	"queues/gateway/awsapi"
+	"queues/gateway/internal/jsonapi"
 )
 
 // Options configure the port. Health and Log are required.
@@ -210,7 +211,7 @@ func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
 	switch {
 	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
-		api.Refused(r).Write(x)
+		api.Reject(x, jsonapi.Rejected(r))
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
 		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request)):
@@ -265,11 +266,11 @@ func (d *door) knows(hostport string) bool {
 func reply(code int, s status) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if entry := gateway.EntryOf(w); entry != nil && code != http.StatusOK {
-			api.NewError(code, s.Reason).Record(entry)
+			api.Record(entry, jsonapi.StatusError(code, s.Reason))
 		}
 		var body any = s
 		if api.Owns(r.URL.Path) {
-			body = api.NewError(code, s.Reason)
+			body = jsonapi.ErrorBody{Error: *jsonapi.StatusError(code, s.Reason)}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")

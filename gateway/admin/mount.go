@@ -7,6 +7,7 @@ import (
 
 	"queues/gateway"
 	"queues/gateway/admin/api"
+	"queues/gateway/internal/jsonapi"
 )
 
 // serveAPI lets a caller in to the admin API, which asks for permissions itself.
@@ -17,7 +18,7 @@ func (d *door) serveAPI(x *gateway.Exchange) {
 		code, reason = http.StatusForbidden, textForeign
 	}
 	if code != 0 {
-		api.NewError(code, reason).Write(x)
+		api.Reject(x, jsonapi.StatusError(code, reason))
 		return
 	}
 	// A flood of connections must not cut off a change or an export. Long polls lose
@@ -39,15 +40,15 @@ func (d *door) serveBench(x *gateway.Exchange) {
 	code, reason := d.admit(x)
 	switch id := x.Caller.Identity(); {
 	case d.o.Bench == nil:
-		(&api.Error{Status: http.StatusNotFound, Code: "not_found", Text: `Only "queues dev" has the test bench.`}).Write(x)
+		api.Reject(x, jsonapi.StatusError(http.StatusNotFound, `Only "queues dev" has the test bench.`))
 	case isForeign(x.Request, x.Host()):
-		api.NewError(http.StatusForbidden, textForeign).Write(x)
+		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, textForeign))
 	case code != 0:
-		api.NewError(code, reason).Write(x)
+		api.Reject(x, jsonapi.StatusError(code, reason))
 	case id == nil && d.o.Tokens != nil:
-		api.NewError(http.StatusUnauthorized, "With access keys, the test bench needs a token that allows queue:Operate.").Write(x)
+		api.Reject(x, jsonapi.StatusError(http.StatusUnauthorized, "With access keys, the test bench needs a token that allows queue:Operate."))
 	case id != nil && d.o.MayOperate(x.Request.Context(), id, x.Info()) != nil:
-		api.NewError(http.StatusForbidden, "This needs a policy that allows queue:Operate by that name.").Write(x)
+		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, "This needs a policy that allows queue:Operate by that name."))
 	default:
 		d.o.Bench.Serve(x)
 	}

@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"path"
 	"strconv"
 
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 	"queues/protocol"
 )
 
@@ -18,8 +20,8 @@ const bytesPath = queuePath + "/messages/bytes"
 // Streams reports whether a request is a send of plain bytes. Nothing may read its body
 // to find a door for it.
 func Streams(r *http.Request) bool {
-	_, ok := match(bytesPath, r.URL.Path)
-	return ok
+	matches, _ := path.Match(projectPrefix+"*/queues/*/messages/bytes", r.URL.Path) // the pattern is valid
+	return matches
 }
 
 // sendBytes stores the request's body, whatever it is, as one message.
@@ -39,14 +41,14 @@ func (d *Door) sendBytes(r *request) (any, error) {
 	m.Sender = r.who.ID
 	length := r.x.Request.ContentLength
 	if refusal := r.x.BeginTransfer(length); refusal != nil {
-		return nil, refused(refusal)
+		return nil, jsonapi.Rejected(refusal)
 	}
 	body, done := r.x.Upload()
 	defer done()
 	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
 	case errors.Is(err, gateway.ErrRejected):
-		return nil, refused(r.x.Rejection())
+		return nil, jsonapi.Rejected(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
 		return nil, tooLarge(g.Queue, "The message has too many bytes with its attributes.")
 	}
@@ -70,11 +72,11 @@ func (r *request) streamedMessage() (m newMessage, err error) {
 	if text := given("delaySeconds"); text != nil {
 		n, err := strconv.Atoi(*text)
 		if m.Delay = &n; err != nil {
-			return m, invalid("delaySeconds must be a whole number.")
+			return m, jsonapi.Invalid("delaySeconds must be a whole number.")
 		}
 	}
 	if r.x.Request.Header.Get("Content-Encoding") != "" {
-		return m, invalid("The body is stored as it is sent. Name its encoding in an attribute, not in Content-Encoding.")
+		return m, jsonapi.Invalid("The body is stored as it is sent. Name its encoding in an attribute, not in Content-Encoding.")
 	}
 	return m, cmp.Or(r.decodeHeader("Queues-Attributes", &m.Attributes), r.decodeHeader("Queues-Attribute-Types", &m.AttributeTypes))
 }
@@ -82,7 +84,7 @@ func (r *request) streamedMessage() (m newMessage, err error) {
 func (r *request) decodeHeader(name string, into *map[string]string) error {
 	values := r.x.Request.Header.Values(name)
 	if len(values) > 1 || len(values) == 1 && (!protocol.ValidText(values[0]) || json.Unmarshal([]byte(values[0]), into) != nil) {
-		return invalid("The header %s must be one JSON object of strings.", name)
+		return jsonapi.Invalid("The header %s must be one JSON object of strings.", name)
 	}
 	return nil
 }

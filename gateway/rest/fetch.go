@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
 
 // handleHeader carries a receipt handle, which a URL would leave in logs.
@@ -34,7 +35,7 @@ func (d *Door) fetchBody(r *request) (any, error) {
 		from, to = 0, body.Bytes
 	case from >= to:
 		x.SetHeader("Content-Range", fmt.Sprintf("bytes */%d", body.Bytes))
-		return nil, errorf(http.StatusRequestedRangeNotSatisfiable, "invalid_range", "The body has %d bytes.", body.Bytes)
+		return nil, jsonapi.Errorf(http.StatusRequestedRangeNotSatisfiable, "invalid_range", "The body has %d bytes.", body.Bytes)
 	default:
 		status = http.StatusPartialContent
 	}
@@ -57,7 +58,7 @@ func (d *Door) fetchBody(r *request) (any, error) {
 func (d *Door) openBody(r *request) (*engine.Body, error) {
 	handle := r.x.Request.Header.Get(handleHeader)
 	if handle == "" {
-		return nil, invalid("Send the receipt handle in the header %s.", handleHeader)
+		return nil, jsonapi.Invalid("Send the receipt handle in the header %s.", handleHeader)
 	}
 	g, err := r.engine.OpenHandle(r.ctx, r.who, engine.ActionFetch, handle)
 	if err = cmp.Or(d.countLive(r, engine.HasCode(err, engine.UnknownReceipt)), err); err != nil {
@@ -65,7 +66,7 @@ func (d *Door) openBody(r *request) (*engine.Body, error) {
 	}
 	r.queue = g.Queue // for the log
 	if refusal := r.x.BeginTransfer(-1); refusal != nil {
-		return nil, refused(refusal)
+		return nil, jsonapi.Rejected(refusal)
 	}
 	return g.ReceivedBody(r.ctx, handle)
 }

@@ -5,6 +5,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
 
 // defaultMessageBytes is the default message size limit of queues created through this API.
@@ -50,8 +51,8 @@ func (d *Door) countLive(r *request, forged bool) error {
 	if wait == 0 {
 		return nil
 	}
-	err := errorf(http.StatusTooManyRequests, "throttled", "This address is over its limit of %d %s a second.", rate, what)
-	err.retryAfter = wait
+	err := jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This address is over its limit of %d %s a second.", rate, what)
+	err.RetryAfter = wait
 	return err
 }
 
@@ -60,5 +61,5 @@ func inRange(field string, n *int, allowed compat.Range) error {
 	if n == nil || allowed.Min <= int64(*n) && int64(*n) <= allowed.Max {
 		return nil
 	}
-	return invalid("%s must be from %d to %d.", field, allowed.Min, allowed.Max)
+	return jsonapi.Invalid("%s must be from %d to %d.", field, allowed.Min, allowed.Max)
 }

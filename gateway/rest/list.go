@@ -9,6 +9,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
 
@@ -22,7 +23,7 @@ func (r *request) page() (after string, limit int, err error) {
 	name, err := base64.RawURLEncoding.DecodeString(r.query.Get("cursor"))
 	after = string(name)
 	if err != nil || after != "" && !compat.ValidName(strings.TrimSuffix(after, wire.FIFOSuffix), engine.Standard) {
-		return "", 0, invalid("cursor must be the nextCursor of an earlier answer.")
+		return "", 0, jsonapi.Invalid("cursor must be the nextCursor of an earlier answer.")
 	}
 	limit, _ = strconv.Atoi(cmp.Or(r.query.Get("limit"), "100")) // an invalid number fails the range check
 	return after, limit, inRange("limit", &limit, compat.RangePage)
@@ -35,7 +36,7 @@ func (d *Door) listQueues(r *request) (any, error) {
 		return nil, err
 	}
 	if include != "" && include != "counts" {
-		return nil, invalid(`include must be "counts".`)
+		return nil, jsonapi.Invalid(`include must be "counts".`)
 	}
 	p := engine.ListQueuesParams{Namespace: r.space, Prefix: r.query.Get("prefix"), After: after, Limit: limit + 1}
 	if kind != "" {

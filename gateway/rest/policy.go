@@ -7,12 +7,13 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
 
 const textNoPolicy = "The body must be an SQS policy of at most 8,192 bytes."
 
 func invalidPolicy(text string) error {
-	return errorf(http.StatusBadRequest, "invalid_policy", "%.400s", text)
+	return jsonapi.Errorf(http.StatusBadRequest, "invalid_policy", "%.400s", text)
 }
 
 func (*Door) getPolicy(r *request) (any, error) {
@@ -22,7 +23,7 @@ func (*Door) getPolicy(r *request) (any, error) {
 	}
 	document := compat.PolicyOf(g.Queue)
 	if document == "" {
-		return nil, errorf(http.StatusNotFound, "policy_not_found", "The queue has no policy.")
+		return nil, jsonapi.Errorf(http.StatusNotFound, "policy_not_found", "The queue has no policy.")
 	}
 	return json.RawMessage(document), nil
 }

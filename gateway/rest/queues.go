@@ -7,13 +7,14 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
 
 // checkType rejects unknown queue types. It accepts "".
 func checkType(text string) error {
 	if text != "" && text != "standard" && text != "fifo" {
-		return invalid(`type must be "standard" or "fifo".`)
+		return jsonapi.Invalid(`type must be "standard" or "fifo".`)
 	}
 	return nil
 }
@@ -37,7 +38,7 @@ func (d *Door) createQueue(r *request) (any, error) {
 		p.Kind, p.Name.Name, p.Rival = engine.FIFO, p.Rival, in.Name
 	}
 	if !compat.ValidName(p.Name.Name, p.Kind) {
-		return nil, invalid(`name must be 1 to 80 letters, digits, "-" and "_". A FIFO queue has "type":"fifo" instead of a suffix, and 75 at most.`)
+		return nil, jsonapi.Invalid(`name must be 1 to 80 letters, digits, "-" and "_". A FIFO queue has "type":"fifo" instead of a suffix, and 75 at most.`)
 	}
 	if err := cmp.Or(checkType(in.Type), checkTags(in.Tags), in.check(r, p.Name, p.Kind)); err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (d *Door) createQueue(r *request) (any, error) {
 		return nil, err
 	}
 	if r.queue = made.Queue; !made.Created {
-		return nil, errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)
+		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)
 	}
 	r.x.SetHeader("Location", pathOf(r.queue))
 	return d.describe(r, r.queue, true)
@@ -79,7 +80,7 @@ func (d *Door) updateQueue(r *request) (any, error) {
 		return nil, err
 	}
 	if in.ID != nil || in.Slug != nil || in.Name != nil || in.Type != nil || in.Partitions != nil {
-		return nil, errorf(http.StatusBadRequest, "immutable_field", "The id, slug, name, type and partitions of a queue cannot be changed.")
+		return nil, jsonapi.Errorf(http.StatusBadRequest, "immutable_field", "The id, slug, name, type and partitions of a queue cannot be changed.")
 	}
 	if err := in.check(r, g.Name, g.Kind); err != nil {
 		return nil, err
@@ -111,7 +112,7 @@ func (*Door) deleteQueue(r *request) (any, error) {
 	if len(sources) == 0 {
 		return nil, err
 	}
-	inUse := errorf(http.StatusConflict, "queue_in_use", `This is the dead-letter queue of other queues. Set their "redrive" to null first.`)
+	inUse := jsonapi.Errorf(http.StatusConflict, "queue_in_use", `This is the dead-letter queue of other queues. Set their "redrive" to null first.`)
 	for _, q := range sources {
 		inUse.Details.Sources = append(inUse.Details.Sources, q.ID.String())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
 
@@ -39,7 +40,7 @@ func (d *Door) receiveMessages(r *request) (any, error) {
 		// If the release fails, the messages become visible after their timeout.
 		r.x.Undo = func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
 	}
-	return jsonAnswer(http.StatusOK, r.encodeMessages(res.Messages)), nil
+	return jsonapi.Response(http.StatusOK, r.encodeMessages(res.Messages)), nil
 }
 
 func (r *request) encodeMessages(messages []engine.Delivery) []byte {

@@ -7,6 +7,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 )
 
@@ -64,7 +65,7 @@ func (*Door) startRedrive(r *request) (any, error) {
 		return nil, err
 	}
 	if len(sources.Queues) == 0 {
-		return nil, errorf(http.StatusBadRequest, "not_a_dead_letter_queue", "No queue has this one as its dead-letter queue.")
+		return nil, jsonapi.Errorf(http.StatusBadRequest, "not_a_dead_letter_queue", "No queue has this one as its dead-letter queue.")
 	}
 	var target *engine.Grant
 	if in.Destination != nil {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -25,7 +23,7 @@ type request struct {
 	engine *engine.Engine
 	who    engine.Principal
 	vars   variables
-	query  url.Values
+	query  jsonapi.Query
 	body   []byte
 	// space is the project and the region that the request names.
 	space engine.Namespace
@@ -55,7 +53,7 @@ func (r *request) read(to *route) error {
 		r.body, refusal = x.Body()
 	}
 	if refusal != nil {
-		return refused(refusal)
+		return jsonapi.Rejected(refusal)
 	}
 	r.who = engine.Principal{Account: x.Caller.Account, ID: x.Caller.Principal, Request: x.Info()}
 	if id := x.Caller.Identity(); id != nil {
@@ -66,26 +64,12 @@ func (r *request) read(to *route) error {
 			return err
 		}
 	}
-	if err := r.readQuery(to.query); err != nil || r.vars.project == "" {
+	var err error
+	r.query, err = to.query.Parse(x.Request.URL.RawQuery)
+	if err != nil || r.vars.project == "" {
 		return err
 	}
 	return r.locate()
-}
-
-// readQuery rejects parameters that the operation would ignore.
-func (r *request) readQuery(known []string) (err error) {
-	if r.query, err = url.ParseQuery(r.x.Request.URL.RawQuery); err != nil {
-		return invalid("The query string cannot be read.")
-	}
-	for name, values := range r.query {
-		if !slices.Contains(known, name) && (name != "region" || r.vars.project == "") {
-			return invalid("This call has no parameter %.40q.", name)
-		}
-		if len(values) > 1 && name != "key" {
-			return invalid("The parameter %s is given more than once.", name)
-		}
-	}
-	return nil
 }
 
 // locate finds the project and the queue of the path.
@@ -96,9 +80,9 @@ func (r *request) locate() error {
 	}
 	switch {
 	case !engine.IsAccount(r.space.Account):
-		return invalid(`The project must be an account number of 12 digits, or "default".`)
+		return jsonapi.Invalid(`The project must be an account number of 12 digits, or "default".`)
 	case !gateway.IsRegion(r.space.Region):
-		return invalid("region must be a name such as us-east-1.")
+		return jsonapi.Invalid("region must be a name such as us-east-1.")
 	case r.vars.queue == "":
 		return nil
 	}
@@ -107,7 +91,7 @@ func (r *request) locate() error {
 		return err
 	}
 	if q == nil || r.vars.project != defaultProject && q.Name.Account != r.space.Account {
-		return errorf(http.StatusNotFound, "queue_not_found", "No queue of the project has this id or slug. To find one by its name, GET %s%s/queues?name=NAME.", projectPrefix, r.vars.project)
+		return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "No queue of the project has this id or slug. To find one by its name, GET %s%s/queues?name=NAME.", projectPrefix, r.vars.project)
 	}
 	r.queue = q
 	return nil
@@ -159,24 +143,11 @@ func (r *request) may(action engine.Action, q *engine.Queue) bool {
 	return r.engine.May(r.ctx, r.who, action, q)
 }
 
-// decode reads the body into a struct. No body is the same as {}.
+// decode reads the body into a struct, and frees it.
 func (r *request) decode(into any) error {
-	if len(r.body) == 0 {
-		return nil
-	}
-	room := 2 * int64(len(r.body)) // the decoder's buffer and the result
-	if refusal := r.x.Borrow(room); refusal != nil {
-		return refused(refusal)
-	}
-	defer r.x.Return(room) // the body's reservation then covers the result
-	fault := jsonapi.Decode(r.body, into)
-	switch r.body = nil; {
-	case fault == nil:
-		return nil
-	case fault.UnknownField:
-		return errorf(http.StatusBadRequest, "unknown_field", "%s", fault.Text)
-	}
-	return invalid("%s", fault.Text)
+	body := r.body
+	r.body = nil
+	return jsonapi.DecodeBody(r.x, body, into)
 }
 
 // or returns the value of a field, or the default if it was left out.

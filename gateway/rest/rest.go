@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 )
 
 const livePrefix = "/live/v1/"
@@ -54,7 +55,9 @@ func (d *Door) Serve(x *gateway.Exchange) {
 }
 
 // Reject says why the front refused the request.
-func (*Door) Reject(x *gateway.Exchange, r *gateway.Rejection) { write(x, failure(x, refused(r))) }
+func (*Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+	write(x, failure(x, jsonapi.Rejected(r)))
+}
 
 // answer returns an answer without a status if the operation has written its own.
 func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
@@ -62,7 +65,7 @@ func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 		return gateway.Response{Status: http.StatusNoContent}, nil
 	}
 	r := &request{x: x, ctx: x.Request.Context(), engine: d.o.Engine}
-	to, err := r.route()
+	to, err := r.findRoute()
 	if err != nil {
 		return none, err
 	}
@@ -83,11 +86,7 @@ func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 		return out, nil
 	}
 	body, err := json.Marshal(out)
-	return jsonAnswer(cmp.Or(to.status, http.StatusOK), body), err
-}
-
-func jsonAnswer(status int, body []byte) gateway.Response {
-	return gateway.Response{Status: status, ContentType: "application/json", Body: append(body, '\n')}
+	return jsonapi.Response(cmp.Or(to.status, http.StatusOK), body), err
 }
 
 func write(x *gateway.Exchange, a gateway.Response) {

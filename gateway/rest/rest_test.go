@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path"
 	"regexp"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/requestlog"
 )
 
@@ -60,9 +63,11 @@ func TestEveryCodeIsExplained(t *testing.T) {
 			}
 		}
 	}
-	for _, row := range translations {
-		if statuses[row.code] != fmt.Sprint(row.status) {
-			t.Errorf("the contract lacks %d %s", row.status, row.code)
+	adminOnly := []engine.Code{engine.BodyGone, engine.MessageInFlight, engine.MessageNotInFlight, engine.RecordChanged}
+	for code := range engine.Code(math.MaxUint8) {
+		e := jsonapi.Translate(&engine.Error{Code: code})
+		if !slices.Contains(adminOnly, code) && statuses[e.Code] != fmt.Sprint(e.Status) {
+			t.Errorf("the contract lacks %d %s", e.Status, e.Code)
 		}
 	}
 }

@@ -3,10 +3,13 @@ package rest
 import (
 	_ "embed"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 
 	"queues/engine"
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 )
 
 const (
@@ -23,7 +26,7 @@ type route struct {
 	// status is the success status of a response with a body; zero means 200.
 	status int
 	// query lists the parameters beside region.
-	query []string
+	query jsonapi.Params
 	// changes is true if the audit log records the operation.
 	changes bool
 	// brief is true for frequent calls that need not notice a client that hangs up.
@@ -44,22 +47,22 @@ var routes = []route{
 	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*Door).acknowledge},
 	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*Door).changeVisibility},
 	{
-		method: "POST", path: bytesPath, action: "SendBytes", query: []string{"groupId", "dedupId", "delaySeconds", "traceHeader"},
+		method: "POST", path: bytesPath, action: "SendBytes", query: params("groupId", "dedupId", "delaySeconds", "traceHeader"),
 		streams: true, serve: (*Door).sendBytes,
 	},
 	{method: "GET", path: engine.BodyPath, action: "FetchBody", serve: (*Door).fetchBody},
 
-	{method: "GET", path: queuesPath, action: "ListQueues", query: []string{"prefix", "name", "type", "limit", "cursor", "include"}, serve: (*Door).listQueues},
+	{method: "GET", path: queuesPath, action: "ListQueues", query: params("prefix", "name", "type", "limit", "cursor", "include"), serve: (*Door).listQueues},
 	{method: "POST", path: queuesPath, action: "CreateQueue", status: 201, changes: true, serve: (*Door).createQueue},
 	{method: "GET", path: queuePath, action: "GetQueue", serve: (*Door).getQueue},
 	{method: "PATCH", path: queuePath, action: "UpdateQueue", changes: true, serve: (*Door).updateQueue},
 	{method: "DELETE", path: queuePath, action: "DeleteQueue", changes: true, serve: (*Door).deleteQueue},
 	{method: "POST", path: queuePath + "/purge", action: "PurgeQueue", changes: true, serve: (*Door).purgeQueue},
 	{method: "GET", path: queuePath + "/counts", action: "GetCounts", serve: (*Door).getCounts},
-	{method: "GET", path: queuePath + "/dead-letter-sources", action: "ListDeadLetterSources", query: []string{"limit", "cursor"}, serve: (*Door).listSources},
+	{method: "GET", path: queuePath + "/dead-letter-sources", action: "ListDeadLetterSources", query: params("limit", "cursor"), serve: (*Door).listSources},
 
 	{method: "PUT", path: queuePath + "/tags", action: "TagQueue", changes: true, serve: (*Door).tagQueue},
-	{method: "DELETE", path: queuePath + "/tags", action: "UntagQueue", query: []string{"key"}, changes: true, serve: (*Door).untagQueue},
+	{method: "DELETE", path: queuePath + "/tags", action: "UntagQueue", query: jsonapi.Params{Repeated: []string{"key"}}, changes: true, serve: (*Door).untagQueue},
 	{method: "GET", path: queuePath + "/policy", action: "GetPolicy", serve: (*Door).getPolicy},
 	{method: "PUT", path: queuePath + "/policy", action: "PutPolicy", changes: true, serve: (*Door).putPolicy},
 	{method: "DELETE", path: queuePath + "/policy", action: "DeletePolicy", changes: true, serve: (*Door).deletePolicy},
@@ -90,47 +93,33 @@ func (*Door) getOpenAPI(*request) (any, error) {
 	return gateway.Response{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
 }
 
-// route finds the request's operation and sets its path variables.
-func (r *request) route() (*route, error) {
-	var allowed []string
-	for i := range routes {
-		to := &routes[i]
-		vars, ok := match(to.path, r.x.Request.URL.Path)
-		if ok && to.method == r.x.Request.Method {
-			r.vars = vars
-			return to, nil
+// router is made at the first request, so that a start does not pay for it.
+var router = sync.OnceValue(func() *jsonapi.Router[*route] {
+	r := jsonapi.NewRouter[*route]("/v1/openapi.yaml")
+	for _, to := range routes {
+		if strings.HasPrefix(to.path, projectPrefix) {
+			to.query.Single = slices.Concat(to.query.Single, []string{"region"})
 		}
-		if ok {
-			allowed = append(allowed, to.method)
-		}
+		r.Add(to.method, to.path, &to)
 	}
-	if allowed == nil {
-		return nil, errorf(http.StatusNotFound, "not_found", "There is no such path. /v1/openapi.yaml lists them all. SQS clients use %s as their endpoint.", r.x.BaseURL())
-	}
-	methods := strings.Join(allowed, ", ")
-	r.x.SetHeader("Allow", methods)
-	return nil, errorf(http.StatusMethodNotAllowed, "method_not_allowed", "This path takes %s.", methods)
-}
+	return r
+})
 
 // variables holds the path variables. Absent ones are empty.
 type variables struct{ project, queue, redrive string }
 
-func match(pattern, path string) (v variables, ok bool) {
-	path, more := strings.CutPrefix(path, "/")
-	for want := range strings.SplitSeq(pattern[1:], "/") {
-		var got string
-		switch got, path, more = strings.Cut(path, "/"); {
-		case got == "":
-			return v, false
-		case want == "{project}":
-			v.project = got
-		case want == "{queue}":
-			v.queue = got
-		case want == "{redrive}":
-			v.redrive = got
-		case want != got:
-			return v, false
+// findRoute returns the request's operation and sets its path variables.
+func (r *request) findRoute() (*route, error) {
+	to, vars, err := router().Find(r.x)
+	if err != nil {
+		if err.Status == http.StatusNotFound {
+			err.Message += " SQS clients use " + r.x.BaseURL() + " as their endpoint."
 		}
+		return nil, err
 	}
-	return v, !more
+	r.vars = variables{project: vars["project"], queue: vars["queue"], redrive: vars["redrive"]}
+	return to, nil
 }
+
+// params names query parameters that may be given once.
+func params(names ...string) jsonapi.Params { return jsonapi.Params{Single: names} }

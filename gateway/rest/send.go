@@ -9,6 +9,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 	"queues/protocol"
 	"queues/protocol/sqs"
@@ -62,7 +63,7 @@ func (d *Door) sendMessages(r *request) (any, error) {
 		size += messages[i].Size()
 	}
 	if limit := max(defaultMessageBytes, g.MaxSize()); int64(size) > limit {
-		return nil, errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
+		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
 	}
 	sent, err := d.o.Limits.on(g).Send(r.ctx, messages)
 	out := make([]sentMessage, len(sent))
@@ -76,9 +77,9 @@ func (d *Door) sendMessages(r *request) (any, error) {
 func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 	switch {
 	case m.Body == "":
-		return out, invalid("A message needs a body of at least one character.")
+		return out, jsonapi.Invalid("A message needs a body of at least one character.")
 	case !protocol.ValidText(m.Body):
-		return out, errorf(http.StatusBadRequest, "invalid_message_contents",
+		return out, jsonapi.Errorf(http.StatusBadRequest, "invalid_message_contents",
 			"The body has a control character other than a tab or line end, U+FFFE or U+FFFF. Encode binary content as base64.")
 	}
 	return m.checkHead(q)
@@ -88,11 +89,11 @@ func (m *newMessage) check(q *engine.Queue) (out engine.NewMessage, err error) {
 func (m *newMessage) checkHead(q *engine.Queue) (out engine.NewMessage, err error) {
 	switch {
 	case len(m.Trace) > compat.MaxTraceHeader || !protocol.ValidText(m.Trace):
-		return out, invalid("traceHeader must be text of at most %d bytes.", compat.MaxTraceHeader)
+		return out, jsonapi.Invalid("traceHeader must be text of at most %d bytes.", compat.MaxTraceHeader)
 	case q.Kind != engine.FIFO:
 		out.Delay = duration(m.Delay)
 	case or(m.Delay, 0) > 0:
-		return out, errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Messages of a FIFO queue have the queue's delaySeconds, not their own.")
+		return out, jsonapi.Errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Messages of a FIFO queue have the queue's delaySeconds, not their own.")
 	}
 	out.Message = engine.Message{Body: m.Body, Trace: m.Trace, Group: or(m.Group, ""), Dedup: or(m.Dedup, "")}
 	out.Attributes, err = m.checkAttributes()
@@ -109,36 +110,36 @@ func (m *newMessage) checkHead(q *engine.Queue) (out engine.NewMessage, err erro
 func tooLarge(q *engine.Queue, sentence string) error {
 	const status, code = http.StatusRequestEntityTooLarge, "message_too_large"
 	if q.MaxSize() == int64(q.MaxMessageBytes) {
-		return errorf(status, code, "%s The queue's maxMessageBytes is %d.", sentence, q.MaxMessageBytes)
+		return jsonapi.Errorf(status, code, "%s The queue's maxMessageBytes is %d.", sentence, q.MaxMessageBytes)
 	}
-	return errorf(status, code, "%s The queue's tag %s allows %d, of which 1 MiB may be attributes.", sentence, engine.TagMaxSize, q.MaxSize())
+	return jsonapi.Errorf(status, code, "%s The queue's tag %s allows %d, of which 1 MiB may be attributes.", sentence, engine.TagMaxSize, q.MaxSize())
 }
 
 func (m *newMessage) checkAttributes() (_ []engine.Attribute, err error) {
 	if len(m.Attributes) > compat.MaxMessageAttributes {
-		return nil, errorf(http.StatusRequestEntityTooLarge, "too_many_attributes", "A message has %d attributes at most.", compat.MaxMessageAttributes)
+		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_many_attributes", "A message has %d attributes at most.", compat.MaxMessageAttributes)
 	}
 	for name := range m.AttributeTypes {
 		if _, ok := m.Attributes[name]; !ok {
-			return nil, invalid("attributeTypes names %.80q, which is not an attribute.", name)
+			return nil, jsonapi.Invalid("attributeTypes names %.80q, which is not an attribute.", name)
 		}
 	}
 	typed := make(map[string]sqs.MessageAttributeValue, len(m.Attributes))
 	for name, text := range m.Attributes {
 		if len(name) > compat.MaxAttributeName {
-			return nil, errorf(http.StatusRequestEntityTooLarge, "attribute_name_too_long", "The name of an attribute has %d bytes at most.", compat.MaxAttributeName)
+			return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "attribute_name_too_long", "The name of an attribute has %d bytes at most.", compat.MaxAttributeName)
 		}
 		value := sqs.MessageAttributeValue{DataType: new(cmp.Or(m.AttributeTypes[name], wire.PlainType))}
 		if !wire.IsBinary(*value.DataType) {
 			value.StringValue = &text
 		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(text); err != nil {
-			return nil, invalid("The value of the attribute %.80q must be base64.", name)
+			return nil, jsonapi.Invalid("The value of the attribute %.80q must be base64.", name)
 		}
 		typed[name] = value
 	}
 	attributes, wrong := compat.CheckAttributes(typed)
 	if wrong != nil {
-		return nil, invalid("%s", wrong.Message)
+		return nil, jsonapi.Invalid("%s", wrong.Message)
 	}
 	return attributes, nil
 }

@@ -29,7 +29,7 @@ type edit struct {
 // check validates the edit for a queue of that name and kind.
 func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error {
 	if key := e.Key.Value; key != nil && !compat.ValidKeyID(*key) {
-		return invalid("encryptionKey must be the name, alias or ARN of a key, or null for the server's own.")
+		return jsonapi.Invalid("encryptionKey must be the name, alias or ARN of a key, or null for the server's own.")
 	}
 	rule := e.Redrive.Value
 	if err := e.Check(kind); err != nil || rule == nil {
@@ -52,7 +52,7 @@ func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error 
 }
 
 func invalidRedrive(text string) error {
-	return errorf(http.StatusBadRequest, "invalid_redrive", "%s", text)
+	return jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "%s", text)
 }
 
 func (e *edit) apply(s *engine.Settings) {

@@ -5,16 +5,17 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
 	"queues/gateway/requestlog"
 )
 
 // result is the outcome of one entry of a batch.
 type result struct {
-	Index     int       `json:"index"`
-	OK        bool      `json:"ok"`
-	VisibleAt string    `json:"visibleAt,omitempty"`
-	Error     *apiError `json:"error,omitempty"`
+	Index     int            `json:"index"`
+	OK        bool           `json:"ok"`
+	VisibleAt string         `json:"visibleAt,omitempty"`
+	Error     *jsonapi.Error `json:"error,omitempty"`
 }
 
 func (d *Door) acknowledge(r *request) (any, error) {
@@ -27,7 +28,7 @@ func (d *Door) acknowledge(r *request) (any, error) {
 	}
 	single := in.Handle != nil
 	if single == (in.Handles != nil) {
-		return nil, invalid("Give either receiptHandle or receiptHandles.")
+		return nil, jsonapi.Invalid("Give either receiptHandle or receiptHandles.")
 	}
 	if single {
 		in.Handles = []string{*in.Handle}
@@ -54,7 +55,7 @@ type visibilityChange struct {
 
 func (h visibilityChange) check() error {
 	if h.Handle == nil || h.Timeout == nil {
-		return invalid("Give both receiptHandle and visibilityTimeoutSeconds.")
+		return jsonapi.Invalid("Give both receiptHandle and visibilityTimeoutSeconds.")
 	}
 	return inRange("visibilityTimeoutSeconds", h.Timeout, compat.RangeVisibility)
 }
@@ -71,7 +72,7 @@ func (d *Door) changeVisibility(r *request) (any, error) {
 	if single {
 		in.Entries = []visibilityChange{in.visibilityChange}
 	} else if in.visibilityChange != (visibilityChange{}) {
-		return nil, invalid("Give either entries, or receiptHandle and visibilityTimeoutSeconds.")
+		return nil, jsonapi.Invalid("Give either entries, or receiptHandle and visibilityTimeoutSeconds.")
 	}
 	handles, changes := make([]string, len(in.Entries)), make([]engine.HandleChange, len(in.Entries))
 	for i, h := range in.Entries {
@@ -144,7 +145,7 @@ func (d *Door) settle(r *request, action engine.Action, handles []string, do fun
 		if engine.ErrorCode(err) == engine.QueueNotFound {
 			err = &engine.Error{Code: engine.MessageGone, Text: "the queue was deleted"}
 		}
-		results[i].Error = translate(err)
+		results[i].Error = jsonapi.Translate(err)
 	}
 	return results, nil
 }

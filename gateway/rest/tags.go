@@ -6,6 +6,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
 
 type tagsObject struct {
@@ -14,10 +15,10 @@ type tagsObject struct {
 
 func checkTags(tags map[string]string) error {
 	if len(tags) > compat.MaxTags {
-		return errorf(http.StatusBadRequest, "too_many_tags", "A queue has %d tags at most.", compat.MaxTags)
+		return jsonapi.Errorf(http.StatusBadRequest, "too_many_tags", "A queue has %d tags at most.", compat.MaxTags)
 	}
 	if err := compat.CheckTags(tags); err != nil {
-		return invalid("%s", err.Message)
+		return jsonapi.Invalid("%s", err.Message)
 	}
 	return nil
 }
@@ -28,7 +29,7 @@ func (*Door) tagQueue(r *request) (any, error) {
 		return nil, err
 	}
 	if len(in.Tags) == 0 {
-		return nil, invalid("tags must have at least one tag.")
+		return nil, jsonapi.Invalid("tags must have at least one tag.")
 	}
 	if err := checkTags(in.Tags); err != nil {
 		return nil, err
@@ -38,9 +39,9 @@ func (*Door) tagQueue(r *request) (any, error) {
 
 func (*Door) untagQueue(r *request) (any, error) {
 	if !r.query.Has("key") {
-		return nil, invalid("Name each tag to remove with ?key=.")
+		return nil, jsonapi.Invalid("Name each tag to remove with ?key=.")
 	}
-	return r.changeTags(engine.Access{Who: r.who, Action: engine.ActionUntag, TagKeys: r.query["key"]})
+	return r.changeTags(engine.Access{Who: r.who, Action: engine.ActionUntag, TagKeys: r.query.Values["key"]})
 }
 
 func (r *request) changeTags(a engine.Access) (any, error) {

@@ -61,10 +61,22 @@ func codeOf(err error) string {
 	return ""
 }
 
+// isBusy reports whether the server did nothing because it has too much to do. A full queue
+// and a second purge have the status 429 too, but last longer than a command should wait.
+func isBusy(err error) bool {
+	switch codeOf(err) {
+	case "overloaded":
+		return true
+	case "storage_limit", "purge_too_soon":
+		return false
+	}
+	return statusOf(err) == http.StatusTooManyRequests
+}
+
 // isTemporary reports whether a retry may succeed.
 func isTemporary(err error) bool {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	return errors.Is(err, errNoAnswer) && !untrusted || statusOf(err) == http.StatusTooManyRequests || statusOf(err) > http.StatusInternalServerError
+	return errors.Is(err, errNoAnswer) && !untrusted || isBusy(err) || statusOf(err) > http.StatusInternalServerError
 }
 
 func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
@@ -82,11 +94,12 @@ func (c *client) open(ctx context.Context, method, path string, query url.Values
 		return resp.Body, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
-	e := &refusedError{status: resp.StatusCode}
-	if json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(e) != nil || e.Text == "" {
-		e.Code, e.Text = resp.Status, "The server at "+c.address+" is not an admin port of this version."
+	var failure apitypes.ErrorBody
+	err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&failure)
+	if err != nil || failure.Error.Message == "" {
+		failure.Error = apitypes.Error{Code: resp.Status, Message: "The server at " + c.address + " is not an admin port of this version."}
 	}
-	return nil, e
+	return nil, &refusedError{Code: failure.Error.Code, Text: failure.Error.Message, status: resp.StatusCode}
 }
 
 func (c *client) call(ctx context.Context, method, path string, query url.Values, body io.Reader, answer any) error {
@@ -131,7 +144,7 @@ func (c *client) post(ctx context.Context, path string, request, answer any) err
 		if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); errors.Is(err, errNoAnswer) && !untrusted && !errors.Is(err, syscall.ECONNREFUSED) {
 			return fmt.Errorf("the last request may have been carried out, so look before you repeat it: %w", err)
 		}
-		if statusOf(err) != http.StatusTooManyRequests || wait > lastRetry {
+		if !isBusy(err) || wait > lastRetry {
 			return err
 		}
 		pause(ctx, wait)
@@ -188,10 +201,12 @@ func (c *client) advice(ctx context.Context, err error) string {
 	}
 	switch e, ok := errors.AsType[*refusedError](err); {
 	case !ok:
-	case c.token == "" && (e.status == http.StatusUnauthorized || e.status == http.StatusForbidden):
+	case c.token == "" && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
 		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
-	case strings.Contains(e.Text, "MessageGroupId"), strings.Contains(e.Text, "MessageDeduplicationId"):
-		return "MessageGroupId is --group here, and MessageDeduplicationId is --dedup."
+	case e.Code == "missing_group_id":
+		return "Give it with --group."
+	case e.Code == "missing_dedup_id":
+		return "Give it with --dedup."
 	case e.Code == "subscription_exists":
 		return "--update changes it."
 	case e.Code == "queue_not_found":

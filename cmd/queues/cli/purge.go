@@ -71,7 +71,7 @@ func (c *Purge) run(ctx context.Context, s *session) error {
 func (c *Purge) confirm(s *session, q *apitypes.QueueDetail) (err error) {
 	switch {
 	case !q.Can.Purge: // before anybody types a name or waits for a file
-		return &refusedError{"forbidden", "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", http.StatusForbidden}
+		return &refusedError{Code: "access_denied", Text: "This needs a token that allows sqs:PurgeQueue on " + q.ARN + ".", status: http.StatusForbidden}
 	case c.Confirm == c.Name:
 		return nil
 	case c.Confirm != "" || !s.interactive:

@@ -159,7 +159,7 @@ func (s *sender) flush(ctx context.Context) (refused error) {
 		s.done = s.batch[i].line
 		s.report(r)
 		if r.v.Error != nil && refused == nil {
-			refused = &refusedError{Code: r.v.Error.Code, Text: r.v.Error.Text}
+			refused = &refusedError{Code: r.v.Error.Code, Text: r.v.Error.Message}
 		}
 	}
 	s.batch, s.bytes = s.batch[:0], 0

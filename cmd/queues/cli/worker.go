@@ -54,7 +54,7 @@ type worker struct {
 func startWorker(ctx context.Context, s *session, f *feed, flags *Work, wish relay.Join) (*worker, error) {
 	w := &worker{api: s.client, feed: f, path: "/workers/" + rand.Text(), wish: wish, grace: flags.Grace, create: flags.Create}
 	err := w.withRetry(ctx, func() (err error) { w.joined, err = w.join(ctx); return err })
-	if codeOf(err) == "invalid" {
+	if codeOf(err) == "invalid_request" {
 		err = usage("%s", escape(err.Error()))
 	}
 	return w, err
@@ -82,7 +82,7 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 // createQueue creates the queue with default settings, unless somebody else just did.
 func (w *worker) createQueue(ctx context.Context) error {
 	err := w.api.send(ctx, http.MethodPost, "/queues", map[string]string{"name": w.wish.Name}, &struct{}{})
-	if codeOf(err) == "queue_exists" {
+	if codeOf(err) == "queue_name_taken" {
 		return nil
 	}
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"queues/gateway/admin/apitypes"
 )
 
 type object = map[string]any
@@ -39,9 +41,9 @@ func (s *Server) request(t testing.TB, route string, body []byte) []byte {
 	data, err := io.ReadAll(response.Body)
 	check(t, err)
 	if response.StatusCode >= http.StatusMultipleChoices {
-		failure := struct{ Text string }{string(data)}
+		failure := apitypes.ErrorBody{Error: apitypes.Error{Message: string(data)}}
 		_ = json.Unmarshal(data, &failure) // any other form of error is shown whole
-		t.Fatalf("queuestest: %s: %s", route, failure.Text)
+		t.Fatalf("queuestest: %s: %s", route, failure.Error.Message)
 	}
 	return data
 }

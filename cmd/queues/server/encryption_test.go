@@ -86,8 +86,8 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.ask(t, "GET "+q+"/messages", "", 200, `"unreadable":"`+why)
 	r.ask(t, "GET "+q+"/messages.jsonl", "", 200, `"unreadable":"`+why)
 	r.ask(t, "GET "+q+"/messages.jsonl?format=csv", "", 200, `"unreadable"`)
-	r.ask(t, "GET "+q+"/messages/1/body", "", 409, "key_unavailable")
-	r.ask(t, "POST "+q+"/messages/1/resend", `{"to":"q","message":{"body":"other"}}`, 409, why)
+	r.ask(t, "GET "+q+"/messages/1/body", "", 403, "encryption_key_unavailable")
+	r.ask(t, "POST "+q+"/messages/1/resend", `{"to":"q","message":{"body":"other"}}`, 403, why)
 	r.ask(t, "POST "+q+"/resend", `{"all":true,"to":"q","set":{"path":"a","value":"other"}}`, 200, `"reason":"unreadable"`)
 	r.ask(t, "POST "+q+"/resend", `{"all":true,"to":"q"}`, 200, `"count":1`)
 

@@ -23,6 +23,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/triage"
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/lambda"
 	"queues/gateway/requestlog"
 )
@@ -109,31 +110,21 @@ func (a *API) Serve(x *gateway.Exchange) {
 	}
 	r.endTurn()
 	switch {
+	case err != nil && r.streaming:
+		logCause(x, translate(err), err)
+		panic(http.ErrAbortHandler) // nobody must take a part for the whole
 	case err != nil:
-		r.fail(err)
+		Fail(x, err)
 	case r.streaming:
 	case answer == nil:
 		x.Write(gateway.Response{Status: http.StatusNoContent})
 	case !r.changes() && len(body) > smallAnswer && !x.Take(int64(len(body))/2):
-		r.fail(errNoMemory)
+		Fail(x, errNoMemory)
 	default:
-		WriteJSON(x, r.status, body)
+		jsonapi.Protect(x)
+		x.Write(jsonapi.Response(r.status, body))
 	}
 }
 
 // smallAnswer is the largest response, in bytes, that is never refused for memory.
 const smallAnswer = 64 << 10
-
-// WriteJSON sends an answer.
-func WriteJSON(x *gateway.Exchange, status int, body []byte) {
-	Protect(x)
-	x.Write(gateway.Response{Status: status, ContentType: "application/json", Body: append(body, '\n')})
-}
-
-// Protect keeps browsers from storing an answer, running it, or giving it to another site.
-func Protect(x *gateway.Exchange) {
-	x.SetHeader("Cache-Control", "no-store")
-	x.SetHeader("X-Content-Type-Options", "nosniff")
-	x.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
-	x.SetHeader("Cross-Origin-Resource-Policy", "same-origin")
-}

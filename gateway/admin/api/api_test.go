@@ -33,9 +33,9 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 func TestSessionFollowsTheContract(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
-	e.do("POST", "/api/session", nil).fails(401, "unauthorized")
-	e.do("POST", "/api/session", nil, "Authorization", "Bearer wrong").fails(401, "unauthorized")
+	e.do("POST", "/api/session", nil).fails(401, "unauthenticated")
+	e.do("POST", "/api/session", nil, "Authorization", "Bearer wrong").fails(401, "unauthenticated")
 	e.as("sqs:*").do("POST", "/api/session", nil).status(204)
-	e.do("DELETE", "/api/session", nil, "Sec-Fetch-Site", "cross-site").fails(403, "forbidden")
+	e.do("DELETE", "/api/session", nil, "Sec-Fetch-Site", "cross-site").fails(403, "access_denied")
 	e.do("DELETE", "/api/session", nil).status(204)
 }

@@ -10,6 +10,7 @@ import (
 
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 	"queues/gateway/requestlog"
 )
 
@@ -24,8 +25,8 @@ const (
 // is what people look for. So it is for operators only.
 func (a *API) listCalls(r *request) (any, error) {
 	limit, badLimit := r.limit()
-	failed, badErrors := r.flag("errors")
-	slow, badSlow := r.flag("slow")
+	failed, badErrors := r.query.Flag("errors")
+	slow, badSlow := r.query.Flag("slow")
 	if err := cmp.Or(r.operate(), badLimit, badErrors, badSlow); err != nil {
 		return nil, err
 	}
@@ -71,7 +72,7 @@ func (a *API) awaitCalls(r *request) (uint64, error) {
 	rev, badRev := strconv.ParseUint(first, 10, 64)
 	at, badTime := strconv.ParseUint(second, 10, 48)
 	if badRev != nil || badTime != nil {
-		return 0, invalid("The parameter after must be the next of an earlier answer.")
+		return 0, jsonapi.Invalid("The parameter after must be the next of an earlier answer.")
 	}
 	if wait == 0 {
 		return rev, nil

@@ -42,7 +42,7 @@ func TestCallsHaveFiguresAndAdvice(t *testing.T) {
 	e.get("/api/calls?slow=true").has("calls.*.caller", "[Jordan early]")
 	e.get("/api/calls?find=jORD").has("calls.#", 1)
 	for _, query := range []string{"after=x", "after=1", "after=1--1", "wait=26", "errors=maybe", "limit=0"} {
-		e.do("GET", "/api/calls?"+query, nil).fails(400, "invalid")
+		e.do("GET", "/api/calls?"+query, nil).fails(400, "invalid_request")
 	}
 }
 
@@ -65,7 +65,7 @@ func TestCallsAreForOperators(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
 	e.called("stranger", engine.QueueName{Namespace: engine.Namespace{Account: "111111111111", Region: home.Region}, Name: "theirs"}, 0)
-	e.as("sqs:*", "queue:Peek", "queue:Edit").do("GET", "/api/calls", nil).fails(403, "forbidden")
+	e.as("sqs:*", "queue:Peek", "queue:Edit").do("GET", "/api/calls", nil).fails(403, "access_denied")
 	e.as("queue:Operate").get("/api/calls").has("calls.0.account", "111111111111")
 }
 

@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // renderedPage is a page with what identifies its content.
@@ -61,7 +62,7 @@ func (r *request) drawOnce(open func() (page, error)) (*renderedPage, error) {
 
 // followedPage returns the page that the parameters view and queue choose.
 func (r *request) followedPage() (page, error) {
-	view, err := r.choice("view", "queues", "queue", "dead_letters", "wiring", "consumers", "summary")
+	view, err := r.query.Choice("view", "queues", "queue", "dead_letters", "wiring", "consumers", "summary")
 	if r.vars["name"] = r.query.Get("queue"); r.vars["name"] != "" && !r.query.Has("view") {
 		view = "queue"
 	}
@@ -69,7 +70,7 @@ func (r *request) followedPage() (page, error) {
 	case err != nil:
 		return nil, err
 	case (view == "queue") != (r.vars["name"] != ""):
-		return nil, invalid("The view queue needs the parameter queue, and no other view takes it.")
+		return nil, jsonapi.Invalid("The view queue needs the parameter queue, and no other view takes it.")
 	case view == "queue":
 		return r.queuePage()
 	case view == "queues":

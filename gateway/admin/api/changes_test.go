@@ -120,7 +120,7 @@ func TestRevisionOfAPlainGetIsCurrent(t *testing.T) {
 		}
 	}
 	for _, query := range []string{"since=AAAA", "wait=26", "view=x", "view=queue", "view=wiring&queue=q"} {
-		e.do("GET", "/api/changes?"+query, nil).fails(400, "invalid")
+		e.do("GET", "/api/changes?"+query, nil).fails(400, "invalid_request")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // managing lists the permissions needed to control and view a consumer. They cover reading
@@ -24,7 +25,7 @@ const (
 	testWait = 25 * time.Second
 )
 
-var errNoConsumer = errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
+var errNoConsumer = jsonapi.Errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
 
 // needs checks that the caller may perform all actions on the queue in the path.
 func (r *request) needs(actions ...engine.Action) error {
@@ -70,7 +71,7 @@ func (a *API) getConsumer(r *request) (any, error) {
 func (r *request) changedConsumer() (apitypes.ConsumerDetail, error) {
 	_, d, err := r.findConsumer()
 	if err != nil {
-		err = errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
+		err = errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the consumer cannot be shown now."), err)
 	}
 	return d, err
 }

@@ -74,7 +74,7 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		e.do("POST", at, `{"endpoint":"http://example.com/"}`).fails(400, "invalid_endpoint")
 		secret := e.do("POST", at, body).status(201).has("settings.maxRetries", 2, "header_names", "[Authorization]").at("secret")
 		e.do("POST", at, body).fails(409, "subscription_exists")
-		e.do("PATCH", at, `{"maxRetries":-2}`).fails(400, "invalid")
+		e.do("PATCH", at, `{"maxRetries":-2}`).fails(400, "invalid_request")
 		e.do("PATCH", at, `{"maxRetries":null,"retryDelaySeconds":1,"retryBackoff":"exponential"}`).status(200).has("settings.maxRetries", nil, "settings.retryBackoff", "exponential", "secret", nil)
 		if next := e.do("POST", at+"/rotate-secret", nil).status(200).at("secret"); next == secret || strings.Count(next+secret, "whsec_") != 2 {
 			t.Errorf("got the secrets %s and %s", secret, next)
@@ -95,7 +95,7 @@ func TestConsumerFromSubscribeToDelete(t *testing.T) {
 		e.get("/api/wiring").has("queues.0.receivers", "[subscription]")
 
 		e.do("DELETE", at, nil).status(204)
-		e.do("GET", subscriptionOfQ, nil).fails(404, "consumer_not_found")
+		e.do("GET", subscriptionOfQ, nil).fails(404, "subscription_not_found")
 		e.get("/api/queues/q").has("consumers", nil)
 		for _, want := range []string{"pushes to https://example.com/answered", "rotateSecret", "pauseConsumer", "testConsumer", "deleteSubscription"} {
 			if !strings.Contains(e.log.String(), want) {
@@ -183,7 +183,7 @@ func TestConsumersShowOnlyWhatTheCallerMaySee(t *testing.T) {
 			t.Errorf("an error is shown: %s", shown)
 		}
 		for _, verb := range []string{"/pause", "/resume", "/test"} {
-			e.as("*@q", "sqs:GetQueueAttributes").do("POST", f+verb, nil).fails(403, "forbidden")
+			e.as("*@q", "sqs:GetQueueAttributes").do("POST", f+verb, nil).fails(403, "access_denied")
 			e.as("*@q").do("POST", "/api/queues/q/consumers/f"+verb, nil).fails(404, "consumer_not_found")
 		}
 	})

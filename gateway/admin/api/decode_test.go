@@ -22,7 +22,7 @@ func TestDecodingIsStrictAndBounded(t *testing.T) {
 			apitypes.NewQueue
 			Any any
 		}
-		if err := decodeJSON([]byte(body), &into); err == nil || Translate(err).Code != "invalid" {
+		if err := jsonapi.Decode([]byte(body), &into); err == nil || translate(err).Status != 400 {
 			t.Errorf("%.60s: got %v, want it refused", body, err)
 		}
 	}
@@ -35,9 +35,9 @@ func FuzzDecodeJSON(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var got, want apitypes.NewQueue
-		if err := decodeJSON(body, &got); err != nil {
-			if e := Translate(err); e.Status != 400 || len(e.Text) > 1000 {
-				t.Errorf("got %d: %s", e.Status, e.Text)
+		if err := jsonapi.Decode(body, &got); err != nil {
+			if e := translate(err); e.Status != 400 || len(e.Message) > 1000 {
+				t.Errorf("got %d: %s", e.Status, e.Message)
 			}
 		} else if err := json.Unmarshal(body, &want); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %v, want %v, %v", got, want, err)

@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/internal/jsonapi"
 )
 
 func (a *API) dismissNotice(r *request) (any, error) {
@@ -22,7 +23,7 @@ func (a *API) dismissNotice(r *request) (any, error) {
 		return nil, err
 	}
 	if !in.Code.Dismissible() {
-		return nil, invalid("Only the notices nobody_receives, dead_letters and expired can be dismissed. The others end with their cause.")
+		return nil, jsonapi.Invalid("Only the notices nobody_receives, dead_letters and expired can be dismissed. The others end with their cause.")
 	}
 	r.audit("notice %s", in.Code)
 	s, err := r.scene(0)
@@ -32,7 +33,7 @@ func (a *API) dismissNotice(r *request) (any, error) {
 	seen := s.view.Find(g.Name)
 	// Nobody may dismiss what they cannot have seen.
 	if seen == nil || seen.Queue.ID != g.ID || seen.Notice == nil || seen.Notice.Code != in.Code {
-		return nil, errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
+		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
 	}
 	err = g.Update(r.ctx, false, func(q *engine.Queue) error {
 		q.Dismissed = seen.Dismiss(q.Dismissed, s.view.Now)

@@ -253,7 +253,7 @@ func (a answer) status(want int) answer {
 // fails checks the status and the code of an error.
 func (a answer) fails(status int, code string) answer {
 	a.t.Helper()
-	return a.status(status).has("code", code)
+	return a.status(status).has("error.code", code)
 }
 
 // has checks paths and their values, given in turn; see at.

@@ -2,43 +2,96 @@ package api
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"strings"
 
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
-// Error is the one form of all errors of the API.
-type Error struct {
-	Status int    `json:"-"`
-	Code   string `json:"code"`
-	Text   string `json:"text"`
+var errNoMemory = jsonapi.Errorf(http.StatusServiceUnavailable, "overloaded", "The server has no room for this answer. Retry, or ask for less.")
+
+// messages replaces the texts that name a field or a rule of the Queues API. Codes and
+// statuses are the same in both APIs.
+var messages = map[engine.Code]string{
+	engine.QueueNotFound:     "There is no such queue in this region and account.",
+	engine.PurgeInProgress:   "Nothing was purged: a queue can be purged only once in 60 seconds.",
+	engine.NoGroup:           "A message of a FIFO queue needs a group.",
+	engine.InvalidGroup:      "A group must be 1 to 128 printable ASCII characters without spaces.",
+	engine.NoDedup:           "The message needs a deduplication id, unless its queue deduplicates by content.",
+	engine.InvalidDedup:      "A deduplication id must be 1 to 128 printable ASCII characters without spaces.",
+	engine.DedupNotTaken:     "Only FIFO queues take a deduplication id.",
+	engine.NoTarget:          "The target queue does not exist.",
+	engine.TargetOfOtherKind: "Both queues must be FIFO queues, or neither.",
+	engine.TargetRefuses:     "The target's redrive allow policy does not allow this queue.",
+	engine.MoveInProgress:    "A task of this queue is running. Wait for it, or cancel it.",
+	engine.MoveNotFound:      "There is no such task.",
+	engine.MoveEnded:         "The task is no longer running.",
+	engine.OutcomeUnknown:    "The server cannot tell whether this was done. Look before you retry.",
 }
 
-// Error returns the text.
-func (e *Error) Error() string { return e.Text }
-
-// Write answers a request with the error.
-func (e *Error) Write(x *gateway.Exchange) {
-	if e.Status == http.StatusUnauthorized {
-		x.SetHeader("Www-Authenticate", "Bearer")
+// translate is [jsonapi.Translate] for calls that use SQS's rules, and that name a message
+// by its id instead of a receipt handle.
+func translate(err error) *jsonapi.Error {
+	if e, ok := errors.AsType[*jsonapi.Error](err); ok {
+		return e
 	}
-	e.Record(&x.Entry)
-	body, _ := json.Marshal(e) // two strings always encode
-	WriteJSON(x, e.Status, body)
+	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
+		return jsonapi.Errorf(http.StatusForbidden, "access_denied", "This needs %s on %.200s: %s.", d.Permission, d.Resource, d.Reason)
+	}
+	sqsError, fromSQS := errors.AsType[*protocol.Error](err)
+	switch code := engine.ErrorCode(err); {
+	case code == engine.MessageGone:
+		err = &engine.Error{Code: engine.BodyGone, Err: err}
+	case code != engine.Internal || !fromSQS:
+	case sqsError.Kind == sqs.QueueDoesNotExist:
+		err = errNoQueue
+	case sqsError.Kind.Status < http.StatusInternalServerError:
+		return jsonapi.StatusError(sqsError.Kind.Status, cmp.Or(sqsError.Message, sqsError.Kind.Message))
+	}
+	e := jsonapi.Translate(err)
+	e.Message = cmp.Or(messages[engine.ErrorCode(err)], e.Message)
+	return e
 }
 
-// Record puts the error into a request's log entry. It makes sure that a denial (401 or
-// 403) is logged, with its text unless the entry has a cause.
-func (e *Error) Record(entry *gateway.Entry) {
+var errNoQueue = &engine.Error{Code: engine.QueueNotFound, Text: "there is no such queue"}
+
+// Fail answers a request to the admin port with any error.
+func Fail(x *gateway.Exchange, err error) {
+	e := translate(err)
+	logCause(x, e, err)
+	Reject(x, e)
+}
+
+// logCause has denials and the server's own failures logged. The texts of other errors may
+// quote a message, so they are not.
+func logCause(x *gateway.Exchange, e *jsonapi.Error, cause error) {
+	x.Entry.Code = e.Code
+	matters := e.Status >= http.StatusInternalServerError || e.Status == http.StatusForbidden
+	if !matters || x.Request.Context().Err() != nil {
+		return
+	}
+	if sqsError, ok := errors.AsType[*protocol.Error](cause); ok {
+		cause = sqsError.Cause
+	}
+	x.Entry.Unlogged = false
+	x.Entry.Cause = cause
+}
+
+// Reject answers a request that the admin port does not let in.
+func Reject(x *gateway.Exchange, e *jsonapi.Error) {
+	Record(&x.Entry, e)
+	jsonapi.Protect(x)
+	x.Write(jsonapi.ErrorResponse(x, *e))
+}
+
+// Record puts an error into a request's log entry. It makes sure that a denial (401 or
+// 403) is logged, with its message unless the entry has a cause.
+func Record(entry *gateway.Entry, e *jsonapi.Error) {
 	entry.Code = e.Code
 	if e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
 		return
@@ -47,130 +100,4 @@ func (e *Error) Record(entry *gateway.Entry) {
 	if entry.Cause == nil {
 		entry.Cause = e
 	}
-}
-
-func errorf(status int, code, format string, args ...any) *Error {
-	return &Error{status, code, fmt.Sprintf(format, args...)}
-}
-
-// invalid returns the error for a bad request.
-func invalid(format string, args ...any) *Error {
-	return errorf(http.StatusBadRequest, "invalid", format, args...)
-}
-
-var errNoMemory = NewError(http.StatusServiceUnavailable, "The server has no room for this answer. Retry, or ask for less.")
-
-// plainCodes holds the default error code for each status.
-var plainCodes = map[int]string{
-	401: "unauthorized", 403: "forbidden", 405: "method_not_allowed", 413: "too_large", 429: "throttled", 500: "internal", 503: "unavailable",
-}
-
-// NewError returns an error whose code follows from its status.
-func NewError(status int, text string) *Error {
-	if plainCodes[status] == "" {
-		return invalid("%s", sentence(text))
-	}
-	return &Error{status, plainCodes[status], sentence(text)}
-}
-
-// Refused returns a refusal of the front as an error of the API.
-func Refused(r *gateway.Rejection) *Error { return NewError(r.Status, r.Text) }
-
-// translations lists the engine codes that a caller can act on. A row without a text
-// uses the error's own.
-var translations = map[engine.Code]Error{
-	engine.QueueNotFound:        {404, "queue_not_found", "There is no such queue in this region and account."},
-	engine.QueueDeletedRecently: {409, "queue_deleted_recently", ""},
-	engine.TooManyQueues:        {409, "too_many_queues", ""},
-	engine.QueueFull:            {409, "queue_full", ""},
-	engine.AccountFull:          {409, "account_full", ""},
-	engine.PurgeInProgress:      {409, "purged_recently", "Nothing was purged: a queue can be purged only once in 60 seconds."},
-	engine.AccessDenied:         {403, "forbidden", ""},
-	engine.MessageGone:          {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
-	engine.BodyGone:             {404, "message_gone", "The message is not in this queue: it was deleted, moved, expired or purged."},
-	engine.MessageInFlight:      {409, "in_flight", ""},
-	engine.MessageNotInFlight:   {409, "not_in_flight", ""},
-	engine.NoGroup:              {400, "invalid", ""},
-	engine.InvalidGroup:         {400, "invalid", ""},
-	engine.NoDedup:              {400, "invalid", ""},
-	engine.InvalidDedup:         {400, "invalid", ""},
-	engine.DedupNotTaken:        {400, "invalid", ""},
-	engine.DelayNotTaken:        {400, "invalid", ""},
-	engine.MessageTooLong:       {400, "invalid", ""},
-	engine.NoTarget:             {400, "no_target", "The target queue does not exist."},
-	engine.TargetOfOtherKind:    {400, "target_of_other_kind", "Both queues must be FIFO queues, or neither."},
-	engine.TargetRefuses:        {400, "target_refuses", "The target's redrive allow policy does not allow this queue."},
-	engine.MoveInProgress:       {409, "task_running", ""},
-	engine.MoveNotFound:         {404, "task_not_found", ""},
-	engine.MoveEnded:            {409, "task_ended", ""},
-	engine.SubscriptionNotFound: {404, "consumer_not_found", ""},
-	engine.SubscriptionExists:   {409, "subscription_exists", ""},
-	engine.InvalidSubscription:  {400, "invalid", ""},
-	engine.SettingNotTaken:      {400, "invalid", ""},
-	engine.InvalidLimit:         {400, "invalid", ""},
-	engine.InvalidEndpoint:      {400, "invalid_endpoint", ""},
-	engine.RecordChanged:        {409, "changed_meanwhile", ""},
-	engine.KeyDisabled:          {409, "key_unavailable", ""},
-	engine.KeyNotFound:          {409, "key_unavailable", ""},
-	engine.KeyInvalid:           {409, "key_unavailable", ""},
-	engine.KeyDenied:            {409, "key_unavailable", ""},
-	engine.Throttled:            {429, "throttled", ""},
-	engine.Overloaded:           {429, "throttled", ""},
-	engine.Unavailable:          {503, "unavailable", ""},
-	engine.OutcomeUnknown:       {503, "outcome_unknown", "The server cannot tell whether this was done. Look before you retry."},
-	engine.Closed:               {503, "unavailable", "The server is shutting down."},
-}
-
-// Translate turns an error of the engine or of SQS's rules into one of the API.
-func Translate(err error) *Error {
-	if e, ok := errors.AsType[*Error](err); ok {
-		return e
-	}
-	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
-		return errorf(http.StatusForbidden, "forbidden", "This needs %s on %.200s: %s.", d.Permission, d.Resource, d.Reason)
-	}
-	if e, ok := errors.AsType[*engine.Error](err); ok {
-		if t, ok := translations[e.Code]; ok {
-			t.Text = cmp.Or(t.Text, sentence(e.Text))
-			return &t
-		}
-	}
-	if e, ok := errors.AsType[*protocol.Error](err); ok && e.Kind.Status < http.StatusInternalServerError {
-		if e.Kind == sqs.QueueDoesNotExist {
-			return new(translations[engine.QueueNotFound])
-		}
-		return NewError(e.Kind.Status, cmp.Or(e.Message, e.Kind.Message))
-	}
-	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
-		return NewError(http.StatusServiceUnavailable, "The request was cut short. Retry.")
-	}
-	return NewError(http.StatusInternalServerError, "The server has failed. Its log has the cause.")
-}
-
-// sentence capitalizes text and ends it with a period.
-func sentence(text string) string {
-	if text != "" && 'a' <= text[0] && text[0] <= 'z' {
-		text = strings.ToUpper(text[:1]) + text[1:]
-	}
-	return strings.TrimSuffix(text, ".") + "."
-}
-
-// fail answers with an error. Denials and the server's own failures are logged. The
-// texts of other errors may quote a message, so they are not.
-func (r *request) fail(err error) {
-	e := Translate(err)
-	if r.ctx.Err() == nil && (e.Status >= http.StatusInternalServerError || e.Status == http.StatusForbidden) {
-		r.x.Entry.Unlogged, r.x.Entry.Cause = false, err
-		if p, ok := errors.AsType[*protocol.Error](err); ok {
-			r.x.Entry.Cause = p.Cause
-		}
-	}
-	if r.streaming {
-		r.x.Entry.Code = e.Code
-		panic(http.ErrAbortHandler)
-	}
-	if wait := engine.RetryAfter(err); wait > 0 {
-		r.x.RetryAfter(gateway.Busy, wait)
-	}
-	e.Write(r.x)
 }

@@ -13,6 +13,7 @@ import (
 	"queues/engine"
 	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 const (
@@ -31,8 +32,8 @@ const csvHead = "id,message_id,state,sent,arrived,receives,size,source,group,ded
 
 func (a *API) exportMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()
-	format, errFormat := r.choice("format", "jsonl", "csv")
-	complete, errComplete := r.flag("complete")
+	format, errFormat := r.query.Choice("format", "jsonl", "csv")
+	complete, errComplete := r.query.Flag("complete")
 	if err := errors.Join(errFilter, errFormat, errComplete); err != nil {
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func (a *API) exportMessages(r *request) (any, error) {
 	}
 	defer a.exports.Add(-1)
 	if a.exports.Add(1) > maxExports {
-		return nil, NewError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
+		return nil, jsonapi.StatusError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
 	}
 	// Without an end, an export would never catch up with a busy sender.
 	until, err := search.Last(r.ctx, g)
@@ -109,7 +110,7 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 
 func (e *export) add(m *engine.Peeked) bool {
 	if m.KeyError != nil && e.complete {
-		e.unreadable = errorf(http.StatusConflict, "key_unavailable", "Message %d cannot be decrypted. %s", m.Sequence, Translate(m.KeyError).Text)
+		e.unreadable = undecryptable(m)
 		return false
 	}
 	if m.Large != nil && m.KeyError == nil {
@@ -118,6 +119,12 @@ func (e *export) add(m *engine.Peeked) bool {
 	}
 	e.addLine(m)
 	return e.part.Len() < exportPart
+}
+
+// undecryptable returns the error of a message's key, with the message's id.
+func undecryptable(m *engine.Peeked) error {
+	e := translate(m.KeyError)
+	return jsonapi.Errorf(e.Status, e.Code, "Message %d cannot be decrypted. %s", m.Sequence, e.Message)
 }
 
 func (e *export) addLine(m *engine.Peeked) {

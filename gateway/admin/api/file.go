@@ -9,6 +9,7 @@ import (
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // withFile runs work for one request at a time, since a parsed file takes much memory.
@@ -28,7 +29,7 @@ func (a *API) applyFile(r *request) (any, error) {
 		return nil, err
 	}
 	if in.Name == "" || len(in.Name) > 255 {
-		return nil, invalid("The name of the file must have 1 to 255 bytes.")
+		return nil, jsonapi.Invalid("The name of the file must have 1 to 255 bytes.")
 	}
 	var plan reconcile.Plan
 	err := r.withFile(func(c reconcile.Caller) (err error) {
@@ -39,17 +40,17 @@ func (a *API) applyFile(r *request) (any, error) {
 		r.dryRun()
 	}
 	if partly, ok := errors.AsType[*reconcile.PartlyAppliedError](err); ok {
-		e := Translate(fileError(partly.Err))
+		e := translate(fileError(partly.Err))
 		if e.Status == http.StatusNotFound {
-			e = errorf(http.StatusConflict, "changed_meanwhile", "The queue was deleted meanwhile.")
+			e = jsonapi.Errorf(http.StatusConflict, "changed_meanwhile", "The queue was deleted meanwhile.")
 		}
-		return plan, errors.Join(errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Queue, e.Text), err)
+		return plan, errors.Join(jsonapi.Errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Queue, e.Message), err)
 	}
 	return plan, fileError(err)
 }
 
 func (a *API) exportFile(r *request) (any, error) {
-	all, err := r.flag("all")
+	all, err := r.query.Flag("all")
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (a *API) exportFile(r *request) (any, error) {
 // name, so it stays as it is.
 func fileError(err error) error {
 	if e, ok := errors.AsType[*reconcile.InvalidError](err); ok {
-		return invalid("%s", e.Text)
+		return jsonapi.Invalid("%s", e.Text)
 	}
 	return err
 }

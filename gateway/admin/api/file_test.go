@@ -108,11 +108,11 @@ func TestRefusedFileChangesNothing(t *testing.T) {
 	const two, pushed = "{owner: shop, queues: {a: , b: }}", `queues: {a: {subscription: {endpoint: "https://example.com"}}}`
 	operator, author := e.as("sqs:*", "queue:Operate"), e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
 	e.apply(two).fails(403, "read_only")
-	e.as("sqs:*@a").apply(two, "dry_run").fails(403, "forbidden")
+	e.as("sqs:*@a").apply(two, "dry_run").fails(403, "access_denied")
 	author.apply(two, "dry_run").status(200)
-	author.apply(two).fails(403, "forbidden").mentions("sqs:CreateQueue")
-	author.apply(pushed).fails(403, "forbidden").mentions("queue:Operate")
-	author.apply("{account: 111111111111, queues: {a: }}").fails(403, "forbidden")
+	author.apply(two).fails(403, "access_denied").mentions("sqs:CreateQueue")
+	author.apply(pushed).fails(403, "access_denied").mentions("queue:Operate")
+	author.apply("{account: 111111111111, queues: {a: }}").fails(403, "access_denied")
 	e.as("sqs:Get*", "sqs:List*", "sqs:Set*", "sqs:CreateQueue", "queue:Operate").apply(pushed).mentions("sqs:ReceiveMessage")
 	operator.apply("queues: {a: {subscription: {endpoint: {env: SERVER_SECRET}}}}").status(400).mentions("reads no variable")
 	operator.apply("queues: {a: {x: 1}}").status(400).mentions("queues.yaml:1:14")
@@ -123,9 +123,9 @@ func TestRefusedFileChangesNothing(t *testing.T) {
 
 	operator.apply(two).status(200)
 	operator.apply("{account: 111111111111, queues: {a: }}").status(200)
-	author.apply("{owner: shop, queues: {}}", "prune").fails(403, "forbidden")
-	author.apply("{owner: me, queues: {b: {attributes: {DelaySeconds: 0}}}}").fails(403, "forbidden")
-	e.as("sqs:ListQueues").do("GET", "/api/file", nil).fails(403, "forbidden")
+	author.apply("{owner: shop, queues: {}}", "prune").fails(403, "access_denied")
+	author.apply("{owner: me, queues: {b: {attributes: {DelaySeconds: 0}}}}").fails(403, "access_denied")
+	e.as("sqs:ListQueues").do("GET", "/api/file", nil).fails(403, "access_denied")
 	e.get("/api/queues").has("queues.#", 2)
 }
 

@@ -7,6 +7,7 @@ import (
 	"queues/engine"
 	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // The bounds of a filter, which is applied to every message of a queue.
@@ -21,7 +22,7 @@ func selectsNothing(s *apitypes.Selection) bool {
 
 // filter returns the filter in the query.
 func (r *request) filter() (search.Filter, error) {
-	q := r.query
+	q := r.query.Values
 	return filterOf(&apitypes.Selection{IDs: q["ids"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]})
 }
 
@@ -30,18 +31,18 @@ func filterOf(s *apitypes.Selection) (search.Filter, error) {
 	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
 	switch {
 	case state < 0:
-		return f, invalid("The state must be visible, in_flight or delayed.")
+		return f, jsonapi.Invalid("The state must be visible, in_flight or delayed.")
 	case s.IDs != nil && len(s.IDs) == 0, len(s.IDs) > engine.MaxPeek:
-		return f, invalid("Give 1 to %d ids, or choose by a filter.", engine.MaxPeek)
+		return f, jsonapi.Invalid("Give 1 to %d ids, or choose by a filter.", engine.MaxPeek)
 	case len(s.Except) > engine.MaxPeek:
-		return f, invalid("At most %d messages can be left out by their ids.", engine.MaxPeek)
+		return f, jsonapi.Invalid("At most %d messages can be left out by their ids.", engine.MaxPeek)
 	case len(s.Find) > maxFindBytes, len(s.From)+len(s.Where) > maxConditions:
-		return f, invalid("A filter takes %d bytes to find and %d conditions at most.", maxFindBytes, maxConditions)
+		return f, jsonapi.Invalid("A filter takes %d bytes to find and %d conditions at most.", maxFindBytes, maxConditions)
 	}
 	for _, condition := range s.Where {
 		path, value, ok := strings.Cut(condition, "=")
 		if !ok {
-			return f, invalid("A condition is PATH=VALUE, such as provider=stripe or attribute:tenant=acme.")
+			return f, jsonapi.Invalid("A condition is PATH=VALUE, such as provider=stripe or attribute:tenant=acme.")
 		}
 		f.Where[path] = append(f.Where[path], value)
 	}

@@ -151,8 +151,8 @@ func TestEditsCannotPassTheAccountsLimit(t *testing.T) {
 	e := setup{engine: engine.Options{MaxBytes: engine.ByteLimits{Account: 1000}}}.start(t)
 	e.create("q")
 	path, large := pathOf("q", e.send("q", `{"a":1}`)[0].Sequence), strings.Repeat("x", 1000)
-	e.do("POST", path+"/resend", `{"to":"q","message":{"body":"`+large+`"}}`).fails(409, "account_full")
-	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"q","set":{"path":"a","value":"`+large+`"}}`).fails(409, "account_full")
+	e.do("POST", path+"/resend", `{"to":"q","message":{"body":"`+large+`"}}`).fails(429, "storage_limit")
+	e.do("POST", "/api/queues/q/resend", `{"all":true,"to":"q","set":{"path":"a","value":"`+large+`"}}`).fails(429, "storage_limit")
 	e.get(path).has("body", `{"a":1}`)
 }
 

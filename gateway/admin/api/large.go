@@ -17,6 +17,7 @@ import (
 	"queues/engine"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func largeBodyOf(b *engine.LargeBody) *apitypes.LargeBody {
@@ -46,7 +47,7 @@ func (r *request) downloadLarge(g engine.Grant, m *engine.Peeked) error {
 		return err
 	}
 	if refusal := r.x.BeginTransfer(body.Bytes); refusal != nil {
-		return Refused(refusal)
+		return jsonapi.Rejected(refusal)
 	}
 	r.endTurn()
 	name := m.ID.String() + ".bin"
@@ -83,16 +84,16 @@ func (a *API) sendBytes(r *request) (any, error) {
 	}
 	length := r.x.Request.ContentLength
 	if refusal := r.x.BeginTransfer(length); refusal != nil {
-		return nil, Refused(refusal)
+		return nil, jsonapi.Rejected(refusal)
 	}
 	body, done := r.x.Upload()
 	defer done()
 	sent, err := g.SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
 	case errors.Is(err, gateway.ErrRejected):
-		return nil, Refused(r.x.Rejection())
+		return nil, jsonapi.Rejected(r.x.Rejection())
 	case engine.HasCode(err, engine.MessageTooLong):
-		return nil, errorf(http.StatusRequestEntityTooLarge, "too_large", "The queue takes messages of %d bytes at most. Its tag %s raises that.", g.MaxSize(), engine.TagMaxSize)
+		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "message_too_large", "The queue takes messages of %d bytes at most. Its tag %s raises that.", g.MaxSize(), engine.TagMaxSize)
 	case err != nil:
 		return nil, err
 	}
@@ -108,18 +109,18 @@ func (r *request) streamedMessage(q *engine.Queue) (none engine.NewMessage, err 
 			*field = new(r.query.Get(name))
 		}
 	}
-	delay, err := r.number("delay", -1, 0, math.MaxInt32)
+	delay, err := r.query.Number("delay", -1, 0, math.MaxInt32)
 	if r.query.Has("delay") {
 		in.Delay = new(int32(delay))
 	}
 	var attributes map[string]string
 	if text := r.x.Request.Header.Get("Queues-Attributes"); text != "" && json.Unmarshal([]byte(text), &attributes) != nil {
-		err = invalid("The header Queues-Attributes must be a JSON object of strings.")
+		err = jsonapi.Invalid("The header Queues-Attributes must be a JSON object of strings.")
 	}
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
 		in.Attributes = append(in.Attributes, apitypes.Attribute{Name: name, Type: "String", Value: attributes[name]})
 	}
-	entry, entryErr := batchEntry(in, 0)
+	entry, entryErr := batchEntry(q, in, 0)
 	if err := cmp.Or(err, entryErr); err != nil {
 		return none, err
 	}

@@ -40,9 +40,9 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 			t.Errorf("got %d bytes with %v, want %d", got.Body.Len(), got.Header(), len(want))
 		}
 	}
-	e.do("POST", "/api/queues/q/messages.bytes", longText+longText).fails(413, "too_large")
-	e.do("POST", "/api/queues/q/messages.bytes?dedup=d", binary).fails(400, "invalid")
-	e.do("POST", "/api/queues/q/messages.bytes", binary, "Queues-Attributes", "[]").fails(400, "invalid")
+	e.do("POST", "/api/queues/q/messages.bytes", longText+longText).fails(413, "message_too_large")
+	e.do("POST", "/api/queues/q/messages.bytes?dedup=d", binary).fails(400, "unsupported_for_queue_type")
+	e.do("POST", "/api/queues/q/messages.bytes", binary, "Queues-Attributes", "[]").fails(400, "invalid_request")
 }
 
 func TestSearchCountsTheBodiesThatItSkips(t *testing.T) {

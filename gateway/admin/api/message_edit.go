@@ -6,6 +6,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func (a *API) deleteMessage(r *request) (any, error) {
@@ -39,7 +40,7 @@ func (a *API) deadLetterMessage(r *request) (any, error) {
 		return nil, err
 	}
 	if g.Redrive == nil || g.Redrive.Target == g.Name {
-		return nil, errorf(http.StatusBadRequest, "no_target", "No other queue takes the dead letters of this one.")
+		return nil, jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "No other queue takes the dead letters of this one.")
 	}
 	to, err := r.openToMoveTo(g.Redrive.Target)
 	if err == nil {
@@ -73,7 +74,7 @@ func (a *API) resendMessage(r *request) (any, error) {
 	if to.Kind == engine.FIFO {
 		in.Message.Dedup = new("new") // SQS's rules want one, and the store makes its own
 	}
-	entry, err := batchEntry(in.Message, 0)
+	entry, err := batchEntry(to.Queue, in.Message, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +121,7 @@ func (r *request) messageSource() (none engine.QueueName, err error) {
 		return none, err
 	}
 	if m.Source == none {
-		return none, invalid("This message is not a dead letter. Name a queue in the field to.")
+		return none, jsonapi.Invalid("This message is not a dead letter. Name a queue in the field to.")
 	}
 	return m.Source, nil
 }
@@ -128,7 +129,7 @@ func (r *request) messageSource() (none engine.QueueName, err error) {
 func (r *request) openToMoveTo(name engine.QueueName) (engine.Grant, error) {
 	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
 	if err != nil && engine.ErrorCode(err) == engine.QueueNotFound {
-		err = errorf(http.StatusBadRequest, "no_target", "The queue %.80q does not exist.", name.Name)
+		err = jsonapi.Errorf(http.StatusBadRequest, "invalid_redrive", "The queue %.80q does not exist.", name.Name)
 	}
 	return to, err
 }

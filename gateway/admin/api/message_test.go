@@ -106,8 +106,8 @@ func TestMessageIsGone(t *testing.T) {
 			e.do(call[0], path+call[1], nil).fails(404, "message_gone")
 		}
 	}
-	e.do("GET", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid")
-	e.do("DELETE", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid")
+	e.do("GET", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid_request")
+	e.do("DELETE", pathOf("q", "99999999999999999999"), nil).fails(400, "invalid_request")
 	e.do("GET", pathOf("other", 1), nil).fails(404, "queue_not_found")
 }
 
@@ -150,13 +150,13 @@ func TestMessageHasNoValuesWithoutPeek(t *testing.T) {
 		`{"body":"{\"card\":\"secret\"}","group":"g","dedup":"secret","attributes":[{"name":"n","type":"String","value":"secret"}]}`).at("results.0.id"))
 	seen := e.get(path).has("fields", "[card]", "size", 30, "md5", nil, "attributes.0.name", "n", "can.bodies", false).Body.String() +
 		e.get(tail).has("messages.0.fields", "[card]").Body.String() +
-		e.do("GET", path+"/body", nil).fails(403, "forbidden").Body.String()
+		e.do("GET", path+"/body", nil).fails(403, "access_denied").Body.String()
 	if strings.Contains(seen, "secret") {
 		t.Errorf("a value is shown: %s", seen)
 	}
 	e.as("queue:Peek").get(tail).has("messages.0.attributes.0.value", "secret")
-	e.as("sqs:ReceiveMessage").do("GET", path, nil).fails(403, "forbidden")
-	e.as("sqs:ReceiveMessage").do("GET", tail, nil).fails(403, "forbidden")
+	e.as("sqs:ReceiveMessage").do("GET", path, nil).fails(403, "access_denied")
+	e.as("sqs:ReceiveMessage").do("GET", tail, nil).fails(403, "access_denied")
 }
 
 func TestEditsNeedEachPermission(t *testing.T) {
@@ -177,11 +177,11 @@ func TestEditsNeedEachPermission(t *testing.T) {
 	} {
 		path := pathOf("q", e.send("q", "a")[0].Sequence) + tc.path
 		for i := range tc.needs {
-			e.as(slices.Concat(tc.needs[:i], tc.needs[i+1:], []string{"queue:Peek", "sqs:*@q"})...).do(tc.method, path, tc.body).fails(403, "forbidden")
+			e.as(slices.Concat(tc.needs[:i], tc.needs[i+1:], []string{"queue:Peek", "sqs:*@q"})...).do(tc.method, path, tc.body).fails(403, "access_denied")
 		}
 		e.as(tc.needs...).do(tc.method, path, tc.body).status(tc.status)
 	}
-	e.as("queue:Edit").post("q", `{"body":"a"}`).fails(403, "forbidden")
+	e.as("queue:Edit").post("q", `{"body":"a"}`).fails(403, "access_denied")
 }
 
 func TestBlockedGroupIsRepaired(t *testing.T) {
@@ -204,5 +204,5 @@ func TestBlockedGroupIsRepaired(t *testing.T) {
 	next("q.fifo", "c")
 	letter := next("dead.fifo", "b")
 	e.get(letter).has("source", "q.fifo", "events.0.at", nil)
-	e.do("POST", letter+"/dead-letter", nil).fails(400, "no_target")
+	e.do("POST", letter+"/dead-letter", nil).fails(400, "invalid_redrive")
 }

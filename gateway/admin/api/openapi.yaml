@@ -704,15 +704,15 @@ components:
     where: {name: where, in: query, schema: {type: array, items: {type: string}}, description: "PATH=VALUE or attribute:NAME=VALUE. One value of each path must match."}
 
   responses:
-    Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Unauthorized: {description: A valid token is needed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Forbidden: {description: The caller may not do this., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    NotFound: {description: "There is no such queue, message, task or consumer.", content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Conflict: {description: The present state does not allow this. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    TooLarge: {description: The request is too large., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Throttled: {description: A limit is reached. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Internal: {description: The server failed. Its log has the cause., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
-    Unavailable: {description: The server cannot do this now. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
+    Invalid: {description: The request is wrong. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Unauthorized: {description: A valid token is needed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Forbidden: {description: "The caller may not do this, or the encryption key cannot be used.", content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    NotFound: {description: "There is no such queue, message, task or consumer.", content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Conflict: {description: The present state does not allow this. Nothing changed., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    TooLarge: {description: The request is too large., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Throttled: {description: A limit is reached. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Internal: {description: The server failed. Its log has the cause., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
+    Unavailable: {description: The server cannot do this now. Retry later., content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}}
 
   schemas:
     Sequence: {type: string, pattern: '^[0-9]{1,20}$'}
@@ -824,13 +824,20 @@ components:
         stopped: {type: integer}
         retry_in: {type: integer}
     Series: {type: array, items: {type: integer}, maxItems: 60, description: "60 minutes, the current one last. Empty if all are zero."}
+    Failure:
+      type: object
+      additionalProperties: false
+      required: [error]
+      properties:
+        error: {$ref: '#/components/schemas/Error'}
     Error:
       type: object
       additionalProperties: false
-      required: [code, text]
+      required: [code, message]
       properties:
-        code: {type: string, description: "For programs, such as invalid, unauthorized, forbidden, read_only, queue_not_found, not_confirmed or unavailable."}
-        text: {type: string, description: A human-readable message.}
+        code: {type: string, description: "For programs: a code of the Queues API, such as invalid_request or queue_not_found, or one of this API, such as read_only or not_confirmed."}
+        message: {type: string, description: A human-readable message. It may change.}
+        requestId: {type: string, description: Finds the request in the server's log.}
     Can:
       description: "What the caller may do with the queue, or, in an answer about many, with any queue or one of those shown."
       type: object

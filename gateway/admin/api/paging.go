@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine/monitor"
+	"queues/gateway/internal/jsonapi"
 )
 
 // place is a queue's position in a list. A cursor is the place of a page's last row, so
@@ -28,7 +29,7 @@ func (p place) compare(o place) int {
 func parsePlace(text string) (*place, error) {
 	var p place
 	if _, err := fmt.Sscanf(text, placeFormat, &p.first, &p.second, &p.name); err != nil || p.String() != text {
-		return nil, invalid("The parameter after must be the next of an earlier answer.")
+		return nil, jsonapi.Invalid("The parameter after must be the next of an earlier answer.")
 	}
 	return &p, nil
 }

@@ -101,12 +101,12 @@ func TestPermissionMatrix(t *testing.T) {
 			parts, needs := append(strings.Fields(filled), ""), strings.Fields(row.needs)
 			method, path, body := parts[0], "/api"+parts[1], parts[2]
 
-			e.do(method, path, body, "Authorization", "Bearer wrong").fails(401, "unauthorized")
-			e.as("*", "queue:Operate").do(method, path, body, "Sec-Fetch-Site", "same-site").fails(403, "forbidden")
+			e.do(method, path, body, "Authorization", "Bearer wrong").fails(401, "unauthenticated")
+			e.as("*", "queue:Operate").do(method, path, body, "Sec-Fetch-Site", "same-site").fails(403, "access_denied")
 			if path != "/api/session" {
 				remote := e.request(method, path, body)
 				remote.RemoteAddr = "10.0.0.7:50000"
-				e.serve(remote).fails(401, "unauthorized")
+				e.serve(remote).fails(401, "unauthenticated")
 				if local := e.do(method, path, body); method == "GET" {
 					local.status(200)
 				} else {
@@ -148,7 +148,7 @@ func TestListsShowOnlyWhatTheCallerMaySee(t *testing.T) {
 		"To do more, you need a policy that allows queue:Peek, queue:Edit, sqs:CreateQueue, sqs:SetQueueAttributes, sqs:PurgeQueue, sqs:DeleteQueue.")
 	mine.get("/api/wiring").has("queues.*.name", "[mine]", "faults", "[]")
 	for _, path := range []string{"/api/queues/theirs", "/api/queues/none", "/api/changes?queue=theirs"} {
-		mine.do("GET", path, nil).fails(403, "forbidden")
+		mine.do("GET", path, nil).fails(403, "access_denied")
 	}
 	e.as("sqs:ListQueues", "sqs:*@mine", "sqs:*@dlq").get("/api/dead-letters").has("queues.0.sources", "[mine]")
 	e.as("sqs:GetQueueAttributes").get("/api/changes?view=summary").has("summary.all", 0)
@@ -159,8 +159,8 @@ func TestOtherAccountsAreForOperators(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true}.start(t)
 	const theirs = "/api/queues?in=us-east-1,111111111111"
-	e.as("*").do("GET", theirs, nil).fails(403, "forbidden")
-	e.as("queue:Operate", "sqs:ListQueues").do("POST", theirs, `{"name":"q"}`).fails(403, "forbidden")
+	e.as("*").do("GET", theirs, nil).fails(403, "access_denied")
+	e.as("queue:Operate", "sqs:ListQueues").do("POST", theirs, `{"name":"q"}`).fails(403, "access_denied")
 	operator := e.as("queue:Operate", "sqs:*")
 	operator.do("POST", theirs, `{"name":"q"}`).status(201)
 	operator.get(theirs).has("total", 1)

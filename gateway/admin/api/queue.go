@@ -9,6 +9,7 @@ import (
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func (s *scene) detail(q *monitor.Queue) *apitypes.QueueDetail {
@@ -67,7 +68,7 @@ func (r *request) queueDetail() (*apitypes.QueueDetail, error) {
 		return nil, err
 	}
 	if c.Gone {
-		return nil, new(translations[engine.QueueNotFound])
+		return nil, errNoQueue
 	}
 	return c.Queue, nil
 }
@@ -83,7 +84,7 @@ func (r *request) changedQueue() (*apitypes.QueueDetail, error) {
 			return s.draw(func(s *scene, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
 		}
 	}
-	return nil, errors.Join(errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
+	return nil, errors.Join(jsonapi.Errorf(http.StatusServiceUnavailable, "done_not_shown", "It is done, but the queue cannot be shown now."), err)
 }
 
 func (a *API) createQueue(r *request) (any, error) {
@@ -99,7 +100,7 @@ func (a *API) createQueue(r *request) (any, error) {
 		return nil, err
 	}
 	if !created {
-		return nil, errorf(http.StatusConflict, "queue_exists", "There is a queue named %s already.", in.Name)
+		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "There is a queue named %s already.", in.Name)
 	}
 	return r.changedQueue()
 }

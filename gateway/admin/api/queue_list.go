@@ -68,8 +68,8 @@ func (a *API) listQueues(r *request) (any, error) {
 
 func (r *request) queuesPage() (page, error) {
 	empty, badPage := r.pager()
-	show, badShow := r.choice("show", showNames[:]...)
-	order, badOrder := r.choice("order", "worst", "name", "visible", "oldest", "sent")
+	show, badShow := r.query.Choice("show", showNames[:]...)
+	order, badOrder := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
 	return func(s *scene, c *renderedPage) {
 		p, tab := empty, slices.Index(showNames[:], show)
 		for _, q := range s.queues() {

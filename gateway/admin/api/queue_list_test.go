@@ -42,7 +42,7 @@ func TestQueuesAreOrderedAndFiltered(t *testing.T) {
 		e.get("/api/queues?"+query).has("queues.*.name", want, "summary", "map[all:7 dead_letters:10 fifo:1 idle:3 main:6 need_you:2 on_hold:1]")
 	}
 	for _, query := range []string{"order=x", "show=x", "limit=0", "limit=1001", "after=x", "fnd=a", "find=a&find=b", "in=/", "in=eu-west-1,1", "find=%zz"} {
-		e.do("GET", "/api/queues?"+query, nil).fails(400, "invalid")
+		e.do("GET", "/api/queues?"+query, nil).fails(400, "invalid_request")
 	}
 }
 

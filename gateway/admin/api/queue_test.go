@@ -15,15 +15,16 @@ func TestCreateQueue(t *testing.T) {
 	t.Parallel()
 	e := setup{engine: engine.Options{MaxQueues: 2}}.start(t)
 	e.do("POST", "/api/queues", `{"name":"q"}`).status(201).has("kind", "standard", "settings.retentionSeconds", 345600, "url", "http://localhost:9324/000000000000/q")
-	e.do("POST", "/api/queues", `{"name":"q"}`).fails(409, "queue_exists")
-	e.do("POST", "/api/queues", `{"name":"q","settings":{"delaySeconds":1}}`).fails(409, "queue_exists")
-	for _, body := range []string{``, `{}`, `{"name":"a b"}`, `{"name":"a","fifo":true}`, `{"name":"a","settings":{"delaySeconds":901}}`} {
-		e.do("POST", "/api/queues", body).fails(400, "invalid")
+	e.do("POST", "/api/queues", `{"name":"q"}`).fails(409, "queue_name_taken")
+	e.do("POST", "/api/queues", `{"name":"q","settings":{"delaySeconds":1}}`).fails(409, "queue_name_taken")
+	e.do("POST", "/api/queues", `{"name":"a","fifo":true}`).fails(400, "unknown_field")
+	for _, body := range []string{``, `{}`, `{"name":"a b"}`, `{"name":"a","settings":{"delaySeconds":901}}`} {
+		e.do("POST", "/api/queues", body).fails(400, "invalid_request")
 	}
-	e.do("POST", "/api/queues", strings.Repeat(" ", 7<<20+1)).fails(413, "too_large")
+	e.do("POST", "/api/queues", strings.Repeat(" ", 7<<20+1)).fails(413, "batch_too_large")
 	e.do("POST", "/api/queues?in=eu-west-1,111111111111", `{"name":"q.fifo","settings":{"contentBasedDedup":true},"tags":{"team":"a"}}`).status(201).
 		has("kind", "fifo", "settings.contentBasedDedup", true, "tags.team", "a", "arn", "arn:aws:sqs:eu-west-1:111111111111:q.fifo")
-	e.do("POST", "/api/queues", `{"name":"third"}`).fails(409, "too_many_queues")
+	e.do("POST", "/api/queues", `{"name":"third"}`).fails(409, "queue_limit_exceeded")
 	e.do("GET", "/api/queues/q.fifo", nil).fails(404, "queue_not_found")
 	e.get("/api/server").has("version", "1.2.3", "now", "2026-03-04T03:00:00.000Z", "endpoint", "http://localhost:9324", "keys", false,
 		"namespaces.*.region", "[us-east-1 eu-west-1]", "namespaces.*.queues", "[1 1]", "can.delete", true, "can.hint", nil)
@@ -74,13 +75,13 @@ func TestWrongUpdateChangesNothing(t *testing.T) {
 		tooMany += fmt.Sprintf(`,"%d":""`, i)
 	}
 	for part, code := range map[string]string{
-		`"settings":{"retentionSeconds":59}`:                                      "invalid",
-		`"settings":{"contentBasedDedup":true}`:                                   "invalid",
-		`"settings":{"redrive":{"deadLetterQueue":"q"}}`:                          "invalid",
-		`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`:   "no_target",
-		`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`: "target_of_other_kind",
-		`"tags":{"":"a"}`: "invalid",
-		tooMany + "}":     "invalid",
+		`"settings":{"retentionSeconds":59}`:                                      "invalid_request",
+		`"settings":{"contentBasedDedup":true}`:                                   "unsupported_for_queue_type",
+		`"settings":{"redrive":{"deadLetterQueue":"q"}}`:                          "invalid_request",
+		`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`:   "invalid_redrive",
+		`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`: "invalid_redrive",
+		`"tags":{"":"a"}`: "invalid_request",
+		tooMany + "}":     "invalid_request",
 	} {
 		for _, dry := range []bool{true, false} {
 			e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"on_hold":true,"dry_run":%t,%s}`, dry, part)).fails(400, code)
@@ -97,10 +98,10 @@ func TestPurgeAndDeleteNeedTheName(t *testing.T) {
 	e.do("POST", "/api/queues/q/purge", `{}`).fails(400, "not_confirmed")
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"Q"}`).fails(400, "not_confirmed")
 	e.do("DELETE", "/api/queues/q", nil).fails(400, "not_confirmed")
-	e.do("DELETE", "/api/queues/q?confirm=q", `{"dry_run":true}`).fails(400, "invalid")
+	e.do("DELETE", "/api/queues/q?confirm=q", `{"dry_run":true}`).fails(400, "unknown_field")
 	e.get("/api/queues/q").has("visible", 1)
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).status(200).has("visible", 0)
-	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).fails(409, "purged_recently")
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).fails(429, "purge_too_soon")
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).fails(404, "queue_not_found")
 	e.create("q")
@@ -130,7 +131,7 @@ func (blindStore) Stats(context.Context, engine.StatsParams) (engine.StatsResult
 func TestFailureOfTheStoreIsLoggedAndNotShown(t *testing.T) {
 	t.Parallel()
 	e := setup{store: func(s engine.Store, _ engine.Clock, _ *engine.Wakeups) engine.Store { return blindStore{s} }}.start(t)
-	e.do("GET", "/api/queues", nil).fails(500, "internal").has("text", "The server has failed. Its log has the cause.")
+	e.do("GET", "/api/queues", nil).fails(500, "internal").has("error.message", "The server has failed. Its log has the cause under this request id.")
 	e.do("POST", "/api/queues", `{"name":"q"}`).fails(503, "done_not_shown")
 	if got := e.log.String(); strings.Count(got, "page 7 is torn") != 2 || !strings.Contains(got, "action=createQueue protocol=admin queue=q") {
 		t.Errorf("got the log %s", got)

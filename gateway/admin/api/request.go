@@ -1,19 +1,17 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"mime"
 	"net/http"
-	"net/url"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"queues/engine"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // request is one call of the API.
@@ -23,7 +21,7 @@ type request struct {
 	ctx context.Context
 	// vars are the variables of the path.
 	vars  map[string]string
-	query url.Values
+	query jsonapi.Query
 	// space is the namespace that the call is about.
 	space engine.Namespace
 	who   engine.Principal
@@ -39,22 +37,27 @@ type request struct {
 
 // run takes the request through the steps that all operations share.
 func (r *request) run() (any, error) {
-	op, err := r.route()
-	if err != nil {
+	to, vars, notFound := router().Find(r.x)
+	if notFound != nil {
+		return nil, notFound
+	}
+	r.vars = vars
+	r.x.Entry = gateway.Entry{Action: to.id, Protocol: "admin", Queue: r, Changes: r.changes(), Unlogged: !r.changes()}
+	var badQuery error
+	r.query, badQuery = to.params.Parse(r.x.Request.URL.RawQuery)
+	if err := cmp.Or(r.identify(), badQuery); err != nil {
 		return nil, err
 	}
-	r.x.Entry = gateway.Entry{Action: op.ID, Protocol: "admin", Queue: r, Changes: r.changes(), Unlogged: !r.changes()}
-	if r.query, err = url.ParseQuery(r.x.Request.URL.RawQuery); err != nil {
-		return nil, invalid("The query cannot be read: %v.", err)
+	if !to.hasBody && r.x.Request.ContentLength != 0 {
+		if err := r.decode(&struct{}{}); err != nil {
+			return nil, err
+		}
 	}
-	if err := r.identify(); err != nil {
-		return nil, err
-	}
-	if err := r.check(op); err != nil {
-		return nil, err
-	}
-	return handlers[op.ID](r.api, r)
+	return handlers[to.id](r.api, r)
 }
+
+// decode reads the body into a struct.
+func (r *request) decode(into any) error { return jsonapi.ReadBody(r.x, into) }
 
 func (r *request) changes() bool { return r.x.Request.Method != http.MethodGet }
 
@@ -100,47 +103,17 @@ func (r *request) noteRead(g engine.Grant, err error) (engine.Grant, error) {
 // confirm refuses a destructive call unless the caller typed the queue's name.
 func (r *request) confirm(typed string) error {
 	if typed != r.vars["name"] {
-		return errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the queue's name.")
+		return jsonapi.Errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the queue's name.")
 	}
 	return nil
 }
 
-// number returns a parameter that is a whole number.
-func (r *request) number(name string, absent, least, most int) (int, error) {
-	if !r.query.Has(name) {
-		return absent, nil
-	}
-	n, err := strconv.Atoi(r.query.Get(name))
-	if err != nil || n < least || n > most {
-		return 0, invalid("The parameter %s must be a whole number from %d to %d.", name, least, most)
-	}
-	return n, nil
-}
-
-// choice returns a parameter that has one of some values. The first is the default.
-func (r *request) choice(name string, values ...string) (string, error) {
-	value := r.query.Get(name)
-	if !r.query.Has(name) {
-		return values[0], nil
-	}
-	if !slices.Contains(values, value) {
-		return "", invalid("The parameter %s must be one of %s.", name, strings.Join(values, ", "))
-	}
-	return value, nil
-}
-
-// flag returns a parameter that is true or false.
-func (r *request) flag(name string) (bool, error) {
-	value, err := r.choice(name, "false", "true")
-	return value == "true", err
-}
-
 // limit returns the size of a page.
-func (r *request) limit() (int, error) { return r.number("limit", 100, 1, 1000) }
+func (r *request) limit() (int, error) { return r.query.Number("limit", 100, 1, 1000) }
 
 // wait returns how long the caller wants to wait for news.
 func (r *request) wait() (time.Duration, error) {
-	n, err := r.number("wait", 0, 0, 25)
+	n, err := r.query.Number("wait", 0, 0, 25)
 	return time.Duration(n) * time.Second, err
 }
 
@@ -173,7 +146,7 @@ func (r *request) stream(contentType, filename string) http.ResponseWriter {
 // beginFile sets the headers of a download.
 func (r *request) beginFile(contentType, filename string) {
 	r.streaming = true
-	Protect(r.x)
+	jsonapi.Protect(r.x)
 	r.x.SetHeader("Content-Type", contentType)
 	r.x.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": filename}))
 }

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"hash/crc32"
 	"time"
+
+	"queues/gateway/internal/jsonapi"
 )
 
 // revision identifies a client's copy of a page: checksums of the whole and of each
@@ -33,7 +35,7 @@ func parseRevision(text string) (v revision, err error) {
 	}
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(b) < 12 || len(b)%4 != 0 {
-		return v, invalid("The parameter since must be the rev of an earlier answer.")
+		return v, jsonapi.Invalid("The parameter since must be the rev of an earlier answer.")
 	}
 	v.at, v.whole = time.UnixMilli(int64(binary.BigEndian.Uint64(b))), binary.BigEndian.Uint32(b[8:])
 	for b = b[12:]; len(b) > 0; b = b[4:] {

@@ -4,13 +4,14 @@ import (
 	_ "embed"
 	"io"
 	"maps"
-	"net/http"
 	"path"
 	"slices"
 	"strings"
 	"sync"
 
 	"go.yaml.in/yaml/v4"
+
+	"queues/gateway/internal/jsonapi"
 )
 
 // handlers has a handler for each operationId but those of sessions, which the admin
@@ -105,77 +106,51 @@ type (
 	}
 )
 
-// paths reads the contract at the first request, so that a start does not pay for it.
-var paths = sync.OnceValue(func() map[string]pathItem {
-	var doc struct {
+// route is one operation.
+type route struct {
+	// id is the operationId, and the name in the log.
+	id      string
+	params  jsonapi.Params
+	hasBody bool
+}
+
+// router reads the contract at the first request, so that a start does not pay for it.
+var router = sync.OnceValue(func() *jsonapi.Router[route] {
+	var contract struct {
 		Paths      map[string]pathItem
 		Components struct{ Parameters map[string]parameter }
 	}
-	if err := yaml.Unmarshal([]byte(OpenAPI), &doc); err != nil {
+	if err := yaml.Unmarshal([]byte(OpenAPI), &contract); err != nil {
 		panic(err)
 	}
-	for _, item := range doc.Paths {
-		for method, op := range item.Methods {
-			op.Parameters = slices.Concat(item.Parameters, op.Parameters)
-			for i, p := range op.Parameters {
-				if p.Ref != "" {
-					op.Parameters[i] = doc.Components.Parameters[path.Base(p.Ref)]
-				}
+	r := jsonapi.NewRouter[route]("/api/openapi.yaml")
+	for _, pattern := range slices.Sorted(maps.Keys(contract.Paths)) {
+		item := contract.Paths[pattern]
+		for _, method := range slices.Sorted(maps.Keys(item.Methods)) {
+			op := item.Methods[method]
+			if handlers[op.ID] == nil {
+				continue
 			}
-			item.Methods[method] = op
+			params := queryParams(slices.Concat(item.Parameters, op.Parameters), contract.Components.Parameters)
+			r.Add(strings.ToUpper(method), pattern, route{id: op.ID, params: params, hasBody: op.Body != nil})
 		}
 	}
-	return doc.Paths
+	return r
 })
 
-// route finds the request's operation and sets its path variables.
-func (r *request) route() (operation, error) {
-	for pattern, item := range paths() {
-		if r.vars = match(pattern, r.x.Request.URL.Path); r.vars == nil {
-			continue
+// queryParams picks the query parameters. shared holds those that a reference can name.
+func queryParams(all []parameter, shared map[string]parameter) (params jsonapi.Params) {
+	for _, p := range all {
+		if p.Ref != "" {
+			p = shared[path.Base(p.Ref)]
 		}
-		for method, op := range item.Methods {
-			if strings.ToUpper(method) == r.x.Request.Method && handlers[op.ID] != nil {
-				return op, nil
-			}
-		}
-		allowed := strings.ToUpper(strings.Join(slices.Sorted(maps.Keys(item.Methods)), ", "))
-		r.x.SetHeader("Allow", allowed)
-		return operation{}, errorf(http.StatusMethodNotAllowed, "method_not_allowed", "This path takes %s.", allowed)
-	}
-	return operation{}, errorf(http.StatusNotFound, "not_found", "There is no such path. /api/openapi.yaml lists them all.")
-}
-
-// match returns the variables of a path that fits the pattern, else nil.
-func match(pattern, path string) map[string]string {
-	if strings.Count(pattern, "/") != strings.Count(path, "/") {
-		return nil
-	}
-	vars, got := map[string]string{}, strings.Split(path, "/")
-	for i, want := range strings.Split(pattern, "/") {
-		if strings.HasPrefix(want, "{") && got[i] != "" {
-			vars[strings.Trim(want, "{}")] = got[i]
-		} else if want != got[i] {
-			return nil
+		switch {
+		case p.In != "query":
+		case p.Schema.Type == "array":
+			params.Repeated = append(params.Repeated, p.Name)
+		default:
+			params.Single = append(params.Single, p.Name)
 		}
 	}
-	return vars
-}
-
-// check rejects parameters that the operation would ignore: a misspelled filter must
-// not choose everything, and a dry run that is not offered must not be run for real.
-func (r *request) check(op operation) error {
-	for name, values := range r.query {
-		i := slices.IndexFunc(op.Parameters, func(p parameter) bool { return p.In == "query" && p.Name == name })
-		if i < 0 {
-			return invalid("This call has no parameter %.80q.", name)
-		}
-		if len(values) > 1 && op.Parameters[i].Schema.Type != "array" {
-			return invalid("The parameter %s is given more than once.", name)
-		}
-	}
-	if op.Body == nil && r.x.Request.ContentLength != 0 {
-		return r.decode(&struct{}{})
-	}
-	return nil
+	return params
 }

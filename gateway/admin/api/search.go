@@ -8,12 +8,13 @@ import (
 	"queues/engine"
 	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func (a *API) listMessages(r *request) (any, error) {
 	filter, errFilter := r.filter()
 	limit, errLimit := r.limit()
-	order, errOrder := r.choice("order", "oldest", "newest")
+	order, errOrder := r.query.Choice("order", "oldest", "newest")
 	after, errAfter := parseSequence(cmp.Or(r.query.Get("after"), "0"))
 	if err := errors.Join(errFilter, errLimit, errOrder, errAfter); err != nil {
 		return nil, err
@@ -25,7 +26,7 @@ func (a *API) listMessages(r *request) (any, error) {
 	if r.query.Has("sent_from") {
 		from, err := time.Parse(time.RFC3339, r.query.Get("sent_from"))
 		if err != nil || order == "newest" {
-			return nil, invalid("The parameter sent_from takes a time in RFC 3339, and lists the oldest first.")
+			return nil, jsonapi.Invalid("The parameter sent_from takes a time in RFC 3339, and lists the oldest first.")
 		}
 		before, err := search.Before(r.ctx, g, from)
 		if err != nil {

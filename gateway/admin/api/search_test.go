@@ -41,7 +41,7 @@ func TestMessagesAreListedAndFound(t *testing.T) {
 	e.get(path+"after=18446744073709551615").has("messages.#", 0)
 	e.get(path).has("messages.*.receives", "[1 0 0]")
 	for _, query := range []string{"state=gone", "where=n", "after=-1", "limit=0", "order=any", "find=" + strings.Repeat("x", 1025)} {
-		e.do("GET", path+query, nil).fails(400, "invalid")
+		e.do("GET", path+query, nil).fails(400, "invalid_request")
 	}
 	e.do("GET", "/api/queues/none/messages", nil).fails(404, "queue_not_found")
 }
@@ -58,7 +58,7 @@ func TestMessagesAreListedFromATime(t *testing.T) {
 	for i := range 4 {
 		e.get(fmt.Sprintf("/api/queues/q/messages?sent_from=2026-03-04T03:0%d:00Z", i)).has("messages.*.start", all[2*i:])
 	}
-	e.do("GET", "/api/queues/q/messages?sent_from=yesterday", nil).fails(400, "invalid")
+	e.do("GET", "/api/queues/q/messages?sent_from=yesterday", nil).fails(400, "invalid_request")
 }
 
 func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
@@ -70,10 +70,10 @@ func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
 	reader.get("/api/queues/dlq/messages?find="+list.at("messages.1.message_id")).has("messages.#", 1)
 	reader.get("/api/queues/dlq/shared").has("fields.*.kind", "[source]")
 	for _, path := range []string{"messages?find=stripe", "messages?where=order%3D0", "shared?find=stripe", "messages.jsonl"} {
-		reader.do("GET", "/api/queues/dlq/"+path, nil).fails(403, "forbidden")
+		reader.do("GET", "/api/queues/dlq/"+path, nil).fails(403, "access_denied")
 	}
-	reader.do("POST", "/api/queues/dlq/delete", `{"find":"stripe","dry_run":true}`).fails(403, "forbidden")
-	reader.do("POST", "/api/queues/dlq/resend", `{"all":true,"dry_run":true,"set":{"path":"order","value":"1"}}`).fails(403, "forbidden")
+	reader.do("POST", "/api/queues/dlq/delete", `{"find":"stripe","dry_run":true}`).fails(403, "access_denied")
+	reader.do("POST", "/api/queues/dlq/resend", `{"all":true,"dry_run":true,"set":{"path":"order","value":"1"}}`).fails(403, "access_denied")
 	reader.do("POST", "/api/queues/dlq/resend", `{"all":true}`).status(200).has("count", 3)
-	e.as("sqs:SendMessage").do("GET", "/api/queues/dlq/messages", nil).fails(403, "forbidden")
+	e.as("sqs:SendMessage").do("GET", "/api/queues/dlq/messages", nil).fails(403, "access_denied")
 }

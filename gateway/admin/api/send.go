@@ -9,6 +9,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 	"queues/protocol/sqs"
 )
 
@@ -17,20 +18,24 @@ func resultOf(s engine.Sent) apitypes.SendResult {
 }
 
 // batchEntry returns the message as entry i of a SendMessageBatch.
-func batchEntry(m apitypes.NewMessage, i int) (e sqs.SendMessageBatchRequestEntry, err error) {
+func batchEntry(q *engine.Queue, m apitypes.NewMessage, i int) (e sqs.SendMessageBatchRequestEntry, err error) {
+	// SQS's rules check the ids too, but their errors have no code of their own.
+	if err := q.CheckIDs(m.Group, m.Dedup); err != nil {
+		return e, err
+	}
 	e = sqs.SendMessageBatchRequestEntry{
 		ID: new(strconv.Itoa(i)), MessageBody: m.Body, DelaySeconds: m.Delay, MessageGroupID: m.Group, MessageDeduplicationID: m.Dedup,
 		MessageAttributes: make(map[string]sqs.MessageAttributeValue),
 	}
 	for _, a := range m.Attributes {
 		if _, twice := e.MessageAttributes[a.Name]; twice {
-			return e, invalid("The attribute %.80q is given twice.", a.Name)
+			return e, jsonapi.Invalid("The attribute %.80q is given twice.", a.Name)
 		}
 		value := sqs.MessageAttributeValue{DataType: &a.Type}
 		if !strings.HasPrefix(a.Type, "Binary") {
 			value.StringValue = &a.Value
 		} else if value.BinaryValue, err = base64.StdEncoding.DecodeString(a.Value); err != nil {
-			return e, invalid("The value of the attribute %.80q must be base64.", a.Name)
+			return e, jsonapi.Invalid("The value of the attribute %.80q must be base64.", a.Name)
 		}
 		e.MessageAttributes[a.Name] = value
 	}
@@ -48,7 +53,7 @@ func (a *API) sendMessages(r *request) (any, error) {
 	}
 	entries := make([]sqs.SendMessageBatchRequestEntry, len(in.Messages))
 	for i, m := range in.Messages {
-		if entries[i], err = batchEntry(m, i); err != nil {
+		if entries[i], err = batchEntry(g.Queue, m, i); err != nil {
 			return nil, err
 		}
 	}
@@ -60,7 +65,7 @@ func (a *API) sendMessages(r *request) (any, error) {
 	results := make([]apitypes.SendResult, len(entries))
 	for i, e := range entries {
 		if j := slices.IndexFunc(out.Failed, func(f sqs.BatchResultErrorEntry) bool { return *f.ID == *e.ID }); j >= 0 {
-			results[i].Error = &apitypes.Error{Code: "invalid", Text: sentence(*out.Failed[j].Message)}
+			results[i].Error = jsonapi.Invalid("%s", jsonapi.Sentence(*out.Failed[j].Message))
 		} else {
 			results[i], sent = resultOf(sent[0]), sent[1:]
 		}

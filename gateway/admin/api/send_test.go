@@ -23,17 +23,17 @@ func TestSendFollowsTheRulesOfSQS(t *testing.T) {
 	e.create("q.fifo")
 	got := e.post("q", `{"body":"\u0000"}`, `{"body":"a","delay":5,"attributes":[{"name":"n","type":"Binary.x","value":"AP8="}]}`,
 		`{"body":""}`, `{"body":"a","delay":901}`, `{"body":"a","attributes":[{"name":"n","type":"Number","value":"x"}]}`, `{"body":"b"}`,
-	).status(200).has("results.*.error.code", "[invalid <nil> invalid invalid invalid <nil>]")
+	).status(200).has("results.*.error.code", "[invalid_request <nil> invalid_request invalid_request invalid_request <nil>]")
 	e.get(pathOf("q", got.at("results.1.id"))).has("body", "a", "message_id", got.at("results.1.message_id"), "state", "delayed",
 		"attributes.0.value", "AP8=", "md5", "0cc175b9c0f1b6a831c399e269772661", "events.*.what", "[sent due expires]")
 	e.get(pathOf("q", got.at("results.5.id"))).has("body", "b")
 
 	const good, n = `{"body":"a","group":"g","dedup":"d"}`, `{"name":"n","type":"String","value":"v"}`
-	e.post("q").fails(400, "invalid")
-	e.post("q", slices.Repeat([]string{`{"body":"a"}`}, 11)...).fails(400, "invalid")
-	e.post("q", `{"body":"a","attributes":[`+n+`,`+n+`]}`).fails(400, "invalid")
-	e.post("q", `{"body":"a","attributes":[{"name":"n","type":"Binary","value":"?"}]}`).fails(400, "invalid")
-	e.post("q.fifo", good, `{"body":"no group"}`).fails(400, "invalid")
+	e.post("q").fails(400, "invalid_request")
+	e.post("q", slices.Repeat([]string{`{"body":"a"}`}, 11)...).fails(400, "invalid_request")
+	e.post("q", `{"body":"a","attributes":[`+n+`,`+n+`]}`).fails(400, "invalid_request")
+	e.post("q", `{"body":"a","attributes":[{"name":"n","type":"Binary","value":"?"}]}`).fails(400, "invalid_request")
+	e.post("q.fifo", good, `{"body":"no group"}`).fails(400, "missing_group_id")
 	e.post("q.fifo", good, good).status(200).has("results.*.duplicate", "[<nil> true]")
 	if got := e.receive("q", 10); len(got) != 1 {
 		t.Errorf("received %d messages, want only b", len(got))
@@ -53,13 +53,13 @@ func TestEditAndResend(t *testing.T) {
 	const mended = `{"message":{"body":"mended","group":"g","dedup":"d"}}`
 	resend(mended).fails(409, "in_flight")
 	e.clock.Advance(30 * time.Second)
-	resend(`{"message":{"body":"no group"}}`).fails(400, "invalid")
-	resend(`{"message":{"body":"much too long","group":"g"}}`).fails(400, "invalid")
-	resend(`{"to":"nowhere","message":{"body":"b"}}`).fails(400, "no_target")
+	resend(`{"message":{"body":"no group"}}`).fails(400, "missing_group_id")
+	resend(`{"message":{"body":"much too long","group":"g"}}`).fails(413, "message_too_large")
+	resend(`{"to":"nowhere","message":{"body":"b"}}`).fails(400, "invalid_redrive")
 	path := pathOf("q.fifo", resend(mended).status(200).has("queue", "q.fifo").at("id"))
 	e.get(path).has("body", "mended", "receives", 0, "source", nil)
 	resend(mended).fails(404, "message_gone")
-	e.do("POST", path+"/resend", mended).fails(400, "invalid")
+	e.do("POST", path+"/resend", mended).fails(400, "invalid_request")
 }
 
 func TestTailIsToldOfEachSend(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 func (a *API) tailMessages(r *request) (any, error) {
 	wait, waitErr := r.wait()
-	full, fullErr := r.flag("full")
+	full, fullErr := r.query.Flag("full")
 	if err := cmp.Or(waitErr, fullErr); err != nil {
 		return nil, err
 	}

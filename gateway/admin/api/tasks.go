@@ -24,7 +24,7 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 		answer.To = answer.Targets[0]
 	}
 	if t.Stalled != nil {
-		answer.Text = "Its last step failed and will be tried again. " + Translate(t.Stalled).Text
+		answer.Text = "Its last step failed and will be tried again. " + translate(t.Stalled).Message
 	}
 	return answer
 }

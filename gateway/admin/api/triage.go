@@ -8,6 +8,7 @@ import (
 
 	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // maxRate is more messages than a store moves in a second.
@@ -28,14 +29,14 @@ func (a *API) resendMessages(r *request) (any, error) {
 	}
 	o := triage.Request{Kind: triage.Resend, Rate: in.Rate, First: in.First}
 	if in.Rate < 0 || in.Rate > maxRate {
-		return nil, invalid("The rate must be from 1 to %d messages a second, or 0 for no limit.", maxRate)
+		return nil, jsonapi.Invalid("The rate must be from 1 to %d messages a second, or 0 for no limit.", maxRate)
 	}
 	if in.To != "" {
 		o.To = r.named(in.To)
 	}
 	if in.Set != nil {
 		if in.Set.Path == "" || in.Set.Value == nil {
-			return nil, invalid("The field set needs a path and a value.")
+			return nil, jsonapi.Invalid("The field set needs a path and a value.")
 		}
 		o.Set = &triage.Set{Path: in.Set.Path, Value: *in.Set.Value}
 	}
@@ -47,11 +48,11 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 	ok := triage.Approval{Count: in.Expect, Name: in.Confirm}
 	switch {
 	case selectsNothing(&in.Selection) && !in.All:
-		return ok, invalid("Choose messages by ids, find, state, from or where, or set all.")
+		return ok, jsonapi.Invalid("Choose messages by ids, find, state, from or where, or set all.")
 	case in.After != "" && !in.DryRun:
-		return ok, invalid("The field after continues a dry run. Confirm one with until.")
+		return ok, jsonapi.Invalid("The field after continues a dry run. Confirm one with until.")
 	case in.Expect < 0:
-		return ok, invalid("The field expect cannot be negative.")
+		return ok, jsonapi.Invalid("The field expect cannot be negative.")
 	case in.Until == nil:
 		return ok, nil
 	}
@@ -114,9 +115,9 @@ func (r *request) triageError(err error) error {
 	case errors.Is(err, triage.ErrNotConfirmed):
 		return r.confirm("")
 	case errors.Is(err, triage.ErrTooManyTasks):
-		return NewError(http.StatusTooManyRequests, err.Error())
+		return jsonapi.StatusError(http.StatusTooManyRequests, err.Error())
 	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor):
-		return NewError(http.StatusBadRequest, err.Error())
+		return jsonapi.StatusError(http.StatusBadRequest, err.Error())
 	}
 	return err
 }

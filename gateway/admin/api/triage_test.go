@@ -38,7 +38,7 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 			t.Errorf("want the dry run in the log as a read and not as a change, got %s", e.log)
 		}
 
-		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "waiting").at("task.id")
+		trial := resend(`"first":true`).status(200).has("task.moved", 1, "task.to", "payments", "task.outcome", "visible").at("task.id")
 		_, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
 			Queue: e.open("payments", engine.ActionFind).ID, Refs: []engine.Ref{e.receive("payments", 1)[0].Ref},
 		})
@@ -49,9 +49,9 @@ func TestDeadLettersAreFoundTriedAndResent(t *testing.T) {
 		synctest.Wait()
 		e.get("/api/tasks?queue=payments").has("tasks.*.id", []string{id, trial}, "tasks.0.moved", 5, "tasks.0.of", 118, "tasks.0.left", 3)
 		e.get("/api/tasks?queue=other").has("tasks.#", 0)
-		resend(`"rate":50`).fails(409, "task_running")
+		resend(`"rate":50`).fails(409, "redrive_in_progress")
 		e.do("POST", "/api/tasks/"+id+"/cancel", nil).status(200).has("state", "cancelled")
-		e.do("POST", "/api/tasks/"+id+"/cancel", nil).fails(409, "task_ended")
+		e.do("POST", "/api/tasks/"+id+"/cancel", nil).fails(409, "redrive_ended")
 
 		e.send("dlq", `{"provider": "stripe"}`)
 		until := fmt.Sprintf(`"to":"payments","until":%q`, dry.at("until"))
@@ -89,10 +89,10 @@ func TestATaskLeavesTheExceptions(t *testing.T) {
 		e.payments(120)
 		const path = "/api/queues/dlq/delete"
 		id := e.get("/api/queues/dlq/messages?order=newest").at("messages.0.id")
-		e.do("POST", path, `{"confirm":"dlq","except":["`+id+`"]}`).fails(400, "invalid")
+		e.do("POST", path, `{"confirm":"dlq","except":["`+id+`"]}`).fails(400, "invalid_request")
 		allBut := `{"confirm":"dlq","all":true,"except":["` + id + `"`
-		e.do("POST", path, allBut+`,"x"]}`).fails(400, "invalid")
-		e.do("POST", path, allBut+strings.Repeat(`,"1"`, engine.MaxPeek)+`]}`).fails(400, "invalid")
+		e.do("POST", path, allBut+`,"x"]}`).fails(400, "invalid_request")
+		e.do("POST", path, allBut+strings.Repeat(`,"1"`, engine.MaxPeek)+`]}`).fails(400, "invalid_request")
 		e.do("POST", path, allBut+`],"dry_run":true}`).status(200).has("matched", 121)
 		task := e.do("POST", path, allBut+`]}`).status(200).at("task.id")
 		synctest.Wait()
@@ -111,17 +111,17 @@ func TestExceptionsAreNeverDroppedAndGrantNothing(t *testing.T) {
 	for _, wrong := range []string{
 		except + `,"except":[]`, except + `,"EXCEPT":[]`, `"except":[null]`, `"except":["-1"]`, `"except":["1,2"]`, `"except":["18446744073709551616"]`,
 	} {
-		editor.do("POST", path, `{"all":true,"confirm":"q",`+wrong+`}`).fails(400, "invalid")
+		editor.do("POST", path, `{"all":true,"confirm":"q",`+wrong+`}`).fails(400, "invalid_request")
 	}
-	editor.do("POST", path+"?except="+id, `{"all":true,"confirm":"q"}`).fails(400, "invalid")
+	editor.do("POST", path+"?except="+id, `{"all":true,"confirm":"q"}`).fails(400, "invalid_request")
 	editor.do("POST", path, `{"all":true,`+except+`}`).fails(400, "not_confirmed")
 	editor.do("POST", path, `{"ids":["`+id+`"],`+except+`}`).status(200).has("count", 0)
-	editor.do("POST", path, `{"find":"other","dry_run":true,`+except+`}`).fails(403, "forbidden")
-	editor.do("GET", export+id, nil).fails(403, "forbidden")
+	editor.do("POST", path, `{"find":"other","dry_run":true,`+except+`}`).fails(403, "access_denied")
+	editor.do("GET", export+id, nil).fails(403, "access_denied")
 	e.get("/api/queues/q").has("visible", 2)
 
 	most := export + id + strings.Repeat("&except=0", engine.MaxPeek-1)
-	e.do("GET", most+"&except=0", nil).fails(400, "invalid")
+	e.do("GET", most+"&except=0", nil).fails(400, "invalid_request")
 	if file := e.get(most).Body.String(); strings.Contains(file, "spared") || !strings.Contains(file, "other") {
 		t.Errorf("exported %q, want only the other", file)
 	}
@@ -134,17 +134,18 @@ func TestWrongResendsChangeNothing(t *testing.T) {
 	const path = "/api/queues/dlq/resend"
 	editor := e.as("sqs:*", "queue:Peek", "queue:Edit")
 	for _, body := range []string{`{}`, `{"find":""}`, `{"ids":[],"state":"visible"}`, `{"ids":["x"]}`} {
-		editor.do("POST", path, body).fails(400, "invalid")
+		editor.do("POST", path, body).fails(400, "invalid_request")
 	}
 	for _, more := range []string{
-		`"rate":-1`, `"expect":-1`, `"until":""`, `"after":"x"`, `"after":"x","dry_run":true`, `"dryrun":true`, `"set":{"path":"order"}`,
+		`"rate":-1`, `"expect":-1`, `"until":""`, `"after":"x"`, `"after":"x","dry_run":true`, `"set":{"path":"order"}`,
 		`"set":{"path":"order","value":"` + strings.Repeat("x", 70_000) + `"}`,
 	} {
-		editor.do("POST", path, `{"all":true,`+more+`}`).fails(400, "invalid")
+		editor.do("POST", path, `{"all":true,`+more+`}`).fails(400, "invalid_request")
 	}
-	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(400, "no_target")
+	editor.do("POST", path, `{"all":true,"dry":true}`).fails(400, "unknown_field")
+	editor.do("POST", path, `{"all":true,"to":"none"}`).fails(400, "invalid_redrive")
 	e.do("POST", path, `{"all":true}`).fails(403, "read_only")
-	e.as("sqs:*", "queue:Peek").do("POST", path, `{"all":true}`).fails(403, "forbidden")
+	e.as("sqs:*", "queue:Peek").do("POST", path, `{"all":true}`).fails(403, "access_denied")
 	e.as("queue:Peek", "queue:Edit").do("POST", path, `{"all":true}`).status(200).has("count", 0, "left_out.0.reason", "not_allowed")
 	e.get("/api/queues/dlq/messages").has("messages.#", 3)
 }
@@ -162,6 +163,6 @@ func TestSQSMoveTasksAreTasksToo(t *testing.T) {
 	}
 	e.do("POST", "/api/tasks/"+id+"/cancel", nil).status(200)
 	e.get("/api/tasks/"+id).has("state", "cancelled")
-	e.do("GET", "/api/tasks/none", nil).fails(404, "task_not_found")
-	e.do("POST", "/api/tasks/none/cancel", nil).fails(404, "task_not_found")
+	e.do("GET", "/api/tasks/none", nil).fails(404, "redrive_not_found")
+	e.do("POST", "/api/tasks/none/cancel", nil).fails(404, "redrive_not_found")
 }

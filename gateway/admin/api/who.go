@@ -10,6 +10,7 @@ import (
 	"queues/engine/auth"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 // nameless is the sender, and the name in the log, of a caller without a token.
@@ -26,7 +27,7 @@ func (r *request) identify() error {
 	if in := r.query.Get("in"); in != "" {
 		region, account, both := strings.Cut(in, ",")
 		if !gateway.IsRegion(region) || both && !engine.IsAccount(account) {
-			return invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
+			return jsonapi.Invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
 		}
 		if !r.api.o.OneRegion {
 			r.space.Region = region
@@ -47,7 +48,7 @@ func (r *request) identify() error {
 	r.x.Caller.Account, r.x.Caller.Region, r.x.Caller.Principal = r.space.Account, r.space.Region, r.who.ID // for the log
 	switch {
 	case r.readOnly && r.changes():
-		return errorf(http.StatusForbidden, "read_only", textReadOnly)
+		return jsonapi.Errorf(http.StatusForbidden, "read_only", textReadOnly)
 	case id != nil && id.Account != r.space.Account:
 		return r.operate()
 	}
@@ -58,7 +59,7 @@ func (r *request) identify() error {
 // its policies changed.
 func (r *request) reidentify() error {
 	if !r.x.Reidentify() {
-		return NewError(http.StatusUnauthorized, "The token or session is no longer accepted.")
+		return jsonapi.StatusError(http.StatusUnauthorized, "The token or session is no longer accepted.")
 	}
 	return r.identify()
 }
@@ -79,7 +80,7 @@ func (r *request) mayStillLook(g engine.Grant) error {
 // operate refuses a caller who may not operate the server.
 func (r *request) operate() error {
 	if !r.operator {
-		return errorf(http.StatusForbidden, "forbidden", "This needs a policy that allows queue:Operate by that name.")
+		return jsonapi.Errorf(http.StatusForbidden, "access_denied", "This needs a policy that allows queue:Operate by that name.")
 	}
 	return nil
 }

@@ -9,9 +9,10 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/gateway/admin/relay"
+	"queues/gateway/internal/jsonapi"
 )
 
-var errNoWorker = errorf(http.StatusNotFound, relay.CodeNoWorker, "This node has no such worker. Join again.")
+var errNoWorker = jsonapi.Errorf(http.StatusNotFound, relay.CodeNoWorker, "This node has no such worker. Join again.")
 
 // openToWork checks all permissions that a worker needs, and returns the grant to
 // acknowledge. A missing queue is not an error for a function, which waits for it.
@@ -23,7 +24,7 @@ func (r *request) openToWork(queue engine.QueueName, forFunction bool) (g engine
 		}
 	}
 	if forFunction && engine.ErrorCode(err) == engine.QueueNotFound {
-		err = errorf(http.StatusConflict, relay.CodeNoQueueYet, "The function's queue %s does not exist.", queue.Name)
+		err = jsonapi.Errorf(http.StatusConflict, relay.CodeNoQueueYet, "The function's queue %s does not exist.", queue.Name)
 	}
 	return g, err
 }
@@ -40,7 +41,7 @@ func (r *request) worker() (*worker, engine.Grant, error) {
 	}
 	g, err := r.openToWork(w.queue, !w.temporary)
 	if engine.ErrorCode(err) == engine.QueueNotFound {
-		err = errorf(http.StatusNotFound, relay.CodeQueueDeleted, "The queue %s was deleted.", w.queue.Name)
+		err = jsonapi.Errorf(http.StatusNotFound, relay.CodeQueueDeleted, "The queue %s was deleted.", w.queue.Name)
 	}
 	return w, g, err
 }
@@ -89,10 +90,10 @@ func (a *API) answerBatch(r *request) (any, error) {
 		}
 		result, err := in.For(call.Batch)
 		if err != nil {
-			return nil, invalid("%s", sentence(err.Error()))
+			return nil, jsonapi.Invalid("%s", jsonapi.Sentence(err.Error()))
 		}
 		if !w.temporary && (result.Kind == consumer.Gone || result.Kind == consumer.Throttled || result.RetryAfter > 0) {
-			return nil, invalid("A worker cannot pause a function.")
+			return nil, jsonapi.Invalid("A worker cannot pause a function.")
 		}
 		result.Quoted = true
 		return r.settle(call, result)
@@ -100,7 +101,7 @@ func (a *API) answerBatch(r *request) (any, error) {
 	return r.acknowledgeLate(g, in.Handles)
 }
 
-var errNoBatch = errorf(http.StatusNotFound, relay.CodeNoBatch, "The server no longer waits for this batch.")
+var errNoBatch = jsonapi.Errorf(http.StatusNotFound, relay.CodeNoBatch, "The server no longer waits for this batch.")
 
 // settle answers a call and waits until its batch is settled.
 func (r *request) settle(call *consumer.Call, result consumer.Result) (relay.Settled, error) {

@@ -16,6 +16,7 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/relay"
+	"queues/gateway/internal/jsonapi"
 )
 
 // maxWorkers bounds the workers of a node, and maxWorkerID the length of their ids.
@@ -88,7 +89,7 @@ func (a *API) putWorker(r *request) (any, error) {
 
 func (r *request) join(in relay.Join) error {
 	if len(r.vars["worker"]) > maxWorkerID || len(in.Name) > 80 {
-		return invalid("A worker's id has at most %d characters, and a name 80.", maxWorkerID)
+		return jsonapi.Invalid("A worker's id has at most %d characters, and a name 80.", maxWorkerID)
 	}
 	spec, pool := r.consumerToJoin(in)
 	// Check the settings first, so that no queue is created for a join that must fail.
@@ -97,7 +98,7 @@ func (r *request) join(in relay.Join) error {
 		_, err = r.openToWork(spec.Queue, !spec.Temporary)
 	}
 	if err == nil && !spec.Temporary && in.Options != (relay.Options{}) {
-		err = invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout and retry delay.", in.Name)
+		err = jsonapi.Invalid("%s is a function of the server, which sets its batch size, batch timeout, request timeout and retry delay.", in.Name)
 	}
 	if err != nil {
 		return err
@@ -137,7 +138,7 @@ func (r *request) addWorker(spec consumer.Spec, pool *consumer.Workers, format s
 	case s.all[key] != nil:
 		return nil
 	case len(s.all) == maxWorkers:
-		return errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
+		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
 	case s.all == nil:
 		s.all = map[workerKey]*worker{}
 	}
@@ -172,7 +173,7 @@ func workerSettings(in relay.Join) (consumer.Settings, error) {
 		sub := subscription.Default()
 		sub.Format, sub.BatchTimeoutSeconds, largest = subscription.Format(in.Format), 0, 100
 		if !slices.Contains([]subscription.Format{subscription.FormatQueues, subscription.FormatLambda, subscription.FormatSQSD}, sub.Format) {
-			return s, invalid("The format must be queues, lambda, sqsd or function.")
+			return s, jsonapi.Invalid("The format must be queues, lambda, sqsd or function.")
 		}
 		if sub.Format == subscription.FormatSQSD {
 			sub.BatchSize, largest = 1, 1
@@ -200,7 +201,7 @@ func setWithin[T int | time.Duration](field *T, unit T, what string, given *int,
 		return nil
 	}
 	if *given < least || *given > most {
-		return invalid("The %s must be from %d to %d.", what, least, most)
+		return jsonapi.Invalid("The %s must be from %d to %d.", what, least, most)
 	}
 	*field = T(*given) * unit
 	return nil

@@ -36,7 +36,7 @@ func TestWorkerAnswersOnlyForItsOwnBatch(t *testing.T) {
 	e.do("PUT", "/api/workers/other", joinQ).status(200)
 	answer("other", "").fails(404, "batch_not_found")
 	answer("other", `,"handles":["forged"]`).status(200).has("acked", 0)
-	answer("w", `,"outcomes":[{"action":"ack","messages":[1]}]`).fails(400, "invalid")
+	answer("w", `,"outcomes":[{"action":"ack","messages":[1]}]`).fails(400, "invalid_request")
 	answer("w", "").status(200).has("acked", 1)
 	answer("w", "").fails(404, "batch_not_found")
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).status(204)
@@ -94,7 +94,7 @@ func TestWorkerCanNeitherHaltAFunctionNorWriteToTheLog(t *testing.T) {
 		return e.do("POST", "/api/workers/w/answer", fmt.Sprintf(`{"batch":%q,"result":%s}`, batch, result))
 	}
 	for _, result := range []string{`"gone"`, `"unreached","retry_after":3600`, `"throttled"`} {
-		answer(result).fails(400, "invalid")
+		answer(result).fails(400, "invalid_request")
 	}
 	if answer(`"failed","text":"hunter2"`).status(200); strings.Contains(e.log.String(), "hunter2") {
 		t.Errorf("the log quotes the worker: %s", e.log)

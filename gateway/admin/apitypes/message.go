@@ -128,9 +128,3 @@ type SendResult struct {
 type SendRequest struct {
 	Messages []NewMessage `json:"messages"`
 }
-
-// Error is why a call has failed.
-type Error struct {
-	Code string `json:"code"`
-	Text string `json:"text"`
-}

@@ -5,10 +5,7 @@ import (
 	_ "embed"
 	"io"
 	"log/slog"
-	"net/http"
 	"strings"
-
-	"github.com/gorilla/mux"
 
 	"queues/engine"
 	"queues/engine/testbench/clock"
@@ -16,6 +13,7 @@ import (
 	"queues/engine/testbench/history"
 	"queues/gateway"
 	"queues/gateway/admin/api"
+	"queues/gateway/internal/jsonapi"
 )
 
 // OpenAPI is the contract of the routes.
@@ -45,8 +43,7 @@ type Options struct {
 // Bench serves the routes. Make one with [New].
 type Bench struct {
 	o      Options
-	router *mux.Router
-	routes map[*mux.Route]route
+	router *jsonapi.Router[route]
 	// serving ends when the server begins to stop.
 	serving context.Context
 	stop    context.CancelFunc
@@ -56,13 +53,13 @@ type Bench struct {
 type handler func(*request) (any, error)
 
 type route struct {
-	serve      handler
-	parameters []string
+	serve  handler
+	params jsonapi.Params
 }
 
 // New returns a bench. It does nothing between requests.
 func New(o Options) *Bench {
-	b := &Bench{o: o, router: mux.NewRouter(), routes: map[*mux.Route]route{}}
+	b := &Bench{o: o, router: jsonapi.NewRouter[route]("/test/openapi.yaml")}
 	b.serving, b.stop = context.WithCancel(context.Background())
 	b.handle("GET /test/clock", b.getClock)
 	b.handle("POST /test/clock", b.moveClock)
@@ -80,8 +77,12 @@ func New(o Options) *Bench {
 // handle adds a route, such as "GET /test/queues/{name}/wait", with the query
 // parameters that it takes.
 func (b *Bench) handle(pattern string, h handler, parameters ...string) {
+	b.handleWith(pattern, h, jsonapi.Params{Single: parameters})
+}
+
+func (b *Bench) handleWith(pattern string, h handler, params jsonapi.Params) {
 	method, path, _ := strings.Cut(pattern, " ")
-	b.routes[b.router.Path(path).Methods(method)] = route{h, parameters}
+	b.router.Add(method, path, route{serve: h, params: params})
 }
 
 // Owns reports whether a path belongs to the bench.
@@ -101,10 +102,6 @@ func (b *Bench) Serve(x *gateway.Exchange) {
 		err = r.write(answer)
 	}
 	if err != nil {
-		e := api.Translate(err)
-		if e.Status == http.StatusInternalServerError {
-			x.Entry.Unlogged, x.Entry.Cause = false, err
-		}
-		e.Write(x)
+		api.Fail(x, err)
 	}
 }

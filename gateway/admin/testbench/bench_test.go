@@ -9,7 +9,7 @@ import (
 func TestGuards(t *testing.T) {
 	e := start(t)
 	e.call("GET /test/openapi.yaml", "").want(200, "Queues test bench")
-	e.call("GET /test/openapi.yaml?x=1", "").want(400, "unknown")
+	e.call("GET /test/openapi.yaml?x=1", "").want(400, "no parameter")
 	e.header.Set("Origin", "https://evil.example")
 	e.call("GET /test/openapi.yaml", "").want(403, "another site")
 }

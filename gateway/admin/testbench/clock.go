@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"queues/engine/testbench/clock"
+	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 )
 
 const maxAdvance = 365 * 24 * time.Hour
@@ -20,7 +22,7 @@ type clockState struct {
 
 func (b *Bench) clockState(settled *bool) clockState {
 	s := b.o.Clock.State()
-	return clockState{Now: stamp(s.Now), Ahead: s.Ahead.String(), Frozen: s.Frozen, Waiting: s.Waiting, Settled: settled}
+	return clockState{Now: wire.Time(s.Now), Ahead: s.Ahead.String(), Frozen: s.Frozen, Waiting: s.Waiting, Settled: settled}
 }
 
 func (b *Bench) getClock(*request) (any, error) {
@@ -44,7 +46,7 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	case in.Advance != nil:
 		d, err = duration("advance", *in.Advance, maxAdvance)
 	case in.Freeze == nil:
-		err = invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
+		err = jsonapi.Invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
 	}
 	if err == nil && in.Freeze != nil {
 		err = b.o.Clock.Freeze(r.ctx, *in.Freeze)
@@ -57,7 +59,7 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	}
 	settled, err := b.o.Clock.Advance(r.ctx, d)
 	if errors.Is(err, clock.ErrRange) {
-		return nil, invalid("The advance is refused: %v.", err)
+		return nil, jsonapi.Invalid("The advance is refused: %v.", err)
 	}
 	if err == nil {
 		err = b.o.KeepTime(context.WithoutCancel(r.ctx))

@@ -6,6 +6,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/testbench/fault"
+	"queues/gateway/internal/jsonapi"
 )
 
 type faultList struct {
@@ -29,15 +30,15 @@ func (b *Bench) addFault(r *request) (any, error) {
 	}
 	added, err := b.o.Faults.Add(rule)
 	if err != nil {
-		return nil, invalid("The rule is not set: %v.", err)
+		return nil, jsonapi.Invalid("The rule is not set: %v.", err)
 	}
 	return faultList{added}, nil
 }
 
 func (b *Bench) removeFaults(r *request) (any, error) {
-	for name := range r.query {
+	for name := range r.query.Values {
 		if r.query.Get(name) == "" { // an unset variable must not remove the rules of other tests
-			return nil, invalid("The parameter %s is empty.", name)
+			return nil, jsonapi.Invalid("The parameter %s is empty.", name)
 		}
 	}
 	b.o.Faults.Forget(engine.QueueName{Namespace: engine.Namespace{Account: r.query.Get("account")}, Name: r.query.Get("queue")})
@@ -46,7 +47,7 @@ func (b *Bench) removeFaults(r *request) (any, error) {
 
 func (b *Bench) removeFault(r *request) (any, error) {
 	if id, err := strconv.Atoi(r.vars["id"]); err != nil || !b.o.Faults.Remove(id) {
-		return nil, errorf(http.StatusNotFound, "not_found", "No rule has this id.")
+		return nil, jsonapi.Errorf(http.StatusNotFound, "not_found", "No rule has this id.")
 	}
 	return nil, nil
 }

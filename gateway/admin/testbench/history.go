@@ -8,6 +8,8 @@ import (
 
 	"queues/engine"
 	"queues/engine/testbench/history"
+	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 )
 
 // maxAnswer bounds the bytes of the messages in one answer.
@@ -56,14 +58,14 @@ type historyAnswer struct {
 }
 
 func (b *Bench) history(r *request) (any, error) {
-	limit, err := r.number("limit", 1000, 0, 50_000)
+	limit, err := r.query.Number("limit", 1000, 0, 50_000)
 	if err != nil {
 		return nil, err
 	}
 	kind := history.Kind(r.query.Get("event"))
 	kinds := []history.Kind{history.Sent, history.Deduplicated, history.Received, history.Undone, history.Deleted}
 	if r.query.Has("event") && !slices.Contains(kinds, kind) {
-		return nil, invalid("The parameter event must be one of %v.", kinds)
+		return nil, jsonapi.Invalid("The parameter event must be one of %v.", kinds)
 	}
 	q, err := r.findQueue()
 	if err != nil {
@@ -75,7 +77,7 @@ func (b *Bench) history(r *request) (any, error) {
 		if kind != "" && e.Kind != kind {
 			continue
 		}
-		shown := historyEvent{Event: e.Kind, At: stamp(e.At), Receives: e.Receives}
+		shown := historyEvent{Event: e.Kind, At: wire.Time(e.At), Receives: e.Receives}
 		if m, known := e.Message(); known {
 			shown.message, bytes = messageOf(m), bytes+m.HeldSize()
 		}

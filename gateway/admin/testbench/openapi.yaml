@@ -200,15 +200,22 @@ components:
   responses:
     Error:
       description: The call has failed.
-      content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}
   schemas:
+    Failure:
+      type: object
+      additionalProperties: false
+      required: [error]
+      properties:
+        error: {$ref: '#/components/schemas/Error'}
     Error:
       type: object
       additionalProperties: false
-      required: [code, text]
+      required: [code, message]
       properties:
-        code: {type: string, description: "For programs, such as invalid, queue_not_found or not_embedded."}
-        text: {type: string, description: For people.}
+        code: {type: string, description: "For programs: a code of the Queues API, such as invalid_request or queue_not_found, or one of this API, such as timeout or not_embedded."}
+        message: {type: string, description: A human-readable message. It may change.}
+        requestId: {type: string, description: Finds the request in the server's log.}
 
     # Time
     Clock:

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"queues/engine"
+	"queues/gateway/internal/jsonapi"
 )
 
 func (b *Bench) reset(r *request) (any, error) {
@@ -26,7 +27,7 @@ func (b *Bench) reset(r *request) (any, error) {
 			continue
 		}
 		if json.Unmarshal(given, part) != nil || *part == "" {
-			return nil, invalid("Account, region and queue must be strings that are not empty. Leave one out to mean all.")
+			return nil, jsonapi.Invalid("Account, region and queue must be strings that are not empty. Leave one out to mean all.")
 		}
 	}
 	space, err := b.namespace(scope.Account, scope.Region)
@@ -47,7 +48,7 @@ func (b *Bench) newNamespace(r *request) (any, error) {
 		return nil, err
 	}
 	if b.o.Engine.Guarded() {
-		return nil, errorf(http.StatusConflict, "has_keys", "With access keys, each key has its account. Give each test a key of another account.")
+		return nil, jsonapi.Errorf(http.StatusConflict, "has_keys", "With access keys, each key has its account. Give each test a key of another account.")
 	}
 	account := fmt.Sprint(1e11 + rand.Int64N(9e11))
 	return map[string]string{

@@ -6,6 +6,9 @@ import (
 	"io"
 	"regexp"
 	"time"
+
+	"queues/gateway/internal/jsonapi"
+	"queues/gateway/internal/wire"
 )
 
 // Snapshots keeps states of the server by name.
@@ -28,7 +31,7 @@ type Snapshot struct {
 
 // MarshalJSON writes the form of the API.
 func (s Snapshot) MarshalJSON() ([]byte, error) {
-	return json.Marshal(map[string]any{"name": s.Name, "saved": stamp(s.Saved), "queues": s.Queues, "messages": s.Messages, "bytes": s.Bytes})
+	return json.Marshal(map[string]any{"name": s.Name, "saved": wire.Time(s.Saved), "queues": s.Queues, "messages": s.Messages, "bytes": s.Bytes})
 }
 
 var snapshotName = regexp.MustCompile(`^[\w.-]{1,80}$`)
@@ -42,7 +45,7 @@ func (b *Bench) snapshotRoutes() {
 				return nil, errNotEmbedded
 			}
 			if named && !snapshotName.MatchString(name) {
-				return nil, invalid("The name of a snapshot has 1 to 80 letters, digits, dots, hyphens and underscores.")
+				return nil, jsonapi.Invalid("The name of a snapshot has 1 to 80 letters, digits, dots, hyphens and underscores.")
 			}
 			return h(r, name)
 		})
@@ -50,7 +53,7 @@ func (b *Bench) snapshotRoutes() {
 	handle("GET /test/snapshots", func(*request, string) (any, error) { return map[string]any{"snapshots": s.List()}, nil })
 	handle("POST /test/snapshots/{name}", func(r *request, name string) (any, error) {
 		if r.decode(&struct{}{}) != nil {
-			return nil, invalid("POST saves the present state and takes no body. Upload a file with PUT.")
+			return nil, jsonapi.Invalid("POST saves the present state and takes no body. Upload a file with PUT.")
 		}
 		return s.Save(r.ctx, name)
 	})

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"queues/engine"
 	"queues/engine/testbench/history"
-	"queues/gateway/admin/api"
+	"queues/gateway/internal/jsonapi"
 )
 
 const maxTimeout = 5 * time.Minute
@@ -23,7 +22,10 @@ const exactFigures = 3
 
 func (b *Bench) askRoutes() {
 	b.handle("GET /test/queues/{name}/wait", b.waitForCounts, append([]string{"account", "region", "timeout"}, figures...)...)
-	b.handle("GET /test/queues/{name}/messages/wait", b.waitForMessages, "account", "region", "timeout", "body", "attribute", "group", "count")
+	b.handleWith("GET /test/queues/{name}/messages/wait", b.waitForMessages, jsonapi.Params{
+		Single:   []string{"account", "region", "timeout", "group", "count"},
+		Repeated: []string{"body", "attribute"},
+	})
 	b.handle("GET /test/queues/{name}/history", b.history, "account", "region", "event", "limit")
 }
 
@@ -46,19 +48,7 @@ func (r *request) lookup(name engine.QueueName) (*engine.Queue, error) {
 	if others, err := r.bench.o.Engine.Namespaces(r.ctx, name.Name, 1); err == nil && len(others) > 0 {
 		hint = fmt.Sprintf(" There is one with account=%s&region=%s.", others[0].Account, others[0].Region)
 	}
-	return nil, errorf(http.StatusNotFound, "queue_not_found", "Account %s has no queue %.80q in %s.%s", name.Account, name.Name, name.Region, hint)
-}
-
-// number returns a parameter that is a whole number.
-func (r *request) number(name string, absent, least, most int) (int, error) {
-	if !r.query.Has(name) {
-		return absent, nil
-	}
-	n, err := strconv.Atoi(r.query.Get(name))
-	if err != nil || n < least || n > most {
-		return 0, invalid("The parameter %s must be a whole number from %d to %d.", name, least, most)
-	}
-	return n, nil
+	return nil, jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "Account %s has no queue %.80q in %s.%s", name.Account, name.Name, name.Region, hint)
 }
 
 // await calls look now, after each change of the queue, and at the timeout. It ends when
@@ -86,7 +76,7 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 			if missing, err := look(now); err != nil || missing == "" {
 				return err
 			} else if over { // not 408 or 504, which clients retry by themselves
-				return errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
+				return jsonapi.Errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
 			}
 		}
 		select {
@@ -94,7 +84,7 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 		case <-timer.C:
 			over = true
 		case <-r.ctx.Done():
-			return api.NewError(http.StatusServiceUnavailable, "The server is shutting down.")
+			return jsonapi.StatusError(http.StatusServiceUnavailable, "The server is shutting down.")
 		}
 	}
 }
@@ -102,14 +92,14 @@ func (r *request) await(look func(engine.QueueStats) (missing string, err error)
 func (b *Bench) waitForCounts(r *request) (any, error) {
 	want, got := map[string]int64{}, map[string]int64{}
 	for _, name := range figures {
-		if n, err := r.number(name, -1, 0, 1e9); err != nil {
+		if n, err := r.query.Number(name, -1, 0, 1e9); err != nil {
 			return nil, err
 		} else if n >= 0 {
 			want[name] = int64(n)
 		}
 	}
 	if len(want) == 0 {
-		return nil, invalid("Say what to wait for, with any of: %s.", strings.Join(figures, ", "))
+		return nil, jsonapi.Invalid("Say what to wait for, with any of: %s.", strings.Join(figures, ", "))
 	}
 	var past history.Page
 	return got, r.await(func(q engine.QueueStats) (string, error) {

@@ -9,6 +9,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/testbench/history"
+	"queues/gateway/internal/jsonapi"
 )
 
 // shownMisses is how many other messages a timeout shows.
@@ -58,11 +59,11 @@ type search struct {
 }
 
 func (b *Bench) waitForMessages(r *request) (any, error) {
-	count, err := r.number("count", 1, 1, 1000)
+	count, err := r.query.Number("count", 1, 1, 1000)
 	if err != nil {
 		return nil, err
 	}
-	s := search{pattern: pattern{r.query["body"], r.query["attribute"], r.query.Get("group")}, count: count}
+	s := search{pattern: pattern{r.query.Values["body"], r.query.Values["attribute"], r.query.Get("group")}, count: count}
 	err = r.await(func(q engine.QueueStats) (string, error) { return s.look(r.ctx, b.o.History, q.Queue.ID) })
 	return map[string]any{"messages": s.found}, err
 }
@@ -93,7 +94,7 @@ func (s *search) look(ctx context.Context, store *history.Store, queue engine.Qu
 	}
 	switch {
 	case s.bytes > maxAnswer:
-		return "", errorf(http.StatusRequestEntityTooLarge, "too_large", "The messages exceed %d MiB. Lower count, or wait for sent.", maxAnswer>>20)
+		return "", jsonapi.Errorf(http.StatusRequestEntityTooLarge, "too_large", "The messages exceed %d MiB. Lower count, or wait for sent.", maxAnswer>>20)
 	case s.done():
 		return "", nil
 	}

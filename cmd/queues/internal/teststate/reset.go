@@ -14,7 +14,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
 	"queues/engine/testbench/history"
-	"queues/gateway/admin/api"
+	"queues/gateway/admin/apitypes"
 )
 
 // State is all that a test can leave behind in a server.
@@ -158,7 +158,7 @@ func (s *State) prompt() {
 func (s *State) applyFile() error {
 	s.File.Reload()
 	if err := s.File.Trouble(); err != nil {
-		return &api.Error{Status: http.StatusConflict, Code: "file_not_applied", Text: "It is done, but the queues file cannot be applied: " + err.Error()}
+		return &apitypes.Error{Status: http.StatusConflict, Code: "file_not_applied", Message: "It is done, but the queues file cannot be applied: " + err.Error()}
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"queues/engine/store/sqlite"
-	"queues/gateway/admin/api"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/testbench"
 )
 
@@ -43,7 +43,7 @@ func (s *shelf) put(name string, build func() (*sqlite.Snapshot, error)) (testbe
 	}
 	if len(next) > maxSnapshots || bytes > maxBytes {
 		text := fmt.Sprintf("The server keeps at most %d snapshots and %d MiB. Delete one.", maxSnapshots, maxBytes>>20)
-		return testbench.Snapshot{}, &api.Error{Status: http.StatusConflict, Code: "too_many_snapshots", Text: text}
+		return testbench.Snapshot{}, &apitypes.Error{Status: http.StatusConflict, Code: "too_many_snapshots", Message: text}
 	}
 	s.saved = next
 	return describe(name, snap), nil
@@ -56,7 +56,7 @@ func (s *shelf) get(name string) (*sqlite.Snapshot, error) {
 		return snap, nil
 	}
 	text := fmt.Sprintf("There is no snapshot %q. There are: %v.", name, slices.Sorted(maps.Keys(s.saved)))
-	return nil, &api.Error{Status: http.StatusNotFound, Code: "snapshot_not_found", Text: text}
+	return nil, &apitypes.Error{Status: http.StatusNotFound, Code: "snapshot_not_found", Message: text}
 }
 
 // List returns the snapshots, ordered by name.

@@ -14,7 +14,7 @@ import (
 	"queues/engine/store/encryption"
 	"queues/engine/store/sqlite"
 	"queues/gateway"
-	"queues/gateway/admin/api"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/testbench"
 )
 
@@ -22,7 +22,7 @@ import (
 func (s *State) Save(ctx context.Context, name string) (testbench.Snapshot, error) {
 	saved, err := s.shelf.put(name, func() (*sqlite.Snapshot, error) { return s.Embedded.Snapshot(ctx) })
 	if errors.Is(err, sqlite.ErrSnapshotSize) {
-		err = api.NewError(http.StatusRequestEntityTooLarge, err.Error())
+		err = &apitypes.Error{Status: http.StatusRequestEntityTooLarge, Code: "too_large", Message: "Nothing was saved: " + err.Error() + "."}
 	}
 	return saved, err
 }
@@ -85,7 +85,7 @@ func (s *State) Import(ctx context.Context, name string, file io.Reader) (testbe
 		}
 		if err != nil { // quoted, since it may repeat the file's texts to a terminal
 			text := fmt.Sprintf("The file is no usable snapshot, and nothing has changed: %.300q.", err)
-			return nil, &api.Error{Status: http.StatusBadRequest, Code: "invalid_snapshot", Text: text}
+			return nil, &apitypes.Error{Status: http.StatusBadRequest, Code: "invalid_snapshot", Message: text}
 		}
 		snap.Records = portable(snap.Records)
 		return snap, nil

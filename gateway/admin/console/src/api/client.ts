@@ -67,8 +67,8 @@ export async function fetchAll<T>(
     const response = await fetch(url, init)
     if (response.ok) return await read(response)
     if (response.status === 401 && !url.startsWith('/api/session')) signedOut.set(true)
-    const { code, text, reason } = await response.json()
-    throw new ApiError(code ?? String(response.status), text ?? reason, response.status)
+    const { error, reason } = await response.json()
+    throw new ApiError(error?.code ?? String(response.status), error?.message ?? reason, response.status)
   } catch (error) {
     throw error instanceof ApiError ? error : noAnswer()
   }

@@ -42,7 +42,7 @@ export function Subscribe({ queue, was }: { queue?: string; was?: Settings }) {
 
   const save = () =>
     run(async () => {
-      if (!name) throw new ApiError('invalid', 'Choose a queue.')
+      if (!name) throw new ApiError('invalid_request', 'Choose a queue.')
       if (was) {
         await api('patch', '/api/queues/{name}/subscription', { name, body })
         closeDialog()

@@ -30,7 +30,7 @@ export async function sendCopies(name: string, message: Draft, copies: number): 
       const { results } = await api('post', '/api/queues/{name}/messages', { name, body: { messages } })
       sent += results.filter(result => !result.error).length
       const refusal = results.find(result => result.error)?.error
-      if (refusal) throw new ApiError(refusal.code, refusal.text)
+      if (refusal) throw new ApiError(refusal.code, refusal.message)
       dropped += results.filter(result => result.duplicate).length
       if (copies === 1 && !dropped) return `Sent to ${name}: ${results[0]?.message_id}.`
     }

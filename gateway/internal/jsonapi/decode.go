@@ -1,17 +1,16 @@
-// Package jsonapi decodes JSON requests strictly. It rejects input that encoding/json
-// would silently drop or change: unknown fields, duplicate fields and invalid Unicode.
 package jsonapi
 
 import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"queues/gateway"
 )
 
 // The bounds of a request's JSON. Without them a short text could decode into
@@ -21,17 +20,34 @@ const (
 	maxDepth  = 8
 )
 
-// Fault describes an invalid body.
-type Fault struct {
-	// Text is a sentence for the caller.
-	Text         string
-	UnknownField bool
+// ReadBody decodes the request's body into a struct. It ignores Content-Type, so that
+// "curl -d" works.
+func ReadBody(x *gateway.Exchange, into any) error {
+	body, rejection := x.Body()
+	if rejection != nil {
+		return Rejected(rejection)
+	}
+	return DecodeBody(x, body, into)
 }
 
-// Decode decodes one object. It returns nil if nothing is wrong.
-func Decode(text []byte, into any) *Fault {
+// DecodeBody is [Decode] within the server's memory budget. No body is the same as {}.
+func DecodeBody(x *gateway.Exchange, body []byte, into any) error {
+	if len(body) == 0 {
+		return nil
+	}
+	room := 2 * int64(len(body)) // the decoder's buffer and the result
+	if rejection := x.Borrow(room); rejection != nil {
+		return Rejected(rejection)
+	}
+	defer x.Return(room) // the body's reservation then covers the result
+	return Decode(body, into)
+}
+
+// Decode decodes one object. It rejects what encoding/json would silently drop or change:
+// unknown fields, duplicate fields and invalid Unicode. The error is an [*Error].
+func Decode(text []byte, into any) error {
 	if !utf8.Valid(text) || !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		return &Fault{Text: "The body must be a JSON object in UTF-8."}
+		return Invalid("The body must be a JSON object in UTF-8.")
 	}
 	s := scanner{Decoder: json.NewDecoder(bytes.NewReader(text))}
 	s.UseNumber()
@@ -46,14 +62,18 @@ func Decode(text []byte, into any) *Fault {
 	}
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		field := wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:] // the path has Go's names of embedded structs
-		return &Fault{Text: fmt.Sprintf("The field %.80s does not take this %.80s.", field, wrong.Value)}
+		return Invalid("The field %.80s does not take this %.80s.", field, wrong.Value)
 	}
 	if err != nil {
 		why := strings.TrimPrefix(err.Error(), "json: ")
-		return &Fault{fmt.Sprintf("The body cannot be read: %.200s.", why), strings.HasPrefix(why, "unknown field")}
+		e := Invalid("The body cannot be read: %.200s.", why)
+		if strings.HasPrefix(why, "unknown field") { // encoding/json has no type for it
+			e.Code = "unknown_field"
+		}
+		return e
 	}
 	if hasLoneSurrogate(text) {
-		return &Fault{Text: "The body has half of a surrogate pair, which is no character."}
+		return Invalid("The body has half of a surrogate pair, which is no character.")
 	}
 	return nil
 }

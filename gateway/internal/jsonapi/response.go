@@ -1,0 +1,34 @@
+package jsonapi
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"queues/gateway"
+)
+
+// Response returns a response with a body of JSON.
+func Response(status int, body []byte) gateway.Response {
+	return gateway.Response{Status: status, ContentType: "application/json", Body: append(body, '\n')}
+}
+
+// ErrorResponse returns the response for an error, and sets the headers that go with it.
+func ErrorResponse(x *gateway.Exchange, e Error) gateway.Response {
+	e.RequestID = x.ID
+	if e.RetryAfter > 0 || e.Code == "overloaded" {
+		x.RetryAfter(gateway.Busy, e.RetryAfter)
+	}
+	if e.Status == http.StatusUnauthorized {
+		x.SetHeader("Www-Authenticate", "Bearer")
+	}
+	body, _ := json.Marshal(ErrorBody{Error: e}) // texts and numbers cannot fail
+	return Response(e.Status, body)
+}
+
+// Protect keeps browsers from storing a response, running it, or giving it to another site.
+func Protect(x *gateway.Exchange) {
+	x.SetHeader("Cache-Control", "no-store")
+	x.SetHeader("X-Content-Type-Options", "nosniff")
+	x.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+	x.SetHeader("Cross-Origin-Resource-Policy", "same-origin")
+}

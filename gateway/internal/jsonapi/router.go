@@ -1,0 +1,58 @@
+package jsonapi
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/gorilla/mux"
+
+	"queues/gateway"
+)
+
+// Router finds the operation of a request. T is how an API describes an operation.
+type Router[T any] struct {
+	paths      *mux.Router
+	operations map[*mux.Route][]operation[T]
+	// contract is the path of the API's OpenAPI file.
+	contract string
+}
+
+type operation[T any] struct {
+	method string
+	value  T
+}
+
+// NewRouter returns a router without routes. Its 404 names contract, the path of the API's
+// OpenAPI file.
+func NewRouter[T any](contract string) *Router[T] {
+	return &Router[T]{paths: mux.NewRouter(), operations: map[*mux.Route][]operation[T]{}, contract: contract}
+}
+
+// Add adds an operation at a path such as "/queues/{name}". Paths are tried in the order
+// in which they were added.
+func (r *Router[T]) Add(method, path string, op T) {
+	route := r.paths.Get(path)
+	if route == nil {
+		route = r.paths.Path(path).Name(path)
+	}
+	r.operations[route] = append(r.operations[route], operation[T]{method: method, value: op})
+}
+
+// Find returns the request's operation and the variables of its path. Its error is a 404,
+// or a 405 for which it sets the header Allow.
+func (r *Router[T]) Find(x *gateway.Exchange) (op T, vars map[string]string, err *Error) {
+	var match mux.RouteMatch
+	if !r.paths.Match(x.Request, &match) {
+		return op, nil, Errorf(http.StatusNotFound, "not_found", "There is no such path. %s lists them all.", r.contract)
+	}
+	var methods []string
+	for _, candidate := range r.operations[match.Route] {
+		if candidate.method == x.Request.Method {
+			return candidate.value, match.Vars, nil
+		}
+		methods = append(methods, candidate.method)
+	}
+	allowed := strings.Join(methods, ", ")
+	x.SetHeader("Allow", allowed)
+	return op, nil, Errorf(http.StatusMethodNotAllowed, "method_not_allowed", "This path takes %s.", allowed)
+}
