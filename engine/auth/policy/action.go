@@ -8,10 +8,13 @@ import (
 // Actions is a set of actions that a policy can allow or deny. Each constant is
 // a set of one. Where an operation needs several, they are decided in the order
 // of the constants, and the first missing one is reported.
-type Actions uint32
+type Actions uint64
 
 // The actions of SQS, then those that only this server has. A batch has no
-// action of its own: it is the same as its single form.
+// action of its own: it is the same as its single form. Another service's actions
+// go last.
+//
+// https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazonsqs.html
 const (
 	CreateQueue Actions = 1 << iota
 	ListQueues
@@ -42,12 +45,14 @@ const (
 	// allows "*", written for AWS, makes nobody an operator.
 	Operate
 
-	everyAction = Operate<<1 - 1
-	ofSQS       = Peek - 1
+	everyAction Actions = 1<<len(actionNames) - 1
+	ofSQS               = Peek - 1
 
 	// shared can be granted to other accounts. All other actions, including those
 	// that AWS lacks, stay with the owner, so a policy grants the same here as on
 	// AWS.
+	//
+	// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-api-permissions-reference.html
 	shared = SendMessage | ReceiveMessage | DeleteMessage | ChangeMessageVisibility |
 		GetQueueAttributes | GetQueueURL | ListDeadLetterSourceQueues | PurgeQueue
 	// withoutQueue concern no existing queue, so no queue policy applies.
@@ -57,7 +62,7 @@ const (
 	repairs = SetQueueAttributes | GetQueueAttributes | GetQueueURL | ListQueues
 )
 
-// actionNames has the name of each action, in the order of the constants.
+// actionNames has the service and the name of each action, in the order of the constants.
 var actionNames = [...]string{
 	"sqs:CreateQueue", "sqs:ListQueues", "sqs:DeleteQueue", "sqs:SetQueueAttributes", "sqs:AddPermission",
 	"sqs:RemovePermission", "sqs:ListQueueTags", "sqs:TagQueue", "sqs:UntagQueue", "sqs:StartMessageMoveTask",
@@ -81,7 +86,7 @@ var groups = []struct {
 func (a Actions) String() string {
 	var names []string
 	for ; a != 0; a &= a - 1 {
-		names = append(names, actionNames[bits.TrailingZeros32(uint32(a))])
+		names = append(names, actionNames[bits.TrailingZeros64(uint64(a))])
 	}
 	return strings.Join(names, ", ")
 }

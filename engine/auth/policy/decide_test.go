@@ -252,6 +252,16 @@ func TestResourceARN(t *testing.T) {
 	}
 }
 
+// A grant for a queue does not cover another service's resource of the same name.
+func TestResourceOfAnotherService(t *testing.T) {
+	t.Parallel()
+	r := sending(t)
+	r.Resource.Service = policy.SQS + 1
+	if d := policy.Decide(r); d.Allowed {
+		t.Errorf("got %+v, want a denial", d)
+	}
+}
+
 // TestNothingAsked checks that a request without an action is denied, so
 // forgetting the action grants nothing.
 func TestNothingAsked(t *testing.T) {

@@ -78,9 +78,8 @@ func readDocument(document string, s syntax) ([]json.RawMessage, syntax, error) 
 }
 
 // readObject reads a JSON object whose names are among the allowed ones, if any
-// are given. encoding/json, and with it the parser of policies, would ignore
-// case and keep the last duplicate. After an error the result omits the invalid
-// members.
+// are given. encoding/json would ignore case and keep the last duplicate. After
+// an error the result omits the invalid members.
 func readObject(raw []byte, allowed ...string) (map[string]json.RawMessage, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {

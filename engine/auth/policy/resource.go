@@ -10,6 +10,7 @@ import (
 // name. For [Operate] all is empty but the partition, so that a grant for one
 // account's queues does not cover it.
 type Resource struct {
+	Service ServiceID
 	// Partition is the part of AWS that the region belongs to, mostly "aws".
 	Partition string
 	Region    string
@@ -21,33 +22,46 @@ type Resource struct {
 
 // ARN returns the resource's name as policies have it.
 func (r *Resource) ARN() string {
-	return "arn:" + r.Partition + ":sqs:" + r.Region + ":" + r.Account + ":" + r.Name
+	return "arn:" + r.Partition + ":" + r.Service.String() + ":" + r.Region + ":" + r.Account + ":" + r.Name
 }
 
-// resourcePattern is a resource of a policy that may be a queue.
-type resourcePattern struct{ partition, region, account, name pattern }
+// resourcePattern is a resource of a policy that may exist on this server.
+type resourcePattern struct {
+	services                         serviceSet
+	partition, region, account, name pattern
+}
 
 // covers reports whether the pattern matches the request's resource. The name
 // tells most queues apart, so it comes first.
 func (p *resourcePattern) covers(r *Request) bool {
-	return p.name.matches(r, r.Resource.Name) && match(p.region.text, r.Resource.Region) &&
+	return p.name.matches(r, r.Resource.Name) && p.services.has(r.Resource.Service) &&
+		match(p.region.text, r.Resource.Region) &&
 		match(p.account.text, r.Resource.Account) && match(p.partition.text, r.Resource.Partition)
 }
 
 // parseResource reads a resource of a policy. False means that it cannot match
-// a queue. Only the last part may have variables.
+// anything here. Only the last part may have variables.
+//
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html
 func parseResource(text string, s syntax) (resourcePattern, bool, error) {
-	arn, err := parseARN(text, s)
-	if err != nil || arn == nil {
+	parts, err := parseARN(text, s)
+	if err != nil || parts == nil {
 		return resourcePattern{}, false, err
 	}
-	for _, part := range arn[:5] {
+	for _, part := range parts[:5] {
 		if part.variables != nil {
 			return resourcePattern{}, false, fmt.Errorf("the resource %q has a variable before its last part", text)
 		}
 	}
-	possible := match(arn[0].text, "arn") && match(arn[2].text, "sqs")
-	return resourcePattern{arn[1], arn[3], arn[4], arn[5]}, possible, nil
+	p := resourcePattern{
+		partition: parts[1],
+		services:  servicesLike(parts[2]),
+		region:    parts[3],
+		account:   parts[4],
+		name:      parts[5],
+	}
+	possible := match(parts[0].text, "arn") && p.services != 0
+	return p, possible, nil
 }
 
 // parseARN splits an ARN into six patterns. The last keeps its colons. A short

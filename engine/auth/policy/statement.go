@@ -1,16 +1,13 @@
 package policy
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
-
-	iam "github.com/micahhausler/aws-iam-policy/policy"
 )
 
 // Statement is one statement of a policy.
@@ -52,7 +49,7 @@ func unreadable(number int) Statement {
 func compileStatement(raw json.RawMessage, number int, s syntax) (Statement, error) {
 	c := compiler{Statement: unreadable(number), syntax: s}
 	if in, ok := c.parse(raw); ok {
-		c.Sid = in.Sid
+		c.Sid = in.sid
 		c.compileActions(in)
 		// A statement only about other services never applies here. It may use
 		// condition keys that we do not know.
@@ -81,52 +78,38 @@ func (c *compiler) ok(err error) bool {
 	return err == nil
 }
 
-// parse validates the structure, which the parser does not do, and then parses
-// it.
-func (c *compiler) parse(raw json.RawMessage) (*iam.Statement, bool) {
-	m, err := readObject(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
-	c.Deny = string(m["Effect"]) != `"Allow"`
-	if err == nil && c.Deny && string(m["Effect"]) != `"Deny"` {
-		err = errors.New("the Effect is neither Allow nor Deny")
+// parse reads the effect, and decodes the other elements. Any effect but a clear Allow
+// denies.
+func (c *compiler) parse(raw json.RawMessage) (*elements, bool) {
+	members, err := readObject(raw, "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
+	effect := string(members["Effect"])
+	c.Deny = effect != `"Allow"`
+	if !c.ok(err) {
+		return nil, false
 	}
-	for _, name := range []string{"Principal", "NotPrincipal"} {
-		if who := m[name]; err == nil && who != nil && string(who) != `"*"` {
-			_, err = readObject(who, "AWS", "Service", "Federated", "CanonicalUser")
-		}
+	if c.Deny && effect != `"Deny"` {
+		return nil, c.ok(errors.New("the Effect is neither Allow nor Deny"))
 	}
-	if conditions := m["Condition"]; err == nil && conditions != nil {
-		var operators map[string]json.RawMessage
-		operators, err = readObject(conditions)
-		for _, keys := range operators {
-			if err == nil {
-				_, err = readObject(keys)
-			}
-		}
-	}
-	in := &iam.Statement{}
-	if err == nil {
-		err = json.Unmarshal(raw, in)
-	}
+	in, err := decodeElements(members)
 	return in, c.ok(err)
 }
 
 // either returns the texts of an element or of its opposite. A statement has one
 // of them, with at least one text.
-func (c *compiler) either(name string, is, isNot *iam.StringOrSlice) (texts []string, except, ok bool) {
-	if is == nil {
-		is, except = isNot, true
-	} else if isNot != nil {
+func (c *compiler) either(name string, is, isNot []string) (texts []string, except, ok bool) {
+	switch {
+	case is != nil && isNot != nil:
 		return nil, false, c.ok(fmt.Errorf("there are both %s and Not%s", name, name))
+	case len(is) > 0:
+		return is, false, true
+	case len(isNot) > 0:
+		return isNot, true, true
 	}
-	texts = textsOf(is)
-	if len(texts) == 0 {
-		return nil, false, c.ok(fmt.Errorf("there is no %s", name))
-	}
-	return texts, except, true
+	return nil, false, c.ok(fmt.Errorf("there is no %s", name))
 }
 
-func (c *compiler) compileActions(in *iam.Statement) {
-	texts, except, ok := c.either("Action", in.Action, in.NotAction)
+func (c *compiler) compileActions(in *elements) {
+	texts, except, ok := c.either("Action", in.action, in.notAction)
 	if !ok {
 		return
 	}
@@ -152,29 +135,27 @@ func (c *compiler) compileActions(in *iam.Statement) {
 	c.actions = found
 }
 
-func (c *compiler) compileWho(in *iam.Statement) {
-	of := in.Principal
-	if of == nil {
-		of, c.exceptWho = in.NotPrincipal, in.NotPrincipal != nil
-	}
+func (c *compiler) compileWho(in *elements) {
+	of := cmp.Or(in.principal, in.notPrincipal)
+	c.exceptWho = in.principal == nil && in.notPrincipal != nil
 	switch given := of != nil; {
-	case in.Principal != nil && in.NotPrincipal != nil:
+	case in.principal != nil && in.notPrincipal != nil:
 		c.ok(errors.New("there are both Principal and NotPrincipal"))
 	case given && c.syntax&ofQueue == 0:
 		c.ok(errors.New("only a queue's policy says for whom it is"))
 	case !given && c.syntax&ofQueue != 0:
 		c.who = []whom{} // as on AWS, it applies to nobody
-	case given && len(of.Kinds()) == 1 && of.Kinds()[0] == iam.PrincipalKindAll:
+	case given && of.everybody:
 		c.who = []whom{{kind: anybody}}
 	case given:
-		for _, text := range textsOf(of.AWS()) {
+		for _, text := range of.aws {
 			c.who = append(c.who, parseWhom(text))
 		}
-		for _, text := range textsOf(of.Service()) {
+		for _, text := range of.services {
 			c.who = append(c.who, whom{kind: aService, name: text})
 		}
 		// Federated and canonical users do not exist here.
-		for range slices.Concat(textsOf(of.Federated()), textsOf(of.CanonicalUser())) {
+		for range len(of.federated) + len(of.canonicalUsers) {
 			c.who = append(c.who, whom{kind: nobody})
 		}
 		if c.who == nil {
@@ -183,19 +164,11 @@ func (c *compiler) compileWho(in *iam.Statement) {
 	}
 }
 
-// textsOf returns the texts of an element that may be missing.
-func textsOf(s *iam.StringOrSlice) []string {
-	if s == nil {
-		return nil
-	}
-	return s.Values()
-}
-
-func (c *compiler) compileResources(in *iam.Statement) {
-	if c.syntax&ofQueue != 0 && in.Resource == nil && in.NotResource == nil {
+func (c *compiler) compileResources(in *elements) {
+	if c.syntax&ofQueue != 0 && in.resource == nil && in.notResource == nil {
 		return // the queue itself
 	}
-	texts, except, ok := c.either("Resource", in.Resource, in.NotResource)
+	texts, except, ok := c.either("Resource", in.resource, in.notResource)
 	if !ok {
 		return
 	}
@@ -209,31 +182,37 @@ func (c *compiler) compileResources(in *iam.Statement) {
 			found = append(found, p)
 		}
 	}
-	c.resources, c.exceptResources = found, except
+	c.resources = found
+	c.exceptResources = except
 }
 
-func (c *compiler) compileConditions(in *iam.Statement) {
-	for _, operator := range slices.Sorted(maps.Keys(in.Condition)) {
-		of := in.Condition[operator]
-		for _, name := range slices.Sorted(maps.Keys(of)) {
-			values, truths, numbers := of[name].Values()
-			for _, b := range truths {
-				values = append(values, strconv.FormatBool(b))
-			}
-			for _, n := range numbers {
-				// Past this the parser has rounded the number.
-				if math.Abs(n) >= 1<<53 {
-					c.ok(fmt.Errorf("the number for %s is too large without quotes", name))
-				}
-				values = append(values, strconv.FormatFloat(n, 'f', -1, 64))
-			}
-			if len(values) == 0 {
-				c.ok(fmt.Errorf("there is no value for %s", name))
-				continue
-			}
-			if cond, err := parseCondition(operator, name, values, c.syntax); c.ok(err) {
-				c.conditions = append(c.conditions, cond)
-			}
+func (c *compiler) compileConditions(in *elements) {
+	for _, e := range in.conditions {
+		if len(e.values) == 0 {
+			c.ok(fmt.Errorf("there is no value for %s", e.key))
+			continue
+		}
+		cond, err := parseCondition(e.operator, e.key, c.textsOf(e), c.syntax)
+		if c.ok(err) {
+			c.conditions = append(c.conditions, cond)
 		}
 	}
+}
+
+// textsOf returns a condition's values as if they had been written in quotes.
+func (c *compiler) textsOf(e conditionElement) []string {
+	var texts []string
+	for _, value := range e.values {
+		n, isNumber := value.(float64)
+		if !isNumber {
+			texts = append(texts, fmt.Sprint(value))
+			continue
+		}
+		// Past this, decoding has rounded the number.
+		if math.Abs(n) >= 1<<53 {
+			c.ok(fmt.Errorf("the number for %s is too large without quotes", e.key))
+		}
+		texts = append(texts, strconv.FormatFloat(n, 'f', -1, 64))
+	}
+	return texts
 }
