@@ -54,7 +54,7 @@ func TestLoneCallersLog(t *testing.T) {
 	q := f.create("q")
 	body := strings.Repeat("x", 4<<10)
 	const bound = walBound
-	for i := range 10_000 {
+	for i := range sized(10_000, 4_000) {
 		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
 			t.Fatal(err)
 		}

@@ -106,7 +106,7 @@ func TestBackupUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	for range 5 {
+	for range sized(5, 2) {
 		mu.Lock()
 		sentBefore, goneBefore := sent, maps.Clone(gone)
 		mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestCheckFinds breaks each rule and wants it found.
@@ -57,7 +58,7 @@ func TestCheckFinds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 			f.open()
 			q := f.create("q", func(s *engine.Settings) { s.Delay = 1 })
 			f.send(q, 1)

@@ -12,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestCopyBesideTheWriter checks that no caller waits for a checkpoint until
@@ -79,7 +80,7 @@ func TestCloseDuringCopy(t *testing.T) {
 				}
 				var told atomic.Bool
 				f := &fixture{t: t, clock: newTestClock()}
-				f.o = Options{Dir: t.TempDir(), Clock: f.clock, Fault: fs.ask, OnFatal: func(error) { told.Store(true) }}
+				f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Fault: fs.ask, OnFatal: func(error) { told.Store(true) }}
 				f.open()
 				q := f.create("q")
 				fs.arm("copying", fail)
@@ -191,7 +192,7 @@ func TestLogStartsOver(t *testing.T) {
 	fs := &faults{}
 	f := open(t, withFaults(fs))
 	q := f.create("q")
-	for range 8 {
+	for range sized(8, 3) {
 		if err := f.fillWAL(q); err != nil {
 			t.Fatal(err)
 		}

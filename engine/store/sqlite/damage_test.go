@@ -17,7 +17,7 @@ import (
 // leave returns the folder and data file of a closed store.
 func leave(t *testing.T) (dir, path string) {
 	t.Helper()
-	f := open(t)
+	f := openNew(t)
 	q := f.create("q")
 	f.send(q, 200)
 	f.receive(q, 50)
@@ -32,7 +32,7 @@ func leave(t *testing.T) (dir, path string) {
 // killedStore returns the folder and data file of a killed store.
 func killedStore(t *testing.T) (dir, path string) {
 	t.Helper()
-	f := open(t)
+	f := openNew(t)
 	f.send(f.create("q"), 20)
 	return copyFolder(t, f.o.Dir)
 }

@@ -13,6 +13,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestFailedFsyncIsFatal checks that no call succeeds once the state on disk is
@@ -47,7 +48,7 @@ func TestFailedFsyncLeavesTheLog(t *testing.T) {
 	for n := 30; n < 46; n++ {
 		fs := &faults{}
 		f := &fixture{t: t, clock: newTestClock()}
-		f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off, Fault: fs.ask}
+		f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off, Fault: fs.ask}
 		f.open()
 		q := f.create("q")
 		for range n {

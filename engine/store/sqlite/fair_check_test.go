@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"queues/engine/store/sqlite/sqlitetest"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +28,7 @@ func TestCheckFindsFair(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 			f.open()
 			q := f.create("q")
 			f.sendGrouped(q, "late-1")

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestCheckFindsFIFO breaks each rule of FIFO queues and wants it found.
@@ -36,7 +37,7 @@ func TestCheckFindsFIFO(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 			f.open()
 			q, slow := f.createFIFO("q"), f.createFIFO("slow", delayed10)
 			ms := grouped("a-1 a-2 b-1 c-1")

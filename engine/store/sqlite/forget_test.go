@@ -41,7 +41,7 @@ func hideNothing(t *testing.T, fifo bool, groups int, random *rand.Rand) {
 	}
 	dlq, q := create("dlq"), create("q")
 	var held []engine.Delivery
-	for step := range 300 {
+	for step := range sized(300, 150) {
 		switch n := random.IntN(20); {
 		case n < 4:
 			ms := messages(1+random.IntN(200), "")

@@ -9,6 +9,7 @@ import (
 	"github.com/mattn/go-sqlite3"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestHealthOfLostData checks that Health reports lost data.
@@ -17,7 +18,7 @@ func TestHealthOfLostData(t *testing.T) {
 	t.Run("Removed", func(t *testing.T) {
 		t.Parallel()
 		f := &fixture{t: t, clock: newTestClock()}
-		f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+		f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 		f.open()
 		q := f.create("q")
 		f.send(q, 1)
@@ -74,7 +75,7 @@ func TestHealthOfLostData(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				f := &fixture{t: t, clock: newTestClock()}
-				f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+				f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 				f.open()
 				q := f.create("q")
 				f.send(q, 3)

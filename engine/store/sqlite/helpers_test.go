@@ -61,7 +61,7 @@ type fixture struct {
 	o     Options
 }
 
-// open opens a store in a new folder. Its data is checked when the test ends.
+// open opens an empty store in a new folder. Its data is checked when the test ends.
 func open(t testing.TB, change ...func(*Options)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, clock: newTestClock()}
@@ -72,6 +72,13 @@ func open(t testing.TB, change ...func(*Options)) *fixture {
 	f.open()
 	t.Cleanup(f.finish)
 	return f
+}
+
+// openNew is open for tests of the files. The store creates its schema itself, so all of
+// its data is in the WAL.
+func openNew(t testing.TB) *fixture {
+	t.Helper()
+	return open(t, func(o *Options) { o.Dir = t.TempDir() })
 }
 
 func (f *fixture) open() {

@@ -17,7 +17,7 @@ var longBody = strings.Repeat("x", 5*pageSize)
 // its last page would be delivered with zeros in it, or not at all.
 func TestCutShort(t *testing.T) {
 	t.Parallel()
-	f := open(t)
+	f := openNew(t)
 	q := f.create("q")
 	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(40, longBody)}); err != nil {
 		t.Fatal(err)

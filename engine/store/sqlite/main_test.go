@@ -1,9 +1,47 @@
 package sqlite
 
 import (
+	"flag"
 	"testing"
 
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// shortSizes replace the defaults of the size flags with -short. Each still takes its
+// tests through more than one step, and still shows a scan of the backlog.
+var shortSizes = map[string]string{
+	"sqlite.backup":   "2",
+	"sqlite.bounded":  "1200",
+	"sqlite.drained":  "500",
+	"sqlite.groups":   "8000",
+	"sqlite.locked":   "5000",
+	"sqlite.members":  "2000",
+	"sqlite.noisy":    "5000",
+	"sqlite.saturate": "500ms",
+}
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if testing.Short() {
+		useShortSizes()
+	}
+	goleak.VerifyTestMain(m)
+}
+
+// useShortSizes sets the size flags that the command line has not set.
+func useShortSizes() {
+	flag.Visit(func(given *flag.Flag) { delete(shortSizes, given.Name) })
+	for name, value := range shortSizes {
+		if err := flag.Set(name, value); err != nil {
+			panic(err)
+		}
+	}
+}
+
+// sized returns a test's full size, or its short one with -short.
+func sized(full, short int) int {
+	if testing.Short() {
+		return short
+	}
+	return full
+}

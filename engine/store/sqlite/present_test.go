@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // TestFilesGone removes a running store's files. It must soon refuse new data,
@@ -85,7 +86,7 @@ func TestBackupOfFilesGone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fixture{t: t, clock: newTestClock()}
-			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
 			f.open()
 			f.send(f.create("q"), 3)
 			path := filepath.Join(f.o.Dir, file)

@@ -21,7 +21,8 @@ func TestBacklog(t *testing.T) {
 	f := open(t)
 	shallow, deep := f.create("shallow"), f.create("deep")
 	f.send(shallow, 1_000)
-	f.send(deep, 100_000)
+	depth := sized(100_000, 20_000)
+	f.send(deep, depth)
 	const rounds = 90
 	var ofShallow, ofDeep []time.Duration
 	for range rounds {
@@ -32,9 +33,9 @@ func TestBacklog(t *testing.T) {
 		ofShallow, ofDeep = append(ofShallow, between.Sub(start)), append(ofDeep, time.Since(between))
 	}
 	a, b := quick(ofShallow), quick(ofDeep)
-	t.Logf("a receive of 10: %v at 1e3, %v at 1e5", a, b)
+	t.Logf("a receive of 10: %v at a depth of 1000, %v at %d", a, b, depth)
 	if b > 3*a {
-		t.Errorf("a receive of 10 takes %v at 1e5, %v at 1e3", b, a)
+		t.Errorf("a receive of 10 takes %v at a depth of %d, %v at 1000", b, depth, a)
 	}
 }
 
