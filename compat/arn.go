@@ -66,5 +66,5 @@ func (a arn) queue() (engine.QueueName, bool) {
 	return name, ok
 }
 
-// QueueARN returns the ARN of a queue, for other doors.
+// QueueARN returns the ARN of a queue, for other APIs.
 func QueueARN(name engine.QueueName) string { return queueARN(name) }

@@ -39,5 +39,5 @@ func parseQueueURL(c Caller, url string) (engine.QueueName, bool) {
 	return engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: name}, true
 }
 
-// QueueURL returns the URL that names the queue to this caller, for other doors.
+// QueueURL returns the URL that names the queue to this caller, for other APIs.
 func (c Caller) QueueURL(name engine.QueueName) string { return queueURL(c, name) }

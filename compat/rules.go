@@ -8,8 +8,8 @@ import (
 	"queues/protocol/sqs"
 )
 
-// The rules in this file hold for every door, so that SQS can show whatever another
-// door has stored.
+// The rules in this file hold for every API, so that SQS can show whatever another
+// API has stored.
 
 // ValidName reports whether a new queue of the kind may have the name.
 func ValidName(name string, kind engine.Kind) bool {

@@ -40,7 +40,7 @@ func (s *Service) sendMessageBatch(ctx context.Context, c Caller, in *sqs.SendMe
 	return Result{Output: out, FirstFailed: firstFailed(c, q.Queue, in.Entries, out)}, nil
 }
 
-// NewMessage applies the rules of SendMessage to a message that another door stores.
+// NewMessage applies the rules of SendMessage to a message that another API stores.
 func NewMessage(c Caller, q *engine.Queue, e sqs.SendMessageBatchRequestEntry) (engine.NewMessage, *protocol.Error) {
 	return newMessage(c, q, outgoingOf(e), singleWords)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Update combines SetQueueAttributes, TagQueue, UntagQueue and a hold in one change. It
-// lets other doors apply SQS's rules.
+// lets other APIs apply SQS's rules.
 type Update struct {
 	Attributes, Tags map[string]string
 	Untag            []string

@@ -167,8 +167,8 @@ func (q capQueue) next(body string, members ...string) capMessage {
 	return q.message(q.receive(members...).carries(body)[0])
 }
 
-// bury lets the only message of a queue that allows one receive become a dead letter.
-func (q capQueue) bury(body string) capMessage {
+// deadLetter lets the only message of a queue that allows one receive become a dead letter.
+func (q capQueue) deadLetter(body string) capMessage {
 	q.c.t.Helper()
 	m := q.next(body)
 	m.hide(0).ok()

@@ -252,7 +252,7 @@ var capsOfSettings = []capability{
 	{"35", "ANewRedriveActsOnStoredMessages", capBoth(func(c *capClient) {
 		q, dead := c.withDead(9)
 		q.put("a").redrive(dead, 1).ok()
-		q.bury("a")
+		q.deadLetter("a")
 		dead.gives("a")
 	})},
 	{"36", "UnknownSettingsAreRefusedAndThoseOfAWSKept", capBoth(func(c *capClient) {

@@ -260,7 +260,7 @@ var capsOfDeadLetters = []capability{
 			q, dead := c.withDead(1, kind, "retentionSeconds: 60")
 			q.put("a")
 			c.pass(40)
-			q.bury("a")
+			q.deadLetter("a")
 			dead.counts(1, 0, 0)
 			c.pass(40)
 			dead.gives(left)
@@ -268,26 +268,26 @@ var capsOfDeadLetters = []capability{
 	})},
 	{"102", "ADeadLetterNamesItsSource", capBoth(func(c *capClient) {
 		q, dead := c.withDead(1)
-		q.put("a").bury("a")
+		q.put("a").deadLetter("a")
 		dead.next("a").has(c.either("deadLetterSource: %q", "Attributes: {DeadLetterQueueSourceArn: %q}"), c.either(q.id, q.arn))
 	})},
 	{"103", "ADeadLetterKeepsItsTotalAndGetsNewTries", func(c *capClient) {
 		q, dead := c.withDead(1)
 		dead.redrive(c.queue(), 1).ok()
-		q.put("a").bury("a")
+		q.put("a").deadLetter("a")
 		c.overSQS = true
-		dead.bury("a").received(2)
+		dead.deadLetter("a").received(2)
 	}},
 	{"104", "ADeadLetterKeepsItsGroupButNotItsHandle", func(c *capClient) {
 		q, dead := c.withDead(1, "type: fifo, contentBasedDedup: true")
 		dead.put("a1") // its deduplication id must not swallow the dead letter
-		q.put("a1").bury("a1").ack().is(capStale)
-		q.put("a2").bury("a2")
+		q.put("a1").deadLetter("a1").ack().is(capStale)
+		q.put("a2").deadLetter("a2")
 		dead.gives("a1 a1 a2")[2].has("groupId: a")
 	}},
 	{"105", "DeadLettersGoBack", func(c *capClient) {
 		q, dead := c.withDead(1)
-		q.put("a").bury("a")
+		q.put("a").deadLetter("a")
 		q.api("POST /redrives", " ").is("400 not_a_dead_letter_queue")
 		dead.api("POST /redrives", "maxMessagesPerSecond: 501").is(capInvalid)
 		id := dead.api("POST /redrives", " ").text("id")

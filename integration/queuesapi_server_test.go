@@ -152,7 +152,7 @@ var capsOfOperation = []capability{
 		}
 		c.running = clientOf(api)
 		q, _ := c.withDead(1)
-		q.put("a").bury("a")
+		q.put("a").deadLetter("a")
 		q.put("b c")
 		c.pass(9)
 		page := clientOf(admin).get(c.t, "/metrics", map[string][]string{"Authorization": nil}).Body

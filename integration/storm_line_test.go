@@ -10,7 +10,7 @@ import (
 // line is a FIFO queue. Its groups stand in line in the order in which they
 // became available; being served puts them at the end.
 type line struct {
-	shelf
+	baseQueue
 
 	// turns are the groups in line: those whose oldest message is visible.
 	turns []string
@@ -31,14 +31,14 @@ type tried struct {
 }
 
 func (q *line) clone() single {
-	n := &line{q.shelf.copy(), slices.Clone(q.turns), maps.Clone(q.sent), maps.Clone(q.tries), q.number, 0}
+	n := &line{q.baseQueue.copy(), slices.Clone(q.turns), maps.Clone(q.sent), maps.Clone(q.tries), q.number, 0}
 	if n.sent == nil {
 		n.sent, n.tries = map[string]result{}, map[string][]tried{}
 	}
 	return n
 }
 
-func (q *line) base() *shelf { return &q.shelf }
+func (q *line) base() *baseQueue { return &q.baseQueue }
 
 func (q *line) text() string {
 	var b strings.Builder
@@ -236,7 +236,7 @@ func (q *line) receive(s step, a answer) bool {
 		}
 		q.tries[s.attempt] = all
 	}
-	q.bury(letters)
+	q.deadLetter(letters)
 	for _, group := range served {
 		q.turns = slices.DeleteFunc(q.turns, func(g string) bool { return g == group })
 		q.putRight(group)

@@ -117,7 +117,7 @@ type sequential interface {
 type single interface {
 	sequential
 	clone() single
-	base() *shelf
+	base() *baseQueue
 	// orders are what it may be after a step that leaves an order open.
 	orders() []single
 	// arrive takes a message from another queue.

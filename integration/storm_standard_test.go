@@ -8,15 +8,15 @@ import (
 // plain is a standard queue: oldest first, those received three times or more
 // after all others.
 type plain struct {
-	shelf
+	baseQueue
 
 	// absent is true while there is no queue of the name. The handles are those
 	// since it was made.
 	absent bool
 }
 
-func (q *plain) clone() single { return &plain{q.shelf.copy(), q.absent} }
-func (q *plain) base() *shelf  { return &q.shelf }
+func (q *plain) clone() single    { return &plain{q.baseQueue.copy(), q.absent} }
+func (q *plain) base() *baseQueue { return &q.baseQueue }
 
 func (q *plain) text() string {
 	var b strings.Builder
@@ -119,7 +119,7 @@ func (q *plain) receive(s step, a answer) bool {
 		want = append(want, &q.messages[at])
 	}
 	ok := q.give(s, want, a.got)
-	q.bury(letters)
+	q.deadLetter(letters)
 	return ok
 }
 

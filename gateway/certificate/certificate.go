@@ -98,7 +98,7 @@ func (p *Pair) load(files *configfile.Watcher) error {
 	}
 	p.use(&pair)
 	level := slog.LevelInfo
-	if time.Until(pair.Leaf.NotAfter) < soon {
+	if time.Until(pair.Leaf.NotAfter) < warnBefore {
 		level = slog.LevelWarn
 	}
 	p.options.Log.LogAttrs(context.Background(), level, "certificate is read", slog.Any("names", names(&pair)),

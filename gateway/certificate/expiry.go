@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Once a certificate expires within soon, a warning is logged every remindEvery.
+// Once a certificate expires within warnBefore, a warning is logged every remindEvery.
 const (
-	soon        = 7 * 24 * time.Hour
+	warnBefore  = 7 * 24 * time.Hour
 	remindEvery = 24 * time.Hour
 )
 
@@ -40,8 +40,8 @@ func (r *reminder) schedule() {
 		return
 	}
 	wait := remindEvery
-	if left := time.Until(r.expires); left > soon {
-		wait = left - soon
+	if left := time.Until(r.expires); left > warnBefore {
+		wait = left - warnBefore
 	} else if left > 0 {
 		wait = min(wait, left)
 	}
@@ -54,7 +54,7 @@ func (r *reminder) remind() {
 	r.schedule()
 	r.mu.Unlock()
 	switch left := time.Until(expires); {
-	case expires.IsZero() || left > soon: // stopped or renewed meanwhile
+	case expires.IsZero() || left > warnBefore: // stopped or renewed meanwhile
 	case left > 0:
 		r.log.LogAttrs(context.Background(), slog.LevelWarn, "the certificate expires soon: renew it", slog.Time("expires", expires))
 	default:

@@ -88,10 +88,10 @@ func (s *Functions) put(f eventsource.Function, p Port) error {
 	}
 	if !reflect.DeepEqual(p.Function, f) {
 		p.Function = f
-		p.server.door.answers.Store(&f.Response)
+		p.server.api.answers.Store(&f.Response)
 		s.node.Consumers.Put(consumer.Spec{
 			ID: ConsumerID(f.Name), Kind: consumer.KindFunction, Name: f.Name, Address: p.Listener.Addr().String(),
-			Queue: f.Queue, Settings: settings, Target: p.server.door.pool,
+			Queue: f.Queue, Settings: settings, Target: p.server.api.pool,
 		})
 	}
 	s.ports = append(s.ports, p)
@@ -109,7 +109,7 @@ func (s *Functions) open(f eventsource.Function) (Port, error) {
 	server := New(Options{Name: f.Name, Workers: consumer.NewWorkers(s.node.Clock), Log: s.node.Log, Access: access})
 	s.serving.Go(func() {
 		if err := server.Serve(l); err != nil {
-			server.door.log.Error("the port of a function takes no more workers", slog.Any("error", err))
+			server.api.log.Error("the port of a function takes no more workers", slog.Any("error", err))
 		}
 	})
 	return Port{Listener: l, server: server}, nil

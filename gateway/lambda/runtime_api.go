@@ -26,8 +26,8 @@ const (
 	maxSkipped = 256 << 20
 )
 
-// door is the Runtime API behind the front.
-type door struct {
+// runtimeAPI serves the Runtime API of one function.
+type runtimeAPI struct {
 	name    string
 	pool    *consumer.Workers
 	log     *slog.Logger
@@ -36,44 +36,44 @@ type door struct {
 	answers atomic.Pointer[eventsource.ResponseOptions]
 }
 
-// Serve answers one request of a worker.
-func (d *door) Serve(x *gateway.Exchange) {
+// Serve handles one request of a worker.
+func (api *runtimeAPI) Serve(x *gateway.Exchange) {
 	r := x.Request
-	if checkBrowser := d.access.checkBrowser(r); checkBrowser != "" {
-		fail(x, http.StatusForbidden, "AccessDenied", checkBrowser)
+	if reason := api.access.checkBrowser(r); reason != "" {
+		fail(x, http.StatusForbidden, "AccessDenied", reason)
 		return
 	}
 	rest, isCall := strings.CutPrefix(r.URL.Path, invocationPath)
 	id, verb, _ := strings.Cut(rest, "/")
 	switch post := r.Method == http.MethodPost; {
 	case r.Method == http.MethodGet && isCall && rest == "next":
-		d.next(x)
+		api.next(x)
 	case post && isCall && (verb == "response" || verb == "error"):
-		d.answer(x, id, verb == "error")
+		api.answer(x, id, verb == "error")
 	case post && r.URL.Path == runtimePath+"init/error":
 		body, _ := x.Body() // the body only adds detail to the log
-		d.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
+		api.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
 		accept(x)
 	default:
 		x.Skip(maxResult)
-		fail(x, http.StatusNotFound, "NotFound", "This is the Lambda Runtime API of the function "+d.name+
+		fail(x, http.StatusNotFound, "NotFound", "This is the Lambda Runtime API of the function "+api.name+
 			". Start the function with this host and port in AWS_LAMBDA_RUNTIME_API. Extensions are not supported.")
 	}
 }
 
-// Reject answers a request that the front rejected.
-func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+// Reject reports why the server rejected a request.
+func (api *runtimeAPI) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	fail(x, r.Status, strings.ReplaceAll(http.StatusText(r.Status), " ", ""), r.Text)
 }
 
 // next waits for a batch and sends its event.
-func (d *door) next(x *gateway.Exchange) {
+func (api *runtimeAPI) next(x *gateway.Exchange) {
 	if _, refusal := x.Body(); refusal != nil {
-		d.Reject(x, refusal)
+		api.Reject(x, refusal)
 		return
 	}
 	x.Waiting(true)
-	call, due, err := d.roster.next(x)
+	call, due, err := api.roster.next(x)
 	if err != nil { // the worker has gone, or the server stops
 		x.Entry.Unlogged = true
 		panic(http.ErrAbortHandler)
@@ -89,18 +89,18 @@ func (d *door) next(x *gateway.Exchange) {
 	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(due.UnixMilli(), 10))
-	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+d.name)
+	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+api.name)
 	// X-Ray's libraries fail in a function that has no trace.
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
 
 // answer takes the result or the error of a call.
-func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
+func (api *runtimeAPI) answer(x *gateway.Exchange, id string, isError bool) {
 	x.Entry.Action = "InvocationResult"
-	log := d.log.With(slog.String("batch", brief(id)))
+	log := api.log.With(slog.String("batch", brief(id)))
 	body, refusal := x.Body()
-	call := d.pool.Find(id)
+	call := api.pool.Find(id)
 	result := consumer.Result{Kind: consumer.Failed}
 	switch r := x.Request; {
 	case call == nil:
@@ -111,7 +111,7 @@ func (d *door) answer(x *gateway.Exchange, id string, isError bool) {
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
 		result.Text, result.Quoted = streamErrorText(r.Trailer), true
 	default:
-		result = d.answers.Load().Result(body, call.Batch, log)
+		result = api.answers.Load().Result(body, call.Batch, log)
 	}
 	late := call != nil && call.Overdue() > 0
 	if late && result.Kind == consumer.Failed {

@@ -41,8 +41,8 @@ type Access struct {
 
 // Server is the Runtime API of one function.
 type Server struct {
-	door  *door
-	front *gateway.Server
+	api  *runtimeAPI
+	port *gateway.Server
 
 	mu       sync.Mutex
 	listener net.Listener
@@ -52,19 +52,19 @@ type Server struct {
 // New returns a server that listens nowhere yet.
 func New(o Options) *Server {
 	log := o.Log.With(slog.String("function", o.Name))
-	d := &door{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
-	d.answers.Store(&o.Response)
+	api := &runtimeAPI{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
+	api.answers.Store(&o.Response)
 	// A connection may be idle, or stream a result, for as long as a function runs.
 	timeout := eventsource.MaxTimeout + consumer.ClaimMargin
-	front := gateway.New(gateway.Options{
-		API: d, APIChecksOrigin: true, Log: log, Drain: d.roster.close,
+	port := gateway.New(gateway.Options{
+		API: api, APIChecksOrigin: true, Log: log, Drain: api.roster.close,
 		Limits: gateway.Limits{
 			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * eventsource.MaxConcurrency,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,
 		},
 	})
-	front.KeepPort() // do not reject requests during shutdown
-	return &Server{door: d, front: front}
+	port.KeepPort() // do not reject requests during shutdown
+	return &Server{api: api, port: port}
 }
 
 // Serve answers workers on l until Close, and then returns nil. It closes l.
@@ -76,7 +76,7 @@ func (s *Server) Serve(l net.Listener) error {
 	if closed {
 		return unlessClosed(l.Close())
 	}
-	return unlessClosed(s.front.Serve(&guardedListener{Listener: l, access: s.door.access, log: s.door.log}))
+	return unlessClosed(s.port.Serve(&guardedListener{Listener: l, access: s.api.access, log: s.api.log}))
 }
 
 // Close disconnects all workers. Their unanswered batches count as crashed, so stop the
@@ -91,7 +91,7 @@ func (s *Server) Close() error {
 		// First, so that a worker that connects again reaches the next server.
 		err = unlessClosed(l.Close())
 	}
-	return errors.Join(err, unlessClosed(s.front.Shutdown(context.Background())))
+	return errors.Join(err, unlessClosed(s.port.Shutdown(context.Background())))
 }
 
 func unlessClosed(err error) error {

@@ -88,7 +88,7 @@ var adviceByCode = map[string]string{
 	"InternalFailure":              "This is a fault of the server. Its log has the cause; report it.",
 	"ServiceUnavailable":           "SDKs retry by themselves. If it goes on, see /health/ready and the server's log.",
 
-	// The other doors.
+	// The other APIs.
 	"SignatureDoesNotMatch": checkKey,
 	"InvalidAction":         "Of STS this server answers GetCallerIdentity only.",
 	"not_found":             "Check the path. SQS clients use the server's address without a path as the endpoint.",

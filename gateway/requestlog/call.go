@@ -19,7 +19,7 @@ type Call struct {
 	// Folded counts empty receives. It is zero for every other call.
 	Folded int
 	Who    Who
-	// Action is the door's name for the request; empty if it named none.
+	// Action is the API's name for the request; empty if it named none.
 	Action string
 	// Queue is the queue that the request named, whether it exists or not.
 	Queue  engine.QueueName
@@ -44,7 +44,7 @@ type Call struct {
 
 // Failure is the error of a call, or that of the first failed entry of a batch.
 type Failure struct {
-	// Code is one of the door's fixed codes, never a caller's text.
+	// Code is one of the API's fixed codes, never a caller's text.
 	Code string
 	// Text is the error sent to the caller. The log redacts any input that it quotes.
 	Text string
@@ -54,7 +54,7 @@ type Failure struct {
 	Cause engine.Code
 	// Mistake is zero unless the API has recognized one.
 	Mistake Mistake
-	// Advice is set when the front refused the request.
+	// Advice is set when the server rejected the request.
 	Advice string
 }
 

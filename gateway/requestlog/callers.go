@@ -56,9 +56,9 @@ func (c *caller) latest() int64 { return max(c.last[sent], c.last[received], c.l
 
 // advance shifts recent so that the current step comes first.
 func (c *caller) advance(now int64) {
-	if passed := min(now/stepMillis-c.latest()/stepMillis, steps+1); passed > 0 {
-		copy(c.recent[passed:], c.recent[:])
-		clear(c.recent[:passed])
+	if elapsed := min(now/stepMillis-c.latest()/stepMillis, steps+1); elapsed > 0 {
+		copy(c.recent[elapsed:], c.recent[:])
+		clear(c.recent[:elapsed])
 	}
 }
 
@@ -94,7 +94,9 @@ func (cs *callers) note(queue engine.QueueID, who unique.Handle[Who], now int64,
 // find returns a caller's entry, and makes room for it if it is new.
 func (cs *callers) find(queue engine.QueueID, who unique.Handle[Who]) *caller {
 	if cs.size >= generation {
-		cs.young, cs.old, cs.size = map[engine.QueueID][]caller{}, cs.young, 0
+		cs.old = cs.young
+		cs.young = map[engine.QueueID][]caller{}
+		cs.size = 0
 	}
 	list, ok := cs.young[queue]
 	if !ok {

@@ -5,7 +5,7 @@
 // depends on it. Every part has a bound. It keeps no bodies, receipt handles or
 // secrets, and no string that shares memory with a request.
 //
-// The front of a port gives each request a [Trace], which the engine fills in, so
-// every door is covered alike. A successful call of a known caller allocates
+// The server gives each request a [Trace], which the engine fills in, so
+// every API is covered alike. A successful call of a known caller allocates
 // nothing. Sorting, filtering and wording are left to the reader.
 package requestlog

@@ -93,7 +93,7 @@ func (e *env) advice() string {
 	})
 }
 
-// trace begins a request without a door.
+// trace begins a request without an API.
 func (e *env) trace(name string, action engine.Action, queue engine.QueueID) *requestlog.Trace {
 	t := e.Begin(requestlog.Who{Name: name})
 	t.Opened(action, engine.QueueName{}, &engine.Queue{ID: queue})

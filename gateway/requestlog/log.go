@@ -45,7 +45,7 @@ type fold struct {
 	queue engine.QueueID
 }
 
-// New returns an empty log that goes by the engine's clock.
+// New returns an empty log that uses the engine's clock.
 func New(clock engine.Clock) *Log {
 	// Start from the time, so that cursors from before a restart are smaller.
 	first := uint64(max(clock.Now().UnixMicro(), 0))

@@ -23,7 +23,7 @@ const (
 	Held End = iota
 	// TimedOut passed its deadline.
 	TimedOut
-	// Released was given back by a change of visibility to zero, or by an operator.
+	// Released was ended by a change of visibility to zero, or by an operator.
 	Released
 	// DeletedLate passed its deadline, and a delete came after that.
 	DeletedLate
@@ -107,7 +107,8 @@ func (rs *receives) take() int32 {
 
 func (rs *receives) remove(i int32) {
 	r := rs.row(i)
-	rs.row(r.prev).next, rs.row(r.next).prev = r.next, r.prev
+	rs.row(r.prev).next = r.next
+	rs.row(r.next).prev = r.prev
 	delete(rs.byRef, r.ref)
 	*r, rs.free = receive{next: rs.free}, i
 }

@@ -14,7 +14,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-func TestReceivesTellWhoHeldAMessage(t *testing.T) {
+func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, gatewaytest.Options{})
 	e.create("dead", "")

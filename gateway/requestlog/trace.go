@@ -11,7 +11,7 @@ import (
 // Trace follows one request as its [engine.Observer]. It is a value, so that it can
 // be part of what a request allocates anyway. It belongs to one goroutine.
 //
-// Callers and receives are noted at once, before the answer is written: the client's
+// Callers and receives are noted at once, before the response is written: the client's
 // next request may depend on them.
 type Trace struct {
 	// Injected may be set before End.
@@ -24,9 +24,8 @@ type Trace struct {
 	queue  *engine.Queue
 	missed *engine.QueueName
 	did    engine.Action
-	// asked is when a receive began, and at when the engine answered, in Unix
-	// milliseconds.
-	asked, at        int64
+	// askedMS is when a receive began, and atMS when the engine returned, in Unix time.
+	askedMS, atMS    int64
 	messages         int
 	span, held, late time.Duration
 }
@@ -51,26 +50,26 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 			Namespace: engine.Namespace{Account: keep(name.Account), Region: keep(name.Region)}, Name: keep(name.Name),
 		}
 	case action == engine.ActionReceive: // the receiver is there while it waits
-		t.asked = t.now()
-		t.log.callers.note(q.ID, t.who, t.asked, received, 0)
+		t.askedMS = t.now()
+		t.log.callers.note(q.ID, t.who, t.askedMS, received, 0)
 	}
 }
 
 // Sent implements [engine.Observer].
 func (t *Trace) Sent(messages []engine.NewMessage) {
-	t.at, t.messages, t.span = t.now(), len(messages), t.queue.Delay
+	t.atMS, t.messages, t.span = t.now(), len(messages), t.queue.Delay
 	if len(messages) > 0 && messages[0].Delay != nil {
 		t.span = *messages[0].Delay
 	}
-	t.log.callers.note(t.queue.ID, t.who, t.at, sent, t.messages)
+	t.log.callers.note(t.queue.ID, t.who, t.atMS, sent, t.messages)
 }
 
 // Received implements [engine.Observer].
 func (t *Trace) Received(deliveries []engine.Delivery) {
-	t.at, t.messages = t.now(), len(deliveries)
-	t.log.callers.note(t.queue.ID, t.who, t.at, received, t.messages)
+	t.atMS, t.messages = t.now(), len(deliveries)
+	t.log.callers.note(t.queue.ID, t.who, t.atMS, received, t.messages)
 	for i := range deliveries {
-		t.log.receives.add(t.queue.ID, t.who, t.at, &deliveries[i])
+		t.log.receives.add(t.queue.ID, t.who, t.atMS, &deliveries[i])
 	}
 }
 
@@ -84,33 +83,34 @@ func (t *Trace) Undone(deliveries []engine.Delivery) {
 
 // Acknowledged implements [engine.Observer].
 func (t *Trace) Acknowledged(refs []engine.Ref, outcomes []error) {
-	t.at = t.now()
+	t.atMS = t.now()
 	for i, ref := range refs {
 		if outcomes[i] == nil {
 			t.messages++
 		}
 		t.log.receives.update(ref, func(r *receive) bool {
 			// A late delete may succeed and yet leave the message to its next receiver.
-			if t.isLate(r) {
+			if t.noteLateness(r) {
 				r.end = DeletedLate
 			}
 			return outcomes[i] != nil || r.end != Held
 		})
 	}
-	t.log.callers.note(t.queue.ID, t.who, t.at, deleted, t.messages)
+	t.log.callers.note(t.queue.ID, t.who, t.atMS, deleted, t.messages)
 }
 
 // Changed implements [engine.Observer].
 func (t *Trace) Changed(changes []engine.Change, outcomes []error) {
-	t.at = t.now()
+	t.atMS = t.now()
 	for i, change := range changes {
 		if outcomes[i] == nil {
 			t.messages++
 			t.span = change.Timeout
 		}
 		t.log.receives.update(change.Ref, func(r *receive) bool {
-			if t.isLate(r); outcomes[i] == nil {
-				r.until, r.end = t.at+change.Timeout.Milliseconds(), Held
+			t.noteLateness(r)
+			if outcomes[i] == nil {
+				r.until, r.end = t.atMS+change.Timeout.Milliseconds(), Held
 				if change.Timeout == 0 {
 					r.end = Released
 				}
@@ -120,13 +120,13 @@ func (t *Trace) Changed(changes []engine.Change, outcomes []error) {
 	}
 }
 
-// isLate reports whether the request missed the deadline of a receive, and notes by
-// how much.
-func (t *Trace) isLate(r *receive) bool {
-	if r.queue != t.queue.ID || r.end == Released || t.at <= r.until {
+// noteLateness notes by how much the request missed the deadline of a receive, and reports
+// whether it did.
+func (t *Trace) noteLateness(r *receive) (late bool) {
+	if r.queue != t.queue.ID || r.end == Released || t.atMS <= r.until {
 		return false
 	}
-	t.held, t.late = time.Duration(t.at-r.at)*time.Millisecond, time.Duration(t.at-r.until)*time.Millisecond
+	t.held, t.late = time.Duration(t.atMS-r.at)*time.Millisecond, time.Duration(t.atMS-r.until)*time.Millisecond
 	return true
 }
 
@@ -134,14 +134,14 @@ func (t *Trace) isLate(r *receive) bool {
 // resolution.
 const shortestWait = 5 * time.Millisecond
 
-// End records the request. The action is one of the door's fixed names, or empty.
+// End records the request. The action is one of the API's fixed names, or empty.
 // took leaves out the wait for messages. The log takes over f, which is nil for a
 // success.
 func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
-	if t.at == 0 {
-		t.at = t.now()
+	if t.atMS == 0 {
+		t.atMS = t.now()
 	}
-	at := timeOf(t.at)
+	at := timeOf(t.atMS)
 	c := Call{
 		At: at, First: at, Who: t.who.Value(), Action: action, Status: status, Took: took, Messages: t.messages, Failure: f,
 		Injected: t.Injected, did: t.did, span: t.span, held: t.held, late: t.late,
@@ -150,7 +150,7 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 		f.Code = strings.TrimSuffix(f.Code, "Exception")
 		f.Text = keep(redact(f.Code, f.Text))
 	}
-	if waited := time.Duration(t.at-t.asked)*time.Millisecond - took; t.asked != 0 && waited >= shortestWait {
+	if waited := time.Duration(t.atMS-t.askedMS)*time.Millisecond - took; t.askedMS != 0 && waited >= shortestWait {
 		c.Waited = waited
 	}
 	same := fold{who: t.who}

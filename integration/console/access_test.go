@@ -19,7 +19,7 @@ import (
 func guarded(t *testing.T, actions ...string) (s *process, keys string, tokens []keyring.Issued) {
 	t.Helper()
 	s = start(t, t.TempDir())
-	s.bury("jobs", `{"card":"top-secret","n":1}`, `{"card":"top-secret","n":2}`, `{"card":"top-secret","n":3}`)
+	s.deadLetter("jobs", `{"card":"top-secret","n":1}`, `{"card":"top-secret","n":2}`, `{"card":"top-secret","n":3}`)
 	s.send("jobs", `{"card":"top-secret"}`)
 	keys, policy := filepath.Join(t.TempDir(), "keys.yaml"), filepath.Join(t.TempDir(), "policy.yaml")
 	for i, list := range actions {

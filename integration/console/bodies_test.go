@@ -67,7 +67,7 @@ func TestBodyThatIsAScript(t *testing.T) {
 	field := func(i int) string {
 		return fmt.Sprintf(`{%q:%[1]q,"__proto__":{"hit":1},"url":"javascript:hit=%d"}`, attack, i)
 	}
-	s.bury("jobs", field(1), field(2), field(3))
+	s.deadLetter("jobs", field(1), field(2), field(3))
 	s.Name = "<script>hit=1"
 	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls"}
 	for _, body := range []string{field(0), base64.StdEncoding.EncodeToString([]byte(attack)), `<svg xmlns="http://www.w3.org/2000/svg" onload="hit=1"><script>hit=1</script></svg>`, attack} {

@@ -12,7 +12,7 @@ import (
 
 func TestKeysAlone(t *testing.T) {
 	s := start(t, t.TempDir())
-	s.bury("payments", world.Payment(1, "a"), world.Payment(2, "a"), world.Payment(3, "a"), world.Payment(4, "a"))
+	s.deadLetter("payments", world.Payment(1, "a"), world.Payment(2, "a"), world.Payment(3, "a"), world.Payment(4, "a"))
 	s.create("emails")
 	s.send("emails", "to anna", "to ben")
 	p := open(t, s.console, "/")

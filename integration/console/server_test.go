@@ -113,8 +113,8 @@ func (c client) receive(queue string, n, seconds int) (all []world.Message) {
 	return all
 }
 
-// bury makes a queue, and dead letters of it in QUEUE-dlq.
-func (c client) bury(queue string, bodies ...string) {
+// deadLetter makes a queue, and dead letters of it in QUEUE-dlq.
+func (c client) deadLetter(queue string, bodies ...string) {
 	c.t.Helper()
 	c.create(queue + "-dlq")
 	c.create(queue, "RedrivePolicy", world.Redrive(queue+"-dlq", 1))

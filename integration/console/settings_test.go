@@ -31,7 +31,7 @@ func TestSettingsHaveUnits(t *testing.T) {
 func TestWiringCutsNoName(t *testing.T) {
 	s := start(t, t.TempDir())
 	long := "production-checkout-OrderFulfilmentStack-PaymentEventsQueue" + strings.Repeat("4F", 8)
-	s.bury(long, "m")
+	s.deadLetter(long, "m")
 	s.create("jobs", "RedrivePolicy", world.Redrive(long+"-dlq", 1))
 	p := open(t, s.console, "/wiring")
 	p.see("as this node saw it", "keeps messages for 4 days.*Keep for 14 days")

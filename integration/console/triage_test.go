@@ -34,7 +34,7 @@ func TestResendThroughAKill(t *testing.T) {
 			letters, resent = append(letters, world.Payment(i, "stripe-eu")), append(resent, world.Payment(i, "stripe-eu-2"))
 		}
 	}
-	s.bury("payments", letters...)
+	s.deadLetter("payments", letters...)
 
 	p := open(t, s.console, "/dead")
 	p.click("link", "payments-dlq")
@@ -80,7 +80,7 @@ func TestResendThroughAKill(t *testing.T) {
 
 func TestUntickingOneKeepsOtherPagesChosen(t *testing.T) {
 	s := start(t, t.TempDir())
-	s.bury("jobs", slices.Repeat([]string{"job"}, 120)...)
+	s.deadLetter("jobs", slices.Repeat([]string{"job"}, 120)...)
 	p := open(t, s.console, "/q/jobs-dlq")
 	p.see("Edit and resend")
 	p.click("checkbox", "Choose all 120")

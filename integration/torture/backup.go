@@ -23,8 +23,8 @@ import (
 // ballastCount is how many messages make a copy take its time.
 const ballastCount = 300
 
-// copier makes backups of a server that is at work, and kills one or the other.
-type copier struct {
+// backupTrial makes backups of a server that is at work, and kills one or the other.
+type backupTrial struct {
 	*torture
 	dir, data, copies string
 	ballast           int
@@ -42,7 +42,7 @@ func backups(ctx context.Context, t *torture) (err error) {
 	if t.keys != "" {
 		count /= 10 // the large bodies do the rest
 	}
-	c, err := newCopier(t, count)
+	c, err := newBackupTrial(t, count)
 	if err != nil {
 		return err
 	}
@@ -82,15 +82,15 @@ func backups(ctx context.Context, t *torture) (err error) {
 	return cutBackups(ctx, t)
 }
 
-// newCopier makes the folders of a copier.
-func newCopier(t *torture, ballast int) (*copier, error) {
-	c := &copier{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: t.newLoad(), ended: make(map[string]int)}
+// newBackupTrial makes the folders of a backupTrial.
+func newBackupTrial(t *torture, ballast int) (*backupTrial, error) {
+	c := &backupTrial{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: t.newLoad(), ended: make(map[string]int)}
 	c.data, c.copies = filepath.Join(c.dir, "data"), filepath.Join(c.dir, "copies")
 	return c, os.MkdirAll(c.copies, 0o700)
 }
 
 // start starts the server, with its admin port.
-func (c *copier) start() (err error) {
+func (c *backupTrial) start() (err error) {
 	if c.server, err = c.startServer(c.data, nil, "--admin=127.0.0.1:0"); err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (c *copier) start() (err error) {
 }
 
 // leftovers finds what a start should have removed.
-func (c *copier) leftovers() error {
+func (c *backupTrial) leftovers() error {
 	found, err := filepath.Glob(filepath.Join(c.data, "backup.tmp*"))
 	if len(found) > 0 {
 		c.violated("backup: a start leaves %v", found)
@@ -111,7 +111,7 @@ func (c *copier) leftovers() error {
 }
 
 // once makes one copy, or begins to.
-func (c *copier) once(ctx context.Context, n int) error {
+func (c *backupTrial) once(ctx context.Context, n int) error {
 	admin := c.server.Addresses().Admin
 	time.Sleep(time.Duration(c.random.Int64N(int64(400 * time.Millisecond)))) // the clients get on
 	file := filepath.Join(c.copies, fmt.Sprintf("%d.db", n))
@@ -171,7 +171,7 @@ func (c *copier) once(ctx context.Context, n int) error {
 
 // tidy looks at what a copy has left behind, and starts a server that was killed
 // again.
-func (c *copier) tidy(victim string) error {
+func (c *backupTrial) tidy(victim string) error {
 	left, err := filepath.Glob(filepath.Join(c.copies, ".queues-backup-*"))
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (c *copier) tidy(victim string) error {
 
 // judge restores a finished copy. It must be complete, and hold what the store
 // had at some moment between its start and its end.
-func (c *copier) judge(ctx context.Context, file string, before, after time.Duration) error {
+func (c *backupTrial) judge(ctx context.Context, file string, before, after time.Duration) error {
 	data := filepath.Join(c.dir, "restored")
 	if err := os.RemoveAll(data); err != nil {
 		return err
@@ -226,14 +226,14 @@ func (c *copier) judge(ctx context.Context, file string, before, after time.Dura
 }
 
 // hasBallast takes the ballast out of what was found.
-func (c *copier) hasBallast(where string, found contents.Found) {
+func (c *backupTrial) hasBallast(where string, found contents.Found) {
 	if text := takeBallast(found, c.ballast); text != "" {
 		c.violated("backup: %s %s", where, text)
 	}
 }
 
 // end compares the original with its whole history.
-func (c *copier) end(ctx context.Context) {
+func (c *backupTrial) end(ctx context.Context) {
 	state, err := quiet(ctx, c.load)
 	if err == nil {
 		err = c.server.Stop()

@@ -21,7 +21,7 @@ import (
 // backupTest is a server with a few messages, and the judge of its copies.
 type backupTest struct {
 	*testing.T
-	c   *copier
+	c   *backupTrial
 	out *torture
 }
 
@@ -98,7 +98,7 @@ func (b *backupTest) judge(spoil func(data []byte) []byte) string {
 func TestBackupCanFail(t *testing.T) {
 	t.Parallel()
 	out := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, begun: time.Now()}
-	c, err := newCopier(out, 2)
+	c, err := newBackupTrial(out, 2)
 	if err != nil {
 		t.Fatal(err)
 	}

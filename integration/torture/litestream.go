@@ -26,7 +26,7 @@ const replicaLag = 5 * time.Second
 
 // replicated is a server with Litestream beside it.
 type replicated struct {
-	*copier
+	*backupTrial
 	litestream *harness.Process
 }
 
@@ -39,14 +39,14 @@ func litestream(ctx context.Context, t *torture) error {
 	}
 	t.say("litestream: %s", strings.TrimSpace(string(version)))
 	for _, trial := range []func(*replicated, context.Context) error{(*replicated).measure, (*replicated).disturb} {
-		c, err := newCopier(t, ballastCount)
+		c, err := newBackupTrial(t, ballastCount)
 		if err != nil {
 			return err
 		}
 		if err := c.start(); err != nil {
 			return err
 		}
-		r := &replicated{copier: c}
+		r := &replicated{backupTrial: c}
 		err = trial(r, ctx)
 		r.server.Kill()
 		if r.litestream != nil {
@@ -174,7 +174,7 @@ func (r *replicated) restoreReplica(ctx context.Context, before time.Duration) (
 		return fmt.Sprintf("NO RESTORE: %v: %s", err, out), ctx.Err()
 	}
 	// A bad replica is no violation by the server, so it gets a separate record.
-	judge := *r.copier
+	judge := *r.backupTrial
 	judge.torture = &torture{server: r.torture.server, out: io.Discard}
 	if err := errors.Join(judge.judge(ctx, file, before, r.load.History.Now()), os.RemoveAll(file)); err != nil {
 		return "", err

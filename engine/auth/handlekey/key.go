@@ -16,7 +16,7 @@ const (
 	// maxWrappers is how many of a node's secrets wrap a key. Any one of them unwraps it, so
 	// the others may leave the file while no server runs.
 	maxWrappers = 8
-	// maxCopies leaves room for nodes whose files differ. The oldest copies give way.
+	// maxCopies leaves room for nodes whose files differ. The oldest copies are dropped.
 	maxCopies = 3 * maxWrappers
 )
 

@@ -15,7 +15,7 @@ const (
 	recordKey  = "all"
 	// storeSecretID stands for the store's own secret, which signed before there was a record.
 	storeSecretID = "store"
-	// maxKeys bounds the record, and the work that a forged handle causes. The oldest give way.
+	// maxKeys bounds the record, and the work that a forged handle causes. The oldest are dropped.
 	maxKeys = 32
 
 	// overlap is how long a key's handles work after it has stopped signing. No message stays

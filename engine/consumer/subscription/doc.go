@@ -5,7 +5,7 @@
 //
 // The records are the source of truth. Every node reconciles its consumers with them at
 // startup and after each change. A lease decides which node delivers. Reconciling also
-// removes the records of deleted queues. So doors need not remove them, and a crash leaves
+// removes the records of deleted queues. So APIs need not remove them, and a crash leaves
 // no orphans.
 //
 // A subscription reads and deletes messages, so subscribing needs permission to configure,

@@ -13,7 +13,7 @@ type Code string
 // The kinds of notices, worst first.
 const (
 	Store           Code = "store"
-	Holdup          Code = "holdup"
+	VacuumBlocked   Code = "holdup"
 	Damaged         Code = "damaged"
 	Full            Code = "full"
 	KeyUnavailable  Code = "key_unavailable"
@@ -52,7 +52,7 @@ type Notice struct {
 // Rank orders notices: the worst has the smallest rank, and nil the largest.
 func (n *Notice) Rank() int {
 	order := []Code{
-		Store, Holdup, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
+		Store, VacuumBlocked, Damaged, Full, KeyUnavailable, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Failing, NobodyReceives, GroupBlocked, InFlightLimit, TooSlow, FilterDeletes, DeadLetters, Expired,
 	}
 	if n == nil {
@@ -227,9 +227,9 @@ func OfDatabase(diskFull bool) *Notice {
 	return &Notice{Code: Store, Text: "Nothing new can be stored: the database is away, or takes no writes. This node's log says why."}
 }
 
-// OfHoldup returns the notice of something that keeps a database from reusing space.
-func OfHoldup(kind, who, remedy string) *Notice {
-	return &Notice{Code: Holdup, Text: "The database cannot reuse the space of deleted messages. A " + kind +
+// OfVacuumBlocker returns the notice of something that keeps a database from reusing space.
+func OfVacuumBlocker(kind, who, remedy string) *Notice {
+	return &Notice{Code: VacuumBlocked, Text: "The database cannot reuse the space of deleted messages. A " + kind +
 		" has held it for over a minute: " + who + ". " + remedy + "."}
 }
 

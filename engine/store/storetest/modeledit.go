@@ -73,7 +73,7 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	case e.Content != nil && e.Content.Large != nil && (msg.Large == nil || msg.Large.ID != e.Content.Large.ID):
 		return none, fail(engine.BodyGone, "the content has the body of no message, or of another")
 	case e.Op == engine.EditDeadLetter:
-		m.tell(m.bury(q, target, []*modelMessage{msg}, now))
+		m.tell(m.deadLetter(q, target, []*modelMessage{msg}, now))
 	case e.Content == nil:
 		m.move(q, target, msg, now)
 	default:

@@ -92,7 +92,7 @@ func (m *Model) receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 		}
 		if len(dead) > 0 {
 			target := m.deadLetters(q, dead[0])
-			reports = append(reports, m.bury(q, target, dead, now))
+			reports = append(reports, m.deadLetter(q, target, dead, now))
 			if target == q {
 				rest = append(rest, q.messages[len(q.messages)-len(dead):]...)
 			}
@@ -152,7 +152,7 @@ func (m *Model) goOn(q *modelQueue, now time.Time) (more bool) {
 		}
 	}
 	if q.spent = len(dead) == maxDeadLetters; len(dead) > 0 {
-		m.tell(m.bury(q, m.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
+		m.tell(m.deadLetter(q, m.deadLetters(q, dead[0]), dead, now), engine.Report{Queue: q.ID})
 	}
 	return q.spent
 }

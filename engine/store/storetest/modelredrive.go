@@ -19,9 +19,9 @@ func (m *Model) deadLetters(q *modelQueue, msg *modelMessage) *modelQueue {
 	return target
 }
 
-// bury moves messages that were received too often from a queue to its target
+// deadLetter moves messages that were received too often from a queue to its target
 // and returns the reports of both.
-func (m *Model) bury(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
+func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
 	report := m.settled(target, now)
 	begin := target.turn(now)
 	var open uint64

@@ -26,7 +26,7 @@ func testMoveLater(_ testing.TB, e *env) {
 	e.send(dead, "a b c")
 	task := e.startMove(dead, target, 1)
 	e.send(dead, "d e")
-	e.bury(q, "f")
+	e.deadLetter(q, "f")
 	e.moveUntil(e.clock.Now().Add(1500*time.Millisecond), func() {})
 	e.send(dead, "g")
 	e.moveUntil(e.clock.Now().Add(10*time.Second), func() {})

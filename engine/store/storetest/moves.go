@@ -100,9 +100,9 @@ func testMoveOrigin(_ testing.TB, e *env) {
 	a, dead := e.deadly("a", "dead")
 	b := e.create("b", withRedrive("dead", 1))
 	other := e.create("other")
-	e.bury(a, "a1 a2")
-	e.bury(b, "b1")
-	e.bury(a, "a3")
+	e.deadLetter(a, "a1 a2")
+	e.deadLetter(b, "b1")
+	e.deadLetter(a, "a3")
 	task := e.startMove(dead, nil, 0)
 	if task.Target != nil || task.ToMove != 4 {
 		e.t.Errorf("the task starts as %+v", task)
@@ -117,10 +117,10 @@ func testMoveOrigin(_ testing.TB, e *env) {
 
 func testMoveUnknown(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
-	e.bury(q, "a")
+	e.deadLetter(q, "a")
 	e.send(dead, "b")
 	e.clock.Advance(time.Second)
-	e.bury(q, "c")
+	e.deadLetter(q, "c")
 	task := e.startMove(dead, nil, 0)
 	e.moveAll()
 	e.wantTask(dead, task, engine.MoveFailed, engine.SourceUnknown, 1)
@@ -131,8 +131,8 @@ func testMoveUnknown(_ testing.TB, e *env) {
 func testMoveOriginGone(_ testing.TB, e *env) {
 	a, dead := e.deadly("a", "dead")
 	b := e.create("b", withRedrive("dead", 1))
-	e.bury(a, "a1")
-	e.bury(b, "b1")
+	e.deadLetter(a, "a1")
+	e.deadLetter(b, "b1")
 	e.delete(b)
 	task := e.startMove(dead, nil, 0)
 	e.moveAll()
@@ -143,7 +143,7 @@ func testMoveOriginGone(_ testing.TB, e *env) {
 
 func testMoveOriginRecreated(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
-	e.bury(q, "a")
+	e.deadLetter(q, "a")
 	e.delete(q)
 	q = e.create("q")
 	task := e.startMove(dead, nil, 0)
@@ -256,7 +256,7 @@ func testMoveDelay(_ testing.TB, e *env) {
 
 func testMoveReceives(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
-	e.bury(q, "a b")
+	e.deadLetter(q, "a b")
 	for range 2 {
 		e.startMove(dead, nil, 0)
 		e.moveAll()
@@ -318,7 +318,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 
 func testMoveFIFOOrigin(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
-	e.bury(q, "a1 a2 b1 a3")
+	e.deadLetter(q, "a1 a2 b1 a3")
 	e.push(q, "a4")
 	e.expectOf(q, 1, time.Minute, "a4")
 	task := e.startMove(dead, nil, 0)

@@ -49,10 +49,10 @@ func (e *env) expectLook(q *engine.Queue, n int, timeout time.Duration, bodies s
 	return got
 }
 
-// bury sends messages to a queue that moves them after their first receive,
+// deadLetter sends messages to a queue that moves them after their first receive,
 // and has them received once too often. The queue must be empty,
 // and one receive must be able to return all of them.
-func (e *env) bury(q *engine.Queue, bodies string) {
+func (e *env) deadLetter(q *engine.Queue, bodies string) {
 	e.t.Helper()
 	if q.Kind == engine.FIFO {
 		e.push(q, bodies)

@@ -56,8 +56,8 @@ func testRedriveFIFOOff(t testing.TB, e *env) {
 func testRedriveFIFOOrder(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead", asFIFO)
 	e.push(dead, "a0")
-	e.bury(q, "a1 b1 a2 b2 a3 c1")
-	e.bury(q, "a4 c2")
+	e.deadLetter(q, "a1 b1 a2 b2 a3 c1")
+	e.deadLetter(q, "a4 c2")
 	e.push(dead, "b3")
 	runs := e.groupsIn(e.receive(dead, 20))
 	if runs["a"] != "a0 a1 a2 a3 a4" || runs["b"] != "b1 b2 b3" || runs["c"] != "c1 c2" {
@@ -92,12 +92,12 @@ func testRedriveFIFOKept(t testing.TB, e *env) {
 func testRedriveFIFODelay(_ testing.TB, e *env) {
 	dead := e.fifo("dead", withDelay(time.Hour))
 	q := e.fifo("q", withRedrive("dead", 1))
-	e.bury(q, "a1 a2")
+	e.deadLetter(q, "a1 a2")
 	e.wantSizes(dead, 2, 0, 0)
 	e.push(dead, "a3 b1")
 	e.wantSizes(dead, 2, 0, 2)
 	e.expectOf(dead, 10, 0, "a1 a2")
-	e.bury(q, "a4")
+	e.deadLetter(q, "a4")
 	e.wantSizes(dead, 3, 0, 2)
 	e.expectOf(dead, 10, 0, "a1 a2")
 	e.clock.Advance(time.Hour)

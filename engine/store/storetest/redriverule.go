@@ -41,7 +41,7 @@ func testRedriveMissing(_ testing.TB, e *env) {
 
 func testRedriveRecreated(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
-	e.bury(q, "a")
+	e.deadLetter(q, "a")
 	e.delete(dead)
 	e.send(q, "b")
 	e.expectFor(q, 0, "b")
@@ -81,7 +81,7 @@ func testRedriveElsewhere(_ testing.TB, e *env) {
 	q := e.create("q", func(p *engine.CreateQueueParams) {
 		p.Settings.Redrive = &engine.Redrive{Target: there.Name, MaxReceives: 1}
 	})
-	e.bury(q, "a")
+	e.deadLetter(q, "a")
 	e.wantSizes(here, 0, 0, 0)
 	if d := e.one(there, "a"); d.Source != q.Name {
 		e.t.Errorf("the source is %v, want %v", d.Source, q.Name)
@@ -90,7 +90,7 @@ func testRedriveElsewhere(_ testing.TB, e *env) {
 
 func testRedriveSource(_ testing.TB, e *env) {
 	q, dead := e.deadly("q", "dead")
-	e.bury(q, "a")
+	e.deadLetter(q, "a")
 	e.delete(q)
 	e.drain()
 	if d := e.expectFor(dead, 0, "a")[0]; d.Source != named("q") {

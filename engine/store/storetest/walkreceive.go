@@ -61,7 +61,7 @@ func (w *walk) receive(q *walkQueue, p engine.ReceiveParams) int {
 // follow has the model choose as the store did where the contract leaves the
 // choice.
 func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
-	gone := w.buried(q)
+	gone := w.deadLettered(q)
 	w.model.rank = func(msg *modelMessage) int {
 		if gone[msg.arrival] {
 			return -1
@@ -83,10 +83,10 @@ func (w *walk) follow(q *walkQueue, got []engine.Delivery) {
 	w.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body
 }
 
-// buried asks the store which dead letters it has moved, since the contract
+// deadLettered asks the store which dead letters it has moved, since the contract
 // leaves their order open. It probes with a change that is refused for every
 // message still there.
-func (w *walk) buried(q *walkQueue) map[uint64]bool {
+func (w *walk) deadLettered(q *walkQueue) map[uint64]bool {
 	gone := make(map[uint64]bool)
 	mq := w.model.world.queues[q.model]
 	if mq == nil || mq.Redrive == nil {

@@ -41,7 +41,7 @@ const (
 	change  = "ChangeMessageVisibility"
 )
 
-// actionNames are the names that rules use, whichever door a call comes through.
+// actionNames are the names that rules use, whichever API a call comes through.
 var actionNames = map[engine.Action]string{
 	engine.ActionSend: send, engine.ActionReceive: receive, engine.ActionAcknowledge: remove, engine.ActionChangeVisibility: change,
 	engine.ActionCreate: "CreateQueue", engine.ActionDelete: "DeleteQueue", engine.ActionPurge: "PurgeQueue",

@@ -1,6 +1,6 @@
 // Package history remembers what was sent, received and deleted, for the test bench.
 //
-// It wraps the store, so it sees every door and every consumer of this node. A call is
+// It wraps the store, so it sees every API and every consumer of this node. A call is
 // recorded after its commit. A reader therefore lets the running calls finish first:
 // otherwise a test could see an empty queue and a history without the last delete.
 package history

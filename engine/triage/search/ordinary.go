@@ -31,8 +31,8 @@ func isWrapping(isSNS bool, path, value string) bool {
 
 // untried samples the messages of a queue that have not failed. The sample is empty if the
 // queue is gone or the caller may not read it.
-func (s *Searcher) untried(ctx context.Context, open Opener, name engine.QueueName) (*census, error) {
-	c := &census{values: map[fieldValue]*SharedValue{}}
+func (s *Searcher) untried(ctx context.Context, open Opener, name engine.QueueName) (*tally, error) {
+	c := &tally{values: map[fieldValue]*SharedValue{}}
 	g, err := open(name)
 	if err == nil && g.SeesValues() {
 		q := Query{Filter: Filter{State: engine.StateVisible}, Newest: true, BodyBytes: engine.WholeBody}
@@ -47,7 +47,7 @@ func (s *Searcher) untried(ctx context.Context, open Opener, name engine.QueueNa
 }
 
 // isOrdinary reports whether nearly all of the sample have the value.
-func (c *census) isOrdinary(v fieldValue) bool {
+func (c *tally) isOrdinary(v fieldValue) bool {
 	counted := c.values[v]
 	return counted != nil && c.Sampled >= leastOrdinary && 100*counted.Count >= ordinaryPercent*c.Sampled
 }

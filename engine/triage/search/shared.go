@@ -68,7 +68,7 @@ type SharedValue struct {
 // a field whose commonest value is ordinary in the queue that the newest dead letter came
 // from. It calls open for that queue.
 func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Opener) (Shared, error) {
-	c := census{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
+	c := tally{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
 	q := Query{Filter: f, Newest: true}
 	if g.SeesValues() {
 		q.BodyBytes = engine.WholeBody
@@ -82,7 +82,7 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Op
 			break
 		}
 	}
-	healthy := &census{}
+	healthy := &tally{}
 	if c.source.Name != "" && g.SeesValues() {
 		var err error
 		healthy, err = s.untried(ctx, open, c.source)
@@ -94,8 +94,8 @@ func (s *Searcher) Shared(ctx context.Context, g engine.Grant, f Filter, open Op
 	return c.Shared, nil
 }
 
-// census counts the values of a sample.
-type census struct {
+// tally counts the values of a sample.
+type tally struct {
 	Shared
 	hourAgo time.Time
 	bytes   int
@@ -110,11 +110,11 @@ type fieldValue struct {
 }
 
 // full ends the sample between two messages, so that its counts are exact.
-func (c *census) full() bool {
+func (c *tally) full() bool {
 	return c.Sampled >= sampleMessages || c.bytes >= sampleBytes || len(c.values) >= countedValues
 }
 
-func (c *census) add(m *engine.Peeked) bool {
+func (c *tally) add(m *engine.Peeked) bool {
 	c.Sampled++
 	c.bytes += m.HeldSize()
 	recent, seen := 0, 0
@@ -150,7 +150,7 @@ func (c *census) add(m *engine.Peeked) bool {
 	return !c.full()
 }
 
-func (c *census) commonest(healthy *census) []SharedField {
+func (c *tally) commonest(healthy *tally) []SharedField {
 	byField := map[fieldValue][]SharedValue{}
 	for key, v := range c.values {
 		key.value = ""

@@ -105,7 +105,7 @@ func (r *request) trouble() *apitypes.Notice {
 	case status.Err != nil:
 		n = diagnose.OfStore(full)
 	case h != nil && r.operator:
-		n = diagnose.OfHoldup(h.Kind, h.Who, h.Remedy)
+		n = diagnose.OfVacuumBlocker(h.Kind, h.Who, h.Remedy)
 	default:
 		return cmp.Or(r.api.keyNotice(), r.fileNotice(), r.api.benchNotice())
 	}

@@ -2,7 +2,7 @@
 //
 // A scrape reads existing counters: the store's totals, and those of the log of calls.
 // It never goes through the store's writer, so it answers while that hangs. The number
-// of series is bounded: actions and error codes are the doors' fixed names, and at most
+// of series is bounded: actions and error codes are the APIs' fixed names, and at most
 // MaxQueues queues have series of their own.
 package metrics
 

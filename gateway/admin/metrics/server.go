@@ -40,8 +40,8 @@ func (o *Options) server(s sink) {
 		nodes(float64(n), version)
 	}
 	h := cmp.Or(status.VacuumBlocker, &engine.VacuumBlocker{})
-	holdup := s.gauge("queues_store_holdup_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
-	holdup(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))
+	blocked := s.gauge("queues_store_holdup_seconds", "How long something has kept the database from reusing space; 0 below a minute.", "kind", "who")
+	blocked(h.Age.Seconds(), h.Kind, strings.ToValidUTF8(h.Who, "?"))
 }
 
 // requests collects the totals of the log of calls.

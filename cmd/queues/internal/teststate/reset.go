@@ -31,7 +31,7 @@ type State struct {
 
 	// changing orders resets and restores.
 	changing sync.Mutex
-	shelf    shelf
+	catalog  catalog
 }
 
 // scope chooses queues. An empty part matches all.

@@ -20,7 +20,7 @@ import (
 
 // Save keeps the present state under a name.
 func (s *State) Save(ctx context.Context, name string) (testbench.Snapshot, error) {
-	saved, err := s.shelf.put(name, func() (*sqlite.Snapshot, error) { return s.Embedded.Snapshot(ctx) })
+	saved, err := s.catalog.put(name, func() (*sqlite.Snapshot, error) { return s.Embedded.Snapshot(ctx) })
 	if errors.Is(err, sqlite.ErrSnapshotSize) {
 		err = &apitypes.Error{Status: http.StatusRequestEntityTooLarge, Code: "too_large", Message: "Nothing was saved: " + err.Error() + "."}
 	}
@@ -29,7 +29,7 @@ func (s *State) Save(ctx context.Context, name string) (testbench.Snapshot, erro
 
 // Restore makes a snapshot the present state, and then applies the queues file as a start does.
 func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, error) {
-	snap, err := s.shelf.get(name)
+	snap, err := s.catalog.get(name)
 	if err != nil {
 		return testbench.Snapshot{}, err
 	}
@@ -60,7 +60,7 @@ func (s *State) Restore(ctx context.Context, name string) (testbench.Snapshot, e
 
 // Export returns a function that writes a snapshot as a file. Its gzip has the checksum.
 func (s *State) Export(name string) (func(io.Writer) error, error) {
-	snap, err := s.shelf.get(name)
+	snap, err := s.catalog.get(name)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (s *State) Export(name string) (func(io.Writer) error, error) {
 
 // Import checks a file and keeps it under a name.
 func (s *State) Import(ctx context.Context, name string, file io.Reader) (testbench.Snapshot, error) {
-	return s.shelf.put(name, func() (snap *sqlite.Snapshot, err error) {
+	return s.catalog.put(name, func() (snap *sqlite.Snapshot, err error) {
 		z, err := gzip.NewReader(file)
 		if err == nil {
 			snap, err = sqlite.DecodeSnapshot(ctx, z, checkQueue)
@@ -97,7 +97,7 @@ func portable(records []engine.Record) []engine.Record {
 	return append(subscription.Disarm(records), encryption.DataKeys(records)...)
 }
 
-// checkQueue refuses a queue that no door would have made.
+// checkQueue refuses a queue that no API would have made.
 func checkQueue(q *engine.Queue) error {
 	values := compat.ValuesOf(&q.Settings)
 	badValue := values.Check(q.Kind) != nil || q.Delay > q.MaxDelay()

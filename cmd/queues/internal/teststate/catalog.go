@@ -18,15 +18,15 @@ const (
 	maxBytes     = 2 * sqlite.MaxSnapshotBytes
 )
 
-// shelf keeps snapshots by name. They never change.
-type shelf struct {
+// catalog keeps snapshots by name. They never change.
+type catalog struct {
 	// making is held while one is saved or read, so that only one is outside the bounds.
 	making sync.Mutex
 	mu     sync.Mutex
 	saved  map[string]*sqlite.Snapshot
 }
 
-func (s *shelf) put(name string, build func() (*sqlite.Snapshot, error)) (testbench.Snapshot, error) {
+func (s *catalog) put(name string, build func() (*sqlite.Snapshot, error)) (testbench.Snapshot, error) {
 	s.making.Lock()
 	defer s.making.Unlock()
 	snap, err := build()
@@ -49,7 +49,7 @@ func (s *shelf) put(name string, build func() (*sqlite.Snapshot, error)) (testbe
 	return describe(name, snap), nil
 }
 
-func (s *shelf) get(name string) (*sqlite.Snapshot, error) {
+func (s *catalog) get(name string) (*sqlite.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if snap := s.saved[name]; snap != nil {
@@ -61,20 +61,20 @@ func (s *shelf) get(name string) (*sqlite.Snapshot, error) {
 
 // List returns the snapshots, ordered by name.
 func (s *State) List() []testbench.Snapshot {
-	s.shelf.mu.Lock()
-	defer s.shelf.mu.Unlock()
+	s.catalog.mu.Lock()
+	defer s.catalog.mu.Unlock()
 	list := []testbench.Snapshot{}
-	for _, name := range slices.Sorted(maps.Keys(s.shelf.saved)) {
-		list = append(list, describe(name, s.shelf.saved[name]))
+	for _, name := range slices.Sorted(maps.Keys(s.catalog.saved)) {
+		list = append(list, describe(name, s.catalog.saved[name]))
 	}
 	return list
 }
 
 // Remove forgets a snapshot, if there is one of that name.
 func (s *State) Remove(name string) {
-	s.shelf.mu.Lock()
-	defer s.shelf.mu.Unlock()
-	delete(s.shelf.saved, name)
+	s.catalog.mu.Lock()
+	defer s.catalog.mu.Unlock()
+	delete(s.catalog.saved, name)
 }
 
 func describe(name string, s *sqlite.Snapshot) testbench.Snapshot {

@@ -36,8 +36,8 @@ func (m held) elsewhere(newID bool) held {
 	return n
 }
 
-// shelf is what queues of both kinds have.
-type shelf struct {
+// baseQueue is what queues of both kinds have.
+type baseQueue struct {
 	// messages are all, oldest first.
 	messages []held
 	// handles maps each issued handle to its message's key.
@@ -48,8 +48,8 @@ type shelf struct {
 	letters []held
 }
 
-func (q *shelf) copy() shelf {
-	n := shelf{slices.Clone(q.messages), maps.Clone(q.handles), q.most, nil}
+func (q *baseQueue) copy() baseQueue {
+	n := baseQueue{slices.Clone(q.messages), maps.Clone(q.handles), q.most, nil}
 	if n.handles == nil {
 		n.handles = map[int]string{}
 	}
@@ -57,15 +57,15 @@ func (q *shelf) copy() shelf {
 }
 
 // at returns the place of the message with a key, or -1.
-func (q *shelf) at(key string) int {
+func (q *baseQueue) at(key string) int {
 	return slices.IndexFunc(q.messages, func(m held) bool { return m.key == key })
 }
 
 // spent reports whether a message is to be a dead letter.
-func (q *shelf) spent(m held) bool { return q.most > 0 && m.receives >= q.most }
+func (q *baseQueue) spent(m held) bool { return q.most > 0 && m.receives >= q.most }
 
-// bury takes the messages at some places out, as dead letters.
-func (q *shelf) bury(places []int) {
+// deadLetter takes the messages at some places out, as dead letters.
+func (q *baseQueue) deadLetter(places []int) {
 	for _, at := range places {
 		q.letters = append(q.letters, q.messages[at])
 	}
@@ -77,7 +77,7 @@ func (q *shelf) bury(places []int) {
 
 // bind assigns all messages, or none, to a move task, and returns how many can
 // be received.
-func (q *shelf) bind(bound bool) (visible int) {
+func (q *baseQueue) bind(bound bool) (visible int) {
 	for i := range q.messages {
 		q.messages[i].bound = bound
 	}
@@ -85,13 +85,13 @@ func (q *shelf) bind(bound bool) (visible int) {
 }
 
 // whole reports whether nothing is missing at the end.
-func (q *shelf) whole() bool {
+func (q *baseQueue) whole() bool {
 	return !slices.ContainsFunc(q.messages, func(m held) bool { return m.missed })
 }
 
 // give checks that the expected messages came, and records that. With besides
 // some may be missing.
-func (q *shelf) give(s step, want []*held, got []taken) bool {
+func (q *baseQueue) give(s step, want []*held, got []taken) bool {
 	for _, m := range want {
 		m.receives++
 		m.hidden = s.hidden
@@ -120,8 +120,8 @@ func (m *held) known(id string) bool {
 	return m.id == id || id == ""
 }
 
-// write appends a text that identifies the shelf's state.
-func (q *shelf) write(b *strings.Builder) {
+// write appends a text that identifies the baseQueue's state.
+func (q *baseQueue) write(b *strings.Builder) {
 	for i := range q.messages {
 		m := &q.messages[i]
 		for _, s := range []string{m.key, m.group, m.id, m.was} {
