@@ -80,7 +80,9 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		if whole {
 			sum.Write(chunk)
 		}
-		if err != nil || int64(len(chunk)) != end-start || whole && end == to && string(sum.Sum(nil)) != b.Digest {
+		wrongLength := int64(len(chunk)) != end-start
+		wrongDigest := whole && end == to && string(sum.Sum(nil)) != b.Digest
+		if err != nil || wrongLength || wrongDigest {
 			return &Error{Code: Internal, Text: fmt.Sprintf("checking up to piece %d", index), Err: errDamaged}
 		}
 		if _, err := w.Write(chunk[from-start : min(to, end)-start]); err != nil {

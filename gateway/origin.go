@@ -150,8 +150,7 @@ func isHeaderList(text string) bool {
 		return false
 	}
 	for i := range len(text) {
-		c := text[i]
-		if (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && !strings.ContainsRune("-_, ", rune(c)) {
+		if c := text[i]; !isLetterOrDigit(c) && !strings.ContainsRune("-_, ", rune(c)) {
 			return false
 		}
 	}

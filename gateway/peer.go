@@ -132,12 +132,16 @@ func splitHost(text string) (host, port string, ok bool) {
 		return "", "", false
 	}
 	for i := range len(host) {
-		c := host[i]
-		if (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '.' && c != '-' && c != '_' {
+		if c := host[i]; !isLetterOrDigit(c) && c != '.' && c != '-' && c != '_' {
 			return "", "", false
 		}
 	}
 	return host, port, isPort(port)
+}
+
+// isLetterOrDigit knows only ASCII.
+func isLetterOrDigit(c byte) bool {
+	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
 // isPort reports whether text is a port number or empty.

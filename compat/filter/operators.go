@@ -138,7 +138,10 @@ type bound struct {
 }
 
 func (b bound) allows(n float64) bool {
-	return n < b.limit && b.sign[0] == '<' || n > b.limit && b.sign[0] == '>' || n == b.limit && strings.HasSuffix(b.sign, "=")
+	below := n < b.limit && b.sign[0] == '<'
+	above := n > b.limit && b.sign[0] == '>'
+	equal := n == b.limit && strings.HasSuffix(b.sign, "=")
+	return below || above || equal
 }
 
 func numeric(operand any) (test, error) {

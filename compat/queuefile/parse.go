@@ -135,7 +135,9 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 	}
 	switch {
 	case s.kind == integer || s.kind == number:
-		return max(f, 0), numeric && f >= float64(s.span.Min) && f <= float64(s.span.Max) && (s.kind == number || f == float64(int64(f)))
+		inRange := numeric && f >= float64(s.span.Min) && f <= float64(s.span.Max)
+		isWhole := f == float64(int64(f))
+		return max(f, 0), inRange && (s.kind == number || isWhole)
 	case s.kind == boolean || s.kind == anything && truth:
 		return strings.EqualFold(n.Value, "true"), truth
 	case s.kind == document:

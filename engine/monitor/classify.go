@@ -116,7 +116,11 @@ func (q *Queue) hasRecentDeadLetters() bool {
 }
 
 func (q *Queue) needsProbe(now time.Time) bool {
-	return q.needsLetterCount() || q.probed.version != q.Version && (q.mayBeBlocked(now) || q.hasRecentDeadLetters() || q.mayBeUnreadable())
+	if q.needsLetterCount() {
+		return true
+	}
+	changed := q.probed.version != q.Version
+	return changed && (q.mayBeBlocked(now) || q.hasRecentDeadLetters() || q.mayBeUnreadable())
 }
 
 // probe examines the queues that have waited longest for it.

@@ -63,7 +63,10 @@ func encode(v any) []byte {
 
 func decodeRecord(stored engine.Record) (record, error) {
 	r := record{key: stored.Key, version: stored.Version}
-	if json.Unmarshal(stored.Value, &r) != nil || r.LeftOut == nil || r.Held == nil || r.Due.IsZero() || r.Kind != Resend && r.Kind != Delete {
+	err := json.Unmarshal(stored.Value, &r)
+	complete := r.LeftOut != nil && r.Held != nil && !r.Due.IsZero()
+	knownKind := r.Kind == Resend || r.Kind == Delete
+	if err != nil || !complete || !knownKind {
 		return record{}, fmt.Errorf("the record %s/%s is no task", recordKind, stored.Key)
 	}
 	return r, nil

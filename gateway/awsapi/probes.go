@@ -33,7 +33,9 @@ type Probes struct {
 // owns reports whether a path is a probe's. A queue may be called "health", so the
 // caller must rule out calls of the SQS API.
 func (p *Probes) owns(path string) bool {
-	return p.LocalStack && strings.HasPrefix(path, localStackPrefix) || p.Health && strings.HasSuffix(path, "/health")
+	isLocalStacks := p.LocalStack && strings.HasPrefix(path, localStackPrefix)
+	isHealth := p.Health && strings.HasSuffix(path, "/health")
+	return isLocalStacks || isHealth
 }
 
 // Serve responds to a probe.

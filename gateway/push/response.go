@@ -116,7 +116,9 @@ func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []en
 		return nil, nil
 	}
 	var top struct{ Results json.RawMessage }
-	if is[*json.SyntaxError](json.Unmarshal(body, &top)) && (saysJSON || mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))) {
+	malformed := is[*json.SyntaxError](json.Unmarshal(body, &top))
+	looksLikeResults := mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))
+	if malformed && (saysJSON || looksLikeResults) {
 		return nil, errors.New("the answer is not valid JSON")
 	}
 	failed, err := eventsource.Failures(body, batch)

@@ -64,7 +64,8 @@ func NewWire(o WireOptions) (*Wire, error) {
 	if err != nil {
 		return nil, err
 	}
-	if u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	if !isHTTP || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
 		return nil, fmt.Errorf("%q is not an endpoint: write http:// or https://, a host and a port", o.URL)
 	}
 	port := "80"

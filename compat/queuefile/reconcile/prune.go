@@ -12,7 +12,10 @@ import (
 // findDropped finds the queues that this file declared earlier and no longer names.
 func (p *planner) findDropped(ctx context.Context) error {
 	for key, r := range p.records {
-		if s := p.named[r.Queue]; !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) || s != nil && s.before.ID.String() == key {
+		if !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) {
+			continue
+		}
+		if named := p.named[r.Queue]; named != nil && named.before.ID.String() == key {
 			continue
 		}
 		switch q, err := p.Engine.LookupName(ctx, r.Queue); {

@@ -179,9 +179,10 @@ type target struct {
 
 func (r *Rule) matches(kind Kind, t target) bool {
 	prefix, open := strings.CutSuffix(r.Queue, "*")
-	return r.Kind == kind && (!t.fifo || !traits[kind].standardOnly) &&
-		fits(r.Action, t.action) && fits(r.Account, t.queue.Account) && fits(r.Region, t.queue.Region) &&
-		(fits(r.Queue, t.queue.Name) || open && strings.HasPrefix(t.queue.Name, prefix))
+	kindFits := r.Kind == kind && (!t.fifo || !traits[kind].standardOnly)
+	namespaceFits := fits(r.Account, t.queue.Account) && fits(r.Region, t.queue.Region)
+	nameFits := fits(r.Queue, t.queue.Name) || open && strings.HasPrefix(t.queue.Name, prefix)
+	return kindFits && fits(r.Action, t.action) && namespaceFits && nameFits
 }
 
 func fits(want, got string) bool { return want == "" || want == got }

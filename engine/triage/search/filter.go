@@ -83,9 +83,9 @@ func (f *matcher) lacksBody(m *engine.Peeked) bool {
 func (f *matcher) hasText(m *engine.Peeked) bool {
 	in := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
 	id := m.ID.String()
-	found := in(m.Body) || in(m.Group) ||
-		len(f.Text) >= minID && (strings.HasPrefix(id, f.Text) || in(m.Dedup)) || strings.EqualFold(m.Dedup, f.Text) ||
-		slices.ContainsFunc(m.Attributes, func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) })
+	isPartOfID := len(f.Text) >= minID && (strings.HasPrefix(id, f.Text) || in(m.Dedup))
+	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }
+	found := isPartOfID || strings.EqualFold(m.Dedup, f.Text) || in(m.Body) || in(m.Group) || slices.ContainsFunc(m.Attributes, inAttribute)
 	if !found && strings.Contains(m.Body, `\`) {
 		// Python writes ü as \u00fc, and PHP / as \/. People look for what they read.
 		jsonfield.Walk(m.Body, func(field jsonfield.Field) { found = found || in(field.Text()) })

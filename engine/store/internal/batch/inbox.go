@@ -134,10 +134,11 @@ func (b *Inbox[R]) Put(r R, size int, urgent bool) error {
 
 // refusal returns the error that rejects a request, or nil.
 func (b *Inbox[R]) refusal(size int, urgent bool) error {
-	bytes, large := b.small.bytes+b.large.bytes, b.large.bytes
-	full := b.rest() >= maxWaiting ||
-		bytes > 0 && bytes+size > maxWaitingBytes ||
-		b.laneOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
+	large := b.large.bytes
+	bytes := b.small.bytes + large
+	tooManyBytes := bytes > 0 && bytes+size > maxWaitingBytes
+	tooManyLargeBytes := b.laneOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
+	full := b.rest() >= maxWaiting || tooManyBytes || tooManyLargeBytes
 	switch {
 	case b.closed != nil:
 		return b.closed
