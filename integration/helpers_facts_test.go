@@ -23,7 +23,7 @@ type fact struct {
 	// onBinary runs it against the binary too.
 	onBinary bool
 	// timeless says that it neither waits nor reads the clock, and stays in its own account.
-	// With -short it uses the shared binary: a server of its own costs more than the fact.
+	// With -short it shares a server, since starting one costs more than the fact.
 	timeless bool
 }
 
@@ -68,8 +68,8 @@ func (f fact) places() []place {
 	switch {
 	case f.onBinary:
 		return places()
-	case f.timeless && testing.Short() && *targetURL == "":
-		return []place{asBinary}
+	case f.timeless && mayShareServer():
+		return []place{inShared}
 	}
 	return []place{inBubble}
 }

@@ -125,6 +125,49 @@ func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func
 	}, stop
 }
 
+// sharedApp is the server of the place inShared, started for the first test there.
+type sharedApp struct {
+	once     sync.Once
+	listener *pipeListener
+	err      error
+	cancel   context.CancelFunc
+	ended    chan error
+}
+
+var sharedInProcess sharedApp
+
+// get returns the shared server. Call it outside a bubble.
+func (s *sharedApp) get(t *testing.T) *testServer {
+	t.Helper()
+	s.once.Do(func() { s.err = s.start() })
+	if s.err != nil {
+		t.Fatal(s.err)
+	}
+	return &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: s.listener.dial}
+}
+
+func (s *sharedApp) start() error {
+	s.listener = newPipeListener()
+	a, err := server.New(server.Config{Data: filepath.Join(binaryDir, "shared"), Sync: "off", Listener: s.listener, Admin: "off"})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	s.cancel = cancel
+	s.ended = make(chan error, 1)
+	go func() { s.ended <- a.Run(ctx) }()
+	return nil
+}
+
+// stop stops the shared server, if there is one.
+func (s *sharedApp) stop() error {
+	if s.cancel == nil {
+		return nil
+	}
+	s.cancel()
+	return <-s.ended
+}
+
 var makeEmptyData sync.Once
 
 // emptyData returns a data folder without queues. Call it at the start of a bubble.

@@ -37,6 +37,16 @@ var inBubble = place{name: "Bubble", run: func(t *testing.T, body func(t *testin
 	synctest.Test(t, func(t *testing.T) { body(t, startInProcess(t)) })
 }}
 
+// inShared runs the test in real time against a server in this process, which all such
+// tests share. It has the rules of production.
+var inShared = place{name: "Shared", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
+	body(t, sharedInProcess.get(t))
+}}
+
+// mayShareServer reports whether a test that needs no clock may run inShared, in place
+// of a bubble or the binary.
+func mayShareServer() bool { return testing.Short() && *targetURL == "" }
+
 // asBinary runs the test against the real binary, which all tests share.
 var asBinary = place{name: "Binary", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
 	body(t, shared.get(t))

@@ -11,9 +11,25 @@
 //   - Nothing sleeps outside a bubble. A test that waits, waits for an event.
 //   - Names of accounts and queues are the test's own, so that tests can share
 //     a server and run in any order.
+//   - With -short the protocols take turns, loops are shorter, and tests that
+//     need no clock share one server.
+//
+// A file's name begins with its subject:
+//
+//   - sqs_: an action or feature of SQS, with its facts, bug reports, known
+//     differences and other tests.
+//   - queuesapi_: the capabilities of the Queues API, most of them also over SQS.
+//   - server_: starting, stopping, crashing and overloading the server.
+//   - access_, push_, subscription_, lambda_: these features.
+//   - storm_: all actions at once, against a model.
+//   - wireforms_: requests as clients send them that cannot be run here.
+//   - catalog_: the numbered lists of bug reports, demands and capabilities. They run
+//     the entries that the other files hold.
+//   - helpers_: servers, clients and checks. They hold no test.
 package integration
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -53,8 +69,8 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
 	}
-	if err := shared.stop(); err != nil {
-		fmt.Fprintln(os.Stderr, "stopping the shared server:", err)
+	if err := errors.Join(shared.stop(), sharedInProcess.stop()); err != nil {
+		fmt.Fprintln(os.Stderr, "stopping the shared servers:", err)
 		code = max(code, 1)
 	}
 	if err := goleak.Find(); err != nil && code == 0 {

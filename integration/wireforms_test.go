@@ -35,8 +35,11 @@ func TestWireForms(t *testing.T) {
 		t.Run(f.client+"/"+f.name, func(t *testing.T) {
 			t.Parallel()
 			at := places()
-			if f.bubble {
+			switch {
+			case f.bubble:
 				at = []place{inBubble}
+			case mayShareServer():
+				at = []place{inShared}
 			}
 			for _, p := range at {
 				t.Run(p.name, func(t *testing.T) {
