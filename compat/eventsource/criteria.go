@@ -13,12 +13,12 @@ import (
 type criteria struct {
 	queue engine.Queue
 	// forText are the patterns that do not look into the body. Only they can match a body
-	// that is no JSON.
+	// that is not JSON.
 	all, forText []*filter.Pattern
 	// needsBody is true if a pattern names the body.
 	needsBody bool
-	// wholeRecord is true if a pattern names more than the body.
-	wholeRecord bool
+	// needsRecord is true if a pattern names more than the body.
+	needsRecord bool
 }
 
 func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
@@ -37,7 +37,7 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 			case "body":
 				needsJSON, c.needsBody = needsJSON || nested, true
 			case "messageId", "attributes", "messageAttributes", "eventSource", "eventSourceARN", "awsRegion":
-				c.wholeRecord = true
+				c.needsRecord = true
 			default: // it would match nothing, and so empty the queue
 				return nil, fmt.Errorf(`cannot filter by %q: fields of the body belong under "body"`, key)
 			}
@@ -52,14 +52,14 @@ func newCriteria(queue engine.QueueName, patterns []string) (*criteria, error) {
 
 func (c *criteria) match(d *engine.Delivery) bool {
 	if d.Pointer != nil && c.needsBody {
-		return true // a body that nobody has looked at is no reason to delete its message
+		return true // the body is not here to match, and a mismatch would delete the message
 	}
 	record := map[string]any{}
-	if c.wholeRecord {
+	if c.needsRecord {
 		rest := *d
 		rest.Body = ""
-		whole := filter.Decode(string(Append(nil, &c.queue, []engine.Delivery{rest})))
-		record = whole.(map[string]any)["Records"].([]any)[0].(map[string]any)
+		event := filter.Decode(string(Append(nil, &c.queue, []engine.Delivery{rest})))
+		record = event.(map[string]any)["Records"].([]any)[0].(map[string]any)
 	}
 	record["body"] = filter.Decode(d.Body)
 	patterns := c.all

@@ -2,10 +2,10 @@
 // [Function], writes the event that the function gets, and reads the batchItemFailures of
 // its response. Push uses the same event and response.
 //
-// The event has AWS's keys in AWS's order. HTML is not escaped: each "<" would take six
-// bytes, and the largest message would no longer fit.
+// The event has AWS's keys in AWS's order (https://docs.aws.amazon.com/lambda/latest/dg/with-sqs.html).
+// HTML is not escaped: each "<" would take six bytes, and the largest message would no longer fit.
 //
 // AWS honors batchItemFailures only if a setting enables it, and otherwise deletes the
-// failed messages. This package honors the list whenever it is present. Any other answer is
+// failed messages. This package honors the list whenever it is present. Any other response is
 // a success.
 package eventsource

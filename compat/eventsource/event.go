@@ -25,14 +25,14 @@ func Append(b []byte, q *engine.Queue, batch []engine.Delivery) []byte {
 			b = append(b, ',')
 		}
 		d := &batch[i]
-		b = member(b, `{"messageId":`, d.ID.String())
-		b = member(b, `,"receiptHandle":`, d.Handle)
-		b = member(b, `,"body":`, d.Body)
+		b = appendString(b, `{"messageId":`, d.ID.String())
+		b = appendString(b, `,"receiptHandle":`, d.Handle)
+		b = appendString(b, `,"body":`, d.Body)
 		b = appendSystemAttributes(b, q, d)
 		b = appendAttributes(b, d.Attributes)
-		b = member(b, `,"md5OfBody":`, sqs.MD5OfBody(d.Body))
-		b = member(b, `,"eventSource":"aws:sqs","eventSourceARN":`, arn)
-		b = member(b, `,"awsRegion":`, q.Name.Region)
+		b = appendString(b, `,"md5OfBody":`, sqs.MD5OfBody(d.Body))
+		b = appendString(b, `,"eventSource":"aws:sqs","eventSourceARN":`, arn)
+		b = appendString(b, `,"awsRegion":`, q.Name.Region)
 		b = append(b, '}')
 	}
 	return append(b, "]}"...)
@@ -57,19 +57,19 @@ func Size(q *engine.Queue, d *engine.Delivery) int {
 }
 
 func appendSystemAttributes(b []byte, q *engine.Queue, d *engine.Delivery) []byte {
-	b = number(b, `,"attributes":{"ApproximateReceiveCount":`, int64(d.Receives))
-	b = optional(b, `,"AWSTraceHeader":`, d.Trace)
-	b = number(b, `,"SentTimestamp":`, d.Sent.UnixMilli())
+	b = appendNumber(b, `,"attributes":{"ApproximateReceiveCount":`, int64(d.Receives))
+	b = appendOptional(b, `,"AWSTraceHeader":`, d.Trace)
+	b = appendNumber(b, `,"SentTimestamp":`, d.Sent.UnixMilli())
 	if q.Kind == engine.FIFO {
 		b = fmt.Appendf(b, `,"SequenceNumber":"%020d"`, d.Sequence)
 	}
-	b = optional(b, `,"MessageGroupId":`, d.Group)
-	b = member(b, `,"SenderId":`, d.Sender)
-	b = optional(b, `,"MessageDeduplicationId":`, d.Dedup)
+	b = appendOptional(b, `,"MessageGroupId":`, d.Group)
+	b = appendString(b, `,"SenderId":`, d.Sender)
+	b = appendOptional(b, `,"MessageDeduplicationId":`, d.Dedup)
 	if d.Source.Name != "" {
-		b = member(b, `,"DeadLetterQueueSourceArn":`, compat.QueueARN(d.Source))
+		b = appendString(b, `,"DeadLetterQueueSourceArn":`, compat.QueueARN(d.Source))
 	}
-	b = number(b, `,"ApproximateFirstReceiveTimestamp":`, d.FirstReceived.UnixMilli())
+	b = appendNumber(b, `,"ApproximateFirstReceiveTimestamp":`, d.FirstReceived.UnixMilli())
 	return append(b, '}')
 }
 
@@ -88,30 +88,30 @@ func appendAttributes(b []byte, attributes []engine.Attribute) []byte {
 		value := sqs.MessageAttributeValue{DataType: &a.Type}
 		if strings.HasPrefix(a.Type, "Binary") {
 			value.BinaryValue = a.Value
-			b = member(b, `:{"binaryValue":`, base64.StdEncoding.EncodeToString(a.Value))
+			b = appendString(b, `:{"binaryValue":`, base64.StdEncoding.EncodeToString(a.Value))
 		} else {
 			value.StringValue = new(string(a.Value))
-			b = member(b, `:{"stringValue":`, *value.StringValue)
+			b = appendString(b, `:{"stringValue":`, *value.StringValue)
 		}
-		b = append(member(b, `,"stringListValues":[],"binaryListValues":[],"dataType":`, a.Type), '}')
+		b = append(appendString(b, `,"stringListValues":[],"binaryListValues":[],"dataType":`, a.Type), '}')
 		digested[a.Name] = value
 	}
-	return member(b, `},"md5OfMessageAttributes":`, sqs.MD5OfAttributes(digested))
+	return appendString(b, `},"md5OfMessageAttributes":`, sqs.MD5OfAttributes(digested))
 }
 
-func member(b []byte, before, value string) []byte {
+func appendString(b []byte, before, value string) []byte {
 	return protocol.AppendJSONString(append(b, before...), value)
 }
 
-func optional(b []byte, before, value string) []byte {
+func appendOptional(b []byte, before, value string) []byte {
 	if value == "" {
 		return b
 	}
-	return member(b, before, value)
+	return appendString(b, before, value)
 }
 
-// number appends a number in quotes, as all system attributes are strings.
-func number(b []byte, before string, n int64) []byte {
+// appendNumber appends a number in quotes, as all system attributes are strings.
+func appendNumber(b []byte, before string, n int64) []byte {
 	b = append(append(b, before...), '"')
 	return append(strconv.AppendInt(b, n, 10), '"')
 }

@@ -64,7 +64,7 @@ var (
 	pair   = []engine.Delivery{delivery(1, engine.Message{}), delivery(2, engine.Message{})}
 	second = pair[1].ID.String()
 
-	answers = []struct {
+	responses = []struct {
 		text    string
 		fails   bool
 		mistake string
@@ -88,7 +88,7 @@ var (
 )
 
 func TestFailures(t *testing.T) {
-	for _, c := range answers {
+	for _, c := range responses {
 		var want []engine.MessageID
 		if c.fails {
 			want = append(want, pair[1].ID)
@@ -101,11 +101,11 @@ func TestFailures(t *testing.T) {
 }
 
 func FuzzFailures(f *testing.F) {
-	for _, c := range answers {
+	for _, c := range responses {
 		f.Add([]byte(strings.ReplaceAll(c.text, "ID", second)))
 	}
-	f.Fuzz(func(t *testing.T, answer []byte) {
-		failed, err := Failures(answer, pair[1:])
+	f.Fuzz(func(t *testing.T, response []byte) {
+		failed, err := Failures(response, pair[1:])
 		if len(failed) > 0 && (err != nil || !slices.Equal(failed, []engine.MessageID{pair[1].ID})) {
 			t.Errorf("got %v, %v", failed, err)
 		}

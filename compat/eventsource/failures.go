@@ -11,14 +11,14 @@ import (
 )
 
 // Failures returns the messages listed in batchItemFailures, without duplicates. An error
-// means that the list is invalid and the whole batch failed. It never quotes the answer.
-func Failures(answer []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
+// means that the list is invalid and the whole batch failed. It never quotes the response.
+func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
 	// Keys match in any case, so a struct without JSON tags loses no failure.
 	var top struct{ BatchItemFailures json.RawMessage }
-	if err := json.Unmarshal(answer, &top); err != nil {
-		// Python's NaN, or an answer that was encoded twice.
-		if bytes.Contains(bytes.ToLower(answer), []byte("batchitemfailures")) {
-			return nil, errors.New("the answer mentions batchItemFailures but is not a JSON object")
+	if err := json.Unmarshal(response, &top); err != nil {
+		// Python's NaN, or a response that was encoded twice.
+		if bytes.Contains(bytes.ToLower(response), []byte("batchitemfailures")) {
+			return nil, errors.New("the response mentions batchItemFailures but is not a JSON object")
 		}
 	}
 	if top.BatchItemFailures == nil || string(top.BatchItemFailures) == "[]" {

@@ -16,11 +16,11 @@ import (
 // with semicolons between them. A queue that is not given by its ARN is in home.
 func ParseFunctions(text string, home engine.Namespace) ([]Function, error) {
 	var functions []Function
-	for _, one := range split(text, ';') {
+	for _, one := range splitOutsideJSON(text, ';') {
 		if one == "" {
 			continue
 		}
-		parts := split(one, ',')
+		parts := splitOutsideJSON(one, ',')
 		name, rest, _ := strings.Cut(parts[0], "=")
 		queue, listen, ok := strings.Cut(rest, "@")
 		if !ok {
@@ -56,8 +56,8 @@ func ValidateFunctions(functions []Function) error {
 	return nil
 }
 
-// split cuts text at each separator that is not inside JSON.
-func split(text string, separator byte) []string {
+// splitOutsideJSON splits text at each separator that is not inside JSON.
+func splitOutsideJSON(text string, separator byte) []string {
 	var parts []string
 	start, depth, quoted := 0, 0, false
 	for i := 0; i < len(text); i++ {
@@ -118,7 +118,7 @@ func positive(value string) (int, error) {
 	if n, err := strconv.Atoi(value); err == nil && n > 0 {
 		return n, nil
 	}
-	return 0, errors.New("write a number from 1 on")
+	return 0, errors.New("write a number from 1 up")
 }
 
 func oneOf(value string, words []string) (int, error) {

@@ -40,7 +40,7 @@ func TestParseNamesTheMistake(t *testing.T) {
 		`a=q@:1;a=r@:2`:                 "of its own",
 		`a=q@:1;b=r@:1`:                 "of its own",
 		`a=q@:1,size=1`:                 "there are batch-size",
-		`a=q@:1,batch-size=0`:           "from 1 on",
+		`a=q@:1,batch-size=0`:           "from 1 up",
 		`a=q@:1,batch-size=10001`:       "1 to 10000",
 		`a=q@:1,batch-size=11`:          "Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10",
 		`a=q.fifo@:1,batch-size=11`:     "FIFO",
@@ -80,7 +80,7 @@ func TestCriteria(t *testing.T) {
 	}
 }
 
-// FuzzTexts gives the same text to all that reads one: as flag, response and body.
+// FuzzTexts uses the same text as a flag, a response and a body.
 func FuzzTexts(f *testing.F) {
 	f.Add(everySetting)
 	f.Add(`{"batchItemFailures":[{"itemIdentifier":"` + engine.MessageID{}.String() + `"}]}`)

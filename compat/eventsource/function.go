@@ -13,7 +13,8 @@ import (
 	"queues/engine/consumer"
 )
 
-// The limits are those of AWS.
+// The limits are AWS's:
+// https://docs.aws.amazon.com/lambda/latest/api/API_CreateEventSourceMapping.html
 const (
 	// MaxTimeout is the longest time that a function may have for a batch.
 	MaxTimeout = 15 * time.Minute
@@ -21,8 +22,8 @@ const (
 	MaxConcurrency  = 1000
 	maxBatchTimeout = 5 * time.Minute
 	maxFilters      = 10
-	// plainBatch is the default size, and the largest without a batch timeout or on a FIFO queue.
-	plainBatch = 10
+	// defaultBatchSize is also the largest without a batch timeout or on a FIFO queue.
+	defaultBatchSize = 10
 	// defaultTimeout equals the default visibility timeout. AWS allows no longer timeout on
 	// such a queue.
 	defaultTimeout = 30 * time.Second
@@ -49,36 +50,65 @@ type Function struct {
 	Response       ResponseOptions
 }
 
-// Validate returns the first error. It uses AWS's message where AWS has the same rule.
+// SettingError is an invalid setting of a [Function].
+type SettingError struct {
+	// Setting is spelled as in --lambda, such as "batch-size".
+	Setting string
+	Text    string
+}
+
+func (e *SettingError) Error() string { return e.Setting + ": " + e.Text }
+
+// Validate returns the first error. Apart from those about the name, the queue and the
+// address, it is a [*SettingError]. It uses AWS's message where AWS has the same rule.
 func (f Function) Validate() error {
-	_, port, err := net.SplitHostPort(f.Listen)
+	switch {
+	case !isName(f.Name) || len(f.Name) > 64:
+		return errors.New("the name of a function has 1 to 64 letters, digits, hyphens and underscores")
+	case !isName(strings.TrimSuffix(f.Queue.Name, ".fifo")) || len(f.Queue.Name) > 80:
+		return fmt.Errorf("%q is neither the name nor the ARN of a queue", f.Queue.Name)
+	case !isAddress(f.Listen):
+		return fmt.Errorf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)
+	}
+	if setting, text := f.invalidSetting(); setting != "" {
+		return &SettingError{Setting: setting, Text: text}
+	}
+	_, err := f.ConsumerSettings()
+	return err
+}
+
+// invalidSetting returns the first setting that breaks a rule, or "".
+func (f Function) invalidSetting() (setting, text string) {
+	fifo := strings.HasSuffix(f.Queue.Name, ".fifo")
+	switch {
+	case f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize:
+		return "batch-size", "use 1 to 10000"
+	case f.BatchTimeout < 0 || f.BatchTimeout > maxBatchTimeout:
+		return "batch-timeout", "use 0 to 300 seconds"
+	case f.RequestTimeout != 0 && f.RequestTimeout < time.Second, f.RequestTimeout > MaxTimeout:
+		return "request-timeout", "use 1 to 900 seconds"
+	case f.MaxConcurrency < 0 || f.MaxConcurrency > MaxConcurrency:
+		return "max-concurrency", "use 1 to 1000"
+	case fifo && f.BatchTimeout > 0:
+		return "batch-timeout", "Batching window is not supported for FIFO queues"
+	case fifo && f.BatchSize > defaultBatchSize:
+		return "batch-size", "use 1 to 10 for a FIFO queue"
+	case f.BatchSize > defaultBatchSize && f.BatchTimeout == 0:
+		return "batch-timeout", "Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"
+	case f.StopGroupAfter < 0, f.StopGroupAfter > 0 && !fifo:
+		return "stop-group-after", "use 1 or more, on a FIFO queue"
+	case len(f.Filters) > maxFilters:
+		return "filter", "use at most 10"
+	}
+	return "", ""
+}
+
+func isAddress(text string) bool {
+	_, port, err := net.SplitHostPort(text)
 	if err == nil {
 		_, err = strconv.ParseUint(port, 10, 16)
 	}
-	base, fifo := strings.CutSuffix(f.Queue.Name, ".fifo")
-	for _, rule := range []struct {
-		broken bool
-		text   string
-	}{
-		{!isName(f.Name) || len(f.Name) > 64, "the name of a function has 1 to 64 letters, digits, hyphens and underscores"},
-		{!isName(base) || len(f.Queue.Name) > 80, fmt.Sprintf("%q is neither the name nor the ARN of a queue", f.Queue.Name)},
-		{err != nil, fmt.Sprintf("%q is not an address: write HOST:PORT, such as 127.0.0.1:9401", f.Listen)},
-		{f.BatchSize < 0 || f.BatchSize > consumer.MaxBatchSize, "batch-size: use 1 to 10000"},
-		{f.BatchTimeout < 0 || f.BatchTimeout > maxBatchTimeout, "batch-timeout: use 0 to 300 seconds"},
-		{f.RequestTimeout != 0 && f.RequestTimeout < time.Second || f.RequestTimeout > MaxTimeout, "request-timeout: use 1 to 900 seconds"},
-		{f.MaxConcurrency < 0 || f.MaxConcurrency > MaxConcurrency, "max-concurrency: use 1 to 1000"},
-		{fifo && f.BatchTimeout > 0, "batch-timeout: Batching window is not supported for FIFO queues"},
-		{fifo && f.BatchSize > plainBatch, "batch-size: use 1 to 10 for a FIFO queue"},
-		{f.BatchSize > plainBatch && f.BatchTimeout == 0, "batch-timeout: Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10"},
-		{f.StopGroupAfter < 0 || f.StopGroupAfter > 0 && !fifo, "stop-group-after: use 1 or more, on a FIFO queue"},
-		{len(f.Filters) > maxFilters, "filter: use at most 10"},
-	} {
-		if rule.broken {
-			return errors.New(rule.text)
-		}
-	}
-	_, err = f.ConsumerSettings()
-	return err
+	return err == nil
 }
 
 func isName(text string) bool {
@@ -91,7 +121,7 @@ func DefaultSettings() consumer.Settings {
 	long := strings.Repeat("x", 80)
 	largest := &engine.Queue{Kind: engine.FIFO, Name: engine.QueueName{Namespace: engine.Namespace{Account: long[:12], Region: long}, Name: long}}
 	return consumer.Settings{
-		BatchSize: plainBatch, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
+		BatchSize: defaultBatchSize, BatchBytes: MaxBytes, MaxBytes: MaxBytes,
 		Size:           func(d *engine.Delivery) int { return Size(largest, d) },
 		MaxConcurrency: MaxConcurrency, FixedConcurrency: true,
 		RequestTimeout: defaultTimeout, RetryAfterVisibility: true, BlameMessages: true,
@@ -111,7 +141,7 @@ func (f Function) ConsumerSettings() (consumer.Settings, error) {
 	if len(f.Filters) > 0 {
 		c, err := newCriteria(f.Queue, f.Filters)
 		if err != nil {
-			return s, fmt.Errorf("filter: Invalid filter pattern definition. (%w)", err)
+			return s, &SettingError{Setting: "filter", Text: fmt.Sprintf("Invalid filter pattern definition. (%v)", err)}
 		}
 		s.Filter = c.match
 	}

@@ -11,16 +11,16 @@ import (
 	"queues/engine/consumer"
 )
 
-// ItemFailures says what batchItemFailures in a result mean.
+// ItemFailures says what batchItemFailures in a response mean.
 type ItemFailures uint8
 
 const (
-	// ItemFailuresAuto obeys the list wherever there is one. Other results are a success.
+	// ItemFailuresAuto obeys the list wherever there is one. Other responses are a success.
 	ItemFailuresAuto ItemFailures = iota
-	// ItemFailuresOn is AWS with ReportBatchItemFailures: a result that is no JSON object
+	// ItemFailuresOn is AWS with ReportBatchItemFailures: a response that is not a JSON object
 	// fails the batch.
 	ItemFailuresOn
-	// ItemFailuresOff is AWS without it: every result is a success.
+	// ItemFailuresOff is AWS without it: every response is a success.
 	ItemFailuresOff
 )
 
@@ -40,7 +40,7 @@ func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger)
 		log.Warn("a function listed batchItemFailures, and they are deleted because of item-failures=off")
 		failed, err = nil, nil
 	case o.ItemFailures == ItemFailuresOn && len(bytes.TrimSpace(body)) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
-		err = errors.New("the answer is not a JSON object, which item-failures=on demands")
+		err = errors.New("the response is not a JSON object, which item-failures=on requires")
 	}
 	if err != nil {
 		return consumer.Result{Kind: consumer.Failed, Text: err.Error()}
@@ -54,19 +54,19 @@ func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger)
 	for _, id := range failed {
 		r.Outcomes[id] = consumer.Outcome{Action: consumer.Retry}
 	}
-	behind := behindFailures(b, r.Outcomes)
+	following := afterFailures(b, r.Outcomes)
 	if o.IgnoreOrder {
-		for _, id := range behind {
+		for _, id := range following {
 			r.Outcomes[id] = consumer.Outcome{Action: consumer.Ack}
 		}
-	} else if len(behind) > 0 {
-		log.Warn("messages that a function did not list as failed come again, to keep the order of their group", slog.Int("messages", len(behind)))
+	} else if len(following) > 0 {
+		log.Warn("messages that a function did not list as failed are redelivered, to keep the order of their group", slog.Int("messages", len(following)))
 	}
 	return r
 }
 
-// behindFailures returns the unlisted messages that follow a failed one of their FIFO group.
-func behindFailures(b consumer.Batch, failed map[engine.MessageID]consumer.Outcome) (behind []engine.MessageID) {
+// afterFailures returns the unlisted messages that follow a failed one of their FIFO group.
+func afterFailures(b consumer.Batch, failed map[engine.MessageID]consumer.Outcome) (following []engine.MessageID) {
 	if b.Queue.Kind != engine.FIFO {
 		return nil
 	}
@@ -75,8 +75,8 @@ func behindFailures(b consumer.Batch, failed map[engine.MessageID]consumer.Outco
 		if _, listed := failed[m.ID]; listed {
 			groups[m.Group] = true
 		} else if groups[m.Group] {
-			behind = append(behind, m.ID)
+			following = append(following, m.ID)
 		}
 	}
-	return behind
+	return following
 }

@@ -1,5 +1,6 @@
 // Package filter matches JSON documents against the patterns of Lambda's filter
-// criteria, which are those of EventBridge.
+// criteria, which are those of EventBridge:
+// https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-patterns.html
 //
 // A pattern has the shape of the document, with a list of allowed values in place of each
 // value. Every field must match one entry of its list. As on AWS, a field is identified by
@@ -23,16 +24,16 @@ const MaxLength = 4096
 // Pattern is a parsed pattern. It is safe for concurrent use.
 type Pattern struct {
 	fields []field
-	// choices has the patterns of each "$or".
-	choices [][]*Pattern
+	// alternatives has the patterns of each "$or".
+	alternatives [][]*Pattern
 }
 
 // field is what a pattern allows at one path.
 type field struct {
-	path  string
-	tests []test
-	// mayLack is true if the document need not have the field.
-	mayLack bool
+	path       string
+	predicates []predicate
+	// mayBeAbsent is true if the document need not have the field.
+	mayBeAbsent bool
 }
 
 // Parse reads a pattern. Its error names the mistake.
@@ -71,7 +72,7 @@ func (p *Pattern) add(prefix string, value any) error {
 		var err error
 		switch list, isList := object[key].([]any); {
 		case key == "$or":
-			err = p.addChoice(prefix, list)
+			err = p.addOr(prefix, list)
 		case isList:
 			err = p.addField(prefix+key, list)
 		default:
@@ -84,7 +85,7 @@ func (p *Pattern) add(prefix string, value any) error {
 	return nil
 }
 
-func (p *Pattern) addChoice(prefix string, list []any) error {
+func (p *Pattern) addOr(prefix string, list []any) error {
 	if len(list) < 2 {
 		return fmt.Errorf("%s$or: write a list of at least two objects", prefix)
 	}
@@ -95,7 +96,7 @@ func (p *Pattern) addChoice(prefix string, list []any) error {
 			return err
 		}
 	}
-	p.choices = append(p.choices, choice)
+	p.alternatives = append(p.alternatives, choice)
 	return nil
 }
 
@@ -106,14 +107,14 @@ func (p *Pattern) addField(path string, list []any) error {
 	f := field{path: path}
 	for _, entry := range list {
 		if name, operand := operator(entry); name == "exists" && operand == false {
-			f.mayLack = true
+			f.mayBeAbsent = true
 			continue
 		}
-		t, err := newTest(entry)
+		t, err := newPredicate(entry)
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
-		f.tests = append(f.tests, t)
+		f.predicates = append(f.predicates, t)
 	}
 	p.fields = append(p.fields, f)
 	return nil
@@ -125,7 +126,7 @@ func (p *Pattern) Paths() []string {
 	for _, f := range p.fields {
 		paths = append(paths, f.path)
 	}
-	for _, other := range slices.Concat(p.choices...) {
+	for _, other := range slices.Concat(p.alternatives...) {
 		paths = append(paths, other.Paths()...)
 	}
 	return paths
@@ -135,15 +136,15 @@ func (p *Pattern) Paths() []string {
 func (p *Pattern) Match(document any) bool {
 	for _, f := range p.fields {
 		found := false
-		passed := anyAt(document, "."+f.path, func(leaf any) bool {
+		matched := anyAt(document, "."+f.path, func(leaf any) bool {
 			found = true
-			return passesOne(f.tests, leaf)
+			return matchesAny(f.predicates, leaf)
 		})
-		if !passed && (found || !f.mayLack) {
+		if !matched && (found || !f.mayBeAbsent) {
 			return false
 		}
 	}
-	for _, choice := range p.choices {
+	for _, choice := range p.alternatives {
 		if !slices.ContainsFunc(choice, func(other *Pattern) bool { return other.Match(document) }) {
 			return false
 		}
@@ -151,9 +152,9 @@ func (p *Pattern) Match(document any) bool {
 	return true
 }
 
-// anyAt reports whether a leaf at the path passes the test. The path has a dot before
+// anyAt reports whether a leaf at the path satisfies the predicate. The path has a dot before
 // each name.
-func anyAt(value any, path string, t test) bool {
+func anyAt(value any, path string, t predicate) bool {
 	switch v := value.(type) {
 	case []any:
 		return slices.ContainsFunc(v, func(element any) bool { return anyAt(element, path, t) })

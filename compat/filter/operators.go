@@ -12,11 +12,11 @@ import (
 
 const ignoreCase = "equals-ignore-case"
 
-// test is a predicate on one leaf: a string, a [json.Number], a bool or nil.
-type test func(leaf any) bool
+// predicate checks one leaf: a string, a [json.Number], a bool or nil.
+type predicate func(leaf any) bool
 
-func passesOne(tests []test, leaf any) bool {
-	return slices.ContainsFunc(tests, func(t test) bool { return t(leaf) })
+func matchesAny(predicates []predicate, leaf any) bool {
+	return slices.ContainsFunc(predicates, func(t predicate) bool { return t(leaf) })
 }
 
 // operator returns the key and value of a single-key object. Otherwise name is empty.
@@ -29,8 +29,8 @@ func operator(entry any) (name string, operand any) {
 	return "", nil
 }
 
-// newTest reads one entry of a field's list.
-func newTest(entry any) (test, error) {
+// newPredicate reads one entry of a field's list.
+func newPredicate(entry any) (predicate, error) {
 	if isLeaf(entry) {
 		return equalTo(entry), nil
 	}
@@ -47,9 +47,9 @@ func newTest(entry any) (test, error) {
 	case "numeric":
 		return numeric(operand)
 	case "cidr":
-		return network(operand)
+		return cidr(operand)
 	default:
-		return textTest(name, operand)
+		return stringPredicate(name, operand)
 	}
 }
 
@@ -58,7 +58,7 @@ const maxExact = 1 << 53
 
 // equalTo compares numbers by value, as EventBridge does: 300 is 300.0. Longer ones, such
 // as 64-bit ids, are compared by their text.
-func equalTo(entry any) test {
+func equalTo(entry any) predicate {
 	want, isNumber := number(entry)
 	if !isNumber || math.Abs(want) >= maxExact {
 		return func(leaf any) bool { return leaf == entry }
@@ -69,15 +69,15 @@ func equalTo(entry any) test {
 	}
 }
 
-// onText makes a test that only strings can pass.
-func onText(passes func(string) bool) test {
+// onString makes a predicate that only strings can satisfy.
+func onString(matches func(string) bool) predicate {
 	return func(leaf any) bool {
 		text, ok := leaf.(string)
-		return ok && passes(text)
+		return ok && matches(text)
 	}
 }
 
-func textTest(name string, operand any) (test, error) {
+func stringPredicate(name string, operand any) (predicate, error) {
 	fold := func(text string) string { return text }
 	if inner, text := operator(operand); inner == ignoreCase && (name == "prefix" || name == "suffix") {
 		operand, fold = text, strings.ToLower
@@ -92,7 +92,7 @@ func textTest(name string, operand any) (test, error) {
 		compare = strings.EqualFold
 	case "wildcard":
 	default:
-		return nil, fmt.Errorf("%q is no operator here", name)
+		return nil, fmt.Errorf("%q is not an operator that is allowed here", name)
 	}
 	want, ok := operand.(string)
 	if !ok {
@@ -102,10 +102,10 @@ func textTest(name string, operand any) (test, error) {
 		return wildcard(want)
 	}
 	want = fold(want)
-	return onText(func(text string) bool { return compare(fold(text), want) }), nil
+	return onString(func(text string) bool { return compare(fold(text), want) }), nil
 }
 
-func anythingBut(operand any) (test, error) {
+func anythingBut(operand any) (predicate, error) {
 	name, inner := operator(operand)
 	if name != "" {
 		operand = inner
@@ -117,18 +117,18 @@ func anythingBut(operand any) (test, error) {
 	if len(list) == 0 || slices.ContainsFunc(list, func(entry any) bool { return !isLeaf(entry) }) {
 		return nil, errors.New("anything-but takes a value, a list of values, or one operator for strings")
 	}
-	tests := make([]test, len(list))
+	predicates := make([]predicate, len(list))
 	for i, entry := range list {
 		if name == "" {
-			tests[i] = equalTo(entry)
+			predicates[i] = equalTo(entry)
 			continue
 		}
 		var err error
-		if tests[i], err = textTest(name, entry); err != nil {
+		if predicates[i], err = stringPredicate(name, entry); err != nil {
 			return nil, err
 		}
 	}
-	return func(leaf any) bool { return !passesOne(tests, leaf) }, nil
+	return func(leaf any) bool { return !matchesAny(predicates, leaf) }, nil
 }
 
 // bound is one comparison of "numeric".
@@ -144,24 +144,24 @@ func (b bound) allows(n float64) bool {
 	return below || above || equal
 }
 
-func numeric(operand any) (test, error) {
-	wrong := errors.New(`numeric takes one comparison, or a lower and then a higher bound, such as [">",0,"<=",5]`)
+func numeric(operand any) (predicate, error) {
+	invalid := errors.New(`numeric takes one comparison, or a lower and then a higher bound, such as [">",0,"<=",5]`)
 	list, _ := operand.([]any)
 	if len(list) != 2 && len(list) != 4 {
-		return nil, wrong
+		return nil, invalid
 	}
 	var bounds []bound
 	for pair := range slices.Chunk(list, 2) {
 		sign, _ := pair[0].(string)
 		limit, ok := number(pair[1])
 		if !ok || !slices.Contains([]string{"<", "<=", "=", ">=", ">"}, sign) {
-			return nil, wrong
+			return nil, invalid
 		}
 		bounds = append(bounds, bound{sign, limit})
 	}
 	low, high := bounds[0], bounds[len(bounds)-1]
 	if len(bounds) == 2 && (low.sign[0] != '>' || high.sign[0] != '<' || low.limit >= high.limit) {
-		return nil, wrong
+		return nil, invalid
 	}
 	return func(leaf any) bool {
 		n, ok := number(leaf)
@@ -175,54 +175,54 @@ func number(value any) (float64, bool) {
 	return n, err == nil
 }
 
-func network(operand any) (test, error) {
+func cidr(operand any) (predicate, error) {
 	text, _ := operand.(string)
 	prefix, err := netip.ParsePrefix(text)
 	if err != nil {
 		return nil, errors.New(`cidr takes a network, such as "10.0.0.0/24"`)
 	}
-	return onText(func(text string) bool {
+	return onString(func(text string) bool {
 		addr, err := netip.ParseAddr(text)
 		return err == nil && prefix.Contains(addr)
 	}), nil
 }
 
 // wildcard matches without backtracking, using the first occurrence of each literal part.
-func wildcard(pattern string) (test, error) {
-	pieces, err := cutAtStars(pattern)
+func wildcard(pattern string) (predicate, error) {
+	literals, err := splitAtStars(pattern)
 	if err != nil {
 		return nil, err
 	}
-	last := len(pieces) - 1
-	return onText(func(text string) bool {
-		text, ok := strings.CutPrefix(text, pieces[0])
+	last := len(literals) - 1
+	return onString(func(text string) bool {
+		text, ok := strings.CutPrefix(text, literals[0])
 		if last == 0 {
 			return ok && text == ""
 		}
 		for i := 1; ok && i < last; i++ {
-			_, text, ok = strings.Cut(text, pieces[i])
+			_, text, ok = strings.Cut(text, literals[i])
 		}
-		return ok && strings.HasSuffix(text, pieces[last])
+		return ok && strings.HasSuffix(text, literals[last])
 	}), nil
 }
 
-func cutAtStars(pattern string) ([]string, error) {
-	var pieces []string
-	var piece []byte
+func splitAtStars(pattern string) ([]string, error) {
+	var literals []string
+	var literal []byte
 	for i := 0; i < len(pattern); i++ {
 		switch rest := pattern[i:]; {
 		case strings.HasPrefix(rest, `\*`), strings.HasPrefix(rest, `\\`):
 			i++
-			piece = append(piece, rest[1])
+			literal = append(literal, rest[1])
 		case rest[0] == '\\':
 			return nil, errors.New("in a wildcard only a star or a backslash may follow a backslash")
 		case strings.HasPrefix(rest, "**"):
 			return nil, errors.New("a wildcard may not have two stars in a row")
 		case rest[0] == '*':
-			pieces, piece = append(pieces, string(piece)), nil
+			literals, literal = append(literals, string(literal)), nil
 		default:
-			piece = append(piece, rest[0])
+			literal = append(literal, rest[0])
 		}
 	}
-	return append(pieces, string(piece)), nil
+	return append(literals, string(literal)), nil
 }

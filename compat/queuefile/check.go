@@ -11,6 +11,7 @@ import (
 	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
+	"queues/protocol/sqs"
 )
 
 // Entry is a queue of a file with its full name.
@@ -23,9 +24,9 @@ type Entry struct {
 // Entries returns all queues. Home fills in the account and region that the file leaves out.
 func (f *File) Entries(home engine.Namespace) (all []Entry) {
 	add := func(n Namespace, at path) {
-		space := engine.Namespace{Account: cmp.Or(n.Account, f.Account, home.Account), Region: cmp.Or(n.Region, f.Region, home.Region)}
+		namespace := engine.Namespace{Account: cmp.Or(n.Account, f.Account, home.Account), Region: cmp.Or(n.Region, f.Region, home.Region)}
 		for _, name := range slices.Sorted(maps.Keys(n.Queues)) {
-			all = append(all, Entry{engine.QueueName{Namespace: space, Name: name}, cmp.Or(n.Queues[name], &Queue{}), at.to("queues", name)})
+			all = append(all, Entry{engine.QueueName{Namespace: namespace, Name: name}, cmp.Or(n.Queues[name], &Queue{}), at.to("queues", name)})
 		}
 	}
 	add(f.Namespace, nil)
@@ -66,7 +67,7 @@ func (r *reader) check(f *File) {
 		if e.Subscription != nil {
 			r.checkSubscription(e, q)
 		}
-		for _, fn := range e.Lambdas() {
+		for _, fn := range e.EventSources() {
 			r.checkFunction(e.at.to("functions", fn.Name), fn, taken)
 		}
 	}
@@ -74,13 +75,13 @@ func (r *reader) check(f *File) {
 
 func (r *reader) checkSettings(e Entry, q *engine.Queue) {
 	// Attributes are added one by one, so that each mistake gets its own line.
-	good := map[string]string{}
+	valid := map[string]string{}
 	q.Tags = e.Tags
 	for _, name := range slices.Sorted(maps.Keys(e.Attributes)) {
-		good[name] = e.Attributes[name]
-		if _, err := compat.WithAttributes(q, good, false); err != nil {
-			delete(good, name)
-			if strings.HasPrefix(err.Message, "Unknown") {
+		valid[name] = e.Attributes[name]
+		if _, err := compat.WithAttributes(q, valid, false); err != nil {
+			delete(valid, name)
+			if err.Kind == sqs.InvalidAttributeName {
 				err.Message = name + " needs a FIFO queue, whose name ends in .fifo"
 			}
 			if name == "DelaySeconds" { // the grammar has checked the rest
@@ -128,13 +129,23 @@ func (s *Subscription) check(q *engine.Queue) error {
 	return c.Check(q)
 }
 
+// functionKeys has the file's key for each setting that [eventsource.SettingError] names.
+var functionKeys = map[string]string{
+	"batch-size":       "batchSize",
+	"batch-timeout":    "batchTimeoutSeconds",
+	"request-timeout":  "requestTimeoutSeconds",
+	"max-concurrency":  "maxConcurrency",
+	"stop-group-after": "stopGroupAfter",
+	"filter":           "filters",
+}
+
 func (r *reader) checkFunction(at path, f eventsource.Function, taken map[string]bool) {
-	if err := f.Validate(); err != nil {
-		// Its errors begin with a setting as --lambda spells it.
-		flag, rest, _ := strings.Cut(err.Error(), ": ")
-		key := map[string]string{"batch-size": "batchSize", "batch-timeout": "batchTimeoutSeconds", "stop-group-after": "stopGroupAfter", "filter": "filters"}[flag]
-		key = cmp.Or(key, "listen")
-		r.failAt(at.to(key), "%s: %s", key, rest)
+	err := f.Validate()
+	if invalid, ok := errors.AsType[*eventsource.SettingError](err); ok {
+		key := functionKeys[invalid.Setting]
+		r.failAt(at.to(key), "%s: %s", key, invalid.Text)
+	} else if err != nil {
+		r.failAt(at.to("listen"), "listen: %v", err) // the grammar has checked the names
 	}
 	if taken[f.Name] || taken[f.Listen] {
 		r.failAt(at, "each function needs a name and a port of its own")

@@ -84,8 +84,8 @@ func unless[T comparable](usual, value T) *T {
 	return &value
 }
 
-// Lambdas returns the queue's functions, ordered by name.
-func (e Entry) Lambdas() (all []eventsource.Function) {
+// EventSources returns the queue's functions, ordered by name.
+func (e Entry) EventSources() (all []eventsource.Function) {
 	duration := func(seconds float64) time.Duration { return time.Duration(math.Round(seconds * float64(time.Second))) }
 	for _, name := range slices.Sorted(maps.Keys(e.Functions)) {
 		f := e.Functions[name]
@@ -109,8 +109,8 @@ func (e Entry) Lambdas() (all []eventsource.Function) {
 	return all
 }
 
-// FromLambda returns a function as the file writes it.
-func FromLambda(l eventsource.Function) Function {
+// FromEventSource returns a function as the file writes it.
+func FromEventSource(l eventsource.Function) Function {
 	f := Function{
 		Listen: l.Listen, BatchSize: l.BatchSize, MaxConcurrency: l.MaxConcurrency,
 		BatchTimeoutSeconds: l.BatchTimeout.Seconds(), RequestTimeoutSeconds: l.RequestTimeout.Seconds(),

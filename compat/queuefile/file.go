@@ -2,7 +2,7 @@
 //
 // One table, in grammar.go, says what the file may hold. The parser walks it and the
 // JSON Schema is printed from it. The rules for values stay where the APIs have them:
-// in compat, subscription and lambda. Package declare applies a file.
+// in compat, subscription and eventsource. Package reconcile applies a file.
 package queuefile
 
 import (
@@ -13,7 +13,7 @@ import (
 
 // File declares queues.
 type File struct {
-	// Owner tells this file from others on the same server. Empty means the name of the file.
+	// Owner distinguishes this file from others on the same server. Empty means the name of the file.
 	Owner string `json:"owner,omitempty"`
 	Namespace
 	// Namespaces take the account and region that they leave out from the top of the file.
@@ -71,7 +71,7 @@ type Function struct {
 	// Filtered is delete, deadLetter or leave.
 	Filtered     string               `json:"filtered,omitempty"`
 	RetryBackoff subscription.Backoff `json:"retryBackoff,omitempty"`
-	// ItemFailures is ReportBatchItemFailures. Nil decides by each answer.
+	// ItemFailures is ReportBatchItemFailures. Nil decides by each response.
 	ItemFailures   *bool `json:"itemFailures,omitempty"`
 	KeepOrder      *bool `json:"keepOrder,omitempty"`
 	StopGroupAfter int   `json:"stopGroupAfter,omitempty"`

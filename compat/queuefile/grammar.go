@@ -82,7 +82,7 @@ func grammar() *shape {
 	account := matching(`^[0-9]{12}$`, "12 digits", "The account of the queues. Default: the server's.")
 	region := matching(`^[a-z0-9][a-z0-9-]{0,31}$`, "a region, such as eu-west-1", "The region of the queues. Default: the server's.")
 	return &shape{kind: mapping, help: "The queues of a Queues server.", fields: fields{
-		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Tells this file from others on the same server. Pruning needs it."),
+		"owner":   matching(`^.{1,255}$`, "one line of 1 to 255 characters", "Distinguishes this file from others on the same server. Pruning needs it."),
 		"account": account, "region": region, "queues": queues,
 		"namespaces": {kind: list, help: "Queues of more accounts and regions.", each: &shape{
 			kind: mapping, fields: fields{"account": account, "region": region, "queues": queues},
@@ -138,7 +138,7 @@ func functionShape() *shape {
 		"filters":               {kind: list, help: "Patterns, of which a message must match one.", each: plain(document, "")},
 		"filtered":              oneOf("What happens to messages that match no filter.", filteredWords...),
 		"retryBackoff":          oneOf("Whether the wait for a retry doubles with each receive.", string(subscription.BackoffNone), string(subscription.BackoffExponential)),
-		"itemFailures":          plain(boolean, "ReportBatchItemFailures. Default: decided by each answer."),
+		"itemFailures":          plain(boolean, "ReportBatchItemFailures. Default: decided by each response."),
 		"keepOrder":             plain(boolean, "FIFO: retry the messages that follow a failed one too. Default: true."),
 		"stopGroupAfter":        between(1, 1<<31-1, "FIFO: stop a group whose first message has failed this often."),
 	}}

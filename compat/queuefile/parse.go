@@ -22,11 +22,11 @@ const (
 	maxExpanded, maxDepth = 8 * MaxBytes, 40
 )
 
-// Parse reads a file. Its error is [configfile.Problems], with up to 100 mistakes in the order of
-// their lines. It does not read secrets: see [File.Resolve].
+// Parse reads a file. Its error is [configfile.Problems], with up to 100 problems
+// in the order of their lines. It does not read secrets: see [File.Resolve].
 func Parse(name string, data []byte) (*File, error) { return parse(name, data, 0) }
 
-// parse begins with a part of maxExpanded spent.
+// parse counts spent against maxExpanded from the start.
 func parse(name string, data []byte, spent int) (*File, error) {
 	if len(data) > MaxBytes {
 		return nil, wholeFile(name, "the file is larger than 2 MiB")
@@ -82,7 +82,7 @@ func (p path) last() string {
 	return fmt.Sprintf("%.80q", p[len(p)-1])
 }
 
-// visit follows an alias. It returns an empty node once the bounds are passed.
+// visit follows an alias. It returns an empty node once a limit is exceeded.
 func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 	n = cmp.Or(n.Alias, n)
 	if r.expanded += 32 + len(n.Value); depth > maxDepth || r.expanded > maxExpanded {
@@ -126,7 +126,7 @@ func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 func itemKey(i int) string { return "item " + strconv.Itoa(i+1) }
 
 func (s *shape) scalar(n *yaml.Node) (any, bool) {
-	numeric, truth := n.ShortTag() == "!!int" || n.ShortTag() == "!!float", n.ShortTag() == "!!bool"
+	numeric, isBool := n.ShortTag() == "!!int" || n.ShortTag() == "!!float", n.ShortTag() == "!!bool"
 	f, err := strconv.ParseFloat(n.Value, 64)
 	numeric = numeric && err == nil
 	if seconds, ok := s.asSeconds(n.Value); ok {
@@ -138,8 +138,8 @@ func (s *shape) scalar(n *yaml.Node) (any, bool) {
 		inRange := numeric && f >= float64(s.span.Min) && f <= float64(s.span.Max)
 		isWhole := f == float64(int64(f))
 		return max(f, 0), inRange && (s.kind == number || isWhole)
-	case s.kind == boolean || s.kind == anything && truth:
-		return strings.EqualFold(n.Value, "true"), truth
+	case s.kind == boolean || s.kind == anything && isBool:
+		return strings.EqualFold(n.Value, "true"), isBool
 	case s.kind == document:
 		canonical := Canonical(n.Value)
 		return json.RawMessage(canonical), strings.HasPrefix(canonical, "{")
@@ -176,7 +176,7 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 		given[key] = true
 		switch field := cmp.Or(s.fields[key], s.each); {
 		case field == nil:
-			r.Fail(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.advice(key))
+			r.Fail(e.key, "unknown key %.80q in %s: %s", key, at.last(), s.suggestion(key))
 		case s.keys != nil && !s.keys.pattern.MatchString(key):
 			r.Fail(e.key, "%.90q must be %s", key, s.keys.hint)
 		default:
@@ -240,8 +240,8 @@ func (r *reader) entries(n *yaml.Node, depth int) []entry {
 	return append(own, merged...)
 }
 
-// advice suggests a replacement for an unknown key.
-func (s *shape) advice(key string) string {
+// suggestion returns a replacement for an unknown key.
+func (s *shape) suggestion(key string) string {
 	if own := map[string]string{attrPolicy: "policy", attrRedrive: "redrive"}[key]; own != "" && s.asText {
 		return "write it as " + own + ", beside attributes"
 	}

@@ -65,11 +65,11 @@ func TestUnreadableFiles(t *testing.T) {
 func TestValuesArriveAsWritten(t *testing.T) {
 	all := must(Parse("f", sample("full.yaml"))).Entries(engine.Namespace{})
 	dead := all[1].Attributes
-	got := fmt.Sprintln(all[0].Name, all[3].Name, all[0].Tags["version"], dead["MessageRetentionPeriod"], dead["DelaySeconds"], all[2].Lambdas()[0].RequestTimeout)
+	got := fmt.Sprintln(all[0].Name, all[3].Name, all[0].Tags["version"], dead["MessageRetentionPeriod"], dead["DelaySeconds"], all[2].EventSources()[0].RequestTimeout)
 	if want := "{{000000000000 us-east-1} orders} {{111111111111 eu-west-1} orders} 1.10 1209600 0 1.5s\n"; got != want {
 		t.Errorf("got %swant %s", got, want)
 	}
-	if diff := cmp.Diff(all[2].Functions["charge"], FromLambda(all[2].Lambdas()[0])); diff != "" {
+	if diff := cmp.Diff(all[2].Functions["charge"], FromEventSource(all[2].EventSources()[0])); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -9,23 +9,23 @@ import (
 
 // Bounds of a caller's file. Bytes alone are no bound: the YAML library takes over 1 GB
 // for 2 MiB of "a,a,a", and a plan takes some kilobytes for each queue.
-const maxCallerMarks, maxCallerQueues, maxCallerExpanded = 50_000, 10_000, 3 * MaxBytes
+const maxUntrustedTokens, maxUntrustedQueues, maxUntrustedExpanded = 50_000, 10_000, 3 * MaxBytes
 
 // ParseUntrusted is [Parse] for a file from a caller, who must not exhaust the server's memory.
 func ParseUntrusted(name string, data []byte) (*File, error) {
 	tooLarge := configfile.Problems{{File: name, Text: "the file has too many queues or settings for one request: split it, or let the server read it with --queues"}}
-	if marks(data) > maxCallerMarks {
+	if countTokens(data) > maxUntrustedTokens {
 		return nil, tooLarge
 	}
-	f, err := parse(name, data, maxExpanded-maxCallerExpanded)
-	if err == nil && len(f.Entries(engine.Namespace{})) > maxCallerQueues {
+	f, err := parse(name, data, maxExpanded-maxUntrustedExpanded)
+	if err == nil && len(f.Entries(engine.Namespace{})) > maxUntrustedQueues {
 		return nil, tooLarge
 	}
 	return f, err
 }
 
-// marks counts the punctuation that can begin a token of YAML.
-func marks(data []byte) (n int) {
+// countTokens counts the punctuation that can begin a token of YAML.
+func countTokens(data []byte) (n int) {
 	var before byte
 	for _, c := range data {
 		// A colon, dash or dot inside a word is plain text.

@@ -9,25 +9,25 @@ import (
 	"syscall"
 )
 
-// Change replaces a file atomically with what edit makes of it. A missing file starts as
+// Change replaces a file atomically with the result of edit. A missing file starts as
 // the template, unless that is empty. Concurrent calls run one at a time.
 func Change(path, template string, edit func(data []byte) ([]byte, error)) (err error) {
-	t, err := Follow(path)
+	resolved, err := resolve(path)
 	if err != nil {
 		return err
 	}
-	unlock, err := lock(t.File())
+	unlock, err := lock(resolved.file())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
-	folder, err := os.Open(filepath.Dir(t.File()))
+	folder, err := os.Open(filepath.Dir(resolved.file()))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, folder.Close()) }()
 
-	data, _, err := t.Read(path)
+	data, _, err := resolved.read(path)
 	if template != "" && errors.Is(err, fs.ErrNotExist) {
 		data, err = []byte(template), nil
 	}
@@ -37,7 +37,7 @@ func Change(path, template string, edit func(data []byte) ([]byte, error)) (err 
 	if data, err = edit(data); err != nil {
 		return err
 	}
-	if err := replace(t.File(), data); err != nil {
+	if err := replace(resolved.file(), data); err != nil {
 		return fmt.Errorf("%s stays as it was: %w", path, err)
 	}
 	return folder.Sync()
@@ -56,7 +56,7 @@ func replace(path string, data []byte) (err error) {
 		}
 	}()
 	_, err = file.Write(data)
-	if err = errors.Join(err, keepAccess(file, path), file.Sync(), file.Close()); err != nil {
+	if err = errors.Join(err, copyOwnerAndMode(file, path), file.Sync(), file.Close()); err != nil {
 		return err
 	}
 	err = os.Rename(file.Name(), path)
@@ -66,11 +66,11 @@ func replace(path string, data []byte) (err error) {
 	return err
 }
 
-// keepAccess copies the owner and mode of the file at path to file.
-func keepAccess(file *os.File, path string) error {
+// copyOwnerAndMode copies the owner and mode of the file at path to file.
+func copyOwnerAndMode(file *os.File, path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return giveToFolderOwner(file)
+		return chownToFolderOwner(file)
 	}
 	if err != nil {
 		return err
@@ -83,9 +83,9 @@ func keepAccess(file *os.File, path string) error {
 	return file.Chmod(info.Mode().Perm())
 }
 
-// giveToFolderOwner transfers a file that root created to the owner of its
+// chownToFolderOwner transfers a file that root created to the owner of its
 // folder. That is usually the server's user, who could replace the file anyway.
-func giveToFolderOwner(file *os.File) error {
+func chownToFolderOwner(file *os.File) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}

@@ -1,6 +1,6 @@
 // Package configfile reads, watches and edits configuration files, which may hold secrets.
 //
-// It refuses a file that another user can write, or whose path another user can redirect.
+// It rejects a file that another user can write, or whose path another user can redirect.
 // A [Watcher] notices a change however it is made: in place, by a new file under the old name,
 // or by a swapped link, as Kubernetes does it. [Change] replaces a file atomically.
 //

@@ -19,7 +19,7 @@ func lock(path string) (unlock func() error, err error) {
 		switch {
 		case err == nil:
 			// The folder's owner must be able to wait for root too.
-			if err := giveToFolderOwner(file); err != nil {
+			if err := chownToFolderOwner(file); err != nil {
 				return nil, errors.Join(err, file.Close())
 			}
 		case errors.Is(err, fs.ErrExist):
@@ -30,7 +30,7 @@ func lock(path string) (unlock func() error, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s cannot be changed: %w", path, err)
 		}
-		held, err := hold(file)
+		held, err := tryLock(file)
 		if held {
 			return func() error { return errors.Join(os.Remove(name), file.Close()) }, nil
 		}
@@ -40,11 +40,11 @@ func lock(path string) (unlock func() error, err error) {
 	}
 }
 
-// hold locks a file. False without an error means retry: usually the previous
+// tryLock locks a file. False without an error means retry: usually the previous
 // holder has removed the file.
-func hold(file *os.File) (bool, error) {
-	// This refuses a file that another user has put into a folder like /tmp.
-	if _, err := Follow(file.Name()); err != nil {
+func tryLock(file *os.File) (bool, error) {
+	// This rejects a file that another user has put into a folder like /tmp.
+	if _, err := resolve(file.Name()); err != nil {
 		return false, err
 	}
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); errors.Is(err, syscall.EINTR) {

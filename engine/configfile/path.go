@@ -13,22 +13,22 @@ import (
 // maxLinks bounds the links on the way to a file.
 const maxLinks = 40
 
-// Trail is a resolved path: the symlinks that it passes through, then the file.
+// resolvedPath lists the symlinks that a path passes through, then the file.
 // No entry has a symlink among its parents.
-type Trail []string
+type resolvedPath []string
 
-// File is the file itself, which may not be there.
-func (t Trail) File() string { return t[len(t)-1] }
+// file returns the file itself, which may not exist.
+func (resolved resolvedPath) file() string { return resolved[len(resolved)-1] }
 
-// Follow resolves a path, and refuses it if other users can redirect it.
-func Follow(path string) (Trail, error) { return follow(path, checkFolder) }
+// resolve follows the links of a path, and rejects it if other users can redirect it.
+func resolve(path string) (resolvedPath, error) { return resolveWith(path, checkFolder) }
 
-func follow(path string, check func(folder, entry string, info fs.FileInfo) error) (Trail, error) {
+func resolveWith(path string, check func(folder, entry string, info fs.FileInfo) error) (resolvedPath, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
 	}
-	var t Trail
+	var resolved resolvedPath
 	at, rest := "/", split(path)
 	for len(rest) > 0 {
 		name := rest[0]
@@ -51,7 +51,7 @@ func follow(path string, check func(folder, entry string, info fs.FileInfo) erro
 			return nil, err
 		}
 		if !missing && info.Mode()&fs.ModeSymlink != 0 {
-			if t = append(t, next); len(t) > maxLinks {
+			if resolved = append(resolved, next); len(resolved) > maxLinks {
 				return nil, fmt.Errorf("%s goes through too many links", path)
 			}
 			target, err := os.Readlink(next)
@@ -66,7 +66,7 @@ func follow(path string, check func(folder, entry string, info fs.FileInfo) erro
 		}
 		at = next
 	}
-	return append(t, at), nil
+	return append(resolved, at), nil
 }
 
 // split returns the names in a path.
@@ -74,7 +74,7 @@ func split(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return r == filepath.Separator })
 }
 
-// checkFolder refuses a folder in which others can replace an entry. Where the
+// checkFolder rejects a folder in which others can replace an entry. Where the
 // sticky bit is set, as in /tmp and where Kubernetes mounts secrets, they can do
 // so only with their own. The info is nil when there is no such entry.
 func checkFolder(folder, entry string, info fs.FileInfo) error {
@@ -82,20 +82,20 @@ func checkFolder(folder, entry string, info fs.FileInfo) error {
 	switch {
 	case err != nil:
 		return err
-	case !othersWrite(in):
+	case !othersCanWrite(in):
 		return nil
 	case in.Mode()&fs.ModeSticky == 0:
-		return fmt.Errorf("others can write the folder %s, and so replace what is in it: take that right away with \"chmod go-w %s\"", folder, folder)
+		return fmt.Errorf("others can write the folder %s, and so replace what is in it: remove that permission with \"chmod go-w %s\"", folder, folder)
 	case info != nil && isForeign(info):
 		return fmt.Errorf("%s belongs to user %d, in a folder where everybody can make files: move it into one of your own", entry, ownerOf(info))
 	}
 	return nil
 }
 
-// othersWrite reports whether others than the owner can write a file or folder.
+// othersCanWrite reports whether others than the owner can write a file or folder.
 // A group with the owner's id counts as the owner: Linux distributions create
 // such a group for each user and let it write.
-func othersWrite(info fs.FileInfo) bool {
+func othersCanWrite(info fs.FileInfo) bool {
 	owner, group := uint32(0), uint32(0)
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		owner, group = s.Uid, s.Gid
@@ -118,10 +118,19 @@ func isForeign(info fs.FileInfo) bool {
 	return owner != 0 && owner != os.Geteuid()
 }
 
-// Read reads the file of a trail, which is called path. It refuses one that
-// others can write, and returns a warning about one that others can read.
-func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
-	info, err := os.Stat(t.File())
+// Read reads a file once. It rejects one that other users can write or redirect, and returns
+// warnings about one that they can read or own.
+func Read(path string) (data []byte, warnings []string, err error) {
+	resolved, err := resolve(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	return resolved.read(path)
+}
+
+// read reads the file. Its errors and warnings call it path.
+func (resolved resolvedPath) read(path string) (data []byte, warnings []string, err error) {
+	info, err := os.Stat(resolved.file())
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil, fmt.Errorf("%s: %w", path, fs.ErrNotExist)
@@ -129,8 +138,8 @@ func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
 		return nil, nil, err
 	case !info.Mode().IsRegular():
 		return nil, nil, fmt.Errorf("%s is not a file", path)
-	case othersWrite(info):
-		return nil, nil, fmt.Errorf("others can write %s, and so let themselves in: take that right away with \"chmod go-w %s\", "+
+	case othersCanWrite(info):
+		return nil, nil, fmt.Errorf("others can write %s, and so grant themselves access: remove that permission with \"chmod go-w %s\", "+
 			"and check it for unknown entries", path, path)
 	}
 	if info.Mode()&0o004 != 0 {
@@ -140,7 +149,7 @@ func (t Trail) Read(path string) (data []byte, warnings []string, err error) {
 	if isForeign(info) {
 		warnings = append(warnings, fmt.Sprintf("%s belongs to user %d, who can change it", path, ownerOf(info)))
 	}
-	data, err = os.ReadFile(t.File())
+	data, err = os.ReadFile(resolved.file())
 	if errors.Is(err, fs.ErrPermission) {
 		err = fmt.Errorf("this user may not read %s: give it to the user that the server runs as: %w", path, err)
 	}

@@ -32,7 +32,7 @@ func TestOthersWrite(t *testing.T) {
 		"GroupOfRoot":      {entry{mode: 0o660}, true},
 		"GroupOnlyReading": {entry{mode: 0o640, owner: 1000, group: 100}, false},
 	} {
-		if got := othersWrite(test.entry); got != test.want {
+		if got := othersCanWrite(test.entry); got != test.want {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// settle is how long after the last change the files are read. Not everybody writes a
-// file in one go.
-const settle = 100 * time.Millisecond
+// debounce is how long after the last change the files are read. Some programs write a
+// file in several steps.
+const debounce = 100 * time.Millisecond
 
 var errClosed = errors.New("the files are no longer watched")
 
 // Options say what to do with the files.
 type Options struct {
-	// Load reads the files by [Watcher.Read] and puts them to use if nothing is wrong.
+	// Load reads the files by [Watcher.Read] and uses them if they are valid.
 	// It is called first by [Watch], and again after every change.
 	Load func(*Watcher) error
 	// Failed is called when Load fails after a change.
@@ -31,25 +31,25 @@ type Options struct {
 // Watcher reloads files when they change.
 type Watcher struct {
 	options Options
-	// system is nil if the OS cannot provide a watcher.
-	system *fsnotify.Watcher
-	// trails are the files that were read, by their names.
-	trails map[string]Trail
-	// asked has a channel for the result of each [Watcher.Reload].
-	asked chan chan error
-	stop  context.CancelFunc
-	done  chan struct{}
+	// notify is nil if the OS cannot provide a watcher.
+	notify *fsnotify.Watcher
+	// paths are the files that were read, by their names.
+	paths map[string]resolvedPath
+	// reloads has a channel for the result of each [Watcher.Reload].
+	reloads chan chan error
+	stop    context.CancelFunc
+	done    chan struct{}
 }
 
 // Watch loads the files and watches them until Close.
 func Watch(o Options) (*Watcher, error) {
-	w := &Watcher{options: o, trails: make(map[string]Trail), asked: make(chan chan error), done: make(chan struct{})}
+	w := &Watcher{options: o, paths: make(map[string]resolvedPath), reloads: make(chan chan error), done: make(chan struct{})}
 	var err error
-	if w.system, err = fsnotify.NewWatcher(); err != nil {
+	if w.notify, err = fsnotify.NewWatcher(); err != nil {
 		o.Unwatched(err)
 	}
 	if err := o.Load(w); err != nil {
-		return nil, errors.Join(err, w.closeSystem())
+		return nil, errors.Join(err, w.closeNotify())
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	w.stop = stop
@@ -61,7 +61,7 @@ func Watch(o Options) (*Watcher, error) {
 func (w *Watcher) Reload() error {
 	result := make(chan error, 1)
 	select {
-	case w.asked <- result:
+	case w.reloads <- result:
 		return <-result
 	case <-w.done:
 		return errClosed
@@ -72,42 +72,42 @@ func (w *Watcher) Reload() error {
 func (w *Watcher) Close() error {
 	w.stop()
 	<-w.done
-	return w.closeSystem()
+	return w.closeNotify()
 }
 
-func (w *Watcher) closeSystem() error {
-	if w.system == nil {
+func (w *Watcher) closeNotify() error {
+	if w.notify == nil {
 		return nil
 	}
-	return w.system.Close()
+	return w.notify.Close()
 }
 
 // run loads the files whenever they have changed.
 func (w *Watcher) run(ctx context.Context) {
 	defer close(w.done)
 	var events <-chan fsnotify.Event
-	var lost <-chan error
-	if w.system != nil {
-		events, lost = w.system.Events, w.system.Errors
+	var overflows <-chan error
+	if w.notify != nil {
+		events, overflows = w.notify.Events, w.notify.Errors
 	}
-	var settled <-chan time.Time
+	var debounced <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case e := <-events:
-			if w.concerns(e.Name) {
-				settled = time.After(settle)
+			if w.affects(e.Name) {
+				debounced = time.After(debounce)
 			}
-		case err := <-lost: // events, perhaps ours
+		case err := <-overflows: // events were lost, perhaps about our files
 			w.options.Unwatched(err)
-			if settled == nil {
-				settled = time.After(settle)
+			if debounced == nil {
+				debounced = time.After(debounce)
 			}
-		case <-settled:
-			settled = nil
-			_ = w.reload() // Failed was told
-		case result := <-w.asked:
+		case <-debounced:
+			debounced = nil
+			_ = w.reload() // Failed has reported it
+		case result := <-w.reloads:
 			result <- w.reload()
 		}
 	}
@@ -121,47 +121,47 @@ func (w *Watcher) reload() error {
 	return err
 }
 
-// concerns reports whether a change of a path can change the files. Their folder may be
+// affects reports whether a change of a path can change the files. Their folder may be
 // replaced as a whole.
-func (w *Watcher) concerns(path string) bool {
-	for _, t := range w.trails {
-		if filepath.Dir(path) == t.File() || slices.ContainsFunc(t, func(entry string) bool { return entry == path || filepath.Dir(entry) == path }) {
+func (w *Watcher) affects(path string) bool {
+	for _, resolved := range w.paths {
+		if filepath.Dir(path) == resolved.file() || slices.ContainsFunc(resolved, func(entry string) bool { return entry == path || filepath.Dir(entry) == path }) {
 			return true
 		}
 	}
 	return false
 }
 
-// Read reads a file for Load, as [Trail.Read] does. The file is watched from before
+// Read reads a file for Load, as [Read] does. The file is watched from before
 // it is read, so that no change is missed.
 func (w *Watcher) Read(path string) (data []byte, warnings []string, err error) {
-	var watched Trail
+	var watched resolvedPath
 	for {
-		t, err := Follow(path)
+		resolved, err := resolve(path)
 		if err != nil {
 			return nil, nil, err
 		}
-		if slices.Equal(t, watched) {
-			return t.Read(path)
+		if slices.Equal(resolved, watched) {
+			return resolved.read(path)
 		}
-		w.watch(t)
-		w.trails[path], watched = t, t
+		w.watch(resolved)
+		w.paths[path], watched = resolved, resolved
 	}
 }
 
-// watch watches the folders along a trail. The file is watched too: it may be
+// watch watches the folders along a path. The file is watched too: it may be
 // mounted by itself, and its folder then does not know of changes.
-func (w *Watcher) watch(t Trail) {
-	if w.system == nil {
+func (w *Watcher) watch(resolved resolvedPath) {
+	if w.notify == nil {
 		return
 	}
-	for _, path := range t {
-		if err := w.system.Add(filepath.Dir(path)); err != nil {
+	for _, path := range resolved {
+		if err := w.notify.Add(filepath.Dir(path)); err != nil {
 			w.options.Unwatched(err)
 		}
 	}
 	// The folder's watch reports a missing file when it appears.
-	if err := w.system.Add(t.File()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := w.notify.Add(resolved.file()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		w.options.Unwatched(err)
 	}
 }
@@ -169,17 +169,17 @@ func (w *Watcher) watch(t Trail) {
 // Add watches a file or folder that Load is about to read by itself. It does not check who
 // can write it. If the path leads nowhere, the nearest folder that exists is watched.
 func (w *Watcher) Add(path string) {
-	var watched Trail
+	var watched resolvedPath
 	for at := path; ; {
-		t, err := follow(at, func(string, string, fs.FileInfo) error { return nil })
+		resolved, err := resolveWith(at, func(string, string, fs.FileInfo) error { return nil })
 		switch {
 		case err != nil && at != filepath.Dir(at):
 			at = filepath.Dir(at)
-		case err != nil || slices.Equal(t, watched):
+		case err != nil || slices.Equal(resolved, watched):
 			return // Load reports what it cannot read
 		default:
-			w.watch(t)
-			w.trails[path], watched, at = t, t, path
+			w.watch(resolved)
+			w.paths[path], watched, at = resolved, resolved, path
 		}
 	}
 }

@@ -18,15 +18,15 @@ func TestReadWhenWritten(t *testing.T) {
 		events := make(chan fsnotify.Event)
 		w := &Watcher{
 			options: Options{Load: func(*Watcher) error { read = append(read, pieces); return nil }},
-			system:  &fsnotify.Watcher{Events: events}, trails: map[string]Trail{path: {path}}, done: make(chan struct{}),
+			notify:  &fsnotify.Watcher{Events: events}, paths: map[string]resolvedPath{path: {path}}, done: make(chan struct{}),
 		}
 		go w.run(t.Context())
 		for pieces < 10 {
 			pieces++
 			events <- fsnotify.Event{Name: path, Op: fsnotify.Write}
-			time.Sleep(settle / 2)
+			time.Sleep(debounce / 2)
 		}
-		time.Sleep(settle)
+		time.Sleep(debounce)
 		synctest.Wait()
 		if len(read) != 1 || read[0] != pieces {
 			t.Errorf("it was read after %v pieces of %d", read, pieces)

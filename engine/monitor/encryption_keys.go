@@ -10,26 +10,26 @@ import (
 
 // Keys knows which queues lack an encryption key.
 type Keys interface {
-	// Trouble returns why sends fail, and why receives pass messages by.
-	Trouble(*engine.Queue) (sends, receives error)
-	// Lacking is zero while every message can be decrypted. Otherwise it changes with the keys.
-	Lacking() uint64
-	// TroubleVersion changes whenever a result of Lacking or Trouble may have.
-	TroubleVersion() uint64
+	// KeyErrors returns why sends fail, and why receives pass messages by.
+	KeyErrors(*engine.Queue) (sends, receives error)
+	// UnreadableVersion is zero while every message can be decrypted. Otherwise it changes with the keys.
+	UnreadableVersion() uint64
+	// KeyErrorsVersion changes whenever a result of UnreadableVersion or KeyErrors may have.
+	KeyErrorsVersion() uint64
 }
 
 func (s *Monitor) keysVersion() uint64 {
 	if s.Keys == nil {
 		return 0
 	}
-	return s.Keys.TroubleVersion()
+	return s.Keys.KeyErrorsVersion()
 }
 
 func (s *Monitor) lacking() uint64 {
 	if s.Keys == nil {
 		return 0
 	}
-	return s.Keys.Lacking()
+	return s.Keys.UnreadableVersion()
 }
 
 func (q *Queue) mayBeUnreadable() bool { return q.lacking != 0 && q.Counts.Visible > 0 }
@@ -52,7 +52,7 @@ func (s *Monitor) keysOf(q *engine.Queue) (k diagnose.Keys) {
 	if s.Keys == nil {
 		return k
 	}
-	sends, receives := s.Keys.Trouble(q)
+	sends, receives := s.Keys.KeyErrors(q)
 	if sends != nil {
 		k.Sends = sends.Error()
 	}

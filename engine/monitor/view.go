@@ -23,7 +23,7 @@ type View struct {
 	// due is when the first queue must be classified again.
 	due    time.Time
 	roster roster
-	// keys is [Keys.TroubleVersion].
+	// keys is [Keys.KeyErrorsVersion].
 	keys uint64
 }
 
@@ -52,7 +52,7 @@ type Queue struct {
 	letters letters
 	account diagnose.Usage
 	keys    diagnose.Keys
-	// lacking is [Keys.Lacking] when it was last classified.
+	// lacking is [Keys.UnreadableVersion] when it was last classified.
 	lacking uint64
 	// triage is that of its dead-letter queue.
 	triage triage

@@ -24,7 +24,7 @@ type guardedListener struct {
 func (l *guardedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
-		if err != nil || l.access.hears(c.RemoteAddr()) {
+		if err != nil || l.access.allowsPeer(c.RemoteAddr()) {
 			return c, err
 		}
 		if time.Since(l.warned) >= time.Minute {
@@ -36,7 +36,7 @@ func (l *guardedListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (a Access) hears(peer net.Addr) bool {
+func (a Access) allowsPeer(peer net.Addr) bool {
 	from, err := netip.ParseAddrPort(peer.String())
 	if err != nil {
 		return false

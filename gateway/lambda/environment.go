@@ -1,7 +1,7 @@
 package lambda
 
-// The variables below are those of AWS's page "Working with Lambda environment variables",
-// as NAME=VALUE.
+// The variables below are AWS's, as NAME=VALUE:
+// https://docs.aws.amazon.com/lambda/latest/dg/configuration-envvars.html
 
 // DefaultEnvironment returns the variables that describe a function. Its user may change them.
 func DefaultEnvironment(name string) []string {

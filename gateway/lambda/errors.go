@@ -20,7 +20,7 @@ func errorText(body []byte, h http.Header) string {
 	if e.ErrorMessage != "" {
 		text += ": " + e.ErrorMessage
 	}
-	return brief(text)
+	return printable(text)
 }
 
 func streamErrorText(trailer http.Header) string {
@@ -28,8 +28,8 @@ func streamErrorText(trailer http.Header) string {
 	return errorText(body, trailer)
 }
 
-// brief makes a worker's text short and safe for a log or a terminal.
-func brief(text string) string {
+// printable makes a worker's text short and safe for a log or a terminal.
+func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r

@@ -88,7 +88,7 @@ func (s *Functions) put(f eventsource.Function, p Port) error {
 	}
 	if !reflect.DeepEqual(p.Function, f) {
 		p.Function = f
-		p.server.api.answers.Store(&f.Response)
+		p.server.api.responseOptions.Store(&f.Response)
 		s.node.Consumers.Put(consumer.Spec{
 			ID: ConsumerID(f.Name), Kind: consumer.KindFunction, Name: f.Name, Address: p.Listener.Addr().String(),
 			Queue: f.Queue, Settings: settings, Target: p.server.api.pool,
@@ -109,14 +109,14 @@ func (s *Functions) open(f eventsource.Function) (Port, error) {
 	server := New(Options{Name: f.Name, Workers: consumer.NewWorkers(s.node.Clock), Log: s.node.Log, Access: access})
 	s.serving.Go(func() {
 		if err := server.Serve(l); err != nil {
-			server.api.log.Error("the port of a function takes no more workers", slog.Any("error", err))
+			server.api.log.Error("the port of a function has stopped accepting connections", slog.Any("error", err))
 		}
 	})
 	return Port{Listener: l, server: server}, nil
 }
 
 // close frees the address, even if Serve has not started.
-func (p Port) close() error { return errors.Join(unlessClosed(p.Listener.Close()), p.server.Close()) }
+func (p Port) close() error { return errors.Join(ignoreClosed(p.Listener.Close()), p.server.Close()) }
 
 // Ports returns the functions that are being served.
 func (s *Functions) Ports() []Port {
@@ -134,7 +134,7 @@ func (s *Functions) List() []eventsource.Function {
 	return list
 }
 
-// Close closes all ports. Stop the consumers first, so that workers can still answer.
+// Close closes all ports. Stop the consumers first, so that workers can still respond.
 func (s *Functions) Close() error {
 	s.mu.Lock()
 	ports := s.ports

@@ -22,24 +22,25 @@ const (
 	runtimePath    = "/2018-06-01/runtime/"
 	invocationPath = runtimePath + "invocation/"
 	jsonType       = "application/json"
-	// maxSkipped limits the bytes discarded from an oversized result.
-	maxSkipped = 256 << 20
+	// maxSkippedBytes limits what is discarded of an oversized response.
+	maxSkippedBytes = 256 << 20
 )
 
-// runtimeAPI serves the Runtime API of one function.
+// runtimeAPI is the Lambda Runtime API of one function:
+// https://docs.aws.amazon.com/lambda/latest/dg/runtimes-api.html
 type runtimeAPI struct {
-	name    string
-	pool    *consumer.Workers
-	log     *slog.Logger
-	access  Access
-	roster  *roster
-	answers atomic.Pointer[eventsource.ResponseOptions]
+	name            string
+	pool            *consumer.Workers
+	log             *slog.Logger
+	access          Access
+	workers         *workerSet
+	responseOptions atomic.Pointer[eventsource.ResponseOptions]
 }
 
 // Serve handles one request of a worker.
-func (api *runtimeAPI) Serve(x *gateway.Exchange) {
+func (a *runtimeAPI) Serve(x *gateway.Exchange) {
 	r := x.Request
-	if reason := api.access.checkBrowser(r); reason != "" {
+	if reason := a.access.checkBrowser(r); reason != "" {
 		fail(x, http.StatusForbidden, "AccessDenied", reason)
 		return
 	}
@@ -47,34 +48,34 @@ func (api *runtimeAPI) Serve(x *gateway.Exchange) {
 	id, verb, _ := strings.Cut(rest, "/")
 	switch post := r.Method == http.MethodPost; {
 	case r.Method == http.MethodGet && isCall && rest == "next":
-		api.next(x)
+		a.next(x)
 	case post && isCall && (verb == "response" || verb == "error"):
-		api.answer(x, id, verb == "error")
+		a.complete(x, id, verb == "error")
 	case post && r.URL.Path == runtimePath+"init/error":
 		body, _ := x.Body() // the body only adds detail to the log
-		api.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
+		a.log.Error("a function could not start", slog.String("remote", r.RemoteAddr), slog.String("error", errorText(body, r.Header)))
 		accept(x)
 	default:
-		x.Skip(maxResult)
-		fail(x, http.StatusNotFound, "NotFound", "This is the Lambda Runtime API of the function "+api.name+
+		x.Skip(maxResponseBytes)
+		fail(x, http.StatusNotFound, "NotFound", "This is the Lambda Runtime API of the function "+a.name+
 			". Start the function with this host and port in AWS_LAMBDA_RUNTIME_API. Extensions are not supported.")
 	}
 }
 
-// Reject reports why the server rejected a request.
-func (api *runtimeAPI) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+// Reject writes the error for a request that the server rejected.
+func (a *runtimeAPI) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	fail(x, r.Status, strings.ReplaceAll(http.StatusText(r.Status), " ", ""), r.Text)
 }
 
 // next waits for a batch and sends its event.
-func (api *runtimeAPI) next(x *gateway.Exchange) {
-	if _, refusal := x.Body(); refusal != nil {
-		api.Reject(x, refusal)
+func (a *runtimeAPI) next(x *gateway.Exchange) {
+	if _, rejection := x.Body(); rejection != nil {
+		a.Reject(x, rejection)
 		return
 	}
 	x.Waiting(true)
-	call, due, err := api.roster.next(x)
-	if err != nil { // the worker has gone, or the server stops
+	call, deadline, err := a.workers.next(x)
+	if err != nil { // the worker has disconnected, or the server is stopping
 		x.Entry.Unlogged = true
 		panic(http.ErrAbortHandler)
 	}
@@ -88,30 +89,30 @@ func (api *runtimeAPI) next(x *gateway.Exchange) {
 	}
 	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
-	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(due.UnixMilli(), 10))
-	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+api.name)
+	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(deadline.UnixMilli(), 10))
+	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+a.name)
 	// X-Ray's libraries fail in a function that has no trace.
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})
 }
 
-// answer takes the result or the error of a call.
-func (api *runtimeAPI) answer(x *gateway.Exchange, id string, isError bool) {
+// complete takes the response or the error of an invocation.
+func (a *runtimeAPI) complete(x *gateway.Exchange, id string, isError bool) {
 	x.Entry.Action = "InvocationResult"
-	log := api.log.With(slog.String("batch", brief(id)))
-	body, refusal := x.Body()
-	call := api.pool.Find(id)
+	log := a.log.With(slog.String("batch", printable(id)))
+	body, rejection := x.Body()
+	call := a.pool.Find(id)
 	result := consumer.Result{Kind: consumer.Failed}
 	switch r := x.Request; {
 	case call == nil:
-	case refusal != nil:
-		result.Text = "the function's answer was not read: " + refusal.Text
+	case rejection != nil:
+		result.Text = "the function's response was not read: " + rejection.Text
 	case isError:
 		result.Text, result.Quoted = errorText(body, r.Header), true
 	case r.Trailer.Get(errorTypeHeader) != "": // a stream that failed half way
 		result.Text, result.Quoted = streamErrorText(r.Trailer), true
 	default:
-		result = api.answers.Load().Result(body, call.Batch, log)
+		result = a.responseOptions.Load().Result(body, call.Batch, log)
 	}
 	late := call != nil && call.Overdue() > 0
 	if late && result.Kind == consumer.Failed {
@@ -119,16 +120,16 @@ func (api *runtimeAPI) answer(x *gateway.Exchange, id string, isError bool) {
 	}
 	switch {
 	case call == nil || !call.Answer(result):
-		log.Warn("a function answered for a batch that is unknown or was given back: the answer has no effect")
+		log.Warn("a function responded for a batch that is unknown or was released: the response has no effect")
 	case late:
-		log.Warn("a function answered after its timeout: the answer counts, but AWS would have stopped the function",
+		log.Warn("a function responded after its timeout: the response counts, but AWS would have stopped the function",
 			slog.Duration("late", call.Overdue().Round(time.Millisecond)))
 	}
 	accept(x)
 }
 
 func accept(x *gateway.Exchange) {
-	x.Skip(maxSkipped)
+	x.Skip(maxSkippedBytes)
 	x.Write(gateway.Response{Status: http.StatusAccepted, ContentType: jsonType, Body: []byte(`{"status":"OK"}`)})
 }
 

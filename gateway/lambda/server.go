@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	// maxResult is AWS's limit for the result of a function, in bytes.
-	maxResult = 6<<20 + 100
-	// portMemory bounds the bytes of the results that one port reads at once.
-	portMemory = 64 << 20
+	// maxResponseBytes is AWS's limit for the response of a function:
+	// https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html
+	maxResponseBytes = 6<<20 + 100
+	// portMemoryBytes bounds the responses that one port reads at once.
+	portMemoryBytes = 64 << 20
 )
 
 // Options configure a [Server]. Name, Workers and Log are required.
@@ -41,8 +42,8 @@ type Access struct {
 
 // Server is the Runtime API of one function.
 type Server struct {
-	api  *runtimeAPI
-	port *gateway.Server
+	api    *runtimeAPI
+	server *gateway.Server
 
 	mu       sync.Mutex
 	listener net.Listener
@@ -52,34 +53,34 @@ type Server struct {
 // New returns a server that listens nowhere yet.
 func New(o Options) *Server {
 	log := o.Log.With(slog.String("function", o.Name))
-	api := &runtimeAPI{name: o.Name, pool: o.Workers, log: log, access: o.Access, roster: newRoster(o.Workers)}
-	api.answers.Store(&o.Response)
-	// A connection may be idle, or stream a result, for as long as a function runs.
+	api := &runtimeAPI{name: o.Name, pool: o.Workers, log: log, access: o.Access, workers: newWorkerSet(o.Workers)}
+	api.responseOptions.Store(&o.Response)
+	// A connection may be idle, or stream a response, for as long as a function runs.
 	timeout := eventsource.MaxTimeout + consumer.ClaimMargin
-	port := gateway.New(gateway.Options{
-		API: api, APIChecksOrigin: true, Log: log, Drain: api.roster.close,
+	server := gateway.New(gateway.Options{
+		API: api, APIChecksOrigin: true, Log: log, Drain: api.workers.close,
 		Limits: gateway.Limits{
-			MaxBody: maxResult, MaxMemory: portMemory, MaxConnections: 2 * eventsource.MaxConcurrency,
+			MaxBody: maxResponseBytes, MaxMemory: portMemoryBytes, MaxConnections: 2 * eventsource.MaxConcurrency,
 			IdleTimeout: timeout, BodyTimeout: timeout, StopTimeout: time.Second,
 		},
 	})
-	port.KeepPort() // do not reject requests during shutdown
-	return &Server{api: api, port: port}
+	server.KeepPort() // do not reject requests during shutdown
+	return &Server{api: api, server: server}
 }
 
-// Serve answers workers on l until Close, and then returns nil. It closes l.
+// Serve accepts workers on l until Close, and then returns nil. It closes l.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
 	s.listener = l
 	closed := s.closed
 	s.mu.Unlock()
 	if closed {
-		return unlessClosed(l.Close())
+		return ignoreClosed(l.Close())
 	}
-	return unlessClosed(s.port.Serve(&guardedListener{Listener: l, access: s.api.access, log: s.api.log}))
+	return ignoreClosed(s.server.Serve(&guardedListener{Listener: l, access: s.api.access, log: s.api.log}))
 }
 
-// Close disconnects all workers. Their unanswered batches count as crashed, so stop the
+// Close disconnects all workers. Their batches in flight count as crashed, so stop the
 // consumer first.
 func (s *Server) Close() error {
 	s.mu.Lock()
@@ -89,12 +90,12 @@ func (s *Server) Close() error {
 	var err error
 	if l != nil {
 		// First, so that a worker that connects again reaches the next server.
-		err = unlessClosed(l.Close())
+		err = ignoreClosed(l.Close())
 	}
-	return errors.Join(err, unlessClosed(s.port.Shutdown(context.Background())))
+	return errors.Join(err, ignoreClosed(s.server.Shutdown(context.Background())))
 }
 
-func unlessClosed(err error) error {
+func ignoreClosed(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}

@@ -11,82 +11,82 @@ import (
 	"queues/gateway"
 )
 
-// goIdle is a little less than the 90 seconds after which Go closes an idle connection.
-const goIdle = 80 * time.Second
+// goIdleTimeout is a little less than the 90 seconds after which Go closes an idle connection.
+const goIdleTimeout = 80 * time.Second
 
-// roster tracks one worker for each connection that has requested a batch.
-type roster struct {
+// workerSet tracks one worker for each connection that has requested a batch.
+type workerSet struct {
 	pool *consumer.Workers
 	// open is canceled by close when the server stops.
 	open  context.Context
 	close context.CancelFunc
 
-	mu      sync.Mutex
-	members map[context.Context]*member
+	mu           sync.Mutex
+	byConnection map[context.Context]*worker
 }
 
-// member is the worker of one connection.
-type member struct {
+// worker is the client at the other end of one connection.
+type worker struct {
 	*consumer.Worker
 	client, host string
-	// began and due are the wall-clock start and deadline of its last batch. The roster's lock
+	// started and deadline are the wall-clock start and deadline of its last batch. The set's lock
 	// guards them.
-	began, due time.Time
+	started, deadline time.Time
 }
 
-func newRoster(pool *consumer.Workers) *roster {
-	r := &roster{pool: pool, members: map[context.Context]*member{}}
-	r.open, r.close = context.WithCancel(context.Background())
-	return r
+func newWorkerSet(pool *consumer.Workers) *workerSet {
+	s := &workerSet{pool: pool, byConnection: map[context.Context]*worker{}}
+	s.open, s.close = context.WithCancel(context.Background())
+	return s
 }
 
-// next waits for a batch for the request's connection, and says when its answer is due.
-func (r *roster) next(x *gateway.Exchange) (*consumer.Call, time.Time, error) {
-	m := r.memberOf(x)
-	call, err := m.Next(x.Request.Context())
+// next waits for a batch for the request's connection, and returns it with its deadline.
+func (s *workerSet) next(x *gateway.Exchange) (*consumer.Call, time.Time, error) {
+	w := s.workerOf(x)
+	call, err := w.Next(x.Request.Context())
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	// The engine may use the database's clock, but a function uses the wall clock.
-	m.began = time.Now()
-	m.due = m.began.Add(call.Deadline.Sub(call.Sent))
-	return call, m.due, nil
+	w.started = time.Now()
+	w.deadline = w.started.Add(call.Deadline.Sub(call.Sent))
+	return call, w.deadline, nil
 }
 
-func (r *roster) memberOf(x *gateway.Exchange) *member {
+func (s *workerSet) workerOf(x *gateway.Exchange) *worker {
 	conn := x.Connection()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	m := r.members[conn]
-	if m == nil {
-		m = &member{client: brief(x.Request.UserAgent())}
-		m.host, _, _ = net.SplitHostPort(x.Request.RemoteAddr) // the listener has checked it
-		m.Worker = r.pool.Join(m.client, x.Request.RemoteAddr)
-		r.members[conn] = m
-		go r.watch(conn, m)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	w := s.byConnection[conn]
+	if w == nil {
+		w = &worker{client: printable(x.Request.UserAgent())}
+		w.host, _, _ = net.SplitHostPort(x.Request.RemoteAddr) // the listener has checked it
+		w.Worker = s.pool.Join(w.client, x.Request.RemoteAddr)
+		s.byConnection[conn] = w
+		go s.watch(conn, w)
 	}
-	return m
+	return w
 }
 
-// watch ends a worker when its connection is closed and no answer can come any more.
-func (r *roster) watch(conn context.Context, m *member) {
-	defer m.Leave()
+// watch ends a worker when its connection is closed and no response can follow.
+func (s *workerSet) watch(conn context.Context, w *worker) {
+	defer w.Leave()
 	select {
 	case <-conn.Done():
-	case <-r.open.Done():
+	case <-s.open.Done():
 	}
-	r.mu.Lock()
-	delete(r.members, conn)
-	dead, due := r.isDead(m), m.due
-	r.mu.Unlock()
+	s.mu.Lock()
+	delete(s.byConnection, conn)
+	dead, deadline := s.isDead(w), w.deadline
+	s.mu.Unlock()
 	if dead {
 		return
 	}
-	ctx, cancel := context.WithDeadline(r.open, due)
+	ctx, cancel := context.WithDeadline(s.open, deadline)
 	defer cancel()
-	for _, call := range m.Calls() {
+	for _, call := range w.Calls() {
 		select {
 		case <-call.Done():
 		case <-ctx.Done():
@@ -94,19 +94,19 @@ func (r *roster) watch(conn context.Context, m *member) {
 	}
 }
 
-// isDead reports whether a member's closed connection proves that its process exited.
-func (r *roster) isDead(m *member) bool {
-	switch program, _, _ := strings.Cut(m.client, "/"); program {
+// isDead reports whether a worker's closed connection proves that its process exited.
+func (s *workerSet) isDead(w *worker) bool {
+	switch program, _, _ := strings.Cut(w.client, "/"); program {
 	case "aws-lambda-nodejs", "aws-lambda-python", "AWS_Lambda_Cpp":
 		return true
 	case "aws-lambda-go":
 		// With concurrent calls, a Go client also closes surplus idle connections.
-		for _, other := range r.members {
-			if other.host == m.host && other.client == m.client {
+		for _, other := range s.byConnection {
+			if other.host == w.host && other.client == w.client {
 				return false
 			}
 		}
-		return time.Since(m.began) < goIdle
+		return time.Since(w.started) < goIdleTimeout
 	}
 	return false
 }

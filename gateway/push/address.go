@@ -17,7 +17,7 @@ const (
 	lookupTimeout    = 2 * time.Second
 )
 
-// addressError says why an address is refused.
+// addressError says why an address is rejected.
 type addressError string
 
 func (e addressError) Error() string { return string(e) }
@@ -26,7 +26,7 @@ const (
 	errForbidden addressError = "link-local, metadata, multicast and unspecified addresses are never allowed"
 	errOwnPort   addressError = "the address is a port of this server"
 	errPrivate   addressError = "the address is not public: that needs queue:Operate, or its network in --push-to"
-	errPlain     addressError = "use https: plain HTTP needs queue:Operate, or the endpoint's network in --push-to"
+	errPlainHTTP addressError = "use https: plain HTTP needs queue:Operate, or the endpoint's network in --push-to"
 )
 
 type networks []netip.Prefix
@@ -60,8 +60,8 @@ var (
 	metadataNames = []string{"metadata.google.internal", "metadata.goog", "metadata.tencentyun.com", "metadata.platformequinix.com", "metadata.packet.net"}
 
 	// An address is public if it is in the first of these and not in the second.
-	global  = networksOf("0.0.0.0/0", "2000::/3", "64:ff9b::/96")
-	special = networksOf(
+	global   = networksOf("0.0.0.0/0", "2000::/3", "64:ff9b::/96")
+	reserved = networksOf(
 		"10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12", "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24", "192.168.0.0/16",
 		"198.18.0.0/15", "198.51.100.0/24", "203.0.113.0/24", "240.0.0.0/4", "2001::/23", "2001:db8::/32", "2002::/16", "3fff::/20",
 	)
@@ -113,10 +113,10 @@ func (p *Pusher) checkAddress(to netip.AddrPort, r reach) error {
 		return errOwnPort
 	case r == anywhere, networks(p.options.Allowed).contain(a):
 		return nil
-	case !global.contain(a), special.contain(a), special.contain(inner):
+	case !global.contain(a), reserved.contain(a), reserved.contain(inner):
 		return errPrivate
 	case r == listedOnly:
-		return errPlain
+		return errPlainHTTP
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (p *Pusher) CheckEndpoint(endpoint string, trusted bool) error {
 		}
 	}
 	if err == nil && r == listedOnly && len(p.options.Allowed) == 0 {
-		return errPlain
+		return errPlainHTTP
 	}
 	return err
 }

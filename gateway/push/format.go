@@ -21,7 +21,7 @@ func (t *target) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
 	case t.sub.Format == subscription.FormatLambda:
 		return eventsource.Append(bufferFor(b), b.Queue, b.Messages), nil
 	case t.sub.Format == subscription.FormatSQSD:
-		if len(b.Messages) != 1 { // the answer would acknowledge messages that were not sent
+		if len(b.Messages) != 1 { // the response would acknowledge messages that were not sent
 			return nil, errors.New("the format sqsd needs a batch size of 1")
 		}
 		setDaemonHeaders(h, b.Queue, &b.Messages[0])
@@ -81,7 +81,7 @@ func setDaemonHeaders(h http.Header, q *engine.Queue, d *engine.Delivery) {
 		}
 	}
 	h.Set("Content-Type", "application/json")
-	h.Set("User-Agent", "aws-sqsd/3.0 Queues-Push/1") // libraries know the daemon by this beginning
+	h.Set("User-Agent", "aws-sqsd/3.0 Queues-Push/1") // libraries know the daemon by this prefix
 	h.Set("Queues-Receipt-Handle", d.Handle)
 	set("Msgid", d.ID.String())
 	set("Queue", q.Name.Name)
@@ -100,7 +100,7 @@ func setDaemonHeaders(h http.Header, q *engine.Queue, d *engine.Delivery) {
 	}
 }
 
-// A header that HTTP cannot carry is left out. It would fail the request for ever.
+// A header that HTTP cannot carry is left out. It would fail the request forever.
 func notInName(r rune) bool {
 	return r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r)
 }

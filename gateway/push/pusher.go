@@ -44,8 +44,8 @@ type Pusher struct {
 	lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	transports [anywhere + 1]*http.Transport
 	quota      quota
-	// longAnswers is a semaphore for the long answers in memory.
-	longAnswers chan struct{}
+	// longResponses is a semaphore for the long responses in memory.
+	longResponses chan struct{}
 }
 
 // New makes a Pusher. It starts nothing.
@@ -53,8 +53,8 @@ func New(o Options) *Pusher {
 	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
 	p := &Pusher{
 		options: o, lookup: net.DefaultResolver.LookupNetIP,
-		quota:       quota{size: o.MaxConnections, held: make(map[string]int)},
-		longAnswers: make(chan struct{}, maxLongAnswers),
+		quota:         quota{size: o.MaxConnections, held: make(map[string]int)},
+		longResponses: make(chan struct{}, maxLongResponses),
 	}
 	for r := range p.transports {
 		p.transports[r] = p.newTransport(reach(r))

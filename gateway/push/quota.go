@@ -27,40 +27,40 @@ type waiter struct {
 }
 
 // acquire waits for a slot. On success the caller must call release.
-func (r *quota) acquire(ctx context.Context, owner string) error {
-	r.mu.Lock()
-	if r.admit(owner) {
-		r.mu.Unlock()
+func (q *quota) acquire(ctx context.Context, owner string) error {
+	q.mu.Lock()
+	if q.admit(owner) {
+		q.mu.Unlock()
 		return nil
 	}
 	w := &waiter{owner, make(chan struct{})}
-	r.waiting = append(r.waiting, w)
-	r.mu.Unlock()
+	q.waiting = append(q.waiting, w)
+	q.mu.Unlock()
 
 	select {
 	case <-w.admitted:
 		return nil
 	case <-ctx.Done():
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	i := slices.Index(r.waiting, w)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	i := slices.Index(q.waiting, w)
 	if i < 0 {
 		return nil // admitted meanwhile
 	}
-	r.waiting = slices.Delete(r.waiting, i, i+1)
+	q.waiting = slices.Delete(q.waiting, i, i+1)
 	return ctx.Err()
 }
 
-func (r *quota) release(owner string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.used--
-	if r.held[owner]--; r.held[owner] == 0 {
-		delete(r.held, owner)
+func (q *quota) release(owner string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.used--
+	if q.held[owner]--; q.held[owner] == 0 {
+		delete(q.held, owner)
 	}
-	r.waiting = slices.DeleteFunc(r.waiting, func(w *waiter) bool {
-		admitted := r.admit(w.owner)
+	q.waiting = slices.DeleteFunc(q.waiting, func(w *waiter) bool {
+		admitted := q.admit(w.owner)
 		if admitted {
 			close(w.admitted)
 		}
@@ -69,12 +69,12 @@ func (r *quota) release(owner string) {
 }
 
 // admit takes a slot if the owner is entitled to one.
-func (r *quota) admit(owner string) bool {
-	sharedLeft := r.size/2 - (r.used - len(r.held))
-	if r.used == r.size || r.held[owner] > sharedLeft {
+func (q *quota) admit(owner string) bool {
+	sharedLeft := q.size/2 - (q.used - len(q.held))
+	if q.used == q.size || q.held[owner] > sharedLeft {
 		return false
 	}
-	r.used++
-	r.held[owner]++
+	q.used++
+	q.held[owner]++
 	return true
 }

@@ -19,56 +19,56 @@ import (
 )
 
 const (
-	// Every request may read shortAnswer bytes, enough for the results of any batch. Only
-	// maxLongAnswers requests at a time may read more, up to maxAnswer.
-	shortAnswer    = 32 << 10
-	maxAnswer      = 1 << 20
-	maxLongAnswers = 16
+	// Every request may read shortResponseBytes, enough for the results of any batch. Only
+	// maxLongResponses requests at a time may read more, up to maxResponseBytes.
+	shortResponseBytes = 32 << 10
+	maxResponseBytes   = 1 << 20
+	maxLongResponses   = 16
 
 	maxRetryAfter   = time.Hour
 	maxDelaySeconds = 86_400
 )
 
 // resultOf converts a response to a result. It fails if the body is truncated.
-func (t *target) resultOf(ctx context.Context, answer *http.Response, batch []engine.Delivery) (consumer.Result, error) {
-	if answer.StatusCode/100 != 2 {
+func (t *target) resultOf(ctx context.Context, response *http.Response, batch []engine.Delivery) (consumer.Result, error) {
+	if response.StatusCode/100 != 2 {
 		// Do not read the body: after a 101 it would never end.
-		return refusal(answer.StatusCode, answer.Header, time.Now()), nil
+		return failureOf(response.StatusCode, response.Header, time.Now()), nil
 	}
-	result := consumer.Result{Kind: consumer.Answered, Status: answer.StatusCode}
-	if answer.ContentLength == 0 {
+	result := consumer.Result{Kind: consumer.Answered, Status: response.StatusCode}
+	if response.ContentLength == 0 {
 		return result, nil
 	}
-	body, err := io.ReadAll(io.LimitReader(answer.Body, shortAnswer))
+	body, err := io.ReadAll(io.LimitReader(response.Body, shortResponseBytes))
 	if err != nil || t.sub.Format == subscription.FormatSQSD {
 		return result, err
 	}
-	saysJSON := strings.HasPrefix(strings.ToLower(answer.Header.Get("Content-Type")), "application/json")
-	if len(body) == shortAnswer && (saysJSON || mayBeObject(body)) {
+	declaresJSON := strings.HasPrefix(strings.ToLower(response.Header.Get("Content-Type")), "application/json")
+	if len(body) == shortResponseBytes && (declaresJSON || mayBeObject(body)) {
 		select {
-		case t.pusher.longAnswers <- struct{}{}:
-			defer func() { <-t.pusher.longAnswers }()
+		case t.pusher.longResponses <- struct{}{}:
+			defer func() { <-t.pusher.longResponses }()
 		case <-ctx.Done():
 			return result, ctx.Err()
 		}
-		if body, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(body), answer.Body), maxAnswer+1)); err != nil {
+		if body, err = io.ReadAll(io.LimitReader(io.MultiReader(bytes.NewReader(body), response.Body), maxResponseBytes+1)); err != nil {
 			return result, err
 		}
 	}
-	var mistake error
-	if encoding := answer.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" && len(body) > 0 {
-		mistake = errors.New("the answer is compressed, which was not asked for")
+	var invalid error
+	if encoding := response.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" && len(body) > 0 {
+		invalid = errors.New("the response is compressed, which the request did not allow")
 	} else {
-		result.Outcomes, mistake = outcomes(body, saysJSON, t.sub.Format, batch)
+		result.Outcomes, invalid = outcomes(body, declaresJSON, t.sub.Format, batch)
 	}
-	if mistake != nil {
-		result.Kind, result.Text = consumer.Failed, mistake.Error()
+	if invalid != nil {
+		result.Kind, result.Text = consumer.Failed, invalid.Error()
 	}
 	return result, nil
 }
 
-// refusal is the result of a status other than 2xx.
-func refusal(status int, h http.Header, now time.Time) consumer.Result {
+// failureOf is the result of a status other than 2xx.
+func failureOf(status int, h http.Header, now time.Time) consumer.Result {
 	r := consumer.Result{Kind: consumer.Failed, Status: status, RetryAfter: retryAfter(h.Get("Retry-After"), now)}
 	r.Text = strings.TrimSpace(fmt.Sprintf("the endpoint answered %d %s", status, http.StatusText(status)))
 	switch status {
@@ -82,7 +82,7 @@ func refusal(status int, h http.Header, now time.Time) consumer.Result {
 		r.Text += ": raise its limit on bodies, or lower batchSize"
 	}
 	if status/100 == 3 {
-		r.Text += ": redirects are not followed, so give the final URL"
+		r.Text += ": redirects are not followed, so use the final URL"
 	}
 	return r
 }
@@ -108,9 +108,9 @@ func mayBeObject(beginning []byte) bool {
 
 // outcomes parses the body of a 2xx. An error fails the whole batch. JSON is honored with
 // any Content-Type, so that a missing header cannot delete failed messages.
-func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []engine.Delivery) (map[engine.MessageID]consumer.Outcome, error) {
-	if len(body) > maxAnswer {
-		return nil, errors.New("the answer is longer than 1 MiB")
+func outcomes(body []byte, declaresJSON bool, format subscription.Format, batch []engine.Delivery) (map[engine.MessageID]consumer.Outcome, error) {
+	if len(body) > maxResponseBytes {
+		return nil, errors.New("the response is longer than 1 MiB")
 	}
 	if body = trimmed(body); len(body) == 0 {
 		return nil, nil
@@ -118,8 +118,8 @@ func outcomes(body []byte, saysJSON bool, format subscription.Format, batch []en
 	var top struct{ Results json.RawMessage }
 	malformed := is[*json.SyntaxError](json.Unmarshal(body, &top))
 	looksLikeResults := mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))
-	if malformed && (saysJSON || looksLikeResults) {
-		return nil, errors.New("the answer is not valid JSON")
+	if malformed && (declaresJSON || looksLikeResults) {
+		return nil, errors.New("the response is not valid JSON")
 	}
 	failed, err := eventsource.Failures(body, batch)
 	if err != nil {

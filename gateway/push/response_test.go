@@ -13,8 +13,8 @@ import (
 	"queues/engine/consumer/subscription"
 )
 
-// In these answers ID stands for the id of the batch's message.
-var answers = []struct {
+// In these responses ID stands for the id of the batch's message.
+var responses = []struct {
 	format             subscription.Format
 	header, body, want string
 }{
@@ -37,9 +37,9 @@ var answers = []struct {
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"nack"}]}`, "failed"},
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"x","outcome":"ack"}]}`, "failed"},
 	{"queues", "", `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
-	{"queues", "", strings.Repeat(" ", shortAnswer) + `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
-	{"queues", "", "{" + strings.Repeat(" ", maxAnswer) + "}", "failed"},
-	{"queues", "", "<html>" + strings.Repeat(" ", maxAnswer), "answered"},
+	{"queues", "", strings.Repeat(" ", shortResponseBytes) + `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
+	{"queues", "", "{" + strings.Repeat(" ", maxResponseBytes) + "}", "failed"},
+	{"queues", "", "<html>" + strings.Repeat(" ", maxResponseBytes), "answered"},
 	{"lambda", "", `{"results":[1],"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
 	{"lambda", "", `{"batchItemFailures":[{}]}`, "failed"},
 	{"sqsd", isJSON, `{"results":[`, "answered"},
@@ -47,9 +47,9 @@ var answers = []struct {
 
 const isJSON = "Content-Type: application/json; charset=utf-8"
 
-func TestAnswers(t *testing.T) {
+func TestResponses(t *testing.T) {
 	batch, p := sample().Messages, New(Options{})
-	for _, c := range answers {
+	for _, c := range responses {
 		name, value, _ := strings.Cut(c.header, ": ")
 		body := strings.NewReader(strings.ReplaceAll(c.body, "ID", batch[0].ID.String()))
 		to := target{pusher: p, sub: subscription.Subscription{Format: c.format}}
@@ -58,7 +58,7 @@ func TestAnswers(t *testing.T) {
 		for _, o := range r.Outcomes {
 			got += strings.TrimSuffix(fmt.Sprintf(" %s %v", []string{"ack", "retry", "deadLetter", "defer"}[o.Action], o.Delay), " <nil>")
 		}
-		if err != nil || got != c.want || len(p.longAnswers) > 0 {
+		if err != nil || got != c.want || len(p.longResponses) > 0 {
 			t.Errorf("%s %.100s: got %q (%s), %v; want %q", c.format, c.body, got, r.Text, err, c.want)
 		}
 	}
@@ -69,7 +69,7 @@ func TestStatuses(t *testing.T) {
 		consumer.Failed: {101, 301, 400, 401, 404, 408, 413, 500, 999}, consumer.Gone: {410}, consumer.Throttled: {429, 502, 503, 504},
 	} {
 		for _, status := range statuses {
-			if got := refusal(status, nil, time.Time{}); got.Kind != want || got.Status != status {
+			if got := failureOf(status, nil, time.Time{}); got.Kind != want || got.Status != status {
 				t.Errorf("%d: %+v", status, got)
 			}
 		}
@@ -87,15 +87,15 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-func FuzzAnswer(f *testing.F) {
+func FuzzResponse(f *testing.F) {
 	batch := sample().Messages
-	for _, c := range answers {
-		if len(c.body) < shortAnswer {
+	for _, c := range responses {
+		if len(c.body) < shortResponseBytes {
 			f.Add([]byte(strings.ReplaceAll(c.body, "ID", batch[0].ID.String())), c.header == isJSON, "60")
 		}
 	}
-	f.Fuzz(func(t *testing.T, body []byte, saysJSON bool, wait string) {
-		all, err := outcomes(body, saysJSON, subscription.FormatQueues, batch)
+	f.Fuzz(func(t *testing.T, body []byte, declaresJSON bool, wait string) {
+		all, err := outcomes(body, declaresJSON, subscription.FormatQueues, batch)
 		for id, o := range all {
 			if err != nil || id != batch[0].ID || o.Action == consumer.Undo || o.Delay != nil && (*o.Delay < 0 || *o.Delay > consumer.MaxDelay) {
 				t.Errorf("%s: %+v, %v", id, o, err)
@@ -107,14 +107,14 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-func TestLongListInAnAnswerTakesLittleMemory(t *testing.T) {
+func TestLongListInAResponseTakesLittleMemory(t *testing.T) {
 	for _, list := range []string{"results", "batchItemFailures"} {
-		body := []byte(`{"` + list + `":[` + strings.Repeat("{},", maxAnswer/3-20) + "{}]}")
+		body := []byte(`{"` + list + `":[` + strings.Repeat("{},", maxResponseBytes/3-20) + "{}]}")
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		_, err := outcomes(body, true, subscription.FormatQueues, nil)
 		runtime.ReadMemStats(&after)
-		if took := after.TotalAlloc - before.TotalAlloc; err == nil || took > 8*maxAnswer {
+		if took := after.TotalAlloc - before.TotalAlloc; err == nil || took > 8*maxResponseBytes {
 			t.Errorf("%s: %d bytes, error %v", list, took, err)
 		}
 	}

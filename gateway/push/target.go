@@ -54,7 +54,7 @@ type slot struct{ *target }
 // Cancel releases the slot.
 func (s slot) Cancel() { s.pusher.quota.release(s.sub.Slug) }
 
-// Deliver posts the batch and reads the answer.
+// Deliver posts the batch and reads the response.
 func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	defer s.Cancel()
 	timeout := b.Deadline.Sub(b.Sent)
@@ -75,9 +75,9 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	case !connected.Load():
 		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect: " + describeError(err)}
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return consumer.Result{Kind: consumer.TimedOut, Text: fmt.Sprintf("no complete answer within %s", timeout.Round(time.Millisecond))}
+		return consumer.Result{Kind: consumer.TimedOut, Text: fmt.Sprintf("no complete response within %s", timeout.Round(time.Millisecond))}
 	default:
-		return consumer.Result{Kind: consumer.Crashed, Text: "no complete answer: " + describeError(cmp.Or(ctx.Err(), err))}
+		return consumer.Result{Kind: consumer.Crashed, Text: "no complete response: " + describeError(cmp.Or(ctx.Err(), err))}
 	}
 }
 
@@ -132,22 +132,22 @@ func sign(h http.Header, secrets []string, id string, now time.Time, body []byte
 	return nil
 }
 
-// post fails if no complete answer comes.
+// post fails if no complete response comes.
 func (t *target) post(r *http.Request, b *consumer.Batch) (consumer.Result, error) {
 	// Not through an http.Client, which would follow redirects.
-	answer, err := t.pusher.transports[reachOf(t.url, t.sub.Trusted)].RoundTrip(r)
+	response, err := t.pusher.transports[reachOf(t.url, t.sub.Trusted)].RoundTrip(r)
 	if err != nil {
 		return consumer.Result{}, err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it is only read
-	return t.resultOf(r.Context(), answer, b.Messages)
+	defer response.Body.Close() //nolint:errcheck // it is only read
+	return t.resultOf(r.Context(), response, b.Messages)
 }
 
 // describeError describes a network error. The error's own text is unsafe: it may quote the
 // endpoint or reveal internal addresses.
 func describeError(err error) string {
-	if refused, ok := errors.AsType[addressError](err); ok {
-		return refused.Error()
+	if rejected, ok := errors.AsType[addressError](err); ok {
+		return rejected.Error()
 	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno.Error()
@@ -158,7 +158,7 @@ func describeError(err error) string {
 	case is[*net.DNSError](err):
 		return "the host name does not resolve"
 	case is[x509.UnknownAuthorityError](err):
-		return "the certificate is from an unknown authority: name that in --push-ca"
+		return "the certificate is from an unknown authority: add it with --push-ca"
 	case is[x509.HostnameError](err):
 		return "the certificate is for another host"
 	case is[*tls.CertificateVerificationError](err):

@@ -182,21 +182,21 @@ func TestPrivateAuthority(t *testing.T) {
 
 func TestBrokenEndpoints(t *testing.T) {
 	for _, c := range []struct {
-		answer string
-		kind   consumer.ResultKind
-		text   string
+		response string
+		kind     consumer.ResultKind
+		text     string
 	}{
 		{"", consumer.Crashed, "closed"},
 		{"hush\r\n\r\n", consumer.Crashed, "HTTP"},
 		{"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{", consumer.Crashed, "closed"},
-		{"HTTP/1.1 200 OK\r\nA: " + strings.Repeat("hush", maxHeaderBytes) + "\r\n\r\n", consumer.Crashed, "no complete answer"},
+		{"HTTP/1.1 200 OK\r\nA: " + strings.Repeat("hush", maxHeaderBytes) + "\r\n\r\n", consumer.Crashed, "no complete response"},
 		{"HTTP/1.1 307 hush\r\nLocation: /hush\r\n\r\n", consumer.Failed, "redirects"},
 		{"HTTP/1.1 101 hush\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n", consumer.Failed, "101"},
 	} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			io.Copy(io.Discard, r.Body)
 			conn, _, _ := http.NewResponseController(w).Hijack()
-			io.WriteString(conn, c.answer)
+			io.WriteString(conn, c.response)
 			conn.Close()
 		}))
 		wantResult(t, New(Options{}), subscribed(s.URL+"/?hush", true), c.kind, c.text)

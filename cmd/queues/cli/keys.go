@@ -151,7 +151,7 @@ func day(t time.Time) string {
 }
 
 func state(c *keyring.Credential, now time.Time) string {
-	switch err := c.Refused(now); {
+	switch err := c.Check(now); {
 	case errors.Is(err, keyring.ErrDisabled):
 		return "disabled"
 	case errors.Is(err, keyring.ErrExpired):

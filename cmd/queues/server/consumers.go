@@ -67,8 +67,8 @@ func (s *Server) stopConsumers(wait time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	if s.follower != nil {
-		_ = s.follower.Close() // it only gives up watches
+	if s.fileWatcher != nil {
+		_ = s.fileWatcher.Close() // it only gives up watches
 	}
 	s.subscriptions.Close()
 	s.consumers.Stop(ctx)

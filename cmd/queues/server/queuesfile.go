@@ -10,14 +10,14 @@ import (
 
 func (c Config) queuesFile() reconcile.Source {
 	beside, _, _ := c.functions() // they are validated
-	return reconcile.Source{Path: c.Queues, Home: c.home(), Beside: beside}
+	return reconcile.Source{Path: c.Queues, Home: c.home(), OtherFunctions: beside}
 }
 
 // checkQueuesFile returns the functions of --lambda and --queues. They open together, so
 // that each finds the port that a restart hands over.
 func (c Config) checkQueuesFile() ([]eventsource.Function, error) {
 	if c.Queues == "" {
-		return c.queuesFile().Beside, nil
+		return c.queuesFile().OtherFunctions, nil
 	}
 	return c.queuesFile().Functions()
 }
@@ -31,17 +31,17 @@ func (s *Server) followQueuesFile(ctx context.Context) error {
 	if s.config.Queues == "" {
 		return nil
 	}
-	f := &reconcile.Follower{Service: s.reconciler(), Source: s.config.queuesFile(), SetFunctions: s.functions.Apply, Log: s.log}
+	f := &reconcile.Watcher{Service: s.reconciler(), Source: s.config.queuesFile(), SetFunctions: s.functions.Apply, Log: s.log}
 	if err := f.Start(ctx); err != nil {
 		return fmt.Errorf("--queues: %w", err)
 	}
-	s.follower = f
+	s.fileWatcher = f
 	return nil
 }
 
 func (s *Server) queuesFileError() error {
-	if s.follower == nil {
+	if s.fileWatcher == nil {
 		return nil
 	}
-	return s.follower.Trouble()
+	return s.fileWatcher.Err()
 }

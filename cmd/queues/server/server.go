@@ -59,8 +59,8 @@ type Server struct {
 	functions     *lambda.Functions
 	// handleKeys is nil without access keys and encryption keys.
 	handleKeys *handlekey.Service
-	// follower is nil without --queues.
-	follower *reconcile.Follower
+	// fileWatcher is nil without --queues.
+	fileWatcher *reconcile.Watcher
 	// bench is nil unless [Config.TestBench] is set.
 	bench *testBench
 

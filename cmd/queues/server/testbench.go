@@ -81,7 +81,7 @@ func (s *Server) testBenchAPI() *testbench.Bench {
 	if b == nil {
 		return nil
 	}
-	b.state.File = s.follower
+	b.state.File = s.fileWatcher
 	o := testbench.Options{
 		Engine:   s.engine,
 		Home:     s.Home(),

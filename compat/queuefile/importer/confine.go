@@ -45,7 +45,7 @@ func confine(d *draft.Draft, path string) error {
 		folder = filepath.Dir(path)
 	}
 	d.CheckPath = func(name string) error {
-		inside, err := isPlainlyInside(folder, name)
+		inside, err := isVisibleInside(folder, name)
 		if err != nil || inside {
 			return err
 		}
@@ -68,7 +68,7 @@ func checkLink(path string) error {
 	if !isLink(path) {
 		return nil
 	}
-	inside, err := isPlainlyInside(filepath.Dir(path), path)
+	inside, err := isVisibleInside(filepath.Dir(path), path)
 	if err != nil || inside {
 		return err
 	}
@@ -80,9 +80,9 @@ func isLink(path string) bool {
 	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
-// isPlainlyInside reports whether name, after its links, is in folder or below it, and not
+// isVisibleInside reports whether name, after its links, is in folder or below it, and not
 // hidden as .env and .aws/credentials are.
-func isPlainlyInside(folder, name string) (bool, error) {
+func isVisibleInside(folder, name string) (bool, error) {
 	folder, err := realPath(folder)
 	if err != nil {
 		return false, err

@@ -16,18 +16,18 @@ func (p *planner) apply(ctx context.Context) error {
 	for _, phase := range []func(context.Context, *step) error{p.putQueue, p.putRedrive, p.putSubscription, p.putRecord} {
 		for _, s := range p.steps {
 			if err := phase(ctx, s); err != nil {
-				return &PartlyAppliedError{Queue: p.title(s.Name), Err: err}
+				return &PartlyAppliedError{Queue: p.displayName(s.Name), Err: err}
 			}
 		}
 	}
 	for _, q := range p.dropped {
 		if err := p.drop(ctx, q); err != nil {
-			return &PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+			return &PartlyAppliedError{Queue: p.displayName(q.Name), Err: err}
 		}
 	}
 	for _, q := range p.shared {
 		if err := p.release(ctx, q); err != nil {
-			return &PartlyAppliedError{Queue: p.title(q.Name), Err: err}
+			return &PartlyAppliedError{Queue: p.displayName(q.Name), Err: err}
 		}
 	}
 	for _, key := range p.orphans {
@@ -89,18 +89,18 @@ func (p *planner) putQueue(ctx context.Context, s *step) error {
 			s.update.Attributes["FifoQueue"] = "true"
 		}
 		in := &sqs.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
-		made, refused := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
-		if refused != nil && refused.Kind != sqs.QueueNameExists {
-			return refused
+		created, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
+		if rejected != nil && rejected.Kind != sqs.QueueNameExists {
+			return rejected
 		}
 		q, err := p.Engine.LookupName(ctx, s.Name)
 		if err != nil {
 			return err
 		}
-		if s.after.ID = q.ID; made.Created {
+		if s.after.ID = q.ID; created.Created {
 			return nil
 		}
-		// Somebody else was faster, perhaps with other settings.
+		// Another caller created it first, perhaps with other settings.
 	}
 	return p.update(ctx, s, s.update)
 }
@@ -114,7 +114,7 @@ func (p *planner) putRedrive(ctx context.Context, s *step) error {
 
 func (p *planner) putSubscription(ctx context.Context, s *step) (err error) {
 	if s.setsSubscription && s.Subscription == nil {
-		err = except(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
+		err = ignoreCode(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
 	} else if s.setsSubscription {
 		_, err = p.Subscriptions.Declare(ctx, s.after, s.Subscription.AsChange())
 	}

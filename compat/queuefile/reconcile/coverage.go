@@ -9,7 +9,7 @@ import (
 
 // Covers reports whether the file declares a queue, and whether applying the file undoes
 // every change to its settings.
-func (f *Follower) Covers(ctx context.Context, q *engine.Queue) (declared, wholly bool, err error) {
+func (f *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, completely bool, err error) {
 	r, err := declarations.Get(ctx, f.Service.Engine, q.ID.String())
 	if owner := f.owner.Load(); err != nil || r.Dropped || owner == nil || r.Owner != *owner {
 		return false, false, err

@@ -16,5 +16,5 @@
 // Only a file that names its owner may prune. File names repeat, and an importer may skip a
 // queue that is still wanted. Imported files have no owner.
 //
-// Functions open ports on a node. Only that node's own file declares them: see [Follower].
+// Functions open ports on a node. Only that node's own file declares them: see [Watcher].
 package reconcile

@@ -26,8 +26,8 @@ func (e *PartlyAppliedError) Error() string { return e.Queue + ": " + e.Err.Erro
 // Unwrap returns the cause.
 func (e *PartlyAppliedError) Unwrap() error { return e.Err }
 
-// except returns nil for an error that has the code.
-func except(err error, code engine.Code) error {
+// ignoreCode returns nil for an error that has the code.
+func ignoreCode(err error, code engine.Code) error {
 	if engine.HasCode(err, code) {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"queues/engine"
 )
 
-// claim makes the queue's new record.
+// claim prepares the record that says which file owns the queue.
 func (p *planner) claim(ctx context.Context, s *step, want settings, left []string) {
 	old := p.records[s.before.ID.String()]
 	r := record{Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: s.Name, Settings: settings{}, Left: left, Sharers: without(old.Sharers, p.owner)}
@@ -45,7 +45,7 @@ func (p *planner) noteLeft(name engine.QueueName, what string) {
 	p.note(name, "the file no longer names %s. That stays until %s.", what, until)
 }
 
-// release gives up a queue that has left the file, and does not delete it.
+// release ends the ownership of a queue that has left the file. The queue stays.
 func (p *planner) release(ctx context.Context, q *engine.Queue) error {
 	if !p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"queues/engine"
 )
 
-// Caller is who brings a file. Home is the namespace of queues that name none.
+// Caller is who submits a file. Home is the namespace of queues that name none.
 type Caller struct {
 	Who      engine.Principal
 	Home     engine.Namespace
@@ -53,9 +53,9 @@ type Declared struct {
 
 // Summary names the first changes for a log, without values.
 func (p Plan) Summary() string {
-	const most = 20
+	const maxListed = 20
 	var parts []string
-	for _, c := range p.Changes[:min(len(p.Changes), most)] {
+	for _, c := range p.Changes[:min(len(p.Changes), maxListed)] {
 		part := c.Action + " " + c.Queue
 		for _, d := range c.Differences {
 			if c.Action == "update" {
@@ -64,7 +64,7 @@ func (p Plan) Summary() string {
 		}
 		parts = append(parts, part)
 	}
-	if more := len(p.Changes) - most; more > 0 {
+	if more := len(p.Changes) - maxListed; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	} else if parts == nil {
 		return "none"

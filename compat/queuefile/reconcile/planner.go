@@ -32,7 +32,7 @@ type planner struct {
 	dropped, shared []*engine.Queue
 	orphans         []string
 
-	out      Plan
+	result   Plan
 	problems []string
 }
 
@@ -48,8 +48,8 @@ type step struct {
 	record *record
 }
 
-// title names a queue briefly.
-func (p *planner) title(name engine.QueueName) string {
+// displayName returns the name of a queue, or its ARN if it is in another namespace.
+func (p *planner) displayName(name engine.QueueName) string {
 	if name.Namespace == p.caller.Home {
 		return name.Name
 	}
@@ -57,21 +57,21 @@ func (p *planner) title(name engine.QueueName) string {
 }
 
 func (p *planner) note(name engine.QueueName, format string, args ...any) {
-	p.out.Notes = append(p.out.Notes, p.title(name)+": "+fmt.Sprintf(format, args...))
+	p.result.Notes = append(p.result.Notes, p.displayName(name)+": "+fmt.Sprintf(format, args...))
 }
 
-func (p *planner) refuse(name engine.QueueName, format string, args ...any) {
-	p.problems = append(p.problems, p.title(name)+": "+fmt.Sprintf(format, args...))
+func (p *planner) reject(name engine.QueueName, format string, args ...any) {
+	p.problems = append(p.problems, p.displayName(name)+": "+fmt.Sprintf(format, args...))
 }
 
-func (p *planner) make(ctx context.Context, f *queuefile.File) (err error) {
+func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 	if p.records, err = p.readAll(ctx); err != nil {
 		return err
 	}
 	for _, e := range f.Entries(p.caller.Home) {
 		s := &step{Entry: e}
 		if p.named[e.Name] != nil {
-			p.refuse(e.Name, "the file declares this queue twice")
+			p.reject(e.Name, "the file declares this queue twice")
 		}
 		p.steps, p.named[e.Name] = append(p.steps, s), s
 		if err := p.find(ctx, s); err != nil {
@@ -84,7 +84,7 @@ func (p *planner) make(ctx context.Context, f *queuefile.File) (err error) {
 	for _, s := range p.steps {
 		if r := s.after.Redrive; r != nil && (s.before.Redrive == nil || s.before.Redrive.Target != r.Target) {
 			if target := p.named[r.Target]; target == nil || !target.after.RedriveAllow.Allows(s.Name) {
-				p.refuse(s.Name, "the file must declare %s, with no RedriveAllowPolicy that refuses this queue", r.Target.Name)
+				p.reject(s.Name, "the file must declare %s, with no RedriveAllowPolicy that denies this queue", r.Target.Name)
 			}
 		}
 	}
@@ -97,14 +97,14 @@ func (p *planner) make(ctx context.Context, f *queuefile.File) (err error) {
 	return nil
 }
 
-// reaches reports whether the caller may work in the queue's account.
-func (p *planner) reaches(name engine.QueueName) bool {
+// mayAccess reports whether the caller may work in the queue's account.
+func (p *planner) mayAccess(name engine.QueueName) bool {
 	return p.caller.Operator || name.Account == p.caller.Who.Account
 }
 
 func (p *planner) find(ctx context.Context, s *step) (err error) {
 	// A declared endpoint is trusted, and a plan would confirm a guessed secret.
-	if !p.reaches(s.Name) || s.Subscription != nil && !p.caller.Operator {
+	if !p.mayAccess(s.Name) || s.Subscription != nil && !p.caller.Operator {
 		return &engine.Error{Code: engine.AccessDenied, Text: "a file with subscriptions, or with queues of another account, needs queue:Operate"}
 	}
 	if err := p.allowed(ctx, engine.Access{Who: p.caller.Who, Name: s.Name}, engine.ActionInspect, engine.ActionListTags); err != nil {
@@ -136,7 +136,7 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 		return err
 	}
 	have, keys := settingsOf(s.before, sub), s.keys()
-	left := p.left(s, have)
+	left := p.leftovers(s, have)
 	if p.request.Prune {
 		keys, left = append(keys, left...), nil
 	}
@@ -145,7 +145,7 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 	if sub, err = p.subscription(ctx, s, sub == nil); err != nil {
 		return err
 	}
-	want, change := settingsOf(s.after, sub), Change{Action: "update", Queue: p.title(s.Name)}
+	want, change := settingsOf(s.after, sub), Change{Action: "update", Queue: p.displayName(s.Name)}
 	s.update = compat.Update{Attributes: map[string]string{}, Tags: map[string]string{}}
 	if s.creates {
 		have, change.Action = nil, "create"
@@ -159,13 +159,13 @@ func (p *planner) compare(ctx context.Context, s *step) error {
 		}
 	}
 	if s.creates || change.Differences != nil {
-		p.out.Changes = append(p.out.Changes, change)
+		p.result.Changes = append(p.result.Changes, change)
 	}
 	p.claim(ctx, s, want, left)
 	return p.checkRetention(ctx, s)
 }
 
-// checkRetention refuses a retention that would delete messages at once. Somebody may have
+// checkRetention rejects a retention that would delete messages at once. Somebody may have
 // raised it by hand to save them.
 func (p *planner) checkRetention(ctx context.Context, s *step) error {
 	if s.creates || s.after.Retention >= s.before.Retention {
@@ -174,17 +174,17 @@ func (p *planner) checkRetention(ctx context.Context, s *step) error {
 	p.note(s.Name, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
 	n, err := p.counts(ctx, s.before)
 	if !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention && !p.request.DeleteMessages {
-		p.refuse(s.Name, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
+		p.reject(s.Name, `a retention of %s would delete messages now: write MessageRetentionPeriod: %.0f, or run "queues apply --delete-messages"`,
 			s.after.Retention, s.before.Retention.Seconds())
 	}
 	return err
 }
 
-// left returns the settings that this file no longer declares but that are still in effect.
-func (p *planner) left(s *step, have settings) []string {
-	old, keys, usual := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
+// leftovers returns the settings that this file no longer declares but that are still in effect.
+func (p *planner) leftovers(s *step, have settings) []string {
+	old, keys, defaults := p.records[s.before.ID.String()], s.keys(), settingsOf(compat.DefaultQueue(s.Name), nil)
 	left := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
-		return old.Owner != p.owner || slices.Contains(keys, key) || have[key] == usual[key]
+		return old.Owner != p.owner || slices.Contains(keys, key) || have[key] == defaults[key]
 	})
 	slices.Sort(left)
 	return left
@@ -210,21 +210,21 @@ func (p *planner) project(s *step, keys []string) map[string]string {
 		}
 	}
 	if maps.Copy(s.after.Tags, s.Tags); len(s.after.Tags) > compat.MaxTags {
-		p.refuse(s.Name, "the queue would have more than %d tags", compat.MaxTags)
+		p.reject(s.Name, "the queue would have more than %d tags", compat.MaxTags)
 	}
 	if r := s.Redrive; r != nil {
 		s.after.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: s.Name.Namespace, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
 	}
-	switch after, wrong := compat.WithAttributes(s.after, attributes, p.Engine.Guarded()); {
-	case wrong == nil:
+	switch after, rejected := compat.WithAttributes(s.after, attributes, p.Engine.Guarded()); {
+	case rejected == nil:
 		s.after = after
 		if err := after.CheckLimits(s.before.Tags); err != nil {
-			p.refuse(s.Name, "%v", err)
+			p.reject(s.Name, "%v", err)
 		}
-	case wrong.Cause != nil:
-		p.refuse(s.Name, "%s %v", wrong.Message, wrong.Cause)
+	case rejected.Cause != nil:
+		p.reject(s.Name, "%s %v", rejected.Message, rejected.Cause)
 	default:
-		p.refuse(s.Name, "%s", wrong.Message)
+		p.reject(s.Name, "%s", rejected.Message)
 	}
 	return attributes
 }
@@ -234,7 +234,7 @@ func (p *planner) subscription(ctx context.Context, s *step, isNew bool) (sub *s
 	if s.Subscription != nil {
 		sub, s.setsSubscription, err = p.Subscriptions.Preview(ctx, s.after, s.Subscription.AsChange())
 		if engine.HasCode(err, engine.InvalidSubscription) || engine.HasCode(err, engine.InvalidEndpoint) {
-			p.refuse(s.Name, "subscription: %v", err)
+			p.reject(s.Name, "subscription: %v", err)
 			err = nil
 		} else if isNew && s.Subscription.SigningSecret.Value == "" {
 			p.note(s.Name, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")

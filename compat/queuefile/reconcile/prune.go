@@ -12,14 +12,14 @@ import (
 // findDropped finds the queues that this file declared earlier and no longer names.
 func (p *planner) findDropped(ctx context.Context) error {
 	for key, r := range p.records {
-		if !slices.Contains(r.owners(), p.owner) || !p.reaches(r.Queue) {
+		if !slices.Contains(r.owners(), p.owner) || !p.mayAccess(r.Queue) {
 			continue
 		}
 		if named := p.named[r.Queue]; named != nil && named.before.ID.String() == key {
 			continue
 		}
 		switch q, err := p.Engine.LookupName(ctx, r.Queue); {
-		case except(err, engine.QueueNotFound) != nil:
+		case ignoreCode(err, engine.QueueNotFound) != nil:
 			return err
 		case err != nil || q.ID.String() != key:
 			p.orphans = append(p.orphans, key)
@@ -35,9 +35,9 @@ func (p *planner) findDropped(ctx context.Context) error {
 	return p.checkDropped(ctx)
 }
 
-// checkDropped plans the deletions, and refuses those that would lose messages.
+// checkDropped plans the deletions, and rejects those that would lose messages.
 func (p *planner) checkDropped(ctx context.Context) error {
-	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.title(a.Name), p.title(b.Name)) })
+	slices.SortFunc(p.dropped, func(a, b *engine.Queue) int { return cmp.Compare(p.displayName(a.Name), p.displayName(b.Name)) })
 	for _, q := range p.dropped {
 		if !p.request.Prune {
 			p.noteLeft(q.Name, "this queue")
@@ -48,9 +48,9 @@ func (p *planner) checkDropped(ctx context.Context) error {
 			return err
 		}
 		if n > 0 && !p.request.DeleteMessages {
-			p.refuse(q.Name, "the queue still has messages (%d): empty it, or add --delete-messages", n)
+			p.reject(q.Name, "the queue still has messages (%d): empty it, or add --delete-messages", n)
 		}
-		p.out.Changes = append(p.out.Changes, Change{Action: "delete", Queue: p.title(q.Name), Messages: n})
+		p.result.Changes = append(p.result.Changes, Change{Action: "delete", Queue: p.displayName(q.Name), Messages: n})
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (p *planner) messages(ctx context.Context, q *engine.Queue) (int64, error) 
 	return n.Visible + n.InFlight + n.Delayed, err
 }
 
-// checkUnused refuses to delete the dead-letter queue of a queue that stays.
+// checkUnused rejects the deletion of the dead-letter queue of a queue that stays.
 func (p *planner) checkUnused(ctx context.Context, q *engine.Queue) error {
 	g, err := p.open(ctx, engine.ActionListSources, q)
 	if err != nil {
@@ -84,7 +84,7 @@ func (p *planner) checkUnused(ctx context.Context, q *engine.Queue) error {
 		s := p.named[source.Name]
 		moves := s != nil && (s.after.Redrive == nil || s.after.Redrive.Target != q.Name)
 		if !moves && !slices.ContainsFunc(p.dropped, func(d *engine.Queue) bool { return d.ID == source.ID }) {
-			p.refuse(q.Name, "the queue cannot be pruned: %s sends its dead letters to it", source.Name.Name)
+			p.reject(q.Name, "the queue cannot be pruned: %s sends its dead letters to it", source.Name.Name)
 		}
 	}
 	return err
@@ -104,7 +104,7 @@ func (p *planner) drop(ctx context.Context, q *engine.Queue) error {
 	if err = cmp.Or(err, denied); err == nil {
 		err = g.Delete(ctx)
 	}
-	if except(err, engine.QueueNotFound) != nil {
+	if ignoreCode(err, engine.QueueNotFound) != nil {
 		return err
 	}
 	return p.write(ctx, q.ID.String(), nil)

@@ -42,7 +42,7 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 		running[fn.Name] = fn
 	}
 	for _, fn := range functionsOf(f, c.Home) {
-		if have := running[fn.Name]; have.Queue != fn.Queue || jsonOf(queuefile.FromLambda(have)) != jsonOf(queuefile.FromLambda(fn)) {
+		if have := running[fn.Name]; have.Queue != fn.Queue || jsonOf(queuefile.FromEventSource(have)) != jsonOf(queuefile.FromEventSource(fn)) {
 			out.Notes = append(out.Notes, "The function "+fn.Name+" is not applied: it opens a port, so the server must read it with --queues.")
 		}
 	}
@@ -53,28 +53,28 @@ func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.Fi
 	p := &planner{
 		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name), unnamed: f.Owner == "",
 		home:  engine.Namespace{Account: cmp.Or(f.Account, c.Home.Account), Region: cmp.Or(f.Region, c.Home.Region)},
-		named: map[engine.QueueName]*step{}, out: Plan{Changes: []Change{}},
+		named: map[engine.QueueName]*step{}, result: Plan{Changes: []Change{}},
 	}
-	err := p.make(ctx, f)
+	err := p.plan(ctx, f)
 	if err == nil && !in.DryRun {
 		err = p.apply(ctx)
 	}
-	return p.out, err
+	return p.result, err
 }
 
 func functionsOf(f *queuefile.File, home engine.Namespace) (all []eventsource.Function) {
 	for _, e := range f.Entries(home) {
-		all = append(all, e.Lambdas()...)
+		all = append(all, e.EventSources()...)
 	}
 	return all
 }
 
 // Export returns a file of all queues in the namespaces. It holds no secret.
-func (s *Service) Export(ctx context.Context, c Caller, spaces []engine.Namespace) ([]byte, error) {
+func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) ([]byte, error) {
 	f := &queuefile.File{}
-	for _, space := range spaces {
-		n := queuefile.Namespace{Account: space.Account, Region: space.Region, Queues: map[string]*queuefile.Queue{}}
-		for p, more := (engine.ListQueuesParams{Namespace: space, Limit: pageSize}), true; more; {
+	for _, namespace := range namespaces {
+		n := queuefile.Namespace{Account: namespace.Account, Region: namespace.Region, Queues: map[string]*queuefile.Queue{}}
+		for p, more := (engine.ListQueuesParams{Namespace: namespace, Limit: pageSize}), true; more; {
 			page, err := s.Engine.ListQueues(ctx, c.Who, p)
 			if err != nil {
 				return nil, err
@@ -93,7 +93,7 @@ func (s *Service) Export(ctx context.Context, c Caller, spaces []engine.Namespac
 				q.Redrive = nil // its target was deleted, so no server would take it
 			}
 		}
-		if space == c.Home {
+		if namespace == c.Home {
 			f.Namespace = n
 		} else {
 			f.Namespaces = append(f.Namespaces, n)
@@ -120,7 +120,7 @@ func (s *Service) export(ctx context.Context, c Caller, q *engine.Queue) (*queue
 	out.Functions = map[string]queuefile.Function{}
 	for _, fn := range s.Functions() {
 		if fn.Queue == q.Name {
-			out.Functions[fn.Name] = queuefile.FromLambda(fn)
+			out.Functions[fn.Name] = queuefile.FromEventSource(fn)
 		}
 	}
 	return out, err
@@ -130,13 +130,13 @@ func (s *Service) export(ctx context.Context, c Caller, q *engine.Queue) (*queue
 // as none, so it differs from any file.
 func (s *Service) readableSubscription(ctx context.Context, q *engine.Queue) (*subscription.Subscription, error) {
 	sub, err := s.Subscriptions.Stored(ctx, q)
-	return sub, except(err, engine.InvalidSubscription)
+	return sub, ignoreCode(err, engine.InvalidSubscription)
 }
 
 // allowed returns the first denial of the actions. The queue need not exist.
 func (s *Service) allowed(ctx context.Context, a engine.Access, actions ...engine.Action) error {
 	for _, a.Action = range actions {
-		if _, err := s.Engine.OpenWith(ctx, a); except(err, engine.QueueNotFound) != nil {
+		if _, err := s.Engine.OpenWith(ctx, a); ignoreCode(err, engine.QueueNotFound) != nil {
 			return err
 		}
 	}

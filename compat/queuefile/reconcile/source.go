@@ -18,8 +18,8 @@ type Source struct {
 	Path string
 	// Home is the namespace of queues for which the file names none.
 	Home engine.Namespace
-	// Beside are the functions that the server has without the file.
-	Beside []eventsource.Function
+	// OtherFunctions are the functions that the server has without the file.
+	OtherFunctions []eventsource.Function
 }
 
 // loaded is a source with its secrets.
@@ -51,11 +51,11 @@ func (s Source) load(watch func(path string)) (l loaded, err error) {
 	if err != nil {
 		return l, err
 	}
-	l.functions = slices.Concat(s.Beside, functionsOf(l.file, s.Home))
+	l.functions = slices.Concat(s.OtherFunctions, functionsOf(l.file, s.Home))
 	return l, eventsource.ValidateFunctions(l.functions)
 }
 
-// ending is how a file ends. A higher one is better proof that the file is whole.
+// ending is how a file ends. A higher one is better proof that the file is complete.
 type ending int
 
 const (

@@ -17,54 +17,54 @@ import (
 	"queues/engine/configfile"
 )
 
-// A good file that cannot be applied is retried after firstRetry, slowing down to lastRetry.
-const firstRetry, lastRetry = time.Second, 30 * time.Second
+// A valid file that cannot be applied is retried after minRetryDelay, slowing down to maxRetryDelay.
+const minRetryDelay, maxRetryDelay = time.Second, 30 * time.Second
 
-// Follower applies a server's file at the start and after each change. It never prunes.
-type Follower struct {
+// Watcher applies a server's file at the start and after each change. It never prunes.
+type Watcher struct {
 	Service *Service
 	Source  Source
 	// SetFunctions replaces the functions of this node.
 	SetFunctions func([]eventsource.Function) error
 	Log          *slog.Logger
 
-	watcher *configfile.Watcher
-	trouble atomic.Pointer[error]
+	files     *configfile.Watcher
+	lastError atomic.Pointer[error]
 	// forced requests an apply even if the file is unchanged.
 	forced  atomic.Bool
 	owner   atomic.Pointer[string]
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	// Only the watcher's calls use these.
-	applied loaded
-	ending  ending
-	retry   *time.Timer
-	wait    time.Duration
+	// Only the callbacks of files use these.
+	applied    loaded
+	ending     ending
+	retry      *time.Timer
+	retryDelay time.Duration
 }
 
 // Start applies the file, unless ctx ends first, and then watches it until Close.
 //
-// A good file can fail for the store's state, such as a name that was just deleted. That stops
+// A valid file can fail for the store's state, such as a name that was just deleted. That stops
 // only a first start. Later the store has queues that clients need, so Start keeps retrying.
-func (f *Follower) Start(ctx context.Context) (err error) {
-	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+func (f *Watcher) Start(ctx context.Context) (err error) {
+	lifetime, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, stop)()
-	f.stop, f.retry = stop, time.NewTimer(lastRetry)
-	earlier, err := f.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
+	f.stop, f.retry = stop, time.NewTimer(maxRetryDelay)
+	declared, err := f.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
 	if err != nil {
 		stop()
 		return err
 	}
 	failed := func(err error) {
-		if old := f.trouble.Swap(&err); life.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
+		if old := f.lastError.Swap(&err); lifetime.Err() == nil && (old == nil || (*old).Error() != err.Error()) {
 			f.Log.Error("the queues file is not applied", slog.String("file", f.Source.Path), slog.Any("error", err))
 		}
 	}
-	f.watcher, err = configfile.Watch(configfile.Options{
+	f.files, err = configfile.Watch(configfile.Options{
 		Load: func(w *configfile.Watcher) error {
-			err := f.apply(life, w)
-			if err != nil && len(earlier) > 0 && life.Err() == nil {
+			err := f.apply(lifetime, w)
+			if err != nil && len(declared) > 0 && lifetime.Err() == nil {
 				failed(err)
 				return nil
 			}
@@ -82,7 +82,7 @@ func (f *Follower) Start(ctx context.Context) (err error) {
 	f.running.Go(func() {
 		for {
 			select {
-			case <-life.Done():
+			case <-lifetime.Done():
 				return
 			case <-f.retry.C:
 				f.Reload()
@@ -92,14 +92,14 @@ func (f *Follower) Start(ctx context.Context) (err error) {
 	return nil
 }
 
-func (f *Follower) apply(ctx context.Context, w *configfile.Watcher) error {
+func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 	f.retry.Stop()
 	l, err := f.read(w)
 	if err != nil {
 		return err
 	}
 	// A touch, or another key of a ConfigMap, must not undo a change by hand.
-	if !f.forced.Swap(false) && f.Trouble() == nil && reflect.DeepEqual(l, f.applied) {
+	if !f.forced.Swap(false) && f.Err() == nil && reflect.DeepEqual(l, f.applied) {
 		return nil
 	}
 	caller := Caller{Who: engine.Principal{Identity: auth.Server{}}, Home: f.Source.Home, Operator: true}
@@ -107,27 +107,27 @@ func (f *Follower) apply(ctx context.Context, w *configfile.Watcher) error {
 	if err == nil {
 		err = f.SetFunctions(l.functions)
 	}
-	if err != nil { // the store may be away, or a port taken
-		f.wait = min(max(2*f.wait, firstRetry), lastRetry)
-		f.retry.Reset(f.wait)
+	if err != nil { // the store may be unreachable, or a port in use
+		f.retryDelay = min(max(2*f.retryDelay, minRetryDelay), maxRetryDelay)
+		f.retry.Reset(f.retryDelay)
 		return err
 	}
-	f.wait, f.applied = 0, l
-	f.trouble.Store(nil)
+	f.retryDelay, f.applied = 0, l
+	f.lastError.Store(nil)
 	f.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(f.Source.Path))))
 	for _, note := range l.notes {
 		done.Notes = append(done.Notes, note.String())
 	}
 	for _, note := range done.Notes {
-		f.Log.Warn("the queues file needs a look", slog.String("note", note))
+		f.Log.Warn("warning about the queues file", slog.String("note", note))
 	}
 	f.Log.Info("applied the queues file", slog.String("file", f.Source.Path), slog.String("changes", done.Summary()))
 	return nil
 }
 
-// read refuses a file that looks cut off. It may still be valid: a retention of 1209600
-// that is cut to 120 would delete messages.
-func (f *Follower) read(w *configfile.Watcher) (loaded, error) {
+// read rejects a file that looks truncated. It may still be valid: a retention of 1209600
+// that is truncated to 120 would delete messages.
+func (f *Watcher) read(w *configfile.Watcher) (loaded, error) {
 	text := f.Source.text()
 	l, err := f.Source.load(w.Add)
 	switch {
@@ -143,22 +143,22 @@ func (f *Follower) read(w *configfile.Watcher) (loaded, error) {
 }
 
 // Reload applies the file now.
-func (f *Follower) Reload() {
+func (f *Watcher) Reload() {
 	f.forced.Store(true)
-	_ = f.watcher.Reload() // Failed logs the error
+	_ = f.files.Reload() // Failed logs the error
 }
 
-// Trouble returns why the latest version of the file is not applied, or nil.
-func (f *Follower) Trouble() error {
-	if err := f.trouble.Load(); err != nil {
+// Err returns why the latest version of the file is not applied, or nil.
+func (f *Watcher) Err() error {
+	if err := f.lastError.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
 // Close interrupts an apply and ends the watching.
-func (f *Follower) Close() error {
+func (f *Watcher) Close() error {
 	f.stop()
 	f.running.Wait()
-	return f.watcher.Close()
+	return f.files.Close()
 }

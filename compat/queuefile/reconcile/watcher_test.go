@@ -14,7 +14,7 @@ import (
 	"queues/engine/enginetest"
 )
 
-// The tests of plans are in gateway/admin/api, and those of a whole server in app.
+// The tests of plans are in gateway/admin/api, and those of a whole server in cmd/queues/server.
 
 // absentStore fails every read of records while it is away.
 type absentStore struct {
@@ -37,7 +37,7 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 	}})
 	e := node.Engine
 	var applies atomic.Int32
-	f := &Follower{
+	f := &Watcher{
 		Service:      &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
 		Source:       Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
 		SetFunctions: func([]eventsource.Function) error { applies.Add(1); return nil },
@@ -47,18 +47,18 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if f.watcher.Reload(); applies.Load() != 1 {
+	if f.files.Reload(); applies.Load() != 1 {
 		t.Error("an event applied the same file again")
 	}
 	if f.Reload(); applies.Load() != 2 {
 		t.Error("Reload did not apply the file")
 	}
 	store.away.Store(true)
-	if f.Reload(); !engine.HasCode(f.Trouble(), engine.Unavailable) {
-		t.Errorf("without the store: %v", f.Trouble())
+	if f.Reload(); !engine.HasCode(f.Err(), engine.Unavailable) {
+		t.Errorf("without the store: %v", f.Err())
 	}
 	store.away.Store(false)
-	if f.watcher.Reload(); f.Trouble() != nil || applies.Load() < 3 {
-		t.Errorf("with the store back: %v after %d applies", f.Trouble(), applies.Load())
+	if f.files.Reload(); f.Err() != nil || applies.Load() < 3 {
+		t.Errorf("with the store back: %v after %d applies", f.Err(), applies.Load())
 	}
 }

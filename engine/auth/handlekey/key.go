@@ -62,7 +62,7 @@ func (k key) retired() bool { return !k.Until.IsZero() }
 
 func (k key) expired(now time.Time) bool { return k.retired() && !now.Before(k.Until) }
 
-// current reports whether this node can sign with the key, with no end in sight.
+// current reports whether this node can sign with the key, and it is not retired.
 func (k key) current() bool { return k.secret != nil && !k.retired() }
 
 // retire ends the key at a time, unless it ends sooner.

@@ -18,12 +18,12 @@ const (
 	// maxKeys bounds the record, and the work that a forged handle causes. The oldest are dropped.
 	maxKeys = 32
 
-	// overlap is how long a key's handles work after it has stopped signing. No message stays
+	// gracePeriod is how long a key's handles work after it has stopped signing. No message stays
 	// in flight for longer.
-	overlap = 12 * time.Hour
-	// lead is how long a new key waits before it signs, where there may be other nodes. They
+	gracePeriod = 12 * time.Hour
+	// activationDelay is how long a new key waits before it signs, where there may be other nodes. They
 	// learn of it meanwhile, or are replaced if they are too old to know the record.
-	lead = 15 * time.Minute
+	activationDelay = 15 * time.Minute
 )
 
 // rotation decides, from the keys as they are, whether a new one replaces them.
@@ -127,11 +127,11 @@ func (s *Service) rotated(keys []key, m Material) []key {
 	next := newKey(m)
 	start := s.engine.Clock().Now().UTC()
 	if len(keys) > 0 && !s.engine.Embedded() {
-		start = start.Add(lead)
+		start = start.Add(activationDelay)
 		next.From = start
 	}
 	for i := range keys {
-		keys[i].retire(start.Add(overlap))
+		keys[i].retire(start.Add(gracePeriod))
 	}
 	return s.extended(keys, next)
 }

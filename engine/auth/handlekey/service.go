@@ -10,10 +10,10 @@ import (
 	"queues/engine"
 )
 
-// The pauses after the record could not be read or stored.
+// The delays of retries after the record could not be read or stored.
 const (
-	firstPause   = time.Second
-	longestPause = time.Minute
+	minRetryDelay = time.Second
+	maxRetryDelay = time.Minute
 )
 
 // Options configure a [Service]. All are required.
@@ -25,7 +25,7 @@ type Options struct {
 	Log         *slog.Logger
 }
 
-// Service gives one engine its handle keys.
+// Service supplies one engine with its handle keys.
 type Service struct {
 	engine *engine.Engine
 	o      Options
@@ -41,19 +41,19 @@ type Service struct {
 // when either has changed.
 func Topic() engine.Topic { return engine.RecordsOf(recordKind) }
 
-// Start gives the engine its keys, and follows them until Stop. Call it before the engine's
+// Start sets the engine's keys, and keeps them up to date until Stop. Call it before the engine's
 // first receive. It fails only if the store cannot be read.
 func Start(ctx context.Context, e *engine.Engine, o Options) (*Service, error) {
 	s := &Service{engine: e, o: o}
-	news := s.news()
-	// Only at a start: nodes with and without an encryption key file would take turns for ever.
+	notifications := s.notifications()
+	// Only at a start: nodes with and without an encryption key file would replace each other's keys forever.
 	err := s.refresh(ctx, s.weakerThanNeeded)
 	// A full disk must not prevent a start: deleting messages is the way out.
 	if s.keys == nil {
 		return nil, err
 	}
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
-	s.running.Go(func() { s.follow(ctx, news, err) })
+	s.running.Go(func() { s.watch(ctx, notifications, err) })
 	return s, nil
 }
 
@@ -97,7 +97,7 @@ func (s *Service) refresh(ctx context.Context, rotate rotation) error {
 	return err
 }
 
-// use hands the engine the keys: the current ones before the retired, and the newest first.
+// use sets the engine's keys: the current ones before the retired, and the newest first.
 func (s *Service) use(keys []key) {
 	s.keys = keys
 	var current, retired []engine.HandleKey
@@ -115,34 +115,34 @@ func (s *Service) use(keys []key) {
 	s.engine.SetHandleKeys(append(current, retired...))
 }
 
-// news returns what announces a change: of the record or the material, or a database that
+// notifications returns the channels that report a change: of the record or the material, or a database that
 // comes back and may have lost commits.
-func (s *Service) news() [2]<-chan struct{} {
+func (s *Service) notifications() [2]<-chan struct{} {
 	return [2]<-chan struct{}{records.Watch(s.engine), s.engine.Notified(engine.FreeLeases)}
 }
 
-// follow keeps the keys up to date. err is the result of the last attempt.
-func (s *Service) follow(ctx context.Context, news [2]<-chan struct{}, err error) {
-	var pause time.Duration
+// watch keeps the keys up to date. err is the result of the last attempt.
+func (s *Service) watch(ctx context.Context, notifications [2]<-chan struct{}, err error) {
+	var retryDelay time.Duration
 	for ctx.Err() == nil {
-		if err != nil && pause == 0 {
+		if err != nil && retryDelay == 0 {
 			s.o.Log.Warn("cannot bring the secret of the receipt handles up to date; trying again", slog.Any("error", err))
 		}
 		if err == nil {
-			pause = 0
+			retryDelay = 0
 		} else {
-			pause = min(max(2*pause, firstPause), longestPause)
+			retryDelay = min(max(2*retryDelay, minRetryDelay), maxRetryDelay)
 		}
-		await(ctx, news, pause)
+		await(ctx, notifications, retryDelay)
 		if ctx.Err() == nil {
-			news = s.news()
+			notifications = s.notifications()
 			err = s.refresh(ctx, never)
 		}
 	}
 }
 
-// await waits for news, for at most limit unless that is zero.
-func await(ctx context.Context, news [2]<-chan struct{}, limit time.Duration) {
+// await waits for a notification, for at most limit unless that is zero.
+func await(ctx context.Context, notifications [2]<-chan struct{}, limit time.Duration) {
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, limit)
@@ -150,7 +150,7 @@ func await(ctx context.Context, news [2]<-chan struct{}, limit time.Duration) {
 	}
 	select {
 	case <-ctx.Done():
-	case <-news[0]:
-	case <-news[1]:
+	case <-notifications[0]:
+	case <-notifications[1]:
 	}
 }

@@ -75,12 +75,12 @@ func (w *world) start(m Material) *node {
 	}))
 	w.t.Cleanup(n.service.Stop)
 	w.nodes = append(w.nodes, n)
-	w.tell()
+	w.notify()
 	return n
 }
 
-// tell brings the news to every node, and then that of their own changes.
-func (w *world) tell() {
+// notify notifies every node, and then again of the changes that they made.
+func (w *world) notify() {
 	for range 2 {
 		for _, n := range w.nodes {
 			n.wakeups.Notify(Topic())
@@ -132,7 +132,7 @@ func TestTheDataAloneForgesNoHandle(t *testing.T) {
 		stranger.accepts(n.handle(), false)
 
 		before := w.record().Version
-		w.tell()
+		w.notify()
 		if after := w.record().Version; after != before {
 			t.Errorf("nodes with different files keep writing: got version %d, want %d", after, before)
 		}
@@ -169,17 +169,17 @@ func TestANewKeySignsOnlyOnceAllNodesCanKnowIt(t *testing.T) {
 		older.handle()
 		a := w.start(accessKeys("a"))
 		older.accepts(a.handle(), true)
-		w.clock.Advance(lead)
+		w.clock.Advance(activationDelay)
 		older.accepts(a.handle(), false)
 
 		b := w.start(accessKeys("a"))
 		must(a.service.Rotate(t.Context()))
 		last := a.handle()
 		b.accepts(last, true)
-		w.tell()
-		w.clock.Advance(lead)
+		w.notify()
+		w.clock.Advance(activationDelay)
 		next := b.handle()
-		w.clock.Advance(overlap - time.Millisecond)
+		w.clock.Advance(gracePeriod - time.Millisecond)
 		b.accepts(last, true)
 		w.clock.Advance(time.Millisecond)
 		b.accepts(last, false)
@@ -195,7 +195,7 @@ func TestHandlesOutliveChangesOfTheKeysFile(t *testing.T) {
 		n = w.start(accessKeys("b", "c"))
 		n.accepts(handle, true)
 		n.material.Store(new(accessKeys("d")))
-		w.tell()
+		w.notify()
 		w.start(accessKeys("d")).accepts(handle, true)
 
 		// After a rotation, a key that has left the file unwraps nothing new.
@@ -214,7 +214,7 @@ func TestAnEncryptionKeyFileTakesOverFromAccessKeys(t *testing.T) {
 		both.Encryption = true
 		n := w.start(both)
 		n.accepts(handle, true)
-		w.clock.Advance(overlap)
+		w.clock.Advance(gracePeriod)
 		n.accepts(client.handle(), false)
 		next := n.handle()
 		w.start(accessKeys("a")).accepts(next, false)
@@ -230,7 +230,7 @@ func TestKeysThatTheStoreLacksAreStoredLater(t *testing.T) {
 			t.Error("a rotation that was not stored has succeeded")
 		}
 		w.full.Store(false)
-		time.Sleep(longestPause)
+		time.Sleep(maxRetryDelay)
 		synctest.Wait()
 		w.start(accessKeys("a")).accepts(handle, true)
 
@@ -242,7 +242,7 @@ func TestKeysThatTheStoreLacksAreStoredLater(t *testing.T) {
 		must(w.model.PutRecord(t.Context(), before))
 		n.wakeups.Notify(engine.FreeLeases)
 		synctest.Wait()
-		w.clock.Advance(overlap)
+		w.clock.Advance(gracePeriod)
 		restarted := w.start(accessKeys("a"))
 		restarted.accepts(next, true)
 		restarted.accepts(handle, false)

@@ -1,12 +1,10 @@
-// Package keyring knows the principals, the access keys with which they sign, and
-// the tokens that they send.
+// Package keyring holds the principals, with their access keys and bearer tokens.
 //
-// Principles:
-//
-//   - They are in a file that people write and programs change ([Issue],
-//     [SetDisabled], [Remove]), and there can be one root key in the environment.
-//   - A file that other users can write is refused. Errors in a new version are
-//     reported with their line, and the previous version stays in use.
+//   - They are in a YAML file. The environment can add one key of the root user.
+//   - [Issue], [SetDisabled] and [Remove] edit the file's tree. Comments and order stay,
+//     but blank lines and indentation do not.
+//   - A file that other users can write is rejected. So is an invalid version: the
+//     errors name their lines, and the previous version stays in use.
 //   - There is no polling. The file is reloaded when the OS reports a change, or
 //     on [Keyring.Reload].
 //   - No error, warning or log line has a secret, and no [Secret] prints itself.

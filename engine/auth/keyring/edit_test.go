@@ -155,7 +155,7 @@ func TestChangeAtOnce(t *testing.T) {
 }
 
 // A failed change says why and changes nothing.
-func TestChangeRefused(t *testing.T) {
+func TestChangeRejected(t *testing.T) {
 	t.Parallel()
 	path := write(t, byHand+`- {name: worker, account: "111122223333", id: AIDA2}`)
 	policy := write(t, `{"Statement": {"Effect": "Allow"}}`)

@@ -5,7 +5,7 @@ package keyring
 // has those that are enabled and too long to guess, or all if there is no such one. The
 // results must not be modified.
 func (k *Keyring) Secrets() (strong, all [][]byte) {
-	for _, p := range k.ring.Load().principals {
+	for _, p := range k.snapshot.Load().principals {
 		for _, key := range p.Keys {
 			secret := []byte(key.Secret.Reveal())
 			all = append(all, secret)

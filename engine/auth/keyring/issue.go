@@ -54,7 +54,7 @@ func (r *Request) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Issued is a new key or token. Its secret is nowhere else.
+// Issued is a new key or token. This is the only time that its secret is shown.
 type Issued struct {
 	Owner  *Principal
 	ID     string

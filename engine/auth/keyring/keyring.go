@@ -23,19 +23,19 @@ type Options struct {
 	Log *slog.Logger
 }
 
-// Any reports whether there are keys anywhere. It does not look into the file.
+// Any reports whether there are keys anywhere. It does not read the file.
 func (o *Options) Any() bool { return o.File != "" || o.inEnvironment() }
 
 // Keyring holds the current principals. It is safe for concurrent use.
 type Keyring struct {
-	options Options
-	ring    atomic.Pointer[ring]
-	files   *configfile.Watcher
+	options  Options
+	snapshot atomic.Pointer[snapshot]
+	files    *configfile.Watcher
 	// reloaded is the function of [Keyring.OnReload], or nil.
 	reloaded atomic.Pointer[func()]
 }
 
-// Open reads the keys and watches where they come from until Close. Its errors
+// Open reads the keys and watches their files until Close. Its errors
 // say what to do.
 func Open(o Options) (*Keyring, error) {
 	k := &Keyring{options: o}
@@ -47,7 +47,7 @@ func Open(o Options) (*Keyring, error) {
 				slog.Any("error", err))
 		},
 		Unwatched: func(err error) {
-			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "changes of the keys may go unnoticed until the server is told to read them",
+			o.Log.LogAttrs(context.Background(), slog.LevelWarn, "changes of the keys may go unnoticed until the next SIGHUP",
 				slog.Any("error", err))
 		},
 	})
@@ -81,13 +81,13 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 			return err
 		}
 	}
-	next := newRing(r.principals)
+	next := newSnapshot(r.principals)
 	if k.options.Prepare != nil {
 		for _, key := range next.keys {
 			key.Prepared = k.options.Prepare(key)
 		}
 	}
-	k.ring.Store(next)
+	k.snapshot.Store(next)
 	if reloaded := k.reloaded.Load(); reloaded != nil {
 		(*reloaded)()
 	}

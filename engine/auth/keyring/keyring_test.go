@@ -68,7 +68,7 @@ func issue(t *testing.T, path, name string, token bool) keyring.Issued {
 	return issued
 }
 
-// A key resolves to its principal, or to the reason for its refusal.
+// A key resolves to its principal, or to the reason for its rejection.
 func TestFind(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "keys.yaml")
@@ -135,7 +135,7 @@ func TestFindAllocates(t *testing.T) {
 }
 
 // The file is read again when it changes, in whichever way. A version with a
-// fault changes nothing.
+// error changes nothing.
 func TestReload(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "keys.yaml")
@@ -159,10 +159,10 @@ func TestReload(t *testing.T) {
 		t.Errorf("the log says %s", line)
 	}
 	if err := k.Reload(); err == nil {
-		t.Error("a file with a fault is read")
+		t.Error("a file with an error is read")
 	}
 	if _, err := k.Key(first.ID, noon); err != nil {
-		t.Errorf("after a fault: %v", err)
+		t.Errorf("after an error: %v", err)
 	}
 	if err := os.WriteFile(path, old, 0o600); err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestReloadSwappedFolder(t *testing.T) {
 	}
 }
 
-// A file writable by others is refused, wherever the path leads. A readable one
+// A file writable by others is rejected, wherever the path leads. A readable one
 // is accepted, since containers mount secrets that way.
 func TestAccess(t *testing.T) {
 	t.Parallel()

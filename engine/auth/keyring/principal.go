@@ -16,12 +16,12 @@ var (
 	ErrExpired  = errors.New("the principal has expired")
 )
 
-// Principal is somebody with keys. Without a policy it may do nothing by itself,
-// except as the root user of its account.
+// Principal is a user with access keys or tokens. Unless it is the root user of its account,
+// it may do only what a policy allows.
 type Principal struct {
 	Who      policy.Principal
 	Policies []*policy.Policy
-	// Expires is when all its keys end; zero for never.
+	// Expires is when its keys and tokens stop working; zero for never.
 	Expires time.Time
 	Keys    []*Key
 	Tokens  []*Token
@@ -46,8 +46,8 @@ type Credential struct {
 	Disabled bool
 }
 
-// Refused returns why the credential is not accepted at a time, or nil.
-func (c *Credential) Refused(now time.Time) error {
+// Check returns [ErrDisabled] or [ErrExpired] if the credential is not valid at a time.
+func (c *Credential) Check(now time.Time) error {
 	switch {
 	case c.Disabled:
 		return ErrDisabled
@@ -64,7 +64,7 @@ type Key struct {
 	// SessionToken is what a temporary key sends with each request; empty for a permanent
 	// key.
 	SessionToken Secret
-	// Limit is nil if the file gives none.
+	// Limit is nil if the file sets none.
 	Limit *Limit
 	// Prepared is what [Options.Prepare] returned for the key.
 	Prepared any
@@ -82,16 +82,16 @@ const (
 	tokenLength   = tokenIDLength + 1 + 43 // 32 bytes in Base64
 )
 
-// ring is an immutable snapshot of the principals.
-type ring struct {
+// snapshot is the principals at one moment. It is never modified.
+type snapshot struct {
 	principals []*Principal
 
 	keys   map[string]*Key
 	tokens map[string]*Token
 }
 
-func newRing(principals []*Principal) *ring {
-	r := &ring{principals: principals, keys: make(map[string]*Key), tokens: make(map[string]*Token)}
+func newSnapshot(principals []*Principal) *snapshot {
+	r := &snapshot{principals: principals, keys: make(map[string]*Key), tokens: make(map[string]*Token)}
 	for _, p := range principals {
 		for _, k := range p.Keys {
 			r.keys[k.ID] = k
@@ -106,11 +106,11 @@ func newRing(principals []*Principal) *ring {
 // Key finds an access key by its ID. The error is [ErrUnknown], [ErrDisabled] or
 // [ErrExpired]. With the last two it still returns the key.
 func (k *Keyring) Key(id string, now time.Time) (*Key, error) {
-	key := k.ring.Load().keys[id]
+	key := k.snapshot.Load().keys[id]
 	if key == nil {
 		return nil, ErrUnknown
 	}
-	return key, key.Refused(now)
+	return key, key.Check(now)
 }
 
 // Token returns the owner of a token. It returns the same errors as
@@ -127,7 +127,7 @@ func (k *Keyring) token(text string, now time.Time) (*Token, error) {
 	if len(text) != tokenLength {
 		return nil, ErrUnknown
 	}
-	token := k.ring.Load().tokens[text[:tokenIDLength]]
+	token := k.snapshot.Load().tokens[text[:tokenIDLength]]
 	if token == nil {
 		return nil, ErrUnknown
 	}
@@ -136,7 +136,7 @@ func (k *Keyring) token(text string, now time.Time) (*Token, error) {
 	if hash := sha256.Sum256(sent[:]); subtle.ConstantTimeCompare(hash[:], token.hash[:]) == 0 {
 		return nil, ErrUnknown
 	}
-	if err := token.Refused(now); err != nil {
+	if err := token.Check(now); err != nil {
 		return nil, err
 	}
 	return token, nil

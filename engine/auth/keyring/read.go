@@ -168,11 +168,7 @@ func ParseDate(text string) (time.Time, error) {
 
 // List reads the principals of a file, with warnings about it.
 func List(path string) ([]*Principal, []string, error) {
-	t, err := configfile.Follow(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	data, warnings, err := t.Read(path)
+	data, warnings, err := configfile.Read(path)
 	if err != nil {
 		return nil, nil, err
 	}

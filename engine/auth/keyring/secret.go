@@ -5,8 +5,7 @@ import (
 	"io"
 )
 
-// Secret is a text that does not print: not by any verb of fmt, in slog or in
-// JSON.
+// Secret is a string that fmt, slog and JSON never print.
 type Secret struct {
 	// text is a pointer because fmt cannot call methods on a value in an
 	// unexported field of another type. It then prints an address.

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// ErrEnded is returned for a session whose time is over.
+// ErrEnded is returned for a session that has expired.
 var ErrEnded = errors.New("the session has ended")
 
-// Sessions trades tokens for values that stand in for them for a while. It keeps
+// Sessions exchanges tokens for sessions that expire. It keeps
 // no state: every server with the same keys and the same Secret accepts them.
 //
-// A value is "TOKEN-ID.END.MAC". The MAC depends on Secret and on the token's hash, so
+// A session is "TOKEN-ID.END.MAC". The MAC depends on Secret and on the token's hash, so
 // neither a backup nor the keys file alone is enough to forge one.
 type Sessions struct {
 	Keys *Keyring
@@ -26,12 +26,12 @@ type Sessions struct {
 
 // Begin starts a session of the given duration. It returns the same errors as
 // [Keyring.Token].
-func (s *Sessions) Begin(token string, now time.Time, lasts time.Duration) (string, error) {
+func (s *Sessions) Begin(token string, now time.Time, lifetime time.Duration) (string, error) {
 	t, err := s.Keys.token(token, now)
 	if err != nil {
 		return "", err
 	}
-	return s.seal(t, now.Add(lasts).Unix()), nil
+	return s.sign(t, now.Add(lifetime).Unix()), nil
 }
 
 // Find returns the owner of a session. The error is [ErrEnded] or that of
@@ -40,20 +40,20 @@ func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
 	id, rest, _ := strings.Cut(session, ".")
 	seconds, _, _ := strings.Cut(rest, ".")
 	end, err := strconv.ParseInt(seconds, 10, 64)
-	t := s.Keys.ring.Load().tokens[id]
-	if err != nil || t == nil || !hmac.Equal([]byte(session), []byte(s.seal(t, end))) {
+	t := s.Keys.snapshot.Load().tokens[id]
+	if err != nil || t == nil || !hmac.Equal([]byte(session), []byte(s.sign(t, end))) {
 		return nil, ErrUnknown
 	}
 	if now.Unix() >= end {
 		return nil, ErrEnded
 	}
-	if err := t.Refused(now); err != nil {
+	if err := t.Check(now); err != nil {
 		return nil, err
 	}
 	return t.Owner, nil
 }
 
-func (s *Sessions) seal(t *Token, end int64) string {
+func (s *Sessions) sign(t *Token, end int64) string {
 	claim := t.ID + "." + strconv.FormatInt(end, 10) + "."
 	mac := hmac.New(sha256.New, append(t.hash[:], s.Secret[:]...))
 	mac.Write([]byte(claim))

@@ -48,25 +48,25 @@ func (b *box) derive(nonce []byte) cipher.AEAD {
 
 // seal encrypts in place. The text follows nonceBytes of room, and has the capacity for
 // tagBytes more.
-func (b *box) seal(room, bound []byte) []byte {
-	nonce := room[:nonceBytes]
+func (b *box) seal(buffer, additionalData []byte) []byte {
+	nonce := buffer[:nonceBytes]
 	_, _ = rand.Read(nonce) // never fails
-	return b.derive(nonce).Seal(nonce, nonce[nonceBytes/2:], room[nonceBytes:], bound)
+	return b.derive(nonce).Seal(nonce, nonce[nonceBytes/2:], buffer[nonceBytes:], additionalData)
 }
 
 // open decrypts in place.
-func (b *box) open(sealed, bound []byte) ([]byte, bool) {
+func (b *box) open(sealed, additionalData []byte) ([]byte, bool) {
 	if len(sealed) < nonceBytes+tagBytes {
 		return nil, false
 	}
 	nonce, text := sealed[:nonceBytes], sealed[nonceBytes:]
-	text, err := b.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, bound)
+	text, err := b.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, additionalData)
 	return text, err == nil
 }
 
-// sealCopy is seal for a text that must stay.
-func (b *box) sealCopy(text, bound []byte) []byte {
-	return b.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), bound)
+// sealCopy is like seal, but leaves the text unchanged.
+func (b *box) sealCopy(text, additionalData []byte) []byte {
+	return b.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), additionalData)
 }
 
 func randomKey() []byte {

@@ -15,7 +15,7 @@ import (
 )
 
 // recordKind is the kind of the records that hold data keys. PostgreSQL's function send
-// refuses plain text once there is one.
+// rejects plain text once there is one.
 const recordKind = "data-key"
 
 // commonID is the data key that hashes deduplication ids and seals records, but no message.
@@ -28,17 +28,17 @@ type wrapped struct {
 	// Key and Version name the material that wraps it.
 	Key     string `json:"key"`
 	Version int    `json:"version"`
-	// Made is the version that wrapped it first. It seals new messages only while that is
+	// FirstVersion is the version that wrapped it first. It seals new messages only while that is
 	// the newest.
-	Made   int    `json:"made"`
-	Sealed []byte `json:"sealed"`
+	FirstVersion int    `json:"made"`
+	Sealed       []byte `json:"sealed"`
 
 	id engine.KeyID
 	// stored is the version of its record; zero if the store may lack it.
 	stored int64
 }
 
-// dataKey is a data key with what the key file makes of it.
+// dataKey is a data key with the result of unwrapping it.
 type dataKey struct {
 	wrapped
 	// secret and box are nil if the file lacks the material.
@@ -51,14 +51,16 @@ type dataKey struct {
 }
 
 // wrap wraps a secret under the newest version of a key.
-func wrap(id engine.KeyID, secret []byte, k *Key, made int) wrapped {
-	w := wrapped{id: id, Key: k.Name, Version: k.Newest().Number, Made: made}
-	w.Sealed = k.Newest().box.sealCopy(secret, w.bound())
+func wrap(id engine.KeyID, secret []byte, k *Key, firstVersion int) wrapped {
+	w := wrapped{id: id, Key: k.Name, Version: k.Newest().Number, FirstVersion: firstVersion}
+	w.Sealed = k.Newest().box.sealCopy(secret, w.additionalData())
 	return w
 }
 
-// bound keeps whoever can write the store from giving a data key another role.
-func (w *wrapped) bound() []byte { return fmt.Appendf(nil, "%s %d %d", recordKind, w.id, w.Made) }
+// additionalData keeps whoever can write the store from giving a data key another role.
+func (w *wrapped) additionalData() []byte {
+	return fmt.Appendf(nil, "%s %d %d", recordKind, w.id, w.FirstVersion)
+}
 
 func randomID() engine.KeyID { return engine.KeyID(binary.BigEndian.Uint64(randomKey())>>2 | 1<<62) }
 
@@ -66,7 +68,7 @@ func (w *wrapped) record() engine.Record {
 	return engine.Record{Kind: recordKind, Key: fmt.Sprintf("%016x", int64(w.id)), Version: w.stored, Value: must(json.Marshal(w))}
 }
 
-// readRecord returns false for a record that names no data key. A damaged value gives a
+// readRecord returns false for a record that names no data key. A damaged value yields a
 // key that nothing unwraps.
 func readRecord(r engine.Record) (w wrapped, ok bool) {
 	id, err := strconv.ParseInt(r.Key, 16, 64)
@@ -91,7 +93,7 @@ func (w wrapped) unwrap(f *File) *dataKey {
 	if d.err = err; err != nil {
 		return d
 	}
-	secret, ok := v.box.open(slices.Clone(w.Sealed), w.bound())
+	secret, ok := v.box.open(slices.Clone(w.Sealed), w.additionalData())
 	if !ok {
 		d.err = keyError(engine.KeyInvalid, "The key file has other material for version %d of the encryption key %q than the data was encrypted with.", w.Version, w.Key)
 		return d

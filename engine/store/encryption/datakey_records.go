@@ -7,11 +7,11 @@ import (
 	"queues/engine"
 )
 
-// inTurn runs steps that read or write data keys, until one fails.
-func (s *Store) inTurn(ctx context.Context, steps ...func(context.Context) error) error {
+// withKeyLock runs steps that read or write data keys, until one fails.
+func (s *Store) withKeyLock(ctx context.Context, steps ...func(context.Context) error) error {
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.keyLock <- struct{}{}:
+		defer func() { <-s.keyLock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -71,8 +71,8 @@ func (s *Store) put(ctx context.Context, w wrapped) error {
 	return nil
 }
 
-// provide gives the store the data keys that it has lost, and makes the server's.
-func (s *Store) provide(ctx context.Context) error {
+// ensureDataKeys stores the data keys that the store has lost, and creates the server's.
+func (s *Store) ensureDataKeys(ctx context.Context) error {
 	for _, d := range s.ring.Load().keys {
 		if d.stored == 0 && d.Key != "" {
 			if err := s.put(ctx, d.wrapped); err != nil {
@@ -89,7 +89,7 @@ func (s *Store) provide(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.provideFor(ctx, r.file.server())
+	return s.ensureDataKeyFor(ctx, r.file.server())
 }
 
 // makeCommon stores a new common data key, in place of the ring's.
@@ -102,9 +102,9 @@ func (s *Store) makeCommon(ctx context.Context, r *ring) error {
 	return s.put(ctx, w)
 }
 
-// provideFor makes a data key for the newest version of a key, unless there is one. A file
+// ensureDataKeyFor makes a data key for the newest version of a key, unless there is one. A file
 // that does not open the common data key makes none.
-func (s *Store) provideFor(ctx context.Context, k *Key) error {
+func (s *Store) ensureDataKeyFor(ctx context.Context, k *Key) error {
 	r := s.ring.Load()
 	if common, _ := r.common(); common == nil || !k.Enabled || r.sealing[k.Name] != nil {
 		return nil
@@ -112,9 +112,9 @@ func (s *Store) provideFor(ctx context.Context, k *Key) error {
 	return s.put(ctx, wrap(randomID(), randomKey(), k, k.Newest().Number))
 }
 
-// learn returns a ring that has the data keys of these messages, which another node may
+// ringFor returns a ring that has the data keys of these messages, which another node may
 // have made a moment ago.
-func (s *Store) learn(ctx context.Context, n int, message func(int) *engine.Message) (*ring, error) {
+func (s *Store) ringFor(ctx context.Context, n int, message func(int) *engine.Message) (*ring, error) {
 	r := s.ring.Load()
 	var unknown []engine.KeyID
 	for i := range n {
@@ -125,7 +125,7 @@ func (s *Store) learn(ctx context.Context, n int, message func(int) *engine.Mess
 	if unknown == nil {
 		return r, nil
 	}
-	err := s.inTurn(ctx, s.load, func(context.Context) error {
+	err := s.withKeyLock(ctx, s.load, func(context.Context) error {
 		for _, id := range unknown {
 			if s.ring.Load().keys[id] == nil {
 				s.change(func(r *ring) *ring { return r.with(wrapped{id: id}) })

@@ -5,7 +5,7 @@
 // sealed under a key of its own, derived from a data key.
 //
 // The layer is there even without a key file. It passes everything through while the store
-// has no data key. Once it has one, the layer refuses what it would have to encrypt, and
+// has no data key. Once it has one, the layer rejects what it would have to encrypt, and
 // treats encrypted messages as unreadable, so that nobody ever receives ciphertext.
 //
 // DESIGN.md has the reasons.

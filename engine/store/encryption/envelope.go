@@ -37,14 +37,14 @@ func (k *dataKey) seal(m *engine.Message) engine.Message {
 		b = appendPart(appendPart(appendPart(b, a.Name), a.Type), a.Value)
 	}
 	b = append(append(b, m.Body...), make([]byte, tagBytes)...)
-	k.box.seal(b[1:len(b)-tagBytes], boundTo(out.Large))
+	k.box.seal(b[1:len(b)-tagBytes], additionalDataOf(out.Large))
 	out.Body = unsafe.String(&b[0], len(b)) // nobody else has b
 	return out
 }
 
-// boundTo ties an envelope to its large body. Ids and queues change when a message moves,
+// additionalDataOf ties an envelope to its large body. Ids and queues change when a message moves,
 // so it is tied to neither.
-func boundTo(l *engine.LargeBody) []byte {
+func additionalDataOf(l *engine.LargeBody) []byte {
 	if l == nil {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (k *dataKey) open(m *engine.Message) error {
 	if m.Body == "" || m.Body[0] != envelopeVersion {
 		return errDamaged
 	}
-	content, ok := k.box.open([]byte(m.Body[1:]), boundTo(m.Large))
+	content, ok := k.box.open([]byte(m.Body[1:]), additionalDataOf(m.Large))
 	if !ok {
 		return errDamaged
 	}
@@ -90,8 +90,8 @@ func unpack(content []byte, m *engine.Message) error {
 	return nil
 }
 
-// blank removes all of a message that is sealed.
-func blank(m *engine.Message) {
+// clearContent removes all of a message that is sealed.
+func clearContent(m *engine.Message) {
 	m.Body, m.Attributes, m.Trace = "", nil, ""
 	if strings.HasPrefix(m.Dedup, hashedDedup) {
 		m.Dedup = ""

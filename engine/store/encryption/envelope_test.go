@@ -29,14 +29,14 @@ func testKey() *dataKey {
 func TestXAES(t *testing.T) {
 	t.Parallel()
 	for _, v := range []struct {
-		key           byte
-		bound, sealed string
+		key                    byte
+		additionalData, sealed string
 	}{
 		{1, "", "ce546ef63c9cc60765923609b33a9a1974e96e52daf2fcf7075e2271"},
 		{3, "c2sp.org/XAES-256-GCM", "986ec1832593df5443a179437fd083bf3fdb41abd740a21f71eb769d"},
 	} {
 		sealed := append([]byte("ABCDEFGHIJKLMNOPQRSTUVWX"), must(hex.DecodeString(v.sealed))...)
-		text, _ := newBox(bytes.Repeat([]byte{v.key}, keyBytes)).open(sealed, []byte(v.bound))
+		text, _ := newBox(bytes.Repeat([]byte{v.key}, keyBytes)).open(sealed, []byte(v.additionalData))
 		equal(t, string(text), "XAES-256-GCM")
 	}
 }
@@ -64,7 +64,7 @@ func TestStoredForms(t *testing.T) {
 	check(t, r.open(&got))
 	equal(t, cmp.Diff(m, got), "")
 
-	for _, change := range []func(*wrapped){func(w *wrapped) { w.id++ }, func(w *wrapped) { w.Made++ }} {
+	for _, change := range []func(*wrapped){func(w *wrapped) { w.id++ }, func(w *wrapped) { w.FirstVersion++ }} {
 		w := r.keys[7].wrapped
 		change(&w)
 		wantCode(t, w.unwrap(file).err, engine.KeyInvalid)

@@ -28,7 +28,7 @@ type Key struct {
 // Version is one material of a key.
 type Version struct {
 	Number int
-	// Created is a note for people.
+	// Created is the date of creation, for information only.
 	Created string
 	box     *box
 	// handleSecret is derived from the material; see [Keys.HandleSecrets].

@@ -9,12 +9,12 @@ import (
 	"queues/engine/configfile"
 )
 
-// Keys follows a key file. It is safe for concurrent use.
+// Keys watches a key file. It is safe for concurrent use.
 type Keys struct {
 	path  string
 	log   *slog.Logger
 	files *configfile.Watcher
-	// stale is true while the latest version of the file is refused.
+	// stale is true while the latest version of the file is rejected.
 	stale atomic.Bool
 
 	mu   sync.Mutex
@@ -36,7 +36,7 @@ func OpenKeys(path string, log *slog.Logger) (*Keys, error) {
 			log.Error("cannot reload the encryption keys; the previous keys stay in use", slog.Any("error", err))
 		},
 		Unwatched: func(err error) {
-			log.Warn("changes of the encryption keys may go unnoticed until the server is told to read them", slog.Any("error", err))
+			log.Warn("changes of the encryption keys may go unnoticed until the next SIGHUP", slog.Any("error", err))
 		},
 	})
 	if err != nil {
@@ -82,8 +82,8 @@ func (k *Keys) load(files *configfile.Watcher) error {
 	return nil
 }
 
-// follow calls changed with the present file and all later ones.
-func (k *Keys) follow(changed func(*File)) {
+// watch calls changed with the present file and all later ones.
+func (k *Keys) watch(changed func(*File)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.changed = changed
@@ -112,11 +112,7 @@ func (k *Keys) HandleSecrets() [][]byte {
 
 // ReadFile reads a key file once.
 func ReadFile(path string) (f *File, warnings []string, err error) {
-	t, err := configfile.Follow(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	data, warnings, err := t.Read(path)
+	data, warnings, err := configfile.Read(path)
 	if err != nil {
 		return nil, nil, err
 	}

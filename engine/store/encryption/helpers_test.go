@@ -88,7 +88,7 @@ func blankNode(t *testing.T) *node {
 	return &node{t: t, clock: clock, model: storetest.NewModel(clock, nil)}
 }
 
-// beside starts another node, which hears no news of this one. An empty path is no key file.
+// beside starts another node, which gets no notifications from this one. An empty path is no key file.
 func (n *node) beside(path string, prepare ...func(*flaky)) *node {
 	n.t.Helper()
 	log, wakeups := slog.New(slog.DiscardHandler), engine.NewWakeups(n.clock)
@@ -177,7 +177,7 @@ func (n *node) send(q *engine.Queue, bodies string) {
 	}
 }
 
-func (n *node) refuses(q *engine.Queue, code engine.Code) {
+func (n *node) rejectsSends(q *engine.Queue, code engine.Code) {
 	n.t.Helper()
 	before := len(n.stored(q))
 	_, err := n.try(q, "refused")

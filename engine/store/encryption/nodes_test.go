@@ -46,9 +46,9 @@ func TestFullDiskDoesNotPreventAStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := blankNode(t).beside(keyFile(t), func(f *flaky) { f.full.Store(true) })
 		q := n.queue("q", "")
-		n.refuses(q, engine.Unavailable)
+		n.rejectsSends(q, engine.Unavailable)
 		n.below.full.Store(false)
-		time.Sleep(firstPause)
+		time.Sleep(minRetryDelay)
 		synctest.Wait()
 		equal(t, len(n.records(recordKind)), 2)
 		n.send(q, "m")
@@ -63,7 +63,7 @@ func TestLostDataKeysAreStoredAgain(t *testing.T) {
 		n.send(q, "a")
 		n.below.full.Store(true)
 		check(t, n.Replace(t.Context(), n.loseDataKeys))
-		n.refuses(q, engine.Unavailable)
+		n.rejectsSends(q, engine.Unavailable)
 		wantCode(t, n.beside("").want(q, "").KeyError, engine.KeyInvalid)
 		n.below.full.Store(false)
 		n.send(q, "a2")
@@ -81,7 +81,7 @@ func TestLostDataKeysAreStoredAgain(t *testing.T) {
 func (n *node) watch() {
 	n.o.Keys = must(OpenKeys(n.path, slog.New(slog.DiscardHandler)))
 	n.t.Cleanup(func() { n.o.Keys.Close() })
-	n.o.Keys.follow(n.reload)
+	n.o.Keys.watch(n.reload)
 }
 
 func TestRewrap(t *testing.T) {
@@ -109,7 +109,7 @@ func TestRewrap(t *testing.T) {
 	rewraps(`{[{server 2 0 [1]} {own 2 0 [1]}] []}`)
 
 	// A node that lacks the new version goes on with what it has.
-	check(t, stale.inTurn(t.Context(), stale.load, stale.provide))
+	check(t, stale.withKeyLock(t.Context(), stale.load, stale.ensureDataKeys))
 	stale.want(own, "b c")
 	stale.send(own, "d")
 

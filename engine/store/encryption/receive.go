@@ -12,11 +12,11 @@ import (
 const (
 	// maxClaims bounds how often a receive starts over.
 	maxClaims = 8
-	// damagedPause is how long a damaged message stays hidden after a receive has met it.
-	damagedPause = time.Minute
+	// damagedVisibilityTimeout is how long a damaged message stays hidden after a receive has found it.
+	damagedVisibilityTimeout = time.Minute
 )
 
-// Receive decrypts the messages, and passes by those whose key cannot be used.
+// Receive decrypts the messages, and skips those whose key cannot be used.
 func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
 	for range maxClaims {
 		r := s.ring.Load()
@@ -30,7 +30,7 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 				res.KeyError = r.keys[res.PassedBy].err
 			}
 			if len(r.unreadable) > 0 && !res.More && !res.Limited {
-				s.troubles.note(p.Queue, res.PassedBy)
+				s.stats.recordSkip(p.Queue, res.PassedBy)
 			}
 			return res, nil
 		}
@@ -48,9 +48,9 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 // openAll decrypts a receive's messages, and takes out those that it cannot deliver.
 func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.ReceiveResult) error {
 	all := res.Messages
-	r, err := s.learn(ctx, len(all), func(i int) *engine.Message { return &all[i].Message })
+	r, err := s.ringFor(ctx, len(all), func(i int) *engine.Message { return &all[i].Message })
 	if err != nil {
-		return errors.Join(err, s.giveBack(ctx, queue, nil, all))
+		return errors.Join(err, s.returnUndelivered(ctx, queue, nil, all))
 	}
 	var damaged, undone []engine.Delivery
 	var stopped map[string]bool
@@ -82,28 +82,28 @@ func (s *Store) openAll(ctx context.Context, queue engine.QueueID, res *engine.R
 		return nil
 	}
 	res.More = true
-	if err := s.giveBack(ctx, queue, damaged, undone); err != nil && kept == 0 {
+	if err := s.returnUndelivered(ctx, queue, damaged, undone); err != nil && kept == 0 {
 		return err
 	}
-	return nil // what was not given back returns at its deadline
+	return nil // the other messages become visible at their deadline
 }
 
-// giveBack hides damaged messages for a while, and undoes the receive of the others. A
+// returnUndelivered hides damaged messages for a while, and undoes the receive of the others. A
 // damaged one keeps its receive, so that it becomes a dead letter like any that fails.
-func (s *Store) giveBack(ctx context.Context, queue engine.QueueID, damaged, undone []engine.Delivery) error {
+func (s *Store) returnUndelivered(ctx context.Context, queue engine.QueueID, damaged, undone []engine.Delivery) error {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 	hide := engine.ChangeVisibilityParams{Queue: queue}
 	for _, d := range damaged {
-		s.troubles.damaged.Add(1)
+		s.stats.damaged.Add(1)
 		s.o.Log.LogAttrs(ctx, slog.LevelError, "an encrypted message is damaged and cannot be delivered",
 			slog.String("queue_id", queue.String()), slog.String("message_id", d.ID.String()))
-		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedPause})
+		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedVisibilityTimeout})
 	}
 	var refs []engine.Ref
 	for _, d := range undone {
 		// Release needs them in flight, which they are not after a timeout of zero.
-		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedPause})
+		hide.Changes = append(hide.Changes, engine.Change{Ref: d.Ref, Timeout: damagedVisibilityTimeout})
 		refs = append(refs, d.Ref)
 	}
 	_, err := s.ChangeVisibility(ctx, hide)
@@ -119,7 +119,7 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 	if err != nil {
 		return m, err
 	}
-	r, err := s.learn(ctx, 1, func(int) *engine.Message { return &m })
+	r, err := s.ringFor(ctx, 1, func(int) *engine.Message { return &m })
 	if err == nil {
 		err = r.open(&m)
 	}
@@ -131,7 +131,7 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 
 // Peek decrypts the messages, or sets their KeyError.
 func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
-	cut := p.BodyBytes
+	maxBodyBytes := p.BodyBytes
 	if s.o.Keys != nil {
 		p.BodyBytes = engine.WholeBody // only a whole envelope opens; MaxPeekBytes bounds the page
 	}
@@ -139,25 +139,25 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 	if err != nil {
 		return res, err
 	}
-	r, err := s.learn(ctx, len(res.Messages), func(i int) *engine.Message { return &res.Messages[i].Message })
+	r, err := s.ringFor(ctx, len(res.Messages), func(i int) *engine.Message { return &res.Messages[i].Message })
 	if err != nil {
 		return engine.PeekResult{}, err
 	}
 	for i := range res.Messages {
-		if m := &res.Messages[i]; m.Key != 0 || len(m.Body) > cut {
-			r.openPeeked(m, cut)
+		if m := &res.Messages[i]; m.Key != 0 || len(m.Body) > maxBodyBytes {
+			r.openPeeked(m, maxBodyBytes)
 		}
 	}
 	return res, nil
 }
 
-func (r *ring) openPeeked(m *engine.Peeked, cut int) {
+func (r *ring) openPeeked(m *engine.Peeked, maxBodyBytes int) {
 	if m.KeyError = r.open(&m.Message); m.KeyError != nil {
-		blank(&m.Message)
+		clearContent(&m.Message)
 		return
 	}
 	m.BodyBytes, m.Bytes = m.BodySize(), m.Size()
-	if len(m.Body) > cut {
-		m.Body = string([]byte(m.Body[:cut])) // lets go of the rest
+	if len(m.Body) > maxBodyBytes {
+		m.Body = string([]byte(m.Body[:maxBodyBytes])) // frees the rest
 	}
 }

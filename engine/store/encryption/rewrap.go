@@ -48,7 +48,7 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 			}
 			k := file.byID[w.Key]
 			if err == nil && w.Version < k.Newest().Number {
-				next := wrap(w.id, d.secret, k, w.Made)
+				next := wrap(w.id, d.secret, k, w.FirstVersion)
 				next.stored = w.stored
 				err = s.put(ctx, next)
 				done[w.Key]++
@@ -63,14 +63,14 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 		}
 		return err
 	}
-	err := s.inTurn(ctx, s.load, s.giveUpCommon, s.provide, rewrapAll, report)
+	err := s.withKeyLock(ctx, s.load, s.replaceLostCommon, s.ensureDataKeys, rewrapAll, report)
 	return res, err
 }
 
-// giveUpCommon replaces the common data key if the server's key has left its material
-// behind. A file that is only out of date must not replace it. Nor does it while subscriptions
+// replaceLostCommon replaces the common data key if the server's key no longer has its
+// material. A file that is only out of date must not replace it. Nor does it while subscriptions
 // need it: they would be lost, even if the material turned up again.
-func (s *Store) giveUpCommon(ctx context.Context) error {
+func (s *Store) replaceLostCommon(ctx context.Context) error {
 	r := s.ring.Load()
 	d, server := r.keys[commonID], r.file.server()
 	if d == nil || d.err == nil || d.Key == server.Name && d.Version >= server.Newest().Number {

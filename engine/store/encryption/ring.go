@@ -29,7 +29,7 @@ func newRing(f *File, keys map[engine.KeyID]*dataKey) *ring {
 			r.unreadable = append(r.unreadable, id)
 		}
 		k, err := f.find(d.Key)
-		if err != nil || d.Made != k.Newest().Number {
+		if err != nil || d.FirstVersion != k.Newest().Number {
 			continue
 		}
 		// Nodes may each have made one. A key that the store lacks would lose its messages.

@@ -23,7 +23,7 @@ type privateFields struct {
 var private = map[string]privateFields{
 	// Its filter, and the new value of a field.
 	"triage-task": {},
-	// An endpoint's or a function's answer.
+	// An endpoint's or a function's response.
 	"consumer": {names: []string{"last_error"}, optional: true},
 	// An endpoint's query may hold a token.
 	subscriptionKind: {names: []string{"endpoint", "headers", "secrets"}},
@@ -38,7 +38,7 @@ func (s *Store) sealerOfRecords(ctx context.Context, kind string) (func([]byte) 
 		return func(value []byte) []byte { return value }, nil
 	}
 	if s.ring.Load().keys[commonID] == nil {
-		if err := s.inTurn(ctx, s.load, s.provide); err != nil {
+		if err := s.withKeyLock(ctx, s.load, s.ensureDataKeys); err != nil {
 			return nil, err
 		}
 	}

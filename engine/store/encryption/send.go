@@ -24,7 +24,7 @@ func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hash
 		if k == nil || err != nil || sealer != nil && (hasher != nil || q.Kind != engine.FIFO) {
 			return sealer, hasher, err
 		}
-		err = s.inTurn(ctx, s.load, s.provide, func(ctx context.Context) error { return s.provideFor(ctx, k) })
+		err = s.withKeyLock(ctx, s.load, s.ensureDataKeys, func(ctx context.Context) error { return s.ensureDataKeyFor(ctx, k) })
 	}
 	if err == nil {
 		err = &engine.Error{Code: engine.Unavailable, Text: "the encryption keys keep changing"}

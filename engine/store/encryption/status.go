@@ -9,56 +9,56 @@ import (
 	"queues/engine"
 )
 
-// maxPassed bounds the queues that are remembered as passed by. Deleted ones stay among them.
-const maxPassed = 100_000
+// maxSkippedQueues bounds the map of queues whose receives skip messages. Deleted queues stay in it.
+const maxSkippedQueues = 100_000
 
-// troubles is what this node has seen of unreadable messages.
-type troubles struct {
-	// version grows whenever a result of [Store.Trouble] may have changed.
+// unreadableStats is what this node has seen of unreadable messages.
+type unreadableStats struct {
+	// version grows whenever a result of [Store.KeyErrors] may have changed.
 	version, damaged atomic.Uint64
-	// lacking is the result of [Store.Lacking].
-	lacking atomic.Uint64
+	// unreadableVersion is the result of [Store.UnreadableVersion].
+	unreadableVersion atomic.Uint64
 
 	mu sync.Mutex
-	// passed has the data key that the last empty receive of a queue passed by.
-	passed map[engine.QueueID]engine.KeyID
+	// skipped has the data key that the last empty receive of a queue skipped.
+	skipped map[engine.QueueID]engine.KeyID
 }
 
-// note records the PassedBy of an empty receive.
-func (t *troubles) note(queue engine.QueueID, key engine.KeyID) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.passed[queue] == key {
+// recordSkip records the PassedBy of an empty receive.
+func (u *unreadableStats) recordSkip(queue engine.QueueID, key engine.KeyID) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.skipped[queue] == key {
 		return
 	}
-	if t.passed == nil || len(t.passed) >= maxPassed {
-		t.passed = map[engine.QueueID]engine.KeyID{}
+	if u.skipped == nil || len(u.skipped) >= maxSkippedQueues {
+		u.skipped = map[engine.QueueID]engine.KeyID{}
 	}
-	if t.passed[queue] = key; key == 0 {
-		delete(t.passed, queue)
+	if u.skipped[queue] = key; key == 0 {
+		delete(u.skipped, queue)
 	}
-	t.version.Add(1)
+	u.version.Add(1)
 }
 
-// review forgets the keys that a new ring can read.
-func (t *troubles) review(r *ring) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	maps.DeleteFunc(t.passed, func(_ engine.QueueID, key engine.KeyID) bool { return !r.cannotRead(key) })
+// forgetReadable forgets the keys that a new ring can read.
+func (u *unreadableStats) forgetReadable(r *ring) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	maps.DeleteFunc(u.skipped, func(_ engine.QueueID, key engine.KeyID) bool { return !r.cannotRead(key) })
 	if len(r.unreadable) == 0 {
-		t.lacking.Store(0)
+		u.unreadableVersion.Store(0)
 	} else {
-		t.lacking.Store(t.version.Load() + 1)
+		u.unreadableVersion.Store(u.version.Load() + 1)
 	}
-	t.version.Add(1)
+	u.version.Add(1)
 }
 
-// Trouble returns why the queue takes no sends, and why its receives on this node pass
-// messages by. Either may be nil.
-func (s *Store) Trouble(q *engine.Queue) (sends, receives error) {
-	s.troubles.mu.Lock()
-	key := s.troubles.passed[q.ID]
-	s.troubles.mu.Unlock()
+// KeyErrors returns why the queue rejects sends, and why its receives on this node skip
+// messages. Either may be nil.
+func (s *Store) KeyErrors(q *engine.Queue) (sends, receives error) {
+	s.stats.mu.Lock()
+	key := s.stats.skipped[q.ID]
+	s.stats.mu.Unlock()
 	r := s.ring.Load()
 	if r.cannotRead(key) {
 		receives = r.keys[key].err
@@ -67,20 +67,20 @@ func (s *Store) Trouble(q *engine.Queue) (sends, receives error) {
 	return sends, receives
 }
 
-// Lacking is zero while every data key can be read. Otherwise it changes with the keys.
-func (s *Store) Lacking() uint64 { return s.troubles.lacking.Load() }
+// UnreadableVersion is zero while every data key can be read. Otherwise it changes with the keys.
+func (s *Store) UnreadableVersion() uint64 { return s.stats.unreadableVersion.Load() }
 
-// TroubleVersion changes whenever a result of Lacking or Trouble may have, for the same queue.
-func (s *Store) TroubleVersion() uint64 { return s.troubles.version.Load() }
+// KeyErrorsVersion changes whenever a result of UnreadableVersion or KeyErrors may have, for the same queue.
+func (s *Store) KeyErrorsVersion() uint64 { return s.stats.version.Load() }
 
 // Status is the state of encryption on this node.
 type Status struct {
-	// Stale is true while the latest version of the key file is refused.
+	// Stale is true while the latest version of the key file is rejected.
 	Stale bool
 	// Missing is not nil while the store has been encrypted and this node has no key file, or
 	// one without the material of the server's own key. It says which.
 	Missing error
-	// Damaged counts how often a receive has met a message that its key does not open.
+	// Damaged counts how often a receive has found a message that its key does not open.
 	Damaged uint64
 }
 
@@ -89,7 +89,7 @@ func (s *Store) Status() Status {
 	return Status{
 		Stale:   s.o.Keys != nil && s.o.Keys.stale.Load(),
 		Missing: s.ring.Load().missing(),
-		Damaged: s.troubles.damaged.Load(),
+		Damaged: s.stats.damaged.Load(),
 	}
 }
 

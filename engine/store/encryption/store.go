@@ -28,32 +28,32 @@ type Store struct {
 	ring atomic.Pointer[ring]
 	// changing orders the changes of ring. It is never held over I/O.
 	changing sync.Mutex
-	// turn holds a token while somebody reads or writes data keys. Only calls that lack a
+	// keyLock holds a token while a call reads or writes data keys. Only calls that lack a
 	// key wait for it.
-	turn chan struct{}
+	keyLock chan struct{}
 	// reloaded holds a token after the key file was read.
 	reloaded chan struct{}
-	troubles troubles
+	stats    unreadableStats
 	stop     context.CancelFunc
 	done     chan struct{}
 }
 
-// Wrap reads the store's data keys, and follows them and the key file until Stop.
+// Wrap reads the store's data keys, and watches them and the key file until Stop.
 func Wrap(ctx context.Context, store engine.Store, o Options) (*Store, error) {
-	s := &Store{Store: store, o: o, turn: make(chan struct{}, 1), reloaded: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &Store{Store: store, o: o, keyLock: make(chan struct{}, 1), reloaded: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ring.Store(newRing(nil, map[engine.KeyID]*dataKey{}))
 	if o.Keys != nil {
-		o.Keys.follow(s.reload)
+		o.Keys.watch(s.reload)
 		<-s.reloaded
 	}
-	news := s.news()
-	if err := s.inTurn(ctx, s.load); err != nil {
+	notifications := s.notifications()
+	if err := s.withKeyLock(ctx, s.load); err != nil {
 		return nil, err
 	}
 	// A full disk must not prevent a start: deleting messages is the way out.
-	err := s.inTurn(ctx, s.provide, s.sealSubscriptions)
+	err := s.withKeyLock(ctx, s.ensureDataKeys, s.sealSubscriptions)
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
-	go s.follow(ctx, news, err)
+	go s.watch(ctx, notifications, err)
 	return s, nil
 }
 
@@ -85,7 +85,7 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 	old := s.ring.Load()
 	r := next(old)
 	s.ring.Store(r)
-	s.troubles.review(r)
+	s.stats.forgetReadable(r)
 	for _, id := range r.unreadable {
 		if !slices.Contains(old.unreadable, id) {
 			s.o.Log.Warn("messages under a data key cannot be read", slog.String("data_key", r.keys[id].record().Key), slog.Any("error", r.keys[id].err))
@@ -103,7 +103,7 @@ func (s *Store) change(next func(*ring) *ring) *ring {
 	return r
 }
 
-// wake makes one receiver of each queue look again. It wakes the next if there is more.
+// wake makes one receiver of each queue try again. It wakes the next if there is more.
 func (s *Store) wake(queues ...engine.QueueID) {
 	reports := make([]engine.Report, len(queues))
 	for i, id := range queues {
@@ -112,51 +112,51 @@ func (s *Store) wake(queues ...engine.QueueID) {
 	s.o.Wakeups.Report(reports)
 }
 
-// news returns what announces a change of the data keys by others: another node's, or a
+// notifications returns the channels that report a change of the data keys by others: another node's, or a
 // database that comes back and may have lost commits.
-func (s *Store) news() [2]<-chan struct{} {
+func (s *Store) notifications() [2]<-chan struct{} {
 	return [2]<-chan struct{}{s.o.Wakeups.Notified(engine.RecordsOf(recordKind)), s.o.Wakeups.Notified(engine.FreeLeases)}
 }
 
-// The pauses after the data keys could not be read or stored.
-const firstPause, longestPause = time.Second, time.Minute
+// The delays of retries after the data keys could not be read or stored.
+const minRetryDelay, maxRetryDelay = time.Second, time.Minute
 
-// follow keeps the ring up to date. err is the result of the last attempt.
-func (s *Store) follow(ctx context.Context, news [2]<-chan struct{}, err error) {
+// watch keeps the ring up to date. err is the result of the last attempt.
+func (s *Store) watch(ctx context.Context, notifications [2]<-chan struct{}, err error) {
 	defer close(s.done)
-	for pause := time.Duration(0); ctx.Err() == nil; {
+	for retryDelay := time.Duration(0); ctx.Err() == nil; {
 		wait, cancel := ctx, func() {}
 		if err == nil {
-			pause = 0
+			retryDelay = 0
 		} else {
-			if pause == 0 {
+			if retryDelay == 0 {
 				s.o.Log.Warn("cannot bring the data keys up to date; trying again", slog.Any("error", err))
 			}
-			pause = min(max(2*pause, firstPause), longestPause)
-			wait, cancel = context.WithTimeout(ctx, pause)
+			retryDelay = min(max(2*retryDelay, minRetryDelay), maxRetryDelay)
+			wait, cancel = context.WithTimeout(ctx, retryDelay)
 		}
 		select {
 		case <-wait.Done():
 		case <-s.reloaded:
-		case <-news[0]:
-		case <-news[1]:
+		case <-notifications[0]:
+		case <-notifications[1]:
 		}
 		cancel()
-		news = s.news()
-		err = s.inTurn(ctx, s.load, s.provide, s.sealSubscriptions)
+		notifications = s.notifications()
+		err = s.withKeyLock(ctx, s.load, s.ensureDataKeys, s.sealSubscriptions)
 	}
 }
 
 // Replace runs a function that replaces all of the store's data, and then reads the data
 // keys again. No send may be under way.
 func (s *Store) Replace(ctx context.Context, replace func() error) error {
-	return s.inTurn(ctx, func(ctx context.Context) error {
+	return s.withKeyLock(ctx, func(ctx context.Context) error {
 		if err := replace(); err != nil {
 			return err
 		}
 		s.change((*ring).replaced)
 		// The data is replaced whatever happens here. A send stores what it lacks.
-		if s.load(ctx) != nil || s.provide(ctx) != nil || s.sealSubscriptions(ctx) != nil {
+		if s.load(ctx) != nil || s.ensureDataKeys(ctx) != nil || s.sealSubscriptions(ctx) != nil {
 			s.o.Wakeups.Notify(engine.RecordsOf(recordKind))
 		}
 		return nil

@@ -29,9 +29,9 @@ func TestContentIsSealedAndComesBack(t *testing.T) {
 		equal(t, cmp.Diff(fullMessage(), got), "")
 	}
 	equal(t, peeked.Bytes, m.Size())
-	cut := must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 4})).Messages[0]
-	equal(t, cut.Body, "priv")
-	equal(t, cut.BodyBytes, m.BodySize())
+	maxBodyBytes := must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 4})).Messages[0]
+	equal(t, maxBodyBytes.Body, "priv")
+	equal(t, maxBodyBytes.BodyBytes, m.BodySize())
 
 	n.after(SetEnabled(n.path, ServerName, false))
 	_, err := n.Received(ctx, q.ID, d.Ref)
@@ -60,9 +60,9 @@ func TestTheKeyOfAQueue(t *testing.T) {
 		equal(t, must(n.Encrypts(q)), want != "")
 	}
 	for _, id := range []string{"nobody", "alias/own", arn + "key/", arn + "own", "arn:aws:sqs:us-east-1:000000000000:key/own"} {
-		n.refuses(n.queue("q"+id, id), engine.KeyNotFound)
+		n.rejectsSends(n.queue("q"+id, id), engine.KeyNotFound)
 	}
-	n.refuses(n.queue("denied", "theirs"), engine.KeyDenied)
+	n.rejectsSends(n.queue("denied", "theirs"), engine.KeyDenied)
 }
 
 func TestDisabledKeyLosesNothing(t *testing.T) {
@@ -72,17 +72,17 @@ func TestDisabledKeyLosesNothing(t *testing.T) {
 		q := n.queue(name, "own")
 		n.send(q, "a1")
 		n.after(SetEnabled(n.path, "own", false))
-		n.refuses(q, engine.KeyDisabled)
+		n.rejectsSends(q, engine.KeyDisabled)
 		n.setKey(q, "")
 		n.send(q, "a2 b1")
 		check(t, n.want(q, readable).KeyError)
 		wantCode(t, n.want(q, "").KeyError, engine.KeyDisabled)
-		_, passed := n.Trouble(q)
-		wantCode(t, passed, engine.KeyDisabled)
+		_, skipped := n.KeyErrors(q)
+		wantCode(t, skipped, engine.KeyDisabled)
 
 		n.after(SetEnabled(n.path, "own", true))
-		_, passed = n.Trouble(q)
-		check(t, passed)
+		_, skipped = n.KeyErrors(q)
+		check(t, skipped)
 		n.want(q, map[string]string{"q": "a1", "q.fifo": "a1 a2"}[name])
 	}
 }
@@ -124,12 +124,12 @@ func TestWithoutTheRightFile(t *testing.T) {
 	bare := n.beside("")
 	wantCode(t, bare.want(q, "").KeyError, engine.KeyNotFound)
 	wantCode(t, must(bare.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 9})).Messages[0].KeyError, engine.KeyNotFound)
-	bare.refuses(q, engine.KeyNotFound)
+	bare.rejectsSends(q, engine.KeyNotFound)
 
 	wrong := n.beside(keyFile(t))
 	wantCode(t, wrong.want(q, "").KeyError, engine.KeyInvalid)
-	wrong.refuses(q, engine.KeyInvalid)
-	wrong.refuses(fifo, engine.KeyInvalid)
+	wrong.rejectsSends(q, engine.KeyInvalid)
+	wrong.rejectsSends(fifo, engine.KeyInvalid)
 	wantCode(t, wrong.Health(t.Context()), engine.KeyInvalid)
 	// A rotation and a rewrap are the way out if the right file is lost for good.
 	wrong.watch()
@@ -155,7 +155,7 @@ func TestNodeWithoutAFileStoresNoPlainTextOnceAnotherHasOne(t *testing.T) {
 		bare.o.Wakeups.Notify(engine.RecordsOf(recordKind))
 		synctest.Wait()
 		wantCode(t, bare.Health(ctx), engine.KeyNotFound)
-		bare.refuses(own, engine.KeyNotFound)
+		bare.rejectsSends(own, engine.KeyNotFound)
 		bare.send(open, "plain")
 
 		g := must(bare.engine.Reopen(ctx, engine.ActionSend, own.Name, own.ID))
@@ -184,7 +184,7 @@ func TestWrongFileLeavesNoTrace(t *testing.T) {
 	check(t, Rotate(path, ServerName))
 	wrong := n.beside(path)
 	for _, q := range []*engine.Queue{q, own, fifo} {
-		wrong.refuses(q, engine.KeyInvalid)
+		wrong.rejectsSends(q, engine.KeyInvalid)
 	}
 
 	right := n.beside(n.path)
@@ -285,7 +285,7 @@ func TestDamagedMessageBlocksOnlyItsGroup(t *testing.T) {
 	n.want(q, "b1")
 	n.want(q, "")
 	equal(t, n.Status().Damaged, 1)
-	n.clock.Advance(damagedPause)
+	n.clock.Advance(damagedVisibilityTimeout)
 	n.want(q, "a2")
 	equal(t, must(n.Peek(t.Context(), engine.PeekParams{Queue: dead.ID, Limit: 1})).Messages[0].KeyError, error(errDamaged))
 

@@ -30,7 +30,7 @@ func (s *Store) sealSubscriptions(ctx context.Context) error {
 			continue
 		}
 		r.Value = sealed
-		// A node that changed it meanwhile has sealed it, or brings news when it leaves.
+		// A node that changed it meanwhile has sealed it, or causes a notification when it leaves.
 		if _, err := s.Store.PutRecord(ctx, r); err != nil && !engine.HasCode(err, engine.RecordChanged) {
 			return err
 		}

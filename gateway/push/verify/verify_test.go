@@ -19,7 +19,7 @@ func TestPush(t *testing.T) {
 	for name, c := range map[string]struct {
 		secret, body, signature string
 		age                     int64
-		refusal                 string
+		wantError               string
 	}{
 		"Good":        {secret, body, good, 300, ""},
 		"Rotated":     {secret, body, other + " " + good, 0, ""},
@@ -38,7 +38,7 @@ func TestPush(t *testing.T) {
 			r.Header.Set("webhook-timestamp", "1797465600")
 			r.Header.Set("webhook-signature", c.signature)
 			got, err := Push(r, c.secret, limit)
-			if c.refusal == "" && string(got) != body || c.refusal != "" && (got != nil || !strings.Contains(err.Error(), c.refusal)) {
+			if c.wantError == "" && string(got) != body || c.wantError != "" && (got != nil || !strings.Contains(err.Error(), c.wantError)) {
 				t.Errorf("%s: got %.60q, %v", name, got, err)
 			}
 		})

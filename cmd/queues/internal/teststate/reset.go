@@ -27,7 +27,7 @@ type State struct {
 	Consumers     *consumer.Registry
 	Subscriptions *subscription.Service
 	// File is nil without a queues file.
-	File *reconcile.Follower
+	File *reconcile.Watcher
 
 	// changing orders resets and restores.
 	changing sync.Mutex
@@ -83,7 +83,7 @@ func (s *State) resumeConsumers(ctx context.Context, r reset) error {
 type reset struct {
 	scope
 	keep      bool
-	file      *reconcile.Follower
+	file      *reconcile.Watcher
 	applyFile bool
 }
 
@@ -157,7 +157,7 @@ func (s *State) prompt() {
 
 func (s *State) applyFile() error {
 	s.File.Reload()
-	if err := s.File.Trouble(); err != nil {
+	if err := s.File.Err(); err != nil {
 		return &apitypes.Error{Status: http.StatusConflict, Code: "file_not_applied", Message: "It is done, but the queues file cannot be applied: " + err.Error()}
 	}
 	return nil

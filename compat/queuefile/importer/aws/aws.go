@@ -1,5 +1,5 @@
 // Package aws reads the queues of one AWS account and region. It changes nothing there.
-// It also tells other commands the region and the credentials that the AWS CLI would find.
+// It also finds, for other commands, the region and the credentials that the AWS CLI would use.
 //
 // It uses the SDK so that profiles, single sign-on and roles work as in the AWS CLI.
 package aws
