@@ -1,9 +1,8 @@
 package bench
 
 import (
-	"bytes"
-	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"queues/cmd/queues/loadgen"
@@ -23,16 +22,18 @@ func measureOf(messages int64) loadgen.Measure {
 	return loadgen.Measure{Messages: messages, Jobs: messages, Elapsed: time.Second, Latency: &loadgen.Histogram{}}
 }
 
-func TestProgressTellsLines(t *testing.T) {
+func TestProgressShowsTheCurrentRate(t *testing.T) {
 	t.Parallel()
-	var out bytes.Buffer
-	p := newProgress(&out)
-	done := p.observe()
-	p.tell(10, 0) // too soon
-	p.shown = p.shown.Add(-linePace)
-	p.tell(500, 3)
-	done()
-	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, " messages/s  3 failures\n") || strings.Contains(got, "\x1b") {
-		t.Errorf("got %q", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var got string
+		p := progress{show: func(line string) { got = line }}
+		p.beginPhase()
+		time.Sleep(time.Second)
+		p.report(10, 0)
+		time.Sleep(time.Second)
+		p.report(500, 3)
+		if want := "  2 s  490 messages/s  3 failures"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }

@@ -3,7 +3,6 @@ package bench
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -37,8 +36,8 @@ type Options struct {
 	Signer *loadgen.Signer
 	// PID is the server's process; 0 to look for it.
 	PID int
-	// Progress receives progress output. It may be a terminal.
-	Progress io.Writer
+	// Progress, if set, receives a line of text every second.
+	Progress func(line string)
 }
 
 // maxBody bounds a message well above what any server takes, in bytes.

@@ -69,8 +69,7 @@ func (r *run) measure(ctx context.Context) (loadgen.Measure, error) {
 
 // window loads for the duration.
 func (r *run) window(ctx context.Context, newJob func(int) loadgen.Job) (loadgen.Measure, error) {
-	done := r.observe()
-	defer done()
+	r.progress.beginPhase()
 	before := r.memory()
 	m, err := loadgen.Run(ctx, r.server, r.options(0), newJob)
 	r.grown(before)
@@ -78,7 +77,7 @@ func (r *run) window(ctx context.Context, newJob func(int) loadgen.Job) (loadgen
 }
 
 func (r *run) options(jobs int64) loadgen.Options {
-	o := loadgen.Options{Conns: r.Connections, Jobs: jobs, Tolerant: true, Progress: r.progress.tell}
+	o := loadgen.Options{Conns: r.Connections, Jobs: jobs, Tolerant: true, Progress: r.progress.report}
 	if jobs == 0 {
 		o.Duration = r.Duration
 	}
@@ -132,8 +131,7 @@ func (r *run) quietly(messages int) loadgen.Options {
 // rounds measures receives or deletes, which consume messages. Each round fills the
 // queue, measures and cleans up. The first is a warm-up.
 func (r *run) rounds(ctx context.Context, w loadgen.Work) (loadgen.Measure, error) {
-	done := r.observe()
-	defer done()
+	r.progress.beginPhase()
 	n := r.bounded(20 * r.Connections * r.Batch)
 	var total loadgen.Measure
 	for round := 0; total.Elapsed < r.Duration; round++ {

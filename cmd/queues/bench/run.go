@@ -29,10 +29,10 @@ var errStopped = errors.New("stopped before its end")
 // run is one run.
 type run struct {
 	Options
-	server *loadgen.Server
-	queue  string
-	result Result
-	progress
+	server   *loadgen.Server
+	queue    string
+	result   Result
+	progress progress
 }
 
 // Run creates a queue, loads it and deletes it. Failures under load are in the result.
@@ -45,7 +45,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	if err != nil {
 		return Result{}, err
 	}
-	r := &run{Options: o, server: &loadgen.Server{Name: o.Endpoint, Wire: wire, PID: o.PID, Redials: true}, progress: newProgress(o.Progress)}
+	r := &run{Options: o, server: &loadgen.Server{Name: o.Endpoint, Wire: wire, PID: o.PID, Redials: true}, progress: progress{show: o.Progress}}
 	r.result = Result{
 		Endpoint: o.Endpoint, Protocol: protocolNames[o.Protocol], FIFO: o.FIFO, Groups: o.Groups, Action: o.Action, Batch: o.Batch,
 		BodyBytes: o.Body, Connections: o.Connections, Signed: o.Signer != nil,
@@ -67,7 +67,6 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		}
 	}()
 	measured, err := r.measure(ctx)
-	r.clear()
 	if err != nil {
 		if ctx.Err() != nil {
 			err = errStopped

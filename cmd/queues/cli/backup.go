@@ -39,14 +39,14 @@ type backupCommand struct {
 // Help appears below the usage.
 func (backupCommand) Help() string { return tokenHelp }
 
-func (c backupCommand) validate() error {
+func (c backupCommand) AfterApply() error {
 	if c.Store != "" || server.IsDatabaseURL(c.To) {
 		return server.ErrNoBackups
 	}
 	if c.Admin == off {
 		return errors.New("--admin: the admin port is off, and a backup comes through it: give the address of one that is on")
 	}
-	_, err := Dial(c.Admin, "")
+	_, err := newClient(c.Admin, "")
 	return errors.Join(err, require(c.To != "", "the name of the file is empty: give one, or a folder"),
 		require(c.Keep == nil || *c.Keep > 0, "--keep: use at least 1"),
 		require(c.Keep == nil || c.To != standardStream, "--keep needs a folder, not standard output"),
@@ -55,14 +55,14 @@ func (c backupCommand) validate() error {
 		require(c.Metrics == "" || c.Every != nil, "--metrics needs --every"))
 }
 
-func (c backupCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (c backupCommand) Run(ctx context.Context, env Env) error {
 	switch {
 	case c.Keep != nil:
-		return c.series(ctx, stdout, stderr)
+		return c.series(ctx, env.Out, env.Err)
 	case c.To == standardStream:
-		return c.pipe(ctx, stdout, stderr)
+		return c.pipe(ctx, env.Out, env.Err)
 	}
-	return c.single(ctx, stdout, stderr)
+	return c.single(ctx, env.Out, env.Err)
 }
 
 // single writes one copy to a file. It does not prove it, so it can also rescue damaged data.
@@ -145,7 +145,10 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to make a copy\n", c.Admin)
-	resp, err := askAdmin(ctx, c.Admin, http.MethodPost, admin.BackupPath, "made no backup")
+	resp, err := callOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodPost, admin.BackupPath, "made no backup")
+	if statusOf(err) == http.StatusNotImplemented {
+		return 0, "", fmt.Errorf("%s: %w: %w", c.Admin, backup.ErrNoCopies, cmp.Or(errors.Unwrap(err), err))
+	}
 	if err != nil {
 		return 0, "", err
 	}
@@ -160,24 +163,23 @@ func (c backupCommand) download(ctx context.Context, w, stderr io.Writer) (size 
 	if c.To == standardStream {
 		w = interruptibleWriter{ctx, w}
 	}
-	hash, shown := sha256.New(), newProgress(stderr, size)
-	defer shown.clear()
-	body := io.TeeReader(resp.Body, io.MultiWriter(hash, shown, alive(func() { stall.Reset(backupStall) })))
+	hash := sha256.New()
+	progress := newByteProgress(stderr, size)
+	defer progress.end()
+	body := io.TeeReader(resp.Body, io.MultiWriter(hash, progress, writerFunc(func(b []byte) (int, error) {
+		stall.Reset(backupStall)
+		return len(b), nil
+	})))
 	var last []byte
 	if _, err = io.Copy(w, io.LimitReader(body, size-1)); err == nil {
 		last, err = io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
 	}
 	if err != nil {
-		return 0, "", fmt.Errorf("the backup was cut off after %s of %s: %w", megabytes(shown.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
+		return 0, "", fmt.Errorf("the backup was cut off after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
 	}
-	if sum = hex.EncodeToString(hash.Sum(nil)); shown.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
-		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", shown.done, size)
+	if sum = hex.EncodeToString(hash.Sum(nil)); progress.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
+		return 0, "", fmt.Errorf("the copy did not arrive as it was sent (%d of %d bytes): try again", progress.done, size)
 	}
 	_, err = w.Write(last)
 	return size, sum, err
 }
-
-// alive is a writer that calls itself at each write.
-type alive func()
-
-func (a alive) Write(b []byte) (int, error) { a(); return len(b), nil }

@@ -57,3 +57,13 @@ func interruptibleStdin(ctx context.Context) io.ReadCloser {
 	}()
 	return r
 }
+
+// isTerminal reports whether w is a character device.
+func isTerminal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"queues/gateway/admin"
 )
@@ -145,25 +147,6 @@ func TestBackupInterrupted(t *testing.T) {
 	}
 }
 
-// Progress is redrawn on a terminal, and printed in lines elsewhere.
-func TestTransferProgress(t *testing.T) {
-	t.Parallel()
-	var out bytes.Buffer
-	p := newProgress(&out, 4e6)
-	p.pace, p.next = 0, p.begun
-	p.Write(make([]byte, 1e6))
-	if got := out.String(); !strings.HasPrefix(got, " 25 %, 1.0 MB of 4.0 MB, ") || !strings.HasSuffix(got, "/s\n") {
-		t.Errorf("got %q", got)
-	}
-	out.Reset()
-	p.terminal = true
-	p.Write(make([]byte, 3e6))
-	p.clear()
-	if got := out.String(); !strings.Contains(got, "100 %, 4.0 MB of 4.0 MB") || strings.Contains(got, "\n") {
-		t.Errorf("got %q", got)
-	}
-}
-
 // fromElsewhere is a listener whose callers seem to be on another machine.
 type fromElsewhere struct{ net.Listener }
 
@@ -191,4 +174,19 @@ func TestBackupFromElsewhere(t *testing.T) {
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("%v is left behind, %v", left, err)
 	}
+}
+
+func TestTransferProgress(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		progress := newByteProgress(&out, 4e6)
+		progress.Write(make([]byte, 1e6))
+		time.Sleep(time.Second)
+		progress.Write(make([]byte, 1e6))
+		progress.end()
+		if want := " 50 %, 2.0 MB of 4.0 MB, 2.0 MB/s\n"; out.String() != want {
+			t.Errorf("got %q, want %q", &out, want)
+		}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"time"
 
@@ -49,30 +48,32 @@ func (c benchCommand) options() bench.Options {
 	return o
 }
 
-func (c benchCommand) validate() error {
+func (c benchCommand) AfterApply() error {
 	o := c.options()
 	return errors.Join(o.Validate(),
 		require(!c.Sign || o.Signer != nil, "--sign: there is nothing to sign with: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"))
 }
 
-func (c benchCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (c benchCommand) Run(ctx context.Context, env Env) error {
 	region, err := aws.Region(ctx, c.Region)
 	if err != nil {
 		return err
 	}
 	c.Region = region
 	o := c.options()
-	o.Progress = stderr
+	screen := newScreen(env.Err, env.ErrWidth, false)
+	o.Progress = func(line string) { screen.progress(0, 0, "%s", line) }
 	result, failed := bench.Run(ctx, o)
+	screen.endProgress()
 	if !result.Measured() {
 		return failed
 	}
 	if c.JSON {
-		e := json.NewEncoder(stdout)
+		e := json.NewEncoder(env.Out)
 		e.SetIndent("", "  ")
 		err = e.Encode(result)
 	} else {
-		err = result.Write(stdout)
+		err = result.Write(env.Out)
 	}
 	return errors.Join(err, result.Err(), failed)
 }

@@ -30,20 +30,18 @@ const (
 	firstRetry, lastRetry = 100 * time.Millisecond, 2 * time.Second
 )
 
-// client calls the admin API.
-type client struct {
-	*Port
-	// space is the parameter "in": REGION, REGION,ACCOUNT or empty.
-	space string
-}
-
 // refusedError is an error that the server has answered.
 type refusedError struct {
 	Code, Text string
 	status     int
 }
 
-func (e *refusedError) Error() string { return e.Text + " (" + e.Code + ")" }
+func (e *refusedError) Error() string {
+	if e.Code == "" {
+		return e.Text
+	}
+	return e.Text + " (" + e.Code + ")"
+}
 
 // statusOf returns the HTTP status of an error, or zero if there is none.
 func statusOf(err error) int {
@@ -86,20 +84,11 @@ func (c *client) open(ctx context.Context, method, path string, query url.Values
 	all := url.Values{"in": {c.space}}
 	maps.Copy(all, query)
 	maps.DeleteFunc(all, func(_ string, values []string) bool { return slices.Equal(values, []string{""}) })
-	resp, err := c.Do(ctx, method, "/api"+path+"?"+all.Encode(), body)
+	resp, err := c.do(ctx, method, "/api"+path+"?"+all.Encode(), body)
 	if err != nil {
 		return nil, err
 	}
-	if resp.StatusCode/100 == 2 {
-		return resp.Body, nil
-	}
-	defer func() { _ = resp.Body.Close() }()
-	var failure apitypes.ErrorBody
-	err = json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(&failure)
-	if err != nil || failure.Error.Message == "" {
-		failure.Error = apitypes.Error{Code: resp.Status, Message: "The server at " + c.address + " is not an admin port of this version."}
-	}
-	return nil, &refusedError{Code: failure.Error.Code, Text: failure.Error.Message, status: resp.StatusCode}
+	return resp.Body, nil
 }
 
 func (c *client) call(ctx context.Context, method, path string, query url.Values, body io.Reader, answer any) error {
@@ -202,7 +191,7 @@ func (c *client) advice(ctx context.Context, err error) string {
 	switch e, ok := errors.AsType[*refusedError](err); {
 	case !ok:
 	case c.token == "" && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):
-		return "Set " + TokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
+		return "Set " + tokenVariable + ` to a token, which "queues keys new NAME --token --policy FILE" makes.`
 	case e.Code == "missing_group_id":
 		return "Give it with --group."
 	case e.Code == "missing_dedup_id":

@@ -82,7 +82,7 @@ type Consumers struct {
 	Consumer string `arg:"" optional:"" help:"One consumer of the queue: \"subscription\", or a function."`
 }
 
-func (c *Consumers) run(ctx context.Context, s *session) error {
+func (c *Consumers) Run(ctx context.Context, s *session) error {
 	var at apitypes.Server
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err

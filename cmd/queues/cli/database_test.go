@@ -70,7 +70,7 @@ func TestPasswordInTheEnvironmentIsNotPrinted(t *testing.T) {
 
 func TestDatabaseIsAway(t *testing.T) {
 	t.Parallel()
-	wantExit(t, exitUnseen, "could not be checked", "check", "--store", nowhere)
+	wantExit(t, exitNotChecked, "could not be checked", "check", "--store", nowhere)
 	wantExit(t, exitFailed, "refused", "serve", "--dry-run", "--store", nowhere)
 
 	ctx, stop := context.WithCancel(t.Context())

@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"strconv"
@@ -47,7 +45,9 @@ func (c newEncryptionKey) key() encryption.NewKey {
 	return encryption.NewKey{Name: c.Name, Aliases: c.Alias, Account: c.Account}
 }
 
-func (c newEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
+func (c newEncryptionKey) AfterApply() error { return c.key().Validate() }
+
+func (c newEncryptionKey) Run(env Env) error {
 	_, before := os.Stat(c.File)
 	switch err := encryption.AddKey(c.File, c.key()); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -55,21 +55,21 @@ func (c newEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
 	case err != nil:
 		return err
 	case before != nil: // whoever forgot the flag, or lost the file, must not take this for the server's
-		tell(stderr, []string{c.File + " is a new file: it cannot decrypt messages that were encrypted with another"})
+		printLines(env.Err, c.File+" is a new file: it cannot decrypt messages that were encrypted with another")
 	}
-	tell(stderr, []string{fmt.Sprintf("%s now has the key %s: keep a copy of the file, apart from the backups", c.File, cmp.Or(c.Name, encryption.ServerName))})
+	printLines(env.Err, fmt.Sprintf("%s now has the key %s: keep a copy of the file, apart from the backups", c.File, cmp.Or(c.Name, encryption.ServerName)))
 	return nil
 }
 
 type listEncryptionKeys struct{ encryptionFile }
 
-func (c listEncryptionKeys) run(_ context.Context, stdout, stderr io.Writer) error {
+func (c listEncryptionKeys) Run(env Env) error {
 	file, warnings, err := encryption.ReadFile(c.File)
 	if err != nil {
 		return err
 	}
-	tell(stderr, warnings)
-	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	printLines(env.Err, warnings...)
+	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "NAME\tALIASES\tACCOUNT\tVERSIONS\tNEWEST\tSTATE") // Flush has the error
 	for _, k := range file.Keys {
 		var versions []string
@@ -91,11 +91,11 @@ type rotateEncryptionKey struct {
 	Name string `arg:"" optional:"" help:"Name or alias of the key (the server's own)."`
 }
 
-func (c rotateEncryptionKey) run(_ context.Context, _, stderr io.Writer) error {
+func (c rotateEncryptionKey) Run(env Env) error {
 	if err := encryption.Rotate(c.File, cmp.Or(c.Name, engine.ServerKey)); err != nil {
 		return err
 	}
-	tell(stderr, []string{"the key has a new version: copy " + c.File + " again; \"queues rewrap\" says when older versions can go"})
+	printLines(env.Err, "the key has a new version: copy "+c.File+" again; \"queues rewrap\" says when older versions can go")
 	return nil
 }
 
@@ -109,7 +109,7 @@ type disableEncryptionKey struct {
 	encryptionKeyName
 }
 
-func (c disableEncryptionKey) run(context.Context, io.Writer, io.Writer) error {
+func (c disableEncryptionKey) Run() error {
 	return encryption.SetEnabled(c.File, c.Name, false)
 }
 
@@ -118,6 +118,6 @@ type enableEncryptionKey struct {
 	encryptionKeyName
 }
 
-func (c enableEncryptionKey) run(context.Context, io.Writer, io.Writer) error {
+func (c enableEncryptionKey) Run() error {
 	return encryption.SetEnabled(c.File, c.Name, true)
 }

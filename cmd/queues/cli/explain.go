@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -46,7 +45,7 @@ func (explainCommand) Help() string {
 	return "Example: queues policy explain worker SendMessage jobs --with aws:SourceIp=10.0.0.1\n\n" + tokenHelp
 }
 
-func (c explainCommand) run(ctx context.Context, stdout, _ io.Writer) error {
+func (c explainCommand) Run(ctx context.Context, env Env) error {
 	region, err := aws.Region(ctx, c.Region)
 	if err != nil {
 		return err
@@ -61,11 +60,11 @@ func (c explainCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 	if d.Allowed {
 		answer = "allowed"
 	}
-	_, err = fmt.Fprintf(stdout, "%s: %s on %s: %s\n", answer, d.Action, r.Resource.ARN(), d.Reason)
+	_, err = fmt.Fprintf(env.Out, "%s: %s on %s: %s\n", answer, d.Action, r.Resource.ARN(), d.Reason)
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(table, "\nPOLICY\tSTATEMENT\tEFFECT\tJUDGEMENT") // Flush has the error
 	for _, j := range all {
 		of, effect, why := "of the queue", "allow", j.Verdict.String()
@@ -173,7 +172,7 @@ func (c explainCommand) locate(r *policy.Resource) {
 
 // ask asks the server for the policy and the tags of a queue.
 func (c explainCommand) ask(ctx context.Context, arn string) (document string, tags map[string]string, err error) {
-	resp, err := askAdmin(ctx, c.Admin, http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(arn), "did not return the queue's policy")
+	resp, err := callOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(arn), "did not return the queue's policy")
 	if err != nil {
 		return "", nil, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
 	}

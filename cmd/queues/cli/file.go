@@ -45,7 +45,7 @@ func createsQueue(p reconcile.Plan) bool {
 	return false
 }
 
-func (c *Plan) run(ctx context.Context, s *session) error {
+func (c *Plan) Run(ctx context.Context, s *session) error {
 	changes, err := c.submit(ctx, s, submission{dryRun: true, confined: !c.Trust})
 	if c.Check && changes > 0 {
 		return errors.New("the server differs from the file")
@@ -53,7 +53,7 @@ func (c *Plan) run(ctx context.Context, s *session) error {
 	return err
 }
 
-func (c *Apply) run(ctx context.Context, s *session) error {
+func (c *Apply) Run(ctx context.Context, s *session) error {
 	_, err := c.submit(ctx, s, submission{})
 	return err
 }
@@ -176,7 +176,7 @@ type Export struct {
 	All bool `help:"Export every region and account of the server that you may list."`
 }
 
-func (c *Export) run(ctx context.Context, s *session) error {
+func (c *Export) print(ctx context.Context, s *session) error {
 	var file struct{ Text string }
 	if err := s.get(ctx, "/file", url.Values{"all": {strconv.FormatBool(c.All)}}, &file); err != nil {
 		return err

@@ -32,7 +32,7 @@ func (*Function) Help() string {
 		"The function does not notice when the server restarts. A function of the server has the server's batch size, batch timeout, request timeout and retry delay."
 }
 
-func (c *Function) run(ctx context.Context, s *session) error {
+func (c *Function) Run(ctx context.Context, s *session) error {
 	if c.Copies < 1 || c.Copies > relay.MaxConcurrency {
 		return usage("--copies: use 1 to %d, and run the command several times for more", relay.MaxConcurrency)
 	}
@@ -75,7 +75,7 @@ func (c *Function) environment(j relay.Joined, address string, credentials []str
 		env = append(env, "AWS_ENDPOINT_URL_SQS="+j.Endpoint) // where the event's handles work
 	}
 	env = append(env, "PYTHONUNBUFFERED=1") // its output is a pipe
-	env = append(env, slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, TokenVariable+"=") })...)
+	env = append(env, slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, tokenVariable+"=") })...)
 	direct := cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))
 	if direct != "*" {
 		direct = strings.TrimPrefix(direct+",127.0.0.1", ",")

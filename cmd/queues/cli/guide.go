@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
 
@@ -12,24 +11,24 @@ type guideCommand struct {
 	Name string `arg:"" optional:"" help:"The guide to print. Leave it out to list the guides."`
 }
 
-func (c guideCommand) validate() error {
+func (c guideCommand) AfterApply() error {
 	_, found := guide.Text(c.Name)
 	return require(found || c.Name == "", "there is no guide %q: \"queues guide\" lists them", c.Name)
 }
 
-func (c guideCommand) run(_ context.Context, stdout, _ io.Writer) error {
+func (c guideCommand) Run(env Env) error {
 	text, found := guide.Text(c.Name)
 	if !found {
 		index, err := guide.Index()
 		if err == nil {
-			_, err = fmt.Fprintf(stdout, "To read a guide: queues guide NAME | less\n\n%s", index)
+			_, err = fmt.Fprintf(env.Out, "To read a guide: queues guide NAME | less\n\n%s", index)
 		}
 		return err
 	}
-	_, err := fmt.Fprintln(stdout, text)
+	_, err := fmt.Fprintln(env.Out, text)
 	if err == nil && c.Name == "flags" {
 		// The parser prints the list, so it cannot go stale.
-		_, err = parse([]string{"serve", "--help"}, stdout, io.Discard)
+		_, err = parse([]string{"serve", "--help"}, env.Out, io.Discard)
 	}
 	return err
 }

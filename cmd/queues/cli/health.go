@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -27,7 +26,7 @@ type healthCommand struct {
 	PID    uint   `name:"pid" placeholder:"N" help:"Prefer the values of these flags on the command line of this Linux process. In a container it is 1."`
 }
 
-func (c healthCommand) run(ctx context.Context, stdout, _ io.Writer) error {
+func (c healthCommand) Run(ctx context.Context, env Env) error {
 	if c.PID != 0 {
 		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", c.PID))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a chroot has no /proc
@@ -41,7 +40,7 @@ func (c healthCommand) run(ctx context.Context, stdout, _ io.Writer) error {
 	defer cancel()
 	state, err := c.probe(ctx)
 	if err == nil {
-		_, err = fmt.Fprintln(stdout, state)
+		_, err = fmt.Fprintln(env.Out, state)
 	}
 	return err
 }
@@ -56,7 +55,7 @@ func (c healthCommand) probe(ctx context.Context) (state string, err error) {
 		return "listening", conn.Close()
 	}
 	// Health needs no token. The address is numeric because an image may lack /etc/hosts.
-	resp, err := askAdminWith(ctx, "", server.Reachable(c.Admin, "127.0.0.1"), http.MethodGet, "/health/ready", "is not ready")
+	resp, err := callOnce(ctx, server.Reachable(c.Admin, "127.0.0.1"), "", http.MethodGet, "/health/ready", "is not ready")
 	if err != nil {
 		return "", err
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,12 +20,12 @@ type importCommand struct {
 	Trust     bool              `help:"Let the file read environment variables, hidden files and files outside its folder. The output may show them."`
 }
 
-func (c importCommand) run(_ context.Context, stdout, stderr io.Writer) error {
+func (c importCommand) Run(env Env) error {
 	r, err := importer.Read(c.Path, importer.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Confined: !c.Trust})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
-	writeNotes(stderr, r.Notes)
+	writeNotes(env.Err, r.Notes)
 	switch {
 	case err != nil:
 		return err
@@ -36,7 +35,7 @@ func (c importCommand) run(_ context.Context, stdout, stderr io.Writer) error {
 		return errors.New("--strict: the import has notes")
 	}
 	r.File.Account, r.File.Region = cmp.Or(r.File.Account, c.Account), cmp.Or(r.File.Region, c.Region)
-	return writeQueuesFile(stdout, r.File)
+	return writeQueuesFile(env.Out, r.File)
 }
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {

@@ -1,11 +1,9 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -25,14 +23,6 @@ type keysCommand struct {
 func (keysCommand) Help() string {
 	return "The keys are in a file that you can also write yourself: your comments and the order stay. " +
 		"To change a key while clients use it, make a second one, give it to them, disable the first, and remove it when nobody misses it."
-}
-
-// validate checks the chosen subcommand.
-func (keysCommand) validate(chosen command) error {
-	if c, ok := chosen.(newKeyCommand); ok {
-		return c.validate()
-	}
-	return nil
 }
 
 // keysFile is the flag that all keys subcommands share.
@@ -67,12 +57,12 @@ func (c newKeyCommand) order() (keyring.Request, error) {
 	return o, errors.Join(o.Validate(), err)
 }
 
-func (c newKeyCommand) validate() error {
+func (c newKeyCommand) AfterApply() error {
 	_, err := c.order()
 	return err
 }
 
-func (c newKeyCommand) run(_ context.Context, stdout, stderr io.Writer) error {
+func (c newKeyCommand) Run(env Env) error {
 	o, err := c.order()
 	if err != nil {
 		return err
@@ -81,12 +71,12 @@ func (c newKeyCommand) run(_ context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if _, err := io.WriteString(stdout, c.describe(issued)); err != nil {
+	if _, err := io.WriteString(env.Out, c.describe(issued)); err != nil {
 		return fmt.Errorf("the secret could not be printed and is lost: remove the key with \"queues keys remove %s\" and make another: %w", issued.ID, err)
 	}
-	tell(stderr, issued.Warnings)
+	printLines(env.Err, issued.Warnings...)
 	if c.Name != "root" && len(issued.Owner.Policies) == 0 {
-		tell(stderr, []string{fmt.Sprintf("%s has no policy yet and may do nothing: write one into %s, below \"policies:\"", c.Name, c.File)})
+		printLines(env.Err, fmt.Sprintf("%s has no policy yet and may do nothing: write one into %s, below \"policies:\"", c.Name, c.File))
 	}
 	return nil
 }
@@ -108,22 +98,15 @@ export AWS_SECRET_ACCESS_KEY=%[3]s
 `, c.Name, issued.ID, secret)
 }
 
-// tell writes lines for people.
-func tell(w io.Writer, lines []string) {
-	if len(lines) > 0 {
-		complain(w, errors.New(strings.Join(lines, "\n")))
-	}
-}
-
 type listKeysCommand struct{ keysFile }
 
-func (c listKeysCommand) run(_ context.Context, stdout, stderr io.Writer) error {
+func (c listKeysCommand) Run(env Env) error {
 	principals, warnings, err := keyring.List(c.File)
 	if err != nil {
 		return err
 	}
-	tell(stderr, warnings)
-	table := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
+	printLines(env.Err, warnings...)
+	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	row := func(p *keyring.Principal, kind, id, created, state string) {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", p.Who.Account, p.Name(), kind, id, created, state) // Flush has the error
 	}
@@ -170,7 +153,7 @@ type disableKeyCommand struct {
 	keyID
 }
 
-func (c disableKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+func (c disableKeyCommand) Run() error {
 	return keyring.SetDisabled(c.File, c.ID, true)
 }
 
@@ -179,7 +162,7 @@ type enableKeyCommand struct {
 	keyID
 }
 
-func (c enableKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+func (c enableKeyCommand) Run() error {
 	return keyring.SetDisabled(c.File, c.ID, false)
 }
 
@@ -188,6 +171,6 @@ type removeKeyCommand struct {
 	What string `arg:"" name:"id-or-principal" help:"ID of the key or token, or name, ID or ARN of the principal."`
 }
 
-func (c removeKeyCommand) run(context.Context, io.Writer, io.Writer) error {
+func (c removeKeyCommand) Run() error {
 	return keyring.Remove(c.File, c.What)
 }

@@ -34,7 +34,7 @@ type queueList struct {
 	Queues []kept[apitypes.Queue] `json:"queues"`
 }
 
-func (c *List) run(ctx context.Context, s *session) error {
+func (c *List) Run(ctx context.Context, s *session) error {
 	limit := math.MaxInt
 	if c.Limit != nil {
 		limit = cmp.Or(int(*c.Limit), limit)

@@ -40,7 +40,7 @@ func (*Listen) Help() string {
 		"While the endpoint is down, nothing is received. Ctrl-C releases the batches in flight."
 }
 
-func (c *Listen) run(ctx context.Context, s *session) error {
+func (c *Listen) Run(ctx context.Context, s *session) error {
 	pusher := push.New(push.Options{})
 	defer pusher.Close()
 	sub, err := c.subscription(pusher)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
 
@@ -21,10 +20,10 @@ func (completionCommand) Help() string {
 		"In config.fish: queues completion fish | source"
 }
 
-func (c completionCommand) run(_ context.Context, stdout, _ io.Writer) error {
+func (c completionCommand) Run(env Env) error {
 	script, err := manual.Script(c.Shell)
 	if err == nil {
-		_, err = stdout.Write(script)
+		_, err = env.Out.Write(script)
 	}
 	return err
 }
@@ -32,21 +31,20 @@ func (c completionCommand) run(_ context.Context, stdout, _ io.Writer) error {
 // completeCommand is what the completion scripts call.
 type completeCommand struct {
 	Words []string `arg:"" optional:"" sep:"none"`
-	model *kong.Node
 }
 
-func (c completeCommand) run(_ context.Context, stdout, _ io.Writer) error {
-	for _, line := range manual.Complete(c.model, c.Words) {
-		if _, err := fmt.Fprintln(stdout, line); err != nil {
+func (c completeCommand) Run(env Env, line *kong.Context) error {
+	for _, candidate := range manual.Complete(line.Model.Node, c.Words) {
+		if _, err := fmt.Fprintln(env.Out, candidate); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-type manCommand struct{ model *kong.Node }
+type manCommand struct{}
 
-func (c manCommand) run(_ context.Context, stdout, _ io.Writer) error {
-	_, err := io.WriteString(stdout, manual.Page(c.model, server.Version()))
+func (manCommand) Run(env Env, line *kong.Context) error {
+	_, err := io.WriteString(env.Out, manual.Page(line.Model.Node, server.Version()))
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"queues/cmd/queues/server"
 	"queues/engine/consumer/subscription"
@@ -23,11 +22,13 @@ func (migrateCommand) Help() string {
 	return "Connect as the role that owns the schema. The other roles must exist. It is safe to run again, and while servers run."
 }
 
-func (c migrateCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	if err := postgres.Migrate(ctx, c.Database.Options(commandLog(stderr)), postgres.Roles{Serve: c.ServeRole, Send: c.SendRole}); err != nil {
+func (c migrateCommand) AfterApply() error { return c.Database.Check("--store") }
+
+func (c migrateCommand) Run(ctx context.Context, env Env) error {
+	if err := postgres.Migrate(ctx, c.Database.Options(commandLog(env.Err)), postgres.Roles{Serve: c.ServeRole, Send: c.SendRole}); err != nil {
 		return fmt.Errorf("%s: %w", c.Database, err)
 	}
-	_, err := fmt.Fprintf(stdout, "%s: up to date\n", c.Database)
+	_, err := fmt.Fprintf(env.Out, "%s: up to date\n", c.Database)
 	return err
 }
 
@@ -43,8 +44,10 @@ func (renewCommand) Help() string {
 		"restores by themselves, but not files that were copied and put back while PostgreSQL was shut down. It also pauses the subscriptions."
 }
 
-func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	o := c.Database.Options(commandLog(stderr))
+func (c renewCommand) AfterApply() error { return c.Database.Check("--store") }
+
+func (c renewCommand) Run(ctx context.Context, env Env) error {
+	o := c.Database.Options(commandLog(env.Err))
 	if err := postgres.Renew(ctx, o); err != nil {
 		return fmt.Errorf("%s: %w", c.Database, err)
 	}
@@ -52,7 +55,7 @@ func (c renewCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%s: the subscriptions could not be paused: run the command again before you start a node: %w", c.Database, err)
 	}
-	_, err = fmt.Fprintf(stdout, "%s: marked as restored\n%s", c.Database, pausedLine(paused, c.Resume))
+	_, err = fmt.Fprintf(env.Out, "%s: marked as restored\n%s", c.Database, pausedLine(paused, c.Resume))
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"queues/cmd/queues/server"
 	"queues/engine"
@@ -29,31 +28,31 @@ func (c moveCommand) database() server.Database {
 	return server.Database{Store: c.To, StoreSchema: c.StoreSchema}
 }
 
-func (c moveCommand) validate() error {
+func (c moveCommand) AfterApply() error {
 	return errors.Join(require(c.From != "", "--from: the name of the folder is empty: give one"), c.database().Check("--to"))
 }
 
-func (c moveCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (c moveCommand) Run(ctx context.Context, env Env) error {
 	if untouched(c.From) {
 		return fmt.Errorf("there is no data in %s", c.From)
 	}
-	_, _ = fmt.Fprintf(stderr, "checking %s\n", c.From) // nothing depends on it
+	_, _ = fmt.Fprintf(env.Err, "checking %s\n", c.From) // nothing depends on it
 	return sqlite.Export(ctx, c.From, func(from transfer.Source) error {
 		// The mark comes first: this process may die just after the commit.
 		unmark, err := sqlite.MarkMoved(c.From, c.database().String())
 		if err != nil {
 			return fmt.Errorf("nothing was moved: %s cannot be marked as moved: %w", c.From, err)
 		}
-		p := newProgress(stderr, from.Store().Bytes)
-		moved, err := postgres.Import(ctx, c.database().Options(nil), from, func(done postgres.Imported) { p.reach(done.Bytes) })
-		p.clear()
+		progress := newByteProgress(env.Err, from.Store().Bytes)
+		moved, err := postgres.Import(ctx, c.database().Options(nil), from, func(done postgres.Imported) { progress.update(done.Bytes) })
+		progress.end()
 		switch {
 		case err != nil && engine.ErrorCode(err) == engine.OutcomeUnknown:
 			return fmt.Errorf("%w\nrun the command again: if it finds queues in the schema, all was moved", err)
 		case err != nil:
 			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmark()))
 		}
-		_, err = fmt.Fprintf(stdout, "moved to %s, and checked: queues %d, messages %d, %s\n"+
+		_, err = fmt.Fprintf(env.Out, "moved to %s, and checked: queues %d, messages %d, %s\n"+
 			"Start the nodes with --store. A server now refuses %s: it still has the same messages.\n",
 			c.database(), moved.Queues, moved.Messages, megabytes(moved.Bytes), c.From)
 		return err

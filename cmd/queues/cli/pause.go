@@ -58,7 +58,7 @@ func (s *session) done(answer any, format string, args ...any) {
 	}
 }
 
-func (c *Pause) run(ctx context.Context, s *session) error {
+func (c *Pause) Run(ctx context.Context, s *session) error {
 	var got kept[apitypes.ConsumerDetail]
 	if err := c.post(ctx, s, "pause", &got); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (c *Pause) run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (c *Resume) run(ctx context.Context, s *session) error {
+func (c *Resume) Run(ctx context.Context, s *session) error {
 	named := c.Name != ""
 	if named == c.Restored {
 		return usage("name a queue or a function, or give --restored")
@@ -96,7 +96,7 @@ func resumeRestored(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (c *Test) run(ctx context.Context, s *session) error {
+func (c *Test) Run(ctx context.Context, s *session) error {
 	var got kept[apitypes.Delivery]
 	if err := c.post(ctx, s, "test", &got); err != nil {
 		return err

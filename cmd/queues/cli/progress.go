@@ -3,82 +3,39 @@ package cli
 import (
 	"fmt"
 	"io"
-	"os"
 	"time"
 )
 
-// Progress intervals. A terminal overwrites one line; other outputs get a new line each
-// time.
-const (
-	terminalPace = 200 * time.Millisecond
-	linePace     = 5 * time.Second
-)
-
-// progress reports the progress of a transfer.
-type progress struct {
-	to       io.Writer
-	total    int64
-	done     int64
-	begun    time.Time
-	next     time.Time
-	terminal bool
-	pace     time.Duration
+// byteProgress shows how many bytes of a backup or a move are done.
+type byteProgress struct {
+	screen      *screen
+	start       time.Time
+	done, total int64
 }
 
-func newProgress(to io.Writer, total int64) *progress {
-	p := &progress{to: to, total: total, begun: time.Now(), pace: linePace, terminal: isTerminal(to)}
-	if p.terminal {
-		p.pace = terminalPace
-	}
-	p.next = p.begun.Add(p.pace)
-	return p
+func newByteProgress(stderr io.Writer, totalBytes int64) *byteProgress {
+	return &byteProgress{screen: newScreen(stderr, widthOf(stderr), false), start: time.Now(), total: totalBytes}
 }
 
-// isTerminal reports whether w is a character device.
-func isTerminal(w io.Writer) bool {
-	file, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
-
-// Write counts what was transferred.
-func (p *progress) Write(b []byte) (int, error) {
-	p.reach(p.done + int64(len(b)))
+// Write counts the bytes.
+func (p *byteProgress) Write(b []byte) (int, error) {
+	p.update(p.done + int64(len(b)))
 	return len(b), nil
 }
 
-// reach sets the total transferred so far.
-func (p *progress) reach(done int64) {
+// update sets the number of bytes that are done.
+func (p *byteProgress) update(done int64) {
 	p.done = done
-	if now := time.Now(); !now.Before(p.next) {
-		p.next = now.Add(p.pace)
-		p.show(now)
-	}
-}
-
-// show prints the progress, ignoring write errors.
-func (p *progress) show(now time.Time) {
-	begin, end := "", "\n"
-	if p.terminal {
-		begin, end = "\r\x1b[K", ""
-	}
 	percent := int64(100)
 	if p.total > 0 {
-		percent = p.done * 100 / p.total
+		percent = done * 100 / p.total
 	}
-	_, _ = fmt.Fprintf(p.to, "%s%3d %%, %s of %s, %s/s%s", begin, percent,
-		megabytes(p.done), megabytes(p.total), megabytes(rate(p.done, now.Sub(p.begun))), end)
+	speed := rate(done, time.Since(p.start))
+	p.screen.progress(done, p.total, "%3d %%, %s of %s, %s/s", percent, megabytes(done), megabytes(p.total), megabytes(speed))
 }
 
-// clear erases the progress line on a terminal.
-func (p *progress) clear() {
-	if p.terminal {
-		_, _ = fmt.Fprint(p.to, "\r\x1b[K")
-	}
-}
+// end erases the progress bar.
+func (p *byteProgress) end() { p.screen.endProgress() }
 
 // rate returns bytes per second.
 func rate(bytes int64, took time.Duration) int64 {

@@ -34,7 +34,7 @@ type purged struct {
 	File     string `json:"file,omitempty"`
 }
 
-func (c *Purge) run(ctx context.Context, s *session) error {
+func (c *Purge) Run(ctx context.Context, s *session) error {
 	var q apitypes.QueueDetail
 	if err := s.get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"queues/compat/queuefile"
 	"queues/compat/queuefile/importer/aws"
@@ -25,27 +24,27 @@ func (c exportCommand) Validate() error {
 	)
 }
 
-func (c exportCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (c exportCommand) Run(ctx context.Context, env Env) error {
 	if !c.AWS {
-		return remoteCommand{&c.Server}.run(ctx, stdout, stderr)
+		return withSession(ctx, &c.Server.Flags, env, func(s *session) error { return c.Server.print(ctx, s) })
 	}
 	file, notes, err := aws.Export(ctx, aws.Options{Profile: c.Profile, Region: c.Server.Region, Prefix: c.Prefix})
-	writeNotes(stderr, notes)
+	writeNotes(env.Err, notes)
 	if err != nil {
 		return err
 	}
 	if want := c.Server.Account; want != "" && file.Account != "" && want != file.Account {
 		return fmt.Errorf("--account: the credentials belong to %s, not to %s", file.Account, want)
 	}
-	return writeQueuesFile(stdout, file)
+	return writeQueuesFile(env.Out, file)
 }
 
 type schemaCommand struct{}
 
-func (schemaCommand) run(_ context.Context, stdout, _ io.Writer) error {
+func (schemaCommand) Run(env Env) error {
 	schema, err := queuefile.Schema()
 	if err == nil {
-		_, err = stdout.Write(schema)
+		_, err = env.Out.Write(schema)
 	}
 	return err
 }

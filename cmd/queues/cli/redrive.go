@@ -59,7 +59,7 @@ type resend struct {
 	Moved int64                `json:"moved"`
 }
 
-func (c *Redrive) run(ctx context.Context, s *session) error {
+func (c *Redrive) Run(ctx context.Context, s *session) error {
 	r := &resend{session: s, path: queuePath(c.Name) + "/resend", order: apitypes.ResendRequest{To: c.To, Rate: int(min(c.Rate, math.MaxInt32))}}
 	r.order.Selection = apitypes.Selection{IDs: c.IDs, Find: c.Find, From: c.From, Where: c.Where}
 	r.order.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.From) == 0

@@ -28,7 +28,7 @@ func (checkCommand) Help() string {
 		"3, it could not be checked: it is in use, is not there, or may not be read."
 }
 
-func (c checkCommand) validate() error {
+func (c checkCommand) AfterApply() error {
 	if c.Path == "" && c.Database.Given() {
 		return c.Database.Check("--store")
 	}
@@ -37,9 +37,9 @@ func (c checkCommand) validate() error {
 		require(!server.IsDatabaseURL(c.Path), "that is a database, not a file: name it with --store"))
 }
 
-func (c checkCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
+func (c checkCommand) Run(ctx context.Context, env Env) error {
 	if c.Path == "" {
-		return c.checkDatabase(ctx, stdout, stderr)
+		return c.checkDatabase(ctx, env.Out, env.Err)
 	}
 	info, err := os.Stat(c.Path)
 	switch {
@@ -59,7 +59,7 @@ func (c checkCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
 	if err := check(ctx, path); err != nil {
 		return verdict(path, folder, err)
 	}
-	_, err = fmt.Fprintf(stdout, "%s: nothing wrong was found\n", c.Path)
+	_, err = fmt.Fprintf(env.Out, "%s: nothing wrong was found\n", c.Path)
 	return err
 }
 
@@ -112,7 +112,7 @@ type restoreCommand struct {
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
-func (c restoreCommand) validate() error {
+func (c restoreCommand) AfterApply() error {
 	if c.Store != "" || server.IsDatabaseURL(c.Data) {
 		return fmt.Errorf("%w\nto take a copy of a data folder there, restore it without --store and QUEUES_STORE, and run \"queues move\"", server.ErrNoBackups)
 	}
@@ -121,8 +121,8 @@ func (c restoreCommand) validate() error {
 		require(c.Data != "", "--data: the name of the folder is empty: give one, or leave the flag out for ./data"))
 }
 
-func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error {
-	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(stderr)}
+func (c restoreCommand) Run(ctx context.Context, env Env) error {
+	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(env.Err)}
 	var paused int
 	if !c.Resume {
 		o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
@@ -133,7 +133,7 @@ func (c restoreCommand) run(ctx context.Context, stdout, stderr io.Writer) error
 	if err := c.restore(ctx, o); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(stdout, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused, c.Resume))
+	_, err := fmt.Fprintf(env.Out, "the copy is restored into %s: start the server with --data %s\n%s", c.Data, c.Data, pausedLine(paused, c.Resume))
 	return err
 }
 

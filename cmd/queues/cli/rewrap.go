@@ -18,7 +18,7 @@ func (*Rewrap) Help() string {
 	return "Run it after \"queues encryption rotate\", once every node has the new key file. It changes no message, and is safe to interrupt and to repeat."
 }
 
-func (*Rewrap) run(ctx context.Context, s *session) error {
+func (*Rewrap) Run(ctx context.Context, s *session) error {
 	var got kept[encryption.Rewrapped]
 	if err := s.send(ctx, http.MethodPost, "/rewrap", struct{}{}, &got); err != nil {
 		return err

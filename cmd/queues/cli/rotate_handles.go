@@ -17,7 +17,7 @@ func (*RotateHandles) Help() string {
 		"It needs queue:Operate, and a server with --keys or --encryption-keys."
 }
 
-func (*RotateHandles) run(ctx context.Context, s *session) error {
+func (*RotateHandles) Run(ctx context.Context, s *session) error {
 	var got kept[apitypes.RotatedHandles]
 	if err := s.send(ctx, http.MethodPost, "/rotate-handles", struct{}{}, &got); err != nil {
 		return err

@@ -37,6 +37,11 @@ type screen struct {
 	due   time.Time
 }
 
+// newScreen returns a screen for w. width is zero unless w is a terminal.
+func newScreen(w io.Writer, width int, color bool) *screen {
+	return &screen{w: w, width: width, color: color && width > 0}
+}
+
 // write writes text that is escaped already.
 func (s *screen) write(text string) {
 	if s.drawn {

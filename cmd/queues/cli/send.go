@@ -52,7 +52,7 @@ type sender struct {
 	done int
 }
 
-func (c *Send) run(ctx context.Context, s *session) error {
+func (c *Send) Run(ctx context.Context, s *session) error {
 	out := &sender{session: s, Send: c}
 	var in io.Reader = s.in
 	switch {

@@ -64,13 +64,8 @@ func TestSettings(t *testing.T) {
 		check := func(t *testing.T, want server.Config, args ...string) {
 			t.Helper()
 			want.Dev, want.TestBench = command == "dev", command == "dev"
-			var out bytes.Buffer
-			c, err := parse(append([]string{command}, args...), &out, &out)
-			got, ok := c.(serveCommand)
-			if err != nil || !ok {
-				t.Fatalf("parse: %T, %v", c, err)
-			}
-			if diff := cmp.Diff(want, got.Config); diff != "" {
+			got := parseConfig(t, append([]string{command}, args...)...)
+			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("config (-want +got):\n%s", diff)
 			}
 		}
@@ -202,19 +197,28 @@ func TestKeyInEnvironment(t *testing.T) {
 	}
 	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIAENVIRONMENT")
 	t.Setenv("QUEUES_SECRET_ACCESS_KEY", "a-secret-of-the-environment")
-	var warnings strings.Builder
 	for _, command := range []string{"serve", "dev"} {
-		c, err := parse([]string{command, "--listen=:9324"}, io.Discard, &warnings)
-		if s, ok := c.(serveCommand); err != nil || !ok || !s.KeyInEnvironment || warnings.String() != "" {
-			t.Fatalf("%s: %+v, %v, %s", command, c, err, &warnings)
+		if !parseConfig(t, command, "--listen=:9324").KeyInEnvironment {
+			t.Errorf("%s ignores the key", command)
 		}
 	}
 }
 
 func TestOnlyDevHasBadDays(t *testing.T) {
 	t.Setenv("QUEUES_BAD_DAY_SEED", "")
-	if c, err := parse([]string{"dev", "--bad-day"}, io.Discard, io.Discard); err != nil || c.(serveCommand).BadDay != (server.BadDay{On: true}) {
-		t.Errorf("got %+v, %v", c, err)
+	if got := parseConfig(t, "dev", "--bad-day").BadDay; got != (server.BadDay{On: true}) {
+		t.Errorf("got %+v, want a bad day", got)
 	}
 	wantExit(t, 2, "--bad-day", "serve", "--bad-day")
+}
+
+// parseConfig returns the configuration that "serve" or "dev" would run with.
+func parseConfig(t *testing.T, args ...string) server.Config {
+	t.Helper()
+	var out bytes.Buffer
+	line, err := parse(args, &out, &out)
+	if err != nil || out.Len() > 0 {
+		t.Fatalf("%v: %v, printed %q", args, err, &out)
+	}
+	return line.Selected().Target.FieldByName("Config").Interface().(server.Config)
 }

@@ -34,7 +34,7 @@ type Show struct {
 	Limit  uint16 `short:"n" default:"10" placeholder:"N" help:"Maximum messages to list (${default})."`
 }
 
-func (c *Show) run(ctx context.Context, s *session) error {
+func (c *Show) Run(ctx context.Context, s *session) error {
 	var at apitypes.Server
 	if err := s.get(ctx, "/server", nil, &at); err != nil {
 		return err

@@ -86,7 +86,7 @@ func (c *Subscribe) change() (subscription.Change, error) {
 	return change, err
 }
 
-func (c *Subscribe) run(ctx context.Context, s *session) (err error) {
+func (c *Subscribe) Run(ctx context.Context, s *session) (err error) {
 	method, verb, path := http.MethodPost, "Made", queuePath(c.Name)+"/subscription"
 	if c.Update {
 		method, verb = http.MethodPatch, "Changed"
@@ -119,7 +119,7 @@ type Unsubscribe struct {
 	Name string `arg:"" help:"The queue."`
 }
 
-func (c *Unsubscribe) run(ctx context.Context, s *session) error {
+func (c *Unsubscribe) Run(ctx context.Context, s *session) error {
 	if err := s.call(ctx, http.MethodDelete, queuePath(c.Name)+"/subscription", nil, nil, &struct{}{}); err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ type tailPage struct {
 	Messages []kept[apitypes.TailMessage] `json:"messages"`
 }
 
-func (c *Tail) run(ctx context.Context, s *session) error {
+func (c *Tail) Run(ctx context.Context, s *session) error {
 	path, full := queuePath(c.Name)+"/tail", c.Full || s.json || s.out.width == 0
 	var page tailPage
 	if err := s.get(ctx, path, nil, &page); err != nil {

@@ -18,16 +18,8 @@ import (
 // maxDetails bounds the lines below a verdict.
 const maxDetails = 10
 
-// exitError is a failure with an exit code of its own.
-type exitError struct {
-	error
-	code int
-}
-
-func (e *exitError) Unwrap() error { return e.error }
-
 // notChecked marks an error that kept a check from examining the data.
-func notChecked(err error) error { return &exitError{err, exitUnseen} }
+func notChecked(err error) error { return &exitError{err, exitNotChecked} }
 
 // verdict explains a failed check of path: the meaning and the fix, then the findings.
 func verdict(path string, folder bool, err error) error {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"net"
@@ -20,8 +19,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
@@ -172,21 +169,14 @@ type process struct {
 // run starts a command. Arguments with spaces follow the line.
 func (w *world) run(env cli.Env, line string, more ...string) *process {
 	w.t.Helper()
-	parsed, err := kong.Must(&cli.Commands{}).Parse(append(strings.Fields(line+" --admin "+w.proxy.URL), more...))
+	run, err := cli.ParseClientCommand(append(strings.Fields(line+" --admin "+w.proxy.URL), more...))
 	w.must(err)
 	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
 	p := &process{w: w, interrupt: cancel, exit: make(chan int, 1)}
 	env.Out, env.Err, env.Zone = &p.out, &p.err, time.FixedZone("", 2*60*60)
 	go func() {
 		defer cancel()
-		code := 0
-		if err := cli.Run(ctx, parsed.Selected().Target.Addr().Interface().(cli.Command), env); err != nil {
-			fmt.Fprintln(&p.err, err)
-			if code = 1; errors.As(err, &cli.UsageError{}) {
-				code = 2
-			}
-		}
-		p.exit <- code
+		p.exit <- run(ctx, env)
 	}()
 	return p
 }

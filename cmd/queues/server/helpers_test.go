@@ -152,9 +152,9 @@ var Execute func(ctx context.Context, args []string, stdout, stderr io.Writer) i
 
 // The program's exit codes.
 const (
-	exitOK     = 0
-	exitFailed = 1
-	exitUnseen = 3
+	exitOK         = 0
+	exitFailed     = 1
+	exitNotChecked = 3
 )
 
 // execute runs the program as a command line would, and returns its exit code and what

@@ -53,7 +53,7 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	node := nodeOf(Database{u.String(), owner.StoreSchema})
 
 	wantExit(t, exitOK, "nothing is wrong with the database", owner.args("serve", "--dry-run")...)
-	wantExit(t, exitUnseen, "could not be checked", owner.args("check")...) // the dry run made nothing
+	wantExit(t, exitNotChecked, "could not be checked", owner.args("check")...) // the dry run made nothing
 	if _, err := New(node); err == nil || !strings.Contains(err.Error(), "queues migrate") {
 		t.Fatalf("a start before the migration: %v", err)
 	}

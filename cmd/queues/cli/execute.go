@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/alecthomas/kong"
+	"golang.org/x/sys/unix"
+
+	"queues/cmd/queues/server"
+)
+
+// Execute runs the program until it finishes or ctx ends. It returns the exit code: 0
+// for success, 1 for a failure or damaged data, 2 for an invalid command line or
+// environment, and 3 if a check could not run.
+func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	var warnings bytes.Buffer
+	line, err := parse(args, stdout, &warnings)
+	if err != nil || startsServer(args) {
+		// A blocked log must not hang the server, even on a startup error, and a closed one
+		// must not kill it.
+		signal.Ignore(syscall.SIGPIPE)
+		log, flush := server.BufferLog(stderr)
+		defer flush()
+		stderr = log
+	}
+	_, _ = warnings.WriteTo(stderr) // nowhere to report an error
+	switch {
+	case err != nil:
+		printLines(stderr, err.Error())
+		return exitUsage
+	case line == nil:
+		return exitOK
+	}
+	return runCommand(ctx, line, processEnv(stdout, stderr))
+}
+
+// runCommand runs the chosen command, prints its error and returns the exit code.
+func runCommand(ctx context.Context, line *kong.Context, env Env) int {
+	line.BindTo(ctx, (*context.Context)(nil))
+	var err error
+	if flags := clientFlagsOf(line); flags != nil {
+		err = withSession(ctx, flags, env, func(s *session) error { return line.Run(s) })
+	} else {
+		err = line.Run(env)
+	}
+	if err != nil {
+		printLines(env.Err, err.Error())
+	}
+	return exitCode(err)
+}
+
+// startsServer reports whether the command is "serve" or "dev".
+func startsServer(args []string) bool {
+	return len(args) > 0 && (args[0] == "serve" || args[0] == "dev")
+}
+
+// StopSignals returns the signals that stop the program when run with args. SIGHUP
+// normally means a closed terminal, but a server without one reloads its files instead.
+func StopSignals(args []string) []os.Signal {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if signal.Ignored(syscall.SIGHUP) || startsServer(args) && server.ReloadsOnSIGHUP() {
+		return signals
+	}
+	return append(signals, syscall.SIGHUP)
+}
+
+// Env holds a command's streams and environment.
+type Env struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// OutWidth and ErrWidth are the columns of a terminal; zero for a pipe or file.
+	OutWidth, ErrWidth int
+	// Interactive is true when somebody can answer questions.
+	Interactive bool
+	// Color allows colours on a terminal.
+	Color bool
+	Token string
+	Zone  *time.Location
+}
+
+// processEnv returns the Env of this process.
+func processEnv(stdout, stderr io.Writer) Env {
+	return Env{
+		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: widthOf(stdout), ErrWidth: widthOf(stderr),
+		Interactive: widthOf(os.Stdin) > 0 && widthOf(stderr) > 0,
+		Color:       os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb",
+		Token:       os.Getenv(tokenVariable), Zone: time.Local,
+	}
+}
+
+// widthOf returns the columns of a terminal, and zero for anything else.
+func widthOf(stream any) int {
+	if file, ok := stream.(*os.File); ok {
+		if size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil {
+			return cmp.Or(int(size.Col), 80)
+		}
+	}
+	return 0
+}

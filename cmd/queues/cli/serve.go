@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"context"
+	"errors"
+
+	"queues/cmd/queues/server"
+)
+
+// serveCommand is "queues serve".
+type serveCommand struct{ server.Config }
+
+func (c *serveCommand) AfterApply() error { return c.RejectZeros() }
+
+func (c *serveCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+
+// devCommand is "queues dev". It has the flags of "queues serve", and those of the test bench.
+type devCommand struct {
+	server.Config
+	BadDay server.BadDay `embed:""`
+	Skip   bool          `name:"skip-time" env:"QUEUES_SKIP_TIME" help:"Skip the delay of a message while a receive waits for it, no other call is under way and no message is in flight."`
+	From   string        `name:"snapshot" env:"QUEUES_SNAPSHOT" placeholder:"FILE" help:"Start with the queues and messages of a snapshot file. Its subscriptions are paused."`
+}
+
+// AfterApply completes the configuration, and so has to validate it again.
+func (c *devCommand) AfterApply() error {
+	c.Dev = true
+	c.TestBench = true
+	c.Config.BadDay = c.BadDay
+	c.SkipTime = c.Skip
+	c.Snapshot = c.From
+	return errors.Join(c.RejectZeros(), c.Validate())
+}
+
+func (c *devCommand) Run(ctx context.Context, env Env) error { return serve(ctx, c.Config, env) }
+
+func serve(ctx context.Context, c server.Config, env Env) error {
+	c.Output = env.Err
+	c.Stdout = env.Out
+	if c.DryRun {
+		return server.DryRun(ctx, c, env.Out)
+	}
+	return server.Serve(ctx, c)
+}
