@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/arn"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
@@ -90,13 +91,15 @@ func checkLabel(label *string) *protocol.Error {
 func permission(queue engine.QueueName, in *sqs.AddPermissionInput) string {
 	var principals, actions []string
 	for _, account := range in.AWSAccountIDs {
-		principals = append(principals, "arn:"+Partition(queue.Region)+":iam::"+account+":root")
+		root := arn.Root(account)
+		root.Partition = arn.Partition(queue.Region)
+		principals = append(principals, root.String())
 	}
 	for _, action := range in.Actions {
 		actions = append(actions, "SQS:"+action)
 	}
 	return `{"Sid":"` + *in.Label + `","Effect":"Allow","Principal":{"AWS":` + oneOrList(principals) + `},"Action":` + oneOrList(actions) +
-		`,"Resource":"` + queueARN(queue) + `"}`
+		`,"Resource":"` + QueueARN(queue) + `"}`
 }
 
 // oneOrList encodes one text as a JSON string and several as an array. It escapes

@@ -1,70 +1,39 @@
 package compat
 
 import (
-	"strings"
+	"slices"
 
 	"queues/engine"
+	"queues/engine/arn"
+	"queues/protocol/sqs"
 )
 
-// queueARN returns the Amazon Resource Name of a queue.
-func queueARN(name engine.QueueName) string {
-	return "arn:" + Partition(name.Region) + ":sqs:" + name.Region + ":" + name.Account + ":" + name.Name
-}
-
-// partitions maps region prefixes to the AWS partitions other than "aws". The prefixes
-// do not overlap.
-var partitions = []struct{ prefix, name string }{
-	{"cn-", "aws-cn"},
-	{"us-gov-", "aws-us-gov"},
-	{"us-iso-", "aws-iso"},
-	{"us-isob-", "aws-iso-b"},
-	{"us-isof-", "aws-iso-f"},
-	{"eu-isoe-", "aws-iso-e"},
-	{"eusc-", "aws-eusc"},
-}
-
-// Partition returns the AWS partition of a region.
-func Partition(region string) string {
-	for _, p := range partitions {
-		if strings.HasPrefix(region, p.prefix) {
-			return p.name
-		}
-	}
-	return "aws"
-}
-
-// arn holds the five fields that follow "arn:" in a resource name.
-type arn struct{ Partition, Service, Region, Account, Resource string }
-
-// parseARN splits an ARN and reports whether it is well formed.
-func parseARN(s string) (arn, bool) {
-	parts := strings.Split(s, ":")
-	if len(parts) != 6 || parts[0] != "arn" {
-		return arn{}, false
-	}
-	for _, part := range parts[1:] {
-		if part == "" {
-			return arn{}, false
-		}
-	}
-	return arn{parts[1], parts[2], parts[3], parts[4], parts[5]}, true
+// QueueARN returns the Amazon Resource Name of a queue.
+func QueueARN(name engine.QueueName) string {
+	return arn.New(sqs.Service.Name, name.Region, name.Account, name.Name).String()
 }
 
 // QueueNamed returns the queue name in an ARN, or false if it is not a valid queue ARN.
 func QueueNamed(text string) (engine.QueueName, bool) {
-	a, ok := parseARN(text)
+	a, ok := parseFullARN(text)
 	if !ok {
 		return engine.QueueName{}, false
 	}
-	return a.queue()
+	return queueIn(a)
 }
 
-// queue returns the queue name in a, or false if a is not a valid queue ARN.
-func (a arn) queue() (engine.QueueName, bool) {
+// parseFullARN parses an ARN that SQS calls fully qualified: none of its parts is empty.
+func parseFullARN(text string) (arn.ARN, bool) {
+	a, ok := arn.ParseSimple(text)
+	if !ok || slices.Contains([]string{a.Partition, a.Service, a.Region, a.Account, a.Resource}, "") {
+		return arn.ARN{}, false
+	}
+	return a, true
+}
+
+// queueIn returns the queue name in a, or false if a is not a valid queue ARN.
+func queueIn(a arn.ARN) (engine.QueueName, bool) {
 	name := engine.QueueName{Namespace: engine.Namespace{Account: a.Account, Region: a.Region}, Name: a.Resource}
-	ok := a.Service == "sqs" && a.Partition == Partition(a.Region) && engine.IsAccount(a.Account) && possibleName(a.Resource)
-	return name, ok
+	ofSQS := a.Service == sqs.Service.Name && a.Partition == arn.Partition(a.Region)
+	return name, ofSQS && engine.IsAccount(a.Account) && possibleName(a.Resource)
 }
-
-// QueueARN returns the ARN of a queue, for other APIs.
-func QueueARN(name engine.QueueName) string { return queueARN(name) }

@@ -20,12 +20,12 @@ func TestQueueARN(t *testing.T) {
 		"eusc-de-east-1": "arn:aws-eusc:sqs:eusc-de-east-1:123456789012:q.fifo",
 	} {
 		name := engine.QueueName{Namespace: engine.Namespace{Account: "123456789012", Region: region}, Name: "q.fifo"}
-		got := queueARN(name)
+		got := QueueARN(name)
 		if got != want {
 			t.Errorf("the ARN in %s is %q, want %q", region, got, want)
 		}
-		a, ok := parseARN(got)
-		if again, named := a.queue(); !ok || !named || again != name {
+		a, ok := parseFullARN(got)
+		if again, named := queueIn(a); !ok || !named || again != name {
 			t.Errorf("%q stands for %+v, want %+v", got, again, name)
 		}
 	}
@@ -38,8 +38,8 @@ func TestForeignARN(t *testing.T) {
 		"EmptyPart": "arn:aws:sqs::123456789012:q", "OtherService": "arn:aws:sns:us-east-1:123456789012:q", "OtherPartition": "arn:aws-cn:sqs:us-east-1:123456789012:q",
 		"ShortAccount": "arn:aws:sqs:us-east-1:12345678901:q", "LettersInAccount": "arn:aws:sqs:us-east-1:12345678901a:q", "BadName": "arn:aws:sqs:us-east-1:123456789012:a b",
 	} {
-		a, ok := parseARN(text)
-		if q, named := a.queue(); ok && named {
+		a, ok := parseFullARN(text)
+		if q, named := queueIn(a); ok && named {
 			t.Errorf("%s: %q stands for %+v, want no queue", name, text, q)
 		}
 	}

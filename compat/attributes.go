@@ -51,7 +51,7 @@ var attributes = withSettings(map[string]attribute{
 	"ApproximateNumberOfMessagesNotVisible": count(func(n engine.Counts) int64 { return n.InFlight }),
 	"CreatedTimestamp":                      readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.Created.Unix(), 10) }),
 	"LastModifiedTimestamp":                 readOnly(func(q *engine.Queue) string { return strconv.FormatInt(q.Modified.Unix(), 10) }),
-	"QueueArn":                              readOnly(func(q *engine.Queue) string { return queueARN(q.Name) }),
+	"QueueArn":                              readOnly(func(q *engine.Queue) string { return QueueARN(q.Name) }),
 })
 
 // withSettings adds all [Settings] to the attributes.

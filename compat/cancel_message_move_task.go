@@ -21,7 +21,7 @@ func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *sqs.C
 	if !ok {
 		return Result{}, protocol.InvalidParameterValue.New(textBadTask)
 	}
-	if _, ok := parseARN(source); !ok {
+	if _, ok := parseFullARN(source); !ok {
 		return Result{}, noResource(memberSourceARN)
 	}
 	q, err := s.openARN(ctx, c, engine.ActionCancelMove, source, memberSourceARN)

@@ -28,7 +28,7 @@ func sourceARN(source engine.QueueName) string {
 	if source.Name == "" {
 		return ""
 	}
-	return queueARN(source)
+	return QueueARN(source)
 }
 
 // milliseconds returns the wire form of a message's times.

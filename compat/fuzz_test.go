@@ -138,8 +138,8 @@ func FuzzTaskHandle(f *testing.F) {
 			return
 		}
 		id, ok := moveID(task)
-		a, isARN := parseARN(source)
-		name, isQueue := a.queue()
+		a, isARN := parseFullARN(source)
+		name, isQueue := queueIn(a)
 		if !ok || !isARN || !isQueue {
 			return
 		}

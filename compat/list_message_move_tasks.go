@@ -41,7 +41,7 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.Li
 // moveTaskEntry returns the wire form of a task. Options not given at its start are
 // omitted, and only a running task has a handle.
 func moveTaskEntry(t engine.MoveTask) sqs.ListMessageMoveTasksResultEntry {
-	status, source, started := moveStatuses[t.Status], queueARN(t.Source), t.Started.UnixMilli()
+	status, source, started := moveStatuses[t.Status], QueueARN(t.Source), t.Started.UnixMilli()
 	e := sqs.ListMessageMoveTasksResultEntry{
 		Status:                            &status,
 		SourceARN:                         &source,
@@ -55,7 +55,7 @@ func moveTaskEntry(t engine.MoveTask) sqs.ListMessageMoveTasksResultEntry {
 		e.TaskHandle = &handle
 	}
 	if t.Target != nil {
-		target := queueARN(*t.Target)
+		target := QueueARN(*t.Target)
 		e.DestinationARN = &target
 	}
 	if t.Rate > 0 {

@@ -39,11 +39,11 @@ var moveFailures = map[engine.MoveFailure]string{
 // openARN opens the queue that an ARN member names. A queue in another region, or in an
 // account that the caller cannot access, is reported as nonexistent.
 func (s *Service) openARN(ctx context.Context, c Caller, action engine.Action, text, member string) (engine.Grant, *protocol.Error) {
-	a, ok := parseARN(text)
+	a, ok := parseFullARN(text)
 	if !ok {
 		return engine.Grant{}, protocol.InvalidParameterValue.New(fmt.Sprintf("You must use this format to specify the %s: arn:<partition>:<service>:<region>:<account-id>:<resource-id>", member))
 	}
-	name, ok := a.queue()
+	name, ok := queueIn(a)
 	unknown := func() *protocol.Error {
 		err := noResource(member)
 		err.Hint = s.elsewhere(name.Name)
@@ -81,7 +81,7 @@ func translateMove(err error) *protocol.Error {
 // source. Handles are not secret, and anyone can construct one.
 func taskHandle(t engine.MoveTask) string {
 	// Neither an id nor an ARN has anything that needs escaping.
-	text := `{"taskId":"` + t.ID.String() + `","sourceArn":"` + queueARN(t.Source) + `"}`
+	text := `{"taskId":"` + t.ID.String() + `","sourceArn":"` + QueueARN(t.Source) + `"}`
 	return base64.StdEncoding.EncodeToString([]byte(text))
 }
 

@@ -46,12 +46,12 @@ func FuzzARN(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		a, ok := parseARN(s)
+		a, ok := parseFullARN(s)
 		if !ok {
 			return
 		}
-		if name, ok := a.queue(); ok && queueARN(name) != s {
-			t.Errorf("%q stands for the queue %q", s, queueARN(name))
+		if name, ok := queueIn(a); ok && QueueARN(name) != s {
+			t.Errorf("%q stands for the queue %q", s, QueueARN(name))
 		}
 	})
 }

@@ -50,7 +50,7 @@ func openPolicy(q *engine.Queue) (policyDocument, error) {
 	if text == "" {
 		return policyDocument{
 			version: json.RawMessage(`"2008-10-17"`),
-			id:      json.RawMessage(`"` + queueARN(q.Name) + `/SQSDefaultPolicy"`),
+			id:      json.RawMessage(`"` + QueueARN(q.Name) + `/SQSDefaultPolicy"`),
 		}, nil
 	}
 	var m map[string]json.RawMessage

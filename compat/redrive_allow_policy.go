@@ -73,9 +73,8 @@ func readRedriveAllow(text string) (p engine.RedriveAllow, ok bool) {
 		return p, false
 	}
 	for _, source := range sources {
-		a, ok := parseARN(source)
-		name, named := a.queue()
-		if !ok || !named {
+		name, ok := QueueNamed(source)
+		if !ok {
 			return p, false
 		}
 		p.Sources = append(p.Sources, name)
@@ -101,7 +100,7 @@ func renderRedriveAllow(p engine.RedriveAllow) string {
 		} else {
 			text += `","`
 		}
-		text += queueARN(source)
+		text += QueueARN(source)
 	}
 	if len(p.Sources) > 0 {
 		text += `"]`

@@ -57,7 +57,7 @@ func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) 
 	if !ok {
 		return engine.Redrive{}, badRedrive(value, "Invalid value for maxReceiveCount: "+clip(count)+", valid values are from 1 to 1000 both inclusive.")
 	}
-	target, ok := parseARN(scalar(m[keyDeadLetterARN]))
+	target, ok := parseFullARN(scalar(m[keyDeadLetterARN]))
 	switch {
 	case !ok:
 		return engine.Redrive{}, badRedrive(value, "Dead-letter target ARN should be fully qualified ARN.")
@@ -68,7 +68,7 @@ func readRedrivePolicy(value, account string) (engine.Redrive, *protocol.Error) 
 	case target.Account != account:
 		return engine.Redrive{}, badRedrive(value, "Dead-letter target owner should be same as the source.")
 	}
-	name, ok := target.queue()
+	name, ok := queueIn(target)
 	if !ok {
 		return engine.Redrive{}, badRedrive(value, textNoTarget)
 	}
@@ -115,5 +115,5 @@ func getRedrivePolicy(q *engine.Queue, _ engine.Counts) (string, bool) {
 // renderRedrivePolicy returns the JSON form of a redrive policy. Nothing in a queue's
 // ARN needs escaping.
 func renderRedrivePolicy(r engine.Redrive) string {
-	return `{"deadLetterTargetArn":"` + queueARN(r.Target) + `","maxReceiveCount":` + strconv.Itoa(r.MaxReceives) + `}`
+	return `{"deadLetterTargetArn":"` + QueueARN(r.Target) + `","maxReceiveCount":` + strconv.Itoa(r.MaxReceives) + `}`
 }

@@ -58,7 +58,7 @@ func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *sqs.St
 
 // moveTarget opens a task's destination, which must be another queue of the same kind.
 func (s *Service) moveTarget(ctx context.Context, c Caller, source *engine.Queue, text string) (engine.Grant, *protocol.Error) {
-	if text == queueARN(source.Name) {
+	if text == QueueARN(source.Name) {
 		return engine.Grant{}, protocol.InvalidParameterValue.New(textSameQueue)
 	}
 	target, err := s.openARN(ctx, c, engine.ActionSend, text, memberDestinationARN)

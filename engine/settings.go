@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"queues/engine/arn"
 )
 
 // Settings are the properties of a queue that can change after its creation.
@@ -70,8 +72,8 @@ func (s *Settings) EncryptionKey() string {
 	if id == "" && s.Extra[ExtraManagedKey] != "false" {
 		return ServerKey
 	}
-	if strings.HasPrefix(id, "arn:") && strings.Count(id, ":") == 5 && strings.Contains(id, ":kms:") {
-		resource := id[strings.LastIndexByte(id, ':')+1:]
+	if a, ok := arn.ParseSimple(id); ok && strings.Contains(id, ":kms:") {
+		resource := a.Resource
 		if name, ok := strings.CutPrefix(resource, "key/"); ok && name != "" {
 			return name
 		} else if strings.HasPrefix(resource, "alias/") {

@@ -6,6 +6,7 @@ import (
 	"weak"
 
 	"queues/engine"
+	"queues/engine/arn"
 	"queues/engine/auth/policy"
 )
 
@@ -22,8 +23,6 @@ type Identity struct {
 type Options struct {
 	// PolicyOf returns the document of a queue's policy; empty for none.
 	PolicyOf func(*engine.Queue) string
-	// Partition returns the part of AWS that a region belongs to.
-	Partition func(region string) string
 	// Log gets a line for each decision, at the level debug.
 	Log *slog.Logger
 }
@@ -92,7 +91,7 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
 	r := policy.Request{
 		Actions:  need.Queue,
-		Resource: policy.Resource{Partition: z.options.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
+		Resource: policy.Resource{Partition: arn.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
 		Tags:     a.Tags,
 		TagKeys:  a.TagKeys,
 	}
@@ -114,7 +113,7 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 // MayOperate returns nil for somebody who may operate the server as a whole.
 func (z *Authorizer) MayOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
 	r := policy.Request{
-		Principal: who.Who, Identity: who.Policies, Actions: policy.Operate, Resource: policy.Resource{Partition: z.options.Partition("")},
+		Principal: who.Who, Identity: who.Policies, Actions: policy.Operate, Resource: policy.Resource{Partition: arn.Partition("")},
 		Time: request.Time(), Values: request,
 	}
 	d := policy.Decide(&r)

@@ -20,9 +20,8 @@ var jobs = engine.QueueName{Namespace: engine.Namespace{Account: owner, Region: 
 
 func newAuthorizer(log *slog.Logger) *auth.Authorizer {
 	return auth.New(auth.Options{
-		PolicyOf:  func(q *engine.Queue) string { return q.Extra["Policy"] },
-		Partition: func(string) string { return "aws" },
-		Log:       log,
+		PolicyOf: func(q *engine.Queue) string { return q.Extra["Policy"] },
+		Log:      log,
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 
+	"queues/engine/arn"
 	"queues/gateway"
 	"queues/gateway/requestlog"
 	"queues/protocol"
@@ -51,9 +52,9 @@ func callerIdentity(c *gateway.Caller) *sts.GetCallerIdentityOutput {
 	case id != nil:
 		out.ARN = &id.ARN
 	case c.Principal == c.Account:
-		out.ARN = new("arn:aws:iam::" + c.Account + ":root")
+		out.ARN = new(arn.Root(c.Account).String())
 	default:
-		out.ARN = new("arn:aws:iam::" + c.Account + ":user/" + c.Principal)
+		out.ARN = new(arn.User(c.Account, c.Principal).String())
 	}
 	return out
 }

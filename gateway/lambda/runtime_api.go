@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"queues/compat"
 	"queues/compat/eventsource"
+	"queues/engine/arn"
 	"queues/engine/consumer"
 	"queues/gateway"
 	"queues/protocol"
@@ -90,7 +90,7 @@ func (a *runtimeAPI) next(x *gateway.Exchange) {
 	queue, random := call.Queue.Name, strings.ReplaceAll(x.ID, "-", "")
 	x.SetHeader("Lambda-Runtime-Aws-Request-Id", call.ID)
 	x.SetHeader("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(deadline.UnixMilli(), 10))
-	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", "arn:"+compat.Partition(queue.Region)+":lambda:"+queue.Region+":"+queue.Account+":function:"+a.name)
+	x.SetHeader("Lambda-Runtime-Invoked-Function-Arn", arn.New("lambda", queue.Region, queue.Account, "function:"+a.name).String())
 	// X-Ray's libraries fail in a function that has no trace.
 	x.SetHeader("Lambda-Runtime-Trace-Id", fmt.Sprintf("Root=1-%08x-%s;Parent=%s;Sampled=0", call.Sent.Unix(), random[:24], random[16:]))
 	x.Write(gateway.Response{Status: http.StatusOK, ContentType: jsonType, Body: body})

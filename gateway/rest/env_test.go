@@ -64,7 +64,7 @@ func (s setup) start(t testing.TB) *env {
 	e.calls = requestlog.New(e.clock)
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
 	if s.keys {
-		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		s.engine.Authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
 		front.Tokens, front.Signatures = ownerOf, &sigv4.Verifier{}
 	}
 	s.engine.Clock = e.clock

@@ -15,9 +15,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"queues/compat"
 	"queues/compat/queuefile/importer/aws"
 	"queues/engine"
+	"queues/engine/arn"
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
@@ -93,7 +93,7 @@ func (c explainCommand) request(ctx context.Context) (*policy.Request, error) {
 		return nil, err
 	}
 	r := &policy.Request{Principal: who.Who, Identity: who.Policies, Actions: actions, Time: time.Now(), Values: valuesOf(c.With)}
-	r.Resource = policy.Resource{Partition: compat.Partition(c.Region), Region: c.Region, Account: who.Who.Account}
+	r.Resource = policy.Resource{Partition: arn.Partition(c.Region), Region: c.Region, Account: who.Who.Account}
 	switch {
 	case actions == policy.Operate:
 		r.Resource.Region, r.Resource.Account = "", ""
@@ -159,8 +159,8 @@ func (c explainCommand) principal() (*auth.Identity, error) {
 
 // locate fills in r from the queue's name, URL or ARN.
 func (c explainCommand) locate(r *policy.Resource) {
-	if arn := strings.Split(c.Queue, ":"); len(arn) == 6 && arn[0] == "arn" {
-		r.Partition, r.Region, r.Account, r.Name = arn[1], arn[3], arn[4], arn[5]
+	if a, ok := arn.ParseSimple(c.Queue); ok {
+		*r = policy.Resource{Partition: a.Partition, Region: a.Region, Account: a.Account, Name: a.Resource}
 		return
 	}
 	parts := strings.Split(strings.TrimRight(c.Queue, "/"), "/")
@@ -171,8 +171,8 @@ func (c explainCommand) locate(r *policy.Resource) {
 }
 
 // ask asks the server for the policy and the tags of a queue.
-func (c explainCommand) ask(ctx context.Context, arn string) (document string, tags map[string]string, err error) {
-	resp, err := callOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(arn), "did not return the queue's policy")
+func (c explainCommand) ask(ctx context.Context, queueARN string) (document string, tags map[string]string, err error) {
+	resp, err := callOnce(ctx, c.Admin, os.Getenv(tokenVariable), http.MethodGet, admin.PolicyPath+"?queue="+url.QueryEscape(queueARN), "did not return the queue's policy")
 	if err != nil {
 		return "", nil, fmt.Errorf("%w; or give the policy of the queue with --policy", err)
 	}

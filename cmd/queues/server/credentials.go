@@ -39,7 +39,7 @@ func (c *credentials) openKeys() (err error) {
 		o.Getenv = os.Getenv
 	}
 	c.keys, err = keyring.Open(o)
-	c.authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: c.log})
+	c.authorizer = auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: c.log})
 	return err
 }
 

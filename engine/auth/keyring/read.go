@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"queues/engine/arn"
 	"queues/engine/auth/policy"
 	"queues/engine/configfile"
 )
@@ -113,9 +114,9 @@ func (r *reader) principal(n *yaml.Node) {
 // identity returns the principal as policies see it.
 func identity(account, name, id string) policy.Principal {
 	if name == rootName {
-		return policy.Principal{Kind: policy.Root, Account: account, ARN: "arn:aws:iam::" + account + ":root", ID: account}
+		return policy.Principal{Kind: policy.Root, Account: account, ARN: arn.Root(account).String(), ID: account}
 	}
-	return policy.Principal{Kind: policy.User, Account: account, ARN: "arn:aws:iam::" + account + ":user/" + name, Name: name, ID: id}
+	return policy.Principal{Kind: policy.User, Account: account, ARN: arn.User(account, name).String(), Name: name, ID: id}
 }
 
 // unique reports an ARN or ID that was seen before.

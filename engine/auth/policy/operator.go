@@ -140,7 +140,7 @@ func parseLike(text string, s syntax) (operand, error) {
 }
 
 func parseARNValue(text string, s syntax) (operand, error) {
-	parts, err := parseARN(text, s)
+	parts, err := parseARNPattern(text, s)
 	return arnLike{parts}, err
 }
 

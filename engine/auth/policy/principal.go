@@ -3,6 +3,8 @@ package policy
 import (
 	"fmt"
 	"strings"
+
+	"queues/engine/arn"
 )
 
 // Kind is what a principal is.
@@ -46,13 +48,13 @@ func ParsePrincipal(text string) (Principal, error) {
 	if !strings.Contains(text, ":") && strings.HasSuffix(text, ".amazonaws.com") {
 		return Principal{Kind: Service, Name: text}, nil
 	}
-	arn := strings.Split(text, ":")
-	if len(arn) != 6 || arn[0] != "arn" || !isAccount(arn[4]) {
+	a, ok := arn.ParseSimple(text)
+	if !ok || !isAccount(a.Account) {
 		return Principal{}, fmt.Errorf("%q is not the ARN of a user, a session or an account", text)
 	}
-	p := Principal{Account: arn[4], ARN: text}
-	kind, name, _ := strings.Cut(arn[5], "/")
-	switch arn[2] + " " + kind {
+	p := Principal{Account: a.Account, ARN: text}
+	kind, name, _ := strings.Cut(a.Resource, "/")
+	switch a.Service + " " + kind {
 	case "iam root":
 		p.Kind = Root
 		return p, nil
@@ -63,7 +65,7 @@ func ParsePrincipal(text string) (Principal, error) {
 	case "sts assumed-role":
 		p.Kind = Session
 		p.Name, _, _ = strings.Cut(name, "/")
-		p.Role = "arn:" + arn[1] + ":iam::" + p.Account + ":role/" + p.Name
+		p.Role = arn.ARN{Partition: a.Partition, Service: "iam", Account: a.Account, Resource: "role/" + p.Name}.String()
 	}
 	if p.Name == "" {
 		return Principal{}, fmt.Errorf("%q is not the ARN of a user, a session or an account", text)
@@ -109,7 +111,10 @@ const (
 // parseWhom reads an entry under "AWS". Names cannot contain wildcards, so an
 // ARN with one names nobody.
 func parseWhom(text string) whom {
-	arn := strings.Split(text, ":")
+	// The first part is not checked, so that a stored denial with "ARN:" still applies.
+	_, rest, _ := strings.Cut(text, ":")
+	a, ok := arn.ParseSimple("arn:" + rest)
+	ofIAM := ok && a.Service == "iam" && isAccount(a.Account)
 	switch {
 	case text == "*":
 		return whom{kind: anybody}
@@ -117,10 +122,10 @@ func parseWhom(text string) whom {
 		return whom{kind: anAccount, account: text}
 	case text == "" || strings.ContainsAny(text, "*?"):
 		return whom{kind: nobody}
-	case len(arn) == 6 && arn[2] == "iam" && isAccount(arn[4]) && arn[5] == "root":
-		return whom{kind: anAccount, account: arn[4]}
-	case len(arn) == 6 && arn[2] == "iam" && isAccount(arn[4]) && strings.HasPrefix(arn[5], "role/"):
-		return whom{kind: aRole, account: arn[4], name: lastName(arn[5])}
+	case ofIAM && a.Resource == "root":
+		return whom{kind: anAccount, account: a.Account}
+	case ofIAM && strings.HasPrefix(a.Resource, "role/"):
+		return whom{kind: aRole, account: a.Account, name: lastName(a.Resource)}
 	}
 	return whom{kind: onePrincipal, name: text}
 }

@@ -3,6 +3,8 @@ package policy
 import (
 	"fmt"
 	"strings"
+
+	"queues/engine/arn"
 )
 
 // Resource is the queue that a request acts on. For [CreateQueue] it is the new
@@ -22,7 +24,7 @@ type Resource struct {
 
 // ARN returns the resource's name as policies have it.
 func (r *Resource) ARN() string {
-	return "arn:" + r.Partition + ":" + r.Service.String() + ":" + r.Region + ":" + r.Account + ":" + r.Name
+	return arn.ARN{Partition: r.Partition, Service: r.Service.String(), Region: r.Region, Account: r.Account, Resource: r.Name}.String()
 }
 
 // resourcePattern is a resource of a policy that may exist on this server.
@@ -44,7 +46,7 @@ func (p *resourcePattern) covers(r *Request) bool {
 //
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html
 func parseResource(text string, s syntax) (resourcePattern, bool, error) {
-	parts, err := parseARN(text, s)
+	parts, err := parseARNPattern(text, s)
 	if err != nil || parts == nil {
 		return resourcePattern{}, false, err
 	}
@@ -64,10 +66,10 @@ func parseResource(text string, s syntax) (resourcePattern, bool, error) {
 	return p, possible, nil
 }
 
-// parseARN splits an ARN into six patterns. The last keeps its colons. A short
+// parseARNPattern splits an ARN into six patterns. The last keeps its colons. A short
 // ARN that ends with "*" is padded with "*". Any other short ARN matches
 // nothing and yields nil.
-func parseARN(text string, s syntax) ([]pattern, error) {
+func parseARNPattern(text string, s syntax) ([]pattern, error) {
 	parts := make([]pattern, 0, 6)
 	for rest, more := text, true; more; {
 		part := rest

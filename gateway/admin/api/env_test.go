@@ -99,7 +99,7 @@ func (s setup) start(t testing.TB) *env {
 	log := slog.New(slog.NewTextHandler(e.log, nil))
 	port := admin.Options{Log: log, Endpoint: func(string) string { return "http://localhost:9324" }}
 	if s.keys {
-		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Partition: compat.Partition, Log: log})
+		authorizer := auth.New(auth.Options{PolicyOf: compat.PolicyOf, Log: log})
 		s.engine.Authorizer, port.Tokens = authorizer, ownerOf
 		if s.tokens != nil {
 			port.Tokens = s.tokens

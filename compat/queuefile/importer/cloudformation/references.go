@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"queues/compat"
 	"queues/compat/queuefile/importer/draft"
+	"queues/engine/arn"
 	"queues/engine/configfile"
 )
 
@@ -47,7 +47,7 @@ func (t *template) reference(name string) (any, error) {
 	case "AWS::Region":
 		return t.Region, nil
 	case "AWS::Partition":
-		return compat.Partition(t.Region), nil
+		return arn.Partition(t.Region), nil
 	case "AWS::URLSuffix":
 		return "amazonaws.com", nil
 	case "AWS::StackName":
@@ -95,7 +95,7 @@ func (t *template) attribute(reference string) (any, error) {
 		name, err := t.physicalName(id)
 		switch {
 		case attribute == "Arn", kind == "AWS::SNS::Topic" && (attribute == "" || attribute == "TopicArn"):
-			return fmt.Sprintf(naming.arn, compat.Partition(t.Region), t.Region, t.Account, name), err
+			return fmt.Sprintf(naming.arn, arn.Partition(t.Region), t.Region, t.Account, name), err
 		case kind == queueType && (attribute == "" || attribute == "QueueUrl"):
 			return t.URL("", name), err
 		case attribute == "" || attribute == naming.property:

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"queues/compat"
 	"queues/compat/queuefile"
+	"queues/engine/arn"
 	"queues/engine/configfile"
 )
 
@@ -109,7 +109,7 @@ func (d *Draft) Leave() { d.depth-- }
 // ARN returns the ARN of a resource. An empty region means the default.
 func (d *Draft) ARN(service, region, name string) string {
 	region = cmp.Or(region, d.Home.Region, d.Region)
-	return fmt.Sprintf("arn:%s:%s:%s:%s:%s", compat.Partition(region), service, region, cmp.Or(d.Home.Account, d.Account), name)
+	return arn.New(service, region, cmp.Or(d.Home.Account, d.Account), name).String()
 }
 
 // URL returns the URL that a queue would have on AWS.
@@ -126,8 +126,8 @@ func (d *Draft) URLs(at Place, region, prefix string) (urls []string) {
 		return nil
 	}
 	start := d.ARN("sqs", region, prefix)
-	for arn, q := range d.queues {
-		if strings.HasPrefix(arn, start) {
+	for queueARN, q := range d.queues {
+		if strings.HasPrefix(queueARN, start) {
 			urls = append(urls, q.URL)
 		}
 	}
