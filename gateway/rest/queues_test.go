@@ -53,6 +53,7 @@ func TestSettingsHaveRanges(t *testing.T) {
 			e.call("PATCH", q, fmt.Sprintf(`{%q:%d}`, field, n+2*i-1)).fails(400, "invalid_request")
 		}
 	}
+	e.call("PATCH", q, `{"receiveWaitSeconds":21}`).fails(400, "invalid_request", "error.message", "receiveWaitSeconds must be from 0 to 20.")
 	e.call("GET", q, "").want(200, "delaySeconds", 900, "receiveWaitSeconds", 20)
 }
 

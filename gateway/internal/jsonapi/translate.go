@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -92,8 +93,8 @@ func Translate(err error) *Error {
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		e.Message = fmt.Sprintf("%s lacks the permission %s: %s.", d.Who.ARN, d.Permission, d.Reason)
 	}
-	if domain.Code == engine.InvalidSubscription {
-		e.Message = domain.Text + "." // it begins with the name of a field
+	if domain.Code == engine.InvalidSubscription || domain.Code == engine.InvalidLimit {
+		e.Message = strings.TrimSuffix(domain.Text, ".") + "." // it may begin with the name of a field
 	}
 	if domain.Code == engine.VisibilityLimit {
 		e.Details.MaxSeconds = new(int(domain.MaxTimeout / time.Second))

@@ -19,7 +19,7 @@ export function DurationInput({ initial, set, ...rest }: Props) {
     set(wholeSeconds(text))
   }
   // No text matches the pattern (?!), so the browser stops the form and shows the title.
-  const pattern = Number.isNaN(wholeSeconds(text)) ? '(?!)' : undefined
+  const pattern = Number.isNaN(wholeSeconds(text)) ? '(?!)' : '.*'
   return (
     <Input
       {...rest}
