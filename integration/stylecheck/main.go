@@ -36,7 +36,8 @@ type reporter func(at token.Pos, format string, args ...any)
 // source is a parsed file, with its path from the root of the repository.
 type source struct {
 	*ast.File
-	path string
+	path  string
+	lines *token.File
 }
 
 // rule checks the files of one package.
@@ -49,6 +50,7 @@ type rule struct {
 // The stores' exemptions end when their two sets of queue rules have become one.
 var rules = []rule{
 	{check: checkHeaders},
+	{check: checkSemicolons},
 	{check: checkTuples},
 	{check: checkLiterals},
 	{check: checkMethods, exempt: []string{"engine/store"}},
@@ -119,7 +121,7 @@ func parseTree(tree fs.FS, positions *token.FileSet) (map[packageID][]source, er
 		}
 		if !ast.IsGenerated(file) {
 			id := packageID{folder: path.Dir(name), name: file.Name.Name}
-			packages[id] = append(packages[id], source{File: file, path: name})
+			packages[id] = append(packages[id], source{File: file, path: name, lines: positions.File(file.Package)})
 		}
 		return nil
 	})

@@ -49,6 +49,7 @@ func TestRules(t *testing.T) {
 		`if a {} else if err = f(); b && err != nil {}`: hidden,
 		`switch n := f(); kind {}`:                      hidden,
 		`switch n := f(); { case a: ; case n > 0: }`:    hidden,
+		`defer func() { f(); g() }()`:                   hidden,
 		`switch n := f(); {}`:                           hidden,
 
 		`a, b := f()`:                           fine,

@@ -18,6 +18,25 @@ func checkHeaders(files []source, report reporter) {
 	}
 }
 
+// checkSemicolons reports statements that follow another on its line. gofmt allows that in
+// the body of a short function.
+func checkSemicolons(files []source, report reporter) {
+	for _, file := range files {
+		for node := range ast.Preorder(file.File) {
+			block, ok := node.(*ast.BlockStmt)
+			if !ok {
+				continue
+			}
+			list := block.List
+			for i := 1; i < len(list); i++ {
+				if file.lines.Line(list[i-1].End()) == file.lines.Line(list[i].Pos()) {
+					report(list[i].Pos(), "move this statement to a line of its own")
+				}
+			}
+		}
+	}
+}
+
 // checkTuples reports assignments and declarations with several values on the right.
 func checkTuples(files []source, report reporter) {
 	for _, file := range files {
