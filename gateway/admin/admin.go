@@ -1,4 +1,4 @@
-// Package admin is the door for the server's operators: health, backups, metrics, the
+// Package admin serves the server's operators: health, backups, metrics, the
 // admin API and the console. It has a port of its own, so that the API port can be
 // opened to others without it.
 //
@@ -50,7 +50,7 @@ type Options struct {
 	Sessions   Sessions
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
 	Endpoint func(host string) string
-	// Counts, if set, returns the API port's counts. The door adds those of the process.
+	// Counts, if set, returns the API port's counts. The admin port adds those of the process.
 	Counts func() Counts
 	// Policy, if set, returns the policy of the queue with that ARN.
 	Policy func(ctx context.Context, arn string) (QueuePolicy, error)
@@ -95,7 +95,8 @@ var limits = gateway.Limits{
 // New returns the admin port's server, not yet listening. It points misdirected SQS
 // clients to the right port.
 func New(o Options) *gateway.Server {
-	var admin, elsewhere gateway.API = newDoor(o), awsapi.WrongPort{Port: "admin port", Endpoint: o.Endpoint}
+	admin := newPort(o)
+	var wrongPort gateway.API = awsapi.WrongPort{Port: "admin port", Endpoint: o.Endpoint}
 	limits := limits
 	limits.MaxConnections = cmp.Or(o.Connections, MaxConnections)
 	return gateway.New(gateway.Options{
@@ -106,11 +107,11 @@ func New(o Options) *gateway.Server {
 			// bodies put themselves into the log.
 			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Unlogged: true}
 			if !isBackup(x) {
-				x.AllowEviction() // a body may take long to arrive, and an answer to be read
+				x.AllowEviction() // a body may take long to arrive, and a response to be read
 			}
 			// Do this before checking Host: an SQS client has the right name but the wrong port.
 			if !isAPI(x.Request.URL.Path) && awsapi.Owns(x) {
-				return elsewhere
+				return wrongPort
 			}
 			return admin
 		}),
@@ -118,7 +119,7 @@ func New(o Options) *gateway.Server {
 }
 
 // actionOf names a request in the log until the admin API knows its operation. The names
-// are few, so that a stranger cannot make every request a new line.
+// are few, so that an attacker cannot make every request a new log line.
 func actionOf(path string) string {
 	switch {
 	case path == sessionPath:
@@ -145,77 +146,77 @@ func (o Options) drain() {
 // isAPI reports whether a path has the admin API's form of errors.
 func isAPI(path string) bool { return api.Owns(path) || testbench.Owns(path) }
 
-// door serves what is on the admin port. It streams: a backup may be long.
-type door struct {
+// port is the [gateway.API] of the admin port. It streams, because a backup may be long.
+type port struct {
 	o       Options
 	handler http.Handler
 	health  healthCheck
 	// unready is true when the last health check failed.
 	unready atomic.Bool
-	// seats limits the API requests that are protected from eviction.
-	seats chan struct{}
+	// protected is a semaphore that limits the API requests that cannot be evicted.
+	protected chan struct{}
 }
 
-func newDoor(o Options) *door {
-	d := &door{o: o, health: healthCheck{check: o.Health}, seats: make(chan struct{}, MaxConnections/2)}
+func newPort(o Options) *port {
+	p := &port{o: o, health: healthCheck{check: o.Health}, protected: make(chan struct{}, MaxConnections/2)}
 	r := mux.NewRouter()
-	r.Path(livePath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.live)
-	r.Path(readyPath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.ready)
-	r.Path("/counts").Methods(http.MethodGet, http.MethodHead).HandlerFunc(d.counts)
+	r.Path(livePath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.live)
+	r.Path(readyPath).Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.ready)
+	r.Path("/counts").Methods(http.MethodGet, http.MethodHead).HandlerFunc(p.counts)
 	if o.Metrics != nil {
 		r.Path("/metrics").Methods(http.MethodGet, http.MethodHead).Handler(o.Metrics)
 	}
 	if o.Policy != nil {
-		r.Path(PolicyPath).Methods(http.MethodGet).HandlerFunc(d.policy)
+		r.Path(PolicyPath).Methods(http.MethodGet).HandlerFunc(p.policy)
 	}
 	if o.Backup != nil {
-		r.Path(BackupPath).Methods(http.MethodPost).HandlerFunc(localOnly(d.backup))
+		r.Path(BackupPath).Methods(http.MethodPost).HandlerFunc(localOnly(p.backup))
 	}
 	r.NotFoundHandler = reply(http.StatusNotFound, status{"error", "there is nothing here; try /health/live, /health/ready, /counts or POST /backup"})
 	r.MethodNotAllowedHandler = reply(http.StatusMethodNotAllowed, status{"error", "the method is not allowed here"})
 	// Cross-site pages must not trigger changes or expensive work.
 	ownPages := http.NewCrossOriginProtection()
-	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", textForeign}))
-	d.handler = ownPages.Handler(r)
-	return d
+	ownPages.SetDenyHandler(reply(http.StatusForbidden, status{"error", textCrossSite}))
+	p.handler = ownPages.Handler(r)
+	return p
 }
 
-// Serve answers a request.
-func (d *door) Serve(x *gateway.Exchange) {
+// Serve routes a request by its path.
+func (p *port) Serve(x *gateway.Exchange) {
 	switch path := x.Request.URL.Path; {
 	case path == sessionPath:
-		d.session(x).ServeHTTP(x.Stream(), x.Request)
+		p.session(x).ServeHTTP(x.Stream(), x.Request)
 		return
-	case d.o.API != nil && api.Owns(path):
-		d.serveAPI(x)
+	case p.o.API != nil && api.Owns(path):
+		p.serveAPI(x)
 		return
 	case testbench.Owns(path):
-		d.serveBench(x)
+		p.serveBench(x)
 		return
-	case d.o.Console != nil && d.o.IsConsole(path):
-		d.o.Console.ServeHTTP(x.Stream(), x.Request)
-		return
-	}
-	r, refused := d.authorize(x)
-	if refused != nil {
-		refused.ServeHTTP(x.Stream(), r)
+	case p.o.Console != nil && p.o.IsConsole(path):
+		p.o.Console.ServeHTTP(x.Stream(), x.Request)
 		return
 	}
-	d.handler.ServeHTTP(d.writerFor(x), r)
+	r, rejection := p.authorize(x)
+	if rejection != nil {
+		rejection.ServeHTTP(x.Stream(), r)
+		return
+	}
+	p.handler.ServeHTTP(p.writerFor(x), r)
 }
 
-// Reject reports the front's refusal, with two exceptions. Health checks are served
+// Reject reports the server's rejection, with two exceptions. Health checks are served
 // even during shutdown or with a wrong token. Plaintext is accepted from this machine,
 // where nobody can eavesdrop, and for probes, which have no certificates.
-func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
-	_, hasToken := x.Token() // the front has not read it, so its owner would count as nobody
+func (p *port) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+	_, hasToken := x.Token() // the server has not read it, so its owner would count as nobody
 	switch {
 	case isAPI(x.Request.URL.Path) && (r.Reason != gateway.TLSRequired || hasToken):
 		api.Reject(x, jsonapi.Rejected(r))
 		return
 	case r.Reason == gateway.Stopping, r.Reason == gateway.UnknownKey && isHealth(x.Request),
 		r.Reason == gateway.TLSRequired && (isHealth(x.Request) || isLocal(x.Request)):
-		d.Serve(x)
+		p.Serve(x)
 		return
 	case r.Reason == gateway.UnknownKey:
 		unauthorized(r.Text).ServeHTTP(x.Stream(), x.Request)
@@ -228,20 +229,20 @@ func (d *door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	reply(r.Status, body).ServeHTTP(x.Stream(), x.Request)
 }
 
-// status is the body of every answer.
+// status is the body of every response.
 type status struct {
 	Status string `json:"status"`
 	// Reason says in words why the status is not "ok".
 	Reason string `json:"reason,omitempty"`
 }
 
-func (d *door) live(w http.ResponseWriter, r *http.Request) {
+func (p *port) live(w http.ResponseWriter, r *http.Request) {
 	reply(http.StatusOK, status{Status: "ok"}).ServeHTTP(w, r)
 }
 
-// knows reports whether a Host header names this server. Any IP address does, because
+// isOwnHost reports whether a Host header names this server. Any IP address does, because
 // only names can be rebound.
-func (d *door) knows(hostport string) bool {
+func (p *port) isOwnHost(hostport string) bool {
 	host := hostport
 	if h, _, err := net.SplitHostPort(hostport); err == nil {
 		host = h
@@ -254,7 +255,7 @@ func (d *door) knows(hostport string) bool {
 	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		return true
 	}
-	for _, own := range d.o.Hosts {
+	for _, own := range p.o.Hosts {
 		if own != "" && strings.EqualFold(host, own) {
 			return true
 		}
@@ -262,7 +263,7 @@ func (d *door) knows(hostport string) bool {
 	return false
 }
 
-// reply answers with one status or, under /api/, with the API's form of an error.
+// reply responds with one status or, under /api/, with the API's form of an error.
 func reply(code int, s status) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if entry := gateway.EntryOf(w); entry != nil && code != http.StatusOK {

@@ -74,7 +74,7 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-func TestReadinessTellsTheTroubleOfADatabaseButNotItsHost(t *testing.T) {
+func TestReadinessReportsTheErrorOfADatabaseButNotItsHost(t *testing.T) {
 	t.Parallel()
 	trouble := &engine.Error{Code: engine.Unavailable, Text: "the login is refused", Err: errors.New("db.internal")}
 	o := options()
@@ -107,7 +107,7 @@ func TestReadinessIsLogged(t *testing.T) {
 	}
 }
 
-// Hosts that allow DNS rebinding are refused. Health checks are exempt, because probes
+// Hosts that allow DNS rebinding are rejected. Health checks are exempt, because probes
 // use any name that the network has for the container.
 func TestHost(t *testing.T) {
 	t.Parallel()
@@ -155,8 +155,8 @@ func TestMethods(t *testing.T) {
 	}
 }
 
-// Refusals and panics use the normal response format.
-func TestRefusals(t *testing.T) {
+// Rejections and panics use the normal response format.
+func TestRejections(t *testing.T) {
 	t.Parallel()
 	o := options()
 	o.Counts = func() Counts { panic("no counts") }

@@ -24,9 +24,9 @@ const (
 	BackupSHA256 = "Queues-Sha256"
 )
 
-// backupPart is the number of bytes sent per write. The write timeout applies to each
-// part, because a stalled reader would keep the copy on disk.
-const backupPart = 1 << 20
+// backupChunkBytes is the size of each write. The write timeout applies to each
+// chunk, because a stalled reader would keep the copy on disk.
+const backupChunkBytes = 1 << 20
 
 // Copy is a copy of the data at one moment, read once and then closed.
 type Copy struct {
@@ -43,37 +43,37 @@ func isBackup(x *gateway.Exchange) bool {
 
 // writerFor returns the writer of a response. A backup takes long, so it ends when its
 // token may no longer operate the server.
-func (d *door) writerFor(x *gateway.Exchange) http.ResponseWriter {
+func (p *port) writerFor(x *gateway.Exchange) http.ResponseWriter {
 	if !isBackup(x) || x.Caller.Identity() == nil {
 		return x.Stream()
 	}
-	return operatorWriter{ResponseWriter: x.Stream(), x: x, door: d}
+	return operatorWriter{ResponseWriter: x.Stream(), x: x, port: p}
 }
 
 // operatorWriter checks the caller's token before each write.
 type operatorWriter struct {
 	http.ResponseWriter
 	x    *gateway.Exchange
-	door *door
+	port *port
 }
 
-func (w operatorWriter) Write(p []byte) (int, error) {
+func (w operatorWriter) Write(data []byte) (int, error) {
 	if !w.x.Reidentify() {
 		return 0, errors.New("the token is no longer accepted")
 	}
-	if err := w.door.o.MayOperate(w.x.Request.Context(), w.x.Caller.Identity(), w.x.Info()); err != nil {
+	if err := w.port.o.MayOperate(w.x.Request.Context(), w.x.Caller.Identity(), w.x.Info()); err != nil {
 		return 0, err
 	}
-	return w.ResponseWriter.Write(p)
+	return w.ResponseWriter.Write(data)
 }
 
 // backup makes a copy and sends it. The client stores it, because it may run as another
 // user or on another machine.
-func (d *door) backup(w http.ResponseWriter, r *http.Request) {
+func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 	begun := time.Now()
-	made, err := d.o.Backup(r.Context())
+	made, err := p.o.Backup(r.Context())
 	if err != nil {
-		d.refuseBackup(w, r, err)
+		p.rejectBackup(w, r, err)
 		return
 	}
 	defer func() { _ = made.Close() }() // it was only read
@@ -84,7 +84,7 @@ func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 	h.Set(BackupSize, strconv.FormatInt(made.Size, 10))
 	h.Set("Trailer", BackupSHA256)
 	// Even a part of the copy may hold messages.
-	audit := cmp.Or(d.o.Audit, d.o.Log)
+	audit := cmp.Or(p.o.Audit, p.o.Log)
 	if err := sendCopy(w, made); err != nil {
 		audit.Warn("a backup was cut off", slog.String("operator", operatorOf(r)), slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
@@ -92,12 +92,12 @@ func (d *door) backup(w http.ResponseWriter, r *http.Request) {
 	audit.Info("a backup was made", slog.String("operator", operatorOf(r)), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
 }
 
-// sendCopy sends a copy in parts.
+// sendCopy sends a copy in chunks.
 func sendCopy(w http.ResponseWriter, made Copy) error {
 	hash := sha256.New()
-	part := make([]byte, backupPart)
+	chunk := make([]byte, backupChunkBytes)
 	for sent := int64(0); ; {
-		n, err := io.ReadFull(made, part)
+		n, err := io.ReadFull(made, chunk)
 		switch {
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 			if sent+int64(n) != made.Size {
@@ -106,11 +106,11 @@ func sendCopy(w http.ResponseWriter, made Copy) error {
 		case err != nil:
 			return err
 		}
-		hash.Write(part[:n])
-		if _, err := w.Write(part[:n]); err != nil {
+		hash.Write(chunk[:n])
+		if _, err := w.Write(chunk[:n]); err != nil {
 			return err
 		}
-		if sent += int64(n); n < len(part) {
+		if sent += int64(n); n < len(chunk) {
 			w.Header().Set(BackupSHA256, hex.EncodeToString(hash.Sum(nil)))
 			return nil
 		}
@@ -118,7 +118,7 @@ func sendCopy(w http.ResponseWriter, made Copy) error {
 }
 
 // refuseBackup says why there is no copy.
-func (d *door) refuseBackup(w http.ResponseWriter, r *http.Request, err error) {
+func (p *port) rejectBackup(w http.ResponseWriter, r *http.Request, err error) {
 	if errors.Is(err, context.Canceled) {
 		return // the client is gone
 	}
@@ -126,6 +126,6 @@ func (d *door) refuseBackup(w http.ResponseWriter, r *http.Request, err error) {
 		reply(http.StatusNotImplemented, status{"unsupported", err.Error()}).ServeHTTP(w, r)
 		return
 	}
-	d.o.Log.Warn("a backup failed", slog.Any("error", err))
+	p.o.Log.Warn("a backup failed", slog.Any("error", err))
 	reply(http.StatusServiceUnavailable, status{"unavailable", err.Error()}).ServeHTTP(w, r)
 }

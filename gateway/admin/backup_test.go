@@ -60,7 +60,7 @@ func post(t *testing.T, url string, headers ...string) (*http.Response, []byte, 
 // A copy comes with its length and its hash, whatever its size.
 func TestBackup(t *testing.T) {
 	t.Parallel()
-	for name, size := range map[string]int{"Small": 10, "OnePart": backupPart, "Parts": 2*backupPart + 1} {
+	for name, size := range map[string]int{"Small": 10, "OnePart": backupChunkBytes, "Parts": 2*backupChunkBytes + 1} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			want := bytes.Repeat([]byte("q"), size)
@@ -92,12 +92,12 @@ func TestBackupFails(t *testing.T) {
 		}
 	})
 	for name, c := range map[string]*madeCopy{
-		"BreaksOff": {Reader: io.MultiReader(bytes.NewReader(make([]byte, 3*backupPart)), errorReader{})},
-		"TooShort":  {Reader: bytes.NewReader(make([]byte, 3*backupPart))},
+		"BreaksOff": {Reader: io.MultiReader(bytes.NewReader(make([]byte, 3*backupChunkBytes)), errorReader{})},
+		"TooShort":  {Reader: bytes.NewReader(make([]byte, 3*backupChunkBytes))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			url := serveBackup(t, func(context.Context) (Copy, error) { return Copy{c, 4 * backupPart}, nil })
+			url := serveBackup(t, func(context.Context) (Copy, error) { return Copy{c, 4 * backupChunkBytes}, nil })
 			resp, body, err := post(t, url)
 			if err == nil || resp.Trailer.Get(BackupSHA256) != "" {
 				t.Errorf("a copy that broke off came as %d bytes with the hash %q", len(body), resp.Trailer.Get(BackupSHA256))
@@ -181,8 +181,8 @@ func testBackupEnds(t *testing.T, keepsToken bool) {
 	}
 	o.Backup = func(context.Context) (Copy, error) {
 		revoke := readHook(func() { revoked.Store(true) })
-		data := io.MultiReader(bytes.NewReader(make([]byte, backupPart)), revoke, strings.NewReader("secret"))
-		return Copy{ReadCloser: io.NopCloser(data), Size: backupPart + int64(len("secret"))}, nil
+		data := io.MultiReader(bytes.NewReader(make([]byte, backupChunkBytes)), revoke, strings.NewReader("secret"))
+		return Copy{ReadCloser: io.NopCloser(data), Size: backupChunkBytes + int64(len("secret"))}, nil
 	}
 	server := httptest.NewServer(New(o))
 	defer server.Close()

@@ -72,7 +72,7 @@ func testMakesRoom(t *testing.T, sent string) {
 	}
 }
 
-// pipes hands out connections in memory, on which an answer waits for its reader.
+// pipes hands out connections in memory, on which a response waits for its reader.
 type pipes struct {
 	conns chan net.Conn
 	close func()
@@ -88,7 +88,7 @@ func (l pipes) Close() error   { l.close(); return nil }
 func (l pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 // Clients that never read their responses do not block health checks either.
-func TestUnreadAnswersMakeRoom(t *testing.T) {
+func TestUnreadResponsesMakeRoom(t *testing.T) {
 	for _, path := range []string{livePath, "/counts", BackupPath} {
 		t.Run(path, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testUnread(t, path) }) })
 	}

@@ -21,10 +21,10 @@ type Counts struct {
 }
 
 // counts serves the API port's counts and the runtime's, without stopping the world.
-func (d *door) counts(w http.ResponseWriter, _ *http.Request) {
+func (p *port) counts(w http.ResponseWriter, _ *http.Request) {
 	var c Counts
-	if d.o.Counts != nil {
-		c = d.o.Counts()
+	if p.o.Counts != nil {
+		c = p.o.Counts()
 	}
 	samples := []metrics.Sample{{Name: "/sched/goroutines:goroutines"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(samples)

@@ -10,56 +10,56 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// serveAPI lets a caller in to the admin API, which asks for permissions itself.
-func (d *door) serveAPI(x *gateway.Exchange) {
+// serveAPI admits a caller to the admin API, which checks permissions itself.
+func (p *port) serveAPI(x *gateway.Exchange) {
 	r := x.Request
-	code, reason := d.admit(x)
-	if isForeign(r, x.Host()) {
-		code, reason = http.StatusForbidden, textForeign
+	code, reason := p.admit(x)
+	if isCrossSite(r, x.Host()) {
+		code, reason = http.StatusForbidden, textCrossSite
 	}
 	if code != 0 {
 		api.Reject(x, jsonapi.StatusError(code, reason))
 		return
 	}
-	// A flood of connections must not cut off a change or an export. Long polls lose
+	// A flood of connections must not evict a change or an export. Long polls lose
 	// nothing when evicted, so they stay evictable and leave room for health checks.
 	if !r.URL.Query().Has("wait") {
 		select {
-		case d.seats <- struct{}{}:
+		case p.protected <- struct{}{}:
 			x.PreventEviction()
-			defer func() { x.AllowEviction(); <-d.seats }()
+			defer func() { x.AllowEviction(); <-p.protected }()
 		default:
 		}
 	}
-	d.o.API.Serve(x)
+	p.o.API.Serve(x)
 }
 
-// serveBench lets operators in to the test bench. It reads and destroys everything, so
+// serveBench admits operators to the test bench. It reads and destroys everything, so
 // where there are tokens, being on this machine is not enough.
-func (d *door) serveBench(x *gateway.Exchange) {
-	code, reason := d.admit(x)
+func (p *port) serveBench(x *gateway.Exchange) {
+	code, reason := p.admit(x)
 	switch id := x.Caller.Identity(); {
-	case d.o.Bench == nil:
+	case p.o.Bench == nil:
 		api.Reject(x, jsonapi.StatusError(http.StatusNotFound, `Only "queues dev" has the test bench.`))
-	case isForeign(x.Request, x.Host()):
-		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, textForeign))
+	case isCrossSite(x.Request, x.Host()):
+		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, textCrossSite))
 	case code != 0:
 		api.Reject(x, jsonapi.StatusError(code, reason))
-	case id == nil && d.o.Tokens != nil:
+	case id == nil && p.o.Tokens != nil:
 		api.Reject(x, jsonapi.StatusError(http.StatusUnauthorized, "With access keys, the test bench needs a token that allows queue:Operate."))
-	case id != nil && d.o.MayOperate(x.Request.Context(), id, x.Info()) != nil:
+	case id != nil && p.o.MayOperate(x.Request.Context(), id, x.Info()) != nil:
 		api.Reject(x, jsonapi.StatusError(http.StatusForbidden, "This needs a policy that allows queue:Operate by that name."))
 	default:
-		d.o.Bench.Serve(x)
+		p.o.Bench.Serve(x)
 	}
 }
 
-const textForeign = "the request comes from a web page of another site, or from a browser that does not say from which"
+const textCrossSite = "the request comes from a web page of another site, or from a browser that does not say from which"
 
-// isForeign reports whether a page of another origin may have made the
-// request. This holds for GET too: such a page cannot read the answer, but it could
+// isCrossSite reports whether a page of another origin may have made the
+// request. This holds for GET too: such a page cannot read the response, but it could
 // time a search.
-func isForeign(r *http.Request, host string) bool {
+func isCrossSite(r *http.Request, host string) bool {
 	if site := gateway.FetchSite(r.Header); site != "" {
 		return site != "same-origin" && site != "none"
 	}

@@ -20,19 +20,19 @@ func operatorOf(r *http.Request) string {
 func isHealth(r *http.Request) bool { return r.URL.Path == livePath || r.URL.Path == readyPath }
 
 // authorize admits callers with an operator's token, and applies admit to those without
-// a token. It returns the request to serve, or a handler that refuses it.
-func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
+// a token. It returns the request to serve, or a handler that rejects it.
+func (p *port) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	r := x.Request
 	switch id := x.Caller.Identity(); {
 	case isHealth(r):
 		return r, nil
 	case id != nil:
-		if err := d.o.MayOperate(r.Context(), id, x.Info()); err != nil {
+		if err := p.o.MayOperate(r.Context(), id, x.Info()); err != nil {
 			return r, reply(http.StatusForbidden, status{"error", "the token's owner may not operate the server: a policy of theirs has to allow queue:Operate by that name"})
 		}
 		return r.WithContext(context.WithValue(r.Context(), operatorKey{}, id.ARN)), nil
 	}
-	switch code, reason := d.admit(x); code {
+	switch code, reason := p.admit(x); code {
 	case 0:
 		return r, nil
 	case http.StatusUnauthorized:
@@ -42,16 +42,16 @@ func (d *door) authorize(x *gateway.Exchange) (*http.Request, http.Handler) {
 	}
 }
 
-// admit returns the status and reason for refusing a caller without a token, or zero to
+// admit returns the status and reason for rejecting a caller without a token, or zero to
 // admit the caller.
-func (d *door) admit(x *gateway.Exchange) (code int, reason string) {
+func (p *port) admit(x *gateway.Exchange) (code int, reason string) {
 	switch r := x.Request; {
 	case x.Caller.Identity() != nil:
-	case !d.knows(r.Host) && (d.o.Tokens == nil || !api.Owns(r.URL.Path)): // else the console asks to sign in
+	case !p.isOwnHost(r.Host) && (p.o.Tokens == nil || !api.Owns(r.URL.Path)): // else the console asks to sign in
 		return http.StatusForbidden, "the Host of the request is not a name of this server: use its address, or name it with --admin-host"
-	case d.o.Tokens != nil && !isLocal(r):
+	case p.o.Tokens != nil && !isLocal(r):
 		return http.StatusUnauthorized, "callers on other machines need a token: make one with \"queues keys new --token\" and send it as \"Authorization: Bearer TOKEN\""
-	case !d.knows(r.Host):
+	case !p.isOwnHost(r.Host):
 		return http.StatusUnauthorized, "the Host of the request is not a name of this server: send a token, or use its address"
 	}
 	return 0, ""

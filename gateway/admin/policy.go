@@ -14,13 +14,13 @@ type QueuePolicy struct {
 	Tags   map[string]string `json:"tags"`
 }
 
-// policy answers for "queues policy explain".
-func (d *door) policy(w http.ResponseWriter, r *http.Request) {
+// policy serves "queues policy explain".
+func (p *port) policy(w http.ResponseWriter, r *http.Request) {
 	if !isLocal(r) && operatorOf(r) == "" {
 		reply(http.StatusForbidden, status{"error", "only operators and callers on loopback may read policies"}).ServeHTTP(w, r)
 		return
 	}
-	q, err := d.o.Policy(r.Context(), r.URL.Query().Get("queue"))
+	q, err := p.o.Policy(r.Context(), r.URL.Query().Get("queue"))
 	if err != nil {
 		reply(http.StatusNotFound, status{"error", err.Error()}).ServeHTTP(w, r)
 		return

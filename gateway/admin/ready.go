@@ -17,30 +17,31 @@ import (
 const checkTimeout = 1500 * time.Millisecond
 
 // ready reports whether the server can do its work.
-func (d *door) ready(w http.ResponseWriter, r *http.Request) {
-	if d.o.Draining != nil && d.o.Draining() {
+func (p *port) ready(w http.ResponseWriter, r *http.Request) {
+	if p.o.Draining != nil && p.o.Draining() {
 		reply(http.StatusServiceUnavailable, status{"unavailable", "the server is shutting down"}).ServeHTTP(w, r)
 		return
 	}
-	err := d.health.ask(r.Context())
-	var database bool
-	if err != nil && d.o.Store != nil {
-		// A check outwaits its caller if the database is down, but the status holds the
-		// cause from an earlier one.
-		store := d.o.Store()
-		if database = store.Nodes != nil; database {
+	err := p.health.result(r.Context())
+	var hasDatabase bool
+	if err != nil && p.o.Store != nil {
+		// If the database is down, a check outlasts its caller. The status then has the
+		// cause from an earlier check.
+		store := p.o.Store()
+		hasDatabase = store.Nodes != nil
+		if hasDatabase {
 			err = cmp.Or(store.Err, err)
 		}
 	}
-	if err == nil && d.o.Stuck != nil {
-		err = d.o.Stuck()
+	if err == nil && p.o.Stuck != nil {
+		err = p.o.Stuck()
 	}
 	if r.Context().Err() == nil { // else the caller left, which says nothing of the server
-		d.note(err)
+		p.logReadiness(err)
 	}
 	if err != nil {
 		reason := err.Error()
-		if e, ok := errors.AsType[*engine.Error](err); ok && database {
+		if e, ok := errors.AsType[*engine.Error](err); ok && hasDatabase {
 			reason = e.Text // anybody may ask, and the cause names hosts and roles
 		}
 		reply(http.StatusServiceUnavailable, status{"unavailable", reason}).ServeHTTP(w, r)
@@ -49,14 +50,14 @@ func (d *door) ready(w http.ResponseWriter, r *http.Request) {
 	reply(http.StatusOK, status{Status: "ok"}).ServeHTTP(w, r)
 }
 
-// note logs that readiness has changed. When the disk hangs, this may be the only sign
+// logReadiness logs that readiness has changed. When the disk hangs, this may be the only sign
 // in the log.
-func (d *door) note(err error) {
-	switch was := d.unready.Swap(err != nil); {
+func (p *port) logReadiness(err error) {
+	switch was := p.unready.Swap(err != nil); {
 	case err != nil && !was:
-		d.o.Log.Warn("not ready", slog.String("reason", err.Error()))
+		p.o.Log.Warn("not ready", slog.String("reason", err.Error()))
 	case err == nil && was:
-		d.o.Log.Info("ready again")
+		p.o.Log.Info("ready again")
 	}
 }
 
@@ -66,18 +67,18 @@ type healthCheck struct {
 	check func(context.Context) error
 	mu    sync.Mutex
 	// running is the check in progress, or nil if there is none.
-	running *checking
+	running *checkRun
 }
 
-// checking is one check. err is set when done is closed.
-type checking struct {
+// checkRun is one run of the check. err is set when done is closed.
+type checkRun struct {
 	begun time.Time
 	done  chan struct{}
 	err   error
 }
 
-// ask returns the result of a check, or an error when it takes too long.
-func (h *healthCheck) ask(ctx context.Context) error {
+// result returns the outcome of a check, or an error when it takes too long.
+func (h *healthCheck) result(ctx context.Context) error {
 	c := h.join()
 	timer := time.NewTimer(checkTimeout - time.Since(c.begun))
 	defer timer.Stop()
@@ -94,13 +95,13 @@ func (h *healthCheck) ask(ctx context.Context) error {
 
 // join returns the running check or starts one. The check has no timeout, because a
 // hung system call cannot be interrupted.
-func (h *healthCheck) join() *checking {
+func (h *healthCheck) join() *checkRun {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.running != nil {
 		return h.running
 	}
-	c := &checking{begun: time.Now(), done: make(chan struct{})}
+	c := &checkRun{begun: time.Now(), done: make(chan struct{})}
 	h.running = c
 	go func() {
 		err := h.check(context.Background())
@@ -115,5 +116,5 @@ func (h *healthCheck) join() *checking {
 // SharedCheck wraps a health check so that concurrent callers share one run, and get an
 // error if it hangs.
 func SharedCheck(check func(context.Context) error) func(context.Context) error {
-	return (&healthCheck{check: check}).ask
+	return (&healthCheck{check: check}).result
 }

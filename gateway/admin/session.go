@@ -11,27 +11,27 @@ import (
 // sessionPath is where a browser signs in with a token, and signs out.
 const sessionPath = "/api/session"
 
-// sessionLasts is how long a session lasts. Use does not extend it.
-const sessionLasts = 12 * time.Hour
+// sessionLifetime begins at sign-in. Use does not extend it.
+const sessionLifetime = 12 * time.Hour
 
 // Sessions stand in for tokens in browsers. Both functions are nil where there are no
 // tokens.
 type Sessions struct {
 	// Begin returns the value of a new session, and Find its owner.
-	Begin func(token string, lasts time.Duration) (string, error)
+	Begin func(token string, lifetime time.Duration) (string, error)
 	Find  func(session string) (*gateway.Identity, error)
 }
 
 // session signs a browser in or out. It needs no permission: a session may do what
 // its token may.
-func (d *door) session(x *gateway.Exchange) http.Handler {
+func (p *port) session(x *gateway.Exchange) http.Handler {
 	r := x.Request
 	if http.NewCrossOriginProtection().Check(r) != nil {
 		return reply(http.StatusForbidden, status{"error", "the request comes from a web page of another site"})
 	}
 	switch r.Method {
 	case http.MethodPost:
-		return d.signIn(x)
+		return p.signIn(x)
 	case http.MethodDelete:
 		return setCookie(x.SessionCookie(""), -1)
 	}
@@ -39,24 +39,24 @@ func (d *door) session(x *gateway.Exchange) http.Handler {
 }
 
 // signIn takes a token only: a stolen session must not renew itself.
-func (d *door) signIn(x *gateway.Exchange) http.Handler {
+func (p *port) signIn(x *gateway.Exchange) http.Handler {
 	token, sent := x.Token()
 	id := x.Caller.Identity()
 	switch {
-	case d.o.Sessions.Begin == nil:
+	case p.o.Sessions.Begin == nil:
 		return unauthorized("This server has no tokens, so there is no need to sign in.")
 	case !sent || id == nil:
 		return unauthorized(`Signing in takes a token: make one with "queues keys new --token" and send it as "Authorization: Bearer TOKEN".`)
 	}
-	value, err := d.o.Sessions.Begin(token, sessionLasts)
+	value, err := p.o.Sessions.Begin(token, sessionLifetime)
 	if err != nil {
 		return unauthorized("The token is not accepted: " + err.Error() + ".")
 	}
-	d.o.Log.Info("signed in", slog.String("principal", id.ARN))
-	return setCookie(x.SessionCookie(value), int(sessionLasts.Seconds()))
+	p.o.Log.Info("signed in", slog.String("principal", id.ARN))
+	return setCookie(x.SessionCookie(value), int(sessionLifetime.Seconds()))
 }
 
-// setCookie answers with a cookie that browsers send to the API alone.
+// setCookie responds with a cookie that browsers send to the API alone.
 func setCookie(c *http.Cookie, maxAge int) http.Handler {
 	c.Path, c.MaxAge = "/api", maxAge
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -18,14 +18,14 @@ import (
 const bytesPath = queuePath + "/messages/bytes"
 
 // Streams reports whether a request is a send of plain bytes. Nothing may read its body
-// to find a door for it.
+// to find an API for it.
 func Streams(r *http.Request) bool {
 	matches, _ := path.Match(projectPrefix+"*/queues/*/messages/bytes", r.URL.Path) // the pattern is valid
 	return matches
 }
 
 // sendBytes stores the request's body, whatever it is, as one message.
-func (d *Door) sendBytes(r *request) (any, error) {
+func (api *API) sendBytes(r *request) (any, error) {
 	g, err := r.open(engine.ActionSend)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func (d *Door) sendBytes(r *request) (any, error) {
 	}
 	body, done := r.x.Upload()
 	defer done()
-	sent, err := d.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
+	sent, err := api.o.Limits.on(g).SendStream(r.ctx, m, engine.Stream{Reader: body, Length: length})
 	switch {
 	case errors.Is(err, gateway.ErrRejected):
 		return nil, jsonapi.Rejected(r.x.Rejection())

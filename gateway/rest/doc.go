@@ -1,4 +1,4 @@
-// Package rest is the door of the Queues API, the native HTTP and JSON API. openapi.yaml is
+// Package rest serves the Queues API, the native HTTP and JSON API. openapi.yaml is
 // the contract, and the tests validate every call against it.
 //
 // Decisions:
@@ -12,6 +12,6 @@
 //     carries its receiver's permissions from the time of the receive. So a receiver that
 //     loses access can still settle its messages, but gains no permission.
 //   - Errors never repeat a body or a handle, because the recent calls keep their text.
-//   - Content-Type is ignored, so that "curl -d" works. The front keeps other sites'
+//   - Content-Type is ignored, so that "curl -d" works. The server keeps other sites'
 //     pages out.
 package rest

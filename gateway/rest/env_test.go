@@ -35,12 +35,12 @@ var contract = openapitest.MustLoad(OpenAPI)
 
 func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
 
-// env is the door behind the front, over the model of a store.
+// env is the API on a server, over the model of a store.
 type env struct {
 	t      testing.TB
 	clock  *storetest.ManualClock
 	engine *engine.Engine
-	door   *Door
+	api    *API
 	front  *gateway.Server
 	calls  *requestlog.Log
 	log    *gatewaytest.Log
@@ -71,8 +71,8 @@ func (s setup) start(t testing.TB) *env {
 	s.engine.Log = log
 	s.engine.Audit = log
 	e.engine = enginetest.New(t, enginetest.Options{Engine: s.engine, Wrap: s.store}).Engine
-	e.door = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
-	front.API = e.door
+	e.api = New(Options{Engine: e.engine, Subscriptions: e.subscriptions(log), Limits: s.limits})
+	front.API = e.api
 	e.front = gateway.New(front)
 	t.Cleanup(func() {
 		e.engine.Drain()

@@ -22,9 +22,9 @@ const handleHeader = "Queues-Receipt-Handle"
 type streamed struct{}
 
 // fetchBody streams the body of the delivery that a receipt handle names.
-func (d *Door) fetchBody(r *request) (any, error) {
+func (api *API) fetchBody(r *request) (any, error) {
 	x := r.x
-	body, err := d.openBody(r)
+	body, err := api.openBody(r)
 	if err != nil {
 		return nil, goneAsStale(err)
 	}
@@ -55,13 +55,13 @@ func (d *Door) fetchBody(r *request) (any, error) {
 	}, func(w io.Writer) error { return body.Copy(r.ctx, w, from, to) }))
 }
 
-func (d *Door) openBody(r *request) (*engine.Body, error) {
+func (api *API) openBody(r *request) (*engine.Body, error) {
 	handle := r.x.Request.Header.Get(handleHeader)
 	if handle == "" {
 		return nil, jsonapi.Invalid("Send the receipt handle in the header %s.", handleHeader)
 	}
 	g, err := r.engine.OpenHandle(r.ctx, r.who, engine.ActionFetch, handle)
-	if err = cmp.Or(d.countLive(r, engine.HasCode(err, engine.UnknownReceipt)), err); err != nil {
+	if err = cmp.Or(api.countLive(r, engine.HasCode(err, engine.UnknownReceipt)), err); err != nil {
 		return nil, err
 	}
 	r.queue = g.Queue // for the log

@@ -12,7 +12,7 @@ import (
 // A batch may always be that large.
 const defaultMessageBytes = 256 << 10
 
-// Limits apply only to this door. Zero means no limit.
+// Limits apply only to this API. Zero means no limit.
 type Limits struct {
 	// Rates apply where the engine has none.
 	Rates engine.QueueRates
@@ -41,10 +41,10 @@ func (l *Limits) on(g engine.Grant) engine.Grant {
 }
 
 // countLive applies the rate limit to a call under /live/v1.
-func (d *Door) countLive(r *request, forged bool) error {
-	limiter, rate, what := &d.live, d.o.Limits.LiveRate, "calls"
+func (api *API) countLive(r *request, forged bool) error {
+	limiter, rate, what := &api.live, api.o.Limits.LiveRate, "calls"
 	if forged {
-		limiter, rate, what = &d.forged, d.o.Limits.ForgedRate, "calls with invalid receipt handles"
+		limiter, rate, what = &api.forged, api.o.Limits.ForgedRate, "calls with invalid receipt handles"
 	}
 	address, _ := r.who.Request.Value("aws:SourceIp")
 	wait := limiter.Take(address, engine.Rate{PerSecond: rate}, r.engine.Clock().Now())

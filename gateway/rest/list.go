@@ -29,7 +29,7 @@ func (r *request) page() (after string, limit int, err error) {
 	return after, limit, inRange("limit", &limit, compat.RangePage)
 }
 
-func (d *Door) listQueues(r *request) (any, error) {
+func (api *API) listQueues(r *request) (any, error) {
 	after, limit, err := r.page()
 	kind, include := r.query.Get("type"), r.query.Get("include")
 	if err := cmp.Or(err, checkType(kind)); err != nil {
@@ -56,7 +56,7 @@ func (d *Door) listQueues(r *request) (any, error) {
 		}
 		more = page.More
 	}
-	return d.list(r, engine.ListQueuesResult{Queues: found[:min(limit, len(found))], More: len(found) > limit}, include != "")
+	return api.list(r, engine.ListQueuesResult{Queues: found[:min(limit, len(found))], More: len(found) > limit}, include != "")
 }
 
 // candidates returns a page of the project's queues, or those with the requested name. A
@@ -84,7 +84,7 @@ func (r *request) candidates(p engine.ListQueuesParams) (found engine.ListQueues
 	return found, nil
 }
 
-func (d *Door) listSources(r *request) (any, error) {
+func (api *API) listSources(r *request) (any, error) {
 	g, denied := r.open(engine.ActionListSources)
 	after, limit, err := r.page()
 	if err := cmp.Or(denied, err); err != nil {
@@ -94,14 +94,14 @@ func (d *Door) listSources(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.list(r, page, false)
+	return api.list(r, page, false)
 }
 
-func (d *Door) list(r *request, page engine.ListQueuesResult, counted bool) (out queueList, err error) {
+func (api *API) list(r *request, page engine.ListQueuesResult, counted bool) (out queueList, err error) {
 	page = bounded(page)
 	out.Queues = make([]queueObject, len(page.Queues))
 	for i, q := range page.Queues {
-		if out.Queues[i], err = d.describe(r, q, counted); err != nil {
+		if out.Queues[i], err = api.describe(r, q, counted); err != nil {
 			return out, err
 		}
 	}

@@ -16,7 +16,7 @@ func invalidPolicy(text string) error {
 	return jsonapi.Errorf(http.StatusBadRequest, "invalid_policy", "%.400s", text)
 }
 
-func (*Door) getPolicy(r *request) (any, error) {
+func (*API) getPolicy(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
@@ -28,14 +28,14 @@ func (*Door) getPolicy(r *request) (any, error) {
 	return json.RawMessage(document), nil
 }
 
-func (*Door) putPolicy(r *request) (any, error) {
+func (*API) putPolicy(r *request) (any, error) {
 	if len(r.body) == 0 {
 		return nil, invalidPolicy(textNoPolicy)
 	}
 	return json.RawMessage(r.body), r.setPolicy(string(r.body))
 }
 
-func (*Door) deletePolicy(r *request) (any, error) { return nil, r.setPolicy("") }
+func (*API) deletePolicy(r *request) (any, error) { return nil, r.setPolicy("") }
 
 func (r *request) setPolicy(document string) error {
 	g, err := r.open(engine.ActionConfigure)

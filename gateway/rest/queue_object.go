@@ -49,7 +49,7 @@ type counts struct {
 }
 
 // describe returns the object of a queue that the caller may know of.
-func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObject, err error) {
+func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObject, err error) {
 	o = queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
 	o.SQS.URL, o.SQS.ARN = compat.Caller{BaseURL: r.x.BaseURL()}.QueueURL(q.Name), compat.QueueARN(q.Name)
 	if !r.may(engine.ActionInspect, q) {
@@ -62,7 +62,7 @@ func (d *Door) describe(r *request, q *engine.Queue, counted bool) (o queueObjec
 	} else if on {
 		o.Encryption = "active"
 	}
-	if sub, ok := d.o.Subscriptions.Of(q.ID); ok {
+	if sub, ok := api.o.Subscriptions.Of(q.ID); ok {
 		o.Subscription = &sub.Slug
 	}
 	if q.Redrive != nil {

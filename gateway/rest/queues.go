@@ -19,7 +19,7 @@ func checkType(text string) error {
 	return nil
 }
 
-func (d *Door) createQueue(r *request) (any, error) {
+func (api *API) createQueue(r *request) (any, error) {
 	var in struct {
 		Name string            `json:"name"`
 		Type string            `json:"type"`
@@ -32,7 +32,7 @@ func (d *Door) createQueue(r *request) (any, error) {
 	// Names are unique across both types.
 	p := engine.CreateQueueParams{
 		Name: engine.QueueName{Namespace: r.space, Name: in.Name}, Rival: in.Name + wire.FIFOSuffix,
-		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: d.o.Limits.MaxQueues,
+		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: api.o.Limits.MaxQueues,
 	}
 	if in.Type == "fifo" {
 		p.Kind, p.Name.Name, p.Rival = engine.FIFO, p.Rival, in.Name
@@ -53,24 +53,24 @@ func (d *Door) createQueue(r *request) (any, error) {
 		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)
 	}
 	r.x.SetHeader("Location", pathOf(r.queue))
-	return d.describe(r, r.queue, true)
+	return api.describe(r, r.queue, true)
 }
 
 func pathOf(q *engine.Queue) string {
 	return projectPrefix + q.Name.Account + "/queues/" + q.ID.String()
 }
 
-func (d *Door) getQueue(r *request) (any, error) {
+func (api *API) getQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionInspect)
 	if err != nil {
 		return nil, err
 	}
-	return d.describe(r, g.Queue, true)
+	return api.describe(r, g.Queue, true)
 }
 
-func (*Door) getCounts(r *request) (any, error) { return r.count(r.queue) }
+func (*API) getCounts(r *request) (any, error) { return r.count(r.queue) }
 
-func (d *Door) updateQueue(r *request) (any, error) {
+func (api *API) updateQueue(r *request) (any, error) {
 	var in struct {
 		edit
 		ID, Slug, Name, Type, Partitions json.RawMessage
@@ -92,7 +92,7 @@ func (d *Door) updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.describe(r, q, true)
+	return api.describe(r, q, true)
 }
 
 // update is [engine.Grant.Update], and returns the queue as it is afterwards.
@@ -103,7 +103,7 @@ func (r *request) update(g engine.Grant, touch bool, change func(*engine.Queue) 
 	return r.engine.Lookup(r.ctx, engine.QueueKey{ID: g.ID})
 }
 
-func (*Door) deleteQueue(r *request) (any, error) {
+func (*API) deleteQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionDelete)
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (*Door) deleteQueue(r *request) (any, error) {
 	return nil, inUse
 }
 
-func (*Door) purgeQueue(r *request) (any, error) {
+func (*API) purgeQueue(r *request) (any, error) {
 	g, err := r.openAndDecode(engine.ActionPurge, &struct{}{})
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ func manyFields(n int, value string) string {
 	return "{" + strings.Join(fields, ",") + "}"
 }
 
-// grant opens a queue as another door would.
+// grant opens a queue as another API would.
 func (e *env) grant(action engine.Action, name string) engine.Grant {
 	e.t.Helper()
 	g, err := e.engine.Open(e.t.Context(), engine.Principal{}, action, engine.QueueName{Namespace: engine.Namespace{Account: account, Region: "us-east-1"}, Name: name})

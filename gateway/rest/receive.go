@@ -11,7 +11,7 @@ import (
 	"queues/gateway/internal/wire"
 )
 
-func (d *Door) receiveMessages(r *request) (any, error) {
+func (api *API) receiveMessages(r *request) (any, error) {
 	var in struct {
 		Max        *int `json:"maxMessages"`
 		Wait       *int `json:"waitSeconds"`
@@ -25,7 +25,7 @@ func (d *Door) receiveMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	res, err := d.o.Limits.on(g).Receive(r.ctx, engine.ReceiveParams{
+	res, err := api.o.Limits.on(g).Receive(r.ctx, engine.ReceiveParams{
 		Max: or(in.Max, 1), Wait: or(duration(in.Wait), g.ReceiveWait), Visibility: duration(in.Visibility), Receiver: r.x,
 		Carrier: engine.Carrier{BaseURL: r.x.BaseURL()},
 	})

@@ -48,7 +48,7 @@ func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
 	return o, err
 }
 
-func (*Door) startRedrive(r *request) (any, error) {
+func (*API) startRedrive(r *request) (any, error) {
 	var in struct {
 		Destination *string `json:"destination"`
 		Rate        *int    `json:"maxMessagesPerSecond"`
@@ -106,14 +106,14 @@ func (r *request) redrives() ([]redriveObject, error) {
 	return list, err
 }
 
-func (*Door) listRedrives(r *request) (any, error) {
+func (*API) listRedrives(r *request) (any, error) {
 	list, err := r.redrives()
 	return map[string]any{"redrives": list}, err
 }
 
 func noRedrive() error { return &engine.Error{Code: engine.MoveNotFound, Text: "no task has the id"} }
 
-func (*Door) getRedrive(r *request) (any, error) {
+func (*API) getRedrive(r *request) (any, error) {
 	list, err := r.redrives()
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (*Door) getRedrive(r *request) (any, error) {
 	return nil, noRedrive()
 }
 
-func (*Door) cancelRedrive(r *request) (any, error) {
+func (*API) cancelRedrive(r *request) (any, error) {
 	g, err := r.openAndDecode(engine.ActionCancelMove, &struct{}{})
 	if err != nil {
 		return nil, err

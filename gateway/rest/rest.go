@@ -26,26 +26,26 @@ func HasToken(x *gateway.Exchange) bool {
 	return sent && Keeps(x.Request.URL.Path)
 }
 
-// Options configure a [Door].
+// Options configure an [API].
 type Options struct {
 	Engine        *engine.Engine
 	Subscriptions *subscription.Service
 	Limits        Limits
 }
 
-// Door serves the Queues API. Make one with [New].
-type Door struct {
+// API serves the Queues API. Make one with [New].
+type API struct {
 	o Options
 	// live and forged count calls under /live/v1 by address.
 	live, forged engine.Limiter[string]
 }
 
-// New makes the door.
-func New(o Options) *Door { return &Door{o: o} }
+// New makes the API.
+func New(o Options) *API { return &API{o: o} }
 
 // Serve answers a request.
-func (d *Door) Serve(x *gateway.Exchange) {
-	answer, err := d.answer(x)
+func (api *API) Serve(x *gateway.Exchange) {
+	answer, err := api.answer(x)
 	if err != nil {
 		answer = failure(x, err)
 	}
@@ -54,17 +54,17 @@ func (d *Door) Serve(x *gateway.Exchange) {
 	}
 }
 
-// Reject says why the front refused the request.
-func (*Door) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+// Reject reports why the server rejected the request.
+func (*API) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	write(x, failure(x, jsonapi.Rejected(r)))
 }
 
 // answer returns an answer without a status if the operation has written its own.
-func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
+func (api *API) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
 		return gateway.Response{Status: http.StatusNoContent}, nil
 	}
-	r := &request{x: x, ctx: x.Request.Context(), engine: d.o.Engine}
+	r := &request{x: x, ctx: x.Request.Context(), engine: api.o.Engine}
 	to, err := r.findRoute()
 	if err != nil {
 		return none, err
@@ -73,7 +73,7 @@ func (d *Door) answer(x *gateway.Exchange) (none gateway.Response, err error) {
 	if err := r.read(to); err != nil {
 		return none, err
 	}
-	out, err := to.serve(d, r)
+	out, err := to.serve(api, r)
 	if err != nil {
 		return none, err
 	}

@@ -35,53 +35,53 @@ type route struct {
 	streams bool
 	// serve returns a value to send as JSON, a complete [gateway.Response], [streamed], or nil
 	// for 204.
-	serve func(*Door, *request) (any, error)
+	serve func(*API, *request) (any, error)
 }
 
 // routes are tried in their order, so the frequent ones come first.
 var routes = []route{
-	{method: "POST", path: queuePath + "/messages", action: "SendMessages", brief: true, serve: (*Door).sendMessages},
-	{method: "POST", path: queuePath + "/messages/receive", action: "ReceiveMessages", serve: (*Door).receiveMessages},
-	{method: "POST", path: livePrefix + "acknowledge", action: "AcknowledgeMessages", brief: true, serve: (*Door).acknowledge},
-	{method: "POST", path: livePrefix + "visibility", action: "ChangeVisibility", brief: true, serve: (*Door).changeVisibility},
-	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*Door).acknowledge},
-	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*Door).changeVisibility},
+	{method: "POST", path: queuePath + "/messages", action: "SendMessages", brief: true, serve: (*API).sendMessages},
+	{method: "POST", path: queuePath + "/messages/receive", action: "ReceiveMessages", serve: (*API).receiveMessages},
+	{method: "POST", path: livePrefix + "acknowledge", action: "AcknowledgeMessages", brief: true, serve: (*API).acknowledge},
+	{method: "POST", path: livePrefix + "visibility", action: "ChangeVisibility", brief: true, serve: (*API).changeVisibility},
+	{method: "POST", path: queuePath + "/messages/acknowledge", action: "AcknowledgeMessagesInQueue", brief: true, serve: (*API).acknowledge},
+	{method: "POST", path: queuePath + "/messages/visibility", action: "ChangeVisibilityInQueue", brief: true, serve: (*API).changeVisibility},
 	{
 		method: "POST", path: bytesPath, action: "SendBytes", query: params("groupId", "dedupId", "delaySeconds", "traceHeader"),
-		streams: true, serve: (*Door).sendBytes,
+		streams: true, serve: (*API).sendBytes,
 	},
-	{method: "GET", path: engine.BodyPath, action: "FetchBody", serve: (*Door).fetchBody},
+	{method: "GET", path: engine.BodyPath, action: "FetchBody", serve: (*API).fetchBody},
 
-	{method: "GET", path: queuesPath, action: "ListQueues", query: params("prefix", "name", "type", "limit", "cursor", "include"), serve: (*Door).listQueues},
-	{method: "POST", path: queuesPath, action: "CreateQueue", status: 201, changes: true, serve: (*Door).createQueue},
-	{method: "GET", path: queuePath, action: "GetQueue", serve: (*Door).getQueue},
-	{method: "PATCH", path: queuePath, action: "UpdateQueue", changes: true, serve: (*Door).updateQueue},
-	{method: "DELETE", path: queuePath, action: "DeleteQueue", changes: true, serve: (*Door).deleteQueue},
-	{method: "POST", path: queuePath + "/purge", action: "PurgeQueue", changes: true, serve: (*Door).purgeQueue},
-	{method: "GET", path: queuePath + "/counts", action: "GetCounts", serve: (*Door).getCounts},
-	{method: "GET", path: queuePath + "/dead-letter-sources", action: "ListDeadLetterSources", query: params("limit", "cursor"), serve: (*Door).listSources},
+	{method: "GET", path: queuesPath, action: "ListQueues", query: params("prefix", "name", "type", "limit", "cursor", "include"), serve: (*API).listQueues},
+	{method: "POST", path: queuesPath, action: "CreateQueue", status: 201, changes: true, serve: (*API).createQueue},
+	{method: "GET", path: queuePath, action: "GetQueue", serve: (*API).getQueue},
+	{method: "PATCH", path: queuePath, action: "UpdateQueue", changes: true, serve: (*API).updateQueue},
+	{method: "DELETE", path: queuePath, action: "DeleteQueue", changes: true, serve: (*API).deleteQueue},
+	{method: "POST", path: queuePath + "/purge", action: "PurgeQueue", changes: true, serve: (*API).purgeQueue},
+	{method: "GET", path: queuePath + "/counts", action: "GetCounts", serve: (*API).getCounts},
+	{method: "GET", path: queuePath + "/dead-letter-sources", action: "ListDeadLetterSources", query: params("limit", "cursor"), serve: (*API).listSources},
 
-	{method: "PUT", path: queuePath + "/tags", action: "TagQueue", changes: true, serve: (*Door).tagQueue},
-	{method: "DELETE", path: queuePath + "/tags", action: "UntagQueue", query: jsonapi.Params{Repeated: []string{"key"}}, changes: true, serve: (*Door).untagQueue},
-	{method: "GET", path: queuePath + "/policy", action: "GetPolicy", serve: (*Door).getPolicy},
-	{method: "PUT", path: queuePath + "/policy", action: "PutPolicy", changes: true, serve: (*Door).putPolicy},
-	{method: "DELETE", path: queuePath + "/policy", action: "DeletePolicy", changes: true, serve: (*Door).deletePolicy},
+	{method: "PUT", path: queuePath + "/tags", action: "TagQueue", changes: true, serve: (*API).tagQueue},
+	{method: "DELETE", path: queuePath + "/tags", action: "UntagQueue", query: jsonapi.Params{Repeated: []string{"key"}}, changes: true, serve: (*API).untagQueue},
+	{method: "GET", path: queuePath + "/policy", action: "GetPolicy", serve: (*API).getPolicy},
+	{method: "PUT", path: queuePath + "/policy", action: "PutPolicy", changes: true, serve: (*API).putPolicy},
+	{method: "DELETE", path: queuePath + "/policy", action: "DeletePolicy", changes: true, serve: (*API).deletePolicy},
 
-	{method: "GET", path: queuePath + "/redrives", action: "ListRedrives", serve: (*Door).listRedrives},
-	{method: "POST", path: queuePath + "/redrives", action: "StartRedrive", status: 202, changes: true, serve: (*Door).startRedrive},
-	{method: "GET", path: queuePath + "/redrives/{redrive}", action: "GetRedrive", serve: (*Door).getRedrive},
-	{method: "POST", path: queuePath + "/redrives/{redrive}/cancel", action: "CancelRedrive", changes: true, serve: (*Door).cancelRedrive},
+	{method: "GET", path: queuePath + "/redrives", action: "ListRedrives", serve: (*API).listRedrives},
+	{method: "POST", path: queuePath + "/redrives", action: "StartRedrive", status: 202, changes: true, serve: (*API).startRedrive},
+	{method: "GET", path: queuePath + "/redrives/{redrive}", action: "GetRedrive", serve: (*API).getRedrive},
+	{method: "POST", path: queuePath + "/redrives/{redrive}/cancel", action: "CancelRedrive", changes: true, serve: (*API).cancelRedrive},
 
-	{method: "POST", path: subscriptionPath, action: "CreateSubscription", status: 201, changes: true, serve: (*Door).createSubscription},
-	{method: "GET", path: subscriptionPath, action: "GetSubscription", serve: (*Door).getSubscription},
-	{method: "PATCH", path: subscriptionPath, action: "UpdateSubscription", changes: true, serve: (*Door).updateSubscription},
-	{method: "DELETE", path: subscriptionPath, action: "DeleteSubscription", changes: true, serve: (*Door).deleteSubscription},
-	{method: "POST", path: subscriptionPath + "/pause", action: "PauseSubscription", changes: true, serve: (*Door).pauseSubscription},
-	{method: "POST", path: subscriptionPath + "/resume", action: "ResumeSubscription", changes: true, serve: (*Door).resumeSubscription},
-	{method: "POST", path: subscriptionPath + "/rotate-secret", action: "RotateSecret", changes: true, serve: (*Door).rotateSecret},
-	{method: "POST", path: subscriptionPath + "/test", action: "TestSubscription", changes: true, serve: (*Door).testSubscription},
+	{method: "POST", path: subscriptionPath, action: "CreateSubscription", status: 201, changes: true, serve: (*API).createSubscription},
+	{method: "GET", path: subscriptionPath, action: "GetSubscription", serve: (*API).getSubscription},
+	{method: "PATCH", path: subscriptionPath, action: "UpdateSubscription", changes: true, serve: (*API).updateSubscription},
+	{method: "DELETE", path: subscriptionPath, action: "DeleteSubscription", changes: true, serve: (*API).deleteSubscription},
+	{method: "POST", path: subscriptionPath + "/pause", action: "PauseSubscription", changes: true, serve: (*API).pauseSubscription},
+	{method: "POST", path: subscriptionPath + "/resume", action: "ResumeSubscription", changes: true, serve: (*API).resumeSubscription},
+	{method: "POST", path: subscriptionPath + "/rotate-secret", action: "RotateSecret", changes: true, serve: (*API).rotateSecret},
+	{method: "POST", path: subscriptionPath + "/test", action: "TestSubscription", changes: true, serve: (*API).testSubscription},
 
-	{method: "GET", path: "/v1/openapi.yaml", action: "GetOpenAPI", serve: (*Door).getOpenAPI},
+	{method: "GET", path: "/v1/openapi.yaml", action: "GetOpenAPI", serve: (*API).getOpenAPI},
 }
 
 // OpenAPI is the contract, in YAML.
@@ -89,7 +89,7 @@ var routes = []route{
 //go:embed openapi.yaml
 var OpenAPI string
 
-func (*Door) getOpenAPI(*request) (any, error) {
+func (*API) getOpenAPI(*request) (any, error) {
 	return gateway.Response{Status: http.StatusOK, ContentType: "application/yaml", Body: []byte(OpenAPI)}, nil
 }
 

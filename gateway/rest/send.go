@@ -45,7 +45,7 @@ type messageList[T any] struct {
 }
 
 // sendMessages stores all messages or none.
-func (d *Door) sendMessages(r *request) (any, error) {
+func (api *API) sendMessages(r *request) (any, error) {
 	var in messageList[newMessage]
 	g, err := r.openAndDecode(engine.ActionSend, &in)
 	if err != nil {
@@ -63,9 +63,9 @@ func (d *Door) sendMessages(r *request) (any, error) {
 		size += messages[i].Size()
 	}
 	if limit := max(defaultMessageBytes, g.MaxSize()); int64(size) > limit {
-		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %d.", size, limit)
+		return nil, jsonapi.Errorf(http.StatusRequestEntityTooLarge, "batch_too_large", "The messages have %d bytes together. One call takes %api.", size, limit)
 	}
-	sent, err := d.o.Limits.on(g).Send(r.ctx, messages)
+	sent, err := api.o.Limits.on(g).Send(r.ctx, messages)
 	out := make([]sentMessage, len(sent))
 	for i, s := range sent {
 		out[i] = sentAs(s, or(messages[i].Delay, g.Delay))

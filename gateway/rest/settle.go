@@ -18,7 +18,7 @@ type result struct {
 	Error     *jsonapi.Error `json:"error,omitempty"`
 }
 
-func (d *Door) acknowledge(r *request) (any, error) {
+func (api *API) acknowledge(r *request) (any, error) {
 	var in struct {
 		Handle  *string  `json:"receiptHandle"`
 		Handles []string `json:"receiptHandles"`
@@ -33,7 +33,7 @@ func (d *Door) acknowledge(r *request) (any, error) {
 	if single {
 		in.Handles = []string{*in.Handle}
 	}
-	results, err := d.settle(r, engine.ActionAcknowledge, in.Handles, func(p part) ([]error, error) {
+	results, err := api.settle(r, engine.ActionAcknowledge, in.Handles, func(p part) ([]error, error) {
 		return p.Acknowledge(r.ctx, engine.SettleParams{Handles: pick(in.Handles, p.entries), Stale: engine.StaleFails})
 	})
 	switch {
@@ -60,7 +60,7 @@ func (h visibilityChange) check() error {
 	return inRange("visibilityTimeoutSeconds", h.Timeout, compat.RangeVisibility)
 }
 
-func (d *Door) changeVisibility(r *request) (any, error) {
+func (api *API) changeVisibility(r *request) (any, error) {
 	var in struct {
 		visibilityChange
 		Entries []visibilityChange `json:"entries"`
@@ -82,7 +82,7 @@ func (d *Door) changeVisibility(r *request) (any, error) {
 		handles[i], changes[i] = *h.Handle, engine.HandleChange{Handle: *h.Handle, Timeout: *duration(h.Timeout)}
 	}
 	now := r.engine.Clock().Now() // before the commit, so that visibleAt is never too late
-	results, err := d.settle(r, engine.ActionChangeVisibility, handles, func(p part) ([]error, error) {
+	results, err := api.settle(r, engine.ActionChangeVisibility, handles, func(p part) ([]error, error) {
 		return p.ChangeVisibility(r.ctx, engine.HideParams{Changes: pick(changes, p.entries), Stale: engine.StaleFails, MaxTotal: compat.MaxTotalVisibility})
 	})
 	for i := range results {
@@ -117,12 +117,12 @@ func pick[T any](all []T, indexes []int) []T {
 
 // settle calls do once for each queue that the handles belong to. A store error on the
 // first queue fails the whole call. Later errors are reported per entry.
-func (d *Door) settle(r *request, action engine.Action, handles []string, do func(part) ([]error, error)) ([]result, error) {
+func (api *API) settle(r *request, action engine.Action, handles []string, do func(part) ([]error, error)) ([]result, error) {
 	if err := inRange("The number of receipt handles", new(len(handles)), compat.RangeBatch); err != nil {
 		return nil, err
 	}
 	outcomes := make([]error, len(handles))
-	parts, err := d.split(r, action, handles, outcomes)
+	parts, err := api.split(r, action, handles, outcomes)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (d *Door) settle(r *request, action engine.Action, handles []string, do fun
 
 // split opens the queue in the path or, under /live/v1, the queue of each handle. It
 // records errors for individual handles in outcomes.
-func (d *Door) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
+func (api *API) split(r *request, action engine.Action, handles []string, outcomes []error) (parts []part, err error) {
 	if r.queue != nil {
 		var all part
 		for i := range handles {
@@ -178,7 +178,7 @@ func (d *Door) split(r *request, action engine.Action, handles []string, outcome
 			return nil, err
 		}
 	}
-	return parts, d.countLive(r, forged == len(handles))
+	return parts, api.countLive(r, forged == len(handles))
 }
 
 // report returns the answer to a batch, and notes its failed entries for the recent calls.

@@ -43,59 +43,59 @@ type stoppedGroupObject struct {
 	Since     string `json:"since"`
 }
 
-func (d *Door) createSubscription(r *request) (any, error) {
+func (api *API) createSubscription(r *request) (any, error) {
 	var c subscription.Change
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(d.o.Subscriptions.Create(r.ctx, r.who, r.queue.Name, c))
+	return describeSubscription(api.o.Subscriptions.Create(r.ctx, r.who, r.queue.Name, c))
 }
 
-func (d *Door) getSubscription(r *request) (any, error) {
-	return describeSubscription(d.o.Subscriptions.Get(r.ctx, r.who, r.queue.Name))
+func (api *API) getSubscription(r *request) (any, error) {
+	return describeSubscription(api.o.Subscriptions.Get(r.ctx, r.who, r.queue.Name))
 }
 
-func (d *Door) updateSubscription(r *request) (any, error) {
+func (api *API) updateSubscription(r *request) (any, error) {
 	var c subscription.Change
 	if err := r.decode(&c); err != nil {
 		return nil, err
 	}
-	return describeSubscription(d.o.Subscriptions.Update(r.ctx, r.who, r.queue.Name, c))
+	return describeSubscription(api.o.Subscriptions.Update(r.ctx, r.who, r.queue.Name, c))
 }
 
-func (d *Door) deleteSubscription(r *request) (any, error) {
-	return nil, d.o.Subscriptions.Delete(r.ctx, r.who, r.queue.Name)
+func (api *API) deleteSubscription(r *request) (any, error) {
+	return nil, api.o.Subscriptions.Delete(r.ctx, r.who, r.queue.Name)
 }
 
-func (d *Door) pauseSubscription(r *request) (any, error) {
+func (api *API) pauseSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(d.o.Subscriptions.Pause(r.ctx, r.who, r.queue.Name))
+	return describeSubscription(api.o.Subscriptions.Pause(r.ctx, r.who, r.queue.Name))
 }
 
-func (d *Door) resumeSubscription(r *request) (any, error) {
+func (api *API) resumeSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	return describeSubscription(d.o.Subscriptions.Resume(r.ctx, r.who, r.queue.Name))
+	return describeSubscription(api.o.Subscriptions.Resume(r.ctx, r.who, r.queue.Name))
 }
 
-func (d *Door) rotateSecret(r *request) (any, error) {
+func (api *API) rotateSecret(r *request) (any, error) {
 	in := struct {
 		OverlapSeconds int32 `json:"overlapSeconds"` // int32 cannot overflow a Duration
 	}{int32(subscription.DefaultOverlap / time.Second)}
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return describeSubscription(d.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue.Name, time.Duration(in.OverlapSeconds)*time.Second))
+	return describeSubscription(api.o.Subscriptions.RotateSecret(r.ctx, r.who, r.queue.Name, time.Duration(in.OverlapSeconds)*time.Second))
 }
 
-func (d *Door) testSubscription(r *request) (any, error) {
+func (api *API) testSubscription(r *request) (any, error) {
 	if err := r.decode(&struct{}{}); err != nil {
 		return nil, err
 	}
-	record, err := d.o.Subscriptions.Test(r.ctx, r.who, r.queue.Name)
+	record, err := api.o.Subscriptions.Test(r.ctx, r.who, r.queue.Name)
 	if err != nil {
 		return nil, err
 	}

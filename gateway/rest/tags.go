@@ -23,7 +23,7 @@ func checkTags(tags map[string]string) error {
 	return nil
 }
 
-func (*Door) tagQueue(r *request) (any, error) {
+func (*API) tagQueue(r *request) (any, error) {
 	var in tagsObject
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (*Door) tagQueue(r *request) (any, error) {
 	return r.changeTags(engine.Access{Who: r.who, Action: engine.ActionTag, Tags: in.Tags})
 }
 
-func (*Door) untagQueue(r *request) (any, error) {
+func (*API) untagQueue(r *request) (any, error) {
 	if !r.query.Has("key") {
 		return nil, jsonapi.Invalid("Name each tag to remove with ?key=.")
 	}
