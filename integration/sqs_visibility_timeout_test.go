@@ -11,7 +11,6 @@ import (
 const (
 	goneText    = "Message does not exist or is not available for visibility timeout change."
 	expiredText = "The receipt handle has expired."
-	totalText   = "Total VisibilityTimeout for the message is beyond the limit [43200 seconds]"
 )
 
 // wantHandleRefused checks that a handle is refused with a reason.

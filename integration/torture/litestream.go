@@ -150,9 +150,9 @@ func (r *replicated) round(ctx context.Context, event string) (err error) {
 		err = r.replicate()
 	case "kill the server":
 		r.server.Kill()
-		err = r.restart(ctx)
+		err = r.restart()
 	case "stop the server":
-		err = errors.Join(r.server.Stop(), r.restart(ctx))
+		err = errors.Join(r.server.Stop(), r.restart())
 	}
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (r *replicated) restoreReplica(ctx context.Context, before time.Duration) (
 
 // restart starts both again. The server refuses data that another program has open, so
 // Litestream must end first.
-func (r *replicated) restart(ctx context.Context) error {
+func (r *replicated) restart() error {
 	r.load.Shut()
 	r.load.Settle()
 	if err := r.litestream.Stop(); err != nil {

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -70,7 +71,7 @@ func (p *Process) Start() error {
 	}
 	defer func() { _ = log.Close() }() // the process has its own copy
 
-	p.cmd = exec.Command(p.Args[0], p.Args[1:]...) //nolint:noctx // Stop and Kill end it
+	p.cmd = exec.CommandContext(context.Background(), p.Args[0], p.Args[1:]...) // Stop and Kill end it
 	p.cmd.Env = append(Environ(), p.Env...)
 	p.cmd.ExtraFiles = p.Files
 	p.cmd.Stdout = log
